@@ -4,18 +4,6 @@
 member_pids=() # by id
 member_ports=()
 
-# free_ports COUNT: ports that nobody has now, one a line. Somebody may take one meanwhile:
-# members_begin tries again.
-free_ports() {
-    python3 - "$1" <<'PY'
-import socket, sys
-sockets = [socket.socket() for _ in range(int(sys.argv[1]))]
-for s in sockets:
-    s.bind(("127.0.0.1", 0))
-print(*(s.getsockname()[1] for s in sockets), sep="\n")
-PY
-}
-
 # shellcheck disable=SC2317 # called at the end of the test
 members_end() {
     local pid
@@ -41,7 +29,8 @@ member_start() {
     : >"$work/$id.log"
     vxcd --data "$work/$id" --node-id "$id" --port "${member_ports[$id]}" "$@" >"$work/$id.log" 2>&1 &
     member_pids[id]=$!
-    wait_until 30 member_is_settled "$id" || give_up "member $id is ready in 30 s" "$(cat "$work/$id.log")"
+    wait_until "$hang_seconds" member_is_settled "$id" ||
+        give_up "member $id is ready in $hang_seconds s" "$(cat "$work/$id.log")"
 }
 
 member_is_up() {
@@ -63,7 +52,8 @@ member_stop() {
 # member_wait ID: until it ends by itself; member_status is its exit status.
 member_wait() {
     member_status=0
-    wait_until 30 member_is_gone "$1" || give_up "member $1 ends in 30 s" "$(tail -n 5 "$work/$1.log")"
+    wait_until "$hang_seconds" member_is_gone "$1" ||
+        give_up "member $1 ends in $hang_seconds s" "$(tail -n 5 "$work/$1.log")"
     wait "${member_pids[$1]}" 2>/dev/null || member_status=$?
 }
 
@@ -114,7 +104,7 @@ members_find_primary() {
 
 # Waits for one.
 members_elect() {
-    wait_until 20 members_find_primary
+    wait_until "$hang_seconds" members_find_primary
 }
 
 # Has every member that is up applied as much as the primary?
@@ -141,8 +131,8 @@ members_digests_agree() {
 
 # members_are_alike NAME: two checks.
 members_are_alike() {
-    check "$1: all members have applied the same" wait_until 60 members_agree
-    check "$1: all members have the same digest" wait_until 30 members_digests_agree
+    check "$1: all members have applied the same" wait_until "$hang_seconds" members_agree
+    check "$1: all members have the same digest" wait_until "$hang_seconds" members_digests_agree
 }
 
 # Another member than the ones given.

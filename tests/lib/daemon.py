@@ -10,7 +10,6 @@ import resource
 import select
 import shutil
 import signal
-import socket
 import struct
 import subprocess
 import sys
@@ -20,6 +19,8 @@ import traceback
 import zlib
 
 import wire
+from ports import free_ports
+from wire import HANG_SECONDS
 
 VXCD, WORK = sys.argv[1], sys.argv[2]
 failures = 0
@@ -87,7 +88,7 @@ class Node:
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
-        status = self.process.wait(timeout=30)
+        status = self.process.wait(timeout=HANG_SECONDS)
         self.process.stdout.close()
         return status
 
@@ -97,7 +98,7 @@ class Node:
         text = self.log_text()
         assert "Sanitizer" not in text and "runtime error" not in text, text
 
-    def connect(self, namespace=None, timeout=20):
+    def connect(self, namespace=None, timeout=HANG_SECONDS):
         return wire.Connection(self.endpoint, timeout=timeout, namespace=namespace)
 
     def status(self):
@@ -157,7 +158,7 @@ def finish():
     sys.exit(1 if failures else 0)
 
 
-def until(condition, seconds=10, what="condition not reached"):
+def until(condition, seconds=HANG_SECONDS, what="condition not reached"):
     """Polls; returns what the condition gave."""
     end = time.monotonic() + seconds
     while True:
@@ -169,17 +170,6 @@ def until(condition, seconds=10, what="condition not reached"):
 
 
 # ---- several nodes as one cluster ----
-
-def free_ports(count):
-    """Ports that were free a moment ago."""
-    sockets = [socket.socket() for _ in range(count)]
-    for one in sockets:
-        one.bind(("127.0.0.1", 0))
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
-
 
 class Member(Node):
     def __init__(self, number, port, initial_cluster, *options):
@@ -220,7 +210,7 @@ def primary_of(nodes):
             if status and status["role"] == "primary":
                 return node
         return None
-    return until(found, 20, "no primary")
+    return until(found, HANG_SECONDS, "no primary")
 
 
 def request(name, request_id, sequence=None, floor=0, /, **fields):
@@ -282,7 +272,7 @@ def pump(connection, frames, window=4000, limit=100):
                 inbox = inbox[at:]
     finally:
         connection.buffer = inbox
-        sock.settimeout(20)
+        sock.settimeout(HANG_SECONDS)
 
 
 def pages(connection, name, /, **fields):

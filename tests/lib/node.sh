@@ -7,6 +7,9 @@
 set -u -o pipefail
 
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+# shellcheck source=tests/lib/measure.sh
+. "$repository/tests/lib/measure.sh"
+hang_seconds=60 # limit of every wait that is expected to succeed: detects hangs, not slowness
 : "${VXC_BIN:=$repository/build/release}"
 PATH=$VXC_BIN:$VXC_BIN/test-programs:$PATH
 work=$(mktemp -d "${TMPDIR:-/tmp}/vxc-test.XXXXXX")
@@ -114,13 +117,13 @@ wait_until() {
 
 # ---- nodes ----
 
-# free_port: one where nobody listens, below those that the system gives to connections.
+# free_ports COUNT: prints unused ports, one per line. They are reserved until the test exits.
+free_ports() {
+    python3 -I -S "$repository/tests/lib/ports.py" "$1" "$$"
+}
+
 free_port() {
-    local port
-    while port=$((RANDOM % 12000 + 20000)); do
-        (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || break
-    done
-    echo "$port"
+    free_ports 1
 }
 
 node_said_ready() {
@@ -128,7 +131,8 @@ node_said_ready() {
 }
 
 # node_try DATA [OPTION…]: starts vxcd and waits until it is ready or gone; node_status is '' or its
-# exit status, node_log what it printed. Without --port in OPTION the port is random.
+# exit status, node_log what it printed. Without --port in OPTION the port is ephemeral;
+# a node that must restart on the same port needs --port "$(free_port)" from its first start.
 node_try() {
     local data=$1 started
     shift
@@ -142,8 +146,8 @@ node_try() {
     # shellcheck disable=SC2086 # VXC_NODE_WRAPPER is a command with arguments, such as env A=b
     ${VXC_NODE_WRAPPER:-} vxcd --data "$data" "$@" >"$node_log" 2>&1 &
     node=$!
-    if ! wait_until "${VXC_READY_SECONDS:-30}" node_said_ready; then
-        give_up "the node is ready in ${VXC_READY_SECONDS:-30} s"
+    if ! wait_until "${VXC_READY_SECONDS:-$hang_seconds}" node_said_ready; then
+        give_up "the node is ready in ${VXC_READY_SECONDS:-$hang_seconds} s"
     fi
     if ! kill -0 "$node" 2>/dev/null || ! grep -q ready "$node_log"; then
         node_status=0
@@ -179,10 +183,10 @@ node_stop() {
 
 # status_value FIELD: from the running node.
 status_value() {
-    vxc status -o json | jq -r ".$1"
+    vxc --timeout "${hang_seconds}s" status -o json | jq -r ".$1"
 }
 
 # map_lines MAP: its entries as {"key":…,"value":…}, one a line, written one way whoever wrote them.
 map_lines() {
-    vxc map export "$1" | jq -cS .
+    vxc --timeout "${hang_seconds}s" map export "$1" | jq -cS .
 }

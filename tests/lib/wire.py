@@ -11,6 +11,9 @@ import zlib
 
 REQUEST, RESPONSE, PING, PONG, EVENT, SEQUENCED, STALE, MORE = 1, 2, 4, 8, 16, 32, 64, 128
 
+# Limit of every wait that is expected to succeed: detects hangs, not slowness.
+HANG_SECONDS = 60
+
 _definition = os.path.join(os.path.dirname(__file__), "..", "..", "src", "wire", "message.def")
 
 
@@ -132,7 +135,7 @@ def frame_id(data):
 
 
 class Connection:
-    def __init__(self, endpoint, timeout=10, namespace=None):
+    def __init__(self, endpoint, timeout=HANG_SECONDS, namespace=None):
         host, port = endpoint.rsplit(":", 1)
         self.socket = socket.create_connection((host.strip("[]"), int(port)), timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -213,7 +216,7 @@ class Connection:
             if message.flags & EVENT:
                 return message
 
-    def open_session(self, timeout_ms=10000, name="test"):
+    def open_session(self, timeout_ms=HANG_SECONDS * 1000, name="test"):
         reply = self.ask("session_open", timeout_ms=timeout_ms, name=name)
         assert reply.kind_name == "session_reply", reply
         self.session = (reply.session, reply.secret)
