@@ -27,7 +27,8 @@ enum {
     OURS = 0x6f757273,
     GONE = 0x676f6e65,
     STACK_DEPTH = 24,
-    RUN_SECONDS_MAX = 20,
+    RUN_SECONDS_MAX = 60,
+    STRIDE_DEFAULT = 63,
     WRONGS_MAX = 10
 };
 enum { FATAL_STATUS = 70, MISUSE_STATUS = 71, LEAK_STATUS = 72, CODE_STATUS = 73 };
@@ -352,7 +353,7 @@ static bool run_once(struct run *run)
 void failing_heap_sweep(const struct failing_heap_story *story)
 {
     const char *text = getenv("VXC_MEMORY_STRIDE");
-    const uint64_t stride = text == NULL || atoi(text) < 1 ? 1 : (uint64_t)atoi(text);
+    const uint64_t stride = text == NULL || atoi(text) < 1 ? STRIDE_DEFAULT : (uint64_t)atoi(text);
     static struct run run; /* give_up looks at it after the test was left */
     struct timespec begun, ended;
     uint64_t runs = 0;

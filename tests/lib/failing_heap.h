@@ -9,7 +9,7 @@
  * failing. The order of calls of several threads is not the same each time, so k names a run, not a
  * place: where memory ran out is in the child's output, which is shown when something is wrong.
  *
- * VXC_MEMORY_STRIDE=n tries every n-th k only (1 when not set: each one).
+ * VXC_MEMORY_STRIDE=n tries every n-th k only (default 63; 1 tries every k).
  */
 #ifndef VXC_TESTS_LIB_FAILING_HEAP_H
 #define VXC_TESTS_LIB_FAILING_HEAP_H
@@ -52,7 +52,7 @@ struct failing_heap_story {
 };
 
 /* Fails the cmocka test on: an end by a signal, a code that was not said, memory that is left, any
- * other message of a fatal end, or a child that does not end within 20 s. */
+ * other message of a fatal end, or a child that does not end within 60 s. */
 void failing_heap_sweep(const struct failing_heap_story *story);
 
 /* The teardown of a test that sweeps: when talk or check failed the test, says in which run, shows

@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 enum { VALUES = 20000 };
 
 static const double percents[] = {0.01, 1, 10, 25, 50, 75, 90, 99, 99.9, 99.99};
@@ -55,7 +57,7 @@ static void percentiles_are_within_a_sixty_fourth_of_the_sorted_values(void **st
 {
     static uint64_t values[VALUES];
     struct vxc_histogram *h = calloc(1, sizeof *h);
-    uint64_t seed = 7;
+    uint64_t seed = test_seed(7);
 
     (void)state;
     assert_non_null(h);
@@ -115,7 +117,7 @@ static void merged_histograms_answer_as_one(void **state)
     static uint64_t values[VALUES];
     static struct vxc_histogram parts[3];
     static struct vxc_histogram whole;
-    uint64_t seed = 11;
+    uint64_t seed = test_seed(11);
 
     (void)state;
     for (size_t i = 0; i < VALUES; i++) {

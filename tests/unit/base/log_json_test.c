@@ -13,6 +13,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 static char line[4096];
 
 static json_t *object(size_t size, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -140,7 +142,7 @@ static void random_bytes_stay_a_value(void **state)
     char text[200];
 
     (void)state;
-    srandom(7);
+    srandom(test_seed(7));
     for (int i = 0; i < 20000; i++) {
         const size_t size = (size_t)random() % sizeof text;
         json_t *read;

@@ -6,6 +6,8 @@
 
 #include <stdio.h>
 
+#include "lib/environment.h"
+
 static const struct vxc_slice no_secret = {0};
 
 static void on_session(void *data, int code, const char *text)
@@ -586,7 +588,8 @@ static void step(struct cluster *c)
 static void every_write_of_a_session_takes_effect_once_whoever_is_primary(void **state)
 {
     (void)state;
-    for (uint32_t seed = 1; seed <= 200; seed++) {
+    const uint32_t first_seed = test_seed(1);
+    for (uint32_t seed = first_seed; seed < first_seed + 200; seed++) {
         struct cluster c = {.random = seed, .primary = 0, .named = 0, .up = {true, true, true}};
         struct outcome outcomes[ADDS];
         size_t submitted = 0, answered = 0;

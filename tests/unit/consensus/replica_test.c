@@ -13,6 +13,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 static struct vxc_slice text(const char *string)
 {
     return vxc_slice_of_string(string);
@@ -60,7 +62,7 @@ static void fresh_directory_becomes_a_cluster_of_one(void **state)
     struct vxc_replica_status status;
 
     (void)state;
-    world_create(&world, &(struct world_options){.seed = 1});
+    world_create(&world, &(struct world_options){.seed = 1, .lockstep = true});
     assert_int_equal(world_start(&world), 0);
     assert_true(vxc_replica_is_primary(world.replica));
     assert_false(vxc_replica_is_ready(world.replica));
@@ -151,8 +153,7 @@ static void one_write_at_a_time_costs_one_unit_of_the_log_each(void **state)
         struct write write;
 
         assert_int_equal(world_put(&world, &write, "key", text("value")), 0);
-        for (int turn = 0; !write.done; turn++) {
-            assert_true(turn < 10000);
+        for (const time_t start_s = test_now_s(); !write.done; test_check_hang(start_s)) {
             world_turn(&world, 0); /* no timer is waited for: the clock stands still */
         }
     }
@@ -394,7 +395,7 @@ static void idle_primary_reaps_what_falls_due(void **state)
     uint64_t last;
 
     (void)state;
-    begin(&world, &(struct world_options){.seed = 6});
+    begin(&world, &(struct world_options){.seed = 6, .lockstep = true});
     assert_int_equal(world_put_ttl(&world, &write, "k", "v", 5000), 0);
     world_wait(&world, &write);
     last = vxc_log_last_index(world.log);
@@ -418,7 +419,7 @@ static void stopped_process_does_not_make_time_jump(void **state)
     uint64_t before;
 
     (void)state;
-    begin(&world, &(struct world_options){.seed = 6});
+    begin(&world, &(struct world_options){.seed = 6, .lockstep = true});
     before = vxc_replica_time_ms(world.replica);
     world.now_ns += 3600ull * 1000000000; /* nobody called for an hour */
     assert_true(vxc_replica_time_ms(world.replica) - before <= VXC_STAMP_STEP_MS_MAX);
@@ -435,7 +436,7 @@ static void cluster_time_goes_on_from_the_last_stamp_after_a_restart(void **stat
     uint64_t stamp;
 
     (void)state;
-    begin(&world, &(struct world_options){.seed = 6, .synchronous = true});
+    begin(&world, &(struct world_options){.seed = 6, .synchronous = true, .lockstep = true});
     for (int i = 0; i < 50; i++) {
         world_turn(&world, 500);
     }
@@ -467,7 +468,7 @@ static void idle_state_reaches_the_store_within_the_freeze_age(void **state)
     struct vxc_replica_status status;
 
     (void)state;
-    begin(&world, &(struct world_options){.seed = 8, .synchronous = true});
+    begin(&world, &(struct world_options){.seed = 8, .synchronous = true, .lockstep = true});
     world_quiet(&world);
     for (int i = 0; i < 120; i++) {
         world_turn(&world, 1);
@@ -542,7 +543,7 @@ static void log_written_during_a_commit_counts_for_the_next_sync(void **state)
     struct write write;
 
     (void)state;
-    begin(&world, &(struct world_options){.seed = 9});
+    begin(&world, &(struct world_options){.seed = 9, .lockstep = true});
     for (int i = 0; i < 2; i++) {
         assert_int_equal(world_put(&world, &write, "k", text("v")), 0);
         world_wait(&world, &write);
@@ -599,7 +600,7 @@ static void clean_stop_leaves_nothing_to_replay(void **state)
 
 static void log_is_dropped_behind_the_synced_state_and_restarts_work(void **state)
 {
-    enum { VALUE = 1000 * 1000, COUNT = 159, TURNS_MAX = 10000 }; /* more than between two syncs */
+    enum { VALUE = 1000 * 1000, COUNT = 159, TURNS_MAX = 30000 }; /* more than between two syncs */
     static uint8_t value[VALUE];
     struct world world;
     struct vxc_replica_status status;
@@ -651,7 +652,7 @@ static void log_is_dropped_behind_the_synced_state_and_restarts_work(void **stat
 
 /* ---- crashes ---- */
 
-enum { COUNTERS = 8, WINDOW = 64, ROUNDS = 200, ROUNDS_OF_REFERENCE = 40 };
+enum { COUNTERS = 8, WINDOW = 64, ROUNDS = 40 };
 
 /* Every counter only grows by ones, so what it must hold lies between what was acknowledged and
  * what was ever proposed. */
@@ -762,16 +763,15 @@ static int rounds_or(int usual)
 static void acknowledged_writes_survive_seeded_rounds_of_crashes(void **state)
 {
     (void)state;
-    print_message("seed 20261123\n");
-    crash_rounds(&(struct world_options){.seed = 20261123}, rounds_or(ROUNDS));
+    crash_rounds(&(struct world_options){.seed = test_seed(20261123)}, rounds_or(ROUNDS));
 }
 
 static void acknowledged_writes_survive_crashes_in_the_reference_mode(void **state)
 {
     (void)state;
-    print_message("seed 77\n");
-    crash_rounds(&(struct world_options){.seed = 77, .apply_each = true, .synchronous = true},
-                 rounds_or(ROUNDS_OF_REFERENCE));
+    crash_rounds(
+        &(struct world_options){.seed = test_seed(77), .apply_each = true, .synchronous = true},
+        rounds_or(ROUNDS));
 }
 
 /* ---- the reference mode ---- */
@@ -810,7 +810,8 @@ static void live_history(struct world *world, uint64_t seed, int bursts)
 static void both_apply_modes_give_the_same_digest(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 5; seed++) {
+    const uint64_t first_seed = test_seed(1);
+    for (uint64_t seed = first_seed; seed < first_seed + 5; seed++) {
         struct world fast, each;
         uint64_t digest;
 

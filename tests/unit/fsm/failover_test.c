@@ -7,13 +7,14 @@
  * left out — or say "resync", and that only where something may be missing: after a restart or on
  * an image.
  *
- * VXC_FAILOVER_SEED and VXC_FAILOVER_STEPS in the environment replay or lengthen a run. */
+ * VXC_TEST_SEED and VXC_FAILOVER_STEPS in the environment replay or lengthen a run. */
 #include "harness.h"
 
 #include <ftw.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#include "lib/environment.h"
 #include "storage/image/image.h"
 
 enum {
@@ -89,7 +90,7 @@ static void rebuild(struct world *w, struct node *node)
     const struct vxc_image_write_options options = {.compression = VXC_IMAGE_LZ4, .node_id = 1};
     struct vxc_image_info info;
     struct vxc_error err = {0};
-    char image[100];
+    char image[230];
 
     fixture_commit(&from->f);
     (void)snprintf(image, sizeof image, "%s.image", node->h.f.folder);
@@ -449,15 +450,11 @@ static uint64_t from_environment(const char *name, uint64_t otherwise)
 
 static void a_resumed_session_hears_all_that_it_missed_and_nothing_twice(void **state)
 {
-    uint64_t seed = from_environment("VXC_FAILOVER_SEED", 0);
+    const uint64_t first_seed = test_seed(1);
     uint64_t steps = from_environment("VXC_FAILOVER_STEPS", STEPS_DEFAULT);
 
     (void)state;
-    if (seed != 0) {
-        run(seed, steps);
-        return;
-    }
-    for (seed = 1; seed <= SEEDS_DEFAULT; seed++) {
+    for (uint64_t seed = first_seed; seed < first_seed + SEEDS_DEFAULT; seed++) {
         run(seed, steps);
     }
 }

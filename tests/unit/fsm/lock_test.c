@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "lib/environment.h"
+
 static const struct vxc_result *release(struct harness *h, uint64_t session, const char *lock,
                                         uint64_t token)
 {
@@ -747,7 +749,7 @@ static void random_steps(struct model *m)
 
 static void locks_agree_with_a_naive_model(void **state)
 {
-    static const unsigned seeds[] = {1, 20261123, 77};
+    const unsigned seeds[] = {test_seed(1), 20261123, 77};
     (void)state;
     for (size_t s = 0; s < sizeof seeds / sizeof *seeds; s++) {
         struct harness first;

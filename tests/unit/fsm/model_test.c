@@ -7,7 +7,7 @@
  * every command alike, also when it is sent again, and have equal digests at every index at which
  * more than one of them commits.
  *
- * VXC_MODEL_SEED and VXC_MODEL_STEPS in the environment replay or lengthen a run. */
+ * VXC_TEST_SEED and VXC_MODEL_STEPS in the environment replay or lengthen a run. */
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,6 +19,7 @@
 
 #include "fsm/fsm.h"
 #include "fsm/user.h"
+#include "lib/environment.h"
 #include "model.h"
 #include "storage/state/store.h"
 #include "storage/state/table.h"
@@ -48,7 +49,7 @@ struct node {
     size_t clean_bytes;     /* of rows kept in memory */
     struct digest *digests; /* of all nodes; borrowed */
     uint32_t lost_from; /* `each`: commits of the entry from here on are lost; UINT32_MAX none */
-    char folder[64];
+    char folder[192];
     struct vxc_store *store;
     struct vxc_table *table;
     struct vxc_fsm *fsm;
@@ -935,16 +936,12 @@ static uint64_t from_environment(const char *name, uint64_t otherwise)
 
 static void all_answer_as_the_model_and_agree(void **state)
 {
-    uint64_t seed = from_environment("VXC_MODEL_SEED", 0);
+    const uint64_t first_seed = test_seed(1);
     uint64_t steps = from_environment("VXC_MODEL_STEPS", STEPS_DEFAULT);
 
     (void)state;
     assert_in_range(steps, 1, STEPS_MAX);
-    if (seed != 0) {
-        run(seed, steps);
-        return;
-    }
-    for (seed = 1; seed <= SEEDS_DEFAULT; seed++) {
+    for (uint64_t seed = first_seed; seed < first_seed + SEEDS_DEFAULT; seed++) {
         run(seed, steps);
     }
 }

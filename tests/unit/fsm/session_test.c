@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "fsm/sessions/session_reply.h"
+#include "lib/environment.h"
 
 /* ---- opening ---- */
 
@@ -191,10 +192,9 @@ static void window_agrees_with_a_naive_one(void **state)
     struct vxc_result kept[SEQUENCES + 1] = {0};
     bool known[SEQUENCES + 1] = {false};
     uint64_t floor = 0;
-    unsigned seed = 12345;
+    unsigned seed = test_seed(12345);
 
     (void)state;
-    print_message("seed %u\n", seed);
     srand(seed);
     for (int step = 0; step < 20000; step++) {
         uint64_t sequence = 1 + (uint64_t)rand() % SEQUENCES;

@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 
 #include "base/crc.h"
+#include "lib/environment.h"
 #include "storage/image/image.h"
 #include "storage/log/log.h"
 #include "storage/log/vote.h"
@@ -440,7 +441,7 @@ static void flip_and_expect(struct fixture *f, int fd, const uint8_t *bytes, siz
 static void check_flips(enum vxc_image_compression compression, bool every_byte)
 {
     struct fixture f;
-    uint64_t random = 99 + (uint64_t)compression;
+    uint64_t random = test_seed(99) + (uint64_t)compression;
     uint8_t *bytes;
     size_t size;
     int fd;

@@ -8,6 +8,8 @@
 #include <signal.h>
 #include <sys/wait.h>
 
+#include "lib/environment.h"
+
 struct context {
     char path[PATH_SIZE];
     char copy[PATH_SIZE];
@@ -203,7 +205,7 @@ static void the_descriptor_wakes_the_loop_until_all_is_durable(void **state)
             uint64_t before = vxc_log_durable_index(log);
             bool moved;
             struct pollfd p = {.fd = vxc_log_fd(log), .events = POLLIN};
-            assert_int_equal(poll(&p, 1, 10000), 1);
+            assert_int_equal(poll(&p, 1, TEST_HANG_MS), 1);
             moved = vxc_log_poll(log);
             assert_int_equal(moved, vxc_log_durable_index(log) > before);
         }
@@ -239,7 +241,7 @@ static void write_until_killed(struct context *c, int pipe_fd, uint64_t seed)
 static void what_was_durable_survives_a_kill_at_any_moment(void **state)
 {
     struct context *c = *state;
-    uint64_t seed = 1;
+    uint64_t seed = test_seed(1);
     uint64_t durable = 0;
 
     for (int i = 0; i < 40; i++) {
@@ -277,7 +279,7 @@ static void truncated_entries_never_come_back(void **state)
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
     struct vxc_error err = {0};
-    uint64_t seed = 2;
+    uint64_t seed = test_seed(2);
     uint64_t term = 1;
 
     for (int round = 0; round < 40; round++) {

@@ -1,6 +1,7 @@
 /* Row keys, checksums, and the sort of keys. */
 #include "state_model.h"
 
+#include "lib/environment.h"
 #include "storage/state/key_sort.h"
 
 static struct vxc_row_key make_key(uint64_t id, const void *user, size_t size)
@@ -127,7 +128,7 @@ static int compare_items(const void *a, const void *b)
 
 static void key_sort_orders_like_a_plain_sort(void **state)
 {
-    uint64_t random = 12345;
+    uint64_t random = test_seed(12345);
 
     (void)state;
     for (int round = 0; round < 200; round++) {

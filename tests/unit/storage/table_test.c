@@ -1,4 +1,5 @@
 /* The table in front of a store, against a naive sorted array. */
+#include "lib/environment.h"
 #include "state_model.h"
 
 #ifdef VXC_DEBUG_CHECKS
@@ -258,13 +259,13 @@ static void run_model(uint64_t first_seed, bool synchronous)
 static void table_agrees_with_a_naive_model_when_commits_run_in_the_caller(void **state)
 {
     (void)state;
-    run_model(1, true);
+    run_model(test_seed(1), true);
 }
 
 static void table_agrees_with_a_naive_model_when_commits_run_on_the_storage_thread(void **state)
 {
     (void)state;
-    run_model(1000, false);
+    run_model(test_seed(1000), false);
 }
 
 /* ---- single behaviours ---- */

@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 /* The words between bars: "|a|b|". */
 static void check_words(const char *line, enum vxc_words_end end, const char *expected)
 {
@@ -55,7 +57,7 @@ static void what_sh_would_do_is_refused(void **state)
 static void any_text_that_is_quoted_is_one_word(void **state)
 {
     static const char characters[] = "ab #'\"\\$`{(|&;<>)\t*~-\xc3\xa4";
-    uint32_t random = 12345;
+    uint32_t random = test_seed(12345);
 
     (void)state;
     for (int round = 0; round < 20000; round++) {

@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 #define S(text) vxc_slice(text, sizeof(text) - 1)
 
 static void utf8_is_taken_strictly(void **state)
@@ -46,7 +48,7 @@ static void utf8_is_taken_strictly(void **state)
 /* For any bytes: what is printed is JSON, and jansson reads the same bytes out of it. */
 static void json_of_any_bytes_is_read_back_the_same(void **state)
 {
-    uint32_t random = 12345;
+    uint32_t random = test_seed(12345);
 
     (void)state;
     for (int round = 0; round < 3000; round++) {

@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 #define S(text) vxc_slice(text, sizeof(text) - 1)
 
 /* xorshift64: the same bytes in every run. */
@@ -311,7 +313,7 @@ static size_t random_payload(uint64_t *seed, uint8_t *bytes, size_t size_max)
 static void random_payloads_decode_to_what_encodes_the_same(void **state)
 {
     enum { ROUNDS = 1500, SIZE_MAX_RANDOM = 96 };
-    uint64_t seed = 20261123;
+    uint64_t seed = test_seed(20261123);
     uint8_t bytes[SIZE_MAX_RANDOM];
     struct vxc_buffer once = {0};
     struct vxc_buffer twice = {0};
