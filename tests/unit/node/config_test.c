@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 #define LOAD(...) load((const char *[]){"vxcd", __VA_ARGS__, NULL})
 
 static struct vxc_config config;
@@ -527,6 +529,21 @@ static int read_secret(const char *path, size_t *size)
     return rv;
 }
 
+static void a_secret_of_another_user_may_be_group_readable(void **state)
+{
+    char path[32];
+    size_t size;
+
+    (void)state;
+    file_with("0123456789abcdef\n", path);
+    assert_int_equal(chown(path, 65534, 65534), 0);
+    assert_int_equal(chmod(path, 0640), 0);
+    assert_int_equal(read_secret(path, &size), 0); /* somebody else's */
+    assert_int_equal(chmod(path, 0644), 0);
+    expect_refusal(read_secret(path, &size), "chmod 600");
+    unlink(path);
+}
+
 static void a_secret_is_nothing_for_others_and_long_enough(void **state)
 {
     char text[VXC_PEER_SECRET_SIZE_MAX + 2];
@@ -540,13 +557,6 @@ static void a_secret_is_nothing_for_others_and_long_enough(void **state)
     assert_int_equal(read_secret(path, &size), 0);
     for (unsigned mode = 1; mode <= 040; mode <<= 1) {
         assert_int_equal(chmod(path, 0600 | mode), 0);
-        expect_refusal(read_secret(path, &size), "chmod 600");
-    }
-    if (geteuid() == 0) {
-        assert_int_equal(chown(path, 65534, 65534), 0);
-        assert_int_equal(chmod(path, 0640), 0);
-        assert_int_equal(read_secret(path, &size), 0); /* somebody else's */
-        assert_int_equal(chmod(path, 0644), 0);
         expect_refusal(read_secret(path, &size), "chmod 600");
     }
     unlink(path);
@@ -577,7 +587,7 @@ static void help_and_version_are_seen_among_other_flags(void **state)
     assert_true(config.version);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(defaults_are_loopback_and_a_random_port, clean_environment),
@@ -613,5 +623,12 @@ int main(void)
         cmocka_unit_test(a_secret_is_nothing_for_others_and_long_enough),
         cmocka_unit_test_setup(help_and_version_are_seen_among_other_flags, clean_environment),
     };
+    const struct CMUnitTest system_tests[] = {
+        cmocka_unit_test(a_secret_of_another_user_may_be_group_readable),
+    };
+
+    if (test_is_system(argc, argv)) {
+        return cmocka_run_group_tests(system_tests, NULL, NULL);
+    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

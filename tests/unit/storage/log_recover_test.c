@@ -11,6 +11,8 @@
 #include <sys/mount.h>
 #include <sys/wait.h>
 
+#include "lib/environment.h"
+
 enum { FILES_MAX = 64, HELD_MAX = 16, SECTOR = 512 };
 
 /* ---- a folder held in memory, to be written out again and again ---- */
@@ -174,7 +176,7 @@ static void damage_is_reported_or_harmless(void **state)
     struct vxc_log_options ro = options;
     char path[PATH_SIZE];
     int reported = 0;
-    uint64_t seed = 42;
+    uint64_t seed = test_seed(42);
 
     (void)state;
     ro.read_only = true;
@@ -508,12 +510,13 @@ static void power_cuts_lose_nothing_durable(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE], copy[PATH_SIZE];
+    const uint64_t first_seed = test_seed(1);
     uint64_t cuts = 0;
 
     (void)state;
     folder_make_fast(path);
     folder_make_fast(copy);
-    for (uint64_t s = 1; s <= 60; s++) {
+    for (uint64_t s = first_seed; s < first_seed + 60; s++) {
         uint64_t seed = s;
         uint64_t term = 1;
         struct sim *sim = sim_create(&seed);
@@ -570,7 +573,7 @@ static void recovery_survives_a_power_cut_of_its_own(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE], copy[PATH_SIZE];
-    uint64_t seed = 77;
+    uint64_t seed = test_seed(77);
     struct sim *sim = sim_create(&seed);
     struct vxc_log *log;
     struct vxc_log_stats stats;
@@ -733,7 +736,7 @@ static int fill_the_disk(const char *path)
     if (vxc_log_set_base(log, &base, 0, NULL) != 0) {
         return 4;
     }
-    for (int i = 0; i < 100 && vxc_log_durable_index(log) < refused + 20; i++) {
+    for (int i = 0; i < TEST_HANG_MS / 5 && vxc_log_durable_index(log) < refused + 20; i++) {
         (void)vxc_log_append(log, vxc_log_last_index(log) + 1, 1, VXC_LOG_COMMAND,
                              vxc_slice("y", 1));
         (void)vxc_log_flush(log);
@@ -772,13 +775,12 @@ static void a_full_disk_refuses_and_recovers(void **state)
     folder_remove(path);
     assert_true(WIFEXITED(status));
     if (WEXITSTATUS(status) == 77) {
-        print_message("not allowed to mount: skipped\n");
-        skip();
+        fail_msg("cannot mount a tmpfs: --system needs root");
     }
     assert_int_equal(WEXITSTATUS(status), 0);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(damage_is_reported_or_harmless),
@@ -790,7 +792,13 @@ int main(void)
         cmocka_unit_test(recovery_survives_a_power_cut_of_its_own),
         cmocka_unit_test(a_failed_write_ends_the_process),
         cmocka_unit_test(a_write_without_space_is_made_again),
+    };
+    const struct CMUnitTest system_tests[] = {
         cmocka_unit_test(a_full_disk_refuses_and_recovers),
     };
+
+    if (test_is_system(argc, argv)) {
+        return cmocka_run_group_tests(system_tests, NULL, NULL);
+    }
     return cmocka_run_group_tests_name("log_recover", tests, NULL, NULL);
 }
