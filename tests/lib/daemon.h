@@ -16,23 +16,27 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+#include "lib/port.h"
+
 struct test_daemon {
-    char root[64]; /* its folder, removed at the end */
+    char root[192]; /* its folder, removed at the end */
     char endpoint[64];
     pid_t pid; /* 0 = not running */
+    uint16_t port;
+    int reservation; /* keeps the port across restarts */
 };
 
 /* Starts VXC_TESTS_VXCD on the daemon's data and waits until it says that it is ready; at the
  * port of before, if it ran before. */
 static inline void daemon_start(struct test_daemon *d)
 {
-    char data[96], port[16], line[256];
+    char data[224], port[16], line[256];
     int pipe_fds[2];
-    const char *colon = strrchr(d->endpoint, ':');
     FILE *out;
 
     (void)snprintf(data, sizeof data, "%s/data", d->root);
-    (void)snprintf(port, sizeof port, "%s", colon == NULL ? "0" : colon + 1);
+    (void)snprintf(port, sizeof port, "%u", d->port);
     assert_int_equal(pipe(pipe_fds), 0);
     d->pid = fork();
     assert_true(d->pid >= 0);
@@ -64,8 +68,9 @@ static inline void daemon_start(struct test_daemon *d)
 
 static inline void daemon_make(struct test_daemon *d)
 {
-    *d = (struct test_daemon){.root = "/tmp/vxc-daemon-XXXXXX"};
-    assert_non_null(mkdtemp(d->root));
+    *d = (struct test_daemon){0};
+    test_directory(d->root, sizeof d->root, "daemon");
+    d->reservation = port_reserve(&d->port);
     daemon_start(d);
 }
 
@@ -78,11 +83,12 @@ static inline void daemon_kill(struct test_daemon *d)
 
 static inline void daemon_unmake(struct test_daemon *d)
 {
-    char command[128];
+    char command[256];
 
     if (d->pid != 0) {
         daemon_kill(d);
     }
+    (void)close(d->reservation);
     (void)snprintf(command, sizeof command, "rm -rf '%s'", d->root);
     assert_int_equal(system(command), 0);
 }

@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 static atomic_uint names_asked;     /* questions that were no numbers, … */
 static atomic_uint names_answered;  /* … and those of them that have their answer */
 static atomic_bool names_are_known; /* false: the name server does not answer */
@@ -72,10 +74,10 @@ void freeaddrinfo(struct addrinfo *found)
     }
 }
 
-/* Looks every millisecond; 30 s are a failure. */
+/* Looks every millisecond; 60 s are a failure. */
 static inline void names_await(atomic_uint *count, unsigned least)
 {
-    for (int i = 0; i < 30000 && atomic_load(count) < least; i++) {
+    for (int i = 0; i < TEST_HANG_MS && atomic_load(count) < least; i++) {
         (void)poll(NULL, 0, 1);
     }
     assert_true(atomic_load(count) >= least);

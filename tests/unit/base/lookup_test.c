@@ -2,6 +2,7 @@
  * who is gone, and begun anew in the child of a fork. */
 #include "base/lookup.h"
 
+#include "lib/environment.h"
 #include "lib/names.h"
 
 #include "base/limits.h"
@@ -32,7 +33,7 @@ static int finish(struct vxc_lookup *lookup, struct vxc_addresses *found)
     int rc;
 
     if (lookup->fd >= 0) {
-        assert_int_equal(poll(&poller, 1, 30000), 1);
+        assert_int_equal(poll(&poller, 1, TEST_HANG_MS), 1);
     }
     assert_true(vxc_lookup_is_over(lookup));
     rc = vxc_lookup_end(lookup, found, &err);
@@ -159,7 +160,7 @@ static int ask_in_child(struct vxc_lookup *lookup)
     if (vxc_lookup_begin(lookup, "forked", &err) != 0) {
         return 2;
     }
-    for (int i = 0; i < 30000 && !vxc_lookup_is_over(lookup); i++) {
+    for (int i = 0; i < TEST_HANG_MS && !vxc_lookup_is_over(lookup); i++) {
         (void)poll(NULL, 0, 1);
     }
     return vxc_lookup_end(lookup, NULL, &err) == 0 ? 0 : 3;

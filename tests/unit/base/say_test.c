@@ -10,12 +10,27 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
-enum { PATIENCE_MS = 20000 };
+#include "lib/environment.h"
+
+/* An exiting process waits only a second for its reader. Reporting a later time than the kernel's
+ * extends that deadline, so that a stalled reader loses no output. */
+static time_t deadline_extension_s;
+
+int clock_gettime(clockid_t id, struct timespec *now)
+{
+    const int rv = (int)syscall(SYS_clock_gettime, id, now);
+
+    if (rv == 0) {
+        now->tv_sec += deadline_extension_s;
+    }
+    return rv;
+}
 
 /* A child whose stderr is a pipe that was full when it began. */
 struct child {
@@ -25,7 +40,7 @@ struct child {
     size_t filled; /* bytes in the pipe that are none of the child's */
 };
 
-static void run(void (*speak)(void), struct child *child)
+static void run(void (*speak)(void), time_t extension_s, struct child *child)
 {
     static char filling[4096];
     int log[2];
@@ -48,6 +63,7 @@ static void run(void (*speak)(void), struct child *child)
         (void)close(log[0]);
         (void)close(log[1]);
         (void)close(done[1]);
+        deadline_extension_s = extension_s;
         speak();
         exit(0); /* with all that belongs to a normal end */
     }
@@ -107,7 +123,7 @@ static void say_too_much(void)
     struct vxc_logger logger;
 
     log_lines(100000);
-    assert_true(vxc_say_rest(STDERR_FILENO, PATIENCE_MS));
+    assert_true(vxc_say_rest(STDERR_FILENO, TEST_HANG_MS));
     vxc_logger_init(&logger, VXC_LOG_INFO);
     vxc_logger_event(&logger, VXC_LOGGED_READY, "x=1");
 }
@@ -127,7 +143,7 @@ static void nobody_waits_for_the_reader_and_nothing_is_lost(void **state)
     struct child child;
 
     (void)state;
-    run(say_a_little, &child);
+    run(say_a_little, TEST_HANG_S, &child);
     read_late(&child, text, sizeof text);
     assert_int_equal(status_of(&child), 0);
     for (unsigned i = 0; i < 100; i++) {
@@ -147,7 +163,7 @@ static void what_has_no_room_is_counted(void **state)
     struct child child;
 
     (void)state;
-    run(say_too_much, &child);
+    run(say_too_much, TEST_HANG_S, &child);
     read_late(&child, text, sizeof text);
     assert_int_equal(status_of(&child), 0);
     told = strstr(text, " warn log_left_out node=3 lines=");
@@ -169,7 +185,7 @@ static void a_fatal_end_gives_its_reason_behind_a_full_queue(void **state)
     int status;
 
     (void)state;
-    run(end_fatally, &child);
+    run(end_fatally, TEST_HANG_S, &child);
     read_late(&child, text, sizeof text);
     status = status_of(&child);
     assert_true(WIFEXITED(status));
@@ -183,7 +199,7 @@ static void a_fatal_end_waits_for_no_reader(void **state)
     int status;
 
     (void)state;
-    run(end_fatally, &child);
+    run(end_fatally, 0, &child);
     assert_int_equal(read(child.done, text, 1), 0);
     assert_int_equal(waitpid(child.pid, &status, 0), child.pid); /* nobody reads until then */
     assert_true(WIFEXITED(status));
@@ -209,10 +225,10 @@ static void a_full_disk_is_told_of_when_there_is_room(void **state)
     assert_int_equal(dup2(full, STDERR_FILENO), STDERR_FILENO);
     vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "lost=1");
     vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "lost=2");
-    assert_true(vxc_say_rest(STDERR_FILENO, PATIENCE_MS));
+    assert_true(vxc_say_rest(STDERR_FILENO, TEST_HANG_MS));
     assert_int_equal(dup2(file, STDERR_FILENO), STDERR_FILENO);
     vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "kept=3");
-    assert_true(vxc_say_rest(STDERR_FILENO, PATIENCE_MS));
+    assert_true(vxc_say_rest(STDERR_FILENO, TEST_HANG_MS));
     assert_int_equal(dup2(before, STDERR_FILENO), STDERR_FILENO);
     size = pread(file, text, sizeof text - 1, 0);
     assert_true(size > 0);

@@ -2,14 +2,19 @@
 #include "vxc/client.h"
 
 #include "lib/daemon.h"
+#include "lib/environment.h"
 
 #include <stdbool.h>
 
 static struct vxc_client *connected(void)
 {
+    struct vxc_client_options options = vxc_client_options();
     struct vxc_client *client = NULL;
 
-    assert_int_equal(vxc_connect(server.endpoint, &client), 0);
+    options.endpoints = server.endpoint;
+    options.timeout_ms = TEST_HANG_MS;
+    assert_int_equal(vxc_client_create(&options, &client), 0);
+    assert_int_equal(vxc_client_connect(client, NULL), 0);
     return client;
 }
 
@@ -114,7 +119,7 @@ static void a_lock_opens_the_session_that_it_needs(void **state)
         assert_true(vxc_client_wait(other, 10) >= 0);
     }
     assert_int_equal(vxc_lock(other, "l", 0, NULL), VXC_ESESSION);
-    assert_int_equal(vxc_client_session_open(other, 5000, vxc_text("again")), 0);
+    assert_int_equal(vxc_client_session_open(other, TEST_HANG_MS, vxc_text("again")), 0);
     assert_int_equal(vxc_lock(other, "l", 0, NULL), 0);
     assert_int_equal(vxc_client_session_close(other), 0);
     assert_int_equal(vxc_client_session_close(one), 0);

@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 /* A socket bound to a free port of the loopback; listening or not. */
 static int bind_somewhere(char endpoint[32], bool listening)
 {
@@ -52,6 +54,11 @@ static void nobody_at_the_port_is_told_as_not_reached(void **state)
 
     (void)state;
     client = client_of(endpoint, 100);
+    /* After a stall, a short call can time out before its first attempt completes. */
+    for (const time_t start_s = test_now_s(); strstr(vxc_client_message(client), "refused") == NULL;
+         test_check_hang(start_s)) {
+        assert_int_equal(vxc_client_connect(client, NULL), VXC_ECLOSED);
+    }
     assert_int_equal(vxc_client_call(client, &get, &reply), VXC_ECLOSED);
     assert_non_null(strstr(reply.message, "refused"));
     assert_non_null(strstr(reply.message, endpoint));
@@ -73,6 +80,10 @@ static void a_server_that_never_answers_costs_no_more_than_the_timeout(void **st
 
     (void)state;
     client = client_of(endpoint, 100);
+    for (const time_t start_s = test_now_s(); !vxc_client_reached(client);
+         test_check_hang(start_s)) {
+        assert_true(vxc_client_wait(client, 10) >= 0);
+    }
     assert_int_equal(vxc_client_call(client, &put, &reply), VXC_ETIMEOUT);
     vxc_reply_free(&reply);
     vxc_reply_free(&reply); /* twice is fine */
@@ -98,7 +109,7 @@ static void freeing_ends_what_is_under_way(void **state)
     int canceled = 0;
 
     (void)state;
-    client = client_of(endpoint, 1000);
+    client = client_of(endpoint, TEST_HANG_MS);
     assert_int_equal(vxc_client_submit(client, &get, &canceled, on_canceled), 0);
     assert_int_equal(vxc_client_submit(client, &get, &canceled, on_canceled), 0);
     assert_int_equal(vxc_client_dispatch(client), 0);

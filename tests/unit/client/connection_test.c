@@ -3,6 +3,7 @@
 #define _GNU_SOURCE /* SOCK_CLOEXEC, accept4 */
 #include "vxc/client.h"
 
+#include "lib/environment.h"
 #include "lib/names.h"
 
 #include <errno.h>
@@ -78,7 +79,7 @@ static struct vxc_client *client_of(const char *first, const char *second, uint6
  * timeout. */
 static bool gets_there(struct vxc_client *client)
 {
-    for (int i = 0; i < 300 && !vxc_client_reached(client); i++) {
+    for (int i = 0; i < TEST_HANG_MS / 100 && !vxc_client_reached(client); i++) {
         assert_int_not_equal(vxc_client_connect(client, NULL), VXC_OK);
     }
     return vxc_client_reached(client);
@@ -99,8 +100,11 @@ static void a_name_that_nobody_knows_is_told(void **state)
     struct vxc_client *client = client_of("none.known", NULL, 100);
 
     (void)state;
-    assert_int_equal(vxc_client_connect(client, NULL), VXC_ECLOSED);
-    assert_non_null(strstr(vxc_client_message(client), "none.known"));
+    /* After a stall, a short call can time out before its first attempt completes. */
+    for (const time_t start_s = test_now_s();
+         strstr(vxc_client_message(client), "none.known") == NULL; test_check_hang(start_s)) {
+        assert_int_equal(vxc_client_connect(client, NULL), VXC_ECLOSED);
+    }
     vxc_client_free(client);
 }
 
@@ -111,6 +115,11 @@ static void a_silent_name_server_costs_no_more_than_the_timeout(void **state)
     struct vxc_reply reply;
 
     (void)state;
+    /* After a stall, a short call can time out before its first attempt completes. */
+    for (const time_t start_s = test_now_s(); strstr(vxc_client_message(client), "name") == NULL;
+         test_check_hang(start_s)) {
+        assert_int_equal(vxc_client_connect(client, NULL), VXC_ECLOSED);
+    }
     /* It never answers: all that these do is to end. */
     assert_int_equal(vxc_client_call(client, &get, &reply), VXC_ECLOSED);
     assert_non_null(strstr(reply.message, "silent.one"));
@@ -154,7 +163,7 @@ static void a_silent_server_is_left_without_a_word_that_arrives_later(void **sta
         (void)close(server); /* what other tests have left */
     }
     assert_int_equal(vxc_client_start(client), 0);
-    server = accept_one(30000);
+    server = accept_one(TEST_HANG_MS);
     assert_true(server >= 0);
     do { /* the hello, and then its end */
         got = recv(server, bytes, sizeof bytes, 0);

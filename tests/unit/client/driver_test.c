@@ -3,6 +3,7 @@
 #include "vxc/client.h"
 
 #include "lib/daemon.h"
+#include "lib/environment.h"
 
 #include <poll.h>
 #include <pthread.h>
@@ -64,13 +65,13 @@ static void heard_init(struct heard *heard)
     assert_int_equal(pthread_cond_init(&heard->changed, NULL), 0);
 }
 
-/* Waits until *count, which `heard` guards, is at least `least`; 30 s are a failure. */
+/* Waits until *count, which `heard` guards, is at least `least`; 60 s are a failure. */
 static void await(struct heard *heard, const unsigned *count, unsigned least)
 {
     struct timespec end;
 
     (void)clock_gettime(CLOCK_REALTIME, &end);
-    end.tv_sec += 30;
+    end.tv_sec += TEST_HANG_S;
     (void)pthread_mutex_lock(&heard->lock);
     while (*count < least) {
         assert_int_equal(pthread_cond_timedwait(&heard->changed, &heard->lock, &end), 0);
@@ -84,7 +85,7 @@ static struct vxc_client *client_of(struct heard *heard)
     struct vxc_client *client = NULL;
 
     options.endpoints = server.endpoint;
-    options.timeout_ms = 30000;
+    options.timeout_ms = TEST_HANG_MS;
     if (heard != NULL) {
         options.data = heard;
         options.on_notice = on_notice;
@@ -205,7 +206,7 @@ static void *acquire(void *data)
     struct vxc_reply reply;
 
     r.name = vxc_text("gate");
-    r.number = 30000;
+    r.number = TEST_HANG_MS;
     a->code = vxc_client_call(a->client, &r, &reply);
     a->found = reply.found;
     a->token = reply.token;
@@ -324,7 +325,7 @@ static void submit_add(struct counting *c)
 
     add.name = vxc_text("async");
     add.number = 1;
-    add.timeout_ms = 30000;
+    add.timeout_ms = TEST_HANG_MS;
     do { /* at most 4096 are under way */
         rc = vxc_client_submit(c->client, &add, c, on_added);
     } while (rc == VXC_EBUSY && poll(NULL, 0, 1) == 0);
@@ -339,10 +340,10 @@ static void *submit_many(void *data)
     return NULL;
 }
 
-/* Waits for a condition of another thread's, looking every millisecond, at most 30 s. */
+/* Waits for a condition of another thread's, looking every millisecond, at most 60 s. */
 static void await_count(atomic_uint *count, unsigned least)
 {
-    for (int i = 0; i < 30000 && atomic_load(count) < least; i++) {
+    for (int i = 0; i < TEST_HANG_MS && atomic_load(count) < least; i++) {
         (void)poll(NULL, 0, 1);
     }
     assert_true(atomic_load(count) >= least);
@@ -554,7 +555,7 @@ static void lose(void (*end)(struct vxc_client *other, struct vxc_client *client
         await(&heard, &heard.expired, 1);
     } else {
         while (heard.expired == 0) {
-            assert_true(vxc_client_wait(client, 30000) >= 0);
+            assert_true(vxc_client_wait(client, TEST_HANG_MS) >= 0);
         }
     }
     (void)snprintf(expected, sizeof expected, "second:%llu first:%llu ", (unsigned long long)second,
@@ -598,7 +599,7 @@ static void a_session_is_doubtful_while_the_server_is_away_and_not_when_it_is_ba
     client = client_of(&heard);
     assert_int_equal(vxc_client_start(client), 0);
     /* Long enough for a busy machine to come back in time, and no longer: we wait for its end. */
-    assert_int_equal(vxc_client_session_open(client, 4000, vxc_text("doubt")), 0);
+    assert_int_equal(vxc_client_session_open(client, 10000, vxc_text("doubt")), 0);
     (void)hold(client, "doubt");
     daemon_kill(&server);
     await(&heard, &heard.doubtful, 1);

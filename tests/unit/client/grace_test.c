@@ -4,6 +4,7 @@
 #include "vxc/client.h"
 
 #include "lib/daemon.h"
+#include "lib/environment.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -27,7 +28,7 @@ static struct vxc_client *client_with_session(void)
     struct vxc_client *client = NULL;
 
     options.endpoints = server.endpoint;
-    options.timeout_ms = 30000;
+    options.timeout_ms = TEST_HANG_MS;
     assert_int_equal(vxc_client_create(&options, &client), 0);
     assert_int_equal(vxc_client_session_open(client, LEASE_MS, vxc_text("grace")), 0);
     return client;
@@ -150,7 +151,11 @@ static void a_client_that_is_freed_leaves_the_queue(void **state)
     }
     vxc_client_free(waiter);
     assert_int_equal(canceled, 1);
-    assert_int_equal(waiting(holder, "queue"), 0);
+    /* vxc_client_free() does not wait for a slow commit. */
+    for (const time_t start_s = test_now_s(); waiting(holder, "queue") != 0;
+         test_check_hang(start_s)) {
+        (void)poll(NULL, 0, 1);
+    }
     assert_int_equal(vxc_client_session_close(holder), 0);
     vxc_client_free(holder);
 }
@@ -239,7 +244,7 @@ static void a_session_is_doubtful_once_its_grace_is_over(void **state)
 
     (void)state;
     options.endpoints = server.endpoint;
-    options.timeout_ms = 30000;
+    options.timeout_ms = TEST_HANG_MS;
     options.data = &notice;
     options.on_notice = on_notice;
     assert_int_equal(vxc_client_create(&options, &client), 0);
@@ -272,7 +277,7 @@ static void a_closing_that_is_seen_late_counts_from_its_time(void **state)
 
     (void)state;
     options.endpoints = server.endpoint;
-    options.timeout_ms = 30000;
+    options.timeout_ms = TEST_HANG_MS;
     options.data = &doubts;
     options.on_notice = on_notice_of_doubt;
     assert_int_equal(vxc_client_create(&options, &client), 0);

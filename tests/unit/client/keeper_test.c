@@ -3,13 +3,14 @@
 #include "vxc/client.h"
 
 #include "lib/daemon.h"
+#include "lib/environment.h"
 
 #include <poll.h>
 #include <pthread.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { LEASE_MS = 3000 }; /* a busy machine may keep any thread waiting for a second */
+enum { LEASE_MS = 5000 }; /* renewed after a third: survives a stall of three seconds */
 
 /* What was told, and whether it was on the thread that drives. */
 struct told {
@@ -45,7 +46,7 @@ static struct vxc_client *client_with_session(struct told *told, uint32_t lease_
 
     *told = (struct told){.driver = pthread_self()};
     options.endpoints = server.endpoint;
-    options.timeout_ms = 30000;
+    options.timeout_ms = TEST_HANG_MS;
     options.data = told;
     options.on_notice = on_notice;
     assert_int_equal(vxc_client_create(&options, &client), 0);

@@ -25,11 +25,15 @@
 
 #include "base/limits.h"
 #include "lib/caller.h"
+#include "lib/environment.h"
+#include "lib/port.h"
+#include "lib/test_clock.h"
+#include "node/node_internal.h"
 #include "wire/frame.h"
 
 #define SECRET "0123456789abcdef, and some more"
 
-enum { PATIENCE_S = 20, NODES = 2, THIRD = 3, INCARNATION = 4711 };
+enum { PATIENCE_S = TEST_HANG_S, NODES = 2, THIRD = 3, INCARNATION = 4711 };
 
 #define LIFE_OF(number) ((uint64_t)(number) << 32 | 99)
 #define LIFE            LIFE_OF(5)
@@ -39,14 +43,15 @@ enum { PATIENCE_S = 20, NODES = 2, THIRD = 3, INCARNATION = 4711 };
 struct member {
     struct vxc_node_options options;
     struct vxc_node *node;
-    char data[96];
+    char data[224];
 };
 
 static struct {
-    char root[64];
-    char secret_file[96];
+    char root[192];
+    char secret_file[224];
     char initial[200];
     uint16_t ports[THIRD];
+    int reservations[NODES];
     int third_fd; /* where the third one listens */
     struct member members[NODES];
 } world;
@@ -92,6 +97,7 @@ static int start(struct member *m, struct vxc_error *err)
     int rv = vxc_node_create(&m->options, &m->node, err);
 
     assert_int_equal(rv, 0);
+    m->node->clock = test_clock();
     rv = vxc_node_start(m->node, err);
     if (rv == 0) {
         assert_int_equal(vxc_node_spawn(m->node, err), 0);
@@ -104,21 +110,15 @@ static int start(struct member *m, struct vxc_error *err)
 
 static void choose_ports(void)
 {
-    int fds[NODES];
-
     for (int i = 0; i < NODES; i++) {
-        fds[i] = listen_somewhere(&world.ports[i]);
-    }
-    for (int i = 0; i < NODES; i++) {
-        (void)close(fds[i]);
+        world.reservations[i] = port_reserve(&world.ports[i]);
     }
     (void)snprintf(world.initial, sizeof world.initial,
                    "1=127.0.0.1:%u,2=127.0.0.1:%u,3=127.0.0.1:%u", world.ports[0], world.ports[1],
                    world.ports[2]);
 }
 
-/* Another process may have taken one of the ports meanwhile. */
-static bool start_members(int count)
+static void start_members(int count)
 {
     choose_ports();
     for (int i = 0; i < count; i++) {
@@ -139,22 +139,15 @@ static bool start_members(int count)
             m->options.election_timeout_ms = election_timeout_ms;
         }
         if (start(m, &err) != 0) {
-            assert_int_equal(err.code, VXC_EADDRINUSE);
-            while (i-- > 0) {
-                vxc_node_free(world.members[i].node);
-                world.members[i].node = NULL;
-            }
-            return false;
+            fail_msg("the node does not start: %s", err.text);
         }
     }
-    return true;
 }
 
 static void make_world(const char *secret, int count)
 {
     memset(&world, 0, sizeof world);
-    strcpy(world.root, "/tmp/vxc-cluster-XXXXXX");
-    assert_non_null(mkdtemp(world.root));
+    test_directory(world.root, sizeof world.root, "cluster");
     if (secret != NULL) {
         int fd;
 
@@ -164,17 +157,17 @@ static void make_world(const char *secret, int count)
         (void)close(fd);
     }
     world.third_fd = listen_somewhere(&world.ports[2]);
-    while (!start_members(count)) {
-        /* other ports */
-    }
+    start_members(count);
 }
 
 static void end_world(void)
 {
-    char command[128];
+    char command[256];
 
+    test_clock_resume();
     for (int i = 0; i < NODES; i++) {
         vxc_node_free(world.members[i].node);
+        (void)close(world.reservations[i]);
     }
     (void)close(world.third_fd);
     (void)snprintf(command, sizeof command, "rm -rf '%s'", world.root);
@@ -218,16 +211,51 @@ static bool has_primary(void)
     return primary() >= 0;
 }
 
-static void cluster_id(uint8_t id[16])
+/* Both nodes have the term and log of `expected`, and the primary has applied all of it. */
+static bool nodes_agree_with(const struct vxc_node_stats *expected)
 {
     static const uint8_t none[16];
-    struct vxc_node_stats stats;
+    bool applied = false;
 
-    do {
-        until(has_primary);
-        stats = stats_of(&world.members[primary()]);
-        memcpy(id, stats.cluster_id, 16);
-    } while (memcmp(id, none, 16) == 0);
+    for (int i = 0; i < NODES; i++) {
+        const struct vxc_node_stats stats = stats_of(&world.members[i]);
+
+        if (stats.term != expected->term || stats.last_index != expected->last_index ||
+            memcmp(stats.cluster_id, none, sizeof none) == 0 ||
+            strcmp(stats.role, "candidate") == 0) {
+            return false;
+        }
+        applied = applied ||
+                  (strcmp(stats.role, "primary") == 0 && stats.applied_index == stats.last_index);
+    }
+    return applied;
+}
+
+/* On success the clock stays paused, so that a stall cannot cause an election. */
+static bool is_calm(void)
+{
+    const struct vxc_node_stats before = stats_of(&world.members[0]);
+
+    if (!nodes_agree_with(&before)) {
+        return false;
+    }
+    (void)poll(NULL, 0, 300); /* longer than anything that the primary does by itself */
+    test_clock_pause();
+    for (int turn = 0; turn < 3; turn++) { /* timers that were already due fire in these turns */
+        if (!nodes_agree_with(&before)) {
+            test_clock_resume();
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Also pauses the clock: primary() remains valid afterwards. */
+static void cluster_id(uint8_t id[16])
+{
+    until(is_calm);
+    const struct vxc_node_stats stats = stats_of(&world.members[0]);
+    memcpy(id, stats.cluster_id, 16);
 }
 
 /* ---- the third one ---- */
@@ -640,7 +668,7 @@ static struct facts facts_of(int i)
 {
     struct vxc_node_stats stats = stats_of(&world.members[i]);
     struct facts f = {.term = stats.term, .last_index = stats.last_index, .role = stats.role};
-    char path[128];
+    char path[256];
     struct dirent *entry;
     DIR *folder;
 
@@ -648,7 +676,7 @@ static struct facts facts_of(int i)
     folder = opendir(path);
     assert_non_null(folder);
     while ((entry = readdir(folder)) != NULL) {
-        char file[400];
+        char file[530];
         int fd;
         ssize_t size;
 
@@ -675,23 +703,6 @@ static void expect_same(int i, const struct facts *before)
     assert_string_equal(now.role, before->role);
     assert_int_equal(now.vote_size, before->vote_size);
     assert_memory_equal(now.vote, before->vote, now.vote_size);
-}
-
-static bool is_calm(void)
-{
-    static struct facts last;
-    struct facts now;
-
-    if (primary() < 0) {
-        return false;
-    }
-    now = facts_of(primary());
-    if (now.last_index == last.last_index && now.term == last.term) {
-        return true;
-    }
-    last = now;
-    (void)poll(NULL, 0, 300); /* longer than anything that the primary does by itself */
-    return false;
 }
 
 static void put_frame(struct vxc_buffer *out, uint16_t kind, const void *payload, size_t size)
@@ -1133,10 +1144,15 @@ static void welcome(uint64_t node, struct caller *c)
     uint8_t proof[32];
     uint32_t id;
 
-    be_dialed_by(node, c, &m, &transcript);
-    challenge = challenge_of(&p, SECRET, &transcript, proof);
-    send_message(c, &challenge);
-    assert_true(caller_next(c, &m, &id));
+    for (const time_t start_s = test_now_s();; test_check_hang(start_s)) {
+        be_dialed_by(node, c, &m, &transcript);
+        challenge = challenge_of(&p, SECRET, &transcript, proof);
+        send_message(c, &challenge);
+        if (caller_next(c, &m, &id)) {
+            break;
+        }
+        caller_hang_up(c); /* this handshake timed out in the listen queue */
+    }
     assert_int_equal(m.kind, VXC_KIND_PEER_PROOF);
     send_message(c, &greeting);
     vxc_buffer_free(&transcript);
@@ -1155,10 +1171,13 @@ static void a_member_that_takes_nothing_is_left_and_dialed_anew(void **state)
     int tries = 0;
 
     (void)state;
-    election_timeout_ms = 2000; /* so that it is not TCP whose patience ends first */
+    election_timeout_ms = 20000; /* so that it is not TCP whose patience ends first */
     atomic_store(&silences, 0);
     make_world(SECRET, NODES);
-    until(has_primary);
+    for (const time_t start_s = test_now_s(); !has_primary(); test_check_hang(start_s)) {
+        test_clock_advance(100); /* shortens the wait for the first election */
+        (void)poll(NULL, 0, 10);
+    }
     node = (uint64_t)primary() + 1;
     welcome(node, &deaf);
     assert_true(caller_dial(&client, world.ports[node - 1], PATIENCE_S));
@@ -1166,7 +1185,7 @@ static void a_member_that_takes_nothing_is_left_and_dialed_anew(void **state)
     put.map_put.key = vxc_slice_of_string("k");
     put.map_put.value = vxc_slice(value, sizeof value);
     do { /* a primary is not ready at once */
-        assert_true(tries++ < 1000);
+        assert_true(tries++ < TEST_HANG_MS / 5);
         (void)poll(NULL, 0, 5);
         assert_true(caller_answer(&client, caller_post(&client, &put, false), &m));
     } while (m.kind != VXC_KIND_VALUE_REPLY);
@@ -1258,7 +1277,7 @@ static void only_a_cluster_that_misses_it_ends_a_node_alone(void **state)
     struct member *m = &world.members[0];
     struct vxc_error err = {0};
     struct person p;
-    char mark[128];
+    char mark[256];
     (void)state;
     make_world(SECRET, 0);
     start_alone(m, "1");

@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "cluster/fetch.h"
+#include "lib/environment.h"
 #include "storage/image/image.h"
 #include "storage/state/verify.h"
 
@@ -288,7 +289,7 @@ static void it_is_unpacked_while_it_arrives(void **state)
     begin(&f);
     assert_int_equal(go_on(&f, 6), VXC_FETCH_FETCHING);
     (void)snprintf(part, sizeof part, "%s/state/data.mdb.part", f.incoming);
-    for (int ms = 0; ms < 10000 && (stat(part, &status) != 0 || status.st_size == 0); ms++) {
+    for (int ms = 0; ms < TEST_HANG_MS && (stat(part, &status) != 0 || status.st_size == 0); ms++) {
         (void)poll(NULL, 0, 1);
     }
     assert_int_not_equal(status.st_size, 0);
@@ -309,7 +310,7 @@ static void what_cannot_be_unpacked_is_not_fetched_to_its_end(void **state)
     assert_int_equal(close(creat(path, 0600)), 0); /* in the way of the folder */
     begin(&f);
     assert_int_equal(go_on(&f, 4), VXC_FETCH_FETCHING);
-    for (int ms = 0; ms < 10000 && vxc_fetch_state(f.fetch) == VXC_FETCH_FETCHING; ms++) {
+    for (int ms = 0; ms < TEST_HANG_MS && vxc_fetch_state(f.fetch) == VXC_FETCH_FETCHING; ms++) {
         (void)vxc_fetch_turn(f.fetch);
         (void)poll(NULL, 0, 1);
     }

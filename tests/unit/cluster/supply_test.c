@@ -10,6 +10,8 @@
 #include "cluster/fetch.h"
 #include "cluster/supply.h"
 #include "consensus/freeze.h"
+#include "lib/environment.h"
+#include "lib/test_clock.h"
 #include "node/node_internal.h"
 #include "storage/state/verify.h"
 
@@ -28,7 +30,7 @@ struct world {
     uint64_t ahead_ms; /* of the machine's clock */
     struct vxc_supply *supply;
     struct vxc_fetch *fetch[PEERS];
-    char incoming[PEERS][100];
+    char incoming[PEERS][230];
     struct vxc_message questions[PEERS][QUEUE_MAX];
     int question_count[PEERS];
     struct parcel parcels[PEERS][QUEUE_MAX];
@@ -41,9 +43,8 @@ struct world {
 static uint64_t monotonic_ns(void *data)
 {
     const struct world *w = data;
-    const struct vxc_clock *real = vxc_clock_system();
 
-    return real->monotonic_ns(real->data) + w->ahead_ms * 1000000;
+    return test_clock_ns(NULL) + w->ahead_ms * 1000000;
 }
 
 static uint64_t wall_us(void *data)
@@ -142,10 +143,11 @@ static void make_world(struct world *w)
 {
     static int (*const senders[PEERS])(void *, uint64_t,
                                        const struct vxc_message *) = {from_first, from_second};
-    char path[100];
+    char path[230];
     struct vxc_supply_options supply = {.folder = path, .node_id = 1, .data = w, .send = to_peer};
 
     memset(w, 0, sizeof *w);
+    test_clock_resume();
     make_place(&w->place);
     start(&w->place);
     dial(&w->end, w->place.node, true);
@@ -216,7 +218,7 @@ static void turn(struct world *w)
 static void turn_until(struct world *w, size_t i, enum vxc_fetch_state state)
 {
     for (int turns = 0; vxc_fetch_state(w->fetch[i]) != state; turns++) {
-        if (turns > 20000) {
+        if (turns > TEST_HANG_MS) {
             fail_msg("state %d, \"%s\"", (int)vxc_fetch_state(w->fetch[i]),
                      vxc_fetch_error(w->fetch[i])->text);
         }
@@ -237,7 +239,7 @@ static void fetch(struct world *w, size_t i, uint64_t index)
 static void check_state(struct world *w, size_t i, uint64_t index)
 {
     struct vxc_verify_report report;
-    char path[120];
+    char path[250];
 
     (void)snprintf(path, sizeof path, "%s/state", w->incoming[i]);
     assert_int_equal(vxc_verify_state(path, &report, &w->err), 0);
@@ -253,7 +255,8 @@ static void two_peers_fetch_one_image_while_the_node_serves(void **state)
     (void)state;
     make_world(&w);
     attach(&w);
-    put_much(&w, 600); /* some 5 MB */
+    test_clock_pause(); /* a retry would name the image again */
+    put_much(&w, 600);  /* some 5 MB */
     index = applied(&w);
     fetch(&w, 0, index);
     fetch(&w, 1, 1);
@@ -293,7 +296,8 @@ static void the_log_is_held_behind_an_image_until_nobody_asks_any_more(void **st
     turn(&w);
     assert_int_equal(vxc_supply_index(w.supply), 0);
     put_much(&w, 1); /* the base moves with the next turns */
-    for (int i = 0; i < 5000 && vxc_replica_base_index(w.place.node->replica) <= index; i++) {
+    for (const time_t start_s = test_now_s();
+         vxc_replica_base_index(w.place.node->replica) <= index; test_check_hang(start_s)) {
         turn(&w);
     }
     assert_true(vxc_replica_base_index(w.place.node->replica) > index);
@@ -340,7 +344,8 @@ static void the_log_held_behind_an_image_is_bounded(void **state)
     turn_until(&w, 0, VXC_FETCH_FAILED);
     assert_int_equal(vxc_fetch_error(w.fetch[0])->code, VXC_ENOTFOUND);
     put_much(&w, 1); /* the base moves with the next turns */
-    for (int i = 0; i < 5000 && vxc_replica_base_index(w.place.node->replica) <= index; i++) {
+    for (const time_t start_s = test_now_s();
+         vxc_replica_base_index(w.place.node->replica) <= index; test_check_hang(start_s)) {
         turn(&w);
     }
     assert_true(vxc_replica_base_index(w.place.node->replica) > index);
@@ -444,7 +449,12 @@ static void senseless_questions_are_harmless(void **state)
     m.peer_image_read.size = 1 << 20;
     vxc_supply_on_message(w.supply, FIRST_PEER, &m); /* there is no image, and none of name 0 */
     fetch(&w, 0, 1);
-    turn_until(&w, 0, VXC_FETCH_CHECKING);
+    /* The check runs on another thread and can finish within the turn that starts it. */
+    for (const time_t start_s = test_now_s(); vxc_fetch_state(w.fetch[0]) != VXC_FETCH_CHECKING &&
+                                              vxc_fetch_state(w.fetch[0]) != VXC_FETCH_READY;
+         test_check_hang(start_s)) {
+        turn(&w);
+    }
     m.peer_image_read.image = 12345;
     vxc_supply_on_message(w.supply, FIRST_PEER, &m);
     for (int i = 0; i < 100; i++) { /* more than it keeps */

@@ -15,7 +15,7 @@
 static const uint8_t CLUSTER[16] = {7};
 
 struct world {
-    char folder[64];
+    char folder[192];
     struct vxc_store *store;
     struct vxc_log *log;
     uint64_t next; /* index of the next entry */
@@ -27,10 +27,10 @@ static int set_up(void **state)
     const struct vxc_log_options log_options = {.io = VXC_LOG_IO_THREAD, .node_id = 1};
     const char *folder = getenv("TMPDIR");
     static struct world w;
-    char path[80];
+    char path[208];
 
     w = (struct world){.next = 1};
-    (void)snprintf(w.folder, sizeof w.folder, "%.40s/catch-up.XXXXXX",
+    (void)snprintf(w.folder, sizeof w.folder, "%s/catch-up.XXXXXX",
                    folder == NULL ? "/tmp" : folder);
     assert_non_null(mkdtemp(w.folder));
     (void)snprintf(path, sizeof path, "%s/state", w.folder);
@@ -44,7 +44,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     struct world *w = *state;
-    char command[100];
+    char command[230];
 
     vxc_store_close(w->store);
     vxc_log_close(w->log);

@@ -25,7 +25,7 @@ struct fixture_event {
 };
 
 struct fixture {
-    char folder[64];
+    char folder[192];
     struct vxc_store *store;
     struct vxc_table *table;
     struct vxc_fsm *fsm;

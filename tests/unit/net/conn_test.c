@@ -306,6 +306,9 @@ static void *client_crowd(void *data)
     }
     send_all(fds[0], out.data, out.size, out.size);
     read_replies(fds[0], 1); /* the first ones are served */
+    for (int i = 3; i < 8; i++) {
+        read_replies(fds[i], 1); /* wait for the refusal before freeing a slot */
+    }
     for (int i = 7; i >= 0; i--) {
         close(fds[i]);
     }

@@ -14,7 +14,10 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
 #include "lib/failing_heap.h"
+#include "lib/names.h"
+#include "lib/port.h"
 
 /* One side of a connection, and what it saw. */
 struct side {
@@ -105,7 +108,7 @@ static void begin(struct world *w)
     assert_int_equal(vxc_listener_open(w->loop, &options, &w->listener, NULL), 0);
     (void)snprintf(w->address, sizeof w->address, "127.0.0.1:%u", vxc_listener_port(w->listener));
     vxc_loop_on_turn(w->loop, on_turn, w);
-    assert_int_equal(vxc_loop_every(w->loop, 20000, give_up, w), 0);
+    assert_int_equal(vxc_loop_every(w->loop, TEST_HANG_MS, give_up, w), 0);
 }
 
 static void until(struct world *w, bool (*is_done)(struct world *w))
@@ -185,7 +188,7 @@ static void a_dialed_connection_is_as_any_other(void **state)
     assert_int_equal(w.dialed.closes, 1);
 }
 
-/* Where "localhost" is ::1 first, that address fails and the next one is tried. */
+/* The first address of the name refuses the connection, so the second is tried. */
 static void a_name_is_looked_up(void **state)
 {
     struct world w = {0};
@@ -193,7 +196,7 @@ static void a_name_is_looked_up(void **state)
 
     (void)state;
     begin(&w);
-    (void)snprintf(address, sizeof address, "localhost:%u", vxc_listener_port(w.listener));
+    (void)snprintf(address, sizeof address, "two.invalid:%u", vxc_listener_port(w.listener));
     dial(&w, address);
     frames_go_both_ways(&w);
     end(&w);
@@ -204,7 +207,7 @@ static void a_name_that_is_none_fails_once(void **state)
     struct world w = {0};
     (void)state;
     begin(&w);
-    dial(&w, "no-such-host.invalid:7400");
+    dial(&w, "none.invalid:7400");
     until(&w, dialed_is_closed);
     assert_int_equal(w.dialed.closes, 1);
     assert_int_equal(w.dialed.opens, 0);
@@ -220,13 +223,11 @@ static void a_port_where_nobody_listens_fails_once(void **state)
     (void)state;
     for (int i = 0; i < 2; i++) {
         struct world w = {0};
-        struct world other = {0};
+        uint16_t port;
+        const int reservation = port_reserve(&port);
         char address[64];
 
-        begin(&other); /* for a port that is free again */
-        (void)snprintf(address, sizeof address, "%s:%u", hosts[i],
-                       vxc_listener_port(other.listener));
-        end(&other);
+        (void)snprintf(address, sizeof address, "%s:%u", hosts[i], port);
         begin(&w);
         dial(&w, address);
         until(&w, dialed_is_closed);
@@ -234,6 +235,7 @@ static void a_port_where_nobody_listens_fails_once(void **state)
         assert_int_equal(w.dialed.close_code, VXC_ECLOSED);
         assert_non_null(strstr(w.dialed.reason, "cannot connect"));
         end(&w);
+        (void)close(reservation);
         assert_int_equal(w.dialed.closes, 1);
     }
 }
@@ -260,7 +262,7 @@ static void a_connection_that_is_cut_before_it_is_there_ends_once(void **state)
 
 static void closing_the_listener_ends_what_it_dials_once(void **state)
 {
-    static const char *const hosts[] = {"127.0.0.1", "localhost", "no-such-host.invalid"};
+    static const char *const hosts[] = {"127.0.0.1", "localhost", "none.invalid"};
 
     (void)state;
     for (int i = 0; i < 3; i++) {
@@ -461,5 +463,6 @@ int main(void)
         cmocka_unit_test(an_heir_says_how_large_a_frame_may_be),
         cmocka_unit_test(clients_that_are_not_admitted_do_not_stop_who_was_dialed),
     };
+    atomic_store(&names_are_known, true);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 struct seen {
     struct vxc_loop *loop;
     int descriptor;
@@ -164,12 +166,12 @@ static void a_loop_of_somebody_elses_knows_when_to_dispatch(void **state)
     assert_int_equal(vxc_loop_timeout_ms(s.loop), -1);
     assert_int_equal(poll(&fd, 1, 0), 0);
     assert_int_equal(write(s.descriptor, &one, sizeof one), sizeof one);
-    assert_int_equal(poll(&fd, 1, 10000), 1);
+    assert_int_equal(poll(&fd, 1, TEST_HANG_MS), 1);
     vxc_loop_dispatch(s.loop);
     assert_int_equal(s.readable, 1);
     assert_int_equal(poll(&fd, 1, 0), 0);
     vxc_loop_wake(s.loop);
-    assert_int_equal(poll(&fd, 1, 10000), 1);
+    assert_int_equal(poll(&fd, 1, TEST_HANG_MS), 1);
     vxc_loop_free(s.loop);
     close(s.descriptor);
 }

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "lib/environment.h"
+
 static void ask_all(struct vxc_node *node)
 {
     struct vxc_request put = vxc_request(VXC_CALL_MAP_PUT);
@@ -16,6 +18,7 @@ static void ask_all(struct vxc_node *node)
     put.name = get.name = scan.name = vxc_text("greetings");
     put.key = get.key = vxc_text("hello");
     put.value = vxc_text("world");
+    put.timeout_ms = get.timeout_ms = scan.timeout_ms = TEST_HANG_MS;
     assert_int_equal(vxc_node_call(node, &put, NULL), 0);
     assert_int_equal(vxc_node_call(node, &get, &reply), 0);
     assert_true(reply.found);

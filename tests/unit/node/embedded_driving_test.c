@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "lib/test_clock.h"
+
 /* ---- the ways to drive a node ---- */
 
 static void a_node_in_the_callers_loop_answers_when_it_is_dispatched(void **state)
@@ -91,7 +93,7 @@ static void a_clean_stop_is_told_at_the_next_start(void **state)
 
 static void a_node_that_listens_nowhere_leaves_no_endpoint(void **state)
 {
-    char path[100];
+    char path[230];
     struct place p;
 
     (void)state;
@@ -115,7 +117,9 @@ static void a_silent_session_is_cleaned_away_and_told_once(void **state)
 
     (void)state;
     make_place(&p);
+    p.clock = test_clock();
     start(&p);
+    test_clock_pause();
     dial(&e, p.node, true);
     assert_true(open_session(&e, 200) > 0);
     m.lock_acquire.lock = vxc_slice_of_string("l");
@@ -124,10 +128,12 @@ static void a_silent_session_is_cleaned_away_and_told_once(void **state)
     assert_int_equal(vxc_node_process_timeouts(p.node), 0);
     hang_up(&e);
     assert_int_equal(stats_of(p.node).sessions, 1); /* it lives without its connection */
+    test_clock_resume();
     while (stats_of(p.node).sessions > 0) {
         cleaned += vxc_node_process_timeouts(p.node);
         drive(p.node);
     }
+    cleaned += vxc_node_process_timeouts(p.node); /* it may have expired in the last turn */
     assert_int_equal(cleaned, 1);
     assert_int_equal(vxc_node_process_timeouts(p.node), 0);
     assert_int_equal(stats_of(p.node).locks_held, 0);
@@ -256,7 +262,7 @@ static void all_memory_comes_from_the_callers_allocator_and_goes_back(void **sta
     const struct vxc_allocator allocator = {
         .malloc = counted_malloc, .realloc = counted_realloc, .free = counted_free};
     struct vxc_error err = {0};
-    char path[100];
+    char path[230];
     struct place p;
     struct end e;
 

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/environment.h"
+#include "node/node_internal.h"
 #include "wire/frame.h"
-
-enum { PATIENCE_S = 30 };
 
 static void count_line(void *data, enum vxc_log_level level, const char *line)
 {
@@ -22,8 +22,7 @@ static void count_line(void *data, enum vxc_log_level level, const char *line)
 void make_place(struct place *p)
 {
     memset(p, 0, sizeof *p);
-    strcpy(p->root, "/tmp/vxc-embedded-XXXXXX");
-    assert_non_null(mkdtemp(p->root));
+    test_directory(p->root, sizeof p->root, "embedded");
     (void)snprintf(p->data, sizeof p->data, "%s/d", p->root);
     p->options = vxc_node_options();
     p->options.data = p->data;
@@ -37,6 +36,9 @@ void start(struct place *p)
     struct vxc_error err = {0};
 
     assert_int_equal(vxc_node_create(&p->options, &p->node, &err), 0);
+    if (p->clock != NULL) {
+        p->node->clock = p->clock;
+    }
     if (vxc_node_start(p->node, &err) != 0) {
         fail_msg("the node does not start: %s", err.text);
     }
@@ -50,9 +52,9 @@ void spawn(struct place *p)
 
 void remove_folder(const char *path)
 {
-    char command[128];
+    char command[256];
 
-    (void)snprintf(command, sizeof command, "rm -rf '%.100s'", path);
+    (void)snprintf(command, sizeof command, "rm -rf '%.230s'", path);
     assert_int_equal(system(command), 0);
 }
 
@@ -116,7 +118,7 @@ void wait_for(struct end *e, size_t frames, bool ended)
     struct timespec until;
 
     clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += PATIENCE_S;
+    until.tv_sec += TEST_HANG_S;
     while ((ended || e->frames < frames) && e->closes == 0) {
         if (e->driven != NULL) {
             pthread_mutex_unlock(&e->lock);

@@ -20,8 +20,9 @@
 /* ---- a node and where it lives ---- */
 
 struct place {
-    char root[64];
-    char data[80];
+    char root[192];
+    char data[208];
+    const struct vxc_clock *clock; /* NULL = the system clock */
     struct vxc_node_options options;
     struct vxc_node *node;
     atomic_int lines; /* that the sink received */

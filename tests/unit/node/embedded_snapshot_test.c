@@ -11,7 +11,7 @@ static void restore(const struct place *from, const char *name, struct place *to
     struct vxc_restore_options options = vxc_restore_options();
     struct vxc_restore_report report;
     struct vxc_error err = {0};
-    char path[100];
+    char path[230];
 
     make_place(to);
     (void)snprintf(path, sizeof path, "%s/%s", from->root, name);
@@ -28,7 +28,7 @@ static void a_snapshot_is_saved_while_the_node_serves_and_restored(void **state)
 {
     struct vxc_snapshot_info info;
     struct vxc_error err = {0};
-    char path[100];
+    char path[230];
     struct place p;
     struct place q;
     struct end e;
@@ -106,7 +106,7 @@ static void a_snapshot_tells_its_end_from_the_drivers_thread(void **state)
 {
     struct outcome first = {0};
     struct outcome second = {0};
-    char path[100];
+    char path[230];
     struct place p;
 
     (void)state;
@@ -153,8 +153,8 @@ static void a_restore_needs_a_whole_file_and_an_empty_folder(void **state)
 {
     struct vxc_restore_options options = vxc_restore_options();
     struct vxc_error err = {0};
-    char path[100];
-    char fresh[100];
+    char path[230];
+    char fresh[230];
     FILE *file;
     struct place p;
 
@@ -177,7 +177,9 @@ static void a_restore_needs_a_whole_file_and_an_empty_folder(void **state)
     file = fopen(path, "r+b");
     assert_non_null(file);
     assert_int_equal(fseek(file, -40, SEEK_END), 0);
-    assert_int_equal(fputc(0x5a, file), 0x5a);
+    const int damaged = fgetc(file) ^ 0x5a;
+    assert_int_equal(fseek(file, -40, SEEK_END), 0);
+    assert_int_equal(fputc(damaged, file), damaged);
     assert_int_equal(fclose(file), 0);
     options.path = path;
     assert_int_equal(vxc_node_restore(&options, NULL, &err), VXC_ECORRUPT);

@@ -15,12 +15,15 @@
 
 #include "fsm/fsm.h"
 #include "lib/caller.h"
+#include "lib/environment.h"
+#include "lib/test_clock.h"
+#include "node/node_internal.h"
 #include "storage/image/image.h"
 #include "wire/message.h"
 
 struct server {
-    char root[64];
-    char data[80];
+    char root[192];
+    char data[208];
     struct vxc_node_options options;
     struct vxc_node *node;
     uint16_t port;
@@ -40,6 +43,7 @@ static void start(struct server *s)
     struct vxc_error err = {0};
 
     assert_int_equal(vxc_node_create(&s->options, &s->node, &err), 0);
+    s->node->clock = test_clock();
     if (vxc_node_start(s->node, &err) != 0) {
         fail_msg("the node does not start: %s", err.text);
     }
@@ -56,8 +60,7 @@ static void stop(struct server *s)
 static void make(struct server *s)
 {
     memset(s, 0, sizeof *s);
-    strcpy(s->root, "/tmp/vxc-node-XXXXXX");
-    assert_non_null(mkdtemp(s->root));
+    test_directory(s->root, sizeof s->root, "node");
     (void)snprintf(s->data, sizeof s->data, "%s/d", s->root);
     s->options = vxc_node_options();
     s->options.data = s->data;
@@ -69,7 +72,7 @@ static void make(struct server *s)
 
 static void unmake(struct server *s)
 {
-    char command[128];
+    char command[256];
 
     if (s->node != NULL) {
         stop(s);
@@ -82,7 +85,7 @@ static void unmake(struct server *s)
 
 static void dial(struct caller *c, const struct server *s)
 {
-    assert_true(caller_dial(c, s->port, 20));
+    assert_true(caller_dial(c, s->port, TEST_HANG_S));
 }
 
 static void hang_up(struct caller *c)
@@ -252,12 +255,14 @@ static void a_silent_session_ends_and_its_lock_goes_to_the_next(void **state)
 
     (void)state;
     make(&s);
+    test_clock_pause();
     dial(&silent, &s);
     dial(&waiting, &s);
     open_session(&silent, 200, &m);
     open_session(&waiting, 60000, &m);
     assert_true(acquire(&silent, -1, &first));
     assert_false(acquire(&waiting, -1, &none));
+    test_clock_resume();
     assert_true(next(&waiting, &m, &id)); /* nothing else comes before the grant */
     assert_int_equal(m.kind, VXC_KIND_EVENT_LOCK);
     assert_int_equal(m.event_lock.type, VXC_EVENT_LOCK_GRANTED);
@@ -280,30 +285,27 @@ static void frames_of_any_kind_keep_a_session_alive(void **state)
 
     (void)state;
     make(&s);
+    test_clock_pause();
     dial(&c, &s);
     dial(&other, &s);
     open_session(&c, 200, &m);
     assert_true(acquire(&c, -1, &token));
     open_session(&other, 60000, &m);
-    for (int i = 0; i < 3; i++) { /* three times as long as its timeout, by the waits of another */
+    for (int i = 0; i < 3; i++) { /* each round outlasts the session timeout */
         struct vxc_message reply;
         uint32_t id;
-        bool over = false;
 
-        m = message(VXC_KIND_LOCK_ACQUIRE);
-        m.lock_acquire.lock = text("l");
-        m.lock_acquire.wait_ms = 200;
-        (void)post(&other, &m, true);
-        while (!over) {
+        assert_false(acquire(&other, 200, &none));
+        for (int step = 0; step < 10; step++) {
+            test_clock_advance(50);
             ping(&c);
-            if (recv(other.fd, &id, 1, MSG_PEEK | MSG_DONTWAIT) == 1) {
-                assert_true(next(&other, &reply, &id));
-                over = reply.kind == VXC_KIND_EVENT_LOCK;
-                assert_true(!over || reply.event_lock.type == VXC_EVENT_LOCK_TIMEOUT);
-            }
         }
+        assert_true(next(&other, &reply, &id));
+        assert_int_equal(reply.kind, VXC_KIND_EVENT_LOCK);
+        assert_int_equal(reply.event_lock.type, VXC_EVENT_LOCK_TIMEOUT);
     }
     assert_false(acquire(&other, 0, &none));
+    test_clock_resume();
     hang_up(&c);
     hang_up(&other);
     unmake(&s);
@@ -328,6 +330,7 @@ static void a_client_that_takes_nothing_any_more_is_silent_too(void **state)
     assert_non_null(value);
     memset(value, 'v', VALUE - 1);
     make(&s);
+    test_clock_pause();
     dial(&stopped, &s);
     dial(&waiting, &s);
     dial(&writer, &s);
@@ -343,6 +346,7 @@ static void a_client_that_takes_nothing_any_more_is_silent_too(void **state)
         put(&writer, "k", value);
     }
     free(value);
+    test_clock_resume();
     assert_true(next(&waiting, &m, &id)); /* nothing else comes before the grant */
     assert_int_equal(m.kind, VXC_KIND_EVENT_LOCK);
     assert_int_equal(m.event_lock.type, VXC_EVENT_LOCK_GRANTED);
@@ -401,6 +405,7 @@ static void a_legacy_node_is_one_node_on_two_connections(void **state)
 
     (void)state;
     make(&s);
+    test_clock_pause();
     dial(&a, &s);
     dial(&b, &s);
     dial(&watcher, &s);
@@ -411,6 +416,7 @@ static void a_legacy_node_is_one_node_on_two_connections(void **state)
     ping(&b); /* one of them is enough to live on */
     assert_true(status_says(&watcher, "\"legacy\":1"));
     hang_up(&b);
+    test_clock_resume();
     while (!status_says(&watcher, "\"legacy\":0")) {
         ping(&watcher); /* TIMEOUT + PING_INTERVAL after the last was heard */
     }
@@ -452,7 +458,7 @@ static void a_busy_port_and_a_foreign_directory_are_refused(void **state)
 {
     struct server s;
     struct vxc_node_options other;
-    char data[80];
+    char data[208];
     struct vxc_node *node;
     struct vxc_error err = {0};
 
@@ -553,7 +559,7 @@ static void a_snapshot_holds_what_was_acknowledged(void **state)
     struct vxc_message info;
     struct vxc_image_info image;
     struct vxc_error err = {0};
-    char path[128];
+    char path[256];
 
     (void)state;
     make(&s);

@@ -15,10 +15,12 @@
 #include <cmocka.h>
 
 #include "lib/caller.h"
+#include "lib/environment.h"
 #include "lib/failing_heap.h"
+#include "lib/port.h"
 #include "storage/image/image.h"
 
-enum { KEYS = 4, PATIENCE_S = 5 };
+enum { KEYS = 4 };
 
 /* What was acknowledged, and must be there after a restart. */
 struct promises {
@@ -32,8 +34,8 @@ struct promises {
 };
 
 struct world {
-    char root[64];
-    char data[80];
+    char root[192];
+    char data[208];
     struct vxc_node_options options;
     int port[2]; /* a pipe: the child tells its port */
     struct caller caller;
@@ -101,7 +103,7 @@ static void redial(struct world *w)
 {
     assert_false(w->caller.timed_out); /* a request is answered, or its connection is cut */
     caller_hang_up(&w->caller);
-    w->gone = !caller_dial(&w->caller, w->at, PATIENCE_S);
+    w->gone = !caller_dial(&w->caller, w->at, TEST_HANG_S);
 }
 
 /* True when the reply came and is no error. */
@@ -339,7 +341,7 @@ static void talk(void *data, pid_t child)
 
     (void)close(w->port[1]);
     if (read(w->port[0], &w->at, sizeof w->at) == (ssize_t)sizeof w->at) {
-        w->gone = !caller_dial(&w->caller, w->at, PATIENCE_S);
+        w->gone = !caller_dial(&w->caller, w->at, TEST_HANG_S);
         if (w->every_kind) {
             ask_every_kind(w);
         } else {
@@ -413,7 +415,7 @@ static void look_for_promises(struct world *w)
 
 static void remove_data(struct world *w)
 {
-    char command[128];
+    char command[256];
 
     (void)snprintf(command, sizeof command, "rm -rf '%s/d'", w->root);
     assert_int_equal(system(command), 0);
@@ -431,7 +433,7 @@ static void check(void *data)
     }
     w->at = (uint16_t)atoi(strrchr(vxc_node_address(node), ':') + 1);
     assert_int_equal(vxc_node_spawn(node, &err), 0);
-    assert_true(caller_dial(&w->caller, w->at, PATIENCE_S));
+    assert_true(caller_dial(&w->caller, w->at, TEST_HANG_S));
     w->gone = false;
     look_for_promises(w);
     caller_hang_up(&w->caller);
@@ -453,8 +455,7 @@ static void prepare(void *data)
 static void make(struct world *w)
 {
     memset(w, 0, sizeof *w);
-    strcpy(w->root, "/tmp/vxc-memory-XXXXXX");
-    assert_non_null(mkdtemp(w->root));
+    test_directory(w->root, sizeof w->root, "memory");
     (void)snprintf(w->data, sizeof w->data, "%s/d", w->root);
     w->options = vxc_node_options();
     w->options.data = w->data;
@@ -465,8 +466,12 @@ static void sweep(struct world *w)
 {
     const struct failing_heap_story story = {
         .data = w, .prepare = prepare, .run = live, .talk = talk, .check = check, .may_end = true};
+    /* A redial after the node has exited must not reach another test's server. */
+    const int reservation = port_reserve(&w->at);
 
+    w->options.port = w->at;
     failing_heap_sweep(&story);
+    (void)close(reservation);
     assert_int_equal(rmdir(w->root), 0);
 }
 

@@ -18,8 +18,8 @@ enum { NODES = 3 };
 
 struct world {
     struct place p; /* its node made the snapshots */
-    char snapshot[100];
-    char later[100]; /* another one, of a later index */
+    char snapshot[230];
+    char later[230]; /* another one, of a later index */
     uint64_t token;  /* a fencing token that was given after the snapshot */
 };
 
@@ -81,16 +81,16 @@ static int tear_down(void **state)
 
 /* ---- restoring ---- */
 
-static void path_of(const struct world *w, uint64_t id, char out[100])
+static void path_of(const struct world *w, uint64_t id, char out[230])
 {
-    (void)snprintf(out, 100, "%s/r%u", w->p.root, (unsigned)id);
+    (void)snprintf(out, 230, "%s/r%u", w->p.root, (unsigned)id);
 }
 
 static int restore(const struct world *w, const char *snapshot, uint64_t id, const char *list,
                    struct vxc_restore_report *report, struct vxc_error *err)
 {
     struct vxc_restore_options options = vxc_restore_options();
-    char data[100];
+    char data[230];
 
     path_of(w, id, data);
     options.path = snapshot;
@@ -114,7 +114,7 @@ static struct vxc_restore_report restored(const struct world *w, const char *sna
 
 static void forget(const struct world *w, uint64_t id)
 {
-    char data[100];
+    char data[230];
 
     path_of(w, id, data);
     remove_folder(data);
@@ -141,7 +141,7 @@ static void look_at_state(const char *data, struct beginning *b)
     struct vxc_store *store;
     struct vxc_table *table;
     struct vxc_fsm *fsm;
-    char path[120];
+    char path[250];
 
     (void)snprintf(path, sizeof path, "%s/state", data);
     assert_int_equal(vxc_store_open(path, &options, &store, &err), 0);
@@ -167,7 +167,7 @@ static struct beginning look_at(const struct world *w, uint64_t id)
     struct vxc_error err = {0};
     struct vxc_vote_file *vote;
     struct vxc_log *log;
-    char data[100], path[120];
+    char data[230], path[250];
 
     path_of(w, id, data);
     look_at_state(data, &b);
@@ -296,7 +296,7 @@ static void a_list_that_is_wrong_makes_nothing(void **state)
 {
     struct world *w = *state;
     struct vxc_error err = {0};
-    char data[100];
+    char data[230];
 
     path_of(w, 4, data);
     assert_int_equal(restore(w, w->snapshot, 4, LIST, NULL, &err), VXC_EINVAL);
@@ -313,7 +313,7 @@ static void shorter_options_make_a_node_alone(void **state)
     struct world *w = *state;
     struct vxc_restore_options options = vxc_restore_options();
     struct beginning b;
-    char data[100];
+    char data[230];
 
     path_of(w, 9, data);
     options.struct_size = offsetof(struct vxc_restore_options, initial_cluster);

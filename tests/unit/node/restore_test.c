@@ -11,8 +11,8 @@
 
 struct world {
     struct place p; /* its node made the snapshot */
-    char snapshot[100];
-    char target[100];
+    char snapshot[230];
+    char target[230];
     bool taken; /* the target is there beforehand, and empty */
 };
 
@@ -56,7 +56,7 @@ static void start_restored(struct world *w)
 static void check_target(void *data)
 {
     struct world *w = data;
-    char node[110];
+    char node[240];
 
     (void)snprintf(node, sizeof node, "%s/node", w->target);
     if (access(node, F_OK) == 0) {

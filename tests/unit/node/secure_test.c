@@ -1,6 +1,7 @@
 /* A node and a client in one program that talk TLS, also when memory runs out meanwhile. */
 #include "unit/tls/folder.h"
 
+#include "lib/environment.h"
 #include "lib/failing_heap.h"
 #include "vxc/client.h"
 #include "vxc/node.h"
@@ -9,9 +10,9 @@ enum { TIMEOUT_MS = 2000, BIG = 300000 };
 
 struct world {
     struct folder folder;
-    char data[80];
-    char certificates[80];
-    char own[80];
+    char data[208];
+    char certificates[208];
+    char own[208];
 };
 
 static struct world world;
@@ -54,13 +55,13 @@ static int start(struct vxc_node **node, struct vxc_error *err)
 }
 
 static int connect_to(const struct vxc_node *node, const char *folder, const char *name,
-                      struct vxc_client **client)
+                      uint64_t timeout_ms, struct vxc_client **client)
 {
     struct vxc_client_options options = vxc_client_options();
     int rv;
 
     options.endpoints = vxc_node_address(node);
-    options.timeout_ms = TIMEOUT_MS;
+    options.timeout_ms = timeout_ms;
     rv = vxc_client_create(&options, client);
     return rv != 0 ? rv : vxc_client_use_tls(*client, folder, name);
 }
@@ -93,18 +94,23 @@ static void a_program_has_both(void **state)
 
     (void)state;
     assert_int_equal(start(&node, &err), 0);
-    assert_int_equal(connect_to(node, world.own, NULL, &client), 0);
+    assert_int_equal(connect_to(node, world.own, NULL, TEST_HANG_MS, &client), 0);
     assert_int_equal(put_and_get(client), 0);
     assert_true(vxc_node_reload(node));
     assert_int_equal(put_and_get(client), 0);
     vxc_client_free(client);
 
-    assert_int_equal(connect_to(node, world.own, "shop", &client), 0);
-    assert_int_equal(put_and_get(client), VXC_ECLOSED);
-    assert_non_null(strstr(vxc_client_message(client), "is not for shop"));
+    assert_int_equal(connect_to(node, world.own, "shop", TIMEOUT_MS, &client), 0);
+    int rv = 0;
+    for (const time_t start_s = test_now_s();
+         strstr(vxc_client_message(client), "is not for shop") == NULL; test_check_hang(start_s)) {
+        rv = put_and_get(client); /* can time out before the handshake fails */
+        assert_int_not_equal(rv, 0);
+    }
+    assert_int_equal(rv, VXC_ECLOSED);
     vxc_client_free(client);
 
-    assert_int_equal(connect_to(node, world.data, NULL, &client), VXC_EINVAL);
+    assert_int_equal(connect_to(node, world.data, NULL, TEST_HANG_MS, &client), VXC_EINVAL);
     assert_non_null(strstr(vxc_client_message(client), "ca.crt"));
     vxc_client_free(client);
     vxc_node_free(node);
@@ -134,8 +140,13 @@ static int live(void *data)
     int rv = start(&node, &err);
 
     (void)data;
-    rv = rv != 0 ? rv : connect_to(node, world.own, NULL, &client);
+    rv = rv != 0 ? rv : connect_to(node, world.own, NULL, TIMEOUT_MS, &client);
     rv = rv != 0 ? rv : put_and_get(client);
+    /* The timeout is short because many runs wait for it. Retry if no allocation has failed. */
+    while (client != NULL && failing_heap_failures() == 0 &&
+           (rv == VXC_ETIMEOUT || rv == VXC_EUNKNOWN || rv == VXC_ECLOSED)) {
+        rv = put_and_get(client);
+    }
     vxc_client_free(client);
     vxc_node_free(node);
     return rv;

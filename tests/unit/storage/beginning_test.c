@@ -24,12 +24,12 @@ static const uint8_t ENTRY[20] = {1, 2, 3, 4};
 
 /* A folder with the data directories of restored nodes beside each other. */
 struct place {
-    char root[64];
+    char root[192];
 };
 
-static void path_of(const struct place *p, const char *data, const char *name, char out[200])
+static void path_of(const struct place *p, const char *data, const char *name, char out[330])
 {
-    (void)snprintf(out, 200, "%s/%s%s", p->root, data, name);
+    (void)snprintf(out, 330, "%s/%s%s", p->root, data, name);
 }
 
 static struct vxc_log *open_log(const struct place *p, const char *data)
@@ -37,7 +37,7 @@ static struct vxc_log *open_log(const struct place *p, const char *data)
     const struct vxc_log_options options = {.io = VXC_LOG_IO_THREAD, .node_id = NODE};
     struct vxc_error err = {0};
     struct vxc_log *log;
-    char path[200];
+    char path[330];
 
     path_of(p, data, "/log", path);
     if (vxc_log_open(path, &options, &log, &err) != 0) {
@@ -50,7 +50,7 @@ static void vote(const struct place *p, const char *data, uint64_t term)
 {
     struct vxc_vote vote;
     struct vxc_vote_file *file;
-    char path[200];
+    char path[330];
 
     path_of(p, data, "/vote", path);
     assert_int_equal(vxc_vote_open(path, 1, NODE, &file, &vote, NULL), 0);
@@ -71,7 +71,7 @@ static uint64_t restore(const struct place *p, const char *data, uint64_t known)
     const struct vxc_log_base base = {
         .index = BASE, .term = TERM, .configuration = vxc_slice_of_string("members")};
     struct vxc_log *log;
-    char path[200];
+    char path[330];
 
     path_of(p, data, "", path);
     assert_int_equal(mkdir(path, 0700), 0);
@@ -105,7 +105,7 @@ static uint64_t token_of(const struct place *p, const char *data)
 static void start(const struct place *p, const char *data)
 {
     struct vxc_error err = {0};
-    char path[200];
+    char path[330];
 
     path_of(p, data, "", path);
     if (vxc_beginning_start(path, NODE, &err) != 0) {
@@ -118,8 +118,7 @@ static int set_up(void **state)
     static struct place p;
     const char *folder = getenv("TMPDIR");
 
-    (void)snprintf(p.root, sizeof p.root, "%.40s/beginning.XXXXXX",
-                   folder == NULL ? "/tmp" : folder);
+    (void)snprintf(p.root, sizeof p.root, "%s/beginning.XXXXXX", folder == NULL ? "/tmp" : folder);
     *state = &p;
     return mkdtemp(p.root) == NULL ? -1 : 0;
 }
@@ -127,7 +126,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     const struct place *p = *state;
-    char command[100];
+    char command[230];
 
     (void)snprintf(command, sizeof command, "rm -rf '%s'", p->root);
     return system(command);
@@ -263,7 +262,7 @@ static void a_record_that_cannot_be_read_is_none(void **state)
 {
     const struct place *p = *state;
     const uint64_t restored = restore(p, "a", 0);
-    char path[200];
+    char path[330];
     int fd;
 
     path_of(p, "a", "/" VXC_BEGINNING_FILE, path);

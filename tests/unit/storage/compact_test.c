@@ -12,6 +12,8 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include "lib/environment.h"
+
 #define BEGIN_WITH_MADE "rm -rf $STATE && cp -r $MADE $STATE"
 
 enum {
@@ -152,7 +154,8 @@ static void collect_until_smaller(struct fixture *f)
     struct pollfd ready = {.fd = vxc_store_fd(f->store), .events = POLLIN};
     struct vxc_store_stats stats = {0};
 
-    for (int i = 0; i < 1000 && stats.compactions_total == 0; i++) {
+    for (const time_t start_s = test_now_s(); stats.compactions_total == 0;
+         test_check_hang(start_s)) {
         (void)poll(&ready, 1, 20);
         (void)vxc_store_collect(f->store);
         vxc_store_stats(f->store, &stats);

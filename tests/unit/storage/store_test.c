@@ -9,6 +9,8 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include "lib/environment.h"
+
 struct fixture {
     char *folder;
     char path[4200];
@@ -537,7 +539,7 @@ static void a_reader_in_another_process_sees_the_state_and_is_named_when_it_pins
  * pages are never used again, and the file grows. */
 static void a_killed_reader_pins_nothing_while_there_are_commits(void **state)
 {
-    const time_t end = time(NULL) + 30;
+    const time_t end = time(NULL) + TEST_HANG_S;
     struct vxc_store_stats stats;
     struct changes c = {0};
     struct fixture f;
@@ -587,7 +589,7 @@ static void a_killed_reader_pins_nothing_while_there_are_commits(void **state)
 
 static void wait_for_renewal(struct fixture *f, uint64_t count)
 {
-    const time_t end = time(NULL) + 60;
+    const time_t end = time(NULL) + TEST_HANG_S;
     struct vxc_store_stats stats;
 
     do {

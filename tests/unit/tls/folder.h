@@ -14,17 +14,18 @@
 
 #include <cmocka.h>
 
+#include "lib/environment.h"
+
 struct folder {
-    char path[64];
-    char text[128]; /* of the last folder_at() */
+    char path[192];
+    char text[256]; /* of the last folder_at() */
 };
 
 static inline void folder_make(struct folder *f)
 {
     struct vxc_error err = {0};
 
-    (void)snprintf(f->path, sizeof f->path, "/tmp/vxc-tls-XXXXXX");
-    assert_non_null(mkdtemp(f->path));
+    test_directory(f->path, sizeof f->path, "tls");
     assert_int_equal(vxc_tls_authority_create(f->path, 30, &err), 0);
 }
 
