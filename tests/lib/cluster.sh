@@ -85,9 +85,14 @@ members_begin() {
     members_elect || give_up "a new cluster elects a primary"
 }
 
-# member_value ID FIELD: of what it says of itself.
+# member_value ID FIELD: from its own status. Retries timeouts for as long as the member runs.
 member_value() {
-    vxc -e "127.0.0.1:${member_ports[$1]}" --timeout 2s status -o json 2>/dev/null | jq -r ".$2"
+    local deadline=$((SECONDS + hang_seconds)) json
+    until json=$(vxc -e "127.0.0.1:${member_ports[$1]}" --timeout 2s status -o json 2>/dev/null); do
+        case $? in 3 | 124) ;; *) break ;; esac
+        if [ -n "$json" ] || [ "$SECONDS" -ge "$deadline" ] || ! member_is_up "$1"; then break; fi
+    done
+    [ -n "$json" ] && jq -r ".$2" <<<"$json"
 }
 
 # Looks for the primary that knows that it is one; its id is in `primary`.

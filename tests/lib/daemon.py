@@ -127,6 +127,13 @@ atexit.register(_end_nodes)
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
 
 
+def announce_seed() -> int:
+    """Prints and returns the seed of a randomized test."""
+    seed = int(os.environ.get("VXC_TEST_SEED") or 1)
+    print(f"# seed {seed} (VXC_TEST_SEED)", flush=True)
+    return seed
+
+
 def say(good, name, detail=""):
     global failures
     if not good:
