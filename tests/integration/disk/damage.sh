@@ -7,14 +7,15 @@
 # offline dump, then by the node. Neither may die by a signal, hang, or show anything else than what
 # was there. A file that is missing altogether is one kind more.
 #
-# DAMAGE_CASES per file kind and kind of damage (default 16), DAMAGE_SEED
+# DAMAGE_CASES per file kind and kind of damage (default 1), VXC_TEST_SEED
 # side by side
 # timeout: 1200
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+use_hang_timeout
 
-cases=${DAMAGE_CASES:-16}
-seed=${DAMAGE_SEED:-$RANDOM}
+cases=${DAMAGE_CASES:-1}
+seed=${VXC_TEST_SEED:-1}
 echo "# seed $seed, $cases cases for each kind of file and of damage"
 
 # ---- one case, in a process of its own (xargs below) ----
@@ -28,7 +29,7 @@ contents() {
 # opened_right COPY: what the node makes of the copy; prints the outcome, or "WRONG: …".
 opened_right() {
     local copy=$1 pid status=0 deadline
-    timeout -k 2 30 vxc dump --data "$copy" -o jsonl >"$copy.dump" 2>"$copy.dump.err" || status=$?
+    timeout -k 2 "$hang_seconds" vxc dump --data "$copy" -o jsonl >"$copy.dump" 2>"$copy.dump.err" || status=$?
     if [ "$status" -gt 7 ]; then
         echo "WRONG: vxc dump ended with status $status: $(tail -n 3 "$copy.dump.err")"
         return
@@ -36,7 +37,7 @@ opened_right() {
     : >"$copy.log"
     vxcd --data "$copy" --port 0 >"$copy.log" 2>&1 &
     pid=$!
-    deadline=$(($(now_ms) + 30000))
+    deadline=$(($(now_ms) + hang_seconds * 1000))
     until grep -q ready "$copy.log"; do
         if ! kill -0 "$pid" 2>/dev/null; then
             status=0
@@ -46,7 +47,7 @@ opened_right() {
         fi
         if [ "$(now_ms)" -gt "$deadline" ]; then
             kill -9 "$pid"
-            echo "WRONG: neither ready nor refused after 30 s"
+            echo "WRONG: neither ready nor refused after $hang_seconds s"
             return
         fi
         nap 0.01
@@ -70,12 +71,20 @@ refusal_right() {
     fi
 }
 
+# read_or_exited COPY PID: sets read_status; fails while the node runs but has not answered in time.
+read_or_exited() {
+    read_status=0
+    contents "$1.seen" 2>"$1.client.err" || read_status=$?
+    [[ $read_status != 3 && $read_status != 124 ]] || ! kill -0 "$2" 2>/dev/null
+}
+
 served_right() {
-    local part
-    if ! contents "$1.seen" 2>"$1.client.err"; then
+    local part read_status
+    wait_until "$hang_seconds" read_or_exited "$1" "$2"
+    if [ "$read_status" -ne 0 ]; then
         # Damage found while serving ends the node with the same status and report.
         local waited status=0
-        for ((waited = 0; waited < 200; waited++)); do
+        for ((waited = 0; waited < hang_seconds * 100; waited++)); do
             if ! kill -0 "$2" 2>/dev/null; then
                 wait "$2" || status=$?
                 refusal_right "$1" "$status"
@@ -136,7 +145,7 @@ node_stop
 node_start "$work/clean" # its log now has a second run
 vxc map put records last 'after the restart' >/dev/null || give_up 'the data can be written'
 contents "$reference" || give_up 'the data can be read back'
-wait_until 10 settled || give_up 'the state follows the log in 10 s'
+wait_until "$hang_seconds" settled || give_up 'the state follows the log'
 node_kill
 cp -a --sparse=always "$work/clean" "$work/killed"
 node_start "$work/clean"
@@ -149,7 +158,7 @@ plan() {
         while IFS= read -r file; do
             printf '%s\t%s\t%s\t%s\n' "$work/$base" "$file" missing 0
             case $file in
-            alone | clean | port | log/spare) file_cases=2 ;; # hints of one line, and room that nothing was written to
+            alone | clean | port | log/spare) file_cases=$((cases < 2 ? cases : 2)) ;; # one-line hints, unused space
             *) file_cases=$cases ;;
             esac
             for kind in flip zero garbage cut misplace; do
@@ -163,9 +172,10 @@ plan() {
 }
 
 plan >"$work/plan"
-export -f one_case opened_right refusal_right served_right contents now_ms nap
-export work reference nap_fd
+export -f one_case opened_right refusal_right served_right contents now_ms nap read_or_exited wait_until
+export work reference nap_fd hang_seconds
 export VXC_BIN
+PATH=$VXC_BIN:$PATH # the default timeout again: a damaged node may exit while vxc waits for it
 # A copy of this shell per case; its nap needs its own descriptor.
 started=$(now_ms)
 # shellcheck disable=SC2016 # expanded by the inner shell

@@ -2,8 +2,12 @@
 # A full disk whose file system writes what is overwritten somewhere else: btrfs, also after a snapshot and below a
 # container's overlay, and XFS after a copy by reference. What was reserved is of no use then. The node refuses, lives, and goes on when there is room.
 # timeout: 300
+
+# Keep the mounts private: a copy in another test's mount namespace would outlive umount.
+[ -n "${VXC_PRIVATE_MOUNTS:-}" ] || VXC_PRIVATE_MOUNTS=yes exec unshare --mount "$0" "$@"
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+use_hang_timeout
 
 VOLUME_MIB=640
 awk 'BEGIN { for (i = 0; i < 32; i++) printf "{\"key\":\"%03d\",\"value\":\"%01000000d\"}\n", i, i }' >"$work/block.jsonl"
@@ -48,7 +52,7 @@ is_refused() {
 }
 
 accepts_writes() {
-    vxc --timeout 2s map put kept second "after the flood" >/dev/null 2>&1
+    vxc map put kept second "after the flood" >/dev/null 2>&1
 }
 
 head -c 2000000 /dev/urandom >"$work/large"
@@ -60,12 +64,12 @@ for filesystem in btrfs btrfs-snapshot btrfs-overlay xfs; do
     share_blocks $filesystem
     rm -f "$work/acked"
     fill_up
-    check "$filesystem: a write is refused with status 5" wait_until 30 is_refused
+    check "$filesystem: a write is refused with status 5" wait_until "$hang_seconds" is_refused
     check "$filesystem: the node lives" kill -0 "$node"
-    equal "$filesystem: it answers reads" value "$(vxc --timeout 5s map get kept first)"
-    check "$filesystem: its log says that the disk is full" wait_until 5 grep -q ' disk_full ' "$node_log"
+    equal "$filesystem: it answers reads" value "$(vxc map get kept first)"
+    check "$filesystem: its log says that the disk is full" wait_until "$hang_seconds" grep -q ' disk_full ' "$node_log"
     rm "$disk/balloon" "$disk/rest"
-    check "$filesystem: writes go on when there is room again" wait_until 30 accepts_writes
+    check "$filesystem: writes go on when there is room again" wait_until "$hang_seconds" accepts_writes
     node_kill
     node_start "$place/data"
     vxc map export bulk 2>/dev/null | cut -d '"' -f 4 | sort >"$work/there"

@@ -2,8 +2,12 @@
 # A disk that fills up while the node runs: growing writes are refused, everything else goes on, and
 # writes go on by themselves once there is room. Nothing acknowledged is lost, whatever happens next.
 # timeout: 240
+
+# Keep the mounts private: a copy in another test's mount namespace would outlive umount.
+[ -n "${VXC_PRIVATE_MOUNTS:-}" ] || VXC_PRIVATE_MOUNTS=yes exec unshare --mount "$0" "$@"
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+use_hang_timeout
 
 disk=$work/disk
 mkdir "$disk"
@@ -19,7 +23,7 @@ vxc map put kept first value || give_up 'a value can be put'
 awk 'BEGIN { for (i = 0; i < 64; i++) printf "{\"key\":\"%03d\",\"value\":\"%01000000d\"}\n", i, i }' >"$work/block.jsonl"
 status=0
 for ((i = 0; i < 12 && status == 0; i++)); do
-    vxc --timeout 30s map import "bulk$i" "$work/block.jsonl" --acked "$work/acked.$i" >/dev/null 2>"$work/err" ||
+    vxc map import "bulk$i" "$work/block.jsonl" --acked "$work/acked.$i" >/dev/null 2>"$work/err" ||
         status=$?
 done
 equal 'a growing write on the full disk is refused with status 5' 5 "$status"
@@ -31,19 +35,19 @@ check 'it still removes' vxc map clear bulk0 --yes
 says() { # EVENT TIMES
     [ "$(grep -c " $1 " "$node_log")" = "$2" ]
 }
-check 'its log says that the disk is full' wait_until 5 says disk_full 1
+check 'its log says that the disk is full' wait_until "$hang_seconds" says disk_full 1
 equal 'so does its status, in words' 'no space' "$(status_value trouble)"
 
 rm "$disk/balloon"
 accepts_writes() {
-    vxc --timeout 2s map put kept second "after the flood" 2>/dev/null
+    vxc map put kept second "after the flood" 2>/dev/null
 }
-if wait_until 20 accepts_writes; then
+if wait_until "$hang_seconds" accepts_writes; then
     ok 'writes go on by themselves when there is room again'
 else
     not_ok 'writes go on by themselves when there is room again' "$(vxc map put kept second x 2>&1)"
 fi
-check 'its log says that there is room again' wait_until 20 says disk_has_room 1
+check 'its log says that there is room again' wait_until "$hang_seconds" says disk_has_room 1
 check 'each of it was said once' says disk_full 1
 equal 'and nothing troubles it any more' '' "$(status_value trouble)"
 

@@ -5,7 +5,7 @@
  * flushed, as after a power cut.
  *
  * The cut comes as soon as ACKED_FILE, the client's list of acknowledged keys on another
- * filesystem, has ACKED_SIZE bytes, or after two seconds. UNSYNCED_FILE is written just before and
+ * filesystem, has ACKED_SIZE bytes, or after one minute. UNSYNCED_FILE is written just before and
  * not flushed: the control that the cut loses what it should.
  *
  * Prints the size of ACKED_FILE just before the cut: only what was acknowledged by then counts.
@@ -46,7 +46,7 @@ static long long wait_for_size(int fd, const char *path, long long size)
     const struct timespec pause = {.tv_nsec = 50000};
     struct stat info;
 
-    for (int i = 0; i < 2000 * 20; i++) {
+    for (int i = 0; i < 60000 * 20; i++) {
         if (fstat(fd, &info) != 0) {
             fprintf(stderr, "fs_shutdown: size of %s: %s\n", path, strerror(errno));
             return -1;

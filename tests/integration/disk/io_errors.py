@@ -18,10 +18,11 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import daemon  # noqa: E402
-from daemon import Node, NotStarted, WORK, finish, say, until  # noqa: E402
+from daemon import HANG_SECONDS, Node, NotStarted, WORK, finish, say, until  # noqa: E402
 import wire  # noqa: E402
 
 STRIDE = int(os.environ.get("IO_ERRORS_STRIDE", "12"))
+SAMPLE = "IO_ERRORS_STRIDE" not in os.environ
 WORKERS = 3
 ONLY = os.environ.get("IO_ERRORS_ONLY", "")  # a regular expression over "story: plan"
 NO_SPACE, BUSY = -4, -5
@@ -82,13 +83,13 @@ class Talk:
 
     def __init__(self, node, failure, acknowledged):
         self.node, self.failure, self.acknowledged = node, failure, acknowledged
-        self.connection = node.connect(timeout=20)
+        self.connection = node.connect()
         self.refused = 0
 
     def put(self, key, value):
         """Tries again while there is no space; a full disk gets room after the first refusal, or when
         the write was taken already and waits in the log's memory: it is answered once there is room."""
-        deadline = time.monotonic() + 15
+        deadline = time.monotonic() + HANG_SECONDS
         while True:
             room = threading.Timer(2, self.failure.make_room)
             room.start()
@@ -114,7 +115,7 @@ class Talk:
             if time.monotonic() > begun + 2:
                 self.failure.make_room()
             return find(status, "lmdb_applied_index") >= find(status, "applied_index")
-        until(there, 15, "LMDB does not follow")
+        until(there, HANG_SECONDS, "LMDB does not follow")
 
     def snapshot(self):
         """The image's bytes; None when it failed, which only a failure may do."""
@@ -229,7 +230,7 @@ def tell_node(name, plan, i, story, origin=None, once_ready=False):
     except NotStarted as error:
         judge_end(failure, error.status, error.text, False)
     except (ConnectionError, OSError):
-        status = node.process.wait(timeout=20)
+        status = node.process.wait(timeout=HANG_SECONDS)
         text = node.log_tail()
         node.process.stdout.close()
         assert status != 0, "a connection was cut"
@@ -264,7 +265,7 @@ def look_again(node, acknowledged):
 def vxc(*arguments, failure=None):
     environment = dict(os.environ, **(failure.environment if failure else {}))
     return subprocess.run([os.path.join(BIN, "vxc"), *arguments], env=environment, capture_output=True, text=True,
-                          timeout=60, check=False)
+                          timeout=HANG_SECONDS, check=False)
 
 
 def judge_vxc(failure, done):
@@ -357,6 +358,8 @@ def sweep(number, plan):
         except Exception as error:  # noqa: BLE001 - every failure is told
             where = open(failed_there, encoding="utf-8").read() if os.path.exists(failed_there) else "nothing"
             wrong.append("call %d (%s): %s: %s" % (i, where.strip(), type(error).__name__, error))
+        if SAMPLE and coarser > 1 and plan != ("write", "ENOSPC"):
+            break  # each case writes 78 MiB, so only one plan goes beyond its first call
         i += stride
     with tellings_guard:
         tellings += count + len(wrong)

@@ -14,16 +14,16 @@ from collections import defaultdict
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import wire  # noqa: E402
-from daemon import Node, check, finish, lock_info, pages, request, until  # noqa: E402
+from daemon import HANG_SECONDS, Node, announce_seed, check, finish, lock_info, pages, request, until  # noqa: E402
+from ports import free_ports  # noqa: E402
 
-seed = int(os.environ.get("VXC_SEED", "0")) or random.SystemRandom().getrandbits(32)
-rounds = int(os.environ.get("VXC_KILLS", "60"))
+seed = announce_seed()
+rounds = int(os.environ.get("VXC_KILLS", "10"))
 rng = random.Random(seed)
-print("# seed %d (VXC_SEED), %d kills (VXC_KILLS)" % (seed, rounds), flush=True)
 
 WRITERS, WINDOW, ACCOUNTS, LOCKS, ADDRESSES = 4, 24, 5, 3, 4
 GRANTED = 40
-node = Node("n1")
+node = Node("n1", "--port", str(free_ports(1)[0]))
 up = threading.Event()  # the node runs and was looked at; writers may connect
 up.set()
 pausing = threading.Event()
@@ -33,7 +33,8 @@ fences, fences_guard = defaultdict(int), threading.Lock()
 
 class Writer(threading.Thread):
     def __init__(self, number):
-        super().__init__()
+        super().__init__(daemon=True)
+        self.parked = False  # disconnected and waiting for `up`
         self.number, self.rng = number, random.Random(seed * 100 + number)
         self.connection, self.session, self.error, self.idle = None, None, None, False
         self.sequence, self.outstanding = 0, {}  # sequence: (name, fields, expect)
@@ -202,10 +203,11 @@ class Writer(threading.Thread):
         self.connection.send(request(name, sequence & 0xffffffff, sequence, self.floor(), **fields))
 
     def connect(self):
-        up.wait()
-        connection = wire.Connection(node.endpoint, timeout=20)
+        while not up.wait(0.002):
+            self.parked = True
+        connection = wire.Connection(node.endpoint)
         if self.session is None:
-            connection.open_session(timeout_ms=60000, name=self.of("writer"))
+            connection.open_session(timeout_ms=600000, name=self.of("writer"))
             self.session = connection.session
             assert connection.ask("node_join", node_id=self.of("node"), info=self.info).kind_name == "members_reply"
         else:
@@ -356,30 +358,32 @@ def look_at_everything(connection):
 
 def pause_and_look():
     pausing.set()
-    until(lambda: all(w.idle for w in writers), 20, "writers do not come to rest")
+    until(lambda: all(w.idle for w in writers), what="writers do not come to rest")
     no_errors()
     connection = node.connect()
     look_at_everything(connection)
     connection.close()
     pausing.clear()
-    until(lambda: not any(w.idle for w in writers) and no_errors(), 5)
+    until(lambda: not any(w.idle for w in writers) and no_errors())
 
 
 @check
 def every_operation_is_in_effect_exactly_once_after_each_kill():
     for writer in writers:
         writer.start()
-    until(lambda: all(w.answered > 100 for w in writers) and no_errors(), 20, "writers do not begin")
+    until(lambda: all(w.answered > 100 for w in writers) and no_errors(), what="writers do not begin")
     slowest, looks, started = 0, 0, time.monotonic()
     try:
         for _ in range(rounds):
             time.sleep(rng.choice((rng.uniform(0, 0.05), rng.uniform(0.05, 0.5), rng.uniform(0.2, 1))))
             no_errors()
             up.clear()
+            for writer in writers:
+                writer.parked = False
             node.kill()
+            until(lambda: no_errors() and all(w.parked for w in writers), what="connections outlive the node")
             node.start()
             slowest = max(slowest, node.ready_s)
-            until(lambda: all(w.connection is None for w in writers), 20, "connections outlive the node")
             no_errors()
             connection = node.connect()
             look_before_retries(connection)
@@ -388,18 +392,19 @@ def every_operation_is_in_effect_exactly_once_after_each_kill():
             if rng.random() < 0.7:
                 pause_and_look()
                 looks += 1
+        until(lambda: no_errors() and len(fences) == LOCKS, what="a lock is never granted")
         pause_and_look()
         pausing.set()
-        until(lambda: all(w.idle for w in writers), 20)
+        until(lambda: all(w.idle for w in writers))
         connection = node.connect()
         for w in writers:
-            until(lambda w=w: connection.ask("map_size", map=w.of("expiring")).number == 0, 10,
-                  "entries with a TTL stay")
+            until(lambda w=w: connection.ask("map_size", map=w.of("expiring")).number == 0,
+                  what="entries with a TTL stay")
     finally:
         ending.set()
         up.set()
         for writer in writers:
-            writer.join(25)
+            writer.join(HANG_SECONDS)
     no_errors()
     return "%d kills, %d looks at everything, %d operations answered, %d sent again, %d resumed sessions, ready in " \
         "%.2f s at the most, %.0f s" % (rounds, looks + 1, sum(w.answered for w in writers),

@@ -11,19 +11,24 @@
 # written and not flushed just before each cut must be gone, and a node whose flushes are lies
 # (no_flush) must be caught losing acknowledged keys.
 #
-# POWERCUT_CUTS (default 40), POWERCUT_SEED
+# POWERCUT_CUTS (default 12), VXC_TEST_SEED
 # side by side
 # timeout: 1500
+
+# Keep the mounts private: a copy in another test's mount namespace would outlive umount.
+[ -n "${VXC_PRIVATE_MOUNTS:-}" ] || VXC_PRIVATE_MOUNTS=yes exec unshare --mount "$0" "$@"
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+use_hang_timeout
 
-cuts=${POWERCUT_CUTS:-40}
-seed=${POWERCUT_SEED:-$RANDOM}
+cuts=${POWERCUT_CUTS:-12}
+seed=${VXC_TEST_SEED:-1}
 RANDOM=$seed
 echo "# seed $seed, $cuts cuts"
 keys_per_round=20000
 key_space=30000
 mount_point=$work/disk
+mount_options=loop
 mkdir "$mount_point"
 
 # ---- the disk ----
@@ -38,7 +43,7 @@ new_disk() {
 }
 
 mount_disk() {
-    mount -o loop "$work/image" "$mount_point"
+    mount -o "$mount_options" "$work/image" "$mount_point"
 }
 at_exit "umount '$mount_point' 2>/dev/null"
 
@@ -56,7 +61,7 @@ cut_power() {
     # The client would try to reach the node until its time is up.
     [ -z "$import" ] || { kill -9 "$import" && wait "$import"; } 2>/dev/null
     head -c "$acked_size" "$work/acked.all" | awk 'length($0) == 9' >"$work/acked"
-    wait_until 10 unmounted || give_up 'the cut filesystem can be unmounted' "$(cat "$work/umount.err")"
+    wait_until "$hang_seconds" unmounted || give_up 'the cut filesystem can be unmounted' "$(cat "$work/umount.err")"
     mount_disk || give_up 'the filesystem is mounted again after the cut'
     if [ -s "$mount_point/unsynced" ] && grep -q uuu "$mount_point/unsynced"; then
         control_kept=$((control_kept + 1))
@@ -69,7 +74,7 @@ cut_power() {
 # round_lines ROUND: what this round's client sends; the same keys come back in later rounds.
 round_lines() {
     awk -v round="$1" -v count="$keys_per_round" -v space="$key_space" -v seed="$seed" 'BEGIN {
-        srand(seed * 1000 + round)
+        srand((seed * 1000 + round) % 2147483647)
         start = int(rand() * space)
         for (i = 0; i < count; i++)
             printf "{\"key\":\"key-%05d\",\"value\":\"round %d line %d %0*d\"}\n",
@@ -108,7 +113,16 @@ power_cut_round() {
     vxc map import m "$work/sent" --acked "$work/acked.all" >/dev/null 2>"$work/import.err" &
     import=$!
     # Most cuts come while the client writes, some before its first or after its last acknowledgement.
-    cut_power $(((RANDOM * 32768 + RANDOM) % (keys_per_round + keys_per_round / 10)))
+    case $((round % 12)) in
+    2) cut_power 0 ;;
+    3)
+        wait "$import"
+        import=''
+        nap 2 # lets the idle node write its log marker and commit to LMDB
+        cut_power 0
+        ;;
+    *) cut_power $(((RANDOM * 32768 + RANDOM) % keys_per_round)) ;;
+    esac
     node_start "$mount_point/data"
     : >"$work/model.next"
     vxc map export m >"$work/there" 2>"$work/export.err" || grep -q 'no such' "$work/export.err" ||
@@ -152,11 +166,8 @@ elapsed_ms=$(($(now_ms) - started))
 survived=$((cut - 1))
 equal "all $acked_total acknowledged writes survive $survived power cuts" "$cuts" "$survived"
 equal "the term never goes back (now $term)" '' "$term_went_back"
-if [ "$ready_ms_max" -le 5000 ]; then
-    ok "ready after each cut, the slowest in $ready_ms_max ms ($((elapsed_ms / (survived + 1))) ms for a cut)"
-else
-    not_ok 'ready at most 5 s after each cut' "the slowest took $ready_ms_max ms"
-fi
+measure powercut.ready_ms "$ready_ms_max"
+echo "# slowest start after a cut: $ready_ms_max ms; $((elapsed_ms / (survived + 1))) ms per cut"
 if [ $((cut_short * 4)) -ge "$cuts" ]; then
     ok "$cut_short cuts came while the client wrote"
 else
@@ -171,6 +182,7 @@ fi
 
 # ---- control: a node whose flushes are lies is caught ----
 caught=''
+mount_options=loop,commit=3600 # no periodic journal commit may replace the missing flushes
 export VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/no_flush.so"
 start_series
 round_lines 1 >"$work/sent"

@@ -4,19 +4,26 @@
 # timeout: 240
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+use_hang_timeout
 
 # contained COMMAND…: as process 1 of a container of its own
 contained() {
     unshare --pid --fork --kill-child --mount-proc "$@"
+}
+# Kills vxcd rather than unshare, so that the data directory is unlocked when this returns.
+contained_node_kill() {
+    kill -9 "$(pgrep -P "$node")"
+    wait "$node" 2>/dev/null
+    node=''
 }
 contained true 2>/dev/null || give_up 'a container' 'unshare fails: this test needs root'
 
 VXC_NODE_WRAPPER='unshare --pid --fork --kill-child' node_start "$work/data"
 check 'a node that is process 1 takes a value' vxc map put m first value
 has_first() { # OPTION…: of the state, beside the node
-    "$@" vxc dump --data "$work/data" | grep -q first
+    "$@" vxc dump --data "$work/data" | grep first >/dev/null
 }
-check 'process 1 of another container reads its state' has_first contained
+check 'process 1 of another container reads its state' wait_until "$hang_seconds" has_first contained
 check 'so does an ordinary process' has_first env
 # Any process id may be the same as that of another reader.
 mkfifo "$work/pipe"
@@ -28,7 +35,7 @@ at_exit "kill -9 $reader 2>/dev/null"
 reads() { # the reader has begun
     dd bs=100 count=1 status=none <&8 >"$work/part" 2>/dev/null && [ -s "$work/part" ]
 }
-check 'one that stands still has begun' wait_until 30 reads
+check 'one that stands still has begun' wait_until "$hang_seconds" reads
 check 'beside it another one of the same id reads' has_first contained
 check 'the node reads on' vxc map get m first
 check 'the node writes on' vxc map put m second value
@@ -40,10 +47,10 @@ limited() { # KIB COMMAND…
 if limited 1048576 vxc version >/dev/null 2>&1; then # one with a sanitizer begins with terabytes
     check 'a reader with 1 GiB of address space reads' has_first limited 1048576
 fi
-node_kill
+contained_node_kill
 VXC_NODE_WRAPPER='unshare --pid --fork --kill-child' node_start "$work/data"
 check 'a node starts beside a reader of its own process id' test "$(vxc map get m second)" = value
 kill -9 "$reader" 2>/dev/null
-node_kill
+contained_node_kill
 check 'the state is whole' has_first env
 finish
