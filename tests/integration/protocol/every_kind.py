@@ -5,16 +5,13 @@ import re
 import socket
 import struct
 import sys
-import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import wire  # noqa: E402
-from daemon import Node, check, finish, pump, request  # noqa: E402
+from daemon import HANG_SECONDS, Node, announce_seed, check, finish, pump, request  # noqa: E402
 
-seed = int(os.environ.get("VXC_SEED", "0")) or random.SystemRandom().getrandbits(32)
-seconds = int(os.environ.get("VXC_SECONDS", "20"))
-rng = random.Random(seed)
-print("# seed %d (VXC_SEED), %d s (VXC_SECONDS)" % (seed, seconds), flush=True)
+rng = random.Random(announce_seed())
+rounds = int(os.environ.get("EVERY_KIND_ROUNDS", "300"))
 node = Node("n1", "--timeout", "1000", "--ping-interval", "100")
 
 with open(wire._definition, encoding="utf-8") as definition:
@@ -34,6 +31,7 @@ USUAL = {"ttl_ms": (0, 0, 1, 50, 1000), "wait_ms": (-1, -1, 0, 10, 100), "timeou
          "token": (0, 0), "kind": tuple(range(9)), "what": (0, 1, 2, 3, 4), "operator": tuple(range(8)),
          "target": (130, 152, 180), "version_min": (1,), "version_max": (1,)}
 sessions, cursors = [], [b"", b"x", b"\0" * 8, b"\xff" * 600]
+unused = set(REQUESTS)
 
 
 def number(kind, name):
@@ -94,6 +92,7 @@ def make(connection, count):
             sequence = rng.choice((last + 1, last + 1, last + 1, last, max(0, last - 3)))  # again for another, too
             floor = rng.choice((0, max(0, last - 10), max(0, last - 2)))
             connection.sequence = max(last, sequence)
+        unused.discard(name)
         frames.append(request(name, len(frames) + 1, sequence, floor, **fields_of(name)))
     return frames
 
@@ -101,7 +100,7 @@ def make(connection, count):
 def talk(connection, count):
     """Sends requests and reads their answers; how many there were."""
     answered = 0
-    for kind, flags, request_id, body in pump(connection, make(connection, count), window=500, limit=30):
+    for kind, flags, request_id, body in pump(connection, make(connection, count), window=500, limit=HANG_SECONDS):
         message = wire.parse(kind, body)
         if flags & wire.EVENT:
             continue
@@ -117,8 +116,7 @@ def talk(connection, count):
 @check
 def requests_of_every_kind_are_answered_in_order():
     connections, answered, kills = [], 0, 0
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
+    for round_number in range(rounds):
         assert node.alive(), "the node has ended"
         if not connections or (len(connections) < 20 and rng.random() < 0.4):
             connections.append(node.connect())
@@ -135,11 +133,12 @@ def requests_of_every_kind_are_answered_in_order():
         except OSError:  # its session was resumed elsewhere, or it left
             c.close()
             connections.remove(c)
-        if rng.random() < 0.006:
+        if rng.random() < 0.006 or round_number == rounds // 2:
             kills += 1
             node.kill()
             node.start()
             connections.clear()
+    assert answered > 0 and not unused, (answered, unused)
     return "%d answers, %d kills" % (answered, kills)
 
 

@@ -61,7 +61,7 @@ def furnish(namespace):
 def fields_of(name, session):
     """What a request would have to say to reach the things of that session's namespace."""
     given = {"session": session[0], "secret": session[1], "key": "k", "node_id": MARK, "namespace_name": "theirs",
-             "value": b"changed", "expected": MARK, "seq": 1, "delta": 1, "number": 4711, "timeout_ms": 10000,
+             "value": b"changed", "expected": MARK, "seq": 1, "delta": 1, "number": 4711, "timeout_ms": 600000,
              "version_min": 1, "version_max": 1, "what": 3, "kind": 1, "level": 1, "id": 1, "info": b"changed",
              "data": b"changed", "limit": 100, "limit_rows": 100, "size": 100}
     made = {}

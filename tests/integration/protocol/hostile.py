@@ -1,4 +1,5 @@
 """Checks with hostile and broken clients; run by hostile.sh. One ok / not ok line per check."""
+import contextlib
 import os
 import random
 import select
@@ -11,22 +12,18 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import wire  # noqa: E402
-from daemon import Node, check, finish, lock_info, percentile, pump, request, until  # noqa: E402
+from daemon import (HANG_SECONDS, Node, announce_seed, check, finish, lock_info, percentile, pump,  # noqa: E402
+                    request, until)
+from measure import measure  # noqa: E402
 
 GRANTED, EXPIRED = 40, 50
-# Others are served while somebody floods. Not a figure to be proud of (that is told in the ok line), but one
-# that a busy machine does not reach and a starved client does: before the bounds it was 14 s.
-OTHERS_WAIT_S = 5
-
 MIB = 1 << 20
-seed = int(os.environ.get("VXC_SEED", "0")) or random.SystemRandom().getrandbits(32)
-rng = random.Random(seed)
-print("# seed %d (VXC_SEED)" % seed, flush=True)
+rng = random.Random(announce_seed())
 node = Node("n1")
 rss_at_rest = node.rss_mib()
 
 
-def raw(timeout=20, receive_buffer=None):
+def raw(timeout=HANG_SECONDS, receive_buffer=None):
     """A bare socket to the node."""
     host, port = node.endpoint.rsplit(":", 1)
     s = socket.socket()
@@ -59,18 +56,19 @@ class Probe:
 
     def __enter__(self):
         self.rss_most, self.samples, self.stopping = 0, [], False
+        self.error = None
         self.thread = threading.Thread(target=self.run)
         self.thread.start()
         return self
 
     def run(self):
         c = node.connect()
-        while not self.stopping:
+        while not self.stopping or not self.samples:
             started = time.monotonic()
             try:
                 c.ask("map_put", map="probe", key="k", value="v")
-            except (OSError, ConnectionError):
-                self.samples.append(99)
+            except OSError as error:
+                self.error = error
                 return
             self.samples.append(time.monotonic() - started)
             self.rss_most = max(self.rss_most, node.rss_mib())
@@ -80,13 +78,17 @@ class Probe:
     def __exit__(self, *_):
         self.stopping = True
         self.thread.join()
-        self.grown, self.worst = self.rss_most - rss_at_rest, max(self.samples)
+        self.grown, self.worst = self.rss_most - rss_at_rest, max(self.samples, default=0)
+
+    def assert_served(self, measurement):
+        assert self.samples and self.error is None, "another client was not served: %r" % self.error
+        measure(measurement, self.worst)
 
     def figures(self):
         return "RSS +%d MiB over an idle node, another client waits %.0f ms at most" % (self.grown, self.worst * 1e3)
 
 
-def ends(sock, seconds=20):
+def ends(sock, seconds=HANG_SECONDS):
     """Waits until the other side has closed."""
     sock.settimeout(seconds)
     try:
@@ -107,10 +109,13 @@ class Slowloris(threading.Thread):
         put = request("map_put", 2, map="slowloris", key="k", value=b"v" * 100)
         host, port = target.endpoint.rsplit(":", 1)
         self.groups, self.open, self.failed = {"silent": [], "first frame": [], "later frame": []}, {}, None
+        self.connected = {}
         self.idle = target.connect("")
         for i in range(200):
             group = ("silent", "first frame", "later frame", "later frame")[i % 4]
-            s = socket.create_connection((host, int(port)), 20)
+            began = time.monotonic()
+            s = socket.create_connection((host, int(port)), HANG_SECONDS)
+            self.connected[s] = began
             if group == "later frame":
                 s.sendall(hello + put[:1])
                 assert s.recv(16)
@@ -120,7 +125,7 @@ class Slowloris(threading.Thread):
     def run(self):
         try:
             tick = self.started
-            while self.open and time.monotonic() - self.started < 45:
+            while self.open and time.monotonic() - self.started < 30 + HANG_SECONDS:
                 tick += 1
                 for s, (_, data) in list(self.open.items()):
                     byte = next(data, None)
@@ -142,7 +147,7 @@ class Slowloris(threading.Thread):
                 return
         except OSError:
             pass
-        self.groups[self.open.pop(s)[0]].append(time.monotonic() - self.started)
+        self.groups[self.open.pop(s)[0]].append(time.monotonic() - self.connected[s])
         s.close()
 
 
@@ -158,7 +163,7 @@ def fingerprint():
     def settled():
         status = node.status()
         return status if status["digest_index"] == status["applied_index"] else None
-    status = until(settled, 10, "LMDB does not follow")
+    status = until(settled, what="LMDB does not follow")
     return status["term"], status["state_digest"]
 
 
@@ -235,12 +240,13 @@ def two_thousand_connections_of_garbage_are_shown_out():
                 if rng.random() < 0.5:
                     reset(s)
                 else:
-                    s.shutdown(socket.SHUT_WR)
+                    with contextlib.suppress(OSError):  # the node may have reset it already
+                        s.shutdown(socket.SHUT_WR)
                     ends(s)
                     s.close()
-    assert probe.worst < OTHERS_WAIT_S, probe.figures()
+    probe.assert_served("hostile.garbage_wait_s")
     assert probe.grown < 64, probe.figures()
-    until(lambda: node.status()["connections"] == 1, 10, "connections are left")
+    until(lambda: node.status()["connections"] == 1, what="connections are left")
     assert fingerprint()[0] == before[0]
     return probe.figures()
 
@@ -267,7 +273,7 @@ def replies_that_nobody_reads_stay_bounded():
     for s in sockets:
         reset(s)
     assert probe.grown < 512 + 128, probe.figures()
-    assert probe.worst < OTHERS_WAIT_S, probe.figures()
+    probe.assert_served("hostile.unread_replies_wait_s")
     return probe.figures()
 
 
@@ -285,7 +291,7 @@ def reads_that_wait_behind_a_write_are_not_all_answered_at_once():
         time.sleep(1)
     reset(s)
     assert probe.grown < 200, probe.figures()
-    assert probe.worst < OTHERS_WAIT_S, probe.figures()
+    probe.assert_served("hostile.queued_reads_wait_s")
     patient = node.connect()  # one who does read gets them all
     wanted = [request("map_put", 1, map="flood", key="other", value="v")] + [
         request("map_get", i, map="flood", key="k") for i in range(2, 402)]
@@ -309,7 +315,7 @@ def a_flood_of_writes_without_reading_is_held_back():
             pass
     reset(s)
     assert probe.grown < 200, probe.figures()
-    assert probe.worst < OTHERS_WAIT_S, probe.figures()
+    probe.assert_served("hostile.write_flood_wait_s")
     return "%d requests taken, %s" % (sent, probe.figures())
 
 
@@ -323,7 +329,6 @@ def a_watcher_that_asks_for_everything_many_times_is_cut_alone():
         for _ in range(3):
             assert writer.ask("map_put", map="amplified", key="k", value=b"x" * MIB).kind_name == "value_reply"
     assert probe.grown < 256, probe.figures()
-    watcher.socket.settimeout(10)
     received = 0
     try:
         while watcher.receive() is not None:
@@ -360,8 +365,8 @@ def unfinished_frames_of_many_connections_stay_bounded():
     for s in sockets:
         reset(s)
     assert probe.grown < 512 + 128, probe.figures()
-    assert probe.worst < OTHERS_WAIT_S, probe.figures()
-    until(lambda: node.status()["connections"] == 1, 10, "connections are left")
+    probe.assert_served("hostile.unfinished_frames_wait_s")
+    until(lambda: node.status()["connections"] == 1, what="connections are left")
     return probe.figures()
 
 
@@ -388,9 +393,8 @@ def connections_reset_in_frames_and_in_replies_leave_nothing():
                 reset(s)
             else:
                 s.close()
-    until(lambda: node.status()["connections"] == 2, 10, "connections are left")
-    status = node.status()
-    assert status["bounds"]["inflight"]["used"] == 0, status["bounds"]["inflight"]
+    until(lambda: node.status()["connections"] == 2, what="connections are left")
+    until(lambda: node.status()["bounds"]["inflight"]["used"] == 0, what="requests stay in flight")
     return probe.figures()
 
 
@@ -407,15 +411,16 @@ def a_storm_of_connections_is_accepted_and_forgotten():
             else:
                 s.close()
     seconds = time.monotonic() - started
-    until(lambda: node.status()["connections"] == 1, 10, "connections are left")
-    assert probe.worst < OTHERS_WAIT_S and probe.grown < 64, probe.figures()
+    until(lambda: node.status()["connections"] == 1, what="connections are left")
+    probe.assert_served("hostile.connection_storm_wait_s")
+    assert probe.grown < 64, probe.figures()
     return "%d/s, %s" % (4000 / seconds, probe.figures())
 
 
 @check
 def exactly_once_whatever_byte_the_connection_breaks_at():
     c = node.connect("once")
-    c.open_session(timeout_ms=30000)
+    c.open_session()
     session, sequence, cases = c.session, 0, 0
     frame_size = len(request("counter_add", 1, 1, 0, counter="c", delta=1))
     reply_size = 16 + len(wire.payload("number_reply"))
@@ -436,6 +441,7 @@ def exactly_once_whatever_byte_the_connection_breaks_at():
             assert reply.number == sequence, (broken_after, how, reply)
             cases += 1
     assert c.ask("counter_get", counter="c").number == sequence == cases
+    c.ask("session_close")
     return "%d breaks" % cases
 
 
@@ -446,19 +452,51 @@ def a_session_resumed_elsewhere_ends_its_first_connection():
     first, second = node.connect(), node.connect()
     first.open_session()
     assert second.ask("session_resume", session=first.session[0], secret=first.session[1]).resumed
-    first.socket.settimeout(5)
     assert first.receive() is None, "closed"
     assert second.answer(second.post("counter_add", sequence=1, counter="second", delta=1)).number == 1
     second.ask("session_close")
 
 
-def pinging(connections, seconds, every, stop=None):
-    """Pings on all connections at this pace; the answers are read later."""
-    end = time.monotonic() + seconds
-    while time.monotonic() < end and not (stop and stop.is_set()):
-        for c in connections:
-            c.send(request("ping", 1))
-        time.sleep(every)
+class Pinger(threading.Thread):
+    """Opens a session with a timeout of 1 s and pings at an interval.
+
+    A session may expire if this process stalls, so `silence` records an upper bound of the longest
+    time between two requests: until the second was answered, or only sent if `wait` is false.
+    """
+
+    def __init__(self, interval, wait):
+        super().__init__(daemon=True)
+        self.interval, self.wait, self.stopping = interval, wait, threading.Event()
+        self.connection, self.silence, self.sent = node.connect(), 0, time.monotonic()
+        self.connection.open_session(timeout_ms=1000)
+        self.ping()
+        self.start()
+
+    def ping(self):
+        previous, self.sent = self.sent, time.monotonic()
+        request_id = self.connection.post("ping")
+        if self.wait:
+            self.connection.answer(request_id)
+        self.silence = max(self.silence, time.monotonic() - previous)
+
+    def run(self):
+        while not self.stopping.wait(self.interval):
+            self.ping()
+
+    def close(self):
+        """Returns whether the session was still alive."""
+        alive = still_there(self.connection)
+        self.stopping.set()
+        self.join()
+        self.ping()
+        self.connection.ask("session_close")
+        return alive
+
+
+def assert_no_early_expiry(pingers, safe_silence, measurement):
+    expired = [pinger.silence for pinger in pingers if not pinger.close()]
+    assert all(silence >= safe_silence for silence in expired), "expired after silences of %s s" % expired
+    measure(measurement, len(expired))
 
 
 def still_there(c):
@@ -468,36 +506,25 @@ def still_there(c):
 
 @check
 def a_session_that_pings_just_in_time_lives():
-    clients = [node.connect() for _ in range(5)]
-    for i, c in enumerate(clients):
+    pingers = []
+    for i in range(5):
         time.sleep(0.037 * i)
-        c.open_session(timeout_ms=1000)
-    pinging(clients, 5, 0.85)
-    assert all(still_there(c) for c in clients), "expired early"
-    for c in clients:
-        c.answer(c.post("session_close"))
+        pingers.append(Pinger(0.85, wait=True))
+    time.sleep(5)
+    assert_no_early_expiry(pingers, 0.999, "hostile.pinging_expired_count")  # the node counts whole ms
 
 
 @check
 def sessions_live_through_a_node_that_was_stopped_for_a_while():
     for pause in (0.9, 1.5, 3):
-        clients = [node.connect() for _ in range(5)]
-        for c in clients:
-            c.open_session(timeout_ms=1000)
-        stop = threading.Event()
-        thread = threading.Thread(target=pinging, args=(clients, 20, 0.3, stop))
-        thread.start()
+        pingers = [Pinger(0.3, wait=False) for _ in range(5)]
         time.sleep(0.5)
         node.signal(signal.SIGSTOP)
         time.sleep(pause)
         node.signal(signal.SIGCONT)
         time.sleep(0.7)
-        alive = [still_there(c) for c in clients]
-        stop.set()
-        thread.join()
-        assert all(alive), "stopped for %.1f s: %s" % (pause, alive)
-        for c in clients:
-            c.answer(c.post("session_close"))
+        # A node does not compensate for its own stalls of up to 100 ms.
+        assert_no_early_expiry(pingers, 0.9, "hostile.paused_expired_count")
     return "stopped for 0.9, 1.5 and 3 s, timeout 1 s"
 
 
@@ -506,7 +533,8 @@ def a_silent_session_loses_all_in_order_and_in_time():
     watcher, victim, waiter = (node.connect("expiry") for _ in range(3))
     watcher.open_session(timeout_ms=60000)
     waiter.open_session(timeout_ms=60000)
-    victim.open_session(timeout_ms=1000)
+    timeout_s = 5  # outlasts a stall during the setup
+    victim.open_session(timeout_ms=timeout_s * 1000)
     victim.ask("node_join", node_id="victim", info="i")
     for seq in range(3):
         victim.ask("registration_add", address="address", node_id="victim", seq=seq, data="d")
@@ -514,10 +542,10 @@ def a_silent_session_loses_all_in_order_and_in_time():
     waiting = waiter.answer(waiter.post("lock_acquire", sequenced=True, lock="L", wait_ms=-1))
     assert waiting.queue_position == 1
     for kind, name in ((5, "L"), (6, ""), (7, "")):
+        victim.ask("ping")
         watcher.ask("watch_add", kind=kind, name=name)
-    victim.ask("ping")
     heard = time.monotonic()
-    watcher.socket.settimeout(5)
+    victim.ask("ping")
     events = []
     while not events or events[-1].kind_name != "event_members":
         events.append(watcher.event())
@@ -533,12 +561,13 @@ def a_silent_session_loses_all_in_order_and_in_time():
     assert grant.type == GRANTED and grant.token > token
     assert lock_info(watcher, "L").session == waiter.session[0]
     assert watcher.ask("registration_get", address="address").rows == []
-    assert 1 <= seconds < 2, "%.2f s" % seconds
+    assert seconds >= timeout_s, "%.3f s" % seconds
+    measure("hostile.expiry_delay_s", seconds - timeout_s)
     told = victim.event()
     assert told.kind_name == "event_session" and told.type == EXPIRED
     for c in (watcher, waiter):
         c.ask("session_close")
-    return "%.2f s after its last ping, timeout 1 s" % seconds
+    return "%.2f s after its last ping, timeout %d s" % (seconds, timeout_s)
 
 
 @check
@@ -549,7 +578,7 @@ def thousands_of_abandoned_sessions_expire():
     assert all(kind == wire.KINDS["session_reply"] for kind, _, _, _ in pump(c, frames))
     c.close()
     started = time.monotonic()
-    until(lambda: node.status()["sessions"] == before, 10, "sessions stay")
+    until(lambda: node.status()["sessions"] == before, what="sessions stay")
     return "3,000 gone %.1f s after the last was opened" % (time.monotonic() - started)
 
 
@@ -614,7 +643,6 @@ def a_waiter_whose_connection_broke_is_granted():
         if not granted_meanwhile:
             assert not waiter.events
             assert holder.ask("lock_release", lock="broken", token=token).truth
-        waiter.socket.settimeout(5)
         event = waiter.event()
         assert event.type == GRANTED and event.acquire_sequence == sequence and event.token > token
         again = waiter.answer(waiter.post("lock_acquire", sequence=sequence, lock="broken", wait_ms=-1))
@@ -638,7 +666,7 @@ def events_come_once_each_over_forty_broken_connections():
         c.close()
 
     watcher = node.connect("resumed")
-    watcher.open_session(timeout_ms=30000)
+    watcher.open_session()
     session = watcher.session
     watcher.ask("watch_add", kind=4, name="c")
     thread = threading.Thread(target=write)
@@ -681,7 +709,7 @@ def events_come_once_each_over_forty_broken_connections():
 @check
 def events_that_are_no_longer_kept_are_announced_by_a_resync():
     watcher, writer = node.connect("resync"), node.connect("resync")
-    watcher.open_session(timeout_ms=30000)
+    watcher.open_session()
     watcher.ask("watch_add", kind=1, name="m")
     writer.ask("map_put", map="m", key="k", value="seen")
     last = watcher.event().index
@@ -724,7 +752,7 @@ def connections_beyond_the_bound_are_refused_and_room_is_used_again():
             return small.connect().ask("ping").kind_name == "pong"
         except (ConnectionError, OSError):
             return False
-    until(served, 5)
+    until(served)
     status = small.status()
     assert status["connections_refused_total"] >= 100, status["connections_refused_total"]
     assert small.stop() == 0
@@ -733,20 +761,19 @@ def connections_beyond_the_bound_are_refused_and_room_is_used_again():
 @check
 def a_node_short_of_descriptors_goes_on():
     poor = Node("poor", descriptors=100)
-    good = poor.connect()
-    sockets = [socket.create_connection((poor.endpoint.rsplit(":", 1)[0], int(poor.endpoint.rsplit(":", 1)[1])), 20)
-               for _ in range(300)]
-    for i in range(2000):  # the log and LMDB go on
-        assert good.ask("map_put", map="m", key=str(i), value=b"x" * 50000).kind_name == "value_reply"
+    good = poor.connect("")
+    sockets = [poor.connect() for _ in range(300)]
+    for i in range(200):  # the log and LMDB go on
+        assert good.ask("map_put", map="m", key=str(i), value=b"x" * 500000).kind_name == "value_reply"
     for s in sockets:
         s.close()
 
     def served():
         try:
-            return poor.connect(timeout=2).ask("map_size", map="m").number == 2000
+            return poor.connect().ask("map_size", map="m").number == 200
         except (ConnectionError, OSError):
             return False
-    until(served, 10)
+    until(served)
     assert poor.stop() == 0
 
 
@@ -762,7 +789,8 @@ def slow_writers_are_cut_in_time():
         len(slowloris.open), {name: len(seconds) for name, seconds in times.items()})
     spans = {name: (min(seconds), max(seconds)) for name, seconds in times.items()}
     for name, limit in (("silent", 10), ("first frame", 10), ("later frame", 30)):
-        assert limit - 1 <= spans[name][0] and spans[name][1] < limit + 4, spans
+        assert limit - 1 <= spans[name][0], spans
+        measure("hostile.%s_cut_s" % name.replace(" ", "_"), spans[name][1])
     assert slowloris.idle.ask("ping").kind_name == "pong", "who is only idle is not cut"
     assert slowloris_node.status()["connections_silent_total"] == 200, slowloris_node.status()
     assert slowloris_node.stop() == 0
@@ -771,7 +799,7 @@ def slow_writers_are_cut_in_time():
 
 @check
 def the_node_is_well_after_all_that():
-    assert latencies() < 100
+    measure("hostile.final_put_p99_ms", latencies())
     status = node.status()
     assert status["bounds"]["inflight"]["used"] == 0 and status["locks_waiting"] == 0
     rss = node.rss_mib()

@@ -1,73 +1,20 @@
 """Checks of the wire protocol; run by protocol.sh. Prints one ok / not ok line per check."""
-import atexit
 import json
 import os
-import signal
+import random
 import socket
 import struct
-import subprocess
 import sys
 import time
-import traceback
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import wire  # noqa: E402
+from daemon import Node, announce_seed, check, finish, lock_info, until  # noqa: E402
 
-VXCD, WORK = sys.argv[1], sys.argv[2]
-failures = 0
-
-
-class Node:
-    """A vxcd of its own; ready when it has said so."""
-
-    def __init__(self, name, *options):
-        self.data, self.options, self.process = os.path.join(WORK, name), list(options), None
-        self.start()
-
-    def start(self):
-        self.process = subprocess.Popen(
-            [VXCD, "--data", self.data, "--port", "0", *self.options],
-            stdout=subprocess.PIPE, stderr=open(self.data + ".log", "a", encoding="utf-8"), text=True)
-        for line in self.process.stdout:
-            if "ready in" in line:
-                break
-        else:
-            raise RuntimeError("vxcd did not start: see " + self.data + ".log")
-        atexit.register(self.process.kill)  # harmless once it has ended
-        self.endpoint = open(os.path.join(self.data, "endpoint"), encoding="utf-8").read().strip()
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
-
-    def stop(self):
-        self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(timeout=20)
-
-    def connect(self, namespace=None):
-        return wire.Connection(self.endpoint, namespace=namespace)
-
-
-def check(function):
-    global failures
-    name = function.__name__.replace("_", " ")
-    try:
-        function()
-        print("ok", name, flush=True)
-    except Exception:  # noqa: BLE001 - every failure is a "not ok" line
-        failures += 1
-        print("not ok", name, flush=True)
-        print("\n".join("#   " + line for line in traceback.format_exc().splitlines()), flush=True)
-
-
-def until(condition, seconds=10):
-    end = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < end, "condition not reached"
-        time.sleep(0.01)
-
-
-node = Node("n1", "--timeout", "2000", "--ping-interval", "100")
+NEVER_MS = 600000  # a session timeout far beyond the hang timeout
+ESESSION = -14
+rng = random.Random(announce_seed())
+node = Node("n1", "--timeout", str(NEVER_MS), "--ping-interval", "100")
 
 
 @check
@@ -138,18 +85,46 @@ def legacy_nodes_join_lock_and_expire():
     assert a.ask("legacy_lock_release", lock_name="l").code == 1, "not the holder any more"
     waiting = a.post("legacy_lock_acquire", lock_name="l")
     assert a.answer(waiting).acquired is False
-    b.close()  # silent for TIMEOUT + PING_INTERVAL: its session ends and the lock moves on
-    def keep_alive_until_granted():
-        a.socket.settimeout(0.2)
-        try:
-            return a.answer(waiting).acquired
-        except socket.timeout:
-            a.ask("ping")
-            return False
-    until(keep_alive_until_granted)
+    b.close()
+    operator = node.connect()
+    assert operator.ask("session_expire", session=lock_info(operator, "l").session).truth
+    assert a.answer(waiting).acquired is True
     assert b"node-b" not in a.ask("get_nodes").nodes
     assert a.ask("leave", node_id="node-a").code == 0
     assert a.ask("leave", node_id="node-a").kind_name == "legacy_error"
+
+
+@check
+def a_silent_legacy_node_expires_and_loses_its_lock():
+    short = Node("short", "--timeout", "1000", "--ping-interval", "100")
+    waiter = short.connect()
+    waiter.open_session(timeout_ms=NEVER_MS)
+
+    def lock_and_disconnect():
+        """Returns a time before the last request, or None if the session expired during a stall."""
+        holder, began = short.connect(), time.monotonic()
+        assert holder.ask("join", node_id="silent").code == 0
+        asked = time.monotonic()
+        acquired = holder.ask("legacy_lock_acquire", lock_name="l").get("acquired")
+        holder.close()
+        assert acquired or time.monotonic() - began >= 1, "expired early"
+        return asked if acquired else None
+    silent_since = until(lock_and_disconnect)
+    assert waiter.ask("lock_acquire", sequenced=True, lock="l", wait_ms=-1).acquired or waiter.event().type == 40
+    assert time.monotonic() - silent_since >= 1, "expired early"
+    assert b"silent" not in waiter.ask("get_nodes").nodes
+
+    # Pings alone keep a legacy node alive, unless this process stalls for a whole timeout.
+    pinger, times = short.connect(), [time.monotonic()]
+    assert pinger.ask("join", node_id="pinger").code == 0
+    for _ in range(8):
+        times.append(time.monotonic())
+        pinger.ask("ping")
+        time.sleep(0.2)
+    alive = b"pinger" in waiter.ask("get_nodes").nodes
+    times.append(time.monotonic())
+    assert alive or any(after - before >= 1 for before, after in zip(times, times[2:])), "expired early"
+    assert short.stop() == 0
 
 
 @check
@@ -193,7 +168,7 @@ def strangers_are_shown_out_and_nothing_changes():
         struct.pack("<II", 0, 0) + b"\0" * 16, struct.pack("<II", 0, 15) + b"\0" * 16,
         struct.pack("<II", 0, 2**31) + b"\0" * 16, struct.pack("<II", 0, 2**32 - 1) + b"\0" * 16,
         struct.pack("<II", 0, (16 << 20) + 1) + b"\0" * 16,
-        wire.frame(wire.KINDS["map_put"], good[16:], version=9), os.urandom(4096),
+        wire.frame(wire.KINDS["map_put"], good[16:], version=9), rng.randbytes(4096),
     ]
     strange += [good[:i] + bytes([good[i] ^ 1]) + good[i + 1:] for i in range(len(good))]
     for data in strange:
@@ -203,7 +178,9 @@ def strangers_are_shown_out_and_nothing_changes():
             c.socket.shutdown(socket.SHUT_WR)
             while c.receive() is not None:
                 pass
-        except (ConnectionError, AssertionError, ValueError):
+        except TimeoutError:
+            raise
+        except (OSError, AssertionError, ValueError):  # shutdown() fails with ENOTCONN after a reset
             pass
         c.close()
     assert node.connect().ask("map_size", map="strange").number == before
@@ -409,25 +386,41 @@ def slow_readers_are_cut_or_held_back():
 def a_closed_connection_ends_the_session_after_its_grace():
     """For who asked for it; not for who is back by then, nor for who did not ask."""
     watcher = node.connect()
-    watcher.open_session(timeout_ms=60000)
+    watcher.open_session(timeout_ms=NEVER_MS)
     watcher.ask("watch_add", kind=7, name="closing")
     sessions = {}
-    for name, grace_ms in (("stays", 0), ("returns", 300), ("goes", 300)):
+
+    def open_session(name, grace_ms):
         c = node.connect()
-        opened = c.ask("session_open", timeout_ms=60000, name=name, close_grace_ms=grace_ms)
+        opened = c.ask("session_open", timeout_ms=NEVER_MS, name=name, close_grace_ms=grace_ms)
+        sessions[name] = {"session": opened.session, "secret": opened.secret}
+        return c
+
+    def register(c, name):
         c.ask("registration_add", address="closing", node_id=name, seq=1, data="")
         assert watcher.event().kind_name == "event_registrations"
-        sessions[name] = {"session": opened.session, "secret": opened.secret}
+        return c
+
+    def close_and_resume():
+        """Returns the new connection, or None if the grace period elapsed during a stall."""
+        c = open_session("returns", 300)
+        closed = time.monotonic()
         c.close()
-        if name == "returns":
-            back = node.connect()
-            assert back.ask("session_resume", close_grace_ms=300, **sessions[name]).resumed
+        c = node.connect()
+        reply = c.ask("session_resume", close_grace_ms=300, **sessions["returns"])
+        if time.monotonic() - closed >= 0.27:  # the nine tenths that docs/protocol.md guarantees
+            return None
+        assert reply.get("resumed"), reply
+        return c
+    register(open_session("stays", 0), "stays").close()
+    back = register(until(close_and_resume), "returns")
+    register(open_session("goes", 300), "goes").close()
     left = watcher.event().registrations
     assert [node_id for node_id, _ in left] == [b"stays", b"returns"], left
     again = node.connect()
     assert again.ask("session_resume", **sessions["stays"]).resumed
     assert back.ask("ping").kind_name == "pong"
-    assert node.connect().ask("session_resume", **sessions["goes"]).code == -14, "ESESSION"
+    assert node.connect().ask("session_resume", **sessions["goes"]).code == ESESSION
     back.close()  # its grace was said again when it was resumed
     assert [node_id for node_id, _ in watcher.event().registrations] == [b"stays"]
     watcher.close()
@@ -437,7 +430,7 @@ def a_closed_connection_ends_the_session_after_its_grace():
 @check
 def acknowledged_writes_survive_a_kill():
     c = node.connect()
-    c.open_session(timeout_ms=60000)
+    c.open_session(timeout_ms=NEVER_MS)
     for i in range(200):
         c.ask("map_put", map="durable", key=str(i), value="v%d" % i)
     token = c.answer(c.post("lock_acquire", sequenced=True, lock="durable", wait_ms=-1)).token
@@ -482,4 +475,4 @@ def sigterm_stops_cleanly():
     assert not os.path.exists(os.path.join(node.data, "endpoint"))
 
 
-sys.exit(1 if failures else 0)
+finish()

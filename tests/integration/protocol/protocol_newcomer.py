@@ -7,6 +7,7 @@ import zlib
 
 REQUEST, EVENT, SEQUENCED = 1, 16, 32
 ESESSION, ESEQUENCE = -14, -16
+HANG_SECONDS = 60
 failures = 0
 
 
@@ -36,7 +37,7 @@ class Client:
 
     def __init__(self):
         host, port = sys.argv[1].rsplit(":", 1)
-        self.socket = socket.create_connection((host, int(port)), 10)
+        self.socket = socket.create_connection((host, int(port)), HANG_SECONDS)
         self.events = []
 
     def exactly(self, size):

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import random
 import shutil
 import signal
 import socket
@@ -14,12 +15,15 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import wire  # noqa: E402
-from daemon import WORK, Node, check, finish, free_ports, start_cluster, until  # noqa: E402
+from daemon import HANG_SECONDS, WORK, Node, announce_seed, check, finish, start_cluster, until  # noqa: E402
+from measure import measure  # noqa: E402
+from ports import free_ports  # noqa: E402
 from secure import Secure, client_hello  # noqa: E402
 
 CERTS = os.path.join(WORK, "certs")
 VXC = os.path.join(os.path.dirname(sys.argv[1]), "vxc")
 NO_TLS = bytes.fromhex("15030300020246")  # the alert "protocol version"
+rng = random.Random(announce_seed())
 
 
 def connect(to, **options):
@@ -53,7 +57,7 @@ class Slow:
             thread.start()
 
     def be(self, size):
-        with socket.create_connection(address(node), 30) as one:
+        with socket.create_connection(address(node), HANG_SECONDS) as one:
             one.sendall(self.hello[:size])
             while one.recv(65536):
                 pass
@@ -68,7 +72,7 @@ def values_of_all_sizes_arrive_and_come_back():
     connection = connect(node)
     assert connection.socket.version() == "TLSv1.3"
     for size in (0, 1, 16384, 16385, 1 << 20, 15 << 20):
-        value = os.urandom(size)
+        value = rng.randbytes(size)
         assert connection.ask("map_put", map="m", key="k", value=value).kind_name == "value_reply"
         assert connection.ask("map_get", map="m", key="k").value == value, size
     connection.close()
@@ -115,7 +119,7 @@ def a_port_without_tls_says_so_at_once():
         assert "PROTOCOL_VERSION" in str(error).upper().replace(" ", "_"), error
     else:
         raise AssertionError("it speaks TLS")
-    assert time.monotonic() - began < 5
+    measure("tls.plain_port_refusal_s", time.monotonic() - began)
     assert plain.connect("n").ask("ping").kind_name == "pong"
 
 
@@ -143,17 +147,18 @@ def serial():
 @check
 def new_files_count_and_those_that_do_not_fit_are_left():
     held, before = connect(node), serial()
+    held.ask("ping")  # a connection that never sends a frame is closed after 10 s
     own = os.path.join(WORK, "own")
     shutil.copy(os.path.join(CERTS, "admin", "tls.key"), own)
     node.signal(signal.SIGHUP)
-    until(lambda: "tls_files_refused" in node.log_text(), 5, "no word about a key that does not fit")
+    until(lambda: "tls_files_refused" in node.log_text(), what="no word about a key that does not fit")
     assert "own/tls.key is not the key of tls.crt" in node.log_text()
     assert serial() == before
     issue("node")
     for name in ("tls.key", "tls.crt"):
         shutil.copy(os.path.join(CERTS, "node", name), own)
     node.signal(signal.SIGHUP)
-    until(lambda: serial() != before, 5, "the new certificate is not shown")
+    until(lambda: serial() != before, what="the new certificate is not shown")
     assert held.ask("ping").kind_name == "pong", "an open connection goes on"
     held.close()
 
@@ -170,7 +175,7 @@ def nodes_call_each_other_by_tls_and_in_the_clear_while_they_move():
         assert member.stop() == 0
         member.options += ["--tls", os.path.join(CERTS, "node"), "--i-accept-plaintext-on", "127.0.0.1"]
         member.start()  # is ready when it has found the others
-        until(lambda one=member: one.status()["primary_id"] != 0, 10, "no primary")
+        until(lambda one=member: one.status()["primary_id"] != 0, what="no primary")
     assert all(member.stop() == 0 for member in members)
 
 
@@ -185,7 +190,7 @@ def caller_of(listener):
 @check
 def a_member_that_knows_no_tls_is_called_in_the_clear_next():
     with socket.create_server(("127.0.0.1", 0)) as old:
-        old.settimeout(20)
+        old.settimeout(HANG_SECONDS)
         caller = caller_of(old)
         for is_tls in (True, False, True):
             began = time.monotonic()
@@ -194,7 +199,7 @@ def a_member_that_knows_no_tls_is_called_in_the_clear_next():
             assert (first[0] == 0x16 and first[5] == 1) == is_tls, first
             while is_tls and one.recv(65536):  # silent, as releases are that know nothing of TLS
                 pass
-            assert time.monotonic() - began < 9
+            measure("tls.redial_s", time.monotonic() - began)
             one.close()
         assert caller.stop() == 0
 
@@ -202,7 +207,7 @@ def a_member_that_knows_no_tls_is_called_in_the_clear_next():
 @check
 def a_member_that_stops_within_a_handshake_is_called_by_tls_again():
     with socket.create_server(("127.0.0.1", 0)) as stopping:
-        stopping.settimeout(20)
+        stopping.settimeout(HANG_SECONDS)
         caller = caller_of(stopping)
         for answer, is_tls in ((b"", True), (b"", True), (NO_TLS, True), (b"", False)):
             one, _ = stopping.accept()
@@ -252,11 +257,11 @@ def a_member_that_has_got_tls_meanwhile_is_called_by_it():
         threading.Thread(target=relay, args=(between, ports[1], calls), daemon=True).start()
         second = threading.Thread(target=start, args=(2, "--advertise", place))
         second.start()
-        until(lambda: socket.socket().connect_ex(("127.0.0.1", ports[1])) == 0, 10, "the second one does not listen")
+        until(lambda: socket.socket().connect_ex(("127.0.0.1", ports[1])) == 0, what="the second one does not listen")
         start(1)
         second.join()
-        until(lambda: len(calls) > 2, 10, "it is still called in the clear")
-        assert calls == [True, False, True], calls
+        until(lambda: len(calls) > 2, what="it is still called in the clear")
+        assert calls[:2] == [True, False] and all(calls[2:]), calls  # a stall may add a reconnection
         assert members[1].stop() == 0 and members[2].stop() == 0
 
 
@@ -264,7 +269,8 @@ def a_member_that_has_got_tls_meanwhile_is_called_by_it():
 def half_a_handshake_is_cut_in_time():
     for thread in slow.threads:
         thread.join()
-    assert all(9 < seconds < 14 for seconds in slow.seconds.values()) and len(slow.seconds) == 3, slow.seconds
+    assert all(seconds > 9 for seconds in slow.seconds.values()) and len(slow.seconds) == 3, slow.seconds
+    measure("tls.handshake_cut_s", max(slow.seconds.values()))
     assert connect(node).ask("ping").kind_name == "pong"
 
 

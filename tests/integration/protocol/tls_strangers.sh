@@ -7,6 +7,7 @@ if [ "${TLS_STRANGERS_INSIDE:-}" != yes ]; then
 fi
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+use_hang_timeout
 
 ip link set lo up || give_up 'a network of its own' 'this test needs root and ip'
 for id in 1 2; do ip address add "10.0.0.$id/32" dev lo; done
@@ -29,11 +30,11 @@ for id in 1 2; do
 done
 export VERTX_CLUSTER_ENDPOINTS=10.0.0.1:7400,10.0.0.2:7400
 check 'a client with a certificate is served by a cluster of two' \
-    vxc --timeout 20s --tls certs/client map put m k v
+    vxc --tls certs/client map put m k v
 
 refuses() { # NAME FOLDER TEXT
     local status=0
-    vxc --timeout 500ms --tls "$2" map get m k >out 2>said || status=$?
+    vxc --tls "$2" map get m k >out 2>said || status=$?
     equal "$1 is refused" '5 ' "$status $(cat out)"
     check "$1 hears why" grep -q "$3" said
 }
@@ -42,6 +43,6 @@ refuses 'a client of another authority' stranger 'client.vxc.internal is of an a
 
 check 'a user gets a token' vxc --tls certs/admin user add shop --grant write:shop --token-file shop.token
 check 'a token alone is enough' vxc --tls bare --token-file shop.token -n shop map put m k v
-vxc --timeout 500ms --token-file shop.token -n shop map get m k >out 2>said
+vxc --token-file shop.token -n shop map get m k >out 2>said
 check 'the token does not leave this machine in the clear' grep -q 'the token does not leave' said
 finish
