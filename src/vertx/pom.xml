@@ -6,7 +6,7 @@
 
   <groupId>io.bop</groupId>
   <artifactId>vxc-parent</artifactId>
-  <version>0.1.0</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>vertx-cluster for Java</name>
 
@@ -24,10 +24,11 @@
     <module>vxc-vertx4</module>
     <module>vxc-vertx5</module>
     <module>example</module>
-    <module>example-quarkus</module>
   </modules>
 
   <properties>
+    <!-- The version of the whole product. CMake reads this element. -->
+    <revision>0.2.0</revision>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- the folder of vxcd and vxc; VXC_BIN or -Dvxc.bin name another one -->
     <vxc.root>${project.basedir}/../../..</vxc.root>
@@ -37,6 +38,8 @@
     <!-- those of Vert.x that run against vxcd; -Dvxc.suites=**/suites/BopHATest.java: one of them -->
     <vxc.suites>**/suites/*Test.java</vxc.suites>
     <junit.version>5.14.0</junit.version> <!-- that of vertx-junit5 -->
+    <junit.platform.version>1.14.0</junit.platform.version> <!-- must match junit.version -->
+    <japicmp.version>0.26.1</japicmp.version>
     <junit4.version>4.13.2</junit4.version>
     <vertx4.version>4.5.32</vertx4.version>
     <vertx5.version>5.1.6</vertx5.version>
@@ -199,9 +202,40 @@
         </plugin>
       </plugins>
     </pluginManagement>
+    <plugins>
+      <!-- Resolves the revision property in installed POMs, so that other projects can depend on them. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.6.0</version>
+        <configuration>
+          <flattenMode>resolveCiFriendliesOnly</flattenMode>
+          <updatePomFile>true</updatePomFile>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+          <flattenedPomFilename>flattened-pom.xml</flattenedPomFilename>
+        </configuration>
+        <executions>
+          <execution>
+            <id>flatten</id>
+            <phase>process-resources</phase>
+            <goals><goal>flatten</goal></goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 
   <profiles>
+    <!-- -DskipQuarkus omits the Quarkus example. Merely reading its POM downloads parts of Quarkus. -->
+    <profile>
+      <id>quarkus</id>
+      <activation>
+        <property><name>!skipQuarkus</name></property>
+      </activation>
+      <modules>
+        <module>example-quarkus</module>
+      </modules>
+    </profile>
     <!-- for tests/bench: a Vert.x node with each cluster manager -->
     <profile>
       <id>bench</id>
@@ -212,6 +246,52 @@
         <module>vxc-bench/managers/infinispan</module>
         <module>vxc-bench/managers/zookeeper</module>
       </modules>
+    </profile>
+    <!-- For tests/java: the class paths and tools that run the tests without Maven. -->
+    <profile>
+      <id>ctest</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-classpath</id>
+                <phase>package</phase>
+                <goals><goal>build-classpath</goal></goals>
+                <configuration>
+                  <outputFile>${project.build.directory}/test-classpath</outputFile>
+                </configuration>
+              </execution>
+              <execution>
+                <id>test-tools</id>
+                <inherited>false</inherited>
+                <phase>package</phase>
+                <goals><goal>copy</goal></goals>
+                <configuration>
+                  <stripVersion>true</stripVersion>
+                  <overWriteReleases>true</overWriteReleases>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>org.junit.platform</groupId>
+                      <artifactId>junit-platform-launcher</artifactId>
+                      <version>${junit.platform.version}</version>
+                      <outputDirectory>${project.build.directory}/tools</outputDirectory>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>com.github.siom79.japicmp</groupId>
+                      <artifactId>japicmp</artifactId>
+                      <version>${japicmp.version}</version>
+                      <classifier>jar-with-dependencies</classifier>
+                      <outputDirectory>${project.build.directory}/tools</outputDirectory>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

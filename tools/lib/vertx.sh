@@ -8,7 +8,7 @@ application='' # process id of the one that runs in the background
 build_java() {
     [ -n "$no_install" ] || install_packages java
     started=$(now_ms)
-    quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" -pl example -am -DskipTests install ||
+    quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" -pl example -am -DskipTests -DskipQuarkus install ||
         die 1 "the Java modules do not build"
     say "built the Java modules in $(seconds_since "$started")"
 }
@@ -28,7 +28,7 @@ await_line() {
     until grep -q "$1" "$logs/example.log"; do
         kill -0 "$application" 2>/dev/null || { cat "$logs/example.log" >&2 && die 1 "the application has ended"; }
         waited=$((waited + 1))
-        [ "$waited" -lt 600 ] || die 1 "the application does not say '$1' within 30 s: $logs/example.log"
+        [ "$waited" -lt 1200 ] || die 1 "the application does not say '$1' within 60 s: $logs/example.log"
         sleep 0.05
     done
 }
@@ -52,7 +52,7 @@ demonstrate_vertx() {
     waited=0
     until [ -z "$(vxc node list -o jsonl)" ]; do
         waited=$((waited + 1))
-        [ "$waited" -lt 600 ] || die 1 "the killed application is a member still, after 30 s"
+        [ "$waited" -lt 1200 ] || die 1 "the killed application is a member still, after 60 s"
         sleep 0.05
     done
     show vxc node list

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.bop</groupId>
     <artifactId>vxc-parent</artifactId>
-    <version>0.1.0</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>vxc-vertx-common</artifactId>
@@ -31,6 +31,11 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.bop</groupId>
+      <artifactId>vxc-testing</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.bop</groupId>
     <artifactId>vxc-parent</artifactId>
-    <version>0.1.0</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>vxc-vertx-testing</artifactId>

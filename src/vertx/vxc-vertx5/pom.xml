@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.bop</groupId>
     <artifactId>vxc-parent</artifactId>
-    <version>0.1.0</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>vxc-vertx5</artifactId>
@@ -214,4 +214,49 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- For tests/java: the jars that next-vertx-test and discovery-test substitute. -->
+    <profile>
+      <id>ctest</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>substitutes</id>
+                <phase>package</phase>
+                <goals><goal>copy</goal></goals>
+                <configuration>
+                  <stripVersion>true</stripVersion>
+                  <overWriteReleases>true</overWriteReleases>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>io.vertx</groupId>
+                      <artifactId>vertx-core</artifactId>
+                      <version>${vertx5.next.version}</version>
+                      <outputDirectory>${project.build.directory}/next</outputDirectory>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>io.vertx</groupId>
+                      <artifactId>vertx-health-check</artifactId>
+                      <version>${vertx5.next.version}</version>
+                      <outputDirectory>${project.build.directory}/next</outputDirectory>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>org.assertj</groupId>
+                      <artifactId>assertj-core</artifactId>
+                      <version>${discovery.assertj.version}</version>
+                      <outputDirectory>${project.build.directory}/discovery</outputDirectory>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
