@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.testing.Ports;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
@@ -31,6 +32,9 @@ import org.junit.jupiter.api.Test;
 
 /** Servers that are none, or bad ones, over real sockets: every call ends in time and says why. */
 class FaultsTest {
+    /** For calls that must time out, but only after the client has connected. */
+    private static final long TIMEOUT_MS = 4000;
+
     /** What a server does with one connection. */
     private interface Behaviour {
         void serve(Socket socket) throws IOException;
@@ -110,11 +114,8 @@ class FaultsTest {
 
     @Test
     void whereNobodyListensCallsEndInTimeAndSayWhy() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
-        try (VxcClient client = client("127.0.0.1:" + port, 300)) {
+        int port = Ports.reserve();
+        try (VxcClient client = client("127.0.0.1:" + port, TIMEOUT_MS)) {
             VxcException failure = failure(client.map("m").put(key(), key()));
             assertEquals(VxcError.ETIMEOUT, failure.error());
             assertFalse(failure.isUnknown(), "it never left");
@@ -128,7 +129,7 @@ class FaultsTest {
         try (Server server = new Server(socket -> {
             greet(socket);
             untilClosed(socket);
-        }); VxcClient client = client(server.endpoint(), 300)) {
+        }); VxcClient client = client(server.endpoint(), TIMEOUT_MS)) {
             CompletionStage<Long> write = client.counter("c").addAndGet(1);
             CompletionStage<Long> read = client.counter("c").get();
             assertTrue(failure(write).isUnknown());
@@ -152,9 +153,9 @@ class FaultsTest {
             }
         };
         try (Server server = new Server(silent);
-                VxcClient client = client(server.endpoint() + ",127.0.0.2:1", 20_000)) {
+                VxcClient client = client(server.endpoint() + ",127.0.0.2:" + Ports.reserve(), Wait.HANG_MS)) {
             client.map("m").get(key());
-            assertEquals("reset", end.get(20, TimeUnit.SECONDS));
+            assertEquals("reset", end.get(Wait.HANG_MS, TimeUnit.MILLISECONDS));
         }
     }
 
@@ -164,7 +165,7 @@ class FaultsTest {
             socket.getOutputStream().write(reply(read(socket), Kind.ERROR_REPLY, (long) VxcError.EVERSION.code, 0L,
                     "version 9 is spoken here".getBytes(UTF_8)));
             untilClosed(socket);
-        }); VxcClient client = client(server.endpoint(), 2000)) {
+        }); VxcClient client = client(server.endpoint(), TIMEOUT_MS)) {
             VxcException failure = failure(client.map("m").get(key()));
             assertTrue(failure.getMessage().contains("version 9 is spoken here"), failure.getMessage());
         }
@@ -175,7 +176,7 @@ class FaultsTest {
         try (Server server = new Server(socket -> {
             socket.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(UTF_8));
             untilClosed(socket);
-        }); VxcClient client = client(server.endpoint(), 300)) {
+        }); VxcClient client = client(server.endpoint(), TIMEOUT_MS)) {
             VxcException failure = failure(client.map("m").get(key()));
             assertTrue(failure.getMessage().contains("a frame of"), failure.getMessage());
         }
@@ -193,7 +194,7 @@ class FaultsTest {
             if (size >= whole.length) {
                 untilClosed(socket);
             }
-        }); VxcClient client = client(server.endpoint(), 30_000)) {
+        }); VxcClient client = client(server.endpoint(), Wait.HANG_MS)) {
             long value = of(client.counter("c").get());
             assertEquals(5, value);
             assertEquals(1 + 16 + 17, cut.get());
@@ -217,7 +218,7 @@ class FaultsTest {
                 return; // the size: it would wait for more
             }
             untilClosed(socket);
-        }); VxcClient client = client(server.endpoint(), 30_000)) {
+        }); VxcClient client = client(server.endpoint(), Wait.HANG_MS)) {
             long value = of(client.counter("c").get());
             assertEquals(5, value);
             assertTrue(flip.get() >= bits);
@@ -227,8 +228,11 @@ class FaultsTest {
     @Test
     void aServerThatClosesEachConnectionIsNotAskedInALoopWithoutPause() throws IOException {
         try (Server server = new Server(socket -> { }); VxcClient client = client(server.endpoint(), 1000)) {
+            long startNs = System.nanoTime();
             failure(client.map("m").get(key()));
-            assertTrue(server.connections.get() < 20, server.connections.get() + " connections in a second");
+            int connections = server.connections.get();
+            long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs);
+            assertTrue(connections * 1000L < 20 * tookMs, connections + " connections in " + tookMs + " ms");
         }
     }
 
@@ -261,7 +265,7 @@ class FaultsTest {
     void optionsAndArgumentsThatMakeNoSenseAreRefusedAtOnce() {
         assertThrows(IllegalArgumentException.class, () -> VxcClient.create(new VxcOptions("nowhere")));
         assertThrows(IllegalArgumentException.class, () -> new VxcOptions("a:1").timeoutMs(0));
-        try (VxcClient client = client("127.0.0.1:1", 100)) {
+        try (VxcClient client = client("127.0.0.1:" + Ports.reserve(), 100)) {
             assertThrows(NullPointerException.class, () -> client.map("m").get(null));
             assertThrows(NullPointerException.class, () -> client.map(null));
             assertThrows(IllegalArgumentException.class, () -> client.map("m").put(key(), key(), 0));
@@ -272,7 +276,7 @@ class FaultsTest {
 
     @Test
     void threadsEndWithTheirClient() {
-        VxcClient client = client("127.0.0.1:1", 100);
+        VxcClient client = client("127.0.0.1:" + Ports.reserve(), 100);
         Wait.until("it has a thread", () -> threads() > 0);
         client.close();
         Wait.until("its thread has ended", () -> threads() == 0);

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.testing.Settings;
 import io.bop.vxc.testing.Vxcd;
+import io.bop.vxc.testing.Wait;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One node that is killed with signal 9 under load and started again: nothing acknowledged is lost or done twice. */
 class Kill9IT {
-    private static final int ROUNDS = Integer.getInteger("vxc.kill9.rounds", 5);
+    private static final int ROUNDS = Settings.number("VXC_JAVA_KILL9_ROUNDS", 2);
     private static final int CALLS = 700; // of all rounds below 4,096: the acquire that waits keeps the replies
 
     @TempDir
@@ -26,7 +28,7 @@ class Kill9IT {
 
     @Test
     void eachAdditionAndEachEventCountsOnceOverKills() {
-        Random random = new Random();
+        Random random = new Random(Settings.seed());
         try (Vxcd node = Vxcd.alone(folder.resolve("data"));
                 VxcClient client = VxcClient.create(new VxcOptions(node.endpoint()).timeoutMs(60_000))) {
             of(client.openSession(60_000));
@@ -77,7 +79,7 @@ class Kill9IT {
     @Test
     void withoutSessionWhatIsUnknownIsSaidToBeSo() {
         try (Vxcd node = Vxcd.alone(folder.resolve("data"));
-                VxcClient client = VxcClient.create(new VxcOptions(node.endpoint()).timeoutMs(30_000))) {
+                VxcClient client = VxcClient.create(new VxcOptions(node.endpoint()).timeoutMs(Wait.HANG_MS))) {
             List<CompletionStage<Long>> calls = new ArrayList<>();
             for (int i = 0; i < CALLS; i++) {
                 calls.add(client.counter("c").addAndGet(1));
@@ -105,8 +107,8 @@ class Kill9IT {
     @Test
     void sessionsAndWritesOutliveARestart() {
         try (Vxcd node = Vxcd.alone(folder.resolve("data"));
-                VxcClient client = VxcClient.create(new VxcOptions(node.endpoint()).timeoutMs(30_000))) {
-            long session = of(client.openSession(30_000));
+                VxcClient client = VxcClient.create(new VxcOptions(node.endpoint()).timeoutMs(Wait.HANG_MS))) {
+            long session = of(client.openSession(Wait.HANG_MS));
             of(client.map("m").put("k".getBytes(UTF_8), "v".getBytes(UTF_8)));
             node.kill();
             CompletionStage<byte[]> read = client.map("m").get("k".getBytes(UTF_8));

@@ -110,7 +110,7 @@ class NewKeysIT {
             }
         };
         byte[] key = "k".getBytes(UTF_8);
-        try (VxcClient client = VxcClient.create(new VxcOptions(endpoint).onlyGivenEndpoints().timeoutMs(25_000)
+        try (VxcClient client = VxcClient.create(new VxcOptions(endpoint).onlyGivenEndpoints().timeoutMs(Wait.HANG_MS)
                 .tls(trusted.toString()).listener(listener))) {
             for (int i = 0; i < ROUNDS; i++) {
                 byte[] value = new byte[20_000 + i];

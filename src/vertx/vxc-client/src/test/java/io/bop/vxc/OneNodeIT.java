@@ -62,14 +62,14 @@ class OneNodeIT {
 
     /** How the node is reached. */
     VxcOptions options() {
-        return new VxcOptions(node.endpoint());
+        return new VxcOptions(node.endpoint()).timeoutMs(Wait.HANG_MS);
     }
 
     /** A client with a session of its own. */
     private VxcClient another() {
         VxcClient made = VxcClient.create(options().namespace(namespace));
         clients.add(made);
-        assertTrue(of(made.openSession(10_000)) > 0);
+        assertTrue(of(made.openSession(Wait.HANG_MS)) > 0);
         return made;
     }
 
@@ -228,7 +228,7 @@ class OneNodeIT {
         assertEquals(Optional.empty(), of(second.lock("l").acquire(10)));
         CompletionStage<Optional<HeldLock>> waits = second.lock("l").acquire(VxcLock.FOREVER);
         Wait.until("the second waits", () -> of(client.lock("l").info()).get().waiting() == 1);
-        CompletionStage<Optional<HeldLock>> waitsBehind = third.lock("l").acquire(20_000);
+        CompletionStage<Optional<HeldLock>> waitsBehind = third.lock("l").acquire(Wait.HANG_MS);
         Wait.until("the third waits", () -> of(client.lock("l").info()).get().waiting() == 2);
         assertTrue(of(held.release()));
         assertTrue(of(held.release()), "again is the same");
@@ -275,7 +275,7 @@ class OneNodeIT {
             }
         }
         VxcClient second = another();
-        assertTrue(of(second.lock("l").acquire(10_000)).isPresent());
+        assertTrue(of(second.lock("l").acquire(Wait.HANG_MS)).isPresent());
     }
 
     @Test
@@ -384,7 +384,7 @@ class OneNodeIT {
                     }
                 }));
         clients.add(watched);
-        long session = of(watched.openSession(10_000));
+        long session = of(watched.openSession(Wait.HANG_MS));
         HeldLock lock = of(watched.lock("l").acquire(0)).get();
         CompletionStage<Optional<HeldLock>> waits = client.lock("l").acquire(VxcLock.FOREVER);
         List<String> lost = Collections.synchronizedList(new ArrayList<>());
@@ -409,7 +409,7 @@ class OneNodeIT {
         assertEquals(VxcError.ESESSION, refused.error());
         assertFalse(refused.isUnknown());
         assertNull(of(watched.map("m").get(b("k"))), "reads need no session");
-        assertTrue(of(watched.openSession(10_000)) != session);
+        assertTrue(of(watched.openSession(Wait.HANG_MS)) != session);
         of(watched.map("m").put(b("k"), b("v")));
     }
 
@@ -417,7 +417,7 @@ class OneNodeIT {
     void aSessionOfWhichNothingIsHeardExpires() {
         VxcClient silent = another();
         of(silent.closeSession());
-        of(silent.openSession(300));
+        of(silent.openSession(5000));
         of(silent.nodes().join("silent", b("")));
         of(silent.abandon());
         Wait.until("its node has left", () -> of(client.nodes().get("silent")) == null
@@ -449,7 +449,7 @@ class OneNodeIT {
         of(client.closeSession());
         VxcException tooShort = failure(client.openSession(1));
         assertEquals(VxcError.EINVAL, tooShort.error());
-        of(client.openSession(1000));
+        of(client.openSession(Wait.HANG_MS));
     }
 
     @Test
@@ -483,7 +483,7 @@ class OneNodeIT {
 
     @Test
     void valuesAtAndOverTheLimit() {
-        VxcMap map = client.map("m").withTimeout(20_000);
+        VxcMap map = client.map("m").withTimeout(Wait.HANG_MS);
         byte[] largest = new byte[Limits.VALUE_SIZE_MAX];
         largest[largest.length - 1] = 1;
         of(map.put(b("k"), largest));

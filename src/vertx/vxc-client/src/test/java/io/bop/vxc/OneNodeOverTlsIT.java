@@ -2,6 +2,7 @@ package io.bop.vxc;
 
 import io.bop.vxc.testing.Vxc;
 import io.bop.vxc.testing.Vxcd;
+import io.bop.vxc.testing.Wait;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,6 +26,7 @@ class OneNodeOverTlsIT extends OneNodeIT {
 
     @Override
     VxcOptions options() {
-        return new VxcOptions(secure.endpoint()).onlyGivenEndpoints().tls(certificates.resolve("admin").toString());
+        return new VxcOptions(secure.endpoint()).onlyGivenEndpoints().timeoutMs(Wait.HANG_MS)
+                .tls(certificates.resolve("admin").toString());
     }
 }

@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Authority;
 import io.bop.vxc.testing.Proxy;
+import io.bop.vxc.testing.Settings;
 import io.bop.vxc.testing.Vxcd;
+import io.bop.vxc.testing.Wait;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +40,8 @@ class TlsIT {
     }
 
     private VxcOptions options(String endpoints) {
-        return new VxcOptions(endpoints).onlyGivenEndpoints().timeoutMs(25_000).tls(authority.trusting().toString());
+        return new VxcOptions(endpoints).onlyGivenEndpoints().timeoutMs(Wait.HANG_MS)
+                .tls(authority.trusting().toString());
     }
 
     private static List<CompletionStage<Long>> add(VxcClient client, int count) {
@@ -51,14 +54,12 @@ class TlsIT {
 
     @Test
     void overBrokenConnectionsEachWriteTakesEffectOnce() {
-        long seed = System.nanoTime();
-        System.out.println("seed " + seed);
-        Random random = new Random(seed);
+        Random random = new Random(Settings.seed());
         try (Vxcd node = Vxcd.alone(folder.resolve("data"));
                 Proxy tls = before(node, (connection, toClient) -> connection > 20 ? Long.MAX_VALUE
                         : 500 + random.nextInt(20_000));
                 VxcClient client = VxcClient.create(options(tls.endpoint()))) {
-            of(client.openSession(20_000));
+            of(client.openSession(Wait.HANG_MS));
             add(client, CALLS).forEach(call -> of(call));
             assertEquals(CALLS, (long) of(client.counter("c").get()));
             assertTrue(tls.accepted() > 2, tls.accepted() + " connections");
@@ -76,7 +77,7 @@ class TlsIT {
             endpoints.add(one.endpoint());
         }
         try (VxcClient client = VxcClient.create(options(String.join(",", endpoints)))) {
-            of(client.openSession(20_000));
+            of(client.openSession(Wait.HANG_MS));
             add(client, CALLS).forEach(call -> of(call));
             List<CompletionStage<Long>> calls = add(client, CALLS);
             nodes[(int) client.server().nodeId() - 1].kill();

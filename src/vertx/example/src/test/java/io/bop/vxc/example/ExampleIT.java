@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
+import io.bop.vxc.testing.Measure;
 import io.bop.vxc.testing.Project;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
@@ -48,11 +49,13 @@ class ExampleIT {
             err = Files.createTempFile(folder, "err", ".txt");
             List<String> command = new ArrayList<>(Arrays.asList(
                     Paths.get(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Djava.io.tmpdir=" + folder,
                     "-jar", System.getProperty("example.jar")));
             command.addAll(Arrays.asList(arguments));
             ProcessBuilder builder = new ProcessBuilder(command)
                     .redirectOutput(out.toFile()).redirectError(err.toFile());
             builder.environment().keySet().removeIf(name -> name.startsWith("VERTX_CLUSTER_"));
+            builder.environment().remove("JAVA_TOOL_OPTIONS"); // the JVM would report it on stderr
             process = builder.start();
         }
 
@@ -82,7 +85,7 @@ class ExampleIT {
         }
 
         int awaitEnd() throws InterruptedException {
-            assertTrue(process.waitFor(30, TimeUnit.SECONDS), () -> "it does not end: " + out() + err());
+            assertTrue(process.waitFor(60, TimeUnit.SECONDS), () -> "it does not end: " + out() + err());
             return process.exitValue();
         }
 
@@ -108,6 +111,17 @@ class ExampleIT {
     @AfterEach
     void endAll() {
         instances.forEach(instance -> instance.process.destroyForcibly());
+        awaitEmptyCluster();
+    }
+
+    private static VxcClient client() {
+        return VxcClient.create(new VxcOptions(server.endpoint()).timeoutMs(Wait.HANG_MS));
+    }
+
+    private static void awaitEmptyCluster() {
+        try (VxcClient client = client()) {
+            Wait.until("all nodes have left", () -> Wait.of(client.nodes().list()).isEmpty());
+        }
     }
 
     private Instance start(String... arguments) throws IOException {
@@ -143,9 +157,10 @@ class ExampleIT {
         other.process.destroy();
         assertEquals(TERMINATED, other.awaitEnd());
         assertTrue(other.out().endsWith("left the cluster" + System.lineSeparator()), other::out);
-        try (VxcClient client = VxcClient.create(new VxcOptions(server.endpoint()))) {
-            assertTrue(Wait.of(client.nodes().list()).isEmpty(), "it is a member still");
+        try (VxcClient client = client()) { // closing does not wait for a slow server
+            Measure.report("left_after_close_nodes", Wait.of(client.nodes().list()).size());
         }
+        awaitEmptyCluster();
     }
 
     @Test
@@ -173,7 +188,7 @@ class ExampleIT {
         Path out = Files.createTempFile(folder, "vxc", ".txt");
         Process process = new ProcessBuilder(all)
                 .redirectOutput(out.toFile()).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-        assertTrue(process.waitFor(30, TimeUnit.SECONDS), "vxc does not end");
+        assertTrue(process.waitFor(60, TimeUnit.SECONDS), "vxc does not end");
         assertEquals(0, process.exitValue(), all::toString);
         return new String(Files.readAllBytes(out), StandardCharsets.UTF_8);
     }

@@ -10,6 +10,7 @@ import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.core.Peer.Asked;
 import io.bop.vxc.core.Peer.Noted;
+import io.bop.vxc.testing.Settings;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
@@ -713,7 +714,8 @@ class CoreTest {
     /** Breaks at any moment: every write's effect is counted once, every call ends once. */
     @Test
     void overManyBreaksEachWriteTakesEffectOnce() {
-        for (long seed = 1; seed <= 50; seed++) {
+        long first = Settings.seed();
+        for (long seed = first; seed < first + 50; seed++) {
             new BreakingServer(seed).run();
         }
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bop.vxc.testing.Project;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
+import io.bop.vxc.testing.Settings;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
  * calls end once, and nothing but a {@link VxcException} is thrown.
  */
 class HostileServerTest {
-    private static final int SEEDS = Integer.getInteger("vxc.hostile.seeds", 300);
+    private static final int SEEDS = Settings.number("VXC_JAVA_HOSTILE_SEEDS", 300);
 
     private final List<byte[]> frames = new ArrayList<>();
     private final Set<String> outcomes = new TreeSet<>();
@@ -74,7 +75,8 @@ class HostileServerTest {
 
     @Test
     void nothingThatItSendsIsMoreThanAnEndOfTheConnection() {
-        for (int seed = 1; seed <= SEEDS; seed++) {
+        long first = Settings.seed();
+        for (long seed = first; seed < first + SEEDS; seed++) {
             Random random = new Random(seed);
             Peer peer = new Peer();
             List<Peer.Noted> calls = new ArrayList<>();

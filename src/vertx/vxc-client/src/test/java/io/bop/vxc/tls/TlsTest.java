@@ -140,7 +140,7 @@ class TlsTest {
     }
 
     private static long ask(VxcOptions options) {
-        try (VxcClient client = VxcClient.create(options)) {
+        try (VxcClient client = VxcClient.create(options.timeoutMs(Wait.HANG_MS))) {
             return Wait.of(client.counter("c").get());
         }
     }
@@ -301,7 +301,7 @@ class TlsTest {
             socket.getOutputStream().write(new byte[] {22, 3, 3, 0, 100, 2, 0});
             untilClosed(socket);
         });
-        assertEquals(5, ask(options(silent + "," + half + "," + node(node)).timeoutMs(20_000)));
+        assertEquals(5, ask(options(silent + "," + half + "," + node(node))));
     }
 
     // ---- records and frames ----
@@ -310,7 +310,7 @@ class TlsTest {
     @Test
     void recordsMayComeAndLeaveInAnyPieces() throws IOException {
         for (int size : new int[] {1, 2, 5, 100, 4099}) {
-            assertEquals(5, ask(options(node(node)).transport(Pieces.transport(size)).timeoutMs(20_000)),
+            assertEquals(5, ask(options(node(node)).transport(Pieces.transport(size))),
                     "pieces of " + size);
         }
     }
@@ -332,7 +332,7 @@ class TlsTest {
                 ends.add(reason);
             }
         });
-        try (VxcClient client = VxcClient.create(options)) {
+        try (VxcClient client = VxcClient.create(options.timeoutMs(Wait.HANG_MS))) {
             Wait.until("it has ended", () -> !ends.isEmpty());
             assertEquals(endpoint + ": the server closed the connection", ends.get(0));
             assertNotNull(client.localAddress(), "it stood before");

@@ -2,7 +2,6 @@ package io.bop.vxc.testing;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /** A real node: a vxcd process with its folder, on a port of its own. */
 public final class Vxcd implements AutoCloseable {
@@ -71,22 +71,9 @@ public final class Vxcd implements AutoCloseable {
         return nodes;
     }
 
-    /** Ports that nobody has now. */
+    /** Unused ports that stay reserved until the JVM exits. */
     public static int[] freePorts(int count) {
-        int[] ports = new int[count];
-        ServerSocket[] sockets = new ServerSocket[count];
-        try {
-            for (int i = 0; i < count; i++) {
-                sockets[i] = new ServerSocket(0);
-                ports[i] = sockets[i].getLocalPort();
-            }
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return ports;
+        return IntStream.generate(Ports::reserve).limit(count).toArray();
     }
 
     public String endpoint() {
@@ -146,7 +133,7 @@ public final class Vxcd implements AutoCloseable {
     public void kill() {
         process.destroyForcibly();
         try {
-            if (!process.waitFor(20, TimeUnit.SECONDS)) {
+            if (!process.waitFor(Wait.HANG_MS, TimeUnit.MILLISECONDS)) {
                 throw new IllegalStateException("vxcd does not end");
             }
         } catch (InterruptedException e) {

@@ -9,8 +9,12 @@ import java.util.function.BooleanSupplier;
 
 /** Waiting in tests: for stages and conditions, never for a fixed time. */
 public final class Wait {
-    private static final long LIMIT_MS = 30_000;
-    private static final long BETWEEN_LOOKS_MS = 2;
+    /** The timeout for anything that is expected to succeed. It detects hangs, not slowness. */
+    public static final int HANG_MS = 60_000;
+    /** A timeout that must not be awaited: a test that waits for it exceeds {@link #HANG_MS} and fails. */
+    public static final int NEVER_MS = 5 * HANG_MS;
+
+    private static final long BETWEEN_LOOKS_MS = 5;
 
     private Wait() {
     }
@@ -18,13 +22,13 @@ public final class Wait {
     /** The result; a failure is thrown. */
     public static <T> T of(CompletionStage<T> stage) {
         try {
-            return stage.toCompletableFuture().get(LIMIT_MS, TimeUnit.MILLISECONDS);
+            return stage.toCompletableFuture().get(HANG_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw rethrow(e.getCause());
         } catch (InterruptedException e) {
             throw interrupted("a stage", e);
         } catch (TimeoutException e) {
-            throw new AssertionError("a stage did not complete in " + LIMIT_MS + " ms", e);
+            throw new AssertionError("a stage did not complete in " + HANG_MS + " ms", e);
         }
     }
 
@@ -38,10 +42,15 @@ public final class Wait {
 
     /** Returns when it holds. */
     public static void until(String what, BooleanSupplier condition) {
-        long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LIMIT_MS);
+        until(what, HANG_MS, condition);
+    }
+
+    /** The same with an explicit timeout. */
+    public static void until(String what, long timeoutMs, BooleanSupplier condition) {
+        long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > endNs) {
-                throw new AssertionError("in vain for " + LIMIT_MS + " ms: " + what);
+                throw new AssertionError("in vain for " + timeoutMs + " ms: " + what);
             }
             try {
                 Thread.sleep(BETWEEN_LOOKS_MS);

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 /** A network that is cut is cut, and heals. */
 class ProxyTest {
     private static final int SILENCE_MS = 50;
-    private static final int PATIENCE_MS = 10_000;
 
     private ServerSocket server;
     private Proxy proxy;
@@ -23,7 +22,7 @@ class ProxyTest {
     @BeforeEach
     void begin() throws IOException {
         server = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
-        server.setSoTimeout(PATIENCE_MS);
+        server.setSoTimeout(Wait.HANG_MS);
     }
 
     @AfterEach
@@ -40,20 +39,20 @@ class ProxyTest {
     private Socket connect() throws IOException {
         String endpoint = proxy.endpoint();
         Socket client = new Socket("127.0.0.1", Integer.parseInt(endpoint.substring(endpoint.indexOf(':') + 1)));
-        client.setSoTimeout(PATIENCE_MS);
+        client.setSoTimeout(Wait.HANG_MS);
         return client;
     }
 
     private Socket accept() throws IOException {
         Socket served = server.accept();
-        served.setSoTimeout(PATIENCE_MS);
+        served.setSoTimeout(Wait.HANG_MS);
         return served;
     }
 
     private static void assertSilent(Socket socket) throws IOException {
         socket.setSoTimeout(SILENCE_MS);
         assertThrows(SocketTimeoutException.class, () -> socket.getInputStream().read());
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(Wait.HANG_MS);
     }
 
     private static void assertEnded(Socket socket) {

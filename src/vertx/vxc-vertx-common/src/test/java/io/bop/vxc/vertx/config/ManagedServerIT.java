@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
+import io.bop.vxc.testing.Wait;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -85,13 +86,13 @@ class ManagedServerIT {
     }
 
     private static void put(ManagedServer server, String key, String value) {
-        try (VxcClient client = VxcClient.create(new VxcOptions(server.endpoint()))) {
+        try (VxcClient client = VxcClient.create(new VxcOptions(server.endpoint()).timeoutMs(Wait.HANG_MS))) {
             await(client.map("m").put(key.getBytes(UTF_8), value.getBytes(UTF_8)).toCompletableFuture());
         }
     }
 
     private static String get(ManagedServer server, String key) {
-        try (VxcClient client = VxcClient.create(new VxcOptions(server.endpoint()))) {
+        try (VxcClient client = VxcClient.create(new VxcOptions(server.endpoint()).timeoutMs(Wait.HANG_MS))) {
             return new String(await(client.map("m").get(key.getBytes(UTF_8)).toCompletableFuture()), UTF_8);
         }
     }

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.testing.Measure;
+import io.bop.vxc.testing.Wait;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
@@ -24,12 +26,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** Streams that somebody else wrote, without asking the list. */
 class HostileValuesTest {
     private static final Values VALUES = new Values(AllowList.of(Collections.emptyList()));
-    /** Far more than any refusal takes, and far less than a bomb. */
-    private static final Duration QUICKLY = Duration.ofSeconds(10);
 
     private static byte[] stream(Object value) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -44,8 +45,15 @@ class HostileValuesTest {
     }
 
     private static String refusal(byte[] bytes) {
-        return assertTimeoutPreemptively(QUICKLY,
-                () -> assertThrows(ValueException.class, () -> VALUES.decode(bytes)).getMessage());
+        return timedRefusal(() -> VALUES.decode(bytes));
+    }
+
+    private static String timedRefusal(Executable decoding) {
+        long startNs = System.nanoTime();
+        String message = assertTimeoutPreemptively(Duration.ofMillis(Wait.HANG_MS),
+                () -> assertThrows(ValueException.class, decoding).getMessage());
+        Measure.report("refusal_ms", Duration.ofNanos(System.nanoTime() - startNs).toMillis());
+        return message;
     }
 
     private static byte[] patched(byte[] bytes, String old, String now) {
@@ -153,8 +161,7 @@ class HostileValuesTest {
     void aWideBombIsRefused() {
         byte[] bytes = bomb(5, 16);
         JavaObjects objects = new JavaObjects(AllowList.of(Collections.emptyList()), 100);
-        String message = assertTimeoutPreemptively(QUICKLY, () -> assertThrows(ValueException.class,
-                () -> objects.read(Arrays.copyOfRange(bytes, 2, bytes.length))).getMessage());
+        String message = timedRefusal(() -> objects.read(Arrays.copyOfRange(bytes, 2, bytes.length)));
         assertEquals("a serialized object takes more than 100 ms to read", message);
     }
 

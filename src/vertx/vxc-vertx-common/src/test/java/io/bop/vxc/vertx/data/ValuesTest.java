@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.testing.Settings;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -272,7 +273,7 @@ class ValuesTest {
 
     @Test
     void randomBytesAreReadOrRefused() throws Exception {
-        Random random = new Random(42);
+        Random random = new Random(Settings.seed());
         Object[] values = all().toArray();
         String tags = "suilhyfdtcbBjako";
         int refusals = 0;

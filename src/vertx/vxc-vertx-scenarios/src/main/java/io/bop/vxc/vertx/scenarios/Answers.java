@@ -108,7 +108,7 @@ public abstract class Answers extends Scenario {
     @Test
     void aLockThatIsHeldIsToldApartFromAClusterThatIsAway() {
         of(node.locking("lock", 1000));
-        Throwable held = failure(node.locking("lock", 0), SLACK_MS, "Timed out waiting to get lock lock");
+        Throwable held = failure(node.locking("lock", 0), PROMPT_MS, "Timed out waiting to get lock lock");
         assertSame(LockTimeoutException.class, held.getClass());
         assertEquals("lock", ((LockTimeoutException) held).lockName());
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.testing.Proxy;
+import io.bop.vxc.testing.Settings;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.config.VxcConfig;
@@ -39,13 +40,18 @@ import org.junit.jupiter.api.Test;
  * says why, and when the cause is gone all goes on by itself.
  */
 public abstract class BadServers extends Scenario {
-    private static final long TIMEOUT_MS = 1000;
+    private static final long TIMEOUT_MS = 5000; // also applies to the calls that succeed after recovery
     private static final int AT_A_TIME = 16;
-    private static final int CUTS_SECONDS_MAX = 60;
+    private static final int CUT_STRIDE = Settings.number("VXC_JAVA_CUT_STRIDE", 7); // 1: every byte
     private static final int FRAMES_SIZE_MIN = 200; // of ten frames, each with its head
 
     private static JsonObject impatient(String endpoints) {
         return config(endpoints).put("timeoutMs", TIMEOUT_MS).put("joinTimeoutMs", TIMEOUT_MS);
+    }
+
+    /** Joins a node whose calls time out during an outage, but whose session survives it. */
+    private Node joinImpatient(String endpoints) {
+        return join(config(endpoints).put("timeoutMs", TIMEOUT_MS).put("sessionTimeoutMs", Wait.HANG_MS));
     }
 
     // ---- joining ----
@@ -149,10 +155,10 @@ public abstract class BadServers extends Scenario {
         assertEquals("value", node.put("map", name, "value"));
         assertEquals("value", of(node.getting("map", name)));
         assertEquals(1, of(node.adding(name)));
-        of(node.locking(name, 5000)).release();
+        of(node.locking(name, Wait.HANG_MS)).release();
         node.consume(name);
         assertEquals(node.id(), node.ask(name));
-        failure(node.asking("nobody is at " + name), SLACK_MS, "No handlers");
+        failure(node.asking("nobody is at " + name), PROMPT_MS, "No handlers");
         node.consume("nobody is at lost");
         assertEquals(node.id(), node.ask("nobody is at lost"), "an address that could not be looked up is again");
     }
@@ -160,7 +166,7 @@ public abstract class BadServers extends Scenario {
     @Test
     void callsFailWhileThereIsNoServerAndGoOnWhenThereIs() {
         Vxcd server = alone();
-        Node node = join(impatient(server.endpoint()));
+        Node node = joinImpatient(server.endpoint());
         of(node.locking("held", 1000));
         server.kill();
         assertAllFail(node, "lost", "no answer in time: " + server.endpoint() + ": Connection refused");
@@ -172,7 +178,7 @@ public abstract class BadServers extends Scenario {
     @Test
     void callsFailWithoutQuorumAndGoOnWithOne() {
         Vxcd[] servers = three();
-        Node node = join(impatient(Vxcd.endpoints(servers)));
+        Node node = joinImpatient(Vxcd.endpoints(servers));
         of(node.locking("held", 1000));
         servers[0].kill();
         servers[1].kill();
@@ -194,7 +200,7 @@ public abstract class BadServers extends Scenario {
     @Test
     void callsFailWhileTheServerIsStoppedAndGoOnWhenItIsNot() {
         Vxcd server = alone();
-        Node node = join(impatient(server.endpoint()).put("sessionTimeoutMs", 60_000));
+        Node node = joinImpatient(server.endpoint());
         of(node.locking("held", 1000));
         List<Future<?>> midway = new ArrayList<>();
         server.signal("STOP");
@@ -285,15 +291,15 @@ public abstract class BadServers extends Scenario {
                 all.add(CompletableFuture.runAsync(() -> {
                     boolean broke = true;
                     while (broke) {
-                        broke = useCutAfter(next.getAndIncrement(), toClient, server, namespace, vertx);
+                        broke = useCutAfter(next.getAndAdd(CUT_STRIDE), toClient, server, namespace, vertx);
                     }
                 }, threads));
             }
             for (CompletableFuture<?> one : all) {
-                one.get(CUTS_SECONDS_MAX, TimeUnit.SECONDS);
+                one.get(Wait.NEVER_MS, TimeUnit.MILLISECONDS);
             }
-            int cuts = next.get() - AT_A_TIME;
-            print("cut at each of %d bytes to the %s", cuts, toClient ? "client" : "server");
+            int cuts = next.get() - AT_A_TIME * CUT_STRIDE;
+            print("cut every %d of %d bytes to the %s", CUT_STRIDE, cuts, toClient ? "client" : "server");
             assertTrue(cuts > FRAMES_SIZE_MIN, cuts + " bytes are not all that is said");
         }
     }

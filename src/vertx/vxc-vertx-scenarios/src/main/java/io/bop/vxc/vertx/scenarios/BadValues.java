@@ -117,7 +117,7 @@ public abstract class BadValues extends Scenario {
     @Test
     void registrationsAndNodesOfOtherProgramsHarmNoOthers() {
         VxcClient other = client(server.endpoint());
-        Wait.of(other.openSession(20_000));
+        Wait.of(other.openSession(Wait.HANG_MS));
         Wait.of(other.nodes().join("stranger", bytes("{\"host\":7")));
         Wait.until("it is seen", () -> one.manager.getNodes().contains("stranger"));
         Wait.of(other.registrations().add("address", new Registration("stranger", 1, bytes("any"))));
@@ -158,7 +158,7 @@ public abstract class BadValues extends Scenario {
         for (String name : names) {
             assertEquals(name, of(two.getting(name, "key")), "no two names mean the same");
             assertEquals(2, of(two.adding(name)));
-            of(two.locking(name, 5000)).release();
+            of(two.locking(name, Wait.HANG_MS)).release();
         }
         AsyncMap<Object, Object> map = map(one, "keys");
         for (String key : names.subList(0, names.size() - 2)) {

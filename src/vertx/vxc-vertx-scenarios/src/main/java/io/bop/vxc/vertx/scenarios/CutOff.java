@@ -68,6 +68,9 @@ public abstract class CutOff extends Scenario {
     }
 
     private Node joinHa(JsonObject config, int quorum) {
+        // HA must be safe with the defaults.
+        config.remove("timeoutMs");
+        config.remove("closeGraceMs");
         return closing(Node.of(Node.joining(config.put("sessionTimeoutMs", LEASE_MS),
                 new VertxOptions().setHAEnabled(true).setQuorumSize(quorum))));
     }
@@ -167,7 +170,7 @@ public abstract class CutOff extends Scenario {
         far = join(config(network.endpoint()).put("sessionTimeoutMs", LEASE_MS));
         near = join(config(server.endpoint()));
         FencedLock lock = of(far.locking("job", 1000));
-        Future<FencedLock> next = near.locking("job", 30_000);
+        Future<FencedLock> next = near.locking("job", Wait.HANG_MS);
         Future<Boolean> wasHeld = next.map(granted -> lock.isHeld());
         network.cutSilently();
         assertFalse(of(wasHeld), "the other one has it");

@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.scenarios;
 
+import io.bop.vxc.testing.Ports;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
@@ -27,7 +28,7 @@ final class FakeServer implements AutoCloseable {
     private FakeServer(Function<Frame, byte[]> answer) {
         this.answer = answer;
         try {
-            listener = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
+            listener = new ServerSocket(Ports.reserve(), 0, InetAddress.getByName("127.0.0.1"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

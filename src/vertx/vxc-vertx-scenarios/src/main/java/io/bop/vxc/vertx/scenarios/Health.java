@@ -11,12 +11,12 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.ext.healthchecks.Status;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /** What a health check says while the server is there, while it is not, and of a Vert.x that is in no cluster. */
 public abstract class Health extends Scenario {
     private static final Generation GENERATION = Generation.present();
-    private static final long TIMEOUT_MS = 500; // of a call: how long a check of a dead server takes
 
     private static Status check(Vertx vertx) {
         Promise<Status> promise = Promise.promise();
@@ -27,9 +27,10 @@ public abstract class Health extends Scenario {
     @Test
     void itIsDownWhileTheServerIs() {
         Vxcd server = alone();
-        Vertx vertx = join(config(server).put("timeoutMs", TIMEOUT_MS)).vertx;
-        Status up = check(vertx);
-        assertTrue(up.isOk());
+        Vertx vertx = join(config(server)).vertx;
+        AtomicReference<Status> last = new AtomicReference<>();
+        Wait.until("it is up", () -> last.updateAndGet(previous -> check(vertx)).isOk()); // a slow server is down
+        Status up = last.get();
         assertEquals(1, up.getData().getInteger("nodes"), up.getData()::encode);
         server.kill();
         Status down = check(vertx);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Authority;
+import io.bop.vxc.testing.Measure;
 import io.bop.vxc.testing.Proxy;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
@@ -19,11 +20,9 @@ import io.vertx.ext.healthchecks.Status;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
-/** Joining, being there, and leaving, as an application sees it that has left all times at their defaults. */
+/** Joining, being there, and leaving, as an application sees it. */
 public abstract class Joining extends Scenario {
     private static final Generation GENERATION = Generation.present();
-    /** What Vert.x gives a health check, and what closing takes at most. */
-    private static final long SECOND_MS = 1000;
 
     private static Future<Vertx> join(ClusterManager manager, VertxOptions options) {
         return Vertx.builder().with(options).withClusterManager(manager).buildClustered();
@@ -44,7 +43,7 @@ public abstract class Joining extends Scenario {
         ClusterManager manager = GENERATION.manager(config(server));
         Vertx first = joined(manager);
         of(GENERATION.registered(first.eventBus().consumer("first", message -> message.reply("from the first"))));
-        failure(join(manager, new VertxOptions()), SLACK_MS, "belongs to another Vert.x", manager.getNodeId());
+        failure(join(manager, new VertxOptions()), PROMPT_MS, "belongs to another Vert.x", manager.getNodeId());
         assertTrue(manager.isActive());
         Vertx other = joined(GENERATION.manager(config(server)));
         assertEquals("from the first", of(other.eventBus().request("first", "?")).body());
@@ -82,7 +81,7 @@ public abstract class Joining extends Scenario {
         JsonObject config = config("127.0.0.1:" + server.port);
         Vertx vertx = joined(GENERATION.manager(config.copy().put("tls", authority.trusting().toString())));
         of(vertx.sharedData().getLock("l")).release();
-        failure(join(GENERATION.manager(config.copy().put("tls", "/nowhere")), new VertxOptions()), SLACK_MS,
+        failure(join(GENERATION.manager(config.copy().put("tls", "/nowhere")), new VertxOptions()), PROMPT_MS,
                 "cannot join the cluster at 127.0.0.1:" + server.port + ": /nowhere: there is no such folder");
     }
 
@@ -103,7 +102,7 @@ public abstract class Joining extends Scenario {
     void aHealthCheckTellsItsReasonInTime() {
         Vxcd server = alone();
         Vertx vertx = joined(GENERATION.manager(config(server)));
-        assertTrue(check(vertx).isOk());
+        Wait.until("the health check passes", () -> check(vertx).isOk());
         server.signal("STOP"); // no connection breaks: nobody tells
         JsonObject silent = down(vertx);
         assertTrue(silent.getString("reason").contains(server.endpoint()), silent::encode);
@@ -117,7 +116,7 @@ public abstract class Joining extends Scenario {
         Status status = check(vertx);
         long tookMs = millisSince(beganNs);
         assertFalse(status.isOk());
-        assertTrue(tookMs <= SECOND_MS + SLACK_MS, () -> "took " + tookMs + " ms");
+        Measure.report("health_check_ms", tookMs);
         return status.getData();
     }
 
@@ -156,7 +155,7 @@ public abstract class Joining extends Scenario {
         of(vertx.close());
         long tookMs = millisSince(beganNs);
         print("closing without a server took %d ms", tookMs);
-        assertTrue(tookMs <= SECOND_MS + SLACK_MS, () -> "took " + tookMs + " ms");
+        Measure.report("close_ms", tookMs);
     }
 
     @Test

@@ -147,7 +147,7 @@ public abstract class MapChanges extends Scenario {
         assertTrue(of(map.removeTtl("long")));
         Wait.until("its old time is over", () -> of(map.get("witness")) == null);
         assertEquals("value", of(map.get("long")));
-        failure(map.setTtl("long", 0), SLACK_MS, "0");
+        failure(map.setTtl("long", 0), PROMPT_MS, "0");
         assertEquals("value", of(map.get("long")));
     }
 

@@ -51,6 +51,7 @@ public abstract class Members extends Scenario {
     void allAreToldTheSameWithTheSameView() {
         Node first = join();
         Node second = join();
+        Wait.until("the first node sees the second", () -> first.heard("added", second));
         List<String> firstHeard = listen(first);
         List<String> secondHeard = listen(second);
         List<String> expected = new ArrayList<>();
@@ -58,7 +59,8 @@ public abstract class Members extends Scenario {
             Node third = Node.joined(config(server));
             expected.add("+" + Arrays.asList(first.id(), second.id(), third.id()));
             expected.add("-" + Arrays.asList(first.id(), second.id()));
-            third.close();
+            third.close(); // does not wait for a slow server
+            Wait.until("the third node has left", () -> firstHeard.size() >= expected.size());
         }
         Wait.until("all of it was heard", () -> firstHeard.size() == expected.size()
                 && secondHeard.size() == expected.size());
@@ -85,10 +87,15 @@ public abstract class Members extends Scenario {
 
     @Test
     void whatIsLeftToFailOverIsForgottenWithTheLastNode() {
-        Node first = join();
-        haInfo(first).put("dead", "{}");
-        join();
-        assertEquals(Collections.singletonMap("dead", "{}"), haInfo(first));
+        try (Node first = Node.joined(config(server))) {
+            haInfo(first).put("dead", "{}");
+            try (Node second = Node.joined(config(server))) {
+                assertEquals(Collections.singletonMap("dead", "{}"), haInfo(first));
+                assertEquals(Collections.singletonMap("dead", "{}"), haInfo(second));
+            }
+        }
+        VxcClient client = client(server.endpoint());
+        Wait.until("both nodes have left", () -> Wait.of(client.nodes().list()).isEmpty());
         closeNodes();
         assertTrue(haInfo(join()).isEmpty());
     }
@@ -133,7 +140,7 @@ public abstract class Members extends Scenario {
         here.consume("shared");
         here.vertx.eventBus().<String>localConsumer("local", message -> message.reply("local"));
         assertEquals("local", here.ask("local"));
-        failure(there.asking("local"), SLACK_MS, "No handlers");
+        failure(there.asking("local"), PROMPT_MS, "No handlers");
         assertEquals(Collections.singletonList("shared"),
                 Wait.of(client(server.endpoint()).registrations().addresses()));
     }

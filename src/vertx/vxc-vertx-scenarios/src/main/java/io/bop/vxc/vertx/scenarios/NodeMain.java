@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.scenarios;
 
+import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
@@ -45,7 +46,7 @@ final class NodeMain {
                 node.consume(words[1]);
                 return "done";
             case "lock":
-                locks.put(words[1], Node.of(node.locking(words[1], 10_000)));
+                locks.put(words[1], Node.of(node.locking(words[1], Wait.HANG_MS)));
                 return String.valueOf(locks.get(words[1]).fencingToken());
             case "held":
                 return String.valueOf(locks.get(words[1]).isHeld());

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 final class NodeProcess implements AutoCloseable {
     static final String ANSWER = "= ";
     private static final String ENDED = "the process has ended";
-    private static final long ANSWER_SECONDS = 40;
+    private static final long ANSWER_SECONDS = 60;
 
     private final Process process;
     private final PrintStream questions;

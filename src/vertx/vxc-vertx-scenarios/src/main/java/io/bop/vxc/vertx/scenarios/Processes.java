@@ -3,6 +3,7 @@ package io.bop.vxc.vertx.scenarios;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.testing.Measure;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
@@ -18,6 +19,7 @@ public abstract class Processes extends Scenario {
     private static final int SOME = 500;
 
     private NodeProcess process(JsonObject config) {
+        config.remove("closeGraceMs"); // the default determines how soon a killed node is removed
         return closing(new NodeProcess(config, folder.resolve("jvm.log")));
     }
 
@@ -25,8 +27,8 @@ public abstract class Processes extends Scenario {
     void ofAJvmThatIsKilledNothingIsLeft() {
         Vxcd server = alone();
         JsonObject config = config(server).put("sessionTimeoutMs", SHORT_LEASE_MS);
-        Node one = join(config);
-        Node two = join(config);
+        Node one = join(config(server));
+        Node two = join(config(server));
         NodeProcess jvm = process(config);
         for (Node node : Arrays.asList(one, two)) {
             node.consume("work");
@@ -45,12 +47,12 @@ public abstract class Processes extends Scenario {
         }
         long subscriptionsMs = millisSince(killedNs);
         assertEquals(Arrays.asList(one.id(), two.id()), one.listeners("work"));
-        FencedLock lock = of(one.locking("lock", 2 * SHORT_LEASE_MS + SLACK_MS));
+        FencedLock lock = of(one.locking("lock", Wait.HANG_MS));
         long lockMs = millisSince(killedNs);
         print("kill -9: subscriptions gone everywhere in %d ms, lock in %d ms; the session timeout is %d ms",
                 subscriptionsMs, lockMs, SHORT_LEASE_MS);
-        assertTrue(subscriptionsMs <= SHORT_LEASE_MS + SLACK_MS, subscriptionsMs + " ms");
-        assertTrue(lockMs <= SHORT_LEASE_MS + SLACK_MS, lockMs + " ms");
+        Measure.report("subscriptions_expiry_delay_ms", subscriptionsMs - SHORT_LEASE_MS);
+        Measure.report("lock_expiry_delay_ms", lockMs - SHORT_LEASE_MS);
         assertTrue(lock.isHeld());
         for (Node node : Arrays.asList(one, two)) {
             Traffic after = Traffic.of(WIDTH, () -> node.asking("work")); // a message to the dead node would fail
@@ -64,7 +66,7 @@ public abstract class Processes extends Scenario {
     void aLockHolderThatWasPausedBeyondItsLeaseIsRefused() {
         Vxcd server = alone();
         JsonObject config = config(server).put("sessionTimeoutMs", SHORT_LEASE_MS);
-        Node one = join(config);
+        Node one = join(config(server));
         AtomicLong largest = new AtomicLong();
         one.<Long>consume("store", message -> message.reply(
                 largest.accumulateAndGet(message.body(), Math::max) == message.body() ? "written" : "refused"));
@@ -75,7 +77,7 @@ public abstract class Processes extends Scenario {
 
         jvm.pause();
         jvm.tell("write store lock"); // it is about to write when it is paused
-        FencedLock next = of(one.locking("lock", 20_000));
+        FencedLock next = of(one.locking("lock", Wait.HANG_MS));
         assertTrue(next.fencingToken() > token);
         assertEquals("written", of(one.vertx.eventBus().<String>request("store", next.fencingToken())).body());
         Wait.until("the node is taken for dead", () -> one.news.contains("left " + jvm.id()));

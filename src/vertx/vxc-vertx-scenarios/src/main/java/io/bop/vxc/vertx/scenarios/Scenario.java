@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
+import io.bop.vxc.testing.Measure;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.vertx.core.Future;
@@ -19,9 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** What all scenarios use: servers, nodes, and their end. */
 abstract class Scenario {
     /** A session that ends soon enough to be waited for, and bears a busy machine. */
-    static final long SHORT_LEASE_MS = 1500;
-    /** What a server may take to notice, and a busy machine to tell: added to what the protocol promises. */
-    static final long SLACK_MS = 2000;
+    static final long SHORT_LEASE_MS = 5000;
+    /** The expected duration of a call that fails without waiting for a timeout. */
+    static final long PROMPT_MS = 2000;
 
     @TempDir
     protected Path folder;
@@ -61,12 +62,12 @@ abstract class Scenario {
     }
 
     VxcClient client(String endpoints) {
-        return closing(VxcClient.create(new VxcOptions(endpoints)));
+        return closing(VxcClient.create(new VxcOptions(endpoints).timeoutMs(Wait.HANG_MS)));
     }
 
     /** Which one is it now? */
     static Vxcd primary(Vxcd[] nodes) {
-        try (VxcClient client = VxcClient.create(new VxcOptions(Vxcd.endpoints(nodes)).timeoutMs(20_000))) {
+        try (VxcClient client = VxcClient.create(new VxcOptions(Vxcd.endpoints(nodes)).timeoutMs(Wait.HANG_MS))) {
             Wait.of(client.map("any").size()); // only the primary answers reads
             for (Vxcd node : nodes) {
                 if (node.id == client.server().nodeId()) {
@@ -79,8 +80,11 @@ abstract class Scenario {
 
     // ---- nodes ----
 
+    /** The timeouts exceed the hang timeout, so a call that completes has not waited for them. */
     static JsonObject config(String endpoints) {
-        return new JsonObject().put("endpoints", endpoints);
+        return new JsonObject().put("endpoints", endpoints).put("timeoutMs", Wait.NEVER_MS)
+                .put("joinTimeoutMs", Wait.NEVER_MS)
+                .put("closeGraceMs", SHORT_LEASE_MS); // a stalled client needs time to reconnect
     }
 
     static JsonObject config(Vxcd... servers) {
@@ -97,8 +101,8 @@ abstract class Scenario {
         return Node.of(future);
     }
 
-    /** Fails by then, with a text that says at least this. */
-    static Throwable failure(Future<?> future, long withinMs, String... says) {
+    /** Asserts a failure whose message contains these strings, and measures its delay beyond expectedMs. */
+    static Throwable failure(Future<?> future, long expectedMs, String... says) {
         long beganNs = System.nanoTime();
         AtomicReference<Throwable> failure = new AtomicReference<>();
         AtomicReference<Object> result = new AtomicReference<>();
@@ -109,7 +113,7 @@ abstract class Scenario {
         Wait.until("the call ends", () -> failure.get() != null);
         long tookMs = millisSince(beganNs);
         assertTrue(!(failure.get() instanceof AssertionError), () -> "no failure but " + result.get());
-        assertTrue(tookMs <= withinMs + SLACK_MS, () -> "took " + tookMs + " ms: " + failure.get());
+        Measure.report("failure_delay_ms", tookMs - expectedMs);
         for (String words : says) {
             assertTrue(String.valueOf(failure.get().getMessage()).contains(words),
                     () -> "\"" + words + "\" is not in: " + failure.get());

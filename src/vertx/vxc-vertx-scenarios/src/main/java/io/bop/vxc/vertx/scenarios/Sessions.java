@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * taken for dead, and comes back under its id, with all that is its own, and with all that it had missed.
  */
 public abstract class Sessions extends Scenario {
-    private static final long LONG_LEASE_MS = 20_000;
+    private static final long LONG_LEASE_MS = Wait.HANG_MS;
     private static final int HISTORY_SIZE = 64 << 20; // of the events that a server keeps
     private static final int LARGE = 60_000; // an address
     private static final int AT_A_TIME = 256;
@@ -104,14 +104,14 @@ public abstract class Sessions extends Scenario {
         assertTrue(lock.isHeld());
         assertFalse(lock.lost().isComplete());
         lock.release();
-        of(near.locking("lock", 5000));
+        of(near.locking("lock", Wait.HANG_MS));
         assertEquals(Collections.singletonList("added " + far.id()), near.news);
         assertEquals(Collections.emptyList(), far.news);
     }
 
     @Test
     void whatIsMissedWithinTheLeaseAndNotKeptIsReadAgain() {
-        joinBoth(farConfig(LONG_LEASE_MS).put("closeGraceMs", 0).put("timeoutMs", 20_000));
+        joinBoth(farConfig(LONG_LEASE_MS).put("closeGraceMs", 0));
         MessageConsumer<String> moving = near.consume("moving");
         assertEquals(near.id(), far.ask("moving"));
         AtomicBoolean missed = new AtomicBoolean(); // by a client that is cut off as the node is
@@ -176,8 +176,8 @@ public abstract class Sessions extends Scenario {
         Wait.until("the node is taken for dead", () -> near.heard("left", far));
         assertEquals(Collections.singletonList(near.id()), near.manager.getNodes());
         assertEquals(Collections.emptyList(), near.listeners("at far"));
-        failure(near.asking("at far"), SLACK_MS, "No handlers");
-        FencedLock next = of(near.locking("lock", 10_000));
+        failure(near.asking("at far"), PROMPT_MS, "No handlers");
+        FencedLock next = of(near.locking("lock", Wait.HANG_MS));
         assertTrue(next.fencingToken() > lock.fencingToken());
         // meanwhile things change, at addresses that the other node knows, and at one that it does not
         of(gone.unregister());
@@ -207,20 +207,20 @@ public abstract class Sessions extends Scenario {
         Wait.until("what it missed is told", () -> far.heard("added", third));
         Wait.until("it knows who listens now", () -> far.isAnsweredBy(third, "moving"));
         assertEquals(third.id(), far.ask("new"));
-        failure(far.asking("gone"), SLACK_MS, "No handlers");
+        failure(far.asking("gone"), PROMPT_MS, "No handlers");
         assertEquals(near.id(), far.ask("at near"));
         assertFalse(near.heard("left", third));
     }
 
     @Test
     void callsThatWaitWhileTheLeaseEndsAreMadeInTheNextSession() {
-        joinBoth(farConfig(SHORT_LEASE_MS).put("timeoutMs", 20_000));
+        joinBoth(farConfig(SHORT_LEASE_MS));
         network.cutLoudly();
         Wait.until("the node finds the network cut", () -> network.refused() > 0);
         Future<Void> put = far.putting("map", "key", "value");
         Future<Long> count = far.adding("count");
         Future<Void> registered = far.consuming("added in the gap");
-        Future<FencedLock> lock = far.locking("lock", 20_000);
+        Future<FencedLock> lock = far.locking("lock", Wait.HANG_MS);
         Wait.until("the node is taken for dead", () -> near.heard("left", far));
         network.heal();
         of(put);
@@ -233,7 +233,7 @@ public abstract class Sessions extends Scenario {
 
     @Test
     void changesOfRegistrationsWhoseAnswerWasLostWithTheSessionAreMadeTrue() {
-        joinBoth(farConfig(SHORT_LEASE_MS).put("timeoutMs", 20_000));
+        joinBoth(farConfig(SHORT_LEASE_MS));
         MessageConsumer<String> going = far.consume("going");
         assertEquals(far.id(), near.ask("going"));
         network.cutSilently();
@@ -253,7 +253,7 @@ public abstract class Sessions extends Scenario {
     void whoWaitedForALockWaitsOnInTheNextSession() {
         joinBoth(farConfig(SHORT_LEASE_MS));
         FencedLock held = of(near.locking("lock", 1000));
-        Future<FencedLock> waiting = far.locking("lock", 20_000);
+        Future<FencedLock> waiting = far.locking("lock", Wait.HANG_MS);
         awaitQueue("lock", 1);
         network.cutSilently();
         awaitQueue("lock", 0);

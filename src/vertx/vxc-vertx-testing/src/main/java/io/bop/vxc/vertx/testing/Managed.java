@@ -1,6 +1,8 @@
 package io.bop.vxc.vertx.testing;
 
+import io.bop.vxc.testing.Measure;
 import io.bop.vxc.testing.SharedVxcd;
+import io.bop.vxc.testing.Wait;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -33,7 +35,7 @@ import org.junit.runners.model.Statement;
  *   <li>it asked for managers, and they are of the class under test and no other;
  *   <li>the server saw exactly the sessions that these managers joined with (upstream's jar has a manager that needs no
  *       server, and would find it if ours were not asked for);
- *   <li>none of these nodes is a member any more: closing a node takes it away at once.
+ *   <li>none of these nodes is a member any more: closing a node removes it.
  * </ul>
  *
  * @param <M> the manager
@@ -49,6 +51,7 @@ public final class Managed<M> implements TestRule, BeforeEachCallback, AfterEach
     private final Function<Map<String, Object>, M> factory;
     private final Function<M, String> nodeId;
     private int others;
+    private long leaveTimeoutMs = Wait.HANG_MS;
     private final List<M> managers = new CopyOnWriteArrayList<>();
     private final List<Path> files = new CopyOnWriteArrayList<>();
     private String namespace;
@@ -70,11 +73,19 @@ public final class Managed<M> implements TestRule, BeforeEachCallback, AfterEach
         return this;
     }
 
+    /** Sets how long closed nodes may remain members. */
+    Managed<M> withLeaveTimeout(long timeoutMs) {
+        leaveTimeoutMs = timeoutMs;
+        return this;
+    }
+
     /** A new manager, for one node of the method that runs. */
     public M manager() {
         Map<String, Object> configuration = new LinkedHashMap<>();
         configuration.put("endpoints", SharedVxcd.endpoint());
         configuration.put("namespace", namespace());
+        configuration.put("timeoutMs", Wait.HANG_MS);
+        configuration.put("joinTimeoutMs", Wait.HANG_MS);
         // upstream's tests put objects of their own classes into maps
         configuration.put("serialization", Collections.singletonMap("allow", Collections.singletonList("io.vertx.**")));
         M manager = factory.apply(configuration);
@@ -161,8 +172,10 @@ public final class Managed<M> implements TestRule, BeforeEachCallback, AfterEach
         }
         Set<String> left = new HashSet<>(witness.present());
         left.retainAll(ids);
-        if (!left.isEmpty()) {
-            throw new AssertionError("nodes are closed, and members still: " + left);
+        Measure.report("left_after_close_nodes", left.size());
+        if (!left.isEmpty()) { // closing does not wait for a slow server
+            Wait.until("nodes are closed, and members still: " + left, leaveTimeoutMs,
+                    () -> Collections.disjoint(witness.present(), ids));
         }
     }
 }

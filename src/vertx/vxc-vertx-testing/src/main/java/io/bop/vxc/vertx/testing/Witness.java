@@ -7,6 +7,7 @@ import io.bop.vxc.VxcOptions;
 import io.bop.vxc.WatchEvent;
 import io.bop.vxc.WatchListener;
 import io.bop.vxc.WatchTarget;
+import io.bop.vxc.testing.Wait;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -27,7 +28,8 @@ public final class Witness implements AutoCloseable {
 
     /** From when this returns no join is missed. */
     public Witness(String endpoint, String namespace) {
-        client = VxcClient.create(new VxcOptions(endpoint).namespace(namespace).clientName("witness"));
+        client = VxcClient.create(new VxcOptions(endpoint).namespace(namespace).clientName("witness")
+                .timeoutMs(Wait.HANG_MS));
         of(client.openSession(LEASE_MS));
         of(client.watch(WatchTarget.nodes(), new WatchListener() {
             @Override

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
 import io.bop.vxc.testing.SharedVxcd;
+import io.bop.vxc.testing.Wait;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,11 +28,11 @@ class ManagedIT {
 
         Joining(Map<String, Object> configuration) {
             client = VxcClient.create(new VxcOptions((String) configuration.get("endpoints"))
-                    .namespace((String) configuration.get("namespace")));
+                    .namespace((String) configuration.get("namespace")).timeoutMs(Wait.HANG_MS));
         }
 
         Joining join() {
-            client.openSession(10_000);
+            client.openSession(Wait.HANG_MS);
             of(client.nodes().join(id, new byte[0]));
             return this;
         }
@@ -123,7 +124,7 @@ class ManagedIT {
 
     @Test
     void aNodeThatStaysFails() {
-        String failure = failure(managed, () -> managed.manager().join());
+        String failure = failure(managed.withLeaveTimeout(0), () -> managed.manager().join());
         assertTrue(failure.contains("members still") && failure.contains(made.get(0).id), failure);
     }
 

@@ -14,7 +14,7 @@ import org.junit.Rule;
 
 /** Upstream's DiscoveryImplTestBase, on a clustered Vert.x. */
 public class BopDiscoveryImplTest extends DiscoveryImplTestBase {
-    private static final long START_S = 30;
+    private static final long START_S = 60;
 
     @Rule(order = Managed.INNERMOST)
     public final Managed<BopClusterManager> managed = Suites.managed();

@@ -1,15 +1,31 @@
 package io.bop.vxc.vertx.suites;
 
+import io.bop.vxc.testing.Ports;
 import io.bop.vxc.vertx.BopClusterManager;
 import io.bop.vxc.vertx.testing.Managed;
 import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.ext.web.it.sstore.ClusteredSessionHandlerTest;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Upstream's ClusteredSessionHandlerTest. */
 public class BopClusteredSessionHandlerTest extends ClusteredSessionHandlerTest {
+    /** The first of the ports that the upstream suite hard-codes. */
+    private static final int HTTP_PORT = 8080;
+
     @RegisterExtension
     public final Managed<BopClusterManager> managed = Suites.managed();
+
+    @BeforeAll
+    public static void lockPort() {
+        Ports.lock(HTTP_PORT);
+    }
+
+    @AfterAll
+    public static void unlockPort() {
+        Ports.unlock(HTTP_PORT);
+    }
 
     @Override
     protected ClusterManager getClusterManager() {
