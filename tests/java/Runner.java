@@ -1,0 +1,90 @@
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.Launcher;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+
+/**
+ * {@code Runner OUTPUT CLASS...}: runs JUnit classes and writes one TAP line per case to OUTPUT. A skipped case, a
+ * failed assumption and a class without cases are failures.
+ */
+public final class Runner implements TestExecutionListener {
+    private final PrintStream output;
+    private String className;
+    private int results;
+    private boolean failed;
+
+    private Runner(PrintStream output) {
+        this.output = output;
+    }
+
+    public static void main(String[] arguments) throws IOException {
+        Runner runner = new Runner(new PrintStream(arguments[0], StandardCharsets.UTF_8));
+        Launcher launcher = LauncherFactory.create();
+        for (int i = 1; i < arguments.length; i++) {
+            runner.run(launcher, arguments[i]);
+        }
+        if (runner.results == 0) {
+            runner.report(false, "no test class was selected");
+        }
+        runner.output.println("1.." + runner.results);
+        runner.output.close();
+        System.exit(runner.failed ? 1 : 0); // tests may leave non-daemon threads
+    }
+
+    private void run(Launcher launcher, String name) {
+        className = name.substring(name.lastIndexOf('.') + 1);
+        int before = results;
+        long startNs = System.nanoTime();
+        try {
+            launcher.execute(LauncherDiscoveryRequestBuilder.request()
+                    .selectors(DiscoverySelectors.selectClass(name)).build(), this);
+        } catch (RuntimeException | Error e) {
+            report(false, className + " cannot run");
+            printTrace(e);
+        }
+        if (results == before) {
+            report(false, className + " has no test cases");
+        }
+        output.printf("# %s took %d ms%n", className, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs));
+    }
+
+    @Override
+    public void executionSkipped(TestIdentifier test, String reason) {
+        report(false, name(test) + " was skipped: " + reason);
+    }
+
+    @Override
+    public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+        boolean passed = result.getStatus() == TestExecutionResult.Status.SUCCESSFUL;
+        if (test.isTest() || !passed) {
+            report(passed, name(test));
+            result.getThrowable().ifPresent(this::printTrace);
+        }
+    }
+
+    private String name(TestIdentifier test) {
+        return className + "." + test.getLegacyReportingName();
+    }
+
+    private void report(boolean passed, String description) {
+        results++;
+        failed |= !passed;
+        output.println((passed ? "ok " : "not ok ") + description.replaceAll("\\p{Cntrl}", " "));
+    }
+
+    private void printTrace(Throwable failure) {
+        StringWriter trace = new StringWriter();
+        failure.printStackTrace(new PrintWriter(trace));
+        trace.toString().lines().filter(line -> !line.startsWith("\tat org.junit."))
+                .forEach(line -> output.println("# " + line));
+    }
+}

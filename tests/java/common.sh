@@ -1,0 +1,47 @@
+# shellcheck shell=bash
+# Shared by the scripts in this directory.
+
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+project=$root/src/vertx
+tools=$project/target/tools
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 1' INT TERM
+
+# Use the same JDK as Maven.
+PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH
+# These JVMs are too short-lived to repay the CPU cost of C2 and G1. Child JVMs inherit the options.
+jvm_options='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData'
+export JAVA_TOOL_OPTIONS="$jvm_options '-Djava.io.tmpdir=$work' ${JAVA_TOOL_OPTIONS:-}"
+
+fail() {
+    echo "not ok $*"
+    exit 1
+}
+
+# check DESCRIPTION COMMAND...: prints one result line, and the command's output if it fails.
+check() {
+    if "${@:2}" >"$work/check.log" 2>&1 </dev/null; then
+        echo "ok $1"
+    else
+        echo "not ok $1"
+        tail -n 200 "$work/check.log" | awk '{ print "# " $0 }'
+        return 1
+    fi
+}
+
+# property NAME: prints a property of the parent POM.
+property() {
+    sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" "$project/pom.xml"
+}
+
+# package DIRECTORY OPTION...: builds with Maven. The lock serializes downloads into the local
+# repository, which Maven 3.8 does not protect.
+package() {
+    mkdir -p "$project/target"
+    flock "$project/target/maven.lock" mvn -B -q -Pctest -DskipTests -f "$@" package
+}
+
+require_build() {
+    [ -f "$tools/Runner.class" ] || fail "the Java tests are not built: run tests/java/build"
+}
