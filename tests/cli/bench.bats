@@ -52,9 +52,9 @@ counter_sum() { # of the counters bench/…
 }
 
 @test "bench: --seconds prints each second and says how many there were" {
-    exits 0 vxc bench --op ping --connections 2 --pipeline 4 --seconds 2 -o json
+    eventually_prints 0 '.per_second[0] > 0' vxc bench --op ping --connections 2 --pipeline 4 --seconds 2 -o json
     says 'second 1: '
-    jq -e '(.per_second | length) >= 1 and (.per_second | add) <= .operations and .per_second[0] > 0' <<<"$output"
+    jq -e '(.per_second | length) >= 1 and (.per_second | add) <= .operations' <<<"$output"
     exits 0 vxc -q bench --op ping --seconds 1
     says_nothing
 }
@@ -69,9 +69,9 @@ counter_sum() { # of the counters bench/…
 }
 
 @test "bench: a server that dies ends the load with a reason" {
-    vxc bench --op map-put --connections 3 --pipeline 8 --seconds 30 --keys 1000 >out 2>errors 3>&- &
+    vxc bench --op map-put --connections 3 --pipeline 8 --seconds 600 --keys 1000 >out 2>errors 3>&- &
     load=$!
-    cli_wait_until 20 grep -q 'second 1' errors
+    cli_wait_until grep -q 'second 1' errors
     cli_kill_node
     status=0
     wait "$load" || status=$?
@@ -84,7 +84,11 @@ counter_sum() { # of the counters bench/…
 @test "tests/bench/run writes a report" {
     local repository
     repository=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-    TMPDIR=$BATS_TEST_TMPDIR run timeout 120 "$repository/tests/bench/run" --quick \
+    # It writes to build/bench of its source tree, which may be read-only or in use: run a copy.
+    mkdir tests
+    cp -r "$repository"/tests/{bench,cluster,lib} tests
+    chmod -R u+w tests
+    TMPDIR=$BATS_TEST_TMPDIR run tests/bench/run --quick \
         --only machine,throughput,latency,readiness --out "$BATS_TEST_TMPDIR/report.md"
     [ "$status" -eq 0 ] || { echo "$output" >&2; false; }
     for heading in '## The machine' '## Operations per second' '## One at a time' '## Ready, and at rest'; do

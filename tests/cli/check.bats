@@ -18,13 +18,8 @@ signal() { # NAME NUMBER
 setup_file() {
     local number initial
     cli_setup
-    python3 - >ports <<'PYTHON'
-import socket
-sockets = [socket.socket() for _ in range(4)]
-for one in sockets:
-    one.bind(("127.0.0.1", 0))
-    print(one.getsockname()[1])
-PYTHON
+    cli_tolerate_stalls
+    free_ports 4 >ports
     initial=1=$(place 1),2=$(place 2),3=$(place 3)
     VERTX_CLUSTER_ENDPOINTS=$(place 1),$(place 2),$(place 3)
     export VERTX_CLUSTER_ENDPOINTS
@@ -33,27 +28,31 @@ PYTHON
             >"node$number.log" 2>&1 3>&- &
         echo $! >"pid$number"
     done
-    vxc --timeout 30s map put m k v
+    vxc map put m k v
 }
 
 teardown_file() {
     local number
     for number in 1 2 3; do
         kill -9 "$(cat "$BATS_FILE_TMPDIR/pid$number")" 2>/dev/null || true
+        cli_wait_until has_exited "$(cat "$BATS_FILE_TMPDIR/pid$number")"
     done
 }
+
+# Free space and flush latency depend on the machine.
+check=("${VXC_BIN:-}/vxc" check --exclude disk_room --exclude disk_flushes)
 
 # judged STATUS TEXT ARGUMENT…: vxc check ends so, and says that.
 judged() {
     local expected=$1 text=$2 status=0
     shift 2
-    output=$(timeout 30 vxc check "$@") || status=$?
+    output=$(timeout "$hang_seconds" "${check[@]}" "$@") || status=$?
     [[ $status = "$expected" && $output = *"$text"* ]] || { echo "$status: $output" >&2; return 1; }
 }
 
 # becomes STATUS TEXT ARGUMENT…: the same, soon.
 becomes() {
-    cli_wait_until 30 judged "$@"
+    cli_wait_until judged "$@"
 }
 
 @test "a cluster that is well: one line, numbers, 0" {
@@ -63,16 +62,16 @@ becomes() {
 }
 
 @test "JSON and -v name what was looked at" {
-    [ "$(vxc check -o json | jq -r '"\(.status) \(.exit) \(.members) \(.findings | length)"')" = 'ok 0 3 0' ]
-    judged 0 '[+] versions: ' -v
-    judged 0 '[+] disk_flushes: ' -v
+    eventually_prints 0 '[.status, .exit, .members, .findings] == ["ok", 0, 3, []]' "${check[@]}" -o json
+    becomes 0 '[+] versions: ' -v
+    cli_wait_until bash -c 'vxc check -v | grep -q "^\[.\] disk_flushes: "'
 }
 
 @test "one node alone" {
-    judged 0 'the node is ready' ready -e "$(place 2)"
-    judged 0 'the node is alive' live -e "$(place 2)"
+    becomes 0 'the node is ready' ready -e "$(place 2)"
+    becomes 0 'the node is alive' live -e "$(place 2)"
     judged 3 'several are given' ready
-    judged 2 'does not answer' live -e "$(place 4)"
+    becomes 2 'does not answer' live -e "$(place 4)"
 }
 
 @test "what cannot be asked is unknown" {
@@ -80,25 +79,25 @@ becomes() {
     judged 3 'expected ready, live' raedy
     unset VERTX_CLUSTER_ENDPOINTS
     judged 3 UNKNOWN 2>/dev/null
-    judged 2 'no node answers' -e "$(place 4)"
+    becomes 2 'no node answers' -e "$(place 4)"
     [ "$(vxc check --exclude typo -o json | jq -r .status)" = unknown ]
 }
 
 @test "a silent member is a warning: no other one may be lost" {
     local primary
-    primary=$(vxc status -o json | jq .primary_id)
+    primary=$(vxc member list -o json | jq -e '.[] | select(.role == "primary") | .id')
     echo $((primary % 3 + 1)) >"$BATS_FILE_TMPDIR/first"
     echo $(((primary + 1) % 3 + 1)) >"$BATS_FILE_TMPDIR/second"
     signal STOP "$(cat "$BATS_FILE_TMPDIR/first")"
     becomes 1 "member $(cat "$BATS_FILE_TMPDIR/first"): silent; 2 of 3 voters are left"
-    judged 0 OK --exclude members
-    judged 0 ready ready -e "$(place "$primary")" # no reason to restart a container
+    becomes 0 OK --exclude members
+    becomes 0 ready ready -e "$(place "$primary")" # no reason to restart a container
 }
 
 @test "without a majority it is critical" {
     signal STOP "$(cat "$BATS_FILE_TMPDIR/second")"
     becomes 2 'there is no primary: nothing can be written'
-    [ "$(vxc check -o json | jq -r '.findings[0].check')" = primary ]
+    eventually_prints 2 '.findings[0].check == "primary"' "${check[@]}" -o json
 }
 
 @test "and well when they are back" {

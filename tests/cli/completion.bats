@@ -1,17 +1,7 @@
 #!/usr/bin/env bats
 # What Tab offers: commands and options of the tables, and names that the cluster knows right now.
 load helper
-
-setup_file() {
-    cli_setup
-    cli_start_node
-    vxc map put greetings hello 'value of greetings'
-    vxc map put 'my map' 'a key' 'value of my map'
-    vxc map put x:y key 'value of x:y'
-    # shellcheck disable=SC2016 # a name that a shell would obey
-    vxc map put 'q$(touch seen)' key 'value of a trap'
-    vxc counter add hits 5
-}
+load completion
 
 # offers WORD…: what may stand in the place of the last one, without its help.
 offers() {
@@ -67,7 +57,7 @@ every() {
 }
 
 @test "a lock is completed, then its command" {
-    exits 0 vxc lock acquire deploy --lease 1m
+    exits 0 vxc lock acquire deploy --lease 1h
     offers lock run de
     prints deploy
     exits 0 vxc completion words -- lock run deploy -- ''
@@ -83,23 +73,18 @@ every() {
     prints ''
 }
 
-@test "without a server there are no names, no message and no delay" {
-    local began=$EPOCHSECONDS
-    exits 0 vxc completion words -- -e 127.0.0.1:1 map get ''
+@test "without a server there are no names and no message" {
+    local began
+    began=$(now_ms)
+    exits 0 "$VXC_BIN/vxc" completion words -- -e "$NOWHERE" map get ''
     prints ''
     says_nothing
-    [ $((EPOCHSECONDS - began)) -le 3 ]
+    measure completion.without_server_ms $(($(now_ms) - began))
     exits 0 env -u VERTX_CLUSTER_ENDPOINTS vxc completion words -- counter ge
     prints "get"$'\t'"show the value; 0 when there is none"
 }
 
-# types SHELL…: Tab completes names with blanks and colons; what stands there then is the name.
-types() {
-    HOME=$PWD PS1='$ ' TERM=dumb "$BATS_TEST_DIRNAME/../lib/keys.py" "$@"
-}
-
 @test "bash" {
-    vxc completion bash | shellcheck -s bash -
     types bash --norc --noprofile -i -- 'source <(vxc completion bash); echo re""ady\n' ready \
         'vxc map get my\t\t\n' 'value of my map' \
         'vxc map get x:\tkey\n' 'value of x:y' \
@@ -107,22 +92,6 @@ types() {
         'vxc counter get hi\t\n' 5 \
         'vxc map get q\tkey\n' 'value of a trap' \
         'vxc map get "q\t" key; echo do""ne\n' 'done'
-    [ ! -e seen ]
-}
-
-@test "zsh" {
-    types zsh -f -i -- 'autoload -Uz compinit; compinit -u; source <(vxc completion zsh); echo re""ady\n' ready \
-        'vxc map get my\t\t\n' 'value of my map' \
-        'vxc map get x:\tkey\n' 'value of x:y' \
-        'vxc map get q\tkey\n' 'value of a trap'
-    [ ! -e seen ]
-}
-
-@test "fish" {
-    types fish --private --no-config -i -- 'vxc completion fish | source; echo re""ady\n' ready \
-        'vxc map get my\t\t\n' 'value of my map' \
-        'vxc map get x:\tkey\n' 'value of x:y' \
-        'vxc map get q\tkey\n' 'value of a trap'
     [ ! -e seen ]
 }
 

@@ -4,10 +4,6 @@ load helper
 
 setup_file() {
     cli_setup
-    local name
-    for name in $(compgen -e VERTX_CLUSTER_ || true); do
-        unset "$name"
-    done
 }
 
 teardown_file() {
@@ -102,15 +98,15 @@ END
     [ "$(vxc config show --config all.conf --origin | grep -c 'all\.conf:')" -gt 20 ]
     vxcd --config all.conf --data "$BATS_FILE_TMPDIR/data" >"$BATS_FILE_TMPDIR/node.log" 2>&1 3>&- &
     echo $! >"$BATS_FILE_TMPDIR/pid"
-    cli_wait_until 20 cli_node_is_ready
+    cli_wait_until cli_node_is_ready
     cli_stop_node
 }
 
 @test "a misspelt variable is told at the start, and a client's is not" {
-    VERTX_CLUSTER_HEARTBAET=50 VERTX_CLUSTER_ENDPOINTS=127.0.0.1:1 VERTX_CLUSTER_SERVICE_HOST=10.0.0.1 \
+    VERTX_CLUSTER_HEARTBAET=50 VERTX_CLUSTER_ENDPOINTS=$NOWHERE VERTX_CLUSTER_SERVICE_HOST=10.0.0.1 \
         vxcd --data "$BATS_FILE_TMPDIR/data" >"$BATS_FILE_TMPDIR/node.log" 2>&1 3>&- &
     echo $! >"$BATS_FILE_TMPDIR/pid"
-    cli_wait_until 20 cli_node_is_ready
+    cli_wait_until cli_node_is_ready
     cli_stop_node
     grep -q 'VERTX_CLUSTER_HEARTBAET is no variable of vxcd; did you mean VERTX_CLUSTER_HEARTBEAT?' \
         "$BATS_FILE_TMPDIR/node.log"

@@ -11,11 +11,8 @@ setup() {
     FILE=$HOME/.config/vxc/contexts.conf
 }
 
-# nobody listens there, so whoever asks it ends with 3
-NOWHERE=127.0.0.1:1
-
 @test "a context that is in use says where the cluster is, and which namespace" {
-    exits 0 vxc context add here -e "$NODE" -n team --timeout 3s
+    exits 0 vxc context add here -e "$NODE" -n team --timeout 1m
     says 'vxc context use here'
     exits 0 vxc context use here
     exits 0 vxc map put m k v
@@ -31,13 +28,12 @@ NOWHERE=127.0.0.1:1
 
 @test "--context, then the variable, then the one in use" {
     vxc context add here -e "$NODE"
-    vxc context add away -e $NOWHERE --timeout 100ms
+    vxc context add away -e "$NOWHERE" --timeout 100ms
     vxc context use away
-    exits 3 vxc ping
-    says 'vxc context list'
+    eventually_exits 3 'vxc context list' "$VXC_BIN/vxc" ping # with the context's timeout
     VERTX_CLUSTER_CONTEXT=here exits 0 vxc ping
     VERTX_CLUSTER_CONTEXT=away exits 0 vxc ping --context here
-    VERTX_CLUSTER_CONTEXT=here exits 3 vxc ping --context=away
+    VERTX_CLUSTER_CONTEXT=here eventually_exits 3 '' "$VXC_BIN/vxc" ping --context=away
     exits 2 vxc --context '' ping
     says 'no address of the cluster'
     VERTX_CLUSTER_CONTEXT='' exits 2 vxc ping
@@ -47,15 +43,15 @@ NOWHERE=127.0.0.1:1
 
 @test "a flag and a variable count more, the file of a node less" {
     mkdir vxc-data
-    echo $NOWHERE >vxc-data/endpoint
+    echo "$NOWHERE" >vxc-data/endpoint
     vxc context add here -e "$NODE"
-    vxc context add away -e $NOWHERE --timeout 100ms
+    vxc context add away -e "$NOWHERE" --timeout 100ms
     vxc context use here
     exits 0 vxc ping
     vxc context use away
     exits 0 vxc ping -e "$NODE"
     VERTX_CLUSTER_ENDPOINTS=$NODE exits 0 vxc ping
-    VERTX_CLUSTER_ENDPOINTS=$NODE exits 3 vxc ping --context away # said just now, not long ago
+    VERTX_CLUSTER_ENDPOINTS=$NODE eventually_exits 3 '' "$VXC_BIN/vxc" ping --context away # said just now, not long ago
     VERTX_CLUSTER_ENDPOINTS=$NOWHERE exits 0 vxc ping --context here
     exits 0 vxc ping --context away -e "$NODE"
     says_nothing
@@ -65,14 +61,14 @@ NOWHERE=127.0.0.1:1
 @test "endpoints from elsewhere get no certificates and tokens of the context in use" {
     vxc -q context add secret -e "$NODE" --token-file secret.token
     vxc context use secret
-    exits 3 vxc --timeout 100ms ping
+    exits 3 vxc ping
     says "$PWD/secret.token"
     exits 0 vxc ping -e "$NODE"
     VERTX_CLUSTER_ENDPOINTS=$NODE exits 0 vxc ping
     VERTX_CLUSTER_CONTEXT=secret exits 0 vxc ping -e "$NODE"
-    exits 3 vxc --timeout 100ms ping -e "$NODE" --context secret
+    exits 3 vxc ping -e "$NODE" --context secret
     says "$PWD/secret.token"
-    exits 3 vxc --timeout 100ms user add ann --token-file new # that is where hers goes
+    exits 3 vxc user add ann --token-file new # that is where hers goes
     says "$PWD/secret.token"
 
     vxc -q context add encrypted -e "$NODE" --tls ./certificates
@@ -94,8 +90,8 @@ NOWHERE=127.0.0.1:1
     vxc context add here -e "$NODE" -n one
     vxc -q context add other -e "$NODE" --token-file none -n two
     vxc context use here
-    printf '%s\n' 'map put m k 1' '--context other --timeout 100ms map get m k' 'map get m k' \
-        'context use other' '--timeout 100ms map get m k' 'context use here' 'map get m k' >script
+    printf '%s\n' 'map put m k 1' '--context other map get m k' 'map get m k' \
+        'context use other' 'map get m k' 'context use here' 'map get m k' >script
     exits 3 vxc shell --keep-going script
     prints $'1\n1'
     # shellcheck disable=SC2154 # exits() sets it
@@ -156,7 +152,7 @@ NOWHERE=127.0.0.1:1
     VERTX_CLUSTER_CONTEXT=other exits 2 vxc map clear m --yes
     says 'there is no context "other"'
     VERTX_CLUSTER_CONTEXT=other exits 0 vxc version
-    exits 4 vxc context add production -e $NOWHERE
+    exits 4 vxc context add production -e "$NOWHERE"
     says 'vxc context remove production'
 }
 

@@ -90,7 +90,7 @@ load helper
     vxc map get bin stdin >out
     cmp <(cat bytes; echo) out
     exits 0 vxc map get bin file -o json
-    [ "$(jq -r .value64 <<<"$output" | base64 -d | xxd -p)" = "$(xxd -p bytes)" ]
+    jq -r .value64 <<<"$output" | base64 -d | cmp - bytes
     exits 0 vxc map put bin --key64 /wA= --value64 AAE=
     exits 0 vxc map get bin /wA= --key64 -o jsonl
     prints '{"value":"\u0000\u0001"}'
@@ -116,7 +116,7 @@ load helper
 
 @test "map: a time to live" {
     exits 0 vxc map put ttl k v --ttl 100ms
-    cli_wait_until 10 bash -c '! vxc map contains ttl k >/dev/null'
+    cli_wait_until bash -c '! vxc map contains ttl k >/dev/null'
     exits 2 vxc map put ttl k v --ttl 5
 }
 
@@ -238,8 +238,8 @@ JSON
 
 @test "status, ping, dump, bench" {
     vxc map put dumped k v
-    exits 0 vxc status -o json
-    jq -e '.role == "primary" and .applied_index > 0 and (.nodes | has("legacy")) and .bounds' <<<"$output"
+    eventually_prints 0 '.role == "primary" and .applied_index > 0 and (.nodes | has("legacy")) and .bounds' \
+        vxc status -o json
     exits 0 vxc status -o table
     [[ $output == *role*primary* ]]
     exits 0 vxc ping
@@ -303,9 +303,10 @@ JSON
 
 # watches NAMESPACE: until it is watched; what was said is in $errors.
 watches() {
+    : >watched
     vxc -n "$1" watch map m >/dev/null 2>watched 3>&- &
     local watcher=$! status=0
-    cli_wait_until 20 grep -q 'watching m$' watched || status=$?
+    cli_wait_until grep -q 'watching m$' watched || status=$?
     kill "$watcher"
     wait "$watcher" || true
     errors=$(cat watched)

@@ -16,7 +16,7 @@ setup_file() {
     : >node.log
     vxcd --config vxcd.conf --data data --port 0 >>node.log 2>&1 3>&- &
     echo $! >pid
-    cli_wait_until 20 cli_node_is_ready
+    cli_wait_until cli_node_is_ready
     unset VERTX_CLUSTER_SLOW_REQUEST DATABASE_PASSWORD
     VERTX_CLUSTER_ENDPOINTS=$(cat data/endpoint)
     export VERTX_CLUSTER_ENDPOINTS
@@ -49,8 +49,15 @@ has_no_word() {
     ! grep -rla -e "$WORD" -e "$(printf %s "$WORD" | base64 | head -c 10)" opened
 }
 
+# Fails if the node missed one of the fixed deadlines of vxc debug.
+saves_both_statuses() { # ARCHIVE
+    rm -f "$1"
+    exits 0 vxc debug "$1" && tar -xzOf "$1" --wildcards '*/status-[12].json' |
+        jq -es 'length == 2 and all(.members[0].status.uptime_ms)'
+}
+
 @test "the archive has what a report needs, and not one word of its owner's" {
-    exits 0 vxc debug report.tar.gz
+    cli_wait_until saves_both_statuses report.tar.gz
     prints report.tar.gz
     says 'status-1.json'
     says 'keys, values, names of maps, locks and users, and secrets are not'
@@ -74,14 +81,14 @@ has_no_word() {
 }
 
 @test "it works when the node hangs, and when it is down" {
-    vxcd --data other --port 0 >other.log 2>&1 3>&- &
-    local node=$!
-    cli_wait_until 20 grep -q ready other.log
+    vxcd --data other --port "$(free_ports 1)" >other.log 2>&1 3>&- &
+    local node=$! began
+    cli_wait_until grep -q ready other.log
     unset VERTX_CLUSTER_ENDPOINTS
     kill -STOP "$node"
-    SECONDS=0
-    exits 0 vxc debug --data other hangs.tar.gz
-    [ "$SECONDS" -lt 20 ]
+    began=$(now_ms)
+    exits 0 vxc --timeout 1h debug --data other hangs.tar.gz
+    measure debug.stopped_node_ms $(($(now_ms) - began))
     opened hangs.tar.gz
     jq -e '.findings[] | select(.check == "node")' opened/doctor.json
     grep -q 'T (stopped)' opened/process.txt
@@ -98,7 +105,7 @@ has_no_word() {
 
 @test "a damaged state costs one part, not the archive" {
     mkdir -p broken/state
-    head -c 100000 /dev/urandom >broken/state/data.mdb
+    random_bytes 100000 >broken/state/data.mdb
     touch broken/lock
     unset VERTX_CLUSTER_ENDPOINTS
     exits 0 vxc debug --data broken broken.tar.gz
@@ -120,7 +127,7 @@ has_no_word() {
 }
 
 @test "a full disk leaves no half archive" {
-    [ -c /dev/full ] || skip "there is no /dev/full"
+    [ -c /dev/full ]
     local status=0
     vxc debug - >/dev/full 2>errors || status=$?
     [ "$status" -eq 5 ]

@@ -3,19 +3,42 @@
 # VXC_BIN is the build folder that holds vxcd and vxc. Every file starts one node (setup_file) and
 # tests use names of their own in it. Nothing waits a fixed time.
 
+# shellcheck source=../lib/measure.sh
+. "$BATS_TEST_DIRNAME/../lib/measure.sh"
+hang_seconds=60 # limit of every wait that is expected to succeed: detects hangs, not slowness
+export LC_ALL=C.UTF-8 # Bash expands \u escapes only in a UTF-8 locale
+
+# Isolates the tests from the user's environment and contexts. $NOWHERE refuses connections.
 cli_setup() {
-    local repository
-    repository=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-    export PATH=${VXC_BIN:-$repository/build/release}:$PATH
-    command -v vxcd >/dev/null || { echo "vxcd is not in VXC_BIN=${VXC_BIN:-}: build it first" >&2; return 1; }
-    unset VERTX_CLUSTER_HOST VERTX_CLUSTER_PORT VERTX_CLUSTER_TIMEOUT VERTX_CLUSTER_PING_INTERVAL
-    unset VERTX_CLUSTER_ENDPOINTS VERTX_CLUSTER_FENCING_TOKEN
+    VXC_BIN=$(realpath -m "${VXC_BIN:-$BATS_TEST_DIRNAME/../../build/release}")
+    [ -x "$VXC_BIN/vxcd" ] || { echo "vxcd is not in VXC_BIN=$VXC_BIN: build it first" >&2; return 1; }
+    unset "${!VERTX_CLUSTER_@}" XDG_CONFIG_HOME XDG_STATE_HOME NO_COLOR
+    NOWHERE=127.0.0.1:$(free_ports 1)
+    export VXC_BIN NOWHERE PATH=$BATS_TEST_DIRNAME/bin:$VXC_BIN:$PATH
+    export HOME=$BATS_FILE_TMPDIR TERM=xterm
     cd "$BATS_FILE_TMPDIR" || return 1
 }
 
-cli_wait_until() { # SECONDS COMMAND…
-    local deadline=$((SECONDS + $1))
-    shift
+# free_ports COUNT: prints unused ports, reserved until the calling test or file finishes.
+free_ports() {
+    python3 -I -S "$BATS_TEST_DIRNAME/../lib/ports.py" "$1" "$$"
+}
+
+# random_bytes COUNT: prints incompressible bytes that depend only on the seed.
+random_bytes() {
+    local seed=${VXC_TEST_SEED:-1}
+    echo "seed $seed (VXC_TEST_SEED)" >&2
+    python3 -I -S -c 'import random, sys
+sys.stdout.buffer.write(random.Random(int(sys.argv[1])).randbytes(int(sys.argv[2])))' "$seed" "$1"
+}
+
+now_ms() {
+    echo $((${EPOCHREALTIME/./} / 1000))
+}
+
+# cli_wait_until COMMAND…: polls until it succeeds. errexit is off in COMMAND: join checks with &&.
+cli_wait_until() {
+    local deadline=$((SECONDS + hang_seconds))
     until "$@"; do
         [ "$SECONDS" -lt "$deadline" ] || { echo "gave up on: $*" >&2; return 1; }
         read -r -t 0.02 <> <(:) || true
@@ -28,15 +51,20 @@ cli_node_is_ready() {
 
 # cli_start_node: on the same port as before when there was one.
 cli_start_node() {
-    local port=0
-    [ ! -s "$BATS_FILE_TMPDIR/port" ] || port=$(cat "$BATS_FILE_TMPDIR/port")
+    local port
+    [ -s "$BATS_FILE_TMPDIR/port" ] || free_ports 1 >"$BATS_FILE_TMPDIR/port"
+    port=$(cat "$BATS_FILE_TMPDIR/port")
     : >"$BATS_FILE_TMPDIR/node.log"
     vxcd --data "$BATS_FILE_TMPDIR/data" --port "$port" >"$BATS_FILE_TMPDIR/node.log" 2>&1 3>&- &
     echo $! >"$BATS_FILE_TMPDIR/pid"
-    cli_wait_until 20 cli_node_is_ready
+    cli_wait_until cli_node_is_ready
     VERTX_CLUSTER_ENDPOINTS=$(cat "$BATS_FILE_TMPDIR/data/endpoint")
     export VERTX_CLUSTER_ENDPOINTS
-    echo "${VERTX_CLUSTER_ENDPOINTS##*:}" >"$BATS_FILE_TMPDIR/port"
+}
+
+# Keeps a short stall of the machine from causing an election among the nodes started afterwards.
+cli_tolerate_stalls() {
+    export VERTX_CLUSTER_ELECTION_TIMEOUT=3s VERTX_CLUSTER_HEARTBEAT=100ms
 }
 
 cli_node() {
@@ -46,6 +74,7 @@ cli_node() {
 cli_kill_node() {
     kill -9 "$(cli_node)"
     wait "$(cli_node)" 2>/dev/null || true
+    cli_wait_until cli_node_is_gone # wait returns at once if another shell started the node
 }
 
 cli_stop_node() {
@@ -53,11 +82,22 @@ cli_stop_node() {
     kill -CONT "$(cli_node)" 2>/dev/null || true
     kill -TERM "$(cli_node)" 2>/dev/null || true
     wait "$(cli_node)" 2>/dev/null || true
-    cli_wait_until 10 cli_node_is_gone
+    cli_wait_until cli_node_is_gone
 }
 
 cli_node_is_gone() {
-    ! kill -0 "$(cli_node)" 2>/dev/null
+    has_exited "$(cli_node)"
+}
+
+# has_exited PID: a zombie counts, because process 1 of a container may never reap it.
+has_exited() {
+    local state
+    state=$(cat "/proc/$1/status" 2>/dev/null) || return 0
+    [[ $state == *$'State:\tZ'*$'Threads:\t1\n'* ]]
+}
+
+first_child() { # PID
+    cut -d ' ' -f 1 "/proc/$1/task/$1/children"
 }
 
 # exits STATUS COMMAND…: stdout in $output, stderr in $errors.
@@ -65,7 +105,8 @@ exits() {
     local expected=$1 status=0
     shift
     errors_file=$BATS_TEST_TMPDIR/errors
-    output=$(timeout 30 "$@" 2>"$errors_file") || status=$?
+    # SIGKILL, so that a hang is not mistaken for status 124 of vxc.
+    output=$(timeout -s KILL "$hang_seconds" "$@" 2>"$errors_file") || status=$?
     errors=$(cat "$errors_file")
     if [ "$status" -ne "$expected" ]; then
         printf 'exit status %s instead of %s: %s\nstdout: %s\nstderr: %s\n' \
@@ -90,6 +131,40 @@ says() {
 
 says_nothing() {
     [ -z "$errors" ] || { printf 'on stderr: %s\n' "$errors" >&2; return 1; }
+}
+
+# eventually_exits STATUS TEXT COMMAND…: repeats the command until it exits with STATUS and has TEXT
+# on stderr. For commands with a short deadline, which a stall can make expire at an earlier step.
+eventually_exits() {
+    cli_wait_until exits_saying "$@"
+}
+
+exits_saying() { # STATUS TEXT COMMAND…
+    exits "$1" "${@:3}" && says "$2"
+}
+
+# eventually_prints STATUS JQ-CONDITION COMMAND…: the same for JSON on stdout. Status, top, check
+# and doctor give each member 2 s to answer, regardless of --timeout.
+eventually_prints() {
+    cli_wait_until exits_printing "$@"
+}
+
+exits_printing() { # STATUS JQ-CONDITION COMMAND…
+    exits "$1" "${@:3}" && holds "$2"
+}
+
+holds() { # JQ-CONDITION
+    jq -en "input | $1" <<<"$output" >/dev/null || { printf 'expected: %s\nprinted:  %s\n' "$1" "$output" >&2; return 1; }
+}
+
+# on_a_terminal [EXPECTED TYPED]…: in an interactive shell, whose prompt is "ready> "
+on_a_terminal() {
+    printf '%s\n' "PS1='ready> '" "bind 'set enable-bracketed-paste off'" >rc
+    timeout "$hang_seconds" "$BATS_TEST_DIRNAME/../lib/talk.py" 'ready> ' "$@" -- bash --rcfile rc -i >shown 3>&- || {
+        local status=$?
+        cat shown >&2
+        return "$status"
+    }
 }
 
 setup_file() {

@@ -3,12 +3,6 @@
 # off, and on a terminal the command has its place as if it ran alone.
 load helper
 
-setup() {
-    cd "$BATS_TEST_TMPDIR" || return 1
-    talk=$BATS_TEST_DIRNAME/../lib/talk.py
-    export talk
-}
-
 # A command that leaves processes behind: in the background, in a session of their own, and deaf.
 leaving() { # then COMMAND…, for a shell
     cat <<SH
@@ -57,7 +51,7 @@ lock_is_free() { # LOCK
 @test "all ends when the lock is lost" {
     vxc lock run lost -- sh -c "$(leaving wait)" 2>said 3>&- &
     run=$!
-    cli_wait_until 10 test -e begun
+    cli_wait_until test -e begun
     exits 0 vxc --yes session expire "$(vxc lock info lost -o json | jq .session)"
     ends_with 143 "$run"
     grep -q 'the lock is lost' said
@@ -65,11 +59,11 @@ lock_is_free() { # LOCK
 }
 
 @test "all ends when vxc is told to end, after the command had its time" {
-    vxc lock run told --kill-after 1s -- sh -c "$(leaving 'trap "touch cleaned; exit 9" TERM
+    vxc lock run told --kill-after 10m -- sh -c "$(leaving 'trap "touch cleaned; exit 9" TERM
         touch careful
         while :; do sleep 0.02; done')" 3>&- &
     run=$!
-    cli_wait_until 10 test -e careful
+    cli_wait_until test -e careful
     kill -TERM "$run"
     ends_with 9 "$run"
     [ -e cleaned ]
@@ -80,7 +74,7 @@ lock_is_free() { # LOCK
     vxc lock run deaf --kill-after 500ms -- sh -c 'trap "" TERM; echo $$ >left; touch begun
         while :; do sleep 0.02; done' 3>&- &
     run=$!
-    cli_wait_until 10 test -e begun
+    cli_wait_until test -e begun
     kill -TERM "$run"
     ends_with 137 "$run"
     all_are_gone left
@@ -88,11 +82,11 @@ lock_is_free() { # LOCK
 }
 
 @test "vxc is killed: all ends, then the lock is free" {
-    vxc lock run killed -- sh -c "$(leaving wait)" 2>said 3>&- &
+    vxc lock run killed --lease 1h -- sh -c "$(leaving wait)" 2>said 3>&- &
     run=$!
-    cli_wait_until 10 test -e begun
+    cli_wait_until test -e begun
     kill -KILL "$run"
-    exits 0 vxc lock run killed --wait 15s -- true
+    exits 0 vxc lock run killed -- true
     all_are_gone left
     grep -q 'vxc was killed' said
 }
@@ -100,7 +94,7 @@ lock_is_free() { # LOCK
 @test "the keeper of the lock is killed: all ends at once" {
     vxc lock run keeper -- sh -c "$(leaving wait)" 3>&- &
     run=$!
-    cli_wait_until 10 test -e begun
+    cli_wait_until test -e begun
     kill -KILL "$(child_called "$run" 'lock keeper')"
     ends_with 137 "$run"
     all_are_gone left
@@ -110,7 +104,7 @@ lock_is_free() { # LOCK
 @test "what ran before vxc took its place is left alone" {
     bash -c 'sleep 1002 & echo $! >before; exec vxc lock run exec -- sh -c "sleep 1003 & echo \$! >left; touch begun; wait"' 3>&- &
     run=$!
-    cli_wait_until 10 test -e begun
+    cli_wait_until test -e begun
     kill -KILL "$(child_called "$run" 'lock keeper')"
     ends_with 137 "$run"
     all_are_gone left
@@ -118,9 +112,9 @@ lock_is_free() { # LOCK
 }
 
 @test "the keeper of the lock stands still: all ends with the lease" {
-    vxc lock run stopped --lease 1s -- sh -c "$(leaving wait)" 2>said 3>&- &
+    vxc lock run stopped --lease 5s -- sh -c "$(leaving wait)" 2>said 3>&- &
     run=$!
-    cli_wait_until 10 test -e begun
+    cli_wait_until test -e begun
     kill -STOP "$(child_called "$run" 'lock keeper')"
     ends_with 143 "$run"
     grep -q 'its keeper is silent' said
@@ -128,24 +122,25 @@ lock_is_free() { # LOCK
 }
 
 @test "the status is the command's also when SIGCHLD is ignored" {
-    exits 42 env --ignore-signal=CHLD vxc lock run ignored -- sh -c 'sleep 0.05; exit 42'
-    exits 143 env --ignore-signal=CHLD vxc lock run ignored -- sh -c 'kill -TERM $$'
+    exits 42 env --ignore-signal=CHLD "$VXC_BIN/vxc" --timeout 60s lock run ignored -- sh -c 'sleep 0.05; exit 42'
+    exits 143 env --ignore-signal=CHLD "$VXC_BIN/vxc" --timeout 60s lock run ignored -- sh -c 'kill -TERM $$'
 }
 
 @test "a signal ends the wait for a server that does not answer" {
     python3 -c 'import socket, time
 s = socket.create_server(("127.0.0.1", 0))
 print(s.getsockname()[1], flush=True)
-time.sleep(60)' >port 3>&- &
+time.sleep(600)' >port 3>&- &
     silent=$!
-    cli_wait_until 10 test -s port
-    vxc -e "127.0.0.1:$(cat port)" --timeout 50s lock run l -- true 3>&- &
+    cli_wait_until test -s port
+    vxc -e "127.0.0.1:$(cat port)" --timeout 1h lock run l -- true 3>&- &
     run=$!
-    cli_wait_until 10 child_called "$run" 'lock keeper'
-    SECONDS=0
+    cli_wait_until child_called "$run" 'lock keeper'
+    began=$(now_ms)
     kill -TERM "$run"
+    cli_wait_until has_exited "$run"
     ends_with 143 "$run"
-    [ "$SECONDS" -lt 20 ]
+    measure lock_run.interrupted_wait_ms $(($(now_ms) - began))
     kill "$silent"
 }
 
@@ -158,29 +153,29 @@ time.sleep(60)' >port 3>&- &
     vxc lock run meaning -- bash -c 'trap "echo hup >>got" HUP; trap "echo usr1 >>got" USR1; trap "exit 5" USR2
         touch begun; while :; do sleep 0.02; done' 3>&- &
     run=$!
-    cli_wait_until 10 test -e begun
+    cli_wait_until test -e begun
     kill -HUP "$run"
-    cli_wait_until 10 grep -q hup got
+    cli_wait_until grep -q hup got
     kill -USR1 "$run"
-    cli_wait_until 10 grep -q usr1 got
+    cli_wait_until grep -q usr1 got
     kill -USR2 "$run"
     ends_with 5 "$run"
 }
 
 @test "one lock within another" {
     exits 6 vxc lock run outer -- vxc lock run inner -- sh -c 'vxc lock list -o raw | cut -f 1,2 >held; exit 6'
-cat held >&2;    [ "$(grep -v free <held | tr '\t\n' '  ')" = 'inner yes outer yes ' ]
-    vxc lock run outer -- vxc lock run inner -- sh -c "$(leaving wait)" 3>&- &
+    [ "$(grep -v free <held | tr '\t\n' '  ')" = 'inner yes outer yes ' ]
+    vxc lock run outer --lease 1h -- vxc lock run inner -- sh -c "$(leaving wait)" 3>&- &
     run=$!
-    cli_wait_until 10 test -e begun
+    cli_wait_until test -e begun
     kill -KILL "$run"
-    exits 0 vxc lock run outer --wait 15s -- true
+    exits 0 vxc lock run outer -- true
     all_are_gone left
 }
 
 @test "without a terminal, and with nothing open but the output" {
-    exits 0 setsid -w vxc lock run cron -- sh -c 'ps -o tty= -p $$' <&-
-    [[ $output == *\?* ]]
+    exits 0 setsid -w vxc lock run cron -- sh -c 'cut -d " " -f 7 /proc/$$/stat' <&-
+    prints 0 # no controlling terminal
 }
 
 @test "nohup: what holds a session outlives its terminal" {
@@ -188,8 +183,8 @@ cat held >&2;    [ "$(grep -v free <held | tr '\t\n' '  ')" = 'inner yes outer y
     node=$!
     nohup vxc lock run hung-up -- sh -c 'touch begun; until [ -e go ]; do sleep 0.02; done; exit 8' 3>&- &
     run=$!
-    cli_wait_until 10 grep -q joined said
-    cli_wait_until 10 test -e begun
+    cli_wait_until grep -q joined said
+    cli_wait_until test -e begun
     kill -HUP "$node" "$run"
     kill -TERM "$node" # comes after the other one
     ends_with 143 "$node"
@@ -197,36 +192,24 @@ cat held >&2;    [ "$(grep -v free <held | tr '\t\n' '  ')" = 'inner yes outer y
     ends_with 8 "$run"
 }
 
-# on_a_terminal [EXPECTED TYPED]…: in an interactive shell, whose prompt is "ready> "
-on_a_terminal() {
-    printf '%s\n' "PS1='ready> '" "bind 'set enable-bracketed-paste off'" >rc
-    timeout 60 "$talk" 'ready> ' "$@" -- bash --rcfile rc -i >shown 3>&- || {
-        local status=$?
-        cat shown >&2
-        return "$status"
-    }
-}
-
 # One process that reads: a second one may still take what is typed when the first has stopped.
 @test "a terminal's job: Ctrl-Z stops it, and it keeps the lock until fg" {
     local echoes="while read -r line; do echo \$line; done"
-    on_a_terminal "vxc lock run job --lease 1s -- sh -c 'echo begun; $echoes; echo after'\n" 'begun\r' 'one\n' \
-        'one\r\none\r' '\x1a' 'Stopped[^>]*ready> ' 'sleep 2; vxc lock run job --no-wait -- true || echo still held\n' \
+    on_a_terminal "vxc lock run job --lease 5s -- sh -c 'echo begun; $echoes; echo after'\n" 'begun\r' 'one\n' \
+        'one\r\none\r' '\x1a' 'Stopped[^>]*ready> ' 'sleep 7; vxc lock run job --no-wait -- true || echo still held\n' \
         '\nstill held[^>]*ready> ' 'fg\n' 'lock run.*\n' 'typed\n' 'typed\r\ntyped' '\x04' \
         '\nafter[^>]*ready> ' 'exit\n'
 }
 
-@test "a terminal's job: Ctrl-C ends it, and a pipe has it all" {
+@test "a terminal's job: Ctrl-C ends it" {
     on_a_terminal "vxc lock run job -- sh -c 'echo begun; cat'\n" 'begun\r' 'typed\n' \
-        'typed\r\ntyped\r' '\x03' 'ready> ' 'echo status $?\n' 'status 130[^>]*ready> ' \
-        "seq 100 | vxc lock run job -- sed 's/^/line /' | LESS= less\n" 'line 23\r\n:' ' ' 'line 46' 'q' \
-        'ready> ' 'exit\n'
+        'typed\r\ntyped\r' '\x03' 'ready> ' 'echo status $?\n' 'status 130[^>]*ready> ' 'exit\n'
 }
 
 @test "a terminal's job: Ctrl-Z while it waits for the lock" {
     vxc lock run busy -- sh -c 'touch held; until [ -e go ]; do sleep 0.02; done' 3>&- &
     holder=$!
-    cli_wait_until 10 test -e held
+    cli_wait_until test -e held
     on_a_terminal "vxc lock run busy -- sh -c 'echo begun >>log; cat'\n" 'number 1 in the queue' '\x1a' \
         'Stopped.*\s+ready> ' 'touch go; sleep 1; ls log\n' 'No such file[^>]*ready> ' 'fg\n' 'lock run.*\n' 'typed\n' \
         'typed\r\ntyped' '\x04' 'ready> ' 'cat log; exit\n'

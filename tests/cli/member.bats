@@ -26,15 +26,15 @@ member_is_ready() { # NUMBER
 
 end_member() { # SIGNAL NUMBER
     kill -"$1" "$(cat "$BATS_FILE_TMPDIR/pid$2")" 2>/dev/null || true
-    cli_wait_until 20 member_is_gone "$2"
+    cli_wait_until member_is_gone "$2"
 }
 
 member_is_gone() { # NUMBER
-    ! kill -0 "$(cat "$BATS_FILE_TMPDIR/pid$1")" 2>/dev/null
+    has_exited "$(cat "$BATS_FILE_TMPDIR/pid$1")"
 }
 
 primary() {
-    vxc status -o json | jq .primary_id
+    vxc member list -o json | jq -e '.[] | select(.role == "primary") | .id'
 }
 
 status_is() { # JQ-CONDITION
@@ -47,13 +47,8 @@ members_are() { # JQ-CONDITION
 
 setup_file() {
     cli_setup
-    python3 - >ports <<'PYTHON'
-import socket
-sockets = [socket.socket() for _ in range(5)]
-for one in sockets:
-    one.bind(("127.0.0.1", 0))
-    print(one.getsockname()[1])
-PYTHON
+    cli_tolerate_stalls
+    free_ports 5 >ports
     INITIAL=1=$(place 1),2=$(place 2),3=$(place 3)
     VERTX_CLUSTER_ENDPOINTS=$(place 1),$(place 2),$(place 3)
     export INITIAL VERTX_CLUSTER_ENDPOINTS
@@ -61,7 +56,7 @@ PYTHON
         start_member "$number" --initial-cluster "$INITIAL"
     done
     for number in 1 2 3; do
-        cli_wait_until 20 member_is_ready "$number"
+        cli_wait_until member_is_ready "$number"
     done
 }
 
@@ -69,7 +64,7 @@ teardown_file() {
     local file
     for file in "$BATS_FILE_TMPDIR"/pid*; do
         kill -9 "$(cat "$file")" 2>/dev/null || true
-        cli_wait_until 10 member_is_gone "${file##*pid}"
+        cli_wait_until member_is_gone "${file##*pid}"
     done
 }
 
@@ -83,25 +78,24 @@ teardown_file() {
 }
 
 @test "member list: who is there, as a table and as JSON" {
-    members_are 'map(.id) == [1, 2, 3] and (map(.role) | sort) == ["backup", "backup", "primary"]'
-    cli_wait_until 10 members_are '(map(.match_index) | min) > 0'
+    cli_wait_until members_are 'map(.id) == [1, 2, 3] and (map(.role) | sort) == ["backup", "backup", "primary"]'
+    cli_wait_until members_are '(map(.match_index) | min) > 0'
     members_are ".[1].address == \"$(place 2)\" and (.[] | select(.role == \"primary\") | .silent_ms) == null"
     exits 0 vxc member list -o table
     [[ $output == *MATCH*"$(place 3)"* ]]
 }
 
 @test "status has every member, and what one node says as ever" {
-    cli_wait_until 10 status_is '.members | map(.role) | sort == ["backup", "backup", "primary"]'
-    status_is '.role and .term > 0 and .bounds and (.members | map(.id) == [1, 2, 3] and all(.commit_index > 0))'
-    exits 0 vxc -e "$(place 2)" status -o json
-    jq -e '.node_id == 2 and (.members | length) == 3' <<<"$output"
+    cli_wait_until status_is '.members | map(.role) | sort == ["backup", "backup", "primary"]'
+    cli_wait_until status_is '.role and .term > 0 and .bounds and (.members | map(.id) == [1, 2, 3] and all(.commit_index > 0))'
+    eventually_prints 0 '.node_id == 2 and (.members | length) == 3' vxc -e "$(place 2)" status -o json
     exits 0 vxc status -o table
     [[ $output == *ROLE*"$(place 1)"*WHAT* ]]
 }
 
 @test "status --checkpoint: all have the same state" {
     vxc map put checked k v
-    exits 0 vxc status --checkpoint -o json
+    eventually_prints 0 'all(.members[]; .role != "unreachable")' vxc status --checkpoint -o json
     says 'all digests are equal'
     jq -e '.checkpoint.digests_equal and .checkpoint.index > 0 and
         (.members | all(.digest_index >= 1) and (map(.checkpoint_digest) | unique | length) == 1)' <<<"$output"
@@ -112,7 +106,7 @@ teardown_file() {
     first=$(primary)
     exits 0 vxc member transfer $((first % 3 + 1))
     prints ''
-    cli_wait_until 10 members_are ".[$((first % 3))].role == \"primary\""
+    cli_wait_until members_are ".[$((first % 3))].role == \"primary\""
     exits 0 vxc map put transferred k v
     exits 2 vxc member transfer nobody
     exits 1 vxc member transfer 9
@@ -125,9 +119,9 @@ teardown_file() {
     local first second status=0
     first=$(primary)
     second=$((first % 3 + 1))
-    vxc bench --op map-put --seconds 30 --keys 100 >out 2>errors 3>&- &
+    vxc bench --op map-put --connections 2 --pipeline 4 --seconds 600 --keys 100 >out 2>errors 3>&- &
     local load=$!
-    cli_wait_until 20 grep -q 'second 1' errors
+    cli_wait_until grep -q 'second 1' errors
     exits 0 vxc member transfer "$second"
     wait "$load" || status=$?
     [ "$status" -eq 3 ]
@@ -143,26 +137,25 @@ teardown_file() {
     exits 0 vxc map put killed k w
     exits 0 vxc map get killed k
     prints w
-    exits 0 vxc status -o json
+    eventually_exits 0 '' vxc status -o json
     jq -e ".members | map(select(.id == $first)) == [.[$((first - 1))]] and .[$((first - 1))].role == \"unreachable\" and
         .[$((first - 1))].commit_index == null" <<<"$output"
     exits 0 vxc status --checkpoint -o json
     says 'does not answer'
     start_member "$first" --initial-cluster "$INITIAL"
-    cli_wait_until 20 status_is '.members | all(.role != "unreachable")'
+    cli_wait_until status_is '.members | all(.role != "unreachable")'
 }
 
 @test "a node is added: its command works as printed, and it becomes a voter" {
     exits 2 vxc member add nowhere
     says 'HOST:PORT'
-    cli_wait_until 20 members_are 'all((.silent_ms // 0) < 1000)'
-    vxc member add "$(place 4)" --wait 60s >printed 2>said 3>&- &
+    cli_wait_until members_are 'all((.silent_ms // 0) < 1000)'
+    vxc member add "$(place 4)" --wait 3m >printed 2>said 3>&- &
     local add=$!
-    cli_wait_until 20 test -s printed
+    cli_wait_until test -s printed
     [[ $(cat printed) == "vxcd --data ./vxc-data-4 --node-id 4 --port $(port 4) --join "*"$(place 1)"* ]]
     members_are '.[3].id == 4 and .[3].role == "standby"'
-    exits 5 vxc member promote 4
-    says 'caught up'
+    eventually_exits 5 'caught up' vxc --timeout 1s member promote 4
     # shellcheck disable=SC2046 # the words of the command
     command $(cat printed) >"$BATS_FILE_TMPDIR/node4.log" 2>&1 3>&- &
     echo $! >"$BATS_FILE_TMPDIR/pid4"
@@ -173,7 +166,7 @@ teardown_file() {
 }
 
 @test "a standby stays one, and is removed again for ever" {
-    cli_wait_until 20 members_are 'all((.silent_ms // 0) < 1000)'
+    cli_wait_until members_are 'all((.silent_ms // 0) < 1000)'
     exits 0 vxc member add "$(place 5)" --standby --no-wait -o json
     jq -e '.id == 5 and (.command | startswith("vxcd "))' <<<"$output"
     members_are '.[4].role == "standby"'
@@ -187,7 +180,7 @@ teardown_file() {
 
 @test "a voter is removed: a person is asked, and told how many failures are left to survive" {
     local talk=$BATS_TEST_DIRNAME/../lib/talk.py victim
-    cli_wait_until 20 members_are 'length == 4 and all((.silent_ms // 0) < 1000)'
+    cli_wait_until members_are 'length == 4 and all((.silent_ms // 0) < 1000)'
     victim=$(vxc member list -o json | jq 'map(select(.role == "backup"))[0].id')
     status=0
     "$talk" 'remove it\? \[y/N\] ' '\n' -- vxc member remove "$victim" >shown || status=$?
@@ -206,9 +199,9 @@ lines_of_bar() {
 @test "on a terminal a bar of one line shows how far a new member is" {
     local terminal=$BATS_TEST_DIRNAME/../lib/terminal.py columns status
     for columns in 80 40; do
-        cli_wait_until 20 members_are 'all((.silent_ms // 0) < 1000)'
+        cli_wait_until members_are 'all((.silent_ms // 0) < 1000)'
         status=0
-        python3 "$terminal" "$columns" vxc member add "$(place 5)" --standby --wait 300ms >drawn || status=$?
+        python3 "$terminal" "$columns" vxc member add "$(place 5)" --standby --wait 3s >drawn || status=$?
         [ "$status" -eq 124 ]
         lines_of_bar drawn >lines
         [ "$(wc -l <lines)" -ge 2 ]
@@ -222,20 +215,17 @@ lines_of_bar() {
 }
 
 nobody_is_primary() {
-    vxc -e "$(place 4)" status -o json 2>/dev/null | jq -e '.primary_id == 0' >/dev/null
+    vxc --timeout 2s -e "$(place 4)" status -o json 2>/dev/null | jq -e '.primary_id == 0' >/dev/null
 }
 
 @test "a cluster without a majority says so, and ends with 3" {
     end_member 9 1
     end_member 9 2
     end_member 9 3
-    exits 3 vxc --timeout 2s -e "$(place 4)" map put alone k v
-    says 'the cluster has no primary now'
-    cli_wait_until 10 nobody_is_primary
-    exits 3 vxc -e "$(place 4)" status -o json
-    says 'no primary'
+    cli_wait_until nobody_is_primary
+    eventually_exits 3 'the cluster has no primary now' vxc --timeout 2s -e "$(place 4)" map put alone k v
+    eventually_exits 3 'no primary' vxc --timeout 2s -e "$(place 4)" status -o json
     jq -e '.members | map(select(.role == "unreachable" and .trouble != "")) | length == 3' <<<"$output"
-    exits 3 vxc --timeout 2s -e "$(place 4)" member list -o json
-    says 'no primary'
+    eventually_exits 3 'no primary' vxc --timeout 2s -e "$(place 4)" member list -o json
     jq -e 'length == 4' <<<"$output"
 }

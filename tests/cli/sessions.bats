@@ -5,7 +5,7 @@ load helper
 start_holder() { # LOCK: holds it until the file "go" is there
     vxc lock run "$1" -- sh -c 'touch held; until [ -e go ]; do sleep 0.02; done' 3>&- &
     holder=$!
-    cli_wait_until 10 test -e held
+    cli_wait_until test -e held
 }
 
 @test "lock run: token, child's status, 126 and 127" {
@@ -30,7 +30,7 @@ start_holder() { # LOCK: holds it until the file "go" is there
     jq -e '.held and .waiting == 0' <<<"$output"
     vxc lock run busy -- echo waited >out 2>err 3>&- &
     waiter=$!
-    cli_wait_until 10 bash -c 'vxc lock info busy -o json | jq -e ".waiting == 1 and (.queue | length) == 1" >/dev/null'
+    cli_wait_until bash -c 'vxc lock info busy -o json | jq -e ".waiting == 1 and (.queue | length) == 1" >/dev/null'
     exits 0 vxc lock list -o json
     jq -e '.[] | select(.name == "busy") | .waiting == 1' <<<"$output"
     touch go
@@ -43,10 +43,10 @@ start_holder() { # LOCK: holds it until the file "go" is there
 @test "lock run: signals go to the child, and an interrupted wait leaves the queue" {
     vxc lock run signals -- sh -c 'trap "exit 9" TERM; touch ready; while :; do sleep 0.02; done' 3>&- &
     run=$!
-    cli_wait_until 10 test -e ready
+    cli_wait_until test -e ready
     vxc lock run signals -- true 2>err 3>&- &
     waiter=$!
-    cli_wait_until 10 grep -q waiting err
+    cli_wait_until grep -q waiting err
     kill -TERM "$waiter"
     status=0
     wait "$waiter" || status=$?
@@ -61,7 +61,7 @@ start_holder() { # LOCK: holds it until the file "go" is there
 }
 
 @test "lock acquire and release across commands" {
-    exits 0 vxc lock acquire kept --lease 30s -o json
+    exits 0 vxc lock acquire kept --lease 1h -o json
     handle=$(jq -r .handle <<<"$output")
     jq -e '.token > 0' <<<"$output"
     exits 4 vxc lock run kept --no-wait -- true
@@ -81,9 +81,10 @@ start_holder() { # LOCK: holds it until the file "go" is there
 watch_into() { # FILE WATCH…
     local file=$1
     shift
-    timeout 30 vxc watch "$@" >"$file" 2>"$file.err" 3>&- &
+    : >"$file.err"
+    timeout "$hang_seconds" vxc watch "$@" >"$file" 2>"$file.err" 3>&- &
     watcher=$!
-    cli_wait_until 10 grep -q watching "$file.err"
+    cli_wait_until grep -q watching "$file.err"
 }
 
 @test "watch: a map's puts, removals and expiries, in order" {
@@ -128,9 +129,9 @@ watch_into() { # FILE WATCH…
 @test "watch: tells that no server answers, and goes on with the next one" {
     watch_into events map away --count 1
     cli_kill_node
-    cli_wait_until 20 grep -q 'no server answers' events.err
+    cli_wait_until grep -q 'no server answers' events.err
     cli_start_node
-    cli_wait_until 20 grep -q 'answers again' events.err
+    cli_wait_until grep -q 'answers again' events.err
     vxc map put away k 1
     wait "$watcher"
     grep -q '"value":"1"' events
@@ -140,7 +141,7 @@ watch_into() { # FILE WATCH…
     watch_into events members --count 2
     vxc node join n1 --info 'host a' 2>join.err 3>&- &
     node=$!
-    cli_wait_until 10 grep -q joined join.err
+    cli_wait_until grep -q joined join.err
     exits 0 vxc node list -o json
     jq -e '.[] | select(.node == "n1") | .info == "host a"' <<<"$output"
     exits 0 vxc node get n1
@@ -179,12 +180,12 @@ watch_into() { # FILE WATCH…
 
 @test "watch ends with 130 on SIGINT and 143 on SIGTERM" {
     watch_into events map ends
-    kill -TERM "$(pgrep -P "$watcher" vxc)"
+    kill -TERM "$(first_child "$watcher")"
     status=0
     wait "$watcher" || status=$?
     [ "$status" -eq 143 ]
     watch_into events map ends
-    kill -INT "$(pgrep -P "$watcher" vxc)"
+    kill -INT "$(first_child "$watcher")"
     status=0
     wait "$watcher" || status=$?
     [ "$status" -eq 130 ]

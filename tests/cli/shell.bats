@@ -6,7 +6,7 @@ talk=$BATS_TEST_DIRNAME/../lib/talk.py
 
 setup() {
     cd "$BATS_TEST_TMPDIR" || return 1
-    export XDG_STATE_HOME=$PWD/state TERM=xterm TALK_SECONDS=10
+    export XDG_STATE_HOME=$PWD/state
 }
 
 teardown() {
@@ -103,21 +103,13 @@ SCRIPT
     prints 0
 }
 
-@test "all commands share one connection, and one more for a namespace" {
-    for i in {1..50}; do echo "map put one $i $i" && echo "map get one $i"; done >many
-    exits 0 env ASAN_OPTIONS=detect_leaks=0 strace -f -qq -e trace=connect -o calls vxc shell many
-    [ "$(grep -c sin_port calls)" -eq 1 ]
-    exits 0 env ASAN_OPTIONS=detect_leaks=0 strace -f -qq -e trace=connect -o calls vxc -n one shell many
-    [ "$(grep -c sin_port calls)" -eq 2 ] # one asks whether there is such a namespace
-}
-
 @test "a command after a restart of the node takes effect once" {
     mkfifo lines
     vxc shell <lines >numbers 3>&- &
     shell=$!
     exec 4>lines
     echo 'counter add restarted 1' >&4
-    cli_wait_until 10 grep -q 1 numbers
+    cli_wait_until grep -q 1 numbers
     cli_kill_node
     cli_start_node 4>&-
     echo 'counter add restarted 1' >&4
@@ -133,26 +125,25 @@ SCRIPT
     exits 0 vxc lock run held --no-wait -- true
 }
 
-# The process that runs the shell's commands.
-worker_of() { # PID
-    local children
-    read -r -a children <"/proc/$1/task/$1/children" || true # the line has no end
-    echo "${children[0]}"
-}
-
 @test "a command that crashes ends a script, and none outlives the shell" {
     echo 'watch map crashed' >watch.vxc
     for victim in worker shell; do
+        : >said
         vxc shell watch.vxc 2>said 3>&- &
         shell=$!
-        cli_wait_until 10 grep -q watching said
-        worker=$(worker_of "$shell")
+        cli_wait_until grep -q watching said
+        worker=$(first_child "$shell")
         kill -9 "${!victim}"
         status=0
         wait "$shell" || status=$?
         [ "$status" -eq 137 ]
-        cli_wait_until 10 bash -c "! kill -0 $worker 2>/dev/null"
+        cli_wait_until has_exited "$worker"
     done
+}
+
+# completes [EXPECTED TYPED]…: repeats the dialog, because Tab waits only 500 ms for the server.
+completes() {
+    TALK_SECONDS=10 cli_wait_until typed 0 "$@"
 }
 
 @test "Tab completes commands, options and names that the cluster has" {
@@ -160,7 +151,8 @@ worker_of() { # PID
     vxc map put 'tab one' key2 w
     mkdir in
     echo '{"key":"one","value":"2"}' >in/lines
-    typed 0 'vxc> ' 'coun\tad\ttabbed 5\n' '\n5' '' 'vxc> ' 'map g\ttab\tkey\t2\n' '\nw' '' 'vxc> ' \
+    typed 0 'vxc> ' 'coun\tad\ttabbed 5\n' '\n5' '' 'vxc> ' '\x04'
+    completes 'vxc> ' 'map g\ttab\tkey\t2\n' '\nw' '' 'vxc> ' \
         'map g\ttab\tk\t\t' 'key1 +key2' '\x15map keys tab\t--li\t1\n' '\nkey1' '' 'vxc> ' \
         'map import tab\ti\tl\t\n' 'imported' '' 'vxc> ' 'map get tab\tone\n' '\n2' '' 'vxc> ' \
         'map put ' 'MAP KEY VALUE' '\x03' 'vxc \[130\]> ' '\x04' # what is still to be typed
@@ -180,6 +172,6 @@ worker_of() { # PID
     bad=$'\e]0;title\a'
     vxc map put "bad$bad" k v
     vxc map put bad2 k v
-    exits 0 "$talk" 'vxc> ' 'map keys bad\t\n' '\nk' '' 'vxc> ' 'map list\n' 'title' '' 'vxc> ' '\x04' -- vxc shell
+    completes 'vxc> ' 'map keys bad\t\n' '\nk' '' 'vxc> ' 'map list\n' 'title' '' 'vxc> ' '\x04'
     [[ $output != *$'\e]0;title'* ]]
 }

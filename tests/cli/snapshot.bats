@@ -7,7 +7,7 @@ start_restored() {
     : >restored.log # here, for the child may get there later than the first look
     vxcd --data "$1" --port 0 >restored.log 2>&1 3>&- &
     restored_pid=$!
-    cli_wait_until 20 grep -q ready restored.log
+    cli_wait_until grep -q ready restored.log
     restored=$(cat "$1/endpoint")
 }
 
@@ -38,7 +38,7 @@ nothing_is_left() { # FILE
 
 @test "saved under load it holds every write acknowledged before, and is a node again" {
     local token index
-    vxc bench --op map-put --connections 4 --pipeline 16 --seconds 20 --keys 20000 >/dev/null 2>&1 3>&- &
+    vxc bench --op map-put --connections 2 --pipeline 2 --seconds 600 --keys 20000 >/dev/null 2>&1 3>&- &
     load_pid=$!
     seq 3000 | awk '{ printf "{\"key\":\"key%07d\",\"value\":\"value %d\"}\n", $1, $1 }' >in.jsonl
     exits 0 vxc map import kept in.jsonl
@@ -142,21 +142,20 @@ started_as_printed() {
     : >restored.log
     eval "exec $line" >restored.log 2>&1 3>&- &
     restored_pid=$!
-    cli_wait_until 20 grep -q 'ready\|vxcd:' restored.log
+    cli_wait_until grep -q 'ready\|vxcd:' restored.log
     grep ready restored.log || { cat restored.log >&2 && return 1; }
 }
 
 @test "the line that restore prints starts the node" {
     local port data="a folder; it's \$HOME"
     exits 0 vxc snapshot save s.snap
-    port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
+    port=$(free_ports 1)
     exits 0 vxc snapshot restore s.snap --data "$data" --initial-cluster "1=localhost:$port"
     says "--host 127.0.0.1 --port $port"
     started_as_printed
     end_restored TERM
     exits 0 vxc snapshot restore s.snap --data six --initial-cluster "1=[::1]:$port"
-    started_as_printed
-    end_restored TERM
+    says "--host ::1 --port $port" # address_system.bats starts it
 }
 
 @test "off loopback the line names the secret and accepts plaintext" {
@@ -193,7 +192,7 @@ started_as_printed() {
 }
 
 @test "a full disk leaves nothing, and an older file as it was" {
-    head -c 300000 /dev/urandom | base64 -w 0 >value
+    random_bytes 300000 | base64 -w 0 >value
     exits 0 vxc map put large key --file value
     exits 5 bash -c 'ulimit -f 64; exec vxc snapshot save s.snap'
     says 's.snap.part: write'
@@ -204,17 +203,17 @@ started_as_printed() {
     exits 2 vxc snapshot save nosuchfolder/s.snap
     mkdir folder
     exits 2 vxc snapshot save folder
-    cli_wait_until 5 node_has_no_image
+    cli_wait_until node_has_no_image
     exits 0 vxc map destroy large --yes
 }
 
 @test "a node that goes away while it saves leaves nothing, here and there" {
-    head -c 6000000 /dev/urandom | base64 -w 0 >value
+    random_bytes 6000000 | base64 -w 0 >value
     for i in 1 2 3 4; do exits 0 vxc map put large "$i" --file value; done
     kill -STOP "$(cli_node)"
-    timeout 30 vxc snapshot save s.snap --compression none --timeout 2s 2>errors 3>&- &
+    timeout "$hang_seconds" vxc snapshot save s.snap --compression none 2>errors 3>&- &
     load_pid=$!
-    cli_wait_until 5 test -e s.snap.part
+    cli_wait_until test -e s.snap.part
     cli_kill_node
     cli_start_node # it went on trying: from the new node, it is a save like any other
     wait "$load_pid"
@@ -223,14 +222,13 @@ started_as_printed() {
     rm s.snap
 
     kill -STOP "$(cli_node)"
-    exits 124 vxc snapshot save s.snap --timeout 300ms
+    eventually_exits 124 '' vxc snapshot save s.snap --timeout 300ms
     nothing_is_left s.snap
     kill -CONT "$(cli_node)"
     cli_kill_node
     mkdir -p "$BATS_FILE_TMPDIR/data/snapshots"
     echo left >"$BATS_FILE_TMPDIR/data/snapshots/image.part"
-    exits 3 vxc snapshot save s.snap --timeout 300ms
-    says '--data DIR'
+    eventually_exits 3 '--data DIR' vxc snapshot save s.snap --timeout 300ms
     nothing_is_left s.snap
     cli_start_node
     node_has_no_image
@@ -239,40 +237,41 @@ started_as_printed() {
 @test "an interrupted save leaves nothing" {
     local status=0
     kill -STOP "$(cli_node)"
-    vxc snapshot save s.snap --timeout 20s 2>errors 3>&- &
+    vxc snapshot save s.snap --timeout 1h 2>errors 3>&- &
     load_pid=$!
-    cli_wait_until 5 test -e s.snap.part
+    cli_wait_until test -e s.snap.part
     kill -INT "$load_pid"
+    cli_wait_until has_exited "$load_pid"
     wait "$load_pid" || status=$? # without a word from the node
     load_pid=''
     kill -CONT "$(cli_node)"
     [ "$status" -eq 130 ]
     grep -q interrupted errors
     nothing_is_left s.snap
-    cli_wait_until 5 node_has_no_image
+    cli_wait_until node_has_no_image
 }
 
 @test "a watch tells that the node behind its address was restored" {
     local port other=0 watch
-    port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
+    port=$(free_ports 1)
     exits 0 vxc snapshot save s.snap
     exits 0 vxc snapshot restore s.snap --data d1
     exits 0 vxc snapshot restore s.snap --data d2
     vxcd --data d1 --port "$port" >restored.log 2>&1 3>&- &
     restored_pid=$!
-    cli_wait_until 20 grep -q ready restored.log
+    cli_wait_until grep -q ready restored.log
     vxc -e "127.0.0.1:$port" watch map watched >events 2>messages 3>&- &
     watch=$!
-    cli_wait_until 10 grep -q watching messages
+    cli_wait_until grep -q watching messages
     exits 0 vxc -e "127.0.0.1:$port" map put watched k 1
-    cli_wait_until 10 grep -q '"value":"1"' events
+    cli_wait_until grep -q '"value":"1"' events
     end_restored TERM
     : >restored.log
     vxcd --data d2 --port "$port" >restored.log 2>&1 3>&- &
     restored_pid=$!
-    cli_wait_until 20 grep -q ready restored.log
+    cli_wait_until grep -q ready restored.log
     # its first session has the same id as that of the watch
-    exits 0 vxc --timeout 10s -e "127.0.0.1:$port" lock acquire another --no-wait
+    exits 0 vxc -e "127.0.0.1:$port" lock acquire another --no-wait
     wait "$watch" || other=$?
     [ "$other" -eq 5 ]
     grep -q 'events may be missing' messages

@@ -5,7 +5,7 @@ load helper
 setup_file() {
     cli_setup
     cli_start_node
-    head -c 12M /dev/urandom | base64 -w 65536 | jq -Rc '{key: "\(input_line_number)", value: .}' >"$BATS_FILE_TMPDIR/in.jsonl"
+    random_bytes $((12 << 20)) | base64 -w 65536 | jq -Rc '{key: "\(input_line_number)", value: .}' >"$BATS_FILE_TMPDIR/in.jsonl"
     vxc map import m "$BATS_FILE_TMPDIR/in.jsonl"
 }
 
@@ -19,7 +19,7 @@ setup_file() {
 }
 
 @test "a reader that is slow gets all of it, and the node serves others meanwhile" {
-    vxc snapshot save - | { read -r -N 1000 -t 5 _ || true; cli_wait_until 10 test -e go; cat; } | wc -c >size &
+    vxc snapshot save - | { read -r -N 1000 -t 5 _ || true; cli_wait_until test -e go; cat; } | wc -c >size &
     exits 0 vxc map put slow k v
     touch go
     wait
@@ -40,12 +40,13 @@ setup_file() {
 }
 
 @test "a terminal is refused" {
-    exits 2 script -qec 'vxc snapshot save -' /dev/null
+    exits 2 "$BATS_TEST_DIRNAME/../lib/terminal.py" 80 vxc snapshot save -
     [[ $output == *'standard output is a terminal'* ]]
     [ "${#output}" -lt 400 ]
 }
 
 @test "what a store gives is checked, shown and restored through a pipe" {
+    export TMPDIR=$PWD
     exits 0 vxc snapshot save s.snap
     exits 0 vxc snapshot verify - -o json <s.snap
     jq -e '.file == "standard input"' <<<"$output"
@@ -55,8 +56,8 @@ setup_file() {
     [ -s restored/node ]
     exits 6 vxc snapshot verify - < <(head -c 100000 s.snap)
     says 'standard input: offset 100000: the file ends here'
-    exits 2 script -qec 'vxc snapshot verify -' /dev/null
-    [ -z "$(find "${TMPDIR:-/tmp}" -maxdepth 1 -name 'vxc-input.*')" ]
+    exits 2 "$BATS_TEST_DIRNAME/../lib/terminal.py" 80 vxc snapshot verify -
+    [ -z "$(find "$TMPDIR" -maxdepth 1 -name 'vxc-input.*')" ]
 }
 
 @test "the files of a stopped node go into a pipe, too" {
@@ -68,7 +69,7 @@ setup_file() {
 
 @test "when the node ends in between, the exit status says so, and verify finds it" {
     mkfifo pipe
-    vxc --timeout 1s snapshot save - >pipe 2>said &
+    vxc --timeout 5s snapshot save - >pipe 2>said &
     local save=$! status=0
     { head -c 100000; cli_kill_node; cat; } <pipe >cut.snap
     wait "$save" || status=$?

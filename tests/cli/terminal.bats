@@ -69,7 +69,7 @@ bad=$'\e]0;title\a\u009b31m\u202eabc'
 @test "sessions and events are shown, not obeyed" {
     in_background vxc node join "n$bad" --info "i$bad" >/dev/null 2>&1
     join=$!
-    cli_wait_until 10 bash -c 'vxc node list | grep -q title'
+    cli_wait_until bash -c 'vxc node list | grep -q title'
     on_terminal 300 vxc node list
     shows title
     shows_only_text
@@ -78,9 +78,10 @@ bad=$'\e]0;title\a\u009b31m\u202eabc'
     shows_only_text
     kill "$join"
     wait "$join" || true
+    : >shown
     in_background "$terminal" 300 vxc watch map events --count 1 >shown
     watch=$!
-    cli_wait_until 10 grep -q watching shown
+    cli_wait_until grep -q watching shown
     vxc map put events k "v$bad"
     wait "$watch"
     shown=$(tr -d '\r' <shown)
@@ -120,14 +121,14 @@ bad=$'\e]0;title\a\u009b31m\u202eabc'
     shows "$long"
     on_terminal 30 vxc status
     shows "$(vxc status -o json | jq -r .cluster_id)"
-    on_terminal 60 vxc lock acquire cut --lease 10s
+    on_terminal 60 vxc lock acquire cut --lease 1h
     handle=$(grep -o '[^ ]*\.[^ ]*' <<<"$shown" | tail -n 1)
     exits 0 vxc lock release cut "$handle"
 }
 
 @test "the bar of an import is drawn over, and gone at the end" {
     seq 20000 | awk '{ printf "{\"key\":\"%d\",\"value\":\"v\"}\n", $1 }' >in.jsonl
-    "$terminal" 100 vxc map import bar in.jsonl --pipeline 10 >shown
+    "$terminal" 100 vxc map import bar in.jsonl --pipeline 100 >shown
     tail -n 1 shown | grep -q '20000 entries imported'
     [ "$(wc -l <shown)" -eq 1 ]
 }
@@ -148,7 +149,7 @@ bad=$'\e]0;title\a\u009b31m\u202eabc'
 }
 
 @test "what is typed ends with one Ctrl-D" {
-    exits 0 env TALK_SECONDS=10 "$BATS_TEST_DIRNAME/../lib/talk.py" '' 'typed\n\x04' -- vxc map put typed k -
+    exits 0 "$BATS_TEST_DIRNAME/../lib/talk.py" '' 'typed\n\x04' -- vxc map put typed k -
     exits 0 vxc map get typed k
     prints typed
 }

@@ -4,7 +4,6 @@ load helper
 
 setup_file() {
     cli_setup
-    unset VERTX_CLUSTER_CLIENT_TLS VERTX_CLUSTER_TLS_NAME
     vxc -q cert init certs
     vxc -q cert init others
     export VERTX_CLUSTER_TLS="$BATS_FILE_TMPDIR/certs/node" CERTS="$BATS_FILE_TMPDIR/certs"
@@ -18,7 +17,7 @@ setup_file() {
     export VERTX_CLUSTER_CLIENT_TLS=$CERTS/admin
     exits 0 vxc map get m k
     prints v
-    head -c 3000000 /dev/urandom >big
+    random_bytes 3000000 >big
     exits 0 vxc map put m big --file big
     exits 0 vxc map get m big --file copy
     cmp big copy
@@ -42,14 +41,14 @@ setup_file() {
 }
 
 @test "who is refused hears why" {
-    exits 3 vxc --timeout 500ms map get m k
+    exits 3 vxc map get m k
     says 'this port speaks TLS'
-    exits 3 vxc --timeout 500ms --tls "$BATS_FILE_TMPDIR/others/client" map get m k
+    exits 3 vxc --tls "$BATS_FILE_TMPDIR/others/client" map get m k
     says 'the certificate node.vxc.internal is of an authority that is not in ca.crt'
     says 'vxc cert show'
-    exits 3 vxc --timeout 500ms --tls "$CERTS/client" --tls-name shop map get m k
+    exits 3 vxc --tls "$CERTS/client" --tls-name shop map get m k
     says 'the certificate node.vxc.internal is not for shop'
-    exits 3 vxc --timeout 500ms --tls "$CERTS/client" --tls-name address map get m k
+    exits 3 vxc --tls "$CERTS/client" --tls-name address map get m k
     says 'is not for 127.0.0.1'
     exits 2 vxc --tls nowhere map get m k
     says '--tls: nowhere/ca.crt: No such file or directory'
@@ -58,13 +57,13 @@ setup_file() {
 }
 
 @test "nobody waits when all servers refuse" {
-    exits 3 vxc --timeout 1m map get m k
-    exits 3 vxc --timeout 1m lock run l -- true
-    exits 3 vxc --timeout 1m --tls "$BATS_FILE_TMPDIR/others/client" map get m k
+    exits 3 vxc --timeout 1h map get m k
+    exits 3 vxc --timeout 1h lock run l -- true
+    exits 3 vxc --timeout 1h --tls "$BATS_FILE_TMPDIR/others/client" map get m k
 }
 
 @test "a token file that is missing is told" {
-    exits 3 vxc --timeout 1m --tls "$CERTS/client" --token-file none.token map get m k
+    exits 3 vxc --timeout 1h --tls "$CERTS/client" --token-file none.token map get m k
     says '--token-file: none.token: No such file'
     VERTX_CLUSTER_TOKEN_FILE=none.token exits 3 vxc --tls "$CERTS/admin" user set shop --token-file new.token
     says 'VERTX_CLUSTER_TOKEN_FILE: none.token: No such file'
@@ -74,31 +73,39 @@ setup_file() {
     python3 -c 'import socket, time
 silent = socket.create_server(("127.0.0.1", 0))
 print(silent.getsockname()[1], flush=True)
-time.sleep(60)' >silent.port 2>&1 3>&- &
+time.sleep(600)' >silent.port 2>&1 3>&- &
     pid=$!
-    cli_wait_until 20 test -s silent.port
+    cli_wait_until test -s silent.port
     both=$VERTX_CLUSTER_ENDPOINTS,127.0.0.1:$(cat silent.port)
     status=0
-    exits 3 vxc -e "$both" --timeout 1s --tls "$BATS_FILE_TMPDIR/others/client" map get m k || status=1
+    eventually_exits 3 'is of an authority that is not in ca.crt' \
+        vxc -e "$both" --timeout 1s --tls "$BATS_FILE_TMPDIR/others/client" map get m k || status=1
     kill "$pid"
     [ "$status" = 0 ]
-    says 'is of an authority that is not in ca.crt'
 }
 
 @test "a client of TLS at a node without it hears so" {
     env -u VERTX_CLUSTER_TLS vxcd --data plain --port 0 >plain.log 2>&1 3>&- &
     pid=$!
-    cli_wait_until 20 grep -q ready plain.log
+    cli_wait_until grep -q ready plain.log
     status=0
-    exits 3 vxc -e "$(cat plain/endpoint)" --timeout 500ms --tls "$CERTS/client" ping || status=1
+    eventually_exits 3 'no TLS at all' \
+        vxc -e "$(cat plain/endpoint)" --timeout 500ms --tls "$CERTS/client" ping || status=1
     kill "$pid"
     wait "$pid"
     [ "$status" = 0 ]
-    says 'no TLS at all'
+}
+
+# vxc omits --tls if the primary takes over 1 s to report its settings. Each attempt needs a new id.
+adds_member_with_tls() {
+    id=$((id + 1))
+    exits 0 vxc member add "$NOWHERE" --id "$id" --standby --no-wait && vxc member remove "$id" &&
+        [[ $output == *--tls* ]]
 }
 
 @test "the command for a new member has the folder of certificates" {
     export VERTX_CLUSTER_CLIENT_TLS=$CERTS/admin
-    exits 0 vxc member add 127.0.0.1:1 --standby --no-wait
-    prints "vxcd --data ./vxc-data-2 --node-id 2 --tls $CERTS/node --port 1 --join $VERTX_CLUSTER_ENDPOINTS"
+    id=1
+    cli_wait_until adds_member_with_tls
+    prints "vxcd --data ./vxc-data-$id --node-id $id --tls $CERTS/node --port ${NOWHERE##*:} --join $VERTX_CLUSTER_ENDPOINTS"
 }

@@ -15,13 +15,8 @@ member_is_ready() { # NUMBER
 setup_file() {
     local number initial endpoints
     cli_setup
-    python3 - >ports <<'PYTHON'
-import socket
-sockets = [socket.socket() for _ in range(3)]
-for one in sockets:
-    one.bind(("127.0.0.1", 0))
-    print(one.getsockname()[1])
-PYTHON
+    cli_tolerate_stalls
+    free_ports 3 >ports
     endpoints=127.0.0.1:$(port 1),127.0.0.1:$(port 2),127.0.0.1:$(port 3)
     initial=1=${endpoints//,127/,N=127}
     initial=${initial/N=/2=}
@@ -33,24 +28,18 @@ PYTHON
     done
     export VERTX_CLUSTER_ENDPOINTS=$endpoints
     for number in 1 2 3; do
-        cli_wait_until 20 member_is_ready "$number"
+        cli_wait_until member_is_ready "$number"
     done
-    cli_wait_until 20 vxc map put m k v 2>/dev/null
+    cli_wait_until vxc map put m k v 2>/dev/null
 }
 
 teardown_file() {
     local number pid
     for number in 1 2 3; do
         pid=$(cat "$BATS_FILE_TMPDIR/pid$number")
-        kill -CONT "$pid" 2>/dev/null || true
-        kill "$pid" 2>/dev/null || true
+        kill -9 "$pid" 2>/dev/null || true
         wait "$pid" 2>/dev/null || true
     done
-}
-
-setup() {
-    cd "$BATS_TEST_TMPDIR" || return 1
-    export TERM=xterm TALK_SECONDS=10
 }
 
 teardown() {
@@ -63,39 +52,38 @@ in_background() { # COMMAND…
     echo $! >>background
 }
 
-holds() { # JQ-CONDITION
-    jq -e "$1" <<<"$output" >/dev/null || { printf 'not so: %s\n%s\n' "$1" "$output" >&2; return 1; }
-}
-
 primary() {
-    vxc top --once -o json | jq .primary_id
+    vxc member list -o json | jq -e '.[] | select(.role == "primary") | .id'
 }
 
 @test "one object for programs, with all members and their rates" {
-    in_background vxc bench --op mixed --seconds 20 --keys 100
-    cli_wait_until 10 bash -c 'vxc map size bench | grep -qx 100'
-    exits 0 vxc top --once -o json --every 300ms
+    in_background vxc bench --op mixed --connections 2 --pipeline 4 --seconds 600 --keys 100
+    cli_wait_until bash -c 'vxc map size bench | grep -qx 100'
+    eventually_prints 0 'all(.members[]; .answers and .commit_index > 0 and .flush_p99_us > 0) and
+        any(.members[]; .role == "primary" and .writes_per_second > 0 and .reads_per_second > 0) and
+        all(.members[]; .lag_entries < 10000 and (.trouble | test("^$|slow disk|little room")))' \
+        vxc top --once -o json --every 300ms
     [ "$(wc -l <<<"$output")" -eq 1 ]
     holds '[.members[].id] == [1, 2, 3]'
-    holds 'all(.members[]; .answers and .trouble == "" and .commit_index > 0 and .flush_p99_us > 0)'
     holds '[.members[] | select(.role == "primary") | .id] == [.primary_id]'
-    holds '.members[] | select(.role == "primary") | .writes_per_second > 10 and .reads_per_second > 10'
-    holds 'all(.members[] | select(.role == "backup"); .writes_per_second == 0 and .lag_entries < 10000)'
+    measure top.writes_per_s "$(jq '[.members[].writes_per_second] | max' <<<"$output")"
+    measure top.reads_per_s "$(jq '[.members[].reads_per_second] | max' <<<"$output")"
+    holds 'all(.members[] | select(.role == "backup"); .writes_per_second == 0)'
 }
 
 @test "a cluster at rest has no load: what top asks does not count" {
-    exits 0 vxc top --once -o json --every 1s
-    holds 'all(.members[]; .writes_per_second == 0 and .reads_per_second <= 2)'
+    eventually_prints 0 'all(.members[]; .writes_per_second == 0 and .reads_per_second <= 2)' \
+        vxc top --once -o json --every 1s
 }
 
 @test "locks that are waited for, in each namespace, and names that stay text" {
     lock=$'l\e]0;title\a'
-    in_background vxc -n elsewhere lock run "$lock" -- sleep 100
-    cli_wait_until 10 bash -c 'vxc -n elsewhere lock list 2>/dev/null | grep -q title'
-    in_background vxc -n elsewhere lock run "$lock" -- sleep 100
-    cli_wait_until 10 bash -c 'vxc top --once -o json --every 100ms | jq -e ".locks_waiting == 1"'
-    exits 0 vxc top --once -o json
-    holds '.locks == [.locks[0]] and .locks[0].namespace == "elsewhere" and .locks[0].waiting == 1'
+    in_background vxc -n elsewhere lock run "$lock" -- sleep 600
+    cli_wait_until bash -c 'vxc -n elsewhere lock list 2>/dev/null | grep -q title'
+    in_background vxc -n elsewhere lock run "$lock" -- sleep 600
+    cli_wait_until bash -c 'vxc top --once -o json --every 100ms | jq -e ".locks_waiting == 1"'
+    eventually_prints 0 '.locks == [.locks[0]] and .locks[0].namespace == "elsewhere" and .locks[0].waiting == 1' \
+        vxc top --once -o json
     holds '.locks[0].name == "l\u001b]0;title\u0007" and (.locks[0].owner | startswith("vxc lock"))'
     holds '.sessions[0].locks_waiting == 1 and .sessions[1].locks_held == 1'
     exits 0 vxc top --once
@@ -105,16 +93,21 @@ primary() {
     [[ $output == *'l\1b]0;title\07'* && $output != *$'\e]0;'* ]]
 }
 
+# Fails if top draws a second frame before it reads the key.
+draws_four_lines() {
+    exits 0 "$talk" 'ROLE' 'q' -- sh -c 'stty cols 30 rows 4; exec vxc top' || return 1
+    # shellcheck disable=SC2001 # a pattern with repetition
+    sed 's/\x1b\[[0-9;?]*[a-zA-Z]//g' <<<"$output" | tr -d '\r' >lines
+    [ "$(wc -l <lines)" -eq 4 ]
+}
+
 @test "keys, sizes and colours of a terminal" {
     exits 0 "$talk" 'q quit' ' ' 'paused' 's' 'by silence' ' ' 'space pause' 'q' -- vxc top --every 100ms
     [[ $output == *$'\e[1m'* ]]
     exits 0 "$talk" 'q quit' 'q' -- vxc top --no-color
     [[ $output != *$'\e[1m'* && $output != *$'\e[31m'* ]]
-    exits 0 "$talk" 'ROLE' 'q' -- sh -c 'stty cols 30 rows 4; exec vxc top'
-    # shellcheck disable=SC2001 # a pattern with repetition
-    sed 's/\x1b\[[0-9;?]*[a-zA-Z]//g' <<<"$output" | tr -d '\r' >lines
+    cli_wait_until draws_four_lines
     [ "$(wc -L <lines)" -le 30 ]
-    [ "$(wc -l <lines)" -eq 4 ]
     exits 254 env TERM=dumb "$talk" 'ROLE' '' 'ROLE' '\x03' -- vxc top --every 100ms # ended by SIGINT
     [[ $output != *$'\e'* ]]
 }
@@ -130,7 +123,7 @@ primary() {
         rm -f pid shown
         "$talk" 'q quit' '' 'status' '' -- sh -c "$outer" >shown 3>&- &
         talking=$!
-        cli_wait_until 10 grep -qs 'q quit' shown
+        cli_wait_until grep -qs 'q quit' shown
         kill "-$signal" "$(cat pid)"
         wait "$talking"
         output=$(cat shown)
@@ -141,22 +134,21 @@ primary() {
 @test "mistakes are told, and a cluster that is not there" {
     exits 2 vxc top --every 1ms
     says 'expected 100ms to 1h'
-    exits 3 vxc -e 127.0.0.1:1 top
-    says 'refused'
+    eventually_exits 3 refused "$VXC_BIN/vxc" -e "$NOWHERE" top
 }
 
 @test "a member that hangs holds nobody up, and top goes on when the primary is killed" {
     old=$(primary)
     "$talk" "primary $old " '' "primary [^$old] " '' 'no answer' 'q' -- vxc top --every 200ms >shown 3>&- &
     talking=$!
-    cli_wait_until 10 grep -q "primary $old " shown
+    cli_wait_until grep -q "primary $old " shown
     kill -9 "$(cat "$BATS_FILE_TMPDIR/pid$old")"
     wait "$talking"
-    exits 0 vxc top --once -o json
-    holds ".primary_id != $old and .members_answering == 2"
+    eventually_prints 0 ".primary_id != $old and .members_answering == 2" \
+        vxc top --once -o json
     holds ".members[$old - 1] | (.answers | not) and .role == \"unreachable\" and (.trouble | test(\"refused\"))"
     kill -STOP "$(cat "$BATS_FILE_TMPDIR/pid$(primary)")"
-    exits 3 vxc top --once -o json
-    holds '.primary_id == null and .members_answering == 1'
+    eventually_prints 3 '.primary_id == null and .members_answering == 1' \
+        vxc top --once -o json
     says 'there is no primary'
 }

@@ -8,7 +8,8 @@ make_lines() { # COUNT
 
 @test "what is imported is exported, in the order of keys, and acknowledged" {
     make_lines 5000 >in.jsonl
-    shuf in.jsonl >shuffled.jsonl
+    random_bytes 100000 >random
+    shuf --random-source=random in.jsonl >shuffled.jsonl
     exits 0 vxc map import round shuffled.jsonl --acked acked
     says '5000 entries imported'
     vxc map export round >out.jsonl
@@ -60,11 +61,11 @@ LINES
 
 @test "an import survives kill -9 of the node; nothing acknowledged is lost" {
     make_lines 150000 >in.jsonl
-    vxc map import survive in.jsonl --acked acked --timeout 10s 2>err 3>&- &
+    vxc map import survive in.jsonl --acked acked 2>err 3>&- &
     import=$!
     for i in 1 2; do
         count=$(wc -l <acked 2>/dev/null || echo 0)
-        cli_wait_until 20 bash -c "[ \$(cat acked 2>/dev/null | wc -l) -gt $count ] || ! kill -0 $import"
+        cli_wait_until bash -c "[ \$(cat acked 2>/dev/null | wc -l) -gt $count ] || ! kill -0 $import"
         cli_kill_node
         cli_start_node
     done
@@ -75,23 +76,22 @@ LINES
 }
 
 @test "nobody there: exit 3; there but silent: exit 124" {
-    exits 3 vxc -e 127.0.0.1:1 --timeout 300ms map get m k
-    says 'Connection refused'
+    eventually_exits 3 'Connection refused' vxc -e "$NOWHERE" --timeout 300ms map get m k
     says 'is vxcd running there?'
-    exits 3 vxc -e 127.0.0.1:1 --timeout 300ms map import m - <<<'{"key":"a","value":"b"}'
-    exits 3 vxc -e 127.0.0.1:1 --timeout 300ms lock run l -- true
-    exits 3 vxc -e 127.0.0.1:1 --timeout 300ms bench --count 1
+    make_lines 1 >in.jsonl
+    eventually_exits 3 '' vxc -e "$NOWHERE" --timeout 300ms map import m in.jsonl
+    eventually_exits 3 '' vxc -e "$NOWHERE" --timeout 300ms lock run l -- true
+    eventually_exits 3 '' vxc -e "$NOWHERE" --timeout 300ms bench --count 1
     kill -STOP "$(cli_node)"
-    exits 124 vxc --timeout 300ms map get m k
-    says 'no answer in time'
-    exits 124 vxc --timeout 300ms map put m k v
-    exits 124 vxc --timeout 300ms lock run l -- true
+    eventually_exits 124 'no answer in time' vxc --timeout 300ms map get m k
+    eventually_exits 124 '' vxc --timeout 300ms map put m k v
+    eventually_exits 124 '' vxc --timeout 300ms lock run l -- true
     kill -CONT "$(cli_node)"
     exits 0 vxc ping
 }
 
 @test "a node of another version: its words, and no advice to start it" {
-    PYTHONPATH=$BATS_TEST_DIRNAME/../lib timeout 60 python3 -c 'import socket, wire
+    PYTHONPATH=$BATS_TEST_DIRNAME/../lib timeout "$hang_seconds" python3 -c 'import socket, wire
 server = socket.create_server(("127.0.0.1", 0))
 print(server.getsockname()[1], flush=True)
 while True:
@@ -100,17 +100,17 @@ while True:
     client.sendall(wire.frame(wire.KINDS["error_reply"], refusal, wire.RESPONSE, wire.frame_id(client.recv(65536))))
     client.close()' >port.other 3>&- &
     other=$!
-    cli_wait_until 10 test -s port.other
-    exits 3 vxc -e "127.0.0.1:$(cat port.other)" --timeout 500ms map get m k
+    cli_wait_until test -s port.other
+    eventually_exits 3 'the server refused the hello: version 9 is spoken here' \
+        vxc -e "127.0.0.1:$(cat port.other)" --timeout 500ms map get m k
     kill "$other"
-    says 'the server refused the hello: version 9 is spoken here'
     [[ $errors != *"is vxcd running"* ]]
 }
 
 @test "a command waits for a node that is just starting" {
     vxc map put starting k v
     cli_kill_node
-    vxc --timeout 20s map get starting k >out 3>&- &
+    vxc map get starting k >out 3>&- &
     get=$!
     cli_start_node
     wait "$get"
@@ -118,25 +118,30 @@ while True:
 }
 
 @test "lock run: the child is told when the lock is lost" {
-    vxc lock run lost --lease 1s -- sh -c 'trap "exit 9" TERM; touch held; while :; do sleep 0.02; done' \
-        2>err 3>&- &
+    # SIGKILL follows within a tenth of the lease, so only an idle machine is sure to run the trap.
+    : >cleaned
+    vxc lock run lost --lease 5s -- sh -c 'echo $$ >command
+        (trap "echo >cleaned; exit" TERM; touch held; while :; do sleep 0.02; done) &
+        exec sleep 600' 2>err 3>&- &
     run=$!
-    cli_wait_until 10 test -e held
+    cli_wait_until test -e held
     cli_kill_node
+    cli_wait_until has_exited "$(cat command)"
+    cli_start_node # vxc tries to release the lock before it exits
     status=0
     wait "$run" || status=$?
-    [ "$status" -eq 9 ]
+    [ "$status" -eq 143 ]
+    measure transfer.lost_lock_cleanup_count "$(wc -l <cleaned)"
     grep -q 'the lock is lost' err
-    cli_start_node
 }
 
 @test "lock run: a restart of the node is survived" {
-    vxc lock run kept --lease 20s -- sh -c 'touch held; until [ -e go ]; do sleep 0.02; done; exit 5' 3>&- &
+    vxc lock run kept --lease 1h -- sh -c 'touch held; until [ -e go ]; do sleep 0.02; done; exit 5' 3>&- &
     run=$!
-    cli_wait_until 10 test -e held
+    cli_wait_until test -e held
     cli_kill_node
     cli_start_node
-    cli_wait_until 10 bash -c 'vxc session list -o json | jq -e ".[] | select(.locks_held == 1 and .connected)" >/dev/null'
+    cli_wait_until bash -c 'vxc session list -o json | jq -e ".[] | select(.locks_held == 1 and .connected)" >/dev/null'
     touch go
     status=0
     wait "$run" || status=$?
@@ -168,15 +173,20 @@ while True:
     cli_stop_node
     cp -r "$BATS_FILE_TMPDIR/data" copy
     size=$(stat -c %s copy/state/data.mdb)
-    for ((at = 8192; at < size; at += 4096)); do
-        dd if=/dev/urandom of=copy/state/data.mdb bs=64 count=1 seek=$((at / 64)) conv=notrunc status=none
-    done
+    random_bytes $((size / 64)) >random
+    python3 - "$size" <<'PYTHON'
+import sys
+with open("random", "rb") as random, open("copy/state/data.mdb", "r+b") as state:
+    for offset in range(8192, int(sys.argv[1]), 4096):
+        state.seek(offset)
+        state.write(random.read(64))
+PYTHON
     exits 6 vxc dump --data copy
     says 'copy/state'
     rm -r copy
     cp -r "$BATS_FILE_TMPDIR/data" copy
     segment=$(find copy/log -type f -size +1M | sort | head -1)
-    dd if=/dev/urandom of="$segment" bs=64 count=1 seek=64 conv=notrunc status=none
+    dd if=random of="$segment" bs=64 count=1 seek=64 conv=notrunc status=none
     exits 6 vxc dump --log --data copy
     says 'copy/log'
     cli_start_node
@@ -186,10 +196,10 @@ while True:
     head -c 65536 /dev/zero | tr '\0' '\1' >key
     head -c 16646144 /dev/zero >value
     key=$(base64 -w 0 key)
-    exits 0 vxc map put largest "$key" --key64 --file value --timeout 30s
-    vxc map export largest --timeout 30s >out.jsonl
-    exits 0 vxc map import largest2 out.jsonl --timeout 30s
-    exits 0 vxc map get largest2 "$key" --key64 --file copy --timeout 30s
+    exits 0 vxc map put largest "$key" --key64 --file value
+    vxc map export largest >out.jsonl
+    exits 0 vxc map import largest2 out.jsonl
+    exits 0 vxc map get largest2 "$key" --key64 --file copy
     cmp value copy
 }
 

@@ -3,7 +3,7 @@
 load helper
 
 @test "no command, half a command: help on stderr, exit 2" {
-    exits 2 vxc
+    exits 2 "$VXC_BIN/vxc"
     prints ''
     says 'usage: vxc COMMAND'
     exits 2 vxc map
@@ -104,22 +104,23 @@ load helper
     echo "$endpoints" >vxc-data/endpoint
     exits 0 vxc map get usage where
     prints here
-    echo 127.0.0.1:1 >vxc-data/endpoint
+    echo "$NOWHERE" >vxc-data/endpoint
     VERTX_CLUSTER_ENDPOINTS=$endpoints exits 0 vxc map get usage where
-    VERTX_CLUSTER_ENDPOINTS=127.0.0.1:1 exits 0 vxc map get usage where -e "$endpoints"
+    VERTX_CLUSTER_ENDPOINTS=$NOWHERE exits 0 vxc map get usage where -e "$endpoints"
     exits 2 vxc map get usage where -e nonsense
     says 'HOST:PORT'
 }
 
 @test "several endpoints: the next one is tried" {
     vxc map put usage several found
-    exits 0 vxc -e "127.0.0.1:1,$VERTX_CLUSTER_ENDPOINTS" map get usage several
+    exits 0 vxc -e "$NOWHERE,$VERTX_CLUSTER_ENDPOINTS" map get usage several
     prints found
 }
 
 @test "times are written with their units" {
     for time in 500ms 2s 1m 1h 1h30m 1d 2w 1h0m5s; do
-        exits 0 vxc map put usage time v --ttl "$time" --timeout "$time"
+        exits 0 vxc map put usage time v --ttl "$time"
+        exits 0 vxc context list --timeout "$time" # needs no server, so cannot time out
     done
     exits 0 vxc bench --op ping --seconds 1s -o json
     exits 2 vxc bench --op ping --seconds 500ms

@@ -68,7 +68,7 @@ has() {
 @test "changes are in the audit, tokens are nowhere" {
     exits 0 vxc user add audited --token-file audited.token
     secret=$(cut -d. -f2 audited.token)
-    grep -q 'audit node=1 user=(local) address=127.0.0.1:[0-9]* what=user_set name=audited result=ok' \
+    cli_wait_until grep -q 'audit node=1 user=(local) address=127.0.0.1:[0-9]* what=user_set name=audited result=ok' \
         "$BATS_FILE_TMPDIR/node.log"
     exits 0 vxc dump
     jq -es 'any(.[]; .user == "audited" and .tokens == 1)' <<<"$output"
@@ -90,6 +90,6 @@ has() {
     echo limited.wrong >wrong.token
     exits 5 vxc --token-file wrong.token -n limited map get m k
     says 'm: the token is not one'
-    exits 3 vxc --token-file absent.token --timeout 300ms map get m k
+    exits 3 vxc --token-file absent.token map get m k
     says 'absent.token'
 }

@@ -10,7 +10,7 @@ import select
 import sys
 import time
 
-PATIENCE_S = 20
+PATIENCE_S = 60
 
 
 def shows(terminal, expected):

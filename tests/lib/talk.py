@@ -5,19 +5,20 @@ usage: talk.py [EXPECTED TYPED]… -- COMMAND [ARGUMENT…]     EXPECTED is a re
 
 Types each text when what was written since the one before matches; then waits for the end. TYPED
 knows \\n, \\x03 (Ctrl-C), \\x04 (Ctrl-D), \\x1a (Ctrl-Z), and may be empty. Writes what the terminal
-showed; ends with the status of the command, with 124 when something was not shown within 20 s.
+showed; ends with the status of the command, with 124 when something was not shown within 60 s.
 """
 import fcntl
 import os
 import pty
 import re
 import select
+import signal
 import struct
 import sys
 import termios
 import time
 
-PATIENCE_S = int(os.environ.get("TALK_SECONDS", 20))
+PATIENCE_S = int(os.environ.get("TALK_SECONDS", "60"))
 
 
 def main():
@@ -26,6 +27,8 @@ def main():
     child, terminal = pty.fork()
     if child == 0:
         fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 100, 0, 0))
+        for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP, signal.SIGTSTP):
+            signal.signal(number, signal.SIG_DFL)  # ignored if the tests run in the background
         os.execvp(command[0], command)
     shown = bytearray()
     for expected, typed in zip(steps[::2], steps[1::2]):

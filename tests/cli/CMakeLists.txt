@@ -1,0 +1,12 @@
+# A file's suffix selects its tier: *_system.bats needs root, *_tools.bats needs other shells and linters.
+file(GLOB files CONFIGURE_DEPENDS *.bats)
+foreach(file ${files})
+    get_filename_component(name ${file} NAME_WE)
+    set(tier default)
+    if(name MATCHES "_system$")
+        set(tier system)
+    elseif(name MATCHES "_tools$")
+        set(tier extended)
+    endif()
+    vxc_add_test(cli.${name} TIER ${tier} COST 10 COMMAND bats --tap ${file})
+endforeach()

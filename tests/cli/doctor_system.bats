@@ -1,0 +1,52 @@
+#!/usr/bin/env bats
+# Tests of vxc doctor that need root, mount namespaces, cgroups or a well-configured machine.
+load helper
+load doctor
+
+@test "a well-configured machine has no findings" {
+    cli_wait_until answered
+    finds_only
+    jq -e '.well[] | select(.check == "room")' <<<"$report"
+}
+
+@test "memory in place of a disk, little room, a disk that became read-only" {
+    unshare --map-root-user --mount true 2>/dev/null || skip "no name space of mounts here"
+    mkdir small
+    # shellcheck disable=SC2016 # the shell inside expands it
+    unshare --map-root-user --mount sh -c 'mount -t tmpfs -o size=60m none small && mkdir "small/a b" &&
+        vxc -o json doctor --data "small/a b" >one; mount -o remount,ro small && vxc -o json doctor --data small >two' ||
+        [ $? -eq 1 ]
+    report=$(cat one)
+    finds 'file system' 'in memory \(tmpfs\)' critical
+    finds room '60 MiB free' critical
+    jq -e ".findings[] | select(.check == \"room\") | .command | contains(\"a b'\")" one
+    report=$(cat two)
+    finds 'file system' 'read-only' critical
+}
+
+@test "the layer of a container is no place for data" {
+    mkdir below above work container
+    # shellcheck disable=SC2016 # the shell inside expands it
+    unshare --map-root-user --mount sh -c 'mount -t overlay -o lowerdir=below,upperdir=above,workdir=work none container' ||
+        skip "no overlay here"
+    # shellcheck disable=SC2016 # the same
+    unshare --map-root-user --mount sh -c 'mount -t overlay -o lowerdir=below,upperdir=above,workdir=work none container
+        vxc -o json doctor --data container >one' || [ $? -eq 1 ]
+    report=$(cat one)
+    finds 'file system' 'part of a container \(overlay\)' critical
+}
+
+@test "--memory beyond what the group of the process has" {
+    local group=/sys/fs/cgroup/memory/vxc-test-$$ limit=memory.limit_in_bytes
+    [ -d /sys/fs/cgroup/memory ] || { group=/sys/fs/cgroup/vxc-test-$$ && limit=memory.max; }
+    mkdir "$group" 2>/dev/null || skip "no groups can be made here"
+    echo 268435456 >"$group/$limit" || { rmdir "$group"; skip "no limit of memory can be set here"; }
+    # shellcheck disable=SC2016 # the shell inside expands it
+    sh -c 'echo $$ >"$0/cgroup.procs" && exec vxcd --data bound --memory 1G' "$group" >bound.log 2>&1 3>&- &
+    local bound=$!
+    cli_wait_until grep -q ready bound.log
+    cli_wait_until answered --data bound
+    end_another "$bound"
+    cli_wait_until rmdir "$group"
+    finds memory 'may take 1.0 GiB, and there is 256 MiB' critical
+}
