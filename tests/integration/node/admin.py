@@ -1,12 +1,15 @@
 """Bad HTTP for the side of vxcd that monitoring asks; run by admin.sh: admin.py PORT. One ok / not ok line per check.
 Whatever comes, the next one who asks properly is answered."""
+import os
 import random
 import re
 import socket
 import sys
+import time
+from collections.abc import Callable
 
 PORT = int(sys.argv[1])
-PATIENCE_S = 20  # for machines that are busy: what is broken never answers
+PATIENCE_S = 60  # for machines that are busy: what is broken never answers
 failures = 0
 
 
@@ -47,8 +50,22 @@ def status(answer: bytes) -> int:
     return int(line[1]) if line else 0
 
 
+def without_stall(ask: Callable[[], bytes]) -> bytes:
+    """Asks again after status 503, which is how the node reports a stalled machine."""
+    deadline = time.monotonic() + PATIENCE_S
+    while b"HTTP/1.1 503 " in (answer := ask()) and time.monotonic() < deadline:
+        time.sleep(0.1)
+    return answer
+
+
+def pipeline(requests: bytes) -> bytes:
+    with connect() as s:
+        s.sendall(requests)
+        return read_to_the_end(s)
+
+
 def get(path: str = "/livez", headers: str = "Host: localhost\r\n") -> bytes:
-    return send(f"GET {path} HTTP/1.1\r\n{headers}Connection: close\r\n\r\n".encode())
+    return without_stall(lambda: send(f"GET {path} HTTP/1.1\r\n{headers}Connection: close\r\n\r\n".encode()))
 
 
 def answers() -> bool:
@@ -70,7 +87,9 @@ for what, data in refused.items():
     got = status(send(data))
     check(f"{what} is refused ({got})", got == 0 or 400 <= got < 500, got)
 
-rng = random.Random(16)
+seed = int(os.environ.get("VXC_TEST_SEED", "16"))
+print(f"# seed {seed} (VXC_TEST_SEED)", flush=True)
+rng = random.Random(seed)
 for _ in range(200):
     with connect() as s:
         s.sendall(rng.randbytes(rng.randrange(1, 2000)) + b"\r\n\r\n")
@@ -85,9 +104,7 @@ for name in ("localhost", "localhost:7402", "127.0.0.1", "127.0.0.1:7402", "[::1
 
 one = b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"
 last = b"GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
-with connect() as s:
-    s.sendall(one * 500 + last)
-    answer = read_to_the_end(s)
+answer = without_stall(lambda: pipeline(one * 500 + last))
 check("500 pipelined requests are answered in their order",
       answer.count(b"alive\n") == 500 and answer.endswith(b"ready\n"), answer[-300:])
 

@@ -1,18 +1,24 @@
 #!/bin/bash
 # The HTTP side of a node: what it tells monitoring systems, that it tells of a loop that stands still, and that nothing
 # which arrives there holds up the node or the next one who asks. And docs/monitoring.md has each metric and alert.
-# shellcheck source=../../lib/node.sh
-. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=helper.bash
+. "$(dirname "$0")/helper.bash"
 
 port=$(free_port)
 
 # get PATH [OPTION…]: the body is in $body, the status of HTTP in $http.
+# The node reports a stalled machine as a fault, so ask again unless the test has stopped the loop.
 get() {
+    wait_until "$hang_seconds" get_once "$@"
+}
+
+get_once() {
     local path=$1
     shift
     : >"$work/body"
-    http=$(curl -sS --max-time 20 -o "$work/body" -w '%{http_code}' "$@" "http://127.0.0.1:$port$path")
+    http=$(curl -sS --max-time "$hang_seconds" -o "$work/body" -w '%{http_code}' "$@" "http://127.0.0.1:$port$path")
     body=$(cat "$work/body")
+    [[ -e $STAND_STILL || ($http != 503 && $body != *$'\nvxc_up 0'*) ]]
 }
 
 # answers PATH STATUS PART-OF-THE-BODY [OPTION…]
@@ -65,7 +71,7 @@ check 'other paths are told what there is' answers /metric 404 /metrics
 # ---- a loop that stands still ----
 
 touch "$STAND_STILL" # what the loop said before is good for 0.2 s
-check 'a loop that stands still is not alive' wait_until 20 answers /livez 503 'stood still'
+check 'a loop that stands still is not alive' wait_until "$hang_seconds" answers /livez 503 'stood still'
 check 'nor is it ready' answers /readyz 503 'stood still'
 equal 'metrics say so as well' 0 "$(metric vxc_up)"
 rm "$STAND_STILL"
@@ -74,7 +80,7 @@ nap 0.3 # the answer that nobody waited for is old by now
 touch "$STAND_STILL"
 check 'an old answer is no sign of life' answers /livez 503 'stood still'
 rm "$STAND_STILL"
-check 'it is alive when it goes on' wait_until 20 answers /livez 200 alive
+check 'it is alive when it goes on' wait_until "$hang_seconds" answers /livez 200 alive
 
 # ---- bad input ----
 
@@ -91,7 +97,7 @@ equal 'a client noticed nothing of it' '' "$(grep -v '^[0-9]*$' "$work/adds")"
 # refuses ADDRESS PART-OF-THE-MESSAGE: a second node does not start there.
 refuses() {
     local status=0
-    timeout 20 vxcd --data "$work/other" --port 0 --admin "$1" >"$work/other.log" 2>&1 || status=$?
+    timeout "$hang_seconds" vxcd --data "$work/other" --port 0 --admin "$1" >"$work/other.log" 2>&1 || status=$?
     [[ $status = 2 && $(tail -n 1 "$work/other.log") = *"$2"* ]] || { echo "$status"; cat "$work/other.log"; return 1; }
 }
 check 'a port that is in use is named' refuses "127.0.0.1:$port" "--admin 127.0.0.1:$port: the port is in use"

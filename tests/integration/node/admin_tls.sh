@@ -5,8 +5,8 @@ if [ "${1:-}" != alone ]; then
     exec unshare --net "$0" alone
 fi
 ip link set lo up
-# shellcheck source=../../lib/node.sh
-. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=helper.bash
+. "$(dirname "$0")/helper.bash"
 
 port=$(free_port)
 cd "$work" || exit 1
@@ -17,10 +17,12 @@ done
 # answers PATH STATUS PART-OF-THE-BODY [OPTION…]; in $CA is whom curl believes.
 CA=certs/node/ca.crt
 answers() {
-    local path=$1 expected=$2 part=$3 http
+    local path=$1 expected=$2 part=$3 http retries=$hang_seconds
     shift 3
+    [ "$expected" != 503 ] || retries=0 # otherwise 503 means that the machine has stalled
     : >body
-    http=$(curl -sS --max-time 20 --cacert "$CA" --connect-to "node.vxc.internal:$port:127.0.0.1:$port" \
+    http=$(curl -sS --max-time "$hang_seconds" --cacert "$CA" --connect-to "node.vxc.internal:$port:127.0.0.1:$port" \
+        --retry "$retries" --retry-delay 1 --retry-max-time "$hang_seconds" \
         -o body -w '%{http_code}' "$@" "https://node.vxc.internal:$port$path")
     [[ $http = "$expected" && $(cat body) = *"$part"* ]] || { echo "$http"; head -c 500 body; return 1; }
 }
@@ -55,15 +57,15 @@ check 'nor an administrator of others' answers /metrics 403 'not in ca.crt' $(as
 vxc -q --yes cert refuse certs/admin/tls.crt
 # shellcheck disable=SC2046
 check 'a refused certificate is refused here, too' answers /metrics 403 'has refused this certificate' $(as certs/admin)
-check 'clear text is not answered' eval "! curl -sS --max-time 20 http://127.0.0.1:$port/livez"
+check 'clear text is not answered' eval "! curl -sS --max-time $hang_seconds http://127.0.0.1:$port/livez"
 
 # ---- a loop that stands still judges nobody ----
 
 touch "$STAND_STILL" # what the loop said before is good for 0.2 s
-check 'probes are told' wait_until 20 answers /livez 503 'stood still'
+check 'probes are told' wait_until "$hang_seconds" answers /livez 503 'stood still'
 check 'and so are operators' answers /metrics 503 'stood still' -H "Authorization: Bearer $(cat watcher)"
 rm "$STAND_STILL"
-check 'until it goes on' wait_until 20 answers /metrics 200 vxc_up -H "Authorization: Bearer $(cat watcher)"
+check 'until it goes on' wait_until "$hang_seconds" answers /metrics 200 vxc_up -H "Authorization: Bearer $(cat watcher)"
 
 # ---- new files count for new connections ----
 

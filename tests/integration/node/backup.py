@@ -9,7 +9,9 @@ import wire  # noqa: E402
 from daemon import check, finish, primary_of, start_cluster, status_of, until  # noqa: E402
 
 NOT_PRIMARY = -12
-nodes, _ = start_cluster("--timeout", "5000", "--ping-interval", "5000")
+# A short stall of the machine must neither expire a session nor cause an election.
+nodes, _ = start_cluster("--timeout", "60s", "--ping-interval", "60s",
+                         "--election-timeout", "3s", "--heartbeat", "100ms")
 
 
 def backups():
@@ -19,7 +21,7 @@ def backups():
 
 def until_all_follow(node):
     """Every backup knows that this one is the primary."""
-    until(lambda: all(status_of(one)["primary_id"] == node.number for one in nodes), 10, "nobody follows")
+    until(lambda: all(status_of(one)["primary_id"] == node.number for one in nodes), what="nobody follows")
 
 
 def join(connection, name):
@@ -134,7 +136,7 @@ def a_state_sync_is_applied_once_by_whatever_primary():
 def nothing_in_flight_is_lost_or_done_twice_when_the_primary_hands_over():
     first = primary_of(nodes)
     c = first.connect(namespace="")
-    session = c.open_session()
+    session = c.open_session(timeout_ms=600000)
     first.signal(15)
     sent, answered = 0, {}
     try:
@@ -152,7 +154,7 @@ def nothing_in_flight_is_lost_or_done_twice_when_the_primary_hands_over():
                 answered[message.request_id] = message
     except OSError:
         pass
-    first.process.wait(timeout=30)
+    first.process.wait(timeout=wire.HANG_SECONDS)
     first.process.stdout.close()
     follower = primary_of([node for node in nodes if node is not first])
     first.start()

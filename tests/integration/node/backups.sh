@@ -1,9 +1,10 @@
 #!/bin/bash
 # Backups that nodes make by themselves: by one member at a time, also when that is killed in the middle;
 # folders that are full, missing, read-only or on the disk of the data; restarts.
+# BACKUPS_MIB is the size of the data.
 # timeout: 180
-# shellcheck source=../../lib/node.sh
-. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=helper.bash
+. "$(dirname "$0")/helper.bash"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
 
@@ -49,40 +50,59 @@ others=("$work/shared/notes.txt" "$work/shared/vxc-2020-01-01T00-00-00Z-cluster-
     "$work/shared/mine.snap")
 touch "${others[@]}"
 members_begin 3 --backup "$work/shared" --backup-every 1s --backup-keep 3
-head -c 24M /dev/urandom | base64 -w 65536 | jq -Rc '{key: "\(input_line_number)", value: .}' >"$work/in.jsonl"
-vxc --timeout 30s map import m "$work/in.jsonl" || give_up 'entries are written'
+seed=${VXC_TEST_SEED:-1}
+echo "# seed $seed (VXC_TEST_SEED)"
+python3 -c "import random, sys; sys.stdout.buffer.write(random.Random($seed).randbytes(${BACKUPS_MIB:-6} << 20))" |
+    base64 -w 65536 | jq -Rc '{key: "\(input_line_number)", value: .}' >"$work/in.jsonl"
+vxc map import m "$work/in.jsonl" || give_up 'entries are written'
 tag=$(member_value "$primary" cluster_id | cut -c 1-8)
 ours() { files "$work/shared" "vxc-*-cluster-$tag-*.snap"; }
 has_kept() { [ "$(ours | wc -l)" -eq 3 ] && [ "$(ours | head -n 1)" != "$first" ]; }
 first=$(ours | head -n 1)
-check 'the newest three stay' wait_until 30 has_kept
+check 'the newest three stay' wait_until "$hang_seconds" has_kept
 check 'files of others stay' ls "${others[@]}"
 rm "${others[@]}"
 # "END MS" of all members' backups → when one began before the one before it had ended
+# Both figures are truncated to milliseconds.
 overlaps() {
     sed -n 's/^[^T]*T\(..\):\(..\):\([0-9.]*\)Z .* backup_saved .* ms=\([0-9]*\)$/\1 \2 \3 \4/p' "$work"/[123].log |
-        awk '{ end = ($1 * 60 + $2) * 60 + $3; print end - $4 / 1000, end }' | sort -n |
-        awk '$1 < last { print "begun at", $1, "before", last } { last = $2 } END { if (NR < 3) print NR, "backups" }'
+        awk '{ end = ($1 * 60 + $2) * 60 + $3; printf "%.3f %.3f\n", end - $4 / 1000, end }' | sort -n |
+        awk '$1 + 0.002 < last { print "begun at", $1, "before", last } { last = $2 } END { if (NR < 3) print NR, "backups" }'
 }
 equal 'one is made at a time' '' "$(overlaps)"
 knows_it() { [ "$(member_value "$1" backup.last_unix_ms)" -gt 0 ]; }
 for id in 1 2 3; do
-    check "member $id knows of the last one" wait_until 10 knows_it "$id"
+    check "member $id knows of the last one" wait_until "$hang_seconds" knows_it "$id"
 done
 
 part() { files "$work/shared" '*.part'; }
-is_under_way() { [ -n "$(part)" ]; }
-wait_until 30 is_under_way || give_up 'a backup is being written'
-member_kill "$primary"
-dead=$primary
+is_stopped() { ! grep -qsP '^State:\t[^T]' "/proc/$1"/task/*/status; }
+is_writing() { [ -n "$(find "/proc/$1/fd" -lname "*/shared/*.part" 2>/dev/null)" ]; }
+stop_writer() { # so that its backup cannot finish before the kill; its id is in $dead
+    local pid
+    for dead in 1 2 3; do
+        pid=${member_pids[dead]}
+        is_writing "$pid" || continue
+        kill -STOP "$pid"
+        wait_until "$hang_seconds" is_stopped "$pid"
+        is_writing "$pid" && return
+        kill -CONT "$pid"
+    done
+    return 1
+}
+wait_until "$hang_seconds" stop_writer || give_up 'a backup is being written'
+flock --shared --nonblock "$work/shared/.vxc-$tag.lock" true
+equal 'the writer holds the lock' 1 $?
 left=$(part)
 last=$(ours | tail -n 1)
+member_kill "$dead"
 members_elect || give_up 'another member is elected'
 is_newer() { [[ $(ours | tail -n 1) > $last ]]; }
-check 'killed in the middle, another member goes on' wait_until 60 is_newer
-check 'which says so' wait_until 10 said "$work/$primary.log" ' backup_saved '
+check 'killed in the middle, another member goes on' wait_until "$hang_seconds" is_newer
+check 'which says so' wait_until "$hang_seconds" \
+    grep -q " backup_saved .*file=$(ours | tail -n 1) " "$work"/[123].log
 is_tidy() { [ -n "$left" ] && [ ! -e "$work/shared/$left" ]; }
-check 'nothing is left of the one that was not finished' wait_until 10 is_tidy
+check 'nothing is left of the one that was not finished' wait_until "$hang_seconds" is_tidy
 for id in 1 2 3; do [ "$id" -eq "$dead" ] || member_stop "$id"; done
 check 'all of them are whole' all_verify "$work/shared"
 check 'the newest can be restored' \
@@ -95,7 +115,6 @@ rm -rf "$work/shared"/* "$work/restored" "$work"/[123]
 # ---- a folder of its own for each, and the primary has none ----
 
 members_begin 2
-members_find_primary
 backup=$((3 - primary))
 member_stop "$backup"
 mkdir "$work/own"
@@ -105,25 +124,25 @@ if [ "$primary" -eq "$backup" ]; then
     vxc member transfer "$((3 - backup))"
     members_elect
 fi
-check 'a backup makes them when the primary does not' wait_until 30 has_backups "$work/own" 2
+check 'a backup makes them when the primary does not' wait_until "$hang_seconds" has_backups "$work/own" 2
 for id in 1 2; do member_stop "$id"; done
 
 # ---- restarts ----
 
 mkdir "$work/hourly"
 node_start "$work/alone" --backup "$work/hourly"
-check 'the first one is made at once' wait_until 10 has_backups "$work/hourly" 1
+check 'the first one is made at once' wait_until "$hang_seconds" has_backups "$work/hourly" 1
 file=$(backups "$work/hourly")
 node_stop
 equal 'the node ends well' 0 "$node_status"
 node_start "$work/alone" --backup "$work/hourly"
 has_looked() { [ "$(backup_value last_unix_ms)" -gt 0 ]; }
-check 'after a restart its age counts' wait_until 10 has_looked
+check 'after a restart its age counts' wait_until "$hang_seconds" has_looked
 equal 'and there is no other one' "$file 0" "$(backups "$work/hourly") $(backup_value made_total)"
 node_stop
 mv "$work/hourly/$file" "$work/hourly/vxc-2025${file#vxc-????}"
 node_start "$work/alone" --backup "$work/hourly"
-check 'one that was missed is made up for' wait_until 10 has_backups "$work/hourly" 2
+check 'one that was missed is made up for' wait_until "$hang_seconds" has_backups "$work/hourly" 2
 node_stop
 
 # ---- folders that cannot be used ----
@@ -140,22 +159,23 @@ rmdir "$work/alone/backups"
 dd if=/dev/zero of="$small/balloon" bs=1M 2>/dev/null
 node_start "$work/alone" --backup "$small" --backup-every 1s
 fails() { [ "$(backup_value failed_total)" -ge "$1" ]; }
-check 'a full folder fails' wait_until 20 fails 3
+check 'a full folder fails' wait_until "$hang_seconds" fails 3
 check 'which is logged once' says "$node_log" backup_failed 1
-check 'the status has it as a trouble' [ "$(vxc status -o json | jq -r '.members[0].trouble')" = 'no backups' ]
+has_trouble() { [[ $(status_value 'members[0].trouble') = *'no backups' ]]; }
+check 'the status has it as a trouble' wait_until "$hang_seconds" has_trouble
 check 'the node goes on' vxc map put after full yes
 rm "$small/balloon"
-check 'with room it works again' wait_until 20 says "$node_log" backup_works 1
+check 'with room it works again' wait_until "$hang_seconds" says "$node_log" backup_works 1
 check 'and nothing troubles the node' [ -z "$(backup_value trouble)" ]
-mount -o remount,ro "$small"
-check 'a folder that became read-only is logged once' wait_until 20 says "$node_log" backup_failed 2
+wait_until "$hang_seconds" mount -o remount,ro "$small" 2>/dev/null # busy during a backup
+check 'a folder that became read-only is logged once' wait_until "$hang_seconds" says "$node_log" backup_failed 2
 mount -o remount,rw "$small"
-check 'until it can be written' wait_until 20 says "$node_log" backup_works 2
-umount "$small"
-rmdir "$small"
-check 'a folder that is gone is logged once' wait_until 20 said "$node_log" 'there is no such folder'
+check 'until it can be written' wait_until "$hang_seconds" says "$node_log" backup_works 2
+wait_until "$hang_seconds" umount "$small" 2>/dev/null # busy during a backup
+wait_until "$hang_seconds" rm -r "$small" # a backup may have been written since
+check 'a folder that is gone is logged once' wait_until "$hang_seconds" said "$node_log" 'there is no such folder'
 mkdir "$small"
-check 'until it is there' wait_until 20 says "$node_log" backup_works 3
+check 'until it is there' wait_until "$hang_seconds" says "$node_log" backup_works 3
 equal 'three troubles, three lines' 3 "$(grep -c ' backup_failed ' "$node_log")"
 node_stop
 equal 'the node ends well after all' 0 "$node_status"
@@ -165,14 +185,14 @@ equal 'the node ends well after all' 0 "$node_status"
 mkdir -p "$work/shared"
 mount -t tmpfs -o size=200m none "$small"
 node_start "$small/data" --backup "$work/shared" --backup-every 1s
-wait_until 10 has_backups "$work/shared" 1 || give_up 'a backup is made'
+wait_until "$hang_seconds" has_backups "$work/shared" 1 || give_up 'a backup is made'
 free_kib=$(df --output=avail -k "$small" | tail -n 1)
 fallocate -l "$((free_kib - 12 * 1024))K" "$small/balloon"
 check 'the disk of the data is left alone when it is nearly full' \
-    wait_until 20 said "$node_log" 'no room for the image of a backup beside the data'
+    wait_until "$hang_seconds" said "$node_log" 'no room for the image of a backup beside the data'
 count=$(backups "$work/shared" | wc -l)
-check 'which is tried again' wait_until 10 fails 3
+check 'which is tried again' wait_until "$hang_seconds" fails 3
 equal 'and nothing is written' "$count" "$(backups "$work/shared" | wc -l)"
 rm "$small/balloon"
-check 'until there is room' wait_until 20 has_backups "$work/shared" $((count + 1))
+check 'until there is room' wait_until "$hang_seconds" has_backups "$work/shared" $((count + 1))
 finish

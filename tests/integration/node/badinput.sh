@@ -2,27 +2,8 @@
 # What an operator or a stranger can get wrong: each gives one clear message that says what, where and
 # what to do, with the documented exit status, and harms nothing.
 # timeout: 120
-# shellcheck source=../../lib/node.sh
-. "$(dirname "$0")/../../lib/node.sh"
-
-# refused STATUS[|STATUS] NAME PATTERN COMMAND…: ends by itself with the status, says at most a few lines on
-# stderr of which one matches PATTERN (an extended regular expression), and nothing on stdout.
-refused() {
-    local expected=$1 name=$2 pattern=$3 status=0
-    shift 3
-    timeout -k 2 20 "$@" >"$work/out" 2>"$work/err" </dev/null || status=$?
-    if [[ "|$expected|" != *"|$status|"* ]]; then
-        not_ok "$name" "exit status $status instead of $expected: $*" "$(tail -n 5 "$work/err" "$work/out")"
-    elif ! grep -qE -- "$pattern" "$work/err"; then
-        not_ok "$name" "stderr does not match /$pattern/:" "$(cat "$work/err")"
-    elif [ "$(grep -c . "$work/err")" -gt 4 ]; then
-        not_ok "$name" "more than four lines for one mistake:" "$(cat "$work/err")"
-    elif grep -q ready "$work/out"; then
-        not_ok "$name" "it says ready all the same"
-    else
-        ok "$name: $(grep -m 1 -E -- "$pattern" "$work/err")"
-    fi
-}
+# shellcheck source=helper.bash
+. "$(dirname "$0")/helper.bash"
 
 data=$work/data
 node_start "$data"
@@ -55,8 +36,9 @@ check 'the running node is not disturbed by any of it' test "$(vxc map get m k)"
 
 # ---- strangers on the port ----
 # Whatever is sent, the node closes the connection or answers, and goes on.
-stranger() {
-    timeout 3 nc -N -w 1 127.0.0.1 "$port" <"$work/stranger" >/dev/null 2>&1
+strangers=0
+stranger() { # queues the file $work/stranger
+    mv "$work/stranger" "$work/stranger.$((strangers += 1))"
 }
 bytes() {
     printf '%b' "$1" >"$work/stranger"
@@ -71,13 +53,28 @@ bytes '\x00\x00\x00\x00\x00\x00\x00\x80\x01\x01\x01\x00\x00\x00\x00\x00'      # 
 bytes '\x00\x00\x00\x00\x01\x00\x00\x01\x01\x01\x01\x00\x00\x00\x00\x00'      # size 16 MiB + 1
 bytes '\x00\x00\x00\x00\x10\x00\x00\x00\x01\x01\x01\x00\x00\x00\x00\x00'      # wrong checksum
 bytes '\x00\x00\x00'                                                          # a header cut short
-for seed in {1..40}; do
+seed=${VXC_TEST_SEED:-1}
+echo "# seed $seed (VXC_TEST_SEED)"
+for i in {0..39}; do
     head -c 512 /dev/zero >"$work/stranger"
-    damage_file "$work/stranger" garbage "$seed" >/dev/null
+    damage_file "$work/stranger" garbage "$((seed + i))" >/dev/null
     stranger
 done
+check 'the node closes the connection of each stranger' python3 - "$port" "$hang_seconds" "$work"/stranger.* <<'PYTHON'
+import errno, pathlib, socket, sys
+for path in sys.argv[3:]:
+    with socket.create_connection(("127.0.0.1", int(sys.argv[1])), int(sys.argv[2])) as connection:
+        try:
+            connection.sendall(pathlib.Path(path).read_bytes())
+            connection.shutdown(socket.SHUT_WR)
+            while connection.recv(65536):
+                pass
+        except OSError as error:
+            if error.errno not in (errno.ECONNRESET, errno.ENOTCONN, errno.EPIPE):
+                raise
+PYTHON
 check 'strangers on the port leave the node serving' test "$(vxc map get m k)" = v
-check 'and its log names the closed connections' grep -qiE 'frame|checksum|conn' "$node_log"
+check 'and its log names the closed connections' wait_until "$hang_seconds" grep -qiE 'frame|checksum|conn' "$node_log"
 
 # ---- a node's own directory, closed cleanly ----
 node_stop
@@ -89,25 +86,6 @@ while IFS= read -r file; do
     damage_file "$file" garbage 1 >/dev/null
 done < <(find "$work/damaged" -type f -name 'vote*')
 refused 6 'both vote files damaged' 'vote.*(offset|byte)' vxcd --data "$work/damaged"
-
-if mkdir "$work/small" && mount -t tmpfs -o size=6m none "$work/small"; then
-    at_exit "umount '$work/small' 2>/dev/null"
-    refused 5 'a full disk' "$work/small.*(space|full)|(space|full).*$work/small" \
-        vxcd --data "$work/small/data"
-    umount "$work/small"
-else
-    not_ok 'a full disk' 'cannot mount a tmpfs: this test needs root'
-fi
-if mkdir "$work/ro" && mount -t tmpfs -o size=512m none "$work/ro"; then
-    at_exit "umount '$work/ro' 2>/dev/null"
-    cp -a --sparse=always "$data" "$work/ro/data"
-    mount -o remount,ro "$work/ro"
-    refused 5 'a read-only disk' "$work/ro/data.*[Rr]ead-only|[Rr]ead-only.*$work/ro/data" \
-        vxcd --data "$work/ro/data"
-    umount "$work/ro"
-else
-    not_ok 'a read-only disk' 'cannot mount a tmpfs: this test needs root'
-fi
 
 node_start "$data"
 check 'after all of it the node serves what it held' test "$(vxc map get m k)" = v

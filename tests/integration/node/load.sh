@@ -6,22 +6,27 @@
 # the release build: VXC_CLIENT names that vxc, LOAD_SECONDS how long each load lasts.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
-: "${VXC_CLIENT:=vxc}" "${LOAD_SECONDS:=4}"
+: "${VXC_CLIENT:=vxc}" "${LOAD_SECONDS:=2}"
 export TSAN_OPTIONS="suppressions=$repository/tests/lib/tsan.supp halt_on_error=1 exitcode=66"
 export ASAN_OPTIONS='halt_on_error=1 exitcode=67' LSAN_OPTIONS='exitcode=68'
 # Without address randomization, which tsan of gcc 12 does not bear on newer kernels.
-export VXC_NODE_WRAPPER='setarch -R' VXC_READY_SECONDS=60
+export VXC_NODE_WRAPPER='setarch -R'
+client=("$VXC_CLIENT" --timeout "${hang_seconds}s")
 
 node_start "$work/data"
 started=$(now_ms)
+
+"${client[@]}" watch map bench >"$work/events" 2>"$work/watch.err" &
+watcher=$!
+check 'a watch starts' wait_until "$hang_seconds" grep -qs watching "$work/watch.err"
 
 # The loads: one of each kind, side by side, and one whose clients are killed again and again.
 # All work on the same map with values of the same size, which each of them checks.
 common=(--keys 2000 --value-size 300)
 loads=()
 for op in map-put map-get counter-add lock mixed ping; do
-    "$VXC_CLIENT" bench --op "$op" --connections 6 --pipeline 32 "${common[@]}" \
-        --seconds "$LOAD_SECONDS" --timeout 60s -o json >"$work/$op.json" 2>"$work/$op.err" &
+    "${client[@]}" bench --op "$op" --connections 6 --pipeline 32 "${common[@]}" \
+        --seconds "$LOAD_SECONDS" -o json >"$work/$op.json" 2>"$work/$op.err" &
     loads+=("$op:$!")
 done
 loaded() {
@@ -29,7 +34,7 @@ loaded() {
 }
 (
     while loaded; do
-        "$VXC_CLIENT" bench --op mixed --connections 20 --pipeline 64 "${common[@]}" --seconds 60 >/dev/null 2>&1 &
+        "${client[@]}" bench --op mixed --connections 20 --pipeline 64 "${common[@]}" --seconds 60 >/dev/null 2>&1 &
         nap 0.3
         kill -9 $! # with requests of twenty connections under way
         wait $! 2>/dev/null
@@ -38,17 +43,15 @@ loaded() {
 killer=$!
 (
     while loaded; do
-        "$VXC_CLIENT" status -o json && "$VXC_CLIENT" dump >"$work/dump" && "$VXC_CLIENT" session list &&
-            "$VXC_CLIENT" lock run busy -- true && "$VXC_CLIENT" map keys bench || exit 1
+        "${client[@]}" status -o json && "${client[@]}" dump >"$work/dump" && "${client[@]}" session list &&
+            "${client[@]}" lock run busy -- true && "${client[@]}" map keys bench || exit 1
     done >/dev/null 2>"$work/look.err"
 ) &
 looker=$!
-"$VXC_CLIENT" watch map bench >"$work/events" 2>/dev/null &
-watcher=$!
 
 saved=0
-while loaded; do
-    "$VXC_CLIENT" --timeout 60s snapshot save "$work/s$saved.snap" >/dev/null 2>"$work/save.err" ||
+while [ "$saved" -eq 0 ] || loaded; do
+    "${client[@]}" snapshot save "$work/s$saved.snap" >/dev/null 2>"$work/save.err" ||
         not_ok "snapshot $saved is saved under load" "$(cat "$work/save.err")"
     saved=$((saved + 1))
 done
@@ -63,32 +66,32 @@ wait "$looker" || status=$?
 equal 'status, dump, sessions, locks and scans answer meanwhile' 0 "$status"
 [ "$status" -eq 0 ] || cat "$work/look.err"
 wait "$killer"
+check 'a watch saw changes' wait_until "$hang_seconds" test -s "$work/events"
 kill "$watcher" 2>/dev/null
 wait "$watcher" 2>/dev/null
-check 'a watch saw changes' test -s "$work/events"
-check 'at least one snapshot was saved' test "$saved" -gt 0
+check 'at least one snapshot was saved' test -s "$work/s0.snap"
 for ((i = 0; i < saved; i++)); do
-    "$VXC_CLIENT" snapshot verify "$work/s$i.snap" >/dev/null || not_ok "snapshot $i is whole"
+    "${client[@]}" snapshot verify "$work/s$i.snap" >/dev/null || not_ok "snapshot $i is whole"
 done
 
 # A stop under load, and what was acknowledged before it.
-"$VXC_CLIENT" map put kept key value >/dev/null || not_ok 'a value can be put'
-"$VXC_CLIENT" bench --op mixed --connections 10 --pipeline 64 "${common[@]}" --seconds 60 >/dev/null 2>&1 &
+"${client[@]}" map put kept key value >/dev/null || not_ok 'a value can be put'
+"${client[@]}" bench --op mixed --connections 10 --pipeline 64 "${common[@]}" --seconds 60 >/dev/null 2>&1 &
 load=$!
 under_load() {
     [ "$(status_of inflight_requests)" != 0 ]
 }
 status_of() {
-    "$VXC_CLIENT" status -o json | jq "[.. | .$1? | numbers] | add"
+    "${client[@]}" status -o json | jq "[.. | .$1? | numbers] | add"
 }
-check 'a load is under way' wait_until 20 under_load
+check 'a load is under way' wait_until "$hang_seconds" under_load
 node_stop
 equal 'a stop under load is a clean one' 0 "$node_status"
 kill "$load" 2>/dev/null
 wait "$load" 2>/dev/null
 equal 'no sanitizer complains' '' "$(grep -E 'Sanitizer|runtime error' "$node_log")"
 node_start "$work/data"
-equal 'what was acknowledged is there' value "$("$VXC_CLIENT" map get kept key)"
+equal 'what was acknowledged is there' value "$("${client[@]}" map get kept key)"
 node_stop
 equal 'and stops again' 0 "$node_status"
 equal 'no sanitizer complains of that' '' "$(grep -E 'Sanitizer|runtime error' "$node_log")"

@@ -1,8 +1,8 @@
 #!/bin/bash
 # The log as JSON, for the journal, and changed while the node runs; requests that take long; a cluster without primary.
 # timeout: 120
-# shellcheck source=../../lib/node.sh
-. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=helper.bash
+. "$(dirname "$0")/helper.bash"
 
 slow=$VXC_BIN/test-programs/slow_flush.so
 log_says() { # TEXT [LOG]
@@ -23,11 +23,11 @@ check 'the start is an event with its values' has_event '.event == "ready" and .
 echo 'memory = 300M' >>"$work/conf"
 sed -i 's/1s/100ms/' "$work/conf"
 kill -HUP "$node"
-check 'SIGHUP reads the file: what counts now, what needs a restart' wait_until 10 has_event \
+check 'SIGHUP reads the file: what counts now, what needs a restart' wait_until "$hang_seconds" has_event \
     '.event == "options_read" and .slow_request_ms == 100 and .at_restart == "memory"'
 echo 'no-such = 1' >>"$work/conf"
 kill -HUP "$node"
-check 'a mistake in it is told with its line' wait_until 10 has_event \
+check 'a mistake in it is told with its line' wait_until "$hang_seconds" has_event \
     '.event == "options_refused" and (.why | contains("conf:4"))'
 
 touch "$work/slow"
@@ -37,17 +37,17 @@ slow_write_is_told() { # of the slow requests of a second one is told, and now a
     has_event '.event == "slow_request" and .kind == "map_put" and .ms >= 100 and .waited_for == "flush" and
         (.object | startswith("q?uo")) and .namespace == "sh?op" and (has("code") | not)'
 }
-check 'a slow write is told, with what it waited for' wait_until 20 slow_write_is_told
+check 'a slow write is told, with what it waited for' wait_until "$hang_seconds" slow_write_is_told
 rm "$work/slow"
 check 'and counted' test "$(status_value slow_requests_total)" -gt 0
 
 vxc ping >"$work/ping" 2>&1
 kill -USR1 "$node"
-check 'SIGUSR1 makes it debug' wait_until 10 has_event '.event == "signal" and .signal == "SIGUSR1"'
+check 'SIGUSR1 makes it debug' wait_until "$hang_seconds" has_event '.event == "signal" and .signal == "SIGUSR1"'
 vxc status >"$work/ping" 2>&1
-check 'so closed connections are told' wait_until 10 has_event '.level == "debug" and .event == "conn_closed"'
+check 'so closed connections are told' wait_until "$hang_seconds" has_event '.level == "debug" and .event == "conn_closed"'
 kill -USR1 "$node"
-check 'the next one takes it back' wait_until 10 has_event '.message == "the log'"'"'s level is what the options say"'
+check 'the next one takes it back' wait_until "$hang_seconds" has_event '.message == "the log'"'"'s level is what the options say"'
 closed=$(grep -c conn_closed "$node_log")
 vxc status >"$work/ping" 2>&1
 vxc status >"$work/ping" 2>&1
@@ -61,10 +61,12 @@ check 'a failed start is an object, too' has_event '.event == "ended" and .statu
 
 touch "$work/after"
 VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/fail_io.so FAIL_IO_FOLDER=$work/fatal/log FAIL_IO_CLASS=flush
-    FAIL_IO_AT=1 FAIL_IO_WITH=EIO FAIL_IO_AFTER=$work/now" node_start "$work/fatal" --log-format json
+    FAIL_IO_AT=1 FAIL_IO_WITH=EIO FAIL_IO_AFTER=$work/now" node_start "$work/fatal" --port "$(free_port)" --log-format json
 touch "$work/now"
-vxc --timeout 1s map put m k v >"$work/ping" 2>&1
+vxc map put m k v >"$work/ping" 2>&1 &
+client=$!
 wait "$node"
+{ kill "$client" && wait "$client"; } 2>/dev/null
 node=''
 check 'so are last words' has_event '.event == "fatal" and .level == "error" and (.reason | startswith("vxc: fatal: "))'
 
@@ -74,13 +76,14 @@ check 'so are last words' has_event '.event == "fatal" and .level == "error" and
 journal() { # INODE-OFFSET: 0 = that file
     local is
     : >"$work/journal"
+    : >"$work/out"
     is=$(stat -c '%d %i' "$work/journal")
     JOURNAL_STREAM="${is% *}:$((${is#* } + $1))" vxcd --data "$work/data" --port 0 \
         >"$work/out" 2>"$work/journal" &
     node=$!
-    wait_until 10 grep -q ready "$work/out"
+    wait_until "$hang_seconds" grep -q ready "$work/out"
     kill -USR2 "$node"
-    wait_until 10 log_says SIGUSR2 "$work/journal"
+    wait_until "$hang_seconds" log_says SIGUSR2 "$work/journal"
     node_stop
 }
 journal 0
@@ -98,25 +101,30 @@ members=1=127.0.0.1:${ports[1]},2=127.0.0.1:${ports[2]},3=127.0.0.1:${ports[3]}
 pids=('')
 for id in 1 2 3; do
     LD_PRELOAD=$slow SLOW_FLUSH_MS=500 SLOW_FLUSH_WHILE=$work/slow$id vxcd --data "$work/$id" --node-id $id \
-        --port "${ports[id]}" --initial-cluster "$members" --slow-request 300 >"$work/log$id" 2>&1 &
+        --port "${ports[id]}" --initial-cluster "$members" "${stable[@]}" --slow-request 300 >"$work/log$id" 2>&1 &
     pids[id]=$!
     at_exit "kill -9 ${pids[id]} 2>/dev/null"
 done
 export VERTX_CLUSTER_ENDPOINTS=127.0.0.1:${ports[1]},127.0.0.1:${ports[2]},127.0.0.1:${ports[3]}
-vxc --timeout 30s map put m k v || give_up 'a cluster of three takes a value'
-primary=$(status_value primary_id)
+vxc map put m k v || give_up 'a cluster of three takes a value'
+primary=$(primary_id)
 others=("$((primary % 3 + 1))" "$(((primary + 1) % 3 + 1))")
 touch "$work/slow${others[0]}" "$work/slow${others[1]}"
-vxc map put m k v
-check 'a write that waited for the others says so' wait_until 10 log_says \
-    'slow_request .*kind=map_put .*object="m" .*waited_for=majority' "$work/log$primary"
+waits_for_majority() { # fails if the primary's own disk was slower still
+    vxc map put m k v
+    log_says 'slow_request .*kind=map_put .*object="m" .*waited_for=majority' "$work/log$primary"
+}
+check 'a write that waited for the others says so' wait_until "$hang_seconds" waits_for_majority
 rm "$work/slow${others[0]}" "$work/slow${others[1]}"
 
 kill -9 "${pids[primary]}" "${pids[others[0]]}"
-check 'one that is left says that nobody leads' wait_until 30 log_says ' warn no_primary ' "$work/log${others[1]}"
-vxcd --data "$work/$primary" --node-id "$primary" --port "${ports[primary]}" --initial-cluster "$members" \
+wait "${pids[primary]}" "${pids[others[0]]}" 2>/dev/null
+check 'one that is left says that nobody leads' wait_until "$hang_seconds" \
+    last_event_is "$work/log${others[1]}" 'warn no_primary' 'info primary_found'
+vxcd --data "$work/$primary" --node-id "$primary" --port "${ports[primary]}" --initial-cluster "$members" "${stable[@]}" \
     >"$work/log$primary" 2>&1 &
 at_exit "kill -9 $! 2>/dev/null"
-check 'and that there is a primary again' wait_until 30 log_says ' info primary_found ' "$work/log${others[1]}"
-equal 'each once' 1 "$(grep -c ' no_primary ' "$work/log${others[1]}")"
+check 'and that there is a primary again' wait_until "$hang_seconds" \
+    last_event_is "$work/log${others[1]}" 'info primary_found' 'warn no_primary'
+check 'each once' events_alternate "$work/log${others[1]}" no_primary primary_found
 finish

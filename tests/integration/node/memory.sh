@@ -1,8 +1,8 @@
 #!/bin/bash
 # A node that may take little memory keeps to it while a million lines are imported, and loses nothing.
 # timeout: 180
-# shellcheck source=../../lib/node.sh
-. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=helper.bash
+. "$(dirname "$0")/helper.bash"
 
 MEMORY_MIB=128
 LINES=1000000

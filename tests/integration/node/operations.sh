@@ -6,8 +6,8 @@
 if [ "${OPERATIONS_INSIDE:-}" != yes ]; then
     OPERATIONS_INSIDE=yes exec unshare --net --mount "$0" "$@"
 fi
-# shellcheck source=../../lib/node.sh
-. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=helper.bash
+. "$(dirname "$0")/helper.bash"
 
 pages=("$repository"/docs/{operations,recovery,backup}.md)
 ip link set lo up || give_up 'a network of its own' 'this test needs root and ip'
@@ -15,6 +15,9 @@ for id in 1 2 3 4 5 9; do
     ip address add "10.0.0.$id/32" dev lo
     mkdir -p "$work/machine$id/lib" # where its people work, and its /var/lib
 done
+
+# A short stall of the machine must not cause an election during a membership change.
+export VERTX_CLUSTER_ELECTION_TIMEOUT=3s VERTX_CLUSTER_HEARTBEAT=100ms
 
 pids=()
 at_exit 'kill -9 "${pids[@]}" 2>/dev/null; wait'
@@ -72,40 +75,43 @@ for id in 1 2 3; do begin "$id" "$(command_of $id)"; done
 cd "$work/machine9" || exit
 follow "export VERTX_CLUSTER_ENDPOINTS=10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400"
 follow "export VERTX_CLUSTER_CLIENT_TLS=certs/admin"
-check 'three nodes are a cluster' wait_until 30 all_are_up 3
+check 'three nodes are a cluster' wait_until "$hang_seconds" all_are_up 3
 
 # ---- a restart, without the list ----
 
 for id in 1 2 3; do
     end TERM "$id"
     begin "$id" "$(command_of "$id" | sed 's/ --initial-cluster $LIST//')"
-    wait_until 30 all_are_up 3 || not_ok "node $id restarts without the list" "$(tail -n 5 "$work/machine$id/log")"
+    wait_until "$hang_seconds" all_are_up 3 || not_ok "node $id restarts without the list" "$(tail -n 5 "$work/machine$id/log")"
 done
 for id in 1 2 3; do end TERM "$id"; done
 for id in 1 2 3; do begin "$id" "$(command_of "$id" | sed 's/ --initial-cluster $LIST//')"; done
-check 'all restart without the list' wait_until 30 all_are_up 3
+check 'all restart without the list' wait_until "$hang_seconds" all_are_up 3
 
 # ---- Looking after a cluster ----
 
-check 'status' follow 'vxc status'
+check 'status' wait_until "$hang_seconds" follow 'vxc status'
 check 'member list' follow 'vxc member list'
 check 'status --checkpoint' follow 'vxc status --checkpoint'
-members_are '.[1].role == "primary"' || check 'member transfer' follow 'vxc member transfer 2'
-check 'node 2 is the primary' wait_until 10 members_are '.[1].role == "primary"'
+transfers() { # a stall can abort the transfer or cause another election
+    members_are '.[1].role == "primary"' ||
+        { follow 'vxc member transfer 2' && members_are '.[1].role == "primary"'; }
+}
+check 'member transfer makes node 2 the primary' wait_until "$hang_seconds" transfers
 
 # ---- A node that is gone for good ----
 
 end KILL 3
 lost() { members_are '.[2].silent_ms > 3000'; }
-check 'the third one is lost' wait_until 20 lost
+check 'the third one is lost' wait_until "$hang_seconds" lost
 (follow 'vxc member add 10.0.0.4:7400' >printed 2>said) &
 add=$!
-wait_until 20 test -s printed || give_up 'a command is printed' "$(cat said)"
+wait_until "$hang_seconds" test -s printed || give_up 'a command is printed' "$(cat said)"
 begin 4 "$(cat printed)"
 wait "$add" || not_ok 'the new node becomes a voter' "$(cat said "$work/machine4/log")"
 check 'the old one is removed' follow 'vxc member remove 3'
 export VERTX_CLUSTER_ENDPOINTS=10.0.0.1:7400,10.0.0.2:7400,10.0.0.4:7400
-check 'three again' wait_until 20 all_are_up 3
+check 'three again' wait_until "$hang_seconds" all_are_up 3
 
 # ---- Backup and restore ----
 
@@ -130,7 +136,7 @@ nobody_leads() {
     vxc --timeout 1s status >/dev/null 2>&1
     [ $? -eq 3 ]
 }
-check 'two of three are lost, and nobody is primary' wait_until 20 nobody_leads
+check 'two of three are lost, and nobody is primary' wait_until "$hang_seconds" nobody_leads
 end TERM 1
 mv "$work/machine1/d" "$work/machine1/lib/vertx-cluster" # the page has it there
 save='vxc snapshot save rest.snap --data /var/lib/vertx-cluster'
@@ -150,7 +156,7 @@ for id in 1 4 5; do
     pids[id]=$!
 done
 export VERTX_CLUSTER_ENDPOINTS=10.0.0.1:7400,10.0.0.4:7400,10.0.0.5:7400
-check 'they are a new cluster' wait_until 30 all_are_up 3
+check 'they are a new cluster' wait_until "$hang_seconds" all_are_up 3
 check 'member list of the new cluster' \
     follow 'vxc -e 10.0.0.1:7400,10.0.0.4:7400,10.0.0.5:7400 member list'
 equal 'it has what the old one had' v "$(vxc map get kept k)"

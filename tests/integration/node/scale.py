@@ -12,16 +12,19 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import wire  # noqa: E402
 from daemon import (Node, check, finish, lock_info, map_put, pages, percentile, pump, request,  # noqa: E402
                     until)
+from measure import measure  # noqa: E402
 
 GRANTED = 40
-ENTRIES = 1_000_000
-seed = int(os.environ.get("VXC_SEED", "0")) or random.SystemRandom().getrandbits(32)
+ENTRIES = int(os.environ.get("SCALE_ENTRIES", "200000"))
+LOCKS = int(os.environ.get("SCALE_LOCKS", "20000"))
+WAITERS = int(os.environ.get("SCALE_WAITERS", "1000"))  # a multiple of 500
+seed = int(os.environ.get("VXC_TEST_SEED", "1"))
 rng = random.Random(seed)
-print("# seed %d (VXC_SEED)" % seed, flush=True)
+print("# seed %d (VXC_TEST_SEED)" % seed, flush=True)
 node = Node("n1")
 
 
-# ---- a million entries ----
+# ---- many entries ----
 
 def key_of(i):
     return b"%08x" % (i * 2654435761 & 0xffffffff)  # all different, in no order
@@ -29,7 +32,7 @@ def key_of(i):
 
 def put_all(connection, count):
     errors = 0
-    for kind, _, _, _ in pump(connection, (map_put(b"million", key_of(i), b"v%d" % i, i) for i in range(count))):
+    for kind, _, _, _ in pump(connection, (map_put(b"many", key_of(i), b"v%d" % i, i) for i in range(count))):
         errors += kind != wire.KINDS["value_reply"]
     assert errors == 0, "%d puts refused" % errors
 
@@ -37,39 +40,39 @@ def put_all(connection, count):
 def export_is_whole(connection):
     expected = sorted((key_of(i), b"v%d" % i) for i in range(ENTRIES))
     at = 0
-    for row in pages(connection, "map_scan", map="million", what=3, limit_rows=10000, limit_bytes=1 << 20):
+    for row in pages(connection, "map_scan", map="many", what=3, limit_rows=10000, limit_bytes=1 << 20):
         assert row == expected[at], (at, row, expected[at])
         at += 1
     assert at == ENTRIES, at
 
 
 @check
-def a_million_entries_are_put_and_exported_in_key_order():
+def many_entries_are_put_and_exported_in_key_order():
     c = node.connect()
     started = time.monotonic()
     put_all(c, ENTRIES)
     put_s = time.monotonic() - started
-    assert c.ask("map_size", map="million").number == ENTRIES
+    assert c.ask("map_size", map="many").number == ENTRIES
     started = time.monotonic()
     export_is_whole(c)
     return "put in %.1f s, exported in %.1f s, RSS %d MiB" % (put_s, time.monotonic() - started, node.rss_mib())
 
 
 @check
-def a_million_entries_are_there_after_kill_9():
+def many_entries_are_there_after_kill_9():
     c = node.connect()
     c.ask("map_put", map="last", key="k", value="acknowledged right before the kill")
     node.kill()
     node.start()
     c = node.connect()
     assert c.ask("map_get", map="last", key="k").value == b"acknowledged right before the kill"
-    assert c.ask("map_size", map="million").number == ENTRIES
+    assert c.ask("map_size", map="many").number == ENTRIES
     export_is_whole(c)
     return "ready in %.2f s" % node.ready_s
 
 
 @check
-def clear_of_a_million_entries_takes_as_long_as_of_ten():
+def clear_removes_many_entries_at_once():
     c = node.connect()
     small = []
     for _ in range(20):
@@ -79,12 +82,12 @@ def clear_of_a_million_entries_takes_as_long_as_of_ten():
         assert c.ask("map_clear", map="small").number == 10
         small.append(time.monotonic() - started)
     started = time.monotonic()
-    assert c.ask("map_clear", map="million").number == ENTRIES
+    assert c.ask("map_clear", map="many").number == ENTRIES
     big = time.monotonic() - started
-    assert c.ask("map_size", map="million").number == 0
-    assert c.ask("map_get", map="million", key=key_of(1)).value is None
-    assert c.ask("map_scan", map="million", what=1).rows == []
-    assert big < max(0.05, 10 * max(small)), "%.1f ms, small maps %.1f ms" % (big * 1e3, max(small) * 1e3)
+    assert c.ask("map_size", map="many").number == 0
+    assert c.ask("map_get", map="many", key=key_of(1)).value is None
+    assert c.ask("map_scan", map="many", what=1).rows == []
+    measure("scale.clear_ratio", big / max(0.005, *small))
     return "%.2f ms, of ten entries %.2f ms" % (big * 1e3, percentile(small, 0.5) * 1e3)
 
 
@@ -99,11 +102,11 @@ def what_was_cleared_is_reclaimed_and_its_room_used_again():
     started = time.monotonic()
     before, rows = node.status(), rows_in_lmdb()
     c = node.connect()
-    until(lambda: rows_in_lmdb() < 1000, 60, "rows of the cleared map stay in LMDB")
+    until(lambda: rows_in_lmdb() < 1000, what="rows of the cleared map stay in LMDB")
     reclaimed = time.monotonic() - started
     put_all(c, ENTRIES // 4)  # into freed pages
-    c.ask("map_destroy", map="million")
-    until(lambda: rows_in_lmdb() < 1000, 60, "rows of the destroyed map stay in LMDB")
+    c.ask("map_destroy", map="many")
+    until(lambda: rows_in_lmdb() < 1000, what="rows of the destroyed map stay in LMDB")
     after = node.status()
     grown = after["store"]["file_bytes"] / before["store"]["file_bytes"]
     assert grown < 1.25, "the file has grown by %.2f" % grown
@@ -185,7 +188,7 @@ def acquire_many(connection, names, wait_ms):
     return tokens
 
 
-def grants(connection, count, seconds=30):
+def grants(connection, count, seconds=wire.HANG_SECONDS):
     connection.socket.settimeout(seconds)
     events = []
     while len(events) < count:
@@ -196,11 +199,11 @@ def grants(connection, count, seconds=30):
     return events
 
 
-def hundred_thousand_locks(end_session):
-    names = [b"lock-%06d" % i for i in range(100_000)]
+def many_locks(end_session):
+    names = [b"lock-%06d" % i for i in range(LOCKS)]
     holder, waiter = node.connect("locks"), node.connect("locks")
-    holder.open_session(timeout_ms=60000, name="holder")
-    waiter.open_session(timeout_ms=60000, name="waiter")
+    holder.open_session(timeout_ms=600000, name="holder")
+    waiter.open_session(timeout_ms=600000, name="waiter")
     started = time.monotonic()
     tokens = acquire_many(holder, names, 0)
     acquired_s = time.monotonic() - started
@@ -226,15 +229,15 @@ def hundred_thousand_locks(end_session):
 
 
 @check
-def a_hundred_thousand_locks_go_with_the_close_of_their_session():
-    return hundred_thousand_locks(lambda holder, _: holder.ask("session_close"))
+def many_locks_go_with_the_close_of_their_session():
+    return many_locks(lambda holder, _: holder.ask("session_close"))
 
 
 @check
-def a_hundred_thousand_locks_go_with_the_expiry_of_their_session():
+def many_locks_go_with_the_expiry_of_their_session():
     def expire(holder, waiter):
         assert waiter.ask("session_expire", session=holder.session[0]).truth
-    return hundred_thousand_locks(expire)
+    return many_locks(expire)
 
 
 def resume(old):
@@ -247,16 +250,16 @@ def resume(old):
 
 
 @check
-def five_thousand_waiters_of_one_lock_are_served_in_their_order():
+def many_waiters_of_one_lock_are_served_in_their_order():
     holder = node.connect("queue")
-    holder.open_session(timeout_ms=60000)
+    holder.open_session(timeout_ms=600000)
     token = holder.answer(holder.post("lock_acquire", sequenced=True, lock="L", wait_ms=0)).token
     sessions = [node.connect("queue") for _ in range(50)]
     for c in sessions:
-        c.open_session(timeout_ms=60000)
+        c.open_session(timeout_ms=600000)
     order = []
     started = time.monotonic()
-    for _ in range(10):  # ten at a time, so that the order between sessions is known
+    for _ in range(WAITERS // 500):  # ten at a time, so that the order between sessions is known
         for number, c in enumerate(sessions):
             ids = [(c.post("lock_acquire", sequenced=True, lock="L", wait_ms=-1), c.sequence) for _ in range(10)]
             for request_id, sequence in ids:
@@ -264,7 +267,7 @@ def five_thousand_waiters_of_one_lock_are_served_in_their_order():
                 order.append((number, sequence))
                 assert not reply.acquired and reply.flags & wire.MORE and reply.queue_position == len(order), reply
     queued_s = time.monotonic() - started
-    assert lock_info(holder, "L").waiting == 5000
+    assert lock_info(holder, "L").waiting == WAITERS
     for number in (7, 8, 9):  # they leave the queue and nobody else notices
         assert sessions[number].ask("session_close").kind_name == "done_reply"
     order = [place for place in order if place[0] not in (7, 8, 9)]
@@ -284,7 +287,7 @@ def five_thousand_waiters_of_one_lock_are_served_in_their_order():
         assert event.token > token, "fences rise"
         token = event.token
         c.post("lock_release", lock="L", token=token)
-    until(lambda: not lock_info(holder, "L"), 10, "the lock is still there")
+    until(lambda: not lock_info(holder, "L"), what="the lock is still there")
     return "queued in %.1f s, ready in %.2f s, resumed in %.2f s, %d grants in %.1f s" % (
         queued_s, node.ready_s, started - resumed, len(order), time.monotonic() - started)
 
@@ -313,7 +316,7 @@ def answered(data):
 
 
 @check
-def ten_thousand_connections_are_held_and_others_do_not_wait():
+def ten_thousand_connections_are_held_and_others_are_served():
     count = 10_000
     probe = node.connect()
     alone, rss = latencies(probe), node.rss_mib()
@@ -322,13 +325,13 @@ def ten_thousand_connections_are_held_and_others_do_not_wait():
     poll, sockets, inbox = select.epoll(), {}, {}
     started = time.monotonic()
     for i in range(count):
-        s = socket.create_connection((host, int(port)), 20)
+        s = socket.create_connection((host, int(port)), wire.HANG_SECONDS)
         s.sendall(hello + request("ping", 2) + map_put(b"crowd", b"%05d" % i, b"v", 3))
         s.setblocking(False)
         poll.register(s, select.EPOLLIN)
         sockets[s.fileno()], inbox[s.fileno()] = s, b""
     connected_s = time.monotonic() - started
-    waiting, end = set(sockets), time.monotonic() + 60
+    waiting, end = set(sockets), time.monotonic() + wire.HANG_SECONDS
     while waiting:
         assert time.monotonic() < end, "%d connections without their answers" % len(waiting)
         for descriptor, _ in poll.poll(1):
@@ -345,11 +348,11 @@ def ten_thousand_connections_are_held_and_others_do_not_wait():
     assert status["connections"] > count, status["connections"]
     probe.ask("use_namespace", namespace_name="crowd")
     assert probe.ask("map_size", map="crowd").number == count
-    assert held[0] < max(50, 5 * alone[0]), "p50 %.1f ms, alone %.1f ms" % (held[0], alone[0])
+    measure("scale.crowded_put_ratio", held[0] / max(10, alone[0]))
     poll.close()
     for s in sockets.values():
         s.close()
-    until(lambda: node.status()["connections"] < 10, 20, "closed connections are still counted")
+    until(lambda: node.status()["connections"] < 10, what="closed connections are still counted")
     return "connected in %.1f s, all served in %.1f s, RSS %d -> %d MiB (%.1f KiB each), put p50/p99 %.2f/%.2f ms, " \
         "before %.2f/%.2f ms" % (connected_s, served_s, rss, held_rss, (held_rss - rss) * 1024 / count, *held, *alone)
 

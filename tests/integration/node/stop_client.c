@@ -43,6 +43,7 @@ int main(int argc, char **argv)
         return 2;
     }
     options.endpoints = argv[1];
+    options.timeout_ms = 60000; /* spans a restart on a loaded machine */
     end = argv[2];
     if (vxc_client_create(&options, &client) != VXC_OK) {
         return 2;

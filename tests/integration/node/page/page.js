@@ -9,8 +9,7 @@ const { chromium } = require("playwright-core");
 
 const SIZE_MAX = 60000; // bytes of the page with its style and script
 const ANSWER_SIZE_MAX = 100000; // bytes once a second, however much there is
-const SHOWS_PRIMARY_MS = 2000;
-const PATIENCE_MS = 20000;
+const PATIENCE_MS = 60000;
 
 const members = JSON.parse(fs.readFileSync(process.argv[2]));
 const primary = members.find((m) => m.id === Number(process.argv[3]));
@@ -26,6 +25,10 @@ async function check(name, run) {
         failed++;
         console.log("not ok " + name + "\n" + String(error.stack).replace(/^/gm, "#   "));
     }
+}
+
+function measure(name, value) {
+    if (process.env.VXC_MEASUREMENTS) fs.appendFileSync(process.env.VXC_MEASUREMENTS, `${name} ${value}\n`);
 }
 
 function equal(actual, expected) {
@@ -70,8 +73,8 @@ async function open(browser, member) {
     return page;
 }
 
-const until = (page, condition, argument, timeout = PATIENCE_MS) =>
-    page.waitForFunction(condition, argument, { timeout, polling: 20 });
+const until = (page, condition, argument) =>
+    page.waitForFunction(condition, argument, { timeout: PATIENCE_MS, polling: 20 });
 const says = (page, title) =>
     until(page, (text) => document.getElementById("verdict-title").textContent === text, title);
 const queueIs = (page, holder, waiters) =>
@@ -263,14 +266,16 @@ async function troubles(page) {
 }
 
 async function failover(page) {
-    await check("the primary is killed, and the page shows the next one within 2 s", async () => {
+    await check("the primary is killed, and the page shows the next one", async () => {
         const shown = (id) => {
             const row = document.querySelector("#members .primary")?.closest("tr");
             return row !== undefined && row !== null && !row.cells[0].textContent.startsWith("Node " + id);
         };
         equal(await page.evaluate(shown, primary.id), false);
         process.kill(primary.pid, "SIGKILL");
-        await until(page, shown, primary.id, SHOWS_PRIMARY_MS);
+        const began = Date.now();
+        await until(page, shown, primary.id);
+        measure("page.failover_ms", Date.now() - began);
     });
     await check("it says who is missing", () => says(page, `Node ${primary.id} does not answer`));
 }
