@@ -6,9 +6,9 @@ import subprocess
 import time
 
 from disk import Folder, Image
-from network import PORT, Network
+from network import HANG_SECONDS, PORT, Network
 
-READY_SECONDS = 30
+HANG_TIMEOUT = "%ds" % HANG_SECONDS
 
 
 def until(condition, seconds, what):
@@ -20,7 +20,12 @@ def until(condition, seconds, what):
             return value, time.monotonic() - began
         if time.monotonic() - began > seconds:
             raise AssertionError("%s within %g s" % (what() if callable(what) else what, seconds))
-        time.sleep(0.02)
+        time.sleep(min(0.2, 0.02 + (time.monotonic() - began) / 20))  # most conditions start a process
+
+
+def eventually(condition, what):
+    """until() under the hang timeout."""
+    return until(condition, HANG_SECONDS, what)
 
 
 def told(done):
@@ -37,10 +42,12 @@ class Node:
         self.environment, self.programs, self.options = {}, cluster.programs, cluster.options
         self.takes_clear = True
         self.log_path = os.path.join(cluster.work, "node%d.log" % number)
+        self.log_start = 0  # offset at which the log of the current process begins
 
     def start(self):
         """Does not wait until it is ready: without the others it may not become so."""
         self.note("start")
+        self.log_start = len(self.log_text())
         address = self.cluster.network.address(self.number)
         words = [os.path.join(self.programs, "vxcd"), "--data", os.path.join(self.disk.path, "data"), "--node-id",
                  str(self.number), "--host", address, "--port", str(PORT), *self.options]
@@ -50,6 +57,10 @@ class Node:
             self.process = subprocess.Popen(self.cluster.network.inside(self.number) + words, stdout=log, stderr=log,
                                             stdin=subprocess.DEVNULL, env=dict(os.environ, **self.environment))
         self.stopped, self.expected_down = False, False
+
+    def await_ready(self):
+        eventually(lambda: "ready in" in self.log_text()[self.log_start:] or not self.alive(),
+                   "node %d is ready" % self.number)
 
     def note(self, text):
         self.cluster.network.note("node %d: %s" % (self.number, text))
@@ -66,6 +77,7 @@ class Node:
             self.process.wait()
 
     def ask_to_stop(self):
+        self.await_ready()  # its signal handlers are installed
         self.note("SIGTERM")
         self.expected_down = True
         self.process.terminate()
@@ -73,11 +85,13 @@ class Node:
     def stop(self):
         """SIGTERM; gives the exit status."""
         self.ask_to_stop()
-        return self.process.wait(timeout=30)
+        return self.process.wait(timeout=HANG_SECONDS)
 
     def pause(self):
         self.note("SIGSTOP")
         self.process.send_signal(signal.SIGSTOP)
+        if self.alive():  # signals are asynchronous: wait until every thread has stopped
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
         self.stopped = True
 
     def resume(self):
@@ -136,7 +150,7 @@ class Cluster:
 
     # ---- clients ----
 
-    def client(self, *words, timeout="2s", endpoints=None, seconds=20, programs=None):
+    def client(self, *words, timeout=HANG_TIMEOUT, endpoints=None, seconds=3 * HANG_SECONDS, programs=None):
         """Runs vxc, that of `programs`, where the clients are."""
         return subprocess.run(
             self.network.inside(self.network.clients) +
@@ -149,6 +163,13 @@ class Cluster:
         """Does a write succeed?"""
         return self.client("counter", "add", "probe", "1", timeout=timeout).returncode == 0
 
+    def await_write(self):
+        """Returns the seconds until a write succeeds. Attempts start short, to get past an unreachable primary,
+        and grow, to succeed on a slow machine."""
+        began = time.monotonic()
+        return eventually(lambda: self.writes("%dms" % max(500, (time.monotonic() - began) * 200)),
+                          "a write succeeds")[1]
+
     def status(self, timeout="2s", checkpoint=False):
         """What the cluster says of itself; None without an answer."""
         words = ["status", "-o", "json"] + (["--checkpoint"] if checkpoint else [])
@@ -158,7 +179,7 @@ class Cluster:
         """What that node says of itself; waits for an answer."""
         def ask():
             return told(self.client("status", "-o", "json", timeout="1s", endpoints=self.network.endpoint(node.number)))
-        return until(ask, 15, "node %d tells its status" % node.number)[0]
+        return eventually(ask, "node %d tells its status" % node.number)[0]
 
     def members(self, **options):
         status = self.status(**options)
@@ -172,7 +193,7 @@ class Cluster:
         def find():
             found = [m["id"] for m in self.members(timeout="1s") if m.get("role") == "primary"]
             return self.nodes[int(found[0])] if len(found) == 1 else None
-        node = until(find, 15, "there is one primary")[0]
+        node = eventually(find, "there is one primary")[0]
         node.note("is the primary")
         return node
 
@@ -184,7 +205,9 @@ class Cluster:
     def start(self):
         for node in self.nodes.values():
             node.start()
-        until(self.writes, READY_SECONDS, "the cluster takes a write")
+        for node in self.nodes.values():
+            node.await_ready()
+        self.await_write()
 
     def heal(self):
         """Undoes whatever was done; nodes that are down are started."""

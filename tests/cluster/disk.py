@@ -6,7 +6,7 @@ import struct
 import subprocess
 import time
 
-from network import command
+from network import HANG_SECONDS, command
 
 FS_IOC_SHUTDOWN = 0x8004587D  # _IOR('X', 125, uint32_t)
 WITHOUT_LOG_FLUSH = 2
@@ -40,7 +40,7 @@ class Image:
 
     def unmount(self):
         # What was just killed may need a moment to let go of its files.
-        end = time.monotonic() + 10
+        end = time.monotonic() + HANG_SECONDS
         while True:
             done = subprocess.run(["umount", self.path], stderr=subprocess.PIPE, text=True, check=False)
             if done.returncode == 0:

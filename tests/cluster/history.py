@@ -4,6 +4,12 @@ import os
 import re
 import signal
 import subprocess
+import time
+
+from cluster import eventually
+from network import HANG_SECONDS
+
+RATE = os.environ.get("CLUSTER_RATE", "500")  # operations per second of all clients; 0 = unlimited
 
 
 class History:
@@ -17,10 +23,11 @@ class History:
             self.process = subprocess.Popen(
                 cluster.network.inside(cluster.network.clients) +
                 [cluster.program("vxc-history"), "-e", cluster.network.endpoints, "--seconds", "3600",
+                 "--rate", RATE, "--final-seconds", str(2 * HANG_SECONDS),
                  "--session-ms", "3000", "--timeout-ms", "2000", "--seed", str(seed), "--out", path, *options],
                 stderr=errors, stdin=subprocess.DEVNULL, env=dict(os.environ, **cluster.client_environment))
 
-    def finish(self, seconds=60):
+    def finish(self, seconds=4 * HANG_SECONDS):
         """Ends the work, lets every key be read once more; gives the exit status."""
         self.process.send_signal(signal.SIGTERM)
         status = self.process.wait(timeout=seconds)
@@ -39,7 +46,20 @@ class History:
     def lines(self):
         with open(self.path, encoding="utf-8") as lines:
             for line in lines:
+                if not line.endswith("\n"):  # the last line is incomplete while the clients run
+                    return
                 yield json.loads(line)
+
+    def await_progress(self):
+        """Waits until the history contains a successful operation that began after this call."""
+        now_ns = time.monotonic_ns()
+        eventually(lambda: os.path.exists(self.path) and
+                   any(line["t0"] > now_ns and line["st"] == "ok" for line in self.lines()), "the clients work")
+
+    def slowest_ms(self):
+        """The longest latency, not counting the time that an acquire was allowed to wait for its lock."""
+        return max((line["t1"] - line["t0"]) / 1e6 - (line["a"] if line["f"] == "lock_acquire" else 0)
+                   for line in self.lines())
 
     def refused(self):
         """Operations that ended without an answer to what was asked."""

@@ -1,11 +1,14 @@
 """A network of its own for a test: a namespace for each node and one for the clients, and between them
 the switch (switch.c), which can lose, delay and reorder what it carries. Needs root."""
+import ctypes
 import datetime
 import os
 import socket
 import subprocess
 
 PORT = 7400  # of every node: each has an address of its own
+HANG_SECONDS = 60  # limit of every wait that is expected to succeed
+CLONE_NEWNS = 0x20000
 
 
 def command(*words):
@@ -13,6 +16,18 @@ def command(*words):
     if done.returncode != 0:
         raise RuntimeError("%s: status %d: %s" % (" ".join(words), done.returncode, done.stdout.strip()))
     return done.stdout
+
+
+def isolate_mounts():
+    """Makes the mounts and network namespace names of this process private, so that they vanish with it.
+
+    Otherwise a mount namespace created by a concurrent test would inherit our file systems and keep them mounted
+    across a power cut. Call this before starting any thread."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
+        raise OSError(ctypes.get_errno(), "cannot create a mount namespace")
+    command("mount", "--make-rprivate", "/")
+    os.makedirs("/run/netns", exist_ok=True)
+    command("mount", "-t", "tmpfs", "netns", "/run/netns")
 
 
 class Network:

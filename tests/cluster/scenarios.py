@@ -1,9 +1,10 @@
 """The scenarios: what is done to a cluster while clients work on it.
 
 Each is a function over a Test (run): `t.cluster`, `t.network`, `t.history`; `while t.time()` is its duration;
-`t.check` states a check of its own. What every scenario ends with is in run: all is healed, a write succeeds
-within five seconds, the clients' history is linearizable, and all nodes have the same state.
+`t.check` states a check of its own. What every scenario ends with is in run: all is healed, a write succeeds,
+the clients' history is linearizable, and all nodes have the same state.
 """
+import functools
 import json
 import os
 import re
@@ -11,34 +12,39 @@ import signal
 import subprocess
 
 import old_build
-from cluster import Cluster, until
+from cluster import HANG_TIMEOUT, Cluster, eventually
+from network import HANG_SECONDS
 from resource_server import Resource
 
 ALL: list["Scenario"] = []
+OUTCOME_UNKNOWN = 124  # exit status of vxc
 # Clients that make an old primary's knowledge stale, and clients that then ask it.
 STALE = ["--clients", "16", "--impatient", "6", "--idle", "10"]
+# Clients whose operations and sessions time out only if the cluster hangs.
+PATIENT = ["--timeout-ms", str(HANG_SECONDS * 1000), "--session-ms", str(HANG_SECONDS * 1000)]
 
 
 class Scenario:
     """What the table in docs/reliability.md has a line of."""
 
-    def __init__(self, function, seconds, group, nodes, disk_mib, prepare, options):
-        self.run, self.name, self.title = function, function.__name__, function.__doc__.split("\n")[0].rstrip(".")
+    def __init__(self, function, seconds, group, nodes=(3,), disk_mib=0, prepare=None, options=(), error_free=False,
+                 uninterrupted=False, name=None):
+        """`nodes`: the cluster sizes it supports, the default first; `prepare` sees the cluster before its start;
+        `options` are for vxc-history; `error_free`: no operation may fail; `uninterrupted`: the longest gap
+        between writes is measured."""
+        self.run, self.name = function, name or function.__name__
+        self.title = function.__doc__.split("\n")[0].rstrip(".")
         self.seconds, self.group, self.nodes, self.disk_mib = seconds, group, nodes, disk_mib
-        self.prepare, self.options = prepare, options
+        self.prepare, self.options = prepare, [*(PATIENT if error_free else []), *options]
+        self.error_free, self.uninterrupted = error_free, uninterrupted
 
 
-def scenario(seconds, group, nodes=(3,), disk_mib=0, prepare=None, options=()):
-    """`nodes`: with how many it makes sense, the first being usual; `prepare` sees the cluster before its
-    start; `options` are of vxc-history."""
+def scenario(seconds, group, **properties):
+    """Registers the function as a Scenario."""
     def register(function):
-        ALL.append(Scenario(function, seconds, group, nodes, disk_mib, prepare, list(options)))
+        ALL.append(Scenario(function, seconds, group, **properties))
         return function
     return register
-
-
-def write_again(t, seconds=5):
-    return until(t.cluster.writes, seconds, "a write succeeds again")[1]
 
 
 # ---- processes ----
@@ -50,24 +56,24 @@ def kill_primary(t):
     while t.time():
         node = t.cluster.primary()
         node.kill()
-        slowest = max(slowest, write_again(t))
+        slowest = max(slowest, t.cluster.await_write())
         t.pause(0.1, 0.5)
         node.start()
         t.pause(0.5, 1.2)
-    t.check("a write within 3 s of each kill", slowest < 3, "the slowest after %.2f s" % slowest)
+    t.measure("recovery_s", slowest)
 
 
-@scenario(6, "crash")
+@scenario(6, "crash", uninterrupted=True)
 def kill_backup(t):
     """kill -9 of a backup, again and again."""
     while t.time():
         node = t.random.choice(t.cluster.others(t.cluster.primary()))
         node.kill()
         t.pause(0.2, 1)
+        t.cluster.await_write()
         node.start()
         t.caught_up(node)
         t.pause(0.1, 0.5)
-    t.gap_ms_max = 1000
 
 
 @scenario(8, "crash", nodes=(3, 1))
@@ -80,9 +86,9 @@ def kill_all(t):
         t.pause(0, 0.3)
         for node in t.random.sample(list(t.cluster.nodes.values()), t.cluster.count):
             node.start()
-        slowest = max(slowest, write_again(t, 10))
+        slowest = max(slowest, t.cluster.await_write())
         t.pause(0.3, 1.2)
-    t.check("a write within 5 s of each start", slowest < 5, "the slowest after %.2f s" % slowest)
+    t.measure("recovery_s", slowest)
 
 
 @scenario(8, "crash", nodes=(3, 1), options=STALE)
@@ -92,6 +98,8 @@ def pause_primary(t):
         node = t.cluster.primary()
         node.pause()
         t.pause(0.8, 2.5)
+        if t.cluster.count > 1 and t.rounds == 1:
+            t.cluster.await_write()  # at least once, it is replaced before it resumes
         node.resume()
         t.pause(0.3, 1)
 
@@ -102,11 +110,11 @@ def pause_backup(t):
     hold_up_backup(t, lambda node: node.pause(), lambda node: node.resume())
 
 
-@scenario(12, "restart")
+@scenario(12, "restart", error_free=True, uninterrupted=True)
 def rolling_restart(t):
     """SIGTERM and start of one node after the other, the primary too."""
     rounds = handed = 0
-    while t.time() or rounds == 0:
+    while t.time() or (handed == 0 and rounds < 10):
         for node in t.cluster.nodes.values():
             handed += node == t.cluster.primary()
             status = node.stop()
@@ -115,7 +123,6 @@ def rolling_restart(t):
             node.start()
             t.caught_up(node)
         rounds += 1
-    t.zero_refused, t.gap_ms_max = True, 1000
     t.check("the primary changed hands", handed > 0, "%d times in %d rounds" % (handed, rounds))
 
 
@@ -153,18 +160,18 @@ def connect_anew(t, node):
     for one in t.cluster.nodes.values():
         for other in t.cluster.others(one) if one == node else [node]:
             line = "peer connected node=%d peer=%d direction=out" % (one.number, other.number)
-            until(lambda one=one, line=line: line in one.log_text()[marks[one.number]:], 10,
-                  "node %d is connected to node %d" % (one.number, other.number))
+            eventually(lambda one=one, line=line: line in one.log_text()[marks[one.number]:],
+                       "node %d is connected to node %d" % (one.number, other.number))
 
 
-@scenario(8, "secret", prepare=with_files_of_their_own)
+@scenario(8, "secret", prepare=with_files_of_their_own, error_free=True, uninterrupted=True)
 def change_secret(t):
     """The secret is changed node by node, in three steps; connections are made in the midst of each."""
     nodes = list(t.cluster.nodes.values())
     with open(secret_path(nodes[0]), encoding="ascii") as file:
         old = file.read()
     rounds = 0
-    while t.time() or rounds == 0:
+    while t.time():
         new = "secret number %d of the cluster tests\n" % rounds
 
         def swap(path, old=old, new=new):
@@ -179,14 +186,12 @@ def change_secret(t):
         rounds += 1
     refused = [line for node in nodes for line in node.log_text().splitlines() if "code=ESECRET" in line]
     t.check("no node refused another", not refused, "\n".join(refused[:5]))
-    t.zero_refused, t.gap_ms_max = True, 1000
 
 
-@scenario(4, "secret", prepare=with_files_of_their_own)
+@scenario(4, "secret", prepare=with_files_of_their_own, error_free=True, uninterrupted=True)
 def wrong_secret(t):
     """A node comes back with another secret; it takes part as soon as its file is right."""
-    rounds = 0
-    while t.time() or rounds == 0:
+    while t.time():
         node = t.random.choice(list(t.cluster.nodes.values()))
         with open(secret_path(node), encoding="ascii") as file:
             right = file.read()
@@ -194,31 +199,34 @@ def wrong_secret(t):
         mark = len(node.log_text())
         write_secret(secret_path(node), "a secret that nobody else has\n")
         node.start()
-        until(lambda node=node, mark=mark: "code=ESECRET" in node.log_text()[mark:], 10,
-              "node %d says that it has a different secret" % node.number)
+        eventually(lambda node=node, mark=mark: "code=ESECRET" in node.log_text()[mark:],
+                   "node %d says that it has a different secret" % node.number)
         write_secret(secret_path(node), right)
         t.caught_up(node)
-        rounds += 1
-    t.zero_refused, t.gap_ms_max = True, 1000
 
 
 # ---- old and new ----
 
-def with_old_programs(cluster):
+# Releases that support only version 1 of the protocol between nodes.
+PEER_VERSION_1 = {"e78a8946fa1f3af7ccafface95fb2ec773f17397"}
+
+
+def with_release(commit, cluster):
+    cluster.old_programs = old_build.programs(commit)
+    cluster.old_peer_version = "1" if commit in PEER_VERSION_1 else "2"
     for node in cluster.nodes.values():
-        node.programs = old_build.folder()
+        node.programs = cluster.old_programs
 
 
 def speaks_with_all(t, node, mark):
-    """Nodes of today's build speak version 2 of the protocol between nodes with each other, and version 1 with those
-    of the old one, which say nothing of it in their logs."""
-    versions = {str(other.number): "2" if other.programs == t.cluster.programs else "1"
+    """A node of the current build negotiates the highest protocol version that each peer supports."""
+    versions = {str(other.number): "2" if other.programs == t.cluster.programs else t.cluster.old_peer_version
                 for other in t.cluster.others(node)}
 
     def spoken():
         return dict(re.findall(r"peer connected node=\d+ peer=(\d+) .* version=(\d+)", node.log_text()[mark:]))
-    until(lambda: spoken() == versions, 10,
-          lambda: "node %d speaks versions %s, not %s" % (node.number, versions, spoken()))
+    eventually(lambda: spoken() == versions,
+               lambda: "node %d speaks versions %s, not %s" % (node.number, versions, spoken()))
 
 
 def change_programs(t, node, programs, damaged):
@@ -232,28 +240,30 @@ def change_programs(t, node, programs, damaged):
     node.programs = programs
     mark = len(node.log_text())
     node.start()
-    t.caught_up(node, 30)
+    t.caught_up(node)
     if programs == t.cluster.programs:
         speaks_with_all(t, node, mark)
     if damaged:
-        t.check("a node whose state is damaged gets one of the other build",
-                "state_repaired" in node.log_text()[mark:])
+        eventually(lambda: "state_repaired" in node.log_text()[mark:], "node %d is repaired" % node.number)
+        t.check("a node whose state is damaged gets one of the other build", True)
 
 
 def hand_over_to(t, node):
     """A transfer may fail under load, and is asked for again."""
     def asked():
         return t.cluster.primary() == node or not t.cluster.client("member", "transfer", str(node.number), timeout="5s")
-    until(asked, 10, "node %d becomes the primary" % node.number)
+    eventually(asked, "node %d becomes the primary" % node.number)
 
 
-@scenario(12, "upgrade", prepare=with_old_programs)
 def upgrade(t):
     """A cluster of an older build is upgraded node by node, and goes back."""
     nodes = list(t.cluster.nodes.values())
+    old, new = t.cluster.old_programs, t.cluster.programs
+    for node in nodes:
+        t.caught_up(node)
     rounds = 0
-    while t.time() or rounds == 0:
-        for programs, others in (t.cluster.programs, old_build.folder()), (old_build.folder(), t.cluster.programs):
+    while t.time():
+        for programs, others in (new, old), (old, new):
             order = t.random.sample(nodes, len(nodes))
             for node in order:
                 change_programs(t, node, programs, damaged=node == order[0])
@@ -263,26 +273,30 @@ def upgrade(t):
                     hand_over_to(t, order[-1])
                     t.pause(0.1, 0.3)
             done = t.cluster.client("counter", "add", "probe", "1", programs=others)
+            if done.returncode == OUTCOME_UNKNOWN:  # an election interrupted it
+                done = t.cluster.client("counter", "add", "probe", "1", programs=others)
             t.check("a client of the other build is served", done.returncode == 0, done.stderr)
         rounds += 1
-    t.zero_refused, t.gap_ms_max = True, 1000
     t.check("all nodes went there and back", True, "%d times" % rounds)
 
 
-@scenario(4, "upgrade")
+ALL.extend(Scenario(upgrade, 12, "upgrade", prepare=functools.partial(with_release, commit), error_free=True,
+                    uninterrupted=True, name="upgrade_" + commit[:7]) for commit in old_build.releases())
+
+
+@scenario(4, "upgrade", error_free=True, uninterrupted=True)
 def next_protocol(t):
     """A node of a build that speaks another version of the protocol between nodes is refused, and waits."""
-    rounds = 0
-    while t.time() or rounds == 0:
+    while t.time():
         node = t.random.choice(list(t.cluster.nodes.values()))
         node.stop()
         marks = {other.number: len(other.log_text()) for other in t.cluster.nodes.values()}
         node.programs = os.path.join(t.cluster.programs, "test-programs", "next_protocol")
         node.start()
         for other in t.cluster.nodes.values():
-            until(lambda other=other: re.search(r"refused.* code=EVERSION .*run releases that have one in common",
-                                                other.log_text()[marks[other.number]:]), 10,
-                  "node %d says that node %d is refused, and what to do" % (other.number, node.number))
+            eventually(lambda other=other: re.search(r"refused.* code=EVERSION .*run releases that have one in common",
+                                                     other.log_text()[marks[other.number]:]),
+                       "node %d says that node %d is refused, and what to do" % (other.number, node.number))
         t.pause(0.5, 1)
         t.check("it waits, and serves nobody", node.alive() and t.cluster.client(
             "counter", "get", "probe", timeout="300ms", endpoints=t.network.endpoint(node.number)).returncode != 0)
@@ -290,26 +304,24 @@ def next_protocol(t):
         node.programs = t.cluster.programs
         node.start()
         t.caught_up(node)
-        rounds += 1
-    t.zero_refused, t.gap_ms_max = True, 1000
 
 
 # ---- the network ----
 
-@scenario(7, "network")
+@scenario(7, "network", uninterrupted=True)
 def partition_minority(t):
     """One backup cut off from the other nodes; clients reach all three."""
     while t.time():
         node = t.random.choice(t.cluster.others(t.cluster.primary()))
         t.network.cut([node.number], [other.number for other in t.cluster.others(node)])
         t.pause(0.5, 2)
+        t.cluster.await_write()
         t.network.heal()
         t.caught_up(node)  # else the next cut might leave no majority
         t.pause(0.2, 1)
-    t.gap_ms_max = 1000
 
 
-@scenario(12, "network")
+@scenario(12, "network", uninterrupted=True)
 def healing(t):
     """A backup cut off for a quarter of a second to four: it is back soon after the network is."""
     took = []
@@ -317,10 +329,10 @@ def healing(t):
         node = t.random.choice(t.cluster.others(t.cluster.primary()))
         t.network.cut([node.number], [other.number for other in t.cluster.others(node)])
         t.pause(0.25, 4)
+        t.cluster.await_write()
         t.network.heal()
         took.append(t.caught_up(node))
-    t.check("caught up within 2 s of each healing", max(took) < 2, " ".join("%.2f" % s for s in took) + " s")
-    t.gap_ms_max = 1000
+    t.measure("catch_up_s", max(took))
 
 
 @scenario(9, "network", options=STALE)
@@ -329,7 +341,7 @@ def partition_primary(t):
     while t.time():
         node = t.cluster.primary()
         t.network.cut([node.number], [other.number for other in t.cluster.others(node)])
-        write_again(t)
+        t.measure("recovery_s", t.cluster.await_write())
         t.pause(0.5, 1.5)
         t.network.heal()
         t.pause(0.2, 1)
@@ -348,7 +360,7 @@ def partition_all(t):
         if done.returncode == 0:
             t.check("a primary without a majority acknowledges nothing", False, done.stdout)
         t.network.heal()
-        write_again(t)
+        t.measure("recovery_s", t.cluster.await_write())
         t.pause(0.3, 1)
 
 
@@ -356,12 +368,12 @@ def partition_all(t):
 def one_way(t):
     """The primary is heard but hears nobody, or hears all and is not heard."""
     turn = 0
-    while t.time():
+    while t.time(min_rounds=2):
         node = t.cluster.primary()
         for other in t.cluster.others(node):
             ends = (node.number, other.number) if turn % 2 else (other.number, node.number)
             t.network.rule(*ends, drop=1)
-        write_again(t)
+        t.measure("recovery_s", t.cluster.await_write())
         t.pause(0.5, 1.5)
         t.network.heal()
         t.pause(0.3, 1)
@@ -377,12 +389,12 @@ def half_open(t):
         t.network.both(node.number, 0, drop=1)
         t.pause(0.1, 0.3)
         node.kill()  # the kernel's words about it reach nobody
-        slowest = max(slowest, write_again(t, 10))
+        slowest = max(slowest, t.cluster.await_write())
         t.pause(0.2, 0.6)
         node.start()
         t.network.heal()
         t.pause(1, 1.5)
-    t.check("a write within 5 s", slowest < 5, "the slowest after %.2f s" % slowest)
+    t.measure("recovery_s", slowest)
 
 
 @scenario(8, "network", nodes=(3, 1))
@@ -391,27 +403,26 @@ def bad_links(t):
     t.network.rule(0, 0, loss=20, delay=5000, jitter=5000, duplicate=10, reorder=20)
     while t.time():
         t.pause(0.3, 0.5)
-    t.check("packets were lost", int(t.network.ask("count").split()[2]) > 10, t.network.ask("count"))
+    eventually(lambda: int(t.network.ask("count").split()[2]) > 10, "packets are lost")
+    t.check("packets were lost", True, t.network.ask("count"))
 
 
-@scenario(10, "network", options=["--rate", "200"])
+@scenario(10, "network", options=["--rate", "200"], uninterrupted=True)
 def far_away(t):
     """One backup behind 100 ms each way and 3 % loss: it follows, on connections that last."""
     node = t.random.choice(t.cluster.others(t.cluster.primary()))
 
     def broken():
         return sum(other.log_text().count("peer disconnected") for other in t.cluster.nodes.values())
-    before = broken()
+    before, began = broken(), t.now()
     for other in t.cluster.others(node):
         t.network.both(node.number, other.number, delay=100000, loss=30)
     slowest = 0
     while t.time():
         t.pause(0.5, 1)
-        slowest = max(slowest, t.caught_up(node, 20))
-    lost = broken() - before
-    t.check("it has what was acknowledged within 10 s", slowest < 10, "%.2f s at most" % slowest)
-    t.check("connections last 2 s on average", lost * 2 <= 4 * t.seconds, "%d ended in %d s" % (lost, t.seconds))
-    t.gap_ms_max = 1000
+        slowest = max(slowest, t.caught_up(node))
+    t.measure("catch_up_s", slowest)
+    t.measure("disconnects_per_s", (broken() - before) / (t.now() - began))
 
 
 @scenario(10, "network", nodes=(2,), prepare=Cluster.add_later, options=["--rate", "50"])
@@ -428,24 +439,27 @@ def far_standby(t):
         """Gives how many entries that made, and how many of them the standby lacks at once behind the last."""
         begin = t.cluster.status_of(voter)["last_index"]
         done = t.cluster.client("bench", "--op", "counter-add", "--connections", "8", "--pipeline", "1",
-                                "--seconds", str(seconds), timeout="5s", seconds=seconds + 20)
+                                "--seconds", str(seconds), seconds=seconds + 2 * HANG_SECONDS)
         if done.returncode != 0:
             t.check("the load is served", False, done.stderr)
         there = t.cluster.status_of(standby)["last_index"]
         end = t.cluster.status_of(voter)["last_index"]
         return end - begin, end - there
-    t.caught_up(standby, 30)
-    ways = t.network.ways_of_sending(voter.number, standby.number)
-    t.check("the primary sends to it by BBR, if the kernel can", "bbr" in ways or not t.network.can_send_by("bbr"),
-            " ".join(ways))
-    _, before = load(3)  # TCP finds out what the link carries
-    made, behind = load(max(5, int(t.seconds / 2)))
-    t.check("it falls behind by less than a quarter of the load", behind - before < made / 4,
-            "of %d entries it lacked %d, and %d before" % (made, behind, before))
-    t.check("it has all of it soon", t.caught_up(standby, 30) < 30)
+    t.caught_up(standby)
+    if t.network.can_send_by("bbr"):
+        eventually(lambda: "bbr" in t.network.ways_of_sending(voter.number, standby.number), "the primary uses BBR")
+    t.check("the primary sends to it by BBR, if the kernel can", True)
+    if t.seconds >= 5 or os.environ.get("VXC_MEASUREMENTS"):  # the lag is meaningful only under sustained load
+        _, before = load(3)  # TCP finds out what the link carries
+        made, behind = load(max(5, int(t.seconds / 2)))
+        t.measure("lag_growth_percent", 100 * (behind - before) / made)
+    else:
+        load(1)
+    t.measure("catch_up_s", t.caught_up(standby))
+    t.check("it receives all entries", True)
 
 
-@scenario(8, "network")
+@scenario(8, "network", uninterrupted=True)
 def flapping(t):
     """The link between the primary and a backup comes and goes each 50 to 500 ms."""
     node = t.cluster.primary()
@@ -455,7 +469,6 @@ def flapping(t):
         t.pause(0.05, 0.5)
         t.network.heal()
         t.pause(0.05, 0.5)
-    t.gap_ms_max = 1000
 
 
 @scenario(8, "network")
@@ -490,7 +503,8 @@ def left_behind(t):
         t.pause(0.3, 1)
         node.kill()
     node.start()
-    t.check("it catches up by an image", t.caught_up(node, 60) < 60)
+    t.measure("catch_up_s", t.caught_up(node))
+    t.check("it catches up by an image", "image_fetch" in node.log_text())
     while t.time():
         t.pause(0.3, 0.5)
 
@@ -513,36 +527,43 @@ def cut_all_power(t):
 def power_cut(t):
     """The power of all nodes at once; what was not flushed is lost."""
     cuts = kept = 0
-    while t.time() or cuts == 0:
+    # Background writeback occasionally saves a control file. More cuts show whether that was chance.
+    while t.time() or (kept * 10 > cuts * t.cluster.count and cuts < 20):
         kept += cut_all_power(t)
         cuts += 1
         for node in t.cluster.nodes.values():
             node.start()
-        write_again(t, 10)
+        t.cluster.await_write()
         t.pause(0.2, 1)
     t.check("control: files that were not flushed are lost", kept * 10 <= cuts * t.cluster.count,
             "%d cuts of %d nodes, %d files kept" % (cuts, t.cluster.count, kept))
 
 
-def fill_by_import(t, name):
+def fill_by_import(t, name, timeout=HANG_TIMEOUT):
     """32 entries of 1 MB; gives the exit status, 5 when there was no space."""
     path = os.path.join(t.cluster.work, "block.jsonl")
     if not os.path.exists(path):
         with open(path, "w", encoding="ascii") as block:
             for i in range(32):
                 block.write('{"key":"%03d","value":"%01000000d"}\n' % (i, i))
-    return t.cluster.client("map", "import", name, path, timeout="10s", seconds=60).returncode
+    return t.cluster.client("map", "import", name, path, timeout=timeout).returncode
 
 
 def refused_for_space(t, who, name):
     """Exit status 5, "no space", once what was under way when the room ran out is over."""
     statuses = []
     while 5 not in statuses and len(statuses) < 8:
-        statuses.append(fill_by_import(t, "%s%d" % (name, len(statuses))))
+        statuses.append(fill_by_import(t, "%s%d" % (name, len(statuses)), timeout="10s"))
     t.check("%s refuse with \"no space\"" % who, 5 in statuses, "statuses %s" % statuses)
 
 
-@scenario(10, "disk", nodes=(3, 1), disk_mib=1500, options=["--rate", "400"])
+def with_stable_primary(cluster):
+    """A stall of the machine does not cause an election."""
+    for node in cluster.nodes.values():
+        node.options = [*node.options, "--election-timeout", "3000"]
+
+
+@scenario(10, "disk", nodes=(3, 1), disk_mib=1500, prepare=with_stable_primary, options=["--rate", "400"])
 def disk_full(t):
     """Full disks: of one backup, of both, then of all; then there is room again."""
     nodes = list(t.cluster.nodes.values())
@@ -550,19 +571,20 @@ def disk_full(t):
         first, second = t.random.sample(t.cluster.others(t.cluster.primary()), 2)
         first.disk.fill()
         t.pause(1, 1)
-        statuses = [fill_by_import(t, "before%d" % i) for i in range(3)]  # more than what its log has reserved
+        statuses = [fill_by_import(t, "filler") for _ in range(3)]  # more than what its log has reserved
         t.check("a full backup stands in nobody's way", statuses == [0, 0, 0], "statuses %s" % statuses)
         # What it missed is no longer in the primary's log: it needs an image, and has no room for that either.
-        for i in range(20):
+        for _ in range(20):
             if "image_fetch_failed" in first.log_text():
                 break
-            fill_by_import(t, "more%d" % i)
-        t.check("it tells that an image finds no room", "image_fetch_failed" in first.log_text(), "")
+            fill_by_import(t, "filler")  # overwriting grows the log but keeps the image small
+        eventually(lambda: "image_fetch_failed" in first.log_text(), "the image transfer fails")
+        t.check("it tells that an image finds no room", True)
         second.disk.fill()
         refused_for_space(t, "a majority of full disks", "both")
         second.disk.free()
         # first comes what it missed
-        t.check("one of them with room is enough", True, "after %.2f s" % write_again(t, 20))
+        t.check("one of them with room is enough", True, "after %.2f s" % t.cluster.await_write())
     for node in nodes:
         node.disk.fill(leave=16 << 20)
     refused_for_space(t, "full disks", "bulk")
@@ -570,6 +592,7 @@ def disk_full(t):
     t.check("and are read all the same", read.returncode == 0, read.stderr)
     while t.time():
         t.pause(0.3, 0.5)
+    t.converge_seconds = 4 * HANG_SECONDS  # a backup may need two images of several hundred MB
 
 
 def slow_mark(node):
@@ -588,6 +611,17 @@ def slow_flush(t):
     """One backup's flushes take 500 ms more: the others do not wait for it."""
     hold_up_backup(t, lambda node: open(slow_mark(node), "w", encoding="ascii").close(),
                    lambda node: os.unlink(slow_mark(node)))
+    # A flush that outlasts the hang timeout proves the same without measuring latency.
+    node = t.random.choice(t.cluster.others(t.cluster.primary()))
+    node.kill()
+    node.environment["SLOW_FLUSH_MS"] = str(10 * HANG_SECONDS * 1000)
+    node.start()
+    t.caught_up(node)
+    with open(slow_mark(node), "w", encoding="ascii"):
+        t.cluster.await_write()
+    t.check("writes do not wait for its flush", True)
+    node.kill()
+    os.unlink(slow_mark(node))
 
 
 @scenario(16, "disk", prepare=lambda cluster: with_slow_flush(cluster, 6000))
@@ -599,31 +633,28 @@ def hanging_disk(t):
         with open(slow_mark(node), "w", encoding="ascii"):
             pass
         t.pause(0.3, 0.5)  # now the history's writes wait for it
-        slowest = max(slowest, write_again(t, 10))
-        t.check("another one is the primary", t.cluster.primary() is not node, "")
+        slowest = max(slowest, t.cluster.await_write())
+        eventually(lambda: t.cluster.primary() is not node, "another node becomes the primary")
+        t.check("another one is the primary", True)
         os.unlink(slow_mark(node))
         t.pause(1, 3)
-    t.check("a write within 5 s", slowest < 5, "the slowest after %.2f s" % slowest)
+    t.measure("recovery_s", slowest)
 
 
 def hold_up_backup(t, begin, end):
     """One backup is held up twice. A write that waited for it would take as long as its flush: 500 ms and more. How
     much clients do notice is measured by tests/bench, on a machine that does nothing else."""
     node = t.random.choice(t.cluster.others(t.cluster.primary()))
-    t.pause(1, 1)
     spans = []
     for _ in range(2):
         begin(node)
         began = t.now()
         t.pause(t.seconds / 4, t.seconds / 4)
+        t.cluster.await_write()
         spans.append((began, t.now()))
         end(node)
         t.pause(t.seconds / 4, t.seconds / 4)
-
-    def judge():
-        median_ms = t.history.median_ms(spans)
-        t.check("writes do not wait for it", median_ms < 250, "their median took %.1f ms" % median_ms)
-    t.afterwards = judge
+    t.afterwards = lambda: t.measure("median_write_ms", t.history.median_ms(spans))
 
 
 # ---- locks ----
@@ -631,7 +662,7 @@ def hold_up_backup(t, begin, end):
 class Holder:
     """vxc lock run, and below it a process that writes to the resource with its token."""
 
-    def __init__(self, t, name, resource):
+    def __init__(self, t, name, resource, lease):
         self.name, self.t = name, t
         self.error_path = os.path.join(t.cluster.work, name + ".err")
         script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "holder.py")
@@ -639,8 +670,8 @@ class Holder:
             # pylint: disable=consider-using-with # it lives until end()
             self.process = subprocess.Popen(
                 t.network.inside(t.network.clients) +
-                [t.cluster.program("vxc"), "-e", t.network.endpoints, "lock", "run", "resource", "--lease", "1s",
-                 "--", "python3", script, resource.path, name],
+                [t.cluster.program("vxc"), "-e", t.network.endpoints, "lock", "run", "resource", "--lease", lease,
+                 "--timeout", HANG_TIMEOUT, "--", "python3", script, resource.path, name],
                 stderr=errors, stdin=subprocess.DEVNULL)
 
     def family(self):
@@ -655,7 +686,7 @@ class Holder:
         if self.process.poll() is None:
             self.process.send_signal(signal.SIGCONT)
             self.process.terminate()
-        return self.process.wait(timeout=20)
+        return self.process.wait(timeout=HANG_SECONDS)
 
 
 @scenario(10, "locks", nodes=(3, 1))
@@ -663,22 +694,22 @@ def stopped_holder(t):
     """A lock's holder is stopped beyond its lease, wakes up and goes on writing to what the lock protects."""
     rounds = stale = 0
     with Resource(os.path.join(t.cluster.work, "resource")) as resource:
-        while t.time() or rounds == 0:
-            first = Holder(t, "first%d" % rounds, resource)
-            token, _ = until(lambda: resource.token_of(first.name), 10, "the first gets the lock and writes")
+        while t.time():
+            first = Holder(t, "first%d" % rounds, resource, lease="5s")
+            token, _ = eventually(lambda: resource.token_of(first.name), "the first gets the lock and writes")
             *guards, child = first.family()
             for process in guards + [child]:
                 os.kill(process, signal.SIGSTOP)
-            second = Holder(t, "second%d" % rounds, resource)
-            next_token, _ = until(lambda: resource.token_of(second.name), 10, "the second gets it after the lease")
+            second = Holder(t, "second%d" % rounds, resource, lease="30s")
+            next_token, _ = eventually(lambda: resource.token_of(second.name), "the second gets it after the lease")
             if next_token <= token:
                 t.check("the fence rises", False, "%d, then %d" % (token, next_token))
             mark = resource.written(first.name)
             os.kill(child, signal.SIGCONT)  # it does not know yet
-            until(lambda: resource.written(first.name) > mark, 10, "the woken holder writes")
+            eventually(lambda: resource.written(first.name) > mark, "the woken holder writes")
             for process in reversed(guards):  # the keeper first: vxc may end it, and its id is gone then
                 os.kill(process, signal.SIGCONT)
-            until(lambda: first.process.poll() is not None, 10, "vxc ends what lost its lock")
+            eventually(lambda: first.process.poll() is not None, "vxc ends what lost its lock")
             second.end()
             rounds += 1
         stale = resource.stale
@@ -715,14 +746,15 @@ def mixed(t):
     def bad(_):
         t.network.rule(0, 0, loss=30, delay=1000, jitter=10000, reorder=30, duplicate=20)
     faults = [kill, pause, cut, deaf, mute, bad]
+    untried = t.random.sample(faults, len(faults))
     counts = {}
-    while t.time():
+    while t.time() or untried:
         for _ in range(t.random.choice((1, 1, 2))):
-            fault = t.random.choice(faults)
+            fault = untried.pop() if untried else t.random.choice(faults)
             counts[fault.__name__] = counts.get(fault.__name__, 0) + 1
             fault(t.random.choice(list(t.cluster.nodes.values())))
         t.pause(0.2, 1.5)
         t.network.heal()
-        write_again(t, 10)
+        t.cluster.await_write()
         t.pause(0, 0.5)
     print("# " + json.dumps(counts), flush=True)

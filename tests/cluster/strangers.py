@@ -1,5 +1,5 @@
-"""strangers.py FOLDER HOST:PORT RATE SECONDS: says the hello of TLS so many times a second, each on a connection of
-its own that is left soon after, without an answer. Prints how many it were."""
+"""strangers.py FOLDER HOST:PORT RATE: says the hello of TLS so many times a second, each on a connection of
+its own that is left soon after, without an answer. Runs until its standard input is closed, then prints the count."""
 import os
 import select
 import socket
@@ -13,12 +13,17 @@ STAY_S = 0.05  # so long a stranger waits for an answer
 
 
 def main():
-    folder, endpoint, rate, seconds = sys.argv[1], sys.argv[2], int(sys.argv[3]), float(sys.argv[4])
+    folder, endpoint, rate = sys.argv[1], sys.argv[2], int(sys.argv[3])
     host, port = endpoint.rsplit(":", 1)
     hello, began, count, there = client_hello(folder), time.monotonic(), 0, []
     poll = select.epoll()
-    while (now := time.monotonic()) < began + seconds:
-        while count < (now - began) * rate:
+    due = began
+    print("started", flush=True)
+    while not select.select([sys.stdin], [], [], 0)[0]:
+        now = time.monotonic()
+        due = max(due, now - STAY_S)  # making up for a long stall would exhaust the file descriptors
+        while due < now:
+            due += 1 / rate
             one = socket.socket()
             one.setblocking(False)
             one.connect_ex((host, int(port)))
@@ -33,7 +38,7 @@ def main():
                 pass  # it was cut already
         while there and there[0][0] < now - STAY_S:
             there.pop(0)[1].close()
-    print("%d hellos in %g s" % (count, seconds))
+    print("%d hellos in %.1f s" % (count, time.monotonic() - began))
 
 
 main()

@@ -19,6 +19,7 @@
  *   set FROM TO RULE=N…   FROM and TO are numbers of namespaces, 0 for all    → ok
  *   reset                 every link is perfect again                          → ok
  *   count                 → packets CARRIED LOST
+ *   progress              → packets RECEIVED QUEUED
  * Chance comes from SEED alone. Prints "ready" when the devices are there; ends at SIGTERM.
  */
 #include <arpa/inet.h>
@@ -76,7 +77,7 @@ static struct {
     size_t waiting_count;
     uint64_t numbers;
     uint64_t random;
-    uint64_t carried, lost;
+    uint64_t received, carried, lost;
 } net;
 
 static volatile sig_atomic_t ending;
@@ -224,6 +225,7 @@ static void take_packet(int from, const uint8_t *data, size_t size)
         data[19] < 1 || data[19] > net.ports_count) {
         return;
     }
+    net.received++;
     to = data[19] - 1;
     link = &net.links[from][to];
     due_ns = passage(link, size, now);
@@ -336,6 +338,10 @@ static void obey(char *line, char answer[64])
     } else if (strcmp(line, "count") == 0) {
         (void)snprintf(answer, 64, "packets %llu %llu\n", (unsigned long long)net.carried,
                        (unsigned long long)net.lost);
+        return;
+    } else if (strcmp(line, "progress") == 0) {
+        (void)snprintf(answer, 64, "packets %llu %zu\n", (unsigned long long)net.received,
+                       net.waiting_count);
         return;
     } else {
         good = false;

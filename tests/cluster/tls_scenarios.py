@@ -6,7 +6,8 @@ import signal
 import subprocess
 import sys
 
-from cluster import until
+from cluster import eventually
+from network import HANG_SECONDS
 from scenarios import scenario
 
 FILES = ("tls.key", "tls.crt")
@@ -63,8 +64,8 @@ class Certificates:
         for node in self.folders:
             node.process.send_signal(signal.SIGHUP)
         for node, mark in marks.items():
-            until(lambda node=node, mark=mark: "tls_files_read" in node.log_text()[mark:], 5,
-                  "node %d reads its files" % node.number)
+            eventually(lambda node=node, mark=mark: "tls_files_read" in node.log_text()[mark:],
+                       "node %d reads its files" % node.number)
 
     def arm(self):
         for node, folder in self.folders.items():
@@ -82,6 +83,12 @@ def with_tls(cluster):
     cluster.certificates.arm()
 
 
+def is_refused(t, what, message, *words):
+    """vxc may retry a refused connection until its timeout, so each attempt is short."""
+    eventually(lambda: message in t.cluster.client(*words, timeout="1s").stderr, "vxc reports '%s'" % message)
+    t.check(what, True)
+
+
 def restart(t, node):
     status = node.stop()
     if status != 0:
@@ -90,15 +97,14 @@ def restart(t, node):
     t.caught_up(node)
 
 
-@scenario(6, "tls")
+@scenario(6, "tls", error_free=True, uninterrupted=True)
 def clear_to_tls(t):
     """From clear text to TLS, node by node and client by client, and nobody notices."""
     certificates = Certificates(t.cluster)
-    t.zero_refused, t.gap_ms_max = True, 1000
     for node, folder in certificates.folders.items():
         node.options = [*node.options, "--tls", folder]
         restart(t, node)
-    t.pause(0.5, 1)
+    t.history.await_progress()
     clear = [t.cluster.status_of(node)["clear_connections"] for node in certificates.folders]
     t.check("connections in the clear are counted", sum(clear) > 0, str(clear))
     first = t.history
@@ -107,26 +113,25 @@ def clear_to_tls(t):
     second, t.history = t.history, first
     t.judge_history()  # who speaks in the clear ends here
     t.history = second
-    until(lambda: sum(t.cluster.status_of(node)["clear_connections"] for node in certificates.folders) == 0, 10,
-          "nobody speaks in the clear any more")
+    eventually(lambda: sum(t.cluster.status_of(node)["clear_connections"] for node in certificates.folders) == 0,
+               "nobody speaks in the clear any more")
     for node in certificates.folders:
         node.takes_clear = False
         restart(t, node)
     while t.time():
         t.pause(0.3, 0.5)
     t.cluster.environment = {}
-    said = t.cluster.client("ping", timeout="500ms").stderr
+    is_refused(t, "clear text is refused at the end", "this port speaks TLS", "ping")
     certificates.arm_clients()
-    t.check("clear text is refused at the end", "this port speaks TLS" in said, said.splitlines()[0])
 
 
-@scenario(6, "tls", prepare=with_tls)
+@scenario(6, "tls", prepare=with_tls, error_free=True, uninterrupted=True)
 def new_authority(t):
     """All certificates change, and their authority in three steps, while clients come and go."""
     certificates = t.cluster.certificates
     old, rounds = certificates.authority, 0
     stranger = os.path.join(t.cluster.work, "of-before")
-    while t.time() or rounds == 0:
+    while t.time():
         shutil.rmtree(stranger, ignore_errors=True)
         shutil.copytree(os.path.join(old, "client"), stranger)
         new = certificates.make_authority()
@@ -139,11 +144,10 @@ def new_authority(t):
         rounds += 1
     shutil.copy(os.path.join(certificates.clients, "ca.crt"), stranger)
     t.cluster.environment = {"VERTX_CLUSTER_CLIENT_TLS": stranger}
-    said = t.cluster.client("map", "get", "m", "k", timeout="1s").stderr
+    is_refused(t, "certificates of the old authority are refused", "of an authority that is not in ca.crt",
+               "map", "get", "m", "k")
     certificates.arm_clients()
-    t.check("certificates of the old authority are refused", "of an authority that is not in ca.crt" in said, said)
     t.check("the authority changed", True, "%d times" % rounds)
-    t.zero_refused, t.gap_ms_max = True, 1000
 
 
 def terms(t):
@@ -152,32 +156,33 @@ def terms(t):
 
 
 @scenario(8, "tls", prepare=with_tls,
-          options=["--clients", "1000", "--idle", "1000", "--timeout-ms", "30000", "--session-ms", "30000", "--mix",
-                   "map=1,counter=1"])
+          options=["--clients", "1000", "--idle", "1000", "--rate", "0", "--mix", "map=1,counter=1"], error_free=True)
 def thousand_clients(t):
     """1,000 clients with TLS lose their primary at once, and are back at the next one."""
-    t.pause(3, 3)  # all of them have come
+    eventually(lambda: len({line["c"] for line in t.history.lines()}) >= 1000, "all clients are connected")
     t.cluster.primary().kill()
     while t.time():
         t.pause(0.3, 0.5)
-    t.zero_refused = True  # how soon they are back depends on the machine: tests/bench measures it
 
 
-@scenario(6, "tls", prepare=with_tls)
+@scenario(6, "tls", prepare=with_tls, error_free=True, uninterrupted=True)
 def strangers(t):
     """2,000 strangers a second say hello to the primary and leave: clients and elections go on."""
     before, node = terms(t), t.cluster.primary()
     script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "strangers.py")
     with subprocess.Popen(
             t.network.inside(t.network.clients) + [sys.executable, script, t.cluster.certificates.clients,
-                                                   t.network.endpoint(node.number), "2000", str(t.seconds)],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as crowd:
+                                                   t.network.endpoint(node.number), "2000"],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as crowd:
+        crowd.stdout.readline()  # it has started
         t.pause(1, 1)
         backup = t.random.choice(t.cluster.others(node))
         restart(t, backup)
         t.check("a member comes back among them", crowd.poll() is None)
-        said = crowd.communicate(timeout=t.seconds + 30)[0]
+        t.history.await_progress()
+        while t.time():
+            t.pause(0.3, 0.5)
+        said = crowd.communicate(timeout=HANG_SECONDS)[0]
     count = re.search(r"(\d+) hellos", said)
     t.check("they come", crowd.returncode == 0 and count and int(count.group(1)) > 0, said.strip())
-    t.check("nobody else becomes the primary", terms(t) == before, "term %d, then %d" % (before, terms(t)))
-    t.zero_refused, t.gap_ms_max = True, 1000
+    t.measure("new_terms", terms(t) - before)

@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 enum { CLIENTS_MAX = 1024, EXIT_USAGE = 2 };
 
@@ -43,7 +42,7 @@ static void usage(FILE *to)
         "  --keys N           keys of each kind that are in use at a time (20)\n"
         "  --rate N           operations per second of all clients together; 0 = no limit (0)\n"
         "  --mix KIND=N,...   shares of map, counter, set, log and lock (40, 20, 20, 10, 10)\n"
-        "  --seed N           of what the clients choose\n"
+        "  --seed N           of what the clients choose (VXC_TEST_SEED, or 1)\n"
         "  --session-ms N     lease of the sessions (5000)\n"
         "  --timeout-ms N     deadline of an operation (2000)\n"
         "  --impatient N      so many of the clients wait a tenth of that and then go to another\n"
@@ -121,11 +120,15 @@ static const char *read_options(int argc, char **argv)
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
     };
+    const char *seed = getenv("VXC_TEST_SEED");
     const char *out = NULL;
     int option;
 
     keys.slots_count = 20;
-    settings.seed = (uint64_t)now_ns() ^ (uint64_t)getpid() << 40;
+    settings.seed = 1;
+    if (seed != NULL && *seed != '\0') {
+        settings.seed = (uint64_t)number_of("VXC_TEST_SEED", seed, 0, 1e15);
+    }
     while ((option = getopt_long(argc, argv, "e:o:h", options, NULL)) != -1) {
         switch (option) {
         case 'e':

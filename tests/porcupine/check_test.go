@@ -227,7 +227,7 @@ func TestHistories(t *testing.T) {
 	for _, h := range histories {
 		t.Run(h.name, func(t *testing.T) {
 			html := filepath.Join(t.TempDir(), "violation.html")
-			violations := check(told(t, h.story), 10*time.Second, html)
+			violations := check(told(t, h.story), time.Minute, html)
 			all := strings.Join(violations, "\n")
 			if h.wrong == "" && all != "" {
 				t.Fatalf("a good history is called wrong:\n%s", all)
@@ -255,7 +255,7 @@ func TestLinesThatAreNoRecord(t *testing.T) {
 
 func TestAnOperationThatNoModelKnows(t *testing.T) {
 	records := told(t, "1 2 0 map_shuffle k ok")
-	if len(check(records, time.Second, filepath.Join(t.TempDir(), "x.html"))) == 0 {
+	if len(check(records, time.Minute, filepath.Join(t.TempDir(), "x.html"))) == 0 {
 		t.Error("it was called linearizable")
 	}
 }

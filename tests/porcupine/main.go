@@ -16,7 +16,7 @@ import (
 
 func main() {
 	html := flag.String("html", "violation.html", "where to draw the first key that cannot be explained")
-	timeout := flag.Duration("timeout", 60*time.Second, "longest search for one key's order")
+	timeout := flag.Duration("timeout", 5*time.Minute, "longest search for one key's order")
 	flag.Parse()
 	if flag.NArg() == 0 {
 		fmt.Fprintln(os.Stderr, "usage: check-history [-html FILE] [-timeout DURATION] HISTORY...")
