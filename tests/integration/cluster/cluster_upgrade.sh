@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
 # timeout: 500
-# Three nodes: from an older build to this one and back, node by node (builds the older one first, once); a
-# build of another protocol between nodes is refused.
-# CLUSTER_SECONDS (default 5) for each scenario; docs/reliability.md tells what they do and check.
-exec "$(dirname "$0")/../../cluster/run" --group upgrade --seconds "${CLUSTER_SECONDS:-5}"
+# For each release in tests/lib/releases.txt: its data directories and snapshots open in this build, and three
+# nodes are upgraded and downgraded one by one. A build with an incompatible peer protocol is refused.
+# CLUSTER_SECONDS (default 2) for each scenario; docs/reliability.md tells what they do and check.
+status=0
+"$(dirname "$0")/../../cluster/release_data.sh" || status=1
+"$(dirname "$0")/../../cluster/run" --group upgrade --seconds "${CLUSTER_SECONDS:-2}" || status=1
+exit "$status"
