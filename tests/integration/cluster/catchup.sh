@@ -10,6 +10,8 @@
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
 megabytes=${CATCHUP_MB:-200}
 leave_behind() {
@@ -38,29 +40,36 @@ vxc map put m k v || give_up "a write"
 
 # ---- too far behind ----
 
-last=$(member_value "$backup" last_index)
-member_kill "$backup"
-leave_behind || give_up "writes without one backup" "$(tail -n 3 "$work/bench.log")"
 is_cut() {
     [ "$(member_value "$primary" log_first_index)" -gt $((last + 1)) ]
 }
-check 'the log no longer has what it lacks' wait_until 30 is_cut
-writer_begin
-member_start "$backup"
-check 'a backup that is far behind is sent an image' \
-    wait_until 30 member_said image_fetch_begun "$backup"
 arrived() {
     stat -c %s "$work/$backup/incoming/image.part" 2>/dev/null || echo 0
 }
 has_some() {
-    [ "$(arrived)" -gt 4000000 ]
+    [ "$(arrived)" -gt 4000000 ] || member_said image_fetched "$backup"
 }
-check 'some of it arrives' wait_until 30 has_some
-member_kill "$backup"
-had=$(arrived) # a write that was under way has ended
-equal 'not all of it' 0 "$(grep -c image_fetched "$work/$backup.log")"
+# If this script stalls, the transfer completes before the kill, and the backup is left behind again.
+for attempt in 1 2 3 4 5; do
+    last=$(vxc -e "127.0.0.1:${member_ports[backup]}" status -o json | jq .last_index)
+    member_kill "$backup"
+    leave_behind || give_up "writes without one backup" "$(tail -n 3 "$work/bench.log")"
+    check 'the log no longer has what it lacks' eventually is_cut
+    writer_begin
+    member_start "$backup"
+    check 'a backup that is far behind is sent an image' eventually member_said image_fetch_begun "$backup"
+    check 'some of it arrives' eventually has_some
+    member_kill "$backup"
+    had=$(arrived) # a write that was under way has ended
+    if [ "$had" -gt 0 ] && ! member_said image_fetched "$backup"; then break; fi
+    [ "$attempt" -lt 5 ] || give_up 'the transfer is interrupted'
+    writer_end
+    member_start "$backup"
+    eventually members_agree || give_up 'the backup catches up'
+done
+ok 'not all of it'
 member_start "$backup"
-check 'killed in the middle, it goes on where it was' wait_until 30 member_said image_fetch_resumed "$backup"
+check 'killed in the middle, it goes on where it was' eventually member_said image_fetch_resumed "$backup"
 # One part may have been half written.
 goes_on_with_all() {
     local at
@@ -72,11 +81,11 @@ check 'and installs the image' wait_until 90 member_said image_installed "$backu
 check 'the writer was served all the time' kill -0 "$writer"
 writer_end
 members_are_alike 'after the image'
-check 'nothing of the image is left with the backup' wait_until 10 is_gone "$work/$backup/incoming"
-check 'nor with the primary' wait_until 10 is_empty "$work/$primary/outgoing"
+check 'nothing of the image is left with the backup' eventually is_gone "$work/$backup/incoming"
+check 'nor with the primary' eventually is_empty "$work/$primary/outgoing"
 member_kill "$backup"
 member_start "$backup"
-check 'started again it needs no image' wait_until 60 members_agree
+check 'started again it needs no image' eventually members_agree
 if member_said image_ "$backup"; then not_ok 'and asks for none'; else ok 'and asks for none'; fi
 
 # ---- a new member ----
@@ -87,10 +96,10 @@ at_exit "kill $! 2>/dev/null"
 is_added() {
     vxc member list -o json 2>/dev/null | grep -q '"id": *4'
 }
-check 'a new member is added' wait_until 20 is_added
+check 'a new member is added' eventually is_added
 member_start 4 --join "${VERTX_CLUSTER_ENDPOINTS//,*/}"
-check 'an empty node gets an image' wait_until 60 member_said image_installed 4
-check 'and becomes a voter' wait_until 60 grep -q 'caught up and is a voter' "$work/add.log"
+check 'an empty node gets an image' eventually member_said image_installed 4
+check 'and becomes a voter' eventually grep -q 'caught up and is a voter' "$work/add.log"
 members_are_alike 'a new member'
 check 'and is removed again' vxc member remove 4 --yes
 member_kill 4
@@ -100,8 +109,8 @@ unset 'member_pids[4]'
 
 repaired() {
     local what=$1 number=$2
-    check "$what: it says so" member_said state_damaged "$backup"
-    check "$what: it gets another one" wait_until 60 member_said state_repaired "$backup"
+    check "$what: it says so" eventually member_said state_damaged "$backup"
+    check "$what: it gets another one" eventually member_said state_repaired "$backup"
     check "$what: the damaged one is kept" test -d "$work/$backup/state.damaged-$number"
     members_are_alike "$what"
 }
@@ -121,14 +130,14 @@ damage_state "$backup"
 writer_begin
 member_start "$backup"
 check 'damaged while writes go on: it gets another one' \
-    wait_until 60 member_said state_repaired "$backup"
+    eventually member_said state_repaired "$backup"
 writer_end
 members_are_alike 'damaged while writes go on'
 
 member_kill "$backup"
 rm -rf "$work/$backup/state"
 member_start "$backup"
-check 'a missing state: it gets another one' wait_until 60 member_said state_repaired "$backup"
+check 'a missing state: it gets another one' eventually member_said state_repaired "$backup"
 members_are_alike 'a missing state'
 
 # Without anybody who could help it waits. One peer is enough, which need not be primary, and cannot
@@ -139,9 +148,9 @@ for id in 1 2 3; do
 done
 damage_state "$backup"
 member_start "$backup"
-equal 'alone with a damaged state a member waits' repairing "$(member_value "$backup" role)"
+check 'alone with a damaged state a member waits' eventually member_reports "$backup" role repairing
 member_start "${others[0]}"
-check 'a peer that is no primary helps it' wait_until 60 member_said state_repaired "$backup"
+check 'a peer that is no primary helps it' eventually member_said state_repaired "$backup"
 check 'then the two are a majority' members_elect
 member_start "${others[1]}"
 members_are_alike 'after all were down'

@@ -6,21 +6,23 @@
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
 put() {
-    vxc --timeout 10s map put m "$1" "$2"
+    eventually vxc map put m "$1" "$2"
 }
 
 # ---- election and replication ----
 
-openssl rand -hex 32 >"$work/secret"
+echo 'a secret for this test only' >"$work/secret"
 chmod 600 "$work/secret"
 options=(--secret-file "$work/secret")
 members_begin 3 "${options[@]}"
 ok 'three nodes elect a primary'
 check 'a write is taken' put first 1
 equal 'and read' 1 "$(vxc map get m first)"
-check 'every node applies it' wait_until 10 members_agree
+check 'every node applies it' eventually members_agree
 
 # ---- the primary's end ----
 
@@ -33,7 +35,7 @@ for round in 1 2; do
     members_elect || give_up 'another primary'
     equal "round $round: what was acknowledged before is there" 1 "$(vxc map get m first)"
     member_start "$old" --initial-cluster "$initial" "${options[@]}"
-    check "round $round: the killed one comes back and catches up" wait_until 10 members_agree
+    check "round $round: the killed one comes back and catches up" eventually members_agree
 done
 
 old=$primary
@@ -43,7 +45,7 @@ equal 'a primary that is told to stop does' 0 "$member_status"
 check 'a write is taken by the one that took over' put handed 1
 echo "# a write again $(($(now_ms) - before)) ms after SIGTERM"
 member_start "$old" "${options[@]}" # without --initial-cluster: its data know
-check 'who stopped comes back by what its data know' wait_until 10 members_agree
+check 'who stopped comes back by what its data know' eventually members_agree
 
 # ---- disks that forgot ----
 
@@ -65,7 +67,7 @@ ends_for 'wiped disk' "$lost" 'its disk was wiped'
 rm -rf "${work:?}/$lost"
 mv "$work/kept" "$work/$lost"
 member_start "$lost" "${options[@]}"
-check 'with its own disk again it is welcome' wait_until 10 members_agree
+check 'with its own disk again it is welcome' eventually members_agree
 
 for starts in 1 2; do # since the copy was made
     member_kill "$lost"
@@ -74,7 +76,7 @@ for starts in 1 2; do # since the copy was made
     for ((i = 0; i < starts; i++)); do
         member_start "$lost" "${options[@]}"
         put "since$starts" "$i"
-        check "$starts starts since the copy: start $i" wait_until 10 members_agree
+        check "$starts starts since the copy: start $i" eventually members_agree
         member_kill "$lost"
     done
     rm -rf "$work/kept"
@@ -85,7 +87,7 @@ for starts in 1 2; do # since the copy was made
     rm -rf "${work:?}/$lost"
     mv "$work/kept" "$work/$lost"
     member_start "$lost" "${options[@]}"
-    check 'with the newest disk it is welcome' wait_until 10 members_agree
+    check 'with the newest disk it is welcome' eventually members_agree
 done
 
 # ---- strangers ----
@@ -94,8 +96,8 @@ printf 'another secret of enough bytes' >"$work/other"
 chmod 600 "$work/other"
 member_stop "$lost"
 member_start "$lost" --secret-file "$work/other"
-check 'a wrong secret is told on its side' wait_until 10 member_said 'code=ESECRET' "$lost"
-check 'and on the others' wait_until 10 member_said 'code=ESECRET' "$primary"
+check 'a wrong secret is told on its side' eventually member_said 'code=ESECRET' "$lost"
+check 'and on the others' eventually member_said 'code=ESECRET' "$primary"
 check 'which go on' put after secret
 member_stop "$lost"
 chmod 640 "$work/secret"
@@ -108,5 +110,5 @@ member_start "$lost" --initial-cluster "1=127.0.0.1:${member_ports[1]},2=127.0.0
 member_wait "$lost"
 equal 'an --initial-cluster that contradicts is refused' 2 "$member_status"
 member_start "$lost" "${options[@]}"
-check 'all is well in the end' wait_until 10 members_agree
+check 'all is well in the end' eventually members_agree
 finish

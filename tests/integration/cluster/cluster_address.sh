@@ -10,7 +10,10 @@ fi
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
+unset VERTX_CLUSTER_ELECTION_TIMEOUT # many cold starts, and no check depends on which member leads
 ip link set lo up
 echo '127.0.0.1 localhost' >"$work/hosts"
 mount --bind "$work/hosts" /etc/hosts || give_up 'names of its own'
@@ -25,7 +28,7 @@ again() {
     : >"$work/$id.log"
     vxcd --data "$work/$id" --node-id "$id" "${options[@]}" "$@" >"$work/$id.log" 2>&1 &
     member_pids[id]=$!
-    wait_until 30 member_is_settled "$id" || give_up "member $id is ready in 30 s" "$(cat "$work/$id.log")"
+    eventually member_is_settled "$id" || give_up "member $id is ready in $hang_seconds s" "$(cat "$work/$id.log")"
 }
 
 # anew COUNT [OPTION…]: another cluster than before; value v under k.
@@ -34,7 +37,7 @@ anew() {
     rm -rf "${work:?}"/[0-9]*
     member_pids=()
     members_begin "$@"
-    check 'a cluster takes writes' vxc --timeout 20s map put m k v
+    check 'a cluster takes writes' eventually vxc map put m k v
 }
 
 stop() {
@@ -50,7 +53,7 @@ places() {
 }
 
 reads() { # ID…: does one of them lead to the primary?
-    vxc --timeout 20s -e "$(places "$@")" map get m k
+    vxc -e "$(places "$@")" map get m k
 }
 
 # knows ID ADDRESS: is that where the cluster says that it is?
@@ -76,7 +79,7 @@ member_ports[1]=${member_ports[4]} member_ports[2]=${member_ports[5]}
 VERTX_CLUSTER_ENDPOINTS=$(places 1 2 3)
 equal 'two of three have moved' v "$(reads 1 2 3)"
 for id in 1 2 3; do
-    check "the cluster knows where member $id is" wait_until 10 knows "$id" "127.0.0.1:${member_ports[$id]}"
+    check "the cluster knows where member $id is" eventually knows "$id" "127.0.0.1:${member_ports[$id]}"
 done
 
 anew 3
@@ -97,14 +100,14 @@ member_ports[1]=${member_ports[5]}
 VERTX_CLUSTER_ENDPOINTS=$(places 1 2 3)
 equal 'then the other one that is up' v "$(reads 1 2)"
 again 3
-check 'the one that was down finds both' wait_until 20 members_agree
+check 'the one that was down finds both' eventually members_agree
 stop 2 3
 port=${member_ports[2]} member_ports[2]=${member_ports[3]} member_ports[3]=$port
 again 2 --port "${member_ports[2]}"
 again 3 --port "${member_ports[3]}"
-check 'two change places' wait_until 20 members_agree
-check 'which everybody learns' wait_until 10 knows 2 "127.0.0.1:${member_ports[2]}"
-check 'and no two members have one address' wait_until 10 each_has_its_own
+check 'two change places' eventually members_agree
+check 'which everybody learns' eventually knows 2 "127.0.0.1:${member_ports[2]}"
+check 'and no two members have one address' eventually each_has_its_own
 
 # ---- a list says where to look ----
 
@@ -117,7 +120,7 @@ again 2 --port "${ports[1]}"
 again 3 --port "${ports[2]}"
 again 1 --initial-cluster "$list"
 equal 'all have moved, and one has a list' v "$(reads 1 2 3)"
-check 'all of them take part' wait_until 20 members_agree
+check 'all of them take part' eventually members_agree
 
 # ---- one address, one member ----
 
@@ -146,7 +149,7 @@ for secret in '' "$work/secret"; do
     rm -r "$work/2"
     mv "$work/unmounted" "$work/2"
     again 2
-    check 'with its disk it is a member as before' wait_until 20 members_agree
+    check 'with its disk it is a member as before' eventually members_agree
 done
 
 # ---- names, and nodes that listen on all addresses ----
@@ -158,8 +161,8 @@ member_pids=()
 options=(--host 0.0.0.0 --i-accept-plaintext-on 0.0.0.0 --secret-file "$work/secret")
 VERTX_CLUSTER_ENDPOINTS=node-a:${member_ports[1]},node-b:${member_ports[2]}
 again 1 --port "${member_ports[1]}"
-check 'one on all addresses is a cluster' vxc --timeout 10s map put m k v
-vxc member add "node-b:${member_ports[2]}" --wait 30s >"$work/added" 2>&1 &
+check 'one on all addresses is a cluster' eventually vxc map put m k v
+vxc member add "node-b:${member_ports[2]}" --wait "${hang_seconds}s" >"$work/added" 2>&1 &
 adds=$!
 again 2 --port "${member_ports[2]}" --join "node-a:${member_ports[1]}"
 status=0
@@ -167,15 +170,15 @@ wait "$adds" || status=$?
 equal "and gets a second member" 0 "$status"
 stop 1 2
 for id in 1 2; do again "$id"; done
-equal 'both find each other after a restart' v "$(vxc --timeout 20s map get m k)"
+equal 'both find each other after a restart' v "$(vxc map get m k)"
 stop 1 2
 ip address add 10.7.0.1/32 dev lo
 echo '10.7.0.1 node-a node-b' >"$work/hosts"
 for id in 1 2; do again "$id"; done
-equal 'and when their names lead elsewhere' v "$(vxc --timeout 20s map get m k)"
+equal 'and when their names lead elsewhere' v "$(vxc map get m k)"
 member_stop 2
 again 2 --advertise "10.7.0.1:${member_ports[2]}"
-check 'one that is told its address says it' vxc --timeout 20s map put m k w
+check 'one that is told its address says it' eventually vxc map put m k w
 
 # ---- names that lead to other numbers, again and again ----
 
@@ -200,19 +203,19 @@ member_pids=()
 port=${member_ports[1]}
 VERTX_CLUSTER_ENDPOINTS=node-1:$port,node-2:$port,node-3:$port
 net 1 --initial-cluster "1=node-1:$port,2=node-2:$port,3=node-3:$port"
-check 'three are known by names' vxc --timeout 20s map put m k v
+check 'three are known by names' eventually vxc map put m k v
 for number in 2 3 4; do
     stop 1 2 3
     net "$number"
-    equal "all have other numbers, number $((number - 1))" v "$(vxc --timeout 30s map get m k)"
-    check 'and the names stay' wait_until 20 names_are_known
+    equal "all have other numbers, number $((number - 1))" v "$(vxc map get m k)"
+    check 'and the names stay' eventually names_are_known
 done
 
 # ---- a name server that is silent ----
 
 # Two of five members have names that nobody tells. The three others are found beside them, and when
 # their names are gone too, at their last numbers.
-printf '%s\n' 'nameserver 127.0.0.1' 'options timeout:30 attempts:3' >"$work/resolv.conf"
+printf '%s\n' 'nameserver 127.0.0.1' 'options timeout:30 attempts:5' >"$work/resolv.conf"
 echo 'hosts: files dns' >"$work/nsswitch.conf"
 for file in resolv.conf nsswitch.conf; do
     mount --bind "$work/$file" "/etc/$file" || give_up 'a name server of its own'
@@ -227,7 +230,7 @@ while True:
     server.recv(4096)' >"$work/server" &
 server=$!
 at_exit "kill $server"
-wait_until 30 test -s "$work/server" || give_up 'the silent name server is there'
+eventually test -s "$work/server" || give_up 'the silent name server is there'
 members_end
 rm -rf "${work:?}"/[0-9]*
 member_pids=()
@@ -239,13 +242,13 @@ for id in 5 4 3 2 1; do
 done
 echo '10.7.0.1 node-1 node-2 node-3' >"$work/hosts"
 for id in 1 2 3; do again "$id" --initial-cluster "$list"; done
-check 'names that nobody tells delay no other member' vxc --timeout 20s map put m k v
+check 'names that nobody tells delay no other member' eventually vxc map put m k v
 numbers_are_kept() {
     [ "$(cat "$work"/[123]/peers | grep -o '=10\.7\.0\.1:' | wc -l)" -eq 6 ]
 }
-check 'each keeps the numbers of the two others' wait_until 30 numbers_are_kept
+check 'each keeps the numbers of the two others' eventually numbers_are_kept
 stop 1 2 3
 : >"$work/hosts"
 for id in 1 2 3; do again "$id"; done
-equal 'without any name they find each other' v "$(vxc --timeout 60s map get m k)"
+equal 'without any name they find each other' v "$(vxc map get m k)"
 finish

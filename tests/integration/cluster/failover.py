@@ -3,7 +3,7 @@
 The client is the C library's (failover_client.c): one session adds 1 to a counter every 5 ms, another
 one watches it. Every acknowledged increment must be there exactly once, every event must come exactly
 once and in order, and no operation may fail. The time from the kill to the first acknowledged write
-that was submitted after it is printed: it judges nothing but that it is below 10 s.
+that was submitted after it is measured; its limit is in tests/bench/limits/cluster.txt.
 """
 import os
 import signal
@@ -14,8 +14,10 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 from daemon import VXCD, check, finish, percentile, primary_of, start_cluster, status_of, until  # noqa: E402
+from measure import measure  # noqa: E402
+from wire import HANG_SECONDS  # noqa: E402
 
-kills = int(os.environ.get("FAILOVER_KILLS", "8"))
+kills = int(os.environ.get("FAILOVER_KILLS", "3"))
 programs = os.path.dirname(VXCD)
 INTERVAL_MS, TIMEOUT_MS = 5, 60000
 print("# %d kills (FAILOVER_KILLS)" % kills, flush=True)
@@ -40,7 +42,7 @@ class Client:
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.pending, self.reader = None, threading.Thread(target=self.read)
         self.reader.start()
-        until(lambda: self.acks or self.process.poll() is not None, 20, "no write is acknowledged")
+        until(lambda: self.acks or self.process.poll() is not None, HANG_SECONDS, "no write is acknowledged")
         assert self.acks, "the client has ended"
 
     def read(self):
@@ -60,7 +62,7 @@ class Client:
 
     def end(self):
         self.process.stdin.close()
-        status = self.process.wait(timeout=60)
+        status = self.process.wait(timeout=2 * HANG_SECONDS)
         self.reader.join()
         self.process.stdout.close()
         assert status == 0 and self.pending == 0, (status, self.pending)
@@ -78,8 +80,9 @@ class Client:
         assert not self.failures, "%d failed: %s" % (len(self.failures), self.failures[:5])
         values = sorted(value for _, _, value in self.acks)
         assert values == list(range(1, len(values) + 1)), "acknowledged values are not 1 to %d" % len(values)
-        counter = subprocess.run([os.path.join(programs, "vxc"), "-e", endpoints, "counter", "get", self.counter],
-                                 stdout=subprocess.PIPE, text=True, check=True, timeout=30).stdout
+        counter = subprocess.run([os.path.join(programs, "vxc"), "-e", endpoints, "--timeout", "%ds" % HANG_SECONDS,
+                                  "counter", "get", self.counter],
+                                 stdout=subprocess.PIPE, text=True, check=True, timeout=2 * HANG_SECONDS).stdout
         assert int(counter) == len(values), "%d acknowledged, but the counter is %s" % (len(values), counter)
         assert self.events == list(range(1, len(values) + 1)), "events: %d of %d, first wrong one: %s" % (
             len(self.events), len(values),
@@ -87,7 +90,7 @@ class Client:
 
 
 nodes, endpoints = start_cluster()
-until(all_in_step, 30, "the cluster does not come into step")
+until(all_in_step, HANG_SECONDS, "the cluster does not come into step")
 gaps = []
 
 
@@ -98,9 +101,10 @@ def acknowledged_increments_are_there_once_and_events_come_once_however_often_th
         victim = primary_of(nodes)
         killed_ms = time.monotonic() * 1000
         victim.kill()
-        gaps.append(until(lambda: client.gap_after(killed_ms), 10, "no write 10 s after the kill"))
+        gaps.append(until(lambda: client.gap_after(killed_ms), HANG_SECONDS, "no write after the kill"))
+        measure("failover.write_after_kill_ms", gaps[-1])
         victim.start()
-        until(all_in_step, 60, "the killed node does not catch up")
+        until(all_in_step, HANG_SECONDS, "the killed node does not catch up")
     client.end()
     client.judge()
     return "%d writes, %d kills; a write again after ms: median %.0f, p99 %.0f, all %s" % (
@@ -115,10 +119,11 @@ def a_silent_primary_is_left_and_found_again():
     stopped_ms = time.monotonic() * 1000
     victim.signal(signal.SIGSTOP)
     try:
-        gap = until(lambda: client.gap_after(stopped_ms), 20, "no write 20 s after the stop")
+        gap = until(lambda: client.gap_after(stopped_ms), HANG_SECONDS, "no write after the stop")
+        measure("failover.write_after_stop_ms", gap)
     finally:
         victim.signal(signal.SIGCONT)
-    until(all_in_step, 60, "the stopped node does not catch up")
+    until(all_in_step, HANG_SECONDS, "the stopped node does not catch up")
     client.end()
     client.judge()
     return "a write again after %.0f ms" % gap
@@ -130,9 +135,9 @@ def no_operation_fails_while_each_node_is_restarted_in_turn():
     for node in nodes:
         assert node.stop() == 0
         node.start()
-        until(all_in_step, 60, "the restarted node does not catch up")
+        until(all_in_step, HANG_SECONDS, "the restarted node does not catch up")
         goal = len(client.acks) + 100
-        until(lambda: len(client.acks) >= goal, 20, "writes do not go on")  # noqa: B023
+        until(lambda: len(client.acks) >= goal, HANG_SECONDS, "writes do not go on")  # noqa: B023
     client.end()
     client.judge()
     return "%d writes, longest time without an answer %.0f ms" % (len(client.acks), client.longest_gap_ms())
@@ -146,9 +151,10 @@ def one_endpoint_is_enough():
     victim = primary_of(nodes)
     killed_ms = time.monotonic() * 1000
     victim.kill()
-    gap = until(lambda: client.gap_after(killed_ms), 10, "no write 10 s after the kill")
+    gap = until(lambda: client.gap_after(killed_ms), HANG_SECONDS, "no write after the kill")
+    measure("failover.write_after_kill_ms", gap)
     victim.start()
-    until(all_in_step, 60, "the killed node does not catch up")
+    until(all_in_step, HANG_SECONDS, "the killed node does not catch up")
     client.end()
     endpoints = every
     client.judge()

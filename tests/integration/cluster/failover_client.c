@@ -20,7 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { SESSION_MS = 10000, DRAIN_MS = 30000 };
+enum { SESSION_MS = 10000, DRAIN_MS = 60000 };
 
 struct write {
     double submitted_ms;

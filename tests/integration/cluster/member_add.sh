@@ -7,6 +7,8 @@ if [ "${MEMBER_ADD_INSIDE:-}" != yes ]; then
 fi
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
 ip link set lo up || give_up 'a network of its own' 'this test needs root and ip'
 for id in 1 2 3 5; do ip address add "10.0.0.$id/32" dev lo; done
@@ -22,7 +24,7 @@ at_exit 'kill -9 "${pids[@]}" 2>/dev/null; wait'
 
 vxcd --data ./vxc-data-1 --host 10.0.0.1 --i-accept-plaintext-on 10.0.0.1 --port 7400 >log1 2>&1 &
 pids[1]=$!
-check 'the first node answers' vxc --timeout 20s map put kept k v
+check 'the first node answers' vxc map put kept k v
 
 status=0
 vxc member add 127.0.0.1:7401 --no-wait >refused 2>&1 || status=$?
@@ -31,9 +33,9 @@ check 'and the message says what to name' grep -q 'on its own machine only' refu
 
 places=([2]=10.0.0.2:7400 [3]=10.0.0.3:7400 [4]=node-b:7500)
 for id in 2 3 4; do
-    vxc member add "${places[id]}" --wait 60s >"printed$id" 2>"said$id" &
+    vxc member add "${places[id]}" --wait "${hang_seconds}s" >"printed$id" 2>"said$id" &
     add=$!
-    wait_until 20 test -s "printed$id" || give_up "a command is printed for node $id" "$(cat "said$id")"
+    eventually test -s "printed$id" || give_up "a command is printed for node $id" "$(cat "said$id")"
     bash -c "exec $(cat "printed$id")" >"log$id" 2>&1 & # as somebody who copies the line
     pids[id]=$!
     status=0
@@ -45,7 +47,7 @@ check 'the command names the secret' grep -qF -- "--secret-file 'our secret'" pr
 
 kill -9 "${pids[4]}"
 table_says_silent() { vxc member list -o table | grep -qE 'node-b:7500.*silent for [0-9]+ s'; }
-check 'the table says that the lost member is silent' wait_until 20 table_says_silent
+check 'the table says that the lost member is silent' eventually table_says_silent
 check 'a script removes it' vxc member remove 4 </dev/null
 check 'three are left' test "$(vxc member list -o json | jq length)" = 3
 vxc member remove 3 </dev/null 2>said

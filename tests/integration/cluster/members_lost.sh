@@ -6,6 +6,8 @@
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
 # lose ID: with all that it had.
 lose() {
@@ -15,11 +17,11 @@ lose() {
 
 # change COMMAND…: asks until the primary is willing; a refusal names the reason.
 tries() {
-    vxc -q --yes --timeout 5s "$@" >"$work/change" 2>&1
+    vxc -q --yes "$@" >"$work/change" 2>&1
 }
 
 change() {
-    wait_until 30 tries "$@"
+    eventually tries "$@"
 }
 
 voters() {
@@ -39,7 +41,7 @@ equal 'the living are the members' "$(printf '%s\n' "$primary" "${others[@]:2}" 
 
 lose "${others[2]}"
 member_start 6 --join "$VERTX_CLUSTER_ENDPOINTS"
-check 'two of three add a new one first' vxc -q --timeout 5s member add "127.0.0.1:${member_ports[6]}" --wait 60s
+check 'two of three add a new one first' vxc -q member add "127.0.0.1:${member_ports[6]}" --wait "${hang_seconds}s"
 check 'then remove the one that is lost' change member remove "${others[2]}"
 equal 'there are three again' "$(printf '%s\n' "$primary" "${others[3]}" 6 | sort -n | xargs)" "$(voters)"
 
@@ -48,16 +50,17 @@ member_kill "$former"
 another_leads() {
     members_find_primary && [ "$primary" != "$former" ]
 }
-check 'the primary ends, and the others elect one' wait_until 20 another_leads
-check 'which takes writes' wait_until 20 vxc -q --timeout 5s map put m k second
+check 'the primary ends, and the others elect one' eventually another_leads
+check 'which takes writes' eventually vxc -q map put m k second
 
+nap "$election_seconds" # a member counts as up until it has been silent for this long
 living=$([ "$primary" = 6 ] && echo "${others[3]}" || echo 6)
 counts_voters() { # a new primary may say first that it is not ready for changes
     ! tries member remove "$living" && grep -q '1 of the 2 voters would be up, and it takes 2' "$work/change"
 }
 check 'a living one is not removed where the lost one would be half, and the refusal says so' \
-    wait_until 20 counts_voters
+    eventually counts_voters
 equal 'there are three still' "$(printf '%s\n' "$former" "${others[3]}" 6 | sort -n | xargs)" "$(voters)"
 check 'but the lost one is' change member remove "$former"
-equal 'and all is as it was' second "$(vxc --timeout 5s map get m k)"
+equal 'and all is as it was' second "$(vxc map get m k)"
 finish

@@ -6,10 +6,12 @@
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
 token() {
     # shellcheck disable=SC2016 # the command expands it
-    vxc --timeout 30s lock run l -- sh -c 'echo "$VERTX_CLUSTER_FENCING_TOKEN"'
+    vxc lock run l -- sh -c 'echo "$VERTX_CLUSTER_FENCING_TOKEN"'
 }
 
 files() { # FOLDER: what is in it, to the byte
@@ -26,10 +28,10 @@ refuses() { # STATUS TEXT COMMAND…
 
 members_begin 3
 seq -f %04g 2000 | jq -Rc '{key: "key\(.)", value: "value\(.)"}' >"$work/in.jsonl"
-vxc --timeout 30s map import m "$work/in.jsonl" || give_up 'entries are written'
+vxc map import m "$work/in.jsonl" || give_up 'entries are written'
 old_token=$(token)
 index=$(vxc map put last k v -o json | jq .index)
-wait_until 30 members_agree || give_up 'all members have all'
+eventually members_agree || give_up 'all members have all'
 
 check 'a running node is not saved by its files' refuses 5 'is in use by a node (pid' \
     vxc snapshot save "$work/s.snap" --data "$work/1"
@@ -57,7 +59,7 @@ for id in 1 2 3; do
         vxc snapshot restore "$work/s.snap" --data "$work/$id" --node-id "$id" --initial-cluster "$list"
 done
 for id in 1 2 3; do member_start "$id"; done
-check 'the new cluster can be written to' wait_until 30 vxc --timeout 2s map put last k2 v2
+check 'the new cluster can be written to' eventually vxc map put last k2 v2
 vxc map export m >"$work/out.jsonl"
 check 'it has all entries' cmp "$work/in.jsonl" "$work/out.jsonl"
 equal 'the last one too' v "$(vxc map get last k)"

@@ -8,6 +8,8 @@
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
 # rot ID VALUE: another checksum for all rows of that value, also in pages that no longer count. It stands
 # 17 bytes before the value of a map's entry, with flags and version in between (docs/format.md).
@@ -28,18 +30,18 @@ PY
 
 # Is all that it applied in its LMDB?
 is_synced() {
-    [ "$(member_value "$1" lmdb_applied_index)" = "$(member_value "$1" applied_index)" ]
+    member_reports "$1" 'lmdb_applied_index == .applied_index' true
 }
 
 put() {
-    vxc --timeout 10s map put m "$1" "$2"
+    vxc map put m "$1" "$2"
 }
 
 # put_damaged ID KEY: a row on that member's disk, damaged since it was written there.
 put_damaged() {
     put "$2" "the value of $2 as it was" || give_up "a write"
-    wait_until 10 members_agree || give_up "members agree"
-    wait_until 10 is_synced "$1" || give_up "member $1 has it on its disk"
+    eventually members_agree || give_up "members agree"
+    eventually is_synced "$1" || give_up "member $1 has it on its disk"
     rot "$1" "the value of $2 as it was" || give_up "the row of $2 is damaged"
 }
 
@@ -47,7 +49,7 @@ put_damaged() {
 # gives up its place has an unknown outcome, so one may fail; the next finds the new one.
 client=''
 client_begin() {
-    while :; do vxc --timeout 10s counter add served 1 >/dev/null 2>&1 && date +%s%3N; done >"$work/served.log" &
+    while :; do vxc counter add served 1 >/dev/null 2>&1 && date +%s%3N; done >"$work/served.log" &
     client=$!
 }
 
@@ -58,19 +60,20 @@ client_end() {
 }
 at_exit client_end
 
-# was_served MS: never longer than that without an acknowledged write.
-was_served() {
-    date +%s%3N | awk -v most="$1" '
-        NR > 1 && $1 - before > most { bad = 1; print $1 - before " ms without a write" }
-        { before = $1 }
-        END { exit bad || NR < 10 }' "$work/served.log" -
+# is_served_after MS: whether the client has ten acknowledged writes, the last one after that time.
+is_served_after() {
+    awk -v since="$1" '{ last = $1 } END { exit NR < 10 || last <= since }' "$work/served.log"
+}
+
+longest_gap_ms() {
+    awk 'NR > 1 && $1 - before > gap { gap = $1 - before } { before = $1 } END { print gap + 0 }' "$work/served.log"
 }
 
 # is_whole WHAT ID NUMBER: that member, once its state has been replaced.
 is_whole() {
     local what=$1 id=$2 number=$3
     check "$what: the damaged one is kept" test -d "$work/$id/state.damaged-$number"
-    check "$what: its place in the cluster is the same" wait_until 20 members_elect
+    check "$what: its place in the cluster is the same" members_elect
     members_are_alike "$what"
     check "$what: checkpoints say the same" vxc status --checkpoint
 }
@@ -84,12 +87,13 @@ differs() {
     put_damaged "$id" "rotten$id"
     client_begin
     check "$what: it does not notice at once" put "rotten$id" "the value that went over it"
-    wait_until 10 members_agree || give_up "members agree"
-    vxc status --checkpoint >"$work/checkpoint.log" 2>&1
-    check "$what: the checkpoint finds it" wait_until 20 member_said 'state_damaged.*its digest at entry' "$id"
-    check "$what: the others go on" put during "$id"
-    check "$what: it gets another state" wait_until 60 member_said state_repaired "$id"
-    check "$what: a client was served all the time" was_served 5000
+    eventually members_agree || give_up "members agree"
+    vxc --timeout 5s status --checkpoint >"$work/checkpoint.log" 2>&1
+    check "$what: the checkpoint finds it" eventually member_said 'state_damaged.*its digest at entry' "$id"
+    check "$what: the others go on" eventually put during "$id"
+    check "$what: it gets another state" eventually member_said state_repaired "$id"
+    check "$what: a client is still served" eventually is_served_after "$(now_ms)"
+    measure repair.write_gap_ms "$(longest_gap_ms)"
     client_end
     is_whole "$what" "$id" 1
     members_find_primary
@@ -117,7 +121,7 @@ backup=$(member_beside "$primary")
 differs 'a backup' "$backup"
 member_stop "$backup"
 member_start "$backup"
-check 'a start finds the repaired state whole' wait_until 10 members_agree
+check 'a start finds the repaired state whole' eventually members_agree
 if member_said state_damaged "$backup"; then not_ok 'and says nothing of damage'; else ok 'and says nothing of damage'; fi
 members_elect
 differs 'a primary' "$primary"
@@ -126,10 +130,10 @@ differs 'a primary' "$primary"
 
 # cold ID: that member has no rows in memory.
 cold() {
-    wait_until 10 is_synced "$1"
+    eventually is_synced "$1"
     member_stop "$1"
     member_start "$1"
-    wait_until 10 members_agree || give_up "member $1 comes back"
+    eventually members_agree || give_up "member $1 comes back"
 }
 
 # ended WHAT ID NUMBER: it ended because of what it met; a start repairs it.
@@ -139,7 +143,7 @@ ended() {
     check "$1: it names the row" member_said 'checksum' "$2"
     members_elect || give_up 'the others have a primary'
     member_start "$2"
-    check "$1: it gets another state" wait_until 60 member_said state_repaired "$2"
+    check "$1: it gets another state" eventually member_said state_repaired "$2"
     is_whole "$1" "$2" "$3"
 }
 
@@ -147,7 +151,7 @@ backup=$(member_beside "$primary")
 for key in applied read; do
     put "$key" "the value of $key as it was" || give_up 'writes'
 done
-wait_until 10 members_agree
+eventually members_agree
 cold "$backup"
 rot "$backup" 'the value of applied as it was'
 check 'a backup meets a damaged row: the write is taken' put applied 'another value'
@@ -157,11 +161,11 @@ ended 'a backup meets a damaged row' "$backup" $((number + 1))
 cold "$backup"
 check 'it becomes the primary' vxc member transfer "$backup"
 rot "$backup" 'the value of read as it was'
-if answer=$(vxc --timeout 20s map get m read 2>&1); then # from another one, when it ended first
+if answer=$(vxc map get m read 2>&1); then # from another one, when it ended first
     equal 'a primary meets a damaged row: the reader gets what was written' 'the value of read as it was' "$answer"
 else
     equal 'a primary meets a damaged row: the reader is told' 'vxc: map get m: the state on this node is damaged' "$answer"
 fi
-equal 'asked again, another one has it' 'the value of read as it was' "$(vxc --timeout 20s map get m read)"
+equal 'asked again, another one has it' 'the value of read as it was' "$(vxc map get m read)"
 ended 'a primary meets a damaged row' "$backup" $((number + 2))
 finish

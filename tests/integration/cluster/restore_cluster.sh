@@ -4,6 +4,8 @@
 # timeout: 180
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
 # ---- the snapshot ----
 
@@ -22,13 +24,7 @@ node_stop
 
 # ---- three nodes of it ----
 
-free_ports() { # COUNT
-    python3 -c 'import socket, sys
-held = [socket.socket() for _ in range(int(sys.argv[1]))]
-for one in held: one.bind(("127.0.0.1", 0))
-print(*[one.getsockname()[1] for one in held])' "$1"
-}
-read -r -a ports <<<"0 $(free_ports 3)" # by node id
+mapfile -t -O 1 ports < <(free_ports 3) # by node id
 list=1=127.0.0.1:${ports[1]},2=127.0.0.1:${ports[2]},3=127.0.0.1:${ports[3]}
 export VERTX_CLUSTER_ENDPOINTS=127.0.0.1:${ports[1]},127.0.0.1:${ports[2]},127.0.0.1:${ports[3]}
 pids=(0 '' '' '')
@@ -38,9 +34,10 @@ restored() { # ID FILE LIST
 }
 
 start() { # ID: without --initial-cluster, for the restored state knows its members
+    : >"$work/log$1" # the ready line of an earlier start must not count
     vxcd --data "$work/d$1" --node-id "$1" --port "${ports[$1]}" >"$work/log$1" 2>&1 &
     pids[$1]=$!
-    wait_until 30 grep -q ready "$work/log$1" ||
+    eventually grep -q ready "$work/log$1" ||
         give_up "node $1 starts" "$(tail -n 5 "$work/log$1")"
 }
 
@@ -62,7 +59,7 @@ refused_write() {
 }
 
 move_away_and_restore() { # ID FILE LIST
-    mv "$work/d$1" "$work/moved$1.$RANDOM" && restored "$@"
+    mv "$work/d$1" "$(mktemp -d "$work/moved.XXXXXX")" && restored "$@"
 }
 
 for id in 1 2 3; do
@@ -74,7 +71,7 @@ equal 'nodes 1 and 3 begin with one state' "$(state 1)" "$(state 3)"
 start 1
 check 'one of three cannot decide anything' refused_write
 start 2
-check 'two of three can' wait_until 30 vxc --timeout 2s map put new key value
+check 'two of three can' eventually vxc map put new key value
 equal 'the data of the snapshot are there' value1 "$(vxc map get kept key1)"
 equal 'all of them' 9 "$(vxc map size kept)"
 equal 'counters too' 41 "$(vxc counter get kept)"
@@ -86,7 +83,7 @@ check 'fencing tokens are above those that were given after the save' \
 
 check 'a third node from another snapshot is made' move_away_and_restore 3 "$work/later.snap" "$list"
 start 3
-check 'the others refuse it: it belongs to another cluster' wait_until 30 grep -q 'node 3 belongs to another cluster' "$work/log3"
+check 'the others refuse it: it belongs to another cluster' eventually grep -q 'node 3 belongs to another cluster' "$work/log3"
 equal 'and it tells nobody what it has' value1 "$(vxc map get kept key1)"
 end 3 KILL
 
@@ -94,17 +91,17 @@ end 3 KILL
 
 check 'the third node from the same snapshot is made' move_away_and_restore 3 "$work/s.snap" "$list"
 start 3
-caught_up() { [ "$(vxc --timeout 2s -e "127.0.0.1:${ports[$1]}" status -o json | jq .applied_index)" -ge "$2" ]; }
+caught_up() { [ "$(vxc -e "127.0.0.1:${ports[$1]}" status -o json | jq .applied_index)" -ge "$2" ]; }
 index=$(vxc map put new key2 value -o json | jq .index)
-check 'node 3 has what was written since' wait_until 30 caught_up 3 "$index"
+check 'node 3 has what was written since' eventually caught_up 3 "$index"
 primary=$(vxc status -o json | jq .primary_id)
 end "$primary" KILL
-check "the others go on without node $primary" wait_until 30 vxc --timeout 2s map put new key3 value
+check "the others go on without node $primary" eventually vxc map put new key3 value
 equal 'with all data' value2 "$(vxc map get kept key2)"
 start "$primary"
 index=$(vxc map put new key4 value -o json | jq .index)
 for id in 1 2 3; do
-    check "node $id has all" wait_until 30 caught_up "$id" "$index"
+    check "node $id has all" eventually caught_up "$id" "$index"
 done
 for id in 1 2 3; do
     end "$id" TERM

@@ -4,6 +4,8 @@
 # timeout: 240
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
 highest=0 # token that was ever given
 clock=0   # seconds by which the clock of the programs is wrong
@@ -14,7 +16,7 @@ wrongly() { # COMMAND…: with that clock
 
 token() {
     # shellcheck disable=SC2016 # the command expands it
-    vxc --timeout 30s lock run l -- sh -c 'echo "$VERTX_CLUSTER_FENCING_TOKEN"'
+    vxc lock run l -- sh -c 'echo "$VERTX_CLUSTER_FENCING_TOKEN"'
 }
 
 rises() { # WHAT: the next token of the node that runs
@@ -60,11 +62,7 @@ end_all() { # of the three nodes
     pids=()
 } 2>/dev/null
 
-ports=$(python3 -c 'import socket
-held = [socket.socket() for _ in range(4)]
-for one in held: one.bind(("127.0.0.1", 0))
-print(*[one.getsockname()[1] for one in held])')
-read -r -a ports <<<"$ports"
+mapfile -t ports < <(free_ports 4)
 
 # ---- the clock is right ----
 
@@ -110,9 +108,9 @@ VERTX_CLUSTER_ENDPOINTS=127.0.0.1:${ports[1]},127.0.0.1:${ports[2]},127.0.0.1:${
 rises 'two of three nodes'
 vxcd --data "$work/c3" --node-id 3 --port "${ports[3]}" >"$work/log3" 2>&1 &
 pids+=($!)
-caught_up() { [ "$(vxc --timeout 2s -e "127.0.0.1:${ports[3]}" status -o json | jq .applied_index)" -ge "$1" ]; }
-index=$(vxc --timeout 30s map put m k v -o json | jq .index)
-check 'the third one follows them' wait_until 30 caught_up "$index"
+caught_up() { [ "$(vxc -e "127.0.0.1:${ports[3]}" status -o json | jq .applied_index)" -ge "$1" ]; }
+index=$(vxc map put m k v -o json | jq .index)
+check 'the third one follows them' eventually caught_up "$index"
 { kill -9 "${pids[0]}" && wait "${pids[0]}"; } 2>/dev/null
 rises 'after the end of one of them'
 saved third.snap

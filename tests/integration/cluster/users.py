@@ -44,10 +44,10 @@ nodes, endpoints = start_cluster()
 @check
 def a_user_is_known_on_every_node():
     # every member has to be heard first: who is silent may be of a release without users
-    until(lambda: set_user("app", WRITE, "shop").kind_name == "truth_reply", 20, "no user is taken")
+    until(lambda: set_user("app", WRITE, "shop").kind_name == "truth_reply", wire.HANG_SECONDS, "no user is taken")
     assert write("app") == 0
     for node in nodes:
-        until(lambda at=node: read(enter(at, "app")) == 0, 10, "a node does not know the user")
+        until(lambda at=node: read(enter(at, "app")) == 0, wire.HANG_SECONDS, "a node does not know the user")
         assert read(enter(node, "other")) == DENIED
 
 
@@ -67,7 +67,7 @@ def the_next_primary_judges_the_same():
     first = primary_of(nodes)
     first.kill()
     nodes.remove(first)
-    until(lambda: primary_of(nodes) is not None, 20, "nobody takes over")
+    until(lambda: primary_of(nodes) is not None, wire.HANG_SECONDS, "nobody takes over")
     assert write("app") == DENIED
     # one that is down has applied a user, so it knows them: nobody waits for it
     assert set_user("app", WRITE, "shop").kind_name == "truth_reply"

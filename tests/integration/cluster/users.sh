@@ -4,4 +4,6 @@
 # and the next primary judges as the one before.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 exec python3 "$(dirname "$0")/users.py" "$VXC_BIN/vxcd" "$work"

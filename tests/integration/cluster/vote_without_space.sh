@@ -3,10 +3,15 @@
 # after a copy by reference, btrfs after a snapshot, ZFS). It says so, answers, ends when told to, and votes once
 # there is room.
 # timeout: 120
+if [ "${1-}" != inside ]; then # concurrent tests must not inherit the mount
+    exec unshare --mount -- "$0" inside
+fi
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
 
 VOLUME_MIB=640
 disk=$work/disk
@@ -22,9 +27,10 @@ ln -s "$disk/data" "$work/3"
 # Members 1 and 2 outlive the election, so that the primary is one of them.
 members_begin 3
 [ "$primary" != 3 ] || vxc member transfer 1 || give_up 'member 1 becomes the primary'
-wait_until 20 members_find_primary
+eventually members_find_primary
 equal 'another member is the primary' true "$([ "$primary" != 3 ] && echo true)"
 vxc map put kept first value || give_up 'a value can be put'
+eventually members_agree || give_up 'all members have it'
 
 sync -f "$disk"
 cp -r --reflink=always "$disk/data" "$disk/copy"
@@ -36,8 +42,8 @@ member_kill "$primary"
 says_full() {
     member_said ' disk_full ' 3
 }
-check 'its log says that the disk is full' wait_until 20 says_full
-check 'it answers' test "$(member_value 3 trouble)" = 'no space'
+check 'its log says that the disk is full' eventually says_full
+check 'it answers' eventually member_reports 3 trouble 'no space'
 check 'there is no primary without its vote' eval '! members_find_primary'
 member_stop 3
 equal 'it ends when told to' 0 "$member_status"
@@ -46,10 +52,10 @@ member_start 3
 says_why() {
     grep -qi '^vxcd: .*no space' "$work/3.log"
 }
-check 'a start without room ends with the reason' says_why
+check 'a start without room ends with the reason' eventually says_why
 rm "$disk/balloon" "$disk/rest"
 member_start 3
 check 'it votes when there is room' members_elect
-equal 'and nothing is lost' value "$(vxc --timeout 10s map get kept first)"
+equal 'and nothing is lost' value "$(vxc map get kept first)"
 member_kill 3 # it uses the volume
 finish
