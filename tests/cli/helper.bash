@@ -14,7 +14,7 @@ cli_setup() {
     [ -x "$VXC_BIN/vxcd" ] || { echo "vxcd is not in VXC_BIN=$VXC_BIN: build it first" >&2; return 1; }
     unset "${!VERTX_CLUSTER_@}" XDG_CONFIG_HOME XDG_STATE_HOME NO_COLOR
     NOWHERE=127.0.0.1:$(free_ports 1)
-    export VXC_BIN NOWHERE PATH=$BATS_TEST_DIRNAME/bin:$VXC_BIN:$PATH
+    export VXC_BIN NOWHERE PATH=$BATS_TEST_DIRNAME/../lib/bin:$VXC_BIN:$PATH
     export HOME=$BATS_FILE_TMPDIR TERM=xterm
     cd "$BATS_FILE_TMPDIR" || return 1
 }

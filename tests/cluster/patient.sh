@@ -1,9 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # the variables come from node.sh
 # Sourced after node.sh: defaults that let a cluster test pass on a loaded machine.
 
-# A wrapper script rather than a function, so that $! of a background vxc is vxc itself.
-PATH=$repository/tests/cluster/patient:$PATH
-export VXC_BIN VXC_TEST_TIMEOUT=${hang_seconds}s
+use_hang_timeout
 
 # A stall must not cause an election, which would move the primary and interrupt writes. Failover
 # after a kill stays fast, because the backups see the connection close.

@@ -118,10 +118,7 @@ wait_until() {
 # use_hang_timeout: makes $hang_seconds the default --timeout of vxc for the rest of the test.
 # The wrapper is a program, not a function, so that $! is the process id of vxc itself.
 use_hang_timeout() {
-    mkdir -p "$work/wrappers"
-    printf '#!/bin/bash\nexec %q --timeout %ss "$@"\n' "$VXC_BIN/vxc" "$hang_seconds" >"$work/wrappers/vxc"
-    chmod +x "$work/wrappers/vxc"
-    PATH=$work/wrappers:$PATH
+    export VXC_BIN PATH=$repository/tests/lib/bin:$PATH
 }
 
 # ---- nodes ----

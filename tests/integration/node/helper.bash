@@ -2,7 +2,7 @@
 # Shared by the tests in this directory. Their vxc uses the hang timeout unless --timeout is given.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../../lib/node.sh"
-export VXC_BIN PATH=$repository/tests/cli/bin:$PATH
+use_hang_timeout
 
 # Options of vxcd that keep a short stall of the machine from causing an election.
 # shellcheck disable=SC2034 # used by the tests
