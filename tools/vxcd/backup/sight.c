@@ -56,6 +56,14 @@ static int ask_place(struct sight *s, struct talk *talk, struct vxc_error *err)
     return rv;
 }
 
+/* A new cluster elects a primary before it commits its id, which names the backup files. */
+static bool has_cluster_id(const struct vxc_node_stats *stats)
+{
+    static const uint8_t none[sizeof stats->cluster_id];
+
+    return memcmp(stats->cluster_id, none, sizeof none) != 0;
+}
+
 int sight_ask_members(struct sight *s, struct vxc_error *err)
 {
     struct talk *talk;
@@ -65,7 +73,8 @@ int sight_ask_members(struct sight *s, struct vxc_error *err)
         return vxc_error_set(err, rv, "%s", vxc_strerror(rv));
     }
     memcpy(s->folder->cluster_id, s->stats.cluster_id, sizeof s->folder->cluster_id);
-    s->can_serve = s->stats.primary_id != 0 && strcmp(s->stats.role, "repairing") != 0 &&
+    s->can_serve = s->stats.primary_id != 0 && has_cluster_id(&s->stats) &&
+                   strcmp(s->stats.role, "repairing") != 0 &&
                    s->stats.commit_index - s->stats.applied_index <= BEHIND_ENTRIES_MAX;
     rv = s->can_serve ? record_open(s->node, s->stops, &talk, err) : 0;
     if (rv != 0 || !s->can_serve) {
