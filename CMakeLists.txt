@@ -5,7 +5,19 @@
 #                                    → image → state, log → disk
 #           client → wire, tls → base
 cmake_minimum_required(VERSION 3.25)
-project(vertx-cluster VERSION 0.1.0 LANGUAGES C)
+
+# The product has one version. It is stored in the POM because Maven cannot read it from another file.
+set(version_file ${CMAKE_CURRENT_SOURCE_DIR}/src/vertx/pom.xml)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${version_file})
+file(READ ${version_file} pom)
+if(NOT pom MATCHES "<revision>([0-9]+\\.[0-9]+\\.[0-9]+)</revision>")
+    message(FATAL_ERROR "${version_file} must contain <revision>MAJOR.MINOR.PATCH</revision>")
+endif()
+project(vertx-cluster VERSION ${CMAKE_MATCH_1} LANGUAGES C)
+set(VXC_BUILD_VERSION "" CACHE STRING "version that the programs report; empty = the product's version")
+if(NOT VXC_BUILD_VERSION)
+    set(VXC_BUILD_VERSION ${PROJECT_VERSION})
+endif()
 
 include(CMakeDependentOption)
 # Another project that includes this source (FetchContent) gets the libraries, built when it links them.
@@ -61,7 +73,7 @@ if(VXC_NODE)
     endif()
 endif()
 
-add_compile_definitions(VXC_VERSION="${PROJECT_VERSION}" _GNU_SOURCE=)
+add_compile_definitions(VXC_VERSION="${VXC_BUILD_VERSION}" _GNU_SOURCE=)
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes
     -Wmissing-prototypes -Wold-style-definition -Wvla -Wformat=2 -Wundef -Wpointer-arith
     -Wcast-qual -Wwrite-strings -fstack-protector-strong -fno-strict-aliasing
@@ -116,11 +128,6 @@ function(vxc_program NAME)
     target_link_options(${NAME} PRIVATE ${VXC_LTO})
     set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endfunction()
-
-# By what builds differ: an object, which programs and libraries take before the archive of base.
-include(tools/packaging/version/version.cmake)
-add_library(vxc_version OBJECT tools/packaging/version/version.c)
-target_include_directories(vxc_version PRIVATE include ${PROJECT_BINARY_DIR}/generated)
 
 set(folders src/base src/wire src/tls src/client)
 if(VXC_NODE)

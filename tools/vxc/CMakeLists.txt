@@ -28,6 +28,6 @@ vxc_layer(cli
         user/grant.c user/token.c user/user.c
     LINK vxc_checks vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::SMARTCOLS
         PkgConfig::ZLIB PkgConfig::EDIT)
-vxc_program(vxc SOURCES main.c $<TARGET_OBJECTS:vxc_version> LINK vxc_cli)
+vxc_program(vxc SOURCES main.c LINK vxc_cli)
 # Of the node only the identity of a data directory is used: libuv need not be loaded.
 target_link_options(vxc PRIVATE LINKER:--as-needed)

@@ -12,7 +12,7 @@ vxc_layer(backup
     SOURCES backup/backup.c backup/folder.c backup/make.c backup/record.c backup/report.c
         backup/schedule.c backup/sight.c
     LINK vxc_talk)
-vxc_program(vxcd SOURCES main.c notify.c reload.c signals.c surroundings.c $<TARGET_OBJECTS:vxc_version>
+vxc_program(vxcd SOURCES main.c notify.c reload.c signals.c surroundings.c
     LINK vxc_node vxc_admin vxc_backup)
 
 # What the page shows, and its files, which become part of the program by the assembler: it knows nothing of -flto.

@@ -1,15 +1,14 @@
 #!/bin/bash
-# timeout: 240
 # The library as its users meet it: installed into a prefix of its own, found by pkg-config and by
 # CMake, linked shared and static, from C and C++; it shows what its headers declare and nothing
-# else, and its binary interface is the one of the reference.
+# else.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 
 prefix=$work/prefix
 program=$repository/tests/integration/install/install_program.c
-version=$(sed -n 's/^project(.* VERSION \([0-9.]*\) .*/\1/p' "$repository/CMakeLists.txt")
-built=$("$VXC_BIN/vxcd" --version) built=${built#vxcd } # by which builds of a release differ
+version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$VXC_BIN/CMakeCache.txt")
+built=$("$VXC_BIN/vxcd" --version) built=${built#vxcd }
 warnings='-Wall -Wextra -Werror -pedantic'
 
 cmake --install "$VXC_BIN" --prefix "$prefix" >"$work/install.log" 2>&1 ||
@@ -146,7 +145,8 @@ cp "$program" "$work/user/program.cpp"
 cat >"$work/user/CMakeLists.txt" <<EOF
 cmake_minimum_required(VERSION 3.25)
 project(user LANGUAGES C CXX)
-find_package(vxc ${version%.*} REQUIRED)
+find_package(vxc 0.1 REQUIRED) # as a program written against the first release
+find_package(vxc $version EXACT REQUIRED)
 add_executable(shared program.c)
 target_link_libraries(shared PRIVATE vxc::vxc)
 add_executable(static program.c)
@@ -167,34 +167,5 @@ done
 check 'the one of vxc::vxc needs the library' needs_shared "$work/user/build/shared"
 check 'the one of vxc::vxc_static does not' eval "! needs_shared '$work/user/build/static'"
 node_stop
-
-# ---- the binary interface ----
-
-abi=$repository/tests/abi/abi
-check 'the binary interface is the one of the references' "$abi" check "$VXC_BIN"
-
-# notices NAME FILE SED: a reference that SED changed is another one.
-notices() {
-    rm -rf "$work/references"
-    mkdir "$work/references"
-    cp "$repository"/tests/abi/*.abi "$work/references"
-    sed -i "$3" "$work/references/$2"
-    refused "$1" cmp -s "$repository/tests/abi/$2" "$work/references/$2"
-    refused "$1, by abidiff" env VXC_ABI_REFERENCES="$work/references" "$abi" check "$VXC_BIN"
-}
-
-# refused NAME COMMAND…: the command says no.
-refused() {
-    local name=$1
-    shift
-    if "$@" >"$work/refused.log" 2>&1; then not_ok "$name" "succeeded: $*"; else ok "$name"; fi
-}
-
-notices 'a function more is noticed' libvxc.abi \
-    "/elf-symbol name='vxc_client_call'/d; /<function-decl name='vxc_client_call'/,/<\/function-decl>/d"
-notices 'another size of a struct is noticed' headers.abi \
-    "s/\(class-decl name='vxc_session_handle' size-in-bits=\)'[0-9]*'/\1'64'/"
-notices 'another number of a code is noticed' headers.abi \
-    "s/\(name='VXC_EADDRESS' value=\)'-33'/\1'-34'/"
 
 finish

@@ -1,5 +1,4 @@
 #!/bin/bash
-# timeout: 600
 # The source as others include it: by FetchContent and ExternalProject, from the URL of a repository. They get the
 # targets that find_package gives, and neither our programs and tests nor our rules for warnings.
 # shellcheck source=../../lib/node.sh
@@ -7,7 +6,7 @@
 
 # The files as they are now, committed or not; only those that a library needs.
 mkdir "$work/origin" "$work/user"
-tar -C "$repository" --exclude=src/vertx -c CMakeLists.txt include src storage tools | tar -C "$work/origin" -x
+tar -C "$repository" --exclude=target -c CMakeLists.txt include src storage tools | tar -C "$work/origin" -x
 git -C "$work/origin" init -q -b main
 git -C "$work/origin" add -A
 git -C "$work/origin" -c user.name=test -c user.email=test@localhost commit -q -m state
@@ -36,9 +35,8 @@ options=()
 
 node_start "$work/data"
 
-# What was fetched has a version of its own: one commit that no release was made of.
-release=$(sed -n 's/^project(.* VERSION \([0-9.]*\) .*/\1/p' "$repository/CMakeLists.txt")
-version=$release+1.g$(git -C "$work/origin" rev-parse --short=7 HEAD)
+# The version does not depend on the history of the repository that was fetched.
+version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$VXC_BIN/CMakeCache.txt")
 
 # works NAME PROGRAM: it writes its version to the node and reads it back.
 works() {

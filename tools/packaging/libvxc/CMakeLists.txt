@@ -48,9 +48,9 @@ function(vxc_library FILE EXPORT SHARED STATIC)
     set(object ${CMAKE_CURRENT_BINARY_DIR}/${FILE}.o)
     add_custom_command(OUTPUT ${object}
         COMMAND ${CMAKE_C_COMPILER} -O2 ${VXC_LTO_OBJECT} -r -nostdlib -o ${FILE}-all.o
-            $<TARGET_OBJECTS:vxc_version> -Wl,@${FILE}.wanted -Wl,--start-group ${archives} ${L_ARCHIVES} -Wl,--end-group
+            -Wl,@${FILE}.wanted -Wl,--start-group ${archives} ${L_ARCHIVES} -Wl,--end-group
         COMMAND ${CMAKE_OBJCOPY} --keep-global-symbols=${FILE}.list ${FILE}-all.o ${object}
-        DEPENDS vxc_version $<TARGET_OBJECTS:vxc_version> ${L_LAYERS} ${L_ARCHIVES} ${CMAKE_CURRENT_BINARY_DIR}/${FILE}.list
+        DEPENDS ${L_LAYERS} ${L_ARCHIVES} ${CMAKE_CURRENT_BINARY_DIR}/${FILE}.list
         WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
         COMMENT "Linking all layers of lib${FILE} into one object" VERBATIM)
     # Two targets are made of the object: only this one runs the command.
@@ -101,7 +101,6 @@ list(FILTER client_headers EXCLUDE REGEX "/vxc/node[a-z_]*\\.h$")
 vxc_exports(vxc-client VXC_CLIENT_${VXC_SOVERSION} ${client_headers})
 # Its own words come first in the archives, so that those of the node are not taken.
 vxc_layer(client_alone SOURCES client_alone.c LINK vxc_wire vxc_base)
-target_include_directories(vxc_client_alone PRIVATE ${PROJECT_BINARY_DIR}/generated)
 vxc_library(vxc-client client libvxc_client_shared libvxc_client_static
     LAYERS vxc_client_alone vxc_client vxc_tls vxc_wire vxc_base
     NEEDS DEFLATE SSL CRYPTO)
@@ -151,7 +150,8 @@ if(VXC_NODE)
 endif()
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/vxc)
-write_basic_package_version_file(vxc-config-version.cmake COMPATIBILITY SameMinorVersion)
+# Programs written against a release work with every later one.
+write_basic_package_version_file(vxc-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES vxc-config.cmake ${CMAKE_CURRENT_BINARY_DIR}/vxc-config-version.cmake
     DESTINATION ${package_dir})
 install(EXPORT vxc-targets NAMESPACE vxc:: DESTINATION ${package_dir})

@@ -6,15 +6,13 @@
 #include "base/say.h"
 #include "wire/frame.h"
 
-#include "vxc_build.h"
-
 #include <unistd.h>
 
 _Static_assert(VXC_PROTOCOL_VERSION == 1, "the greeting names the version");
 
 const char *vxc_greeting(void)
 {
-    return "vertx-cluster " VXC_BUILD_VERSION ", protocol version 1";
+    return "vertx-cluster " VXC_VERSION ", protocol version 1";
 }
 
 void vxc_say_last(const char *text, size_t size)

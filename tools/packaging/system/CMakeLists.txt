@@ -12,12 +12,13 @@ target_link_libraries(vxc-pages PRIVATE vxc_cli)
 add_executable(vxcd-pages ${manual}/vxcd_pages.c ${manual}/roff.c)
 target_link_libraries(vxcd-pages PRIVATE vxc_node)
 
+string(TIMESTAMP date "%Y-%m-%d" UTC) # honours SOURCE_DATE_EPOCH
 set(pages ${CMAKE_CURRENT_BINARY_DIR}/man)
 add_custom_command(OUTPUT ${pages}/written
     COMMAND ${CMAKE_COMMAND} -E rm -rf ${pages}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${pages}
-    COMMAND vxc-pages ${pages} ${VXC_VERSION_TEXT} ${VXC_BUILD_DATE}
-    COMMAND vxcd-pages ${pages} ${VXC_VERSION_TEXT} ${VXC_BUILD_DATE}
+    COMMAND vxc-pages ${pages} ${VXC_BUILD_VERSION} ${date}
+    COMMAND vxcd-pages ${pages} ${VXC_BUILD_VERSION} ${date}
     COMMAND ${CMAKE_COMMAND} -E touch ${pages}/written
     DEPENDS vxc-pages vxcd-pages COMMENT "Writing the manual pages" VERBATIM)
 foreach(section 1 5 8)
