@@ -68,7 +68,7 @@ primary() {
     until status_json=$(vxc status -o json 2>/dev/null) && primary_id=$(status_field primary_id) &&
         [ "${primary_id:-0}" -gt 0 ]; do
         waited=$((waited + 1))
-        [ "$waited" -lt 300 ] || die 1 "the cluster has no primary after 15 s"
+        [ "$waited" -lt 1200 ] || die 1 "the cluster has no primary after 60 s"
         sleep 0.05
     done
     printf '%s\n' "$primary_id"
