@@ -1,6 +1,5 @@
 #!/bin/bash
-# timeout: 900
-# The Debian packages, on a fresh Debian 12 of this test's own: installed beside an init that is not systemd and
+# The Debian packages, on a fresh copy of this Debian release: installed beside an init that is not systemd and
 # used by an ordinary user, upgraded with their data, removed, purged without leftovers; then under systemd,
 # where the node runs with the restrictions of its unit and is started anew when it hangs. Needs root.
 # shellcheck source=../../lib/node.sh
@@ -30,7 +29,7 @@ for file in "$packages"/*.deb; do
     quiet dpkg-deb --root-owner-group -b "$work/package" "$work/older"
 done
 
-# ---- a fresh Debian 12 ----
+# ---- a fresh Debian ----
 
 # Names of the packages that ours need; they come with the system, for in it there is no network.
 needed=$(for file in "$packages"/*.deb; do dpkg-deb -f "$file" Pre-Depends Depends; done |
@@ -39,7 +38,8 @@ included=$needed,systemd-sysv,dbus,iproute2,procps
 # PACKAGE_SYSTEM: a tar archive of that system, for the next run; it is made when there is none with these packages.
 base=${PACKAGE_SYSTEM:-$work/system.tar}
 if [ "$(cat "$base.packages" 2>/dev/null)" != "$included" ]; then
-    quiet mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io --include="$included" bookworm "$base"
+    quiet mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io --include="$included" \
+        "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" "$base"
     echo "$included" >"$base.packages"
 fi
 mkdir "$system"

@@ -1,0 +1,47 @@
+#!/bin/bash
+# fresh_machine.sh SUITE root|sudo: the README's two commands pass in a minimal Debian chroot, from a
+# source tree without git history, as root or as a user with sudo. Needs root and a Debian mirror.
+# shellcheck source=../../lib/node.sh
+. "$(dirname "$0")/../../lib/node.sh"
+
+suite=${1:?the Debian suite} privilege=${2:?root or sudo}
+system=$work/system user=root extra=()
+[ "$privilege" = root ] || user=contributor extra=(--include=sudo)
+
+# in_system COMMAND: runs in the source tree with a login environment. Its mounts and processes end with it.
+in_system() {
+    # shellcheck disable=SC2016 # expanded by the inner shell
+    unshare --mount --pid --fork --kill-child sh -ec '
+        mount --bind "$1" "$1"
+        mount -t proc proc "$1/proc"
+        mount -t sysfs -o ro sysfs "$1/sys"
+        mount -t devpts -o newinstance,ptmxmode=666 devpts "$1/dev/pts"
+        chroot "$1" su --login "$2" --command "cd /srv && $3"' sh "$system" "$user" "$1"
+}
+
+# passes NAME COMMAND
+passes() {
+    in_system "$2" >"$work/output" 2>&1 || give_up "$1" "$(tail -n 200 "$work/output")"
+    ok "$1"
+    tail -n 2 "$work/output" | sed 's/^/# /'
+}
+
+unshare --mount mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io "${extra[@]}" "$suite" "$system" \
+    >"$work/output" 2>&1 || give_up "Debian $suite is installed" "$(tail -n 30 "$work/output")"
+echo "127.0.0.1 localhost $HOSTNAME" >"$system/etc/hosts"
+tar -C "$repository" --exclude=./.git --exclude=./build --exclude='./vxc-*' --exclude=target -c . |
+    tar -C "$system/srv" -x
+if [ "$user" != root ]; then
+    chroot "$system" useradd --create-home "$user"
+    echo "$user ALL=NOPASSWD: ALL" >"$system/etc/sudoers.d/$user"
+fi
+chroot "$system" chown -R "$user:" /srv
+
+passes './tools/up' './tools/up'
+passes 'cmake --install after ./tools/up' \
+    'cmake --install build/release --prefix /tmp/prefix && /tmp/prefix/bin/vxcd --version'
+passes './tools/test' './tools/test'
+check 'its last line counts the tests' grep -qxE '[1-9][0-9]+ passed, 0 failed' <(tail -n 1 "$work/output")
+passes 'the packages of other tiers were not installed' \
+    '! which git java go clang chromium prometheus systemctl | grep .'
+finish
