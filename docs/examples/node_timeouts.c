@@ -15,7 +15,7 @@ static void other_work(void)
 int main(int argc, char **argv)
 {
     struct vxc_node *node = start_node(argc > 1 ? argv[1] : "./vxc-data");
-    struct vxc_client *client = node == NULL ? NULL : connect_client(node, "silent", 300);
+    struct vxc_client *client = node == NULL ? NULL : connect_client(node, "silent", 3000);
     struct vxc_node_stats stats;
     uint64_t cleaned = 0;
 

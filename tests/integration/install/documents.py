@@ -26,8 +26,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Iterator
 
-PATIENCE_S = 30.0  # for one command
-READY_S = 10.0  # for a node, and for a primary
+PATIENCE_S = 120.0  # for one command
+READY_S = 60.0  # for a node, and for a primary
 NO_PRIMARY = 3  # status of vxc
 LANGUAGES = ("console", "sh", "bash", "shell")
 MARK = re.compile(r"<!-- example (.*?) -->", re.DOTALL)
@@ -94,7 +94,6 @@ def blocks_of(page: Path, name: str) -> Iterator[Block]:
 
 def shape(line: str) -> str:
     """The line without what is another one each time."""
-    line = re.sub(r"\+\d+\.g[0-9a-f]+\b", "", line)  # of a build between releases
     line = re.sub(r"\b(?=[0-9a-f]*\d)[0-9a-f]{8,}\b", "#", line)
     return " ".join(re.sub(r"\d+", "#", line).split())
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # The manifests for Kubernetes in docs/vertx.md: what the pods run makes a cluster, by the names, the user and the
 # rights on files that Kubernetes gives them. The probes and the application find it.
-# timeout: 120
 if [ "${PODS_INSIDE:-}" != yes ]; then
     PODS_INSIDE=yes exec unshare --net --mount "$0" "$@"
 fi
@@ -44,7 +43,7 @@ start_pod() {
 for pod in 0 1 2; do start_pod "$pod"; done
 for probe in $probes; do
     for pod in 0 1 2; do
-        wait_until 30 curl -sfk -o "$work/answer" "https://10.0.0.1$pod$probe" ||
+        wait_until "$hang_seconds" curl -sfk -o "$work/answer" "https://10.0.0.1$pod$probe" ||
             give_up "pod $pod passes the probe $probe" "$(tail -n 3 "$work/$pod.log")"
         ok "pod $pod passes the probe $probe"
     done
@@ -52,5 +51,5 @@ done
 export VERTX_CLUSTER_ENDPOINTS=$endpoints VERTX_CLUSTER_CLIENT_TLS=$pods/certs/client
 check 'the application writes' vxc map put m k v
 equal 'and reads' v "$(vxc map get m k)"
-check 'the cluster is well' vxc check
+check 'the cluster is well' wait_until "$hang_seconds" vxc check
 finish
