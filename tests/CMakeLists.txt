@@ -1,37 +1,56 @@
 set(VXC_LTO "") # only what users run is optimized across files
 
-# Unit tests mirror the source tree: tests/unit/<layer>/<module>_test.c.
-if(VXC_TESTS)
-    pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
-    # An allocator that fails its k-th call, as SOURCES of the tests that let memory run out.
-    set(FAILING_HEAP ${CMAKE_CURRENT_SOURCE_DIR}/lib/failing_heap.c)
-    # A client of one socket, made of the wire codec.
-    set(CALLER ${CMAKE_CURRENT_SOURCE_DIR}/lib/caller.c)
+# An allocator that fails its k-th call, as SOURCES of the tests that let memory run out.
+set(FAILING_HEAP ${CMAKE_CURRENT_SOURCE_DIR}/lib/failing_heap.c)
+# A client of one socket, made of the wire codec.
+set(CALLER ${CMAKE_CURRENT_SOURCE_DIR}/lib/caller.c)
 
-    # vxc_test(LAYER MODULE LINK …): one cmocka program, known to ctest as <layer>.<module>.
-    function(vxc_test LAYER MODULE)
-        cmake_parse_arguments(T "" "TIMEOUT" "LINK;SOURCES" ${ARGN})
-        add_executable(${LAYER}_${MODULE}_test ${MODULE}_test.c ${T_SOURCES})
-        target_include_directories(${LAYER}_${MODULE}_test PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-        target_link_libraries(${LAYER}_${MODULE}_test PRIVATE ${T_LINK} PkgConfig::CMOCKA)
-        add_test(NAME ${LAYER}.${MODULE} COMMAND ${LAYER}_${MODULE}_test)
-        if(T_TIMEOUT)
-            set_tests_properties(${LAYER}.${MODULE} PROPERTIES TIMEOUT ${T_TIMEOUT})
-        endif()
-        if(VXC_SANITIZE STREQUAL "thread")
-            set_tests_properties(${LAYER}.${MODULE} PROPERTIES ENVIRONMENT
-                TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp)
-        endif()
-    endfunction()
+vxc_add_build(asan)
+vxc_add_build(tsan vxcd vxc tsan_tests)
+add_custom_target(tsan_tests)
 
-    foreach(layer base wire tls storage fsm consensus net cluster gateway node client tools)
-        add_subdirectory(unit/${layer})
-    endforeach()
-endif()
-foreach(folder fuzz integration bench sim)
+# vxc_test(LAYER MODULE [option of vxc_add_test…] [NO_TSAN] [SYSTEM] [SOURCES …] LINK …): the cmocka program
+# tests/unit/<layer>/<module>_test.c as the test <layer>.<module>. It also runs under ASan, and under TSan
+# in the layers that have threads. SYSTEM: with --system the program runs its cases that need root.
+function(vxc_test LAYER MODULE)
+    cmake_parse_arguments(U "NO_TSAN;SYSTEM" "" "LINK;SOURCES" ${ARGN})
+    if(U_NO_TSAN AND VXC_SANITIZE STREQUAL "thread")
+        return()
+    endif()
+    set(program ${LAYER}_${MODULE}_test)
+    add_executable(${program} ${MODULE}_test.c ${U_SOURCES})
+    target_include_directories(${program} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+    target_link_libraries(${program} PRIVATE ${U_LINK} PkgConfig::CMOCKA)
+    set(sanitizers asan)
+    if(NOT U_NO_TSAN AND LAYER MATCHES "^(storage|consensus|net|node|client)$")
+        list(APPEND sanitizers tsan)
+        add_dependencies(tsan_tests ${program})
+    endif()
+    # In memory, because the unit tests call fsync a hundred thousand times.
+    vxc_add_test(${LAYER}.${MODULE} ${U_UNPARSED_ARGUMENTS} IN_MEMORY SANITIZE ${sanitizers}
+        COMMAND <bin>/test-programs/${program})
+    if(U_SYSTEM)
+        set(system TIER system COMMAND <bin>/test-programs/${program} --system)
+        vxc_add_test(system.${LAYER}.${MODULE} ${system})
+        foreach(preset ${sanitizers})
+            vxc_add_test(system.${preset}.${LAYER}.${MODULE} PRESET ${preset} ${system})
+        endforeach()
+    endif()
+endfunction()
+
+foreach(layer base wire tls storage fsm consensus net cluster gateway node client tools)
+    add_subdirectory(unit/${layer})
+endforeach()
+foreach(folder cli fuzz integration java bench sim lint)
     add_subdirectory(${folder})
 endforeach()
+
+vxc_add_test(runner COMMAND bats --tap tests/runner/runner.bats)
+vxc_add_build(coverage)
+vxc_add_test(coverage TIER coverage PRESET coverage SINGLE_CASE TIMEOUT 3600 COMMAND tests/runner/coverage)
+
 # Preloaded into a node: a disk whose flushes are slow.
 add_library(slow_flush MODULE lib/slow_flush.c)
 target_include_directories(slow_flush PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

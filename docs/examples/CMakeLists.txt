@@ -6,13 +6,9 @@ if(VXC_TESTS)
         cmake_parse_arguments(E "" "" "LINK" ${ARGN})
         add_executable(example_${NAME} ${NAME}.c)
         target_link_libraries(example_${NAME} PRIVATE ${E_LINK})
-        add_test(NAME examples.${NAME} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run
-            $<TARGET_FILE:example_${NAME}>)
-        set_tests_properties(examples.${NAME} PROPERTIES TIMEOUT 60)
-        if(VXC_SANITIZE STREQUAL "thread")
-            set_tests_properties(examples.${NAME} PROPERTIES ENVIRONMENT
-                TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp)
-        endif()
+        add_dependencies(tsan_tests example_${NAME})
+        vxc_add_test(examples.${NAME} SINGLE_CASE SANITIZE asan tsan
+            COMMAND docs/examples/run <bin>/test-programs/example_${NAME})
     endfunction()
 
     # vxc_client_example(NAME LINK …): the same for a client, which gets the endpoint of a node.
@@ -20,13 +16,9 @@ if(VXC_TESTS)
         cmake_parse_arguments(E "" "" "LINK" ${ARGN})
         add_executable(example_${NAME} ${NAME}.c)
         target_link_libraries(example_${NAME} PRIVATE vxc_client ${E_LINK})
-        add_test(NAME examples.${NAME} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_with_node
-            $<TARGET_FILE:vxcd> $<TARGET_FILE:example_${NAME}>)
-        set_tests_properties(examples.${NAME} PROPERTIES TIMEOUT 60)
-        if(VXC_SANITIZE STREQUAL "thread")
-            set_tests_properties(examples.${NAME} PROPERTIES ENVIRONMENT
-                TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp)
-        endif()
+        add_dependencies(tsan_tests example_${NAME})
+        vxc_add_test(examples.${NAME} SINGLE_CASE SANITIZE asan tsan
+            COMMAND docs/examples/run_with_node <bin>/vxcd <bin>/test-programs/example_${NAME})
     endfunction()
 
     vxc_example(node_stats LINK vxc_node)
@@ -48,5 +40,5 @@ if(VXC_TESTS)
     vxc_client_example(client_async)
 
     # What docs/embedding.md shows of the programs is what is in them.
-    add_test(NAME examples.shown COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shown)
+    vxc_add_test(examples.shown SINGLE_CASE COMMAND docs/examples/shown)
 endif()

@@ -9,6 +9,5 @@ add_executable(write_probe write_probe.c)
 target_link_libraries(write_probe PRIVATE vxc_client)
 add_subdirectory(peers)
 # The page and its pictures are what the program makes of them.
-if(VXC_TESTS)
-    add_test(NAME bench.pictures COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/pictures_test.py)
-endif()
+vxc_add_test(bench.pictures SINGLE_CASE COMMAND python3 tests/bench/pictures_test.py)
+vxc_add_test(soak.limits TIER soak SERIAL TIMEOUT 7200 COMMAND tests/bench/check_limits.py)

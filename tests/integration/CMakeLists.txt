@@ -1,5 +1,7 @@
 # Helpers of the integration tests, for what a shell cannot do. They lie in test-programs/ of the
-# build folder; the tests themselves are the executable *.sh and *.bats files in the folders here (tools/test).
+# build folder; the tests themselves are the scripts in the subdirectories (tiers.cmake).
+include(tiers.cmake)
+
 if(VXC_TESTS)
     foreach(helper fs_shutdown damage_file)
         add_executable(${helper} disk/${helper}.c)

@@ -9,3 +9,17 @@ endif()
 target_include_directories(vxc-sim PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(vxc-sim PRIVATE vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
 set_target_properties(vxc-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
+vxc_add_test(sim.short COST 20 SLOTS 2 COMMAND nice tests/sim/run_seeds 1 150)
+vxc_add_test(extended.sim TIER extended COST 60 SLOTS 2
+    COMMAND nice tests/sim/run_seeds 100001 200 --seconds 60 --jobs 1)
+vxc_add_test(soak.sim TIER soak COST 600 SLOTS 3 TIMEOUT 3600
+    COMMAND nice tests/sim/run_seeds 100001 4000 --seconds 60)
+
+vxc_add_build(planted vxc-sim)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS planted.txt)
+file(STRINGS planted.txt bugs ENCODING UTF-8)
+foreach(line IN LISTS bugs)
+    string(REGEX MATCH "^[a-z_]+" bug "${line}")
+    vxc_add_test(planted.${bug} TIER extended PRESET planted COMMAND nice tests/sim/find_planted ${bug})
+endforeach()

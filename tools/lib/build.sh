@@ -8,7 +8,7 @@ export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
 
 # build PRESET [TARGET…]: configures when needed and builds the targets, all of them without any.
 # The first configuration leaves the unit tests out when their library is not installed, so that the
-# programs can be built with less; build_with_tests puts them in.
+# programs can be built with less; tools/test enables them.
 build() {
     build_preset=$1
     shift
@@ -23,15 +23,6 @@ build() {
     # Ninja configures again by itself when a CMakeLists.txt has changed.
     [ $# -eq 0 ] || set -- --target "$@"
     quietly "$build_log" cmake --build "$build_folder" -j "$build_jobs" "$@"
-}
-
-build_with_tests() {
-    if ! grep -qs '^VXC_TESTS:BOOL=ON' "$root/build/$1/CMakeCache.txt" ||
-        [ ! -f "$root/build/$1/build.ninja" ]; then
-        mkdir -p "$root/build"
-        configure "$1" -DVXC_TESTS=ON || return 1
-    fi
-    build "$@"
 }
 
 # configure PRESET OPTION…

@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2034 # install_packages reads the groups by name
 # Debian packages that the project needs, in groups, and their installation.
 #
 # Nothing is asked and nothing is downloaded when all is there: dpkg-query decides, apt only acts.
@@ -11,22 +11,27 @@ packages_build='gcc libc6-dev cmake ninja-build pkgconf
     libxxhash-dev libjansson-dev libsmartcols-dev uthash-dev libmicrohttpd-dev
     libgnutls28-dev libedit-dev'
 
-# What tools/up vertx builds and runs with.
-packages_java='maven default-jdk-headless'
+# What tools/up vertx and the java test tier build and run with.
+packages_java='maven default-jdk-headless procps'
 
-# What tools/test runs with, on top of the above. libinih is for the released nodes that the tests of an
-# upgrade build (tests/cluster/old_build.txt).
-packages_test='libinih-dev libcmocka-dev bats jq python3 e2fsprogs btrfs-progs xfsprogs mount util-linux iproute2 strace procps
-    netcat-openbsd openssl xxd clang libclang-rt-dev
-    g++ binutils abigail-tools golang-go curl rclone prometheus chromium
-    debhelper lintian mandoc mmdebstrap systemd systemd-container zsh fish'
-# Those of other makers bring npm themselves, and cannot be installed beside Debian's.
-command -v npm >/dev/null || packages_test="$packages_test nodejs npm"
+# The test tiers. Each also gets the groups build and default.
+packages_default='libcmocka-dev bats jq python3 openssl'
+packages_lint="clang clang-format clang-tidy shellcheck python3-venv golang-go ca-certificates $packages_java"
+packages_sanitizers=''
+packages_extended='golang-go ca-certificates curl strace less shellcheck zsh fish'
+packages_system='golang-go ca-certificates curl rclone procps iproute2 mount e2fsprogs
+    btrfs-progs xfsprogs g++ make mandoc systemd'
+# The oldest release builds with libinih.
+packages_compatibility="git libinih-dev abigail-tools golang-go ca-certificates iproute2 mount $packages_java"
+packages_packaging="git g++ make curl prometheus chromium debhelper lintian mandoc mmdebstrap mount systemd
+    systemd-container $packages_java"
+# Third-party Node.js packages include npm and conflict with Debian's.
+command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"
+# The time limits apply to tests of all tiers.
+packages_soak="clang libclang-rt-dev $packages_extended $packages_system $packages_compatibility
+    $packages_packaging"
 
-# What .ci/run checks with, on top of both.
-packages_ci='clang-format clang-tidy shellcheck git ccache python3-venv'
-
-# The same for Python, which install_linters puts into build/lint: Debian has old ones or none.
+# The Python linters, which install_linters puts into build/lint: Debian has old ones or none.
 linters='ruff==0.17.8 mypy==2.5.0'
 
 # What tools/test coverage needs.
@@ -37,22 +42,14 @@ packages_coverage='gcovr'
 raft_version=0.22.1
 
 # What tests/bench/run measures beside this program, and with; it installs nothing by itself.
-packages_bench='redis-server redis-tools golang-go zookeeper default-jre-headless
-    libzookeeper-mt-dev libnghttp2-dev linux-perf util-linux python3'
+packages_bench="redis-server redis-tools golang-go zookeeper default-jre-headless
+    libzookeeper-mt-dev libnghttp2-dev linux-perf util-linux python3 $packages_java"
 
 # install_packages GROUP…: makes sure that all packages of the groups are there.
 install_packages() {
-    wanted=''
+    wanted='' raft_missing=''
     for group in "$@"; do
-        case $group in
-        build) wanted="$wanted $packages_build" ;;
-        test) wanted="$wanted $packages_test $packages_java" ;;
-        java) wanted="$wanted $packages_java" ;;
-        ci) wanted="$wanted $packages_ci" ;;
-        coverage) wanted="$wanted $packages_coverage" ;;
-        bench) wanted="$wanted $packages_bench $packages_java" ;;
-        *) die 2 "no package group '$group'" ;;
-        esac
+        eval "wanted=\"\$wanted \${packages_$group?no such package group}\""
     done
     command -v dpkg-query >/dev/null || die 2 "this is not a Debian system: install by hand" \
         "what tools/lib/packages.sh lists, then use --no-install"
@@ -84,7 +81,7 @@ missing_packages() {
             $2 == "installed" { there[$1] = 1 }
             END {
                 count = split(wanted, name, " ")
-                for (i = 1; i <= count; i++) if (!(name[i] in there)) printf "%s ", name[i]
+                for (i = 1; i <= count; i++) if (!there[name[i]]++) printf "%s ", name[i]
             }'
 }
 
@@ -224,19 +221,4 @@ list_entry() {
             split(rest, word, /[ \t]+/)
             if (word[2] == codename) { print "deb " options word[1], suite, "main"; exit }
         }'
-}
-
-# Package lists for the test with real input (apt-cache dumpavail); on a machine where everything was
-# installed already they may never have been fetched.
-package_lists_present() {
-    [ "$(apt-cache dumpavail 2>/dev/null | grep -c '^Package:')" -ge 10000 ]
-}
-
-install_package_lists() {
-    package_lists_present && return 0
-    say "fetching the package lists (input of the import test)"
-    become_root
-    install_log=$(mktemp)
-    apt_get update || die 2 "apt-get update failed (log: $install_log)"
-    rm -f "$install_log"
 }

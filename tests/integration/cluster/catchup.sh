@@ -5,7 +5,6 @@
 # digest.
 #
 # CATCHUP_MB of log behind which the backup is left (default 200; the log keeps 64 for slow ones)
-# timeout: 600
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh

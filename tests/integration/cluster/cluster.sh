@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 240
 # Three nodes on loopback as one: they elect a primary, replicate, survive its end, and recognise a
 # member whose disk was wiped or put back to an older copy.
 # shellcheck source=../../lib/node.sh

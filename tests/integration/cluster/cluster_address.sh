@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 300
 # Members move: to other ports, to other machines behind the same names, one, two or all of them, with and
 # without a list. They find each other, and nobody else is taken for one of them. An empty disk in the
 # place of a member's begins no cluster. All in a network of its own, whose names are in a file here.

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 180
 # One node grows to three while it is written to, survives the end of its founder, and loses a member
 # that is removed: who that was ends, and does not come back.
 # shellcheck source=../../lib/node.sh

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 300
 # Three nodes: their secret is changed while clients work, and a node with a wrong one is put right.
 # CLUSTER_SECONDS (default 2) for each scenario; docs/reliability.md tells what they do and check.
 exec "$(dirname "$0")/../../cluster/run" --group secret --seconds "${CLUSTER_SECONDS:-2}"

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 500
 # For each release in tests/lib/releases.txt: its data directories and snapshots open in this build, and three
 # nodes are upgraded and downgraded one by one. A build with an incompatible peer protocol is refused.
 # CLUSTER_SECONDS (default 2) for each scenario; docs/reliability.md tells what they do and check.

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 240
 # Three nodes on loopback, a client that writes every 5 ms: the primary is killed again and again, and
 # each node is restarted in turn. FAILOVER_KILLS (3) says how often.
 # shellcheck source=../../lib/node.sh

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 200
 # What clients see of one node that is killed again and again can be explained by one order of all
 # operations (tests/porcupine), and the checker sees what cannot.
 #

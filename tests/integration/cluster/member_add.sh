@@ -1,7 +1,6 @@
 #!/bin/bash
 # Off loopback: what `vxc member add` prints starts the new node as it stands, one after the other, with
 # a secret whose name has a blank; the last one is known by a name. A member that is lost is removed by a script, which nobody is asked for.
-# timeout: 200
 if [ "${MEMBER_ADD_INSIDE:-}" != yes ]; then
     MEMBER_ADD_INSIDE=yes exec unshare --net --mount "$0" "$@"
 fi

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 240
 # Members are lost for good, one after the other, and the living replace them: removed first or added first,
 # also when the primary ends right behind a change.
 # shellcheck source=../../lib/node.sh

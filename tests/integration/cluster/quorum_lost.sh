@@ -1,7 +1,6 @@
 #!/bin/bash
 # Two of three members are lost for good. The files of the third one give a snapshot, with all that it
 # knew, and from that a new cluster begins.
-# timeout: 180
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh

@@ -3,7 +3,6 @@
 # the node ends rather than serve it; or a commit goes over it, the next checkpoint differs from that of
 # the majority, and the node gets another state from a peer without an end. The id stays in both cases.
 # (States that are found damaged by a start: catchup.sh.)
-# timeout: 300
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh

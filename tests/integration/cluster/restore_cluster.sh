@@ -1,7 +1,6 @@
 #!/bin/bash
 # A cluster of three made from one snapshot: each node is restored by itself, and they are one
 # cluster, with the data of the snapshot and one state; a node made from anything else is none of it.
-# timeout: 180
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../cluster/patient.sh

@@ -1,7 +1,6 @@
 #!/bin/bash
 # Fencing tokens rise over all restores: of older and of newer snapshots, alone and as a cluster, with
 # clocks that are wrong. Each restored node is asked for a token, which must be above all before it.
-# timeout: 240
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../cluster/patient.sh

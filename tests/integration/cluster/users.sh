@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 120
 # Users of a cluster of three: each node knows them, a change ends a user's connections on every node,
 # and the next primary judges as the one before.
 # shellcheck source=../../lib/node.sh

@@ -2,7 +2,6 @@
 # A member that has no space to store a vote: its file system writes what is overwritten somewhere else (XFS
 # after a copy by reference, btrfs after a snapshot, ZFS). It says so, answers, ends when told to, and votes once
 # there is room.
-# timeout: 120
 if [ "${1-}" != inside ]; then # concurrent tests must not inherit the mount
     exec unshare --mount -- "$0" inside
 fi

@@ -8,8 +8,6 @@
 # was there. A file that is missing altogether is one kind more.
 #
 # DAMAGE_CASES per file kind and kind of damage (default 1), VXC_TEST_SEED
-# side by side
-# timeout: 1200
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 use_hang_timeout

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A full disk whose file system writes what is overwritten somewhere else: btrfs, also after a snapshot and below a
 # container's overlay, and XFS after a copy by reference. What was reserved is of no use then. The node refuses, lives, and goes on when there is room.
-# timeout: 300
 
 # Keep the mounts private: a copy in another test's mount namespace would outlive umount.
 [ -n "${VXC_PRIVATE_MOUNTS:-}" ] || VXC_PRIVATE_MOUNTS=yes exec unshare --mount "$0" "$@"

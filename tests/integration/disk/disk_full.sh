@@ -1,7 +1,6 @@
 #!/bin/bash
 # A disk that fills up while the node runs: growing writes are refused, everything else goes on, and
 # writes go on by themselves once there is room. Nothing acknowledged is lost, whatever happens next.
-# timeout: 240
 
 # Keep the mounts private: a copy in another test's mount namespace would outlive umount.
 [ -n "${VXC_PRIVATE_MOUNTS:-}" ] || VXC_PRIVATE_MOUNTS=yes exec unshare --mount "$0" "$@"

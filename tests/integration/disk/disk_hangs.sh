@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 180
 # The disk of the primary stops answering, without any error: another member takes over, clients are
 # answered, and both sides say so. When the disk answers again the node follows, without an election.
 # shellcheck source=../../lib/node.sh

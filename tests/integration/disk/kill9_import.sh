@@ -8,8 +8,6 @@
 # last acknowledgement, and the export equals the input.
 #
 # KILL9_ROUNDS (default 4), KILL9_RECORDS (default 10000), VXC_TEST_SEED
-# side by side
-# timeout: 900
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 use_hang_timeout

@@ -1,6 +1,4 @@
 #!/usr/bin/env bash
-# side by side
-# timeout: 240
 # kill -9 at random moments while sessions write objects of every kind; after each restart every
 # acknowledged operation is in effect exactly once, and so is every one that was sent again.
 # shellcheck source=../../lib/node.sh

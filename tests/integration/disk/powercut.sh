@@ -12,8 +12,6 @@
 # (no_flush) must be caught losing acknowledged keys.
 #
 # POWERCUT_CUTS (default 12), VXC_TEST_SEED
-# side by side
-# timeout: 1500
 
 # Keep the mounts private: a copy in another test's mount namespace would outlive umount.
 [ -n "${VXC_PRIVATE_MOUNTS:-}" ] || VXC_PRIVATE_MOUNTS=yes exec unshare --mount "$0" "$@"

@@ -1,7 +1,6 @@
 #!/bin/bash
 # What a state needs no more goes back to the disk, while the node runs and at a start, and nothing
 # else goes with it.
-# timeout: 180
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 use_hang_timeout

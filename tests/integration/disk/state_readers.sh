@@ -1,7 +1,6 @@
 #!/bin/bash
 # The state of a running node is read from another container, where processes have the same ids, and under a limit of
 # address space; the node starts and reads beside such a reader.
-# timeout: 240
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 use_hang_timeout

@@ -1,6 +1,5 @@
 #!/bin/bash
 # Every shell block of README.md and docs/*.md does what the page says; see documents.py.
-# timeout: 180
 if [ "${DOCUMENTS_INSIDE:-}" != yes ]; then
     DOCUMENTS_INSIDE=yes exec unshare --net --mount "$0" "$@"
 fi

@@ -1,7 +1,6 @@
 #!/bin/bash
 # The catalogue that `vxc explain` has, docs/events.md, vxc/error.h and the enum of Java say the same.
 # `events.sh write` writes the tables of the page anew.
-# side by side
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 export PATH=${VXC_BIN:-$root/build/release}:$PATH
 vxc explain -o json | python3 -c "$(cat <<'END'

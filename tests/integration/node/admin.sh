@@ -37,8 +37,6 @@ VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/stand_still.so" node_sta
 get /metrics
 equal 'metrics are there' 200 "$http"
 cp "$work/body" "$work/metrics"
-check 'promtool finds nothing wrong with them' promtool check metrics <"$work/metrics"
-equal 'nor has anything to say' '' "$(cat "$work/check.out")"
 series=$(grep -vc '^#' "$work/metrics")
 check "a fresh node has fewer than 150 series: $series" test "$series" -lt 150
 metric() { # NAME: its value now

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 120
 # Three nodes on loopback, by a client that shares no code with them: what backups answer, replies in
 # order while reads wait for their rounds, and what a handover leaves to both protocols.
 # shellcheck source=../../lib/node.sh

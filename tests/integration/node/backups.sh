@@ -2,7 +2,6 @@
 # Backups that nodes make by themselves: by one member at a time, also when that is killed in the middle;
 # folders that are full, missing, read-only or on the disk of the data; restarts.
 # BACKUPS_MIB is the size of the data.
-# timeout: 180
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 # shellcheck source=../../lib/cluster.sh

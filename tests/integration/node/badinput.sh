@@ -1,7 +1,6 @@
 #!/bin/bash
 # What an operator or a stranger can get wrong: each gives one clear message that says what, where and
 # what to do, with the documented exit status, and harms nothing.
-# timeout: 120
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # What has to be looked at is said once when it begins and once when it ends: a member that stands still, a process that
 # reads an old state and keeps the file of the node growing, a disk that becomes slow.
-# timeout: 240
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# timeout: 200
 # Everything at once: all kinds of load by vxc bench, snapshots, status, dumps, watches and locks beside
 # it, clients killed in the middle, a stop under load. Meant for a vxcd of a sanitizer's build, which
 # must report nothing (tools/test runs it with the thread and the address sanitizer), by a client of
 # the release build: VXC_CLIENT names that vxc, LOAD_SECONDS how long each load lasts.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
-: "${VXC_CLIENT:=vxc}" "${LOAD_SECONDS:=2}"
+: "${VXC_CLIENT:=vxc}" "${LOAD_SECONDS:=4}"
 export TSAN_OPTIONS="suppressions=$repository/tests/lib/tsan.supp halt_on_error=1 exitcode=66"
 export ASAN_OPTIONS='halt_on_error=1 exitcode=67' LSAN_OPTIONS='exitcode=68'
 # Without address randomization, which tsan of gcc 12 does not bear on newer kernels.

@@ -1,6 +1,5 @@
 #!/bin/bash
 # The log as JSON, for the journal, and changed while the node runs; requests that take long; a cluster without primary.
-# timeout: 120
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 

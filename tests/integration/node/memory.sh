@@ -1,6 +1,5 @@
 #!/bin/bash
 # A node that may take little memory keeps to it while a million lines are imported, and loses nothing.
-# timeout: 180
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 

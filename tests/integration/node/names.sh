@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 120
 # Endpoints that are names, in a network of this test's own: every address of a name is tried, blanks in
 # lists mean nothing, and a name server that does not answer delays neither a deadline, nor another
 # endpoint, nor the end of a lock. Needs root, for namespaces.

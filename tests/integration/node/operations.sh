@@ -1,7 +1,6 @@
 #!/bin/bash
 # docs/operations.md, recovery.md and backup.md, word by word: their commands are looked up in the pages and run as they
 # stand there, for machines with the pages' addresses in a network of their own.
-# timeout: 280
 # shellcheck disable=SC2016 # most words here are read by eval
 if [ "${OPERATIONS_INSIDE:-}" != yes ]; then
     OPERATIONS_INSIDE=yes exec unshare --net --mount "$0" "$@"

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 200
 # The page of a node in headless Chromium, with three members: a queue shrinks in its order, the primary is killed and
 # the page shows the next one, names of users stay text, axe finds nothing, and nobody else is asked for anything.
 # CHROMIUM names a browser that is not on the path; pictures go to PAGE_PICTURES, if that is a folder.

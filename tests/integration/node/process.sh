@@ -1,7 +1,6 @@
 #!/bin/bash
 # vxcd as a process among others: whatever its parent hands down, whoever reads its log, and whichever signal
 # comes, it serves, and SIGTERM stops it with status 0.
-# timeout: 300
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 300
 # A large map (SCALE_ENTRIES), hundreds of namespaces, many locks of one session (SCALE_LOCKS), many
 # waiters on one lock (SCALE_WAITERS), ten thousand connections, and keys, names and values up to their
 # limits; all of it must survive kill -9.

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 120
 # Certificates that do not do: out of date on either side, refused by an operator, of an authority whose key
 # is lost.
 # shellcheck source=../../lib/node.sh

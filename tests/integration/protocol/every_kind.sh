@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 120
 # Random well-formed requests of every kind, with fields at their edges, on many connections that come
 # and go: each is answered once and in its order, and the node neither ends nor forgets.
 # shellcheck source=../../lib/node.sh

@@ -1,6 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 120
-# side by side
 # Every kind of request, by a user who has rights in another namespace: nothing of this one is shown,
 # and nothing in it changes.
 # shellcheck source=../../lib/node.sh

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 200
 # Clients that are slow, broken, greedy or strangers: they are cut within the bounds of limits.h, memory
 # stays bounded, others are served meanwhile; and what a broken connection leaves open is settled:
 # sessions expire late but never early, resume without losing an event, and every retry counts once.

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 200
 # The wire protocol against a running node, by a client that shares no code with it: every kind has its
 # behaviour, replies keep their order, sessions, locks, watches and registrations do what they promise,
 # strangers are shown out, and what was acknowledged is there after kill -9.

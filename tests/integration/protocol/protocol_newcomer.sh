@@ -1,5 +1,4 @@
 #!/bin/bash
-# timeout: 60
 # What a newcomer reads in docs/protocol.md is so: a small client that was written from that page alone.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"

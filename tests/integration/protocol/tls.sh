@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# timeout: 120
 # TLS on the port that is there: what clients of other makers get, who is refused and how, and files that
 # change under a running node.
 # shellcheck source=../../lib/node.sh

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Off loopback a node with TLS serves clients with a certificate of its authority or with a token, members with
 # the common secret, and nobody else.
-# timeout: 100
 if [ "${TLS_STRANGERS_INSIDE:-}" != yes ]; then
     TLS_STRANGERS_INSIDE=yes exec unshare --net "$0" "$@"
 fi

@@ -1,15 +1,13 @@
 vxc_test(node address SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
-vxc_test(node config LINK vxc_node)
+vxc_test(node config SYSTEM LINK vxc_node)
 vxc_test(node health LINK vxc_node)
 vxc_test(node identity LINK vxc_node)
 vxc_test(node node SOURCES ${CALLER} LINK vxc_node Threads::Threads)
-if(NOT VXC_SANITIZE STREQUAL "thread") # its threads are those of node.node, in hundreds of children
-    vxc_test(node out_of_memory SOURCES ${CALLER} ${FAILING_HEAP} LINK vxc_node Threads::Threads
-        TIMEOUT 900)
-    vxc_test(node secure SOURCES ${FAILING_HEAP} LINK vxc_node vxc_tls Threads::Threads
-        TIMEOUT 600)
-    vxc_test(node restore SOURCES embedded_fixture.c ${FAILING_HEAP} LINK vxc_node Threads::Threads)
-endif()
+# Not under TSan: these run the threads of node.node again, in hundreds of child processes.
+set(sweep COST 30 SOAK VXC_MEMORY_STRIDE=1 NO_TSAN)
+vxc_test(node out_of_memory ${sweep} SOURCES ${CALLER} ${FAILING_HEAP} LINK vxc_node Threads::Threads)
+vxc_test(node secure ${sweep} SOURCES ${FAILING_HEAP} LINK vxc_node vxc_tls Threads::Threads)
+vxc_test(node restore ${sweep} SOURCES embedded_fixture.c ${FAILING_HEAP} LINK vxc_node Threads::Threads)
 foreach(story options driving connection call snapshot)
     vxc_test(node embedded_${story} SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 endforeach()

@@ -1,4 +1,4 @@
-vxc_test(tools text LINK vxc_cli)
+vxc_test(tools text SOAK LINK vxc_cli)
 vxc_test(tools lines LINK vxc_cli)
 vxc_test(tools output LINK vxc_cli)
 vxc_test(tools schedule LINK vxc_backup)
@@ -12,5 +12,5 @@ vxc_test(tools talk SOURCES ../node/embedded_fixture.c LINK vxc_talk Threads::Th
 vxc_test(tools metrics LINK vxc_admin)
 target_compile_definitions(tools_metrics_test PRIVATE MONITORING_PAGE="${PROJECT_SOURCE_DIR}/docs/monitoring.md")
 vxc_test(tools page_text LINK vxc_page)
-vxc_test(tools shell_words LINK vxc_cli)
+vxc_test(tools shell_words SOAK LINK vxc_cli)
 vxc_test(tools top_frame LINK vxc_cli)

@@ -1,5 +1,5 @@
 vxc_test(wire frame LINK vxc_wire)
-vxc_test(wire message LINK vxc_wire)
+vxc_test(wire message SOAK LINK vxc_wire)
 vxc_test(wire operations LINK vxc_wire)
 
 # The golden vectors: what the files say, and that the files are what the code makes.
@@ -10,4 +10,4 @@ target_compile_definitions(wire_vectors_test PRIVATE VECTORS_FOLDER="${vectors}"
 add_executable(vectors_generate ${vectors}/generate.c ${vectors}/cases.c ${vectors}/tables.c
     ${vectors}/text.c)
 target_link_libraries(vectors_generate PRIVATE vxc_wire)
-add_test(NAME wire.vectors_current COMMAND vectors_generate check ${PROJECT_SOURCE_DIR})
+vxc_add_test(wire.vectors_current SINGLE_CASE SANITIZE asan COMMAND <bin>/test-programs/vectors_generate check .)

@@ -1,0 +1,93 @@
+# Registration of tests with CTest. docs/contributing.md describes the tiers.
+
+# vxc_add_test(NAME COMMAND word… [option…])
+#
+#   COMMAND word…     runs at the top of the source tree; <bin> stands for the build directory under test
+#   TIER name         default: "default", the only tier that CTest runs without `-C all`
+#   PRESET name       tests build/<name>, which the fixture build.<name> builds, instead of this build
+#   REQUIRES test…    fixtures that must pass first
+#   ENV name=value…
+#   TIMEOUT seconds   detects a hang, never slowness; default 900
+#   COST seconds      approximate duration: the longest tests start first
+#   SLOTS count       default 1; more for a test that keeps processors busy
+#   LOCK name…        tests that share a lock run one at a time
+#   SERIAL            runs alone
+#   FIXTURE           prepares something for the tests that require it, and belongs to no tier
+#   SINGLE_CASE       reports by its exit status alone
+#   IN_MEMORY         TMPDIR is on tmpfs if possible; the variants below always use the disk
+#   SANITIZE preset…  adds the variant <preset>.NAME to the sanitizers tier
+#   SOAK name=value…  adds the variant soak.NAME, with these variables and a random seed
+#
+# A test's labels are "tier:<tier>", its name and each prefix of the name that ends before a dot.
+function(vxc_add_test NAME)
+    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY" "TIER;PRESET;TIMEOUT;COST;SLOTS"
+        "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK" TIER default TIMEOUT 900 COST 1 SLOTS 1 ${ARGN})
+    if(T_UNPARSED_ARGUMENTS)
+        message(FATAL_ERROR "test ${NAME}: unknown arguments: ${T_UNPARSED_ARGUMENTS}")
+    endif()
+    vxc_register_test(${NAME} ${T_TIER} "${T_PRESET}")
+    set(T_IN_MEMORY OFF)
+    foreach(preset ${T_SANITIZE})
+        vxc_register_test(${preset}.${NAME} sanitizers ${preset})
+    endforeach()
+    if(SOAK IN_LIST ARGN)
+        list(APPEND T_ENV ${T_SOAK})
+        set(T_TIMEOUT 3600)
+        vxc_register_test(soak.${NAME} soak "${T_PRESET}")
+    endif()
+endfunction()
+
+# One variant of a test. Reads the parsed options of vxc_add_test().
+function(vxc_register_test NAME TIER PRESET)
+    set(bin ${PROJECT_BINARY_DIR})
+    if(PRESET)
+        set(bin ${PROJECT_SOURCE_DIR}/build/${PRESET})
+        list(APPEND T_REQUIRES build.${PRESET})
+    endif()
+    list(TRANSFORM T_COMMAND REPLACE "<bin>" ${bin})
+    if(PRESET OR VXC_SANITIZE)
+        # The sanitizers of gcc 12 crash under the address randomization of newer kernels.
+        list(PREPEND T_COMMAND setarch -R)
+        list(APPEND T_ENV TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp)
+    endif()
+
+    set(options --bin ${bin} --timeout ${T_TIMEOUT} --log ${PROJECT_BINARY_DIR}/test-logs/${NAME}.log)
+    if(T_SINGLE_CASE OR T_FIXTURE)
+        list(APPEND options --single-case)
+    endif()
+    if(T_IN_MEMORY)
+        list(APPEND options --in-memory)
+    endif()
+    if(TIER STREQUAL "soak")
+        list(APPEND options --random-seed)
+    endif()
+    set(only "")
+    if(T_FIXTURE OR NOT TIER STREQUAL "default")
+        set(only CONFIGURATIONS all)
+    endif()
+    add_test(NAME ${NAME} ${only} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+        COMMAND python3 ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/run_test.py ${options} -- ${T_COMMAND})
+
+    set(labels ${NAME})
+    set(prefix ${NAME})
+    while(prefix MATCHES "^(.+)[.]")
+        set(prefix ${CMAKE_MATCH_1})
+        list(APPEND labels ${prefix})
+    endwhile()
+    if(T_FIXTURE)
+        set_tests_properties(${NAME} PROPERTIES FIXTURES_SETUP ${NAME})
+    else()
+        list(APPEND labels tier:${TIER})
+    endif()
+    # CTest's own timeout uses SIGKILL, which would leave mounts behind, so run_test.py's comes first.
+    math(EXPR timeout "${T_TIMEOUT} + 60")
+    set_tests_properties(${NAME} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} COST ${T_COST}
+        PROCESSORS ${T_SLOTS} RUN_SERIAL ${T_SERIAL} RESOURCE_LOCK "${T_LOCK}"
+        FIXTURES_REQUIRED "${T_REQUIRES}" ENVIRONMENT "${T_ENV}")
+endfunction()
+
+# vxc_add_build(PRESET [TARGET…]): the fixture build.PRESET.
+function(vxc_add_build PRESET)
+    vxc_add_test(build.${PRESET} FIXTURE TIMEOUT 2400 COST 200 SLOTS 2 LOCK compiler
+        COMMAND nice tests/runner/build ${PRESET} ${ARGN})
+endfunction()

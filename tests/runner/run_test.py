@@ -1,0 +1,124 @@
+"""Runs one test on behalf of CTest (register.cmake), in a temporary directory and a process group of its own.
+
+The full output goes to the log file. Standard output gets the failures and then "N passed, N failed". A case is a
+cmocka test, a TAP line ("ok", "not ok") or a simulator seed. A skipped case counts as failed.
+"""
+import argparse
+import contextlib
+import os
+import random
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+CLEANUP_SECONDS = 20  # between SIGTERM and SIGKILL, for a test to unmount and to remove its namespaces
+DETAIL_LINES_MAX = 60  # printed per failed test; the log has the rest
+MEMORY_DIRECTORY = "/dev/shm"
+MEMORY_BYTES_MIN = 2 << 30  # several times the files of the largest unit test
+
+PASSED = re.compile(r"ok( |$)|\[       OK \]|seed \d+: ok ")
+FAILED = re.compile(r"not ok( |$)|ok .*# (skip|SKIP)")
+
+
+def count_cases(lines: list[str]) -> tuple[int, int]:
+    passed = sum(1 for line in lines if PASSED.match(line) and not FAILED.match(line))
+    text = "\n".join(lines)
+    unfinished = text.count("[ RUN      ]") - text.count("[       OK ]")
+    return passed, max(unfinished, 0) + sum(1 for line in lines if FAILED.match(line))
+
+
+def failure_detail(lines: list[str]) -> list[str]:
+    """The output from the first failed case on, or its last lines, without the cases that passed."""
+    rest = [line for line in lines if FAILED.match(line) or not PASSED.match(line)]
+    first = next((i for i, line in enumerate(rest) if FAILED.match(line) or "[  ERROR   ]" in line), None)
+    return rest[-DETAIL_LINES_MAX:] if first is None else rest[first:first + DETAIL_LINES_MAX]
+
+
+def memory_directory() -> str | None:
+    if not os.access(MEMORY_DIRECTORY, os.W_OK):
+        return None
+    volume = os.statvfs(MEMORY_DIRECTORY)
+    usable = volume.f_bavail * volume.f_frsize >= MEMORY_BYTES_MIN and not volume.f_flag & os.ST_NOEXEC
+    return MEMORY_DIRECTORY if usable else None
+
+
+@contextlib.contextmanager
+def test_environment(options: argparse.Namespace) -> Iterator[dict[str, str]]:
+    # A contributor's own endpoints and credentials must not reach the tests.
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("VERTX_CLUSTER_")}
+    if options.random_seed:
+        environment.setdefault("VXC_TEST_SEED", str(random.randrange(1, 1 << 30)))
+    directory = tempfile.mkdtemp(prefix="vxc.", dir=memory_directory() if options.in_memory else None)
+    try:
+        os.chmod(directory, 0o711)  # some tests switch to another user
+        yield environment | {"TMPDIR": directory, "VXC_BIN": options.bin, "PYTHONDONTWRITEBYTECODE": "1",
+                             "PATH": options.bin + os.pathsep + os.environ["PATH"]}
+    finally:
+        shutil.rmtree(directory, ignore_errors=True)
+
+
+def stop(process: subprocess.Popen[bytes]) -> None:
+    for number in signal.SIGTERM, signal.SIGKILL:
+        with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):
+            os.killpg(process.pid, number)
+            process.wait(CLEANUP_SECONDS)
+
+
+def execute(options: argparse.Namespace) -> str | None:
+    """Returns why the command failed, or None."""
+    with options.log.open("wb") as log, test_environment(options) as environment:
+        if "VXC_TEST_SEED" in environment:
+            print(f"VXC_TEST_SEED={environment['VXC_TEST_SEED']}")
+        try:
+            process = subprocess.Popen(options.command, env=environment, process_group=0,
+                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        except OSError as error:
+            return f"cannot start: {error}"
+        try:
+            status = process.wait(options.timeout)
+            return f"exit status {status}" if status else None
+        except subprocess.TimeoutExpired:
+            return f"timed out after {options.timeout} s"
+        finally:
+            stop(process)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--log", type=Path, required=True)
+    parser.add_argument("--bin", required=True, help="the build directory under test")
+    parser.add_argument("--timeout", type=int, required=True, help="seconds after which the test counts as hung")
+    parser.add_argument("--single-case", action="store_true", help="the test may report by its exit status alone")
+    parser.add_argument("--random-seed", action="store_true", help="choose VXC_TEST_SEED unless it is set")
+    parser.add_argument("--in-memory", action="store_true", help="put TMPDIR on tmpfs if possible")
+    parser.add_argument("command", nargs="+")
+    options = parser.parse_args()
+    # Handlers also keep a signal that the caller ignores (nohup, a background job) from staying ignored in the test.
+    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT:
+        signal.signal(number, lambda received, _: sys.exit(128 + received))
+
+    options.log.parent.mkdir(parents=True, exist_ok=True)
+    error = execute(options)
+    lines = options.log.read_text(errors="replace").splitlines()
+    passed, failed = count_cases(lines)
+    if not (error or passed or failed):
+        if options.single_case:
+            passed = 1
+        else:
+            error = "no test case ran"
+    if error or failed:
+        failed = failed or 1
+        print(*failure_detail(lines), f"{error or 'failed'}; full output: {options.log}", sep="\n")
+    times = os.times()
+    print(f"CPU time: {times.children_user + times.children_system:.1f} s")
+    print(f"{passed} passed, {failed} failed")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

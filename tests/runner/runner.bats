@@ -1,0 +1,76 @@
+#!/usr/bin/env bats
+# The test runner must never report a broken test as passed.
+
+run_test() { # SCRIPT [OPTION…]
+    run python3 "$BATS_TEST_DIRNAME/run_test.py" --log "$BATS_TEST_TMPDIR/log" --bin "$BATS_TEST_TMPDIR" \
+        --timeout 60 "${@:2}" -- bash -c "$1"
+}
+
+reports() { # STATUS LAST-LINE
+    echo "$output"
+    [ "$status" -eq "$1" ]
+    [ "${lines[-1]}" = "$2" ]
+}
+
+@test "TAP lines, cmocka cases and simulator seeds are counted" {
+    run_test 'printf "%s\n" "ok a" "[ RUN      ] b" "[       OK ] b" "seed 1: ok c" okay'
+    reports 0 '3 passed, 0 failed'
+}
+
+@test "a failed or skipped case fails a test that exits with 0" {
+    run_test 'printf "%s\n" "ok a" "not ok b" "ok c # skip" "[ RUN      ] d" "[  SKIPPED ] d"'
+    reports 1 '1 passed, 3 failed'
+}
+
+@test "a crash after the last case fails the test" {
+    run_test 'echo ok a; kill -9 $$'
+    reports 1 '1 passed, 1 failed'
+}
+
+@test "a test without cases fails unless it is declared as a single case" {
+    run_test true
+    reports 1 '0 passed, 1 failed'
+    run_test true --single-case
+    reports 0 '1 passed, 0 failed'
+}
+
+@test "a hung test is stopped and fails" {
+    run_test 'sleep 3600' --timeout 1
+    reports 1 '0 passed, 1 failed'
+    [[ $output == *'timed out after 1 s'* ]]
+}
+
+@test "a test leaves no process and no temporary directory" {
+    cd "$BATS_TEST_TMPDIR"
+    run_test 'exec 8>lock; flock 8; sleep 3600 & echo "$TMPDIR" >directory; echo ok'
+    reports 0 '1 passed, 0 failed'
+    flock --wait 60 lock true
+    [ ! -e "$(cat directory)" ]
+}
+
+@test "the caller's endpoints do not reach a test" {
+    VERTX_CLUSTER_ENDPOINTS=127.0.0.1:1 run_test '[ -z "$VERTX_CLUSTER_ENDPOINTS" ] && echo ok'
+    reports 0 '1 passed, 0 failed'
+}
+
+@test "a random seed is printed and can be replayed" {
+    unset VXC_TEST_SEED
+    run_test 'echo "ok $VXC_TEST_SEED"' --random-seed
+    [ "$(cat "$BATS_TEST_TMPDIR/log")" = "ok ${lines[0]#VXC_TEST_SEED=}" ]
+    VXC_TEST_SEED=7 run_test 'echo "ok $VXC_TEST_SEED"' --random-seed
+    [ "$(cat "$BATS_TEST_TMPDIR/log")" = 'ok 7' ]
+}
+
+@test "the summary counts a test whose fixture failed" {
+    cd "$BATS_TEST_TMPDIR"
+    cat >CTestTestfile.cmake <<'END'
+add_test(good echo "5 passed, 0 failed")
+add_test(build false)
+add_test(dependent echo "1 passed, 0 failed")
+set_tests_properties(build PROPERTIES FIXTURES_SETUP build)
+set_tests_properties(dependent PROPERTIES FIXTURES_REQUIRED build)
+END
+    run ctest --output-junit junit.xml
+    run python3 "$BATS_TEST_DIRNAME/summarize.py" junit.xml
+    reports 1 '5 passed, 2 failed'
+}
