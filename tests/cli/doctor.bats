@@ -23,7 +23,7 @@ slowly() {
     local ms=$1
     shift
     touch slow
-    LD_PRELOAD=$VXC_BIN/test-programs/slow_flush.so SLOW_FLUSH_MS=$ms SLOW_FLUSH_WHILE=$PWD/slow "$@"
+    LD_PRELOAD=slow_flush.so SLOW_FLUSH_MS=$ms SLOW_FLUSH_WHILE=$PWD/slow "$@"
 }
 
 @test "without a server it looks at the machine, says so, and leaves nothing behind" {
@@ -79,7 +79,7 @@ reports_memory_and_slow_disk() {
 @test "killed while it measures, it leaves no file" {
     mkdir disk
     touch slow
-    LD_PRELOAD=$VXC_BIN/test-programs/slow_flush.so SLOW_FLUSH_MS=4000 SLOW_FLUSH_WHILE=$PWD/slow \
+    LD_PRELOAD=slow_flush.so SLOW_FLUSH_MS=4000 SLOW_FLUSH_WHILE=$PWD/slow \
         vxc doctor --data disk >/dev/null 2>&1 3>&- &
     local doctor=$!
     cli_wait_until test -e disk/doctor.tmp
@@ -88,7 +88,7 @@ reports_memory_and_slow_disk() {
 }
 
 @test "it says how long the room lasts, once the data are some days old" {
-    report=$(LD_PRELOAD=$VXC_BIN/test-programs/wrong_clock.so WRONG_CLOCK_S=300000 vxc -o json doctor) || true
+    report=$(LD_PRELOAD=wrong_clock.so WRONG_CLOCK_S=300000 vxc -o json doctor) || true
     jq -e '.well[], .findings[] | select(.check == "room") | .what | test("at the usual growth that lasts for")' <<<"$report"
 }
 
@@ -124,7 +124,7 @@ names_lost_member() {
 }
 
 @test "two members, clocks that differ, and one member that is lost" {
-    local ports initial preload=$VXC_BIN/test-programs/wrong_clock.so
+    local ports initial preload=wrong_clock.so
     ports=$(free_ports 2 | paste -sd ' ')
     initial=1=127.0.0.1:${ports% *},2=127.0.0.1:${ports#* }
     LD_PRELOAD=$preload WRONG_CLOCK_S=90 start_another one --node-id 1 --initial-cluster "$initial"

@@ -15,6 +15,7 @@ cli_setup() {
     unset "${!VERTX_CLUSTER_@}" XDG_CONFIG_HOME XDG_STATE_HOME NO_COLOR
     NOWHERE=127.0.0.1:$(free_ports 1)
     export VXC_BIN NOWHERE PATH=$BATS_TEST_DIRNAME/../lib/bin:$VXC_BIN:$PATH
+    export LD_LIBRARY_PATH=$VXC_BIN/test-programs${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH} # LD_PRELOAD splits paths at spaces
     export HOME=$BATS_FILE_TMPDIR TERM=xterm
     cd "$BATS_FILE_TMPDIR" || return 1
 }

@@ -107,5 +107,6 @@ adds_member_with_tls() {
     export VERTX_CLUSTER_CLIENT_TLS=$CERTS/admin
     id=1
     cli_wait_until adds_member_with_tls
+    output=$(xargs <<<"$output") # unquotes a path with spaces
     prints "vxcd --data ./vxc-data-$id --node-id $id --tls $CERTS/node --port ${NOWHERE##*:} --join $VERTX_CLUSTER_ENDPOINTS"
 }

@@ -602,7 +602,8 @@ def slow_mark(node):
 
 def with_slow_flush(cluster, ms=500):
     for node in cluster.nodes.values():
-        node.environment = {"LD_PRELOAD": os.path.join(cluster.programs, "test-programs", "slow_flush.so"),
+        node.environment = {"LD_LIBRARY_PATH": os.path.join(cluster.programs, "test-programs"),
+                            "LD_PRELOAD": "slow_flush.so",
                             "SLOW_FLUSH_MS": str(ms), "SLOW_FLUSH_WHILE": slow_mark(node)}
 
 

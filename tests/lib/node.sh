@@ -12,6 +12,7 @@ repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 hang_seconds=60 # limit of every wait that is expected to succeed: detects hangs, not slowness
 : "${VXC_BIN:=$repository/build/release}"
 PATH=$VXC_BIN:$VXC_BIN/test-programs:$PATH
+export LD_LIBRARY_PATH=$VXC_BIN/test-programs${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH} # LD_PRELOAD splits paths at spaces
 work=$(mktemp -d "${TMPDIR:-/tmp}/vxc-test.XXXXXX")
 node=''         # process id of the node that runs now
 node_log=$work/node.log

@@ -48,7 +48,7 @@ function(vxc_register_test NAME TIER PRESET)
     if(PRESET OR VXC_SANITIZE)
         # The sanitizers of gcc 12 crash under the address randomization of newer kernels.
         list(PREPEND T_COMMAND setarch -R)
-        list(APPEND T_ENV TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp)
+        list(APPEND T_ENV "TSAN_OPTIONS=suppressions='${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp'")
     endif()
 
     set(options --bin ${bin} --timeout ${T_TIMEOUT} --log ${PROJECT_BINARY_DIR}/test-logs/${NAME}.log)

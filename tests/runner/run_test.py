@@ -8,6 +8,7 @@ import contextlib
 import os
 import random
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -18,6 +19,7 @@ from pathlib import Path
 
 CLEANUP_SECONDS = 20  # between SIGTERM and SIGKILL, for a test to unmount and to remove its namespaces
 DETAIL_LINES_MAX = 60  # printed per failed test; the log has the rest
+OPEN_FILES = 16384  # the largest test holds 10,000 connections
 MEMORY_DIRECTORY = "/dev/shm"
 MEMORY_BYTES_MIN = 2 << 30  # several times the files of the largest unit test
 
@@ -51,6 +53,8 @@ def memory_directory() -> str | None:
 def test_environment(options: argparse.Namespace) -> Iterator[dict[str, str]]:
     # A contributor's own endpoints and credentials must not reach the tests.
     environment = {name: value for name, value in os.environ.items() if not name.startswith("VERTX_CLUSTER_")}
+    direct = os.environ.get("no_proxy") or os.environ.get("NO_PROXY")
+    environment["no_proxy"] = ",".join(filter(None, [direct, "127.0.0.1", "localhost"]))
     if options.random_seed:
         environment.setdefault("VXC_TEST_SEED", str(random.randrange(1, 1 << 30)))
     directory = tempfile.mkdtemp(prefix="vxc.", dir=memory_directory() if options.in_memory else None)
@@ -101,6 +105,9 @@ def main() -> int:
     # Handlers also keep a signal that the caller ignores (nohup, a background job) from staying ignored in the test.
     for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT:
         signal.signal(number, lambda received, _: sys.exit(128 + received))
+
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(OPEN_FILES, hard)), hard))
 
     options.log.parent.mkdir(parents=True, exist_ok=True)
     error = execute(options)

@@ -10,7 +10,7 @@ highest=0 # token that was ever given
 clock=0   # seconds by which the clock of the programs is wrong
 
 wrongly() { # COMMAND…: with that clock
-    env LD_PRELOAD="$VXC_BIN/test-programs/wrong_clock.so" WRONG_CLOCK_S="$clock" "$@"
+    env LD_PRELOAD=wrong_clock.so WRONG_CLOCK_S="$clock" "$@"
 }
 
 token() {
@@ -39,7 +39,7 @@ restored() { # DATA FILE [OPTION…]
 begun() { # DATA [OPTION…]
     local data=$work/$1
     shift
-    VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/wrong_clock.so WRONG_CLOCK_S=$clock" node_start "$data" "$@"
+    VXC_NODE_WRAPPER="env LD_PRELOAD=wrong_clock.so WRONG_CLOCK_S=$clock" node_start "$data" "$@"
 }
 
 saved() { # FILE

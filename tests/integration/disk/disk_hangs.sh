@@ -22,7 +22,7 @@ begin() {
     done
     export VERTX_CLUSTER_ENDPOINTS
     for id in 1 2 3; do
-        LD_PRELOAD=$VXC_BIN/test-programs/slow_flush.so SLOW_FLUSH_MS=$HANG_MS SLOW_FLUSH_WHILE=$work/hang.$id \
+        LD_PRELOAD=slow_flush.so SLOW_FLUSH_MS=$HANG_MS SLOW_FLUSH_WHILE=$work/hang.$id \
             member_start "$id" --initial-cluster "$list" --election-timeout "$ELECTION_MS"
     done
     members_elect || give_up 'a new cluster elects a primary'

@@ -181,7 +181,7 @@ fi
 # ---- control: a node whose flushes are lies is caught ----
 caught=''
 mount_options=loop,commit=3600 # no periodic journal commit may replace the missing flushes
-export VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/no_flush.so"
+export VXC_NODE_WRAPPER="env LD_PRELOAD=no_flush.so"
 start_series
 round_lines 1 >"$work/sent"
 : >"$work/acked.all"

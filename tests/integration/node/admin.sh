@@ -30,7 +30,7 @@ answers() {
 }
 
 export STAND_STILL=$work/stand
-VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/stand_still.so" node_start "$work/data" --admin "127.0.0.1:$port"
+VXC_NODE_WRAPPER="env LD_PRELOAD=stand_still.so" node_start "$work/data" --admin "127.0.0.1:$port"
 
 # ---- metrics ----
 

@@ -31,7 +31,7 @@ as() { # FOLDER: the options of curl that show its certificate
 }
 
 export STAND_STILL=$work/stand
-VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/stand_still.so" node_start data --tls certs/node --admin "0.0.0.0:$port"
+VXC_NODE_WRAPPER="env LD_PRELOAD=stand_still.so" node_start data --tls certs/node --admin "0.0.0.0:$port"
 export VERTX_CLUSTER_CLIENT_TLS=certs/admin
 vxc -q user add watcher --grant operator --token-file watcher || give_up 'there is an operator'
 vxc -q user add shop --grant write:shop --token-file shop

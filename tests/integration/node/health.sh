@@ -68,7 +68,7 @@ node_stop
 
 # ---- a disk that becomes slow ----
 
-VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/slow_flush.so SLOW_FLUSH_MS=900 SLOW_FLUSH_WHILE=$work/slow" \
+VXC_NODE_WRAPPER="env LD_PRELOAD=slow_flush.so SLOW_FLUSH_MS=900 SLOW_FLUSH_WHILE=$work/slow" \
     node_start "$work/data"
 touch "$work/slow"
 vxc map put m k slow

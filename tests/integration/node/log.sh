@@ -3,7 +3,7 @@
 # shellcheck source=helper.bash
 . "$(dirname "$0")/helper.bash"
 
-slow=$VXC_BIN/test-programs/slow_flush.so
+slow=slow_flush.so
 log_says() { # TEXT [LOG]
     grep -q -- "$1" "${2:-$node_log}"
 }
@@ -59,7 +59,7 @@ node_try "$work/data" --log-format json --node-id 9
 check 'a failed start is an object, too' has_event '.event == "ended" and .status == 6 and .code == "EFOREIGN"'
 
 touch "$work/after"
-VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/fail_io.so FAIL_IO_FOLDER=$work/fatal/log FAIL_IO_CLASS=flush
+VXC_NODE_WRAPPER="env LD_PRELOAD=fail_io.so FAIL_IO_FOLDER=$work/fatal/log FAIL_IO_CLASS=flush
     FAIL_IO_AT=1 FAIL_IO_WITH=EIO FAIL_IO_AFTER=$work/now" node_start "$work/fatal" --port "$(free_port)" --log-format json
 touch "$work/now"
 vxc map put m k v >"$work/ping" 2>&1 &

@@ -106,7 +106,7 @@ fi
 # ---- a loader that takes GLIBC_TUNABLES away ----
 
 check 'no tunables, and no endless start' \
-    env LD_PRELOAD="$VXC_BIN/test-programs/forget_tunables.so" timeout -k 1 "$hang_seconds" vxcd --version
+    env LD_PRELOAD=forget_tunables.so timeout -k 1 "$hang_seconds" vxcd --version
 check 'started by naming the loader' timeout -k 1 "$hang_seconds" "$(ldd "$VXC_BIN/vxcd" | grep -o '/[^ ]*ld-linux[^ ]*')" \
     "$VXC_BIN/vxcd" --version
 
@@ -147,7 +147,7 @@ works 'the disk of its log is full' "$work/full"
 # ---- the calendar jumps by ten years, there and back: only time that has passed counts ----
 
 echo 0 >"$work/clock"
-VXC_NODE_WRAPPER="env LD_PRELOAD=$VXC_BIN/test-programs/jump_clock.so JUMP_CLOCK=$work/clock" \
+VXC_NODE_WRAPPER="env LD_PRELOAD=jump_clock.so JUMP_CLOCK=$work/clock" \
     node_start "$work/jumps"
 vxc -q map put m long v --ttl 10m
 vxc -q lock run held --lease 10m -- sleep 600 &
