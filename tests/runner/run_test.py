@@ -1,7 +1,8 @@
 """Runs one test on behalf of CTest (register.cmake), in a temporary directory and a process group of its own.
 
 The full output goes to the log file. Standard output gets the failures and then "N passed, N failed". A case is a
-cmocka test, a TAP line ("ok", "not ok") or a simulator seed. A skipped case counts as failed.
+cmocka test, a TAP line ("ok", "not ok") or a simulator seed. A skipped case counts as failed, and so does a
+command that bash did not find.
 """
 import argparse
 import contextlib
@@ -22,9 +23,10 @@ DETAIL_LINES_MAX = 60  # printed per failed test; the log has the rest
 OPEN_FILES = 16384  # the largest test holds 10,000 connections
 MEMORY_DIRECTORY = "/dev/shm"
 MEMORY_BYTES_MIN = 2 << 30  # several times the files of the largest unit test
+STOP_SIGNALS = signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT
 
 PASSED = re.compile(r"ok( |$)|\[       OK \]|seed \d+: ok ")
-FAILED = re.compile(r"not ok( |$)|ok .*# (skip|SKIP)")
+FAILED = re.compile(r"not ok( |$)|ok .*# (skip|SKIP)|.*: line \d+: \S+: command not found$")
 
 
 def count_cases(lines: list[str]) -> tuple[int, int]:
@@ -61,7 +63,7 @@ def test_environment(options: argparse.Namespace) -> Iterator[dict[str, str]]:
     try:
         os.chmod(directory, 0o711)  # some tests switch to another user
         yield environment | {"TMPDIR": directory, "VXC_BIN": options.bin, "PYTHONDONTWRITEBYTECODE": "1",
-                             "PATH": options.bin + os.pathsep + os.environ["PATH"]}
+                             "LC_ALL": "C.UTF-8", "PATH": options.bin + os.pathsep + os.environ["PATH"]}
     finally:
         shutil.rmtree(directory, ignore_errors=True)
 
@@ -89,6 +91,7 @@ def execute(options: argparse.Namespace) -> str | None:
         except subprocess.TimeoutExpired:
             return f"timed out after {options.timeout} s"
         finally:
+            signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)  # a second Ctrl-C must not abort the cleanup
             stop(process)
 
 
@@ -103,7 +106,7 @@ def main() -> int:
     parser.add_argument("command", nargs="+")
     options = parser.parse_args()
     # Handlers also keep a signal that the caller ignores (nohup, a background job) from staying ignored in the test.
-    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT:
+    for number in STOP_SIGNALS:
         signal.signal(number, lambda received, _: sys.exit(128 + received))
 
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)

@@ -22,6 +22,11 @@ reports() { # STATUS LAST-LINE
     reports 1 '1 passed, 3 failed'
 }
 
+@test "a mistyped check fails the test" {
+    run_test 'echo ok a; eqaul b 1 2; exit 0'
+    reports 1 '1 passed, 1 failed'
+}
+
 @test "a crash after the last case fails the test" {
     run_test 'echo ok a; kill -9 $$'
     reports 1 '1 passed, 1 failed'

@@ -21,7 +21,7 @@ def main(reports: list[str]) -> int:
                 failures.append(test.attrib["name"])
                 print(f"-- {failures[-1]}", *(f"   {line}" for line in output.splitlines()), sep="\n")
     if failures:
-        print("to repeat the failed tests: tools/test", *failures)
+        print("failed tests:", *failures)
     print(f"{passed} passed, {failed} failed")
     return 1 if failed or not passed else 0
 
