@@ -75,6 +75,9 @@ bool node_run(struct node *node, void (*work)(struct node *node, void *data), vo
     }
     if (setjmp(node->end) != 0) {
         node_current = NULL;
+        if (node->replica != NULL) {
+            witness_interrupted(node->world, node);
+        }
         node_crash(node, node->end_kind);
         return false;
     }

@@ -486,6 +486,11 @@ void witness_look(struct world *world, struct node *node)
     look_at_applied(world->witness, node);
 }
 
+void witness_interrupted(struct world *world, struct node *node)
+{
+    look_at_applied(world->witness, node);
+}
+
 void witness_begin_life(struct world *world, struct node *node)
 {
     struct witness *w = world->witness;

@@ -45,6 +45,8 @@ struct witness *witness_create(struct world *world);
 void witness_begin_life(struct world *world, struct node *node);
 /* After a turn of the node. */
 void witness_look(struct world *world, struct node *node);
+/* After a turn that a power cut interrupted: the entries it applied may already be durable. */
+void witness_interrupted(struct world *world, struct node *node);
 
 uint64_t witness_applied(const struct witness *witness); /* highest index anywhere */
 /* NULL when no entry carries it. */
