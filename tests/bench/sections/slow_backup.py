@@ -1,6 +1,7 @@
 """One of two backups stands still, or its disk is slow: what clients notice, against before."""
 import os
 import signal
+from pathlib import Path
 
 import figures
 from clusters import VxcdCluster
@@ -47,10 +48,10 @@ def _slow_disk(ctx):
         return os.path.join(ctx.work, name + ".slow")
 
     def become_slow(node):
-        with open(mark(node.name), "w", encoding="ascii") as file:
-            file.write(str(FLUSH_MS))
+        Path(mark(node.name)).touch()
     preload = ctx.program("test-programs/slow_flush.so")
-    cluster = VxcdCluster(ctx, lambda name: {"LD_PRELOAD": preload, "SLOW_FLUSH_FILE": mark(name)})
+    cluster = VxcdCluster(ctx, lambda name: {"LD_PRELOAD": preload, "SLOW_FLUSH_WHILE": mark(name),
+                                             "SLOW_FLUSH_MS": str(FLUSH_MS)})
     cluster.fill(ctx.keys(KEYS), VALUE_SIZE)
     runs = _halves(ctx, cluster, become_slow, lambda node: os.remove(mark(node.name)))
     cluster.stop()
