@@ -10,4 +10,4 @@ target_link_libraries(write_probe PRIVATE vxc_client)
 add_subdirectory(peers)
 # The page and its pictures are what the program makes of them.
 vxc_add_test(bench.pictures SINGLE_CASE COMMAND python3 tests/bench/pictures_test.py)
-vxc_add_test(soak.limits TIER soak SERIAL TIMEOUT 7200 COMMAND tests/bench/check_limits.py)
+vxc_add_test(limits TIER limits SERIAL TIMEOUT 7200 COMMAND tests/bench/check_limits.py)

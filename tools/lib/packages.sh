@@ -27,9 +27,8 @@ packages_packaging="git g++ make curl prometheus chromium debhelper lintian mand
     systemd-container $packages_java"
 # Third-party Node.js packages include npm and conflict with Debian's.
 command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"
-# The time limits apply to tests of all tiers.
-packages_soak="clang libclang-rt-dev $packages_extended $packages_system $packages_compatibility
-    $packages_packaging"
+packages_soak="clang libclang-rt-dev e2fsprogs $packages_compatibility"
+packages_limits="$packages_extended $packages_system $packages_compatibility $packages_packaging"
 
 # The Python linters, which install_linters puts into build/lint: Debian has old ones or none.
 linters='ruff==0.17.8 mypy==2.5.0'
