@@ -104,7 +104,7 @@ if(VXC_FUZZ)
     add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 if(VXC_COVERAGE)
-    add_compile_options(--coverage)
+    add_compile_options(--coverage -fprofile-update=atomic)
     add_link_options(--coverage)
 endif()
 

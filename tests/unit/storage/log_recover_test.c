@@ -85,7 +85,7 @@ static void fill(struct vxc_log *log, uint64_t term, int n, size_t size_max, uin
 /* ---- faults ---- */
 
 struct fault {
-    char text[160];
+    char text[200];
 };
 
 static struct fault fault_apply(struct image *image, uint64_t *seed)
