@@ -80,14 +80,19 @@ dump_shows() {
     mdb_dump -p -s maps "$data/state" >"$work/dump" && grep -q "$1" "$work/dump"
 }
 
-# check_live_dump SIZE: a new value becomes visible to mdb_dump while the node runs.
+lmdb_has_index() {
+    [ "$(status_value lmdb_applied_index)" -ge "$1" ]
+}
+
+# check_live_dump SIZE: a new value becomes visible to mdb_dump while the node runs. The measurement
+# ends before the dump, which takes seconds for a large state.
 check_live_dump() {
-    local put_ms
-    vxc map put live "$1" "visible-in-the-$1-state" || give_up 'a value can be put'
+    local index put_ms
+    index=$(vxc map put live "$1" "visible-in-the-$1-state" -o json | jq -e .index) || give_up 'a value can be put'
     put_ms=$(now_ms)
-    check "mdb_dump shows a new value in the $1 state of a running node" \
-        wait_until "$hang_seconds" dump_shows "visible-in-the-$1-state"
+    wait_until "$hang_seconds" lmdb_has_index "$index"
     measure "kill9_import.$1_state_visible_ms" $(($(now_ms) - put_ms))
+    check "mdb_dump shows a new value in the $1 state of a running node" dump_shows "visible-in-the-$1-state"
 }
 
 restarts=0 lock_timeouts=0
