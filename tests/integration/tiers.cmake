@@ -55,7 +55,8 @@ vxc_script(protocol/hostile SOAK)
 vxc_script(protocol/tls)
 
 set(tier java)
-vxc_script(install/up LOCK build_directory maven VARIANT vertx ARGS vertx)
+# Alone, because it starts JVMs with the timeouts that users get.
+vxc_script(install/up SERIAL COST 1000 VARIANT vertx ARGS vertx)
 
 set(tier system)
 foreach(group crash disk install locks mixed network restart secret single tls)

@@ -19,7 +19,7 @@ public final class Caller extends VerticleBase {
     static final String LEADER = "leader";
 
     private static final long BETWEEN_ROUNDS_MS = 1000;
-    private static final DeliveryOptions CALL = new DeliveryOptions().setSendTimeout(2000);
+    private static final DeliveryOptions CALL = new DeliveryOptions().setSendTimeout(10_000);
 
     private final String node;
     private final long leaderWaitMs;
