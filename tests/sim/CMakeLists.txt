@@ -8,11 +8,14 @@ if(VXC_PLANTED)
 endif()
 target_include_directories(vxc-sim PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(vxc-sim PRIVATE vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
+target_link_options(vxc-sim PRIVATE -Wl,--wrap=vxc_log_set_base)
 set_target_properties(vxc-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 vxc_add_test(sim.short COST 20 SLOTS 2 COMMAND nice tests/sim/run_seeds 1 150)
 # Regression: a power cut in the turn that first applies an entry and commits it to LMDB.
 vxc_add_test(sim.interrupted_turn COMMAND <bin>/vxc-sim --seed 794272642 --seconds 60)
+# Regression: the turn that first applies an entry also trims it from the log.
+vxc_add_test(sim.trimmed_in_turn COMMAND <bin>/vxc-sim --seed 380873677 --seconds 60)
 vxc_add_test(extended.sim TIER extended COST 60 SLOTS 2
     COMMAND nice tests/sim/run_seeds 100001 200 --seconds 60 --jobs 1)
 vxc_add_test(soak.sim TIER soak COST 600 SLOTS 3 TIMEOUT 3600

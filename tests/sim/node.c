@@ -95,6 +95,22 @@ _Noreturn void node_end_now(enum node_end kind)
     longjmp(node->end, 1);
 }
 
+__typeof__(vxc_log_set_base) __real_vxc_log_set_base, __wrap_vxc_log_set_base;
+
+/* One turn can apply entries and trim them from the log, so the witness reads them first. */
+int __wrap_vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base,
+                            uint64_t trailing_bytes, struct vxc_error *err)
+{
+    struct node *node = node_current;
+
+    if (node->replica != NULL) {
+        node_current = NULL; /* the witness uses neither the node's heap nor its disk */
+        witness_look(node->world, node);
+        node_current = node;
+    }
+    return __real_vxc_log_set_base(log, base, trailing_bytes, err);
+}
+
 /* ---- turns ---- */
 
 static void plan_turn(struct node *node, uint64_t at_ns);

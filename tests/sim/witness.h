@@ -43,7 +43,7 @@ struct event_seen {
 
 struct witness *witness_create(struct world *world);
 void witness_begin_life(struct world *world, struct node *node);
-/* After a turn of the node. */
+/* After a turn of the node, and before it trims its log. */
 void witness_look(struct world *world, struct node *node);
 /* After a turn that a power cut interrupted: the entries it applied may already be durable. */
 void witness_interrupted(struct world *world, struct node *node);
