@@ -44,6 +44,20 @@ void caller_hang_up(struct caller *c)
     vxc_buffer_free(&c->out);
 }
 
+bool caller_send(struct caller *c, const uint8_t *bytes, size_t size)
+{
+    for (size_t done = 0; done < size;) {
+        const ssize_t sent = send(c->fd, bytes + done, size - done, MSG_NOSIGNAL);
+
+        if (sent >= 0) {
+            done += (size_t)sent;
+        } else if (errno != EINTR) {
+            return false;
+        }
+    }
+    return true;
+}
+
 uint32_t caller_post(struct caller *c, const struct vxc_message *m, bool sequenced)
 {
     vxc_buffer_clear(&c->out);
@@ -55,9 +69,7 @@ uint32_t caller_post(struct caller *c, const struct vxc_message *m, bool sequenc
     } else {
         assert_int_equal(vxc_message_frame(m, VXC_FRAME_REQUEST, c->request_id, &c->out), 0);
     }
-    return send(c->fd, c->out.data, c->out.size, MSG_NOSIGNAL) == (ssize_t)c->out.size
-               ? c->request_id
-               : 0;
+    return caller_send(c, c->out.data, c->out.size) ? c->request_id : 0;
 }
 
 bool caller_next(struct caller *c, struct vxc_message *m, uint32_t *request_id)

@@ -24,6 +24,10 @@ struct caller {
 bool caller_dial(struct caller *c, uint16_t port, int patience_s);
 void caller_hang_up(struct caller *c);
 
+/* Sends all bytes, even if the io_uring of a node in this process interrupts the call. Returns
+ * false if the connection is closed. */
+bool caller_send(struct caller *c, const uint8_t *bytes, size_t size);
+
 /* Sends one request and returns its id; 0 when the connection is gone. */
 uint32_t caller_post(struct caller *c, const struct vxc_message *m, bool sequenced);
 

@@ -460,7 +460,7 @@ static int enter_2(struct person *p, const char *proved, const char *sent)
     assert_int_equal(vxc_message_encode(&proof, &c.out), 0);
     assert_int_equal(vxc_buffer_append(&c.out, sent, strlen(sent)), 0);
     assert_int_equal(vxc_frame_finish(&c.out, at), 0);
-    assert_int_equal(send(c.fd, c.out.data, c.out.size, MSG_NOSIGNAL), c.out.size);
+    assert_true(caller_send(&c, c.out.data, c.out.size));
     rv = answer(&c, VXC_KIND_PEER_WELCOME, &m, p);
     caller_hang_up(&c);
     return rv;
@@ -553,7 +553,7 @@ static void a_hello_of_versions_to_come_can_be_read(void **state)
         assert_int_equal(vxc_message_encode(hello_of(&p), &c.out), 0);
         assert_int_equal(vxc_buffer_append(&c.out, "something new", 13), 0);
         assert_int_equal(vxc_frame_finish(&c.out, at), 0);
-        assert_int_equal(send(c.fd, c.out.data, c.out.size, MSG_NOSIGNAL), c.out.size);
+        assert_true(caller_send(&c, c.out.data, c.out.size));
         assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &m, &p), cases[i].code);
         assert_true(cases[i].code == 0 || strstr(p.text, "run releases that have one in common"));
         caller_hang_up(&c);
@@ -780,7 +780,7 @@ static void throw_at(struct caller *c, const struct vxc_buffer *bytes)
     struct vxc_message m;
     uint32_t id;
 
-    (void)send(c->fd, bytes->data, bytes->size, MSG_NOSIGNAL);
+    (void)caller_send(c, bytes->data, bytes->size);
     while (caller_next(c, &m, &id)) {
         assert_int_not_equal(m.kind, VXC_KIND_PEER_WELCOME);
     }
@@ -860,7 +860,7 @@ static void a_word_of_a_later_release_is_passed_over(void **state)
     assert_int_equal(enter(&c, 0, &p), 0);
     put_frame(&bytes, VXC_KIND_PEER_LAST, "whatever", 8);
     assert_int_equal(vxc_buffer_append(&bytes, vote.data, vote.size), 0);
-    assert_int_equal(send(c.fd, bytes.data, bytes.size, MSG_NOSIGNAL), (ssize_t)bytes.size);
+    assert_true(caller_send(&c, bytes.data, bytes.size));
     until(has_term_1000);
     caller_hang_up(&c);
     vxc_buffer_free(&vote);
@@ -882,7 +882,7 @@ static void frames_that_end_anywhere_change_nothing(void **state)
         struct caller c;
 
         assert_true(caller_dial(&c, world.ports[0], PATIENCE_S));
-        assert_int_equal(send(c.fd, bytes.data, size, MSG_NOSIGNAL), (ssize_t)size);
+        assert_true(caller_send(&c, bytes.data, size));
         caller_hang_up(&c);
     }
     expect_same(0, &before);
@@ -893,7 +893,7 @@ static void frames_that_end_anywhere_change_nothing(void **state)
 
         p = third_person(0);
         assert_int_equal(enter(&c, 0, &p), 0);
-        assert_int_equal(send(c.fd, vote.data, size, MSG_NOSIGNAL), (ssize_t)size);
+        assert_true(caller_send(&c, vote.data, size));
         caller_hang_up(&c);
     }
     assert_int_equal(facts_of(0).term, before.term);
@@ -950,7 +950,7 @@ static void send_message(struct caller *c, const struct vxc_message *m)
     struct vxc_buffer out = {0};
 
     assert_int_equal(vxc_message_frame(m, VXC_FRAME_RESPONSE, 0, &out), 0);
-    (void)send(c->fd, out.data, out.size, MSG_NOSIGNAL);
+    (void)caller_send(c, out.data, out.size);
     vxc_buffer_free(&out);
 }
 

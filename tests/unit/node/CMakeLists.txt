@@ -2,6 +2,7 @@ vxc_test(node address SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 vxc_test(node config SYSTEM LINK vxc_node)
 vxc_test(node health LINK vxc_node)
 vxc_test(node identity LINK vxc_node)
+vxc_test(node caller SOURCES ${CALLER} LINK vxc_wire Threads::Threads)
 vxc_test(node node SOURCES ${CALLER} LINK vxc_node Threads::Threads)
 # Not under TSan: these run the threads of node.node again, in hundreds of child processes.
 set(sweep COST 30 SOAK VXC_MEMORY_STRIDE=1 NO_TSAN)
