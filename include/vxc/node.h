@@ -36,6 +36,10 @@
  *
  * The library installs no signal handler unless asked to, and raises no SIGPIPE. It prints log
  * lines, and on standard error the reason when it ends the process.
+ *
+ * The log uses io_uring, which can interrupt a blocking system call on a thread that started or
+ * drove a node, even shortly after the node is freed. As with a signal, retry after EINTR or a
+ * short read or write.
  */
 #ifndef VXC_NODE_H
 #define VXC_NODE_H
