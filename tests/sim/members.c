@@ -205,7 +205,7 @@ void members_lose(struct world *world, struct node *node)
         return;
     }
     now = voters(primary);
-    if (now.well - 1 > now.count / 2) {
+    if (now.well > now.count / 2 + 1) {
         world->counts.losses++;
         node->lost = true;
         node_crash(node, NODE_KILLED);
@@ -214,6 +214,8 @@ void members_lose(struct world *world, struct node *node)
 
 bool members_are_enough(const struct world *world)
 {
+    bool has_quorum = false;
+
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
         const struct node *node = &world->nodes[id];
 
@@ -223,9 +225,10 @@ bool members_are_enough(const struct world *world)
             if (known.count > 0 && known.well <= known.count / 2) {
                 return false;
             }
+            has_quorum = has_quorum || known.count > 0;
         }
     }
-    return true;
+    return has_quorum;
 }
 
 void members_change(struct world *world)
