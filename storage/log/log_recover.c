@@ -705,7 +705,9 @@ static int recover(struct scan *s)
         rv = scan_segment(s, i, &end);
     }
     if (rv == 0 && s->sequence == 0) {
-        s->sequence = log->record.start_sequence;
+        /* No segment exists: the log is new, was reset, or was trimmed while its next segment was
+         * being activated. Reusing a durable sequence would look like corruption later. */
+        s->sequence = log->record.durable_sequence + 1;
     }
     if (rv == 0) {
         rv = check_base(s);
