@@ -4,6 +4,7 @@ A test names its program and work folder on the command line (see node.sh), stat
 @check, and ends with finish(). Nodes never outlive the test: they are ended by their process id.
 """
 import atexit
+import contextlib
 import json
 import os
 import resource
@@ -23,6 +24,7 @@ from ports import free_ports
 from wire import HANG_SECONDS
 
 VXCD, WORK = sys.argv[1], sys.argv[2]
+_EBUSY, _ENOTPRIMARY = -5, -12
 failures = 0
 _nodes: list["Node"] = []
 
@@ -209,12 +211,22 @@ def status_of(node):
         return None
 
 
+def _serves_requests(node: Node) -> bool:
+    """A new primary returns EBUSY until it has applied the first entries of its term."""
+    try:
+        with contextlib.closing(node.connect()) as connection:
+            reply = connection.ask("map_get", map="probe", key="probe")
+    except OSError:
+        return False
+    return reply.kind_name != "error_reply" or reply.code not in (_EBUSY, _ENOTPRIMARY)
+
+
 def primary_of(nodes):
-    """The node that is the primary, once one is."""
+    """Waits for a primary that serves requests, and returns it."""
     def found():
         for node in nodes:
             status = status_of(node)
-            if status and status["role"] == "primary":
+            if status and status["role"] == "primary" and _serves_requests(node):
                 return node
         return None
     return until(found, HANG_SECONDS, "no primary")

@@ -64,7 +64,9 @@ def backups_say_who_is_primary_in_both_protocols():
 @check
 def stale_reads_of_a_backup_say_what_they_saw():
     c = primary_of(nodes).connect()
-    written = c.ask("map_put", map="stale", key="k", value="v").index
+    put = c.ask("map_put", map="stale", key="k", value="v")
+    assert put.kind_name == "value_reply", put
+    written = put.index
     for node in backups():
         b = node.connect()
         seen = 0
@@ -182,6 +184,19 @@ def a_transfer_by_request_makes_that_node_the_primary():
     assert primary_of(nodes) is target
     refused = target.connect().ask("member_transfer", id=99)
     assert refused.kind_name == "error_reply" and refused.message, refused
+
+
+@check
+def primary_of_waits_until_a_new_primary_with_a_slow_disk_accepts_writes():
+    first, followers = primary_of(nodes), backups()
+    for node in followers:
+        node.kill()
+        node.environment = {"LD_PRELOAD": "slow_flush.so", "SLOW_FLUSH_MS": "100", "SLOW_FLUSH_WHILE": node.data}
+        node.start()
+    first.kill()
+    reply = primary_of(followers).connect().ask("map_put", map="m", key="k", value="v")
+    first.start()
+    assert reply.kind_name == "value_reply", reply
 
 
 for member in nodes:
