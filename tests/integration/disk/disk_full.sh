@@ -10,12 +10,11 @@ use_hang_timeout
 
 disk=$work/disk
 mkdir "$disk"
-if ! mount -t tmpfs -o size=600m none "$disk"; then
+if ! mount -t tmpfs -o size=480m none "$disk"; then
     give_up 'a small disk' 'cannot mount a tmpfs: this test needs root'
 fi
 at_exit "umount '$disk' 2>/dev/null"
-# Enough for a commit of 64 MiB, a log segment, and the free eighth of the disk that clears disk_low.
-head -c 260M /dev/zero >"$disk/balloon"
+head -c 140M /dev/zero >"$disk/balloon" # enough for a commit of 64 MiB, and for a segment of the log
 node_start "$disk/data"
 vxc map put kept first value || give_up 'a value can be put'
 
@@ -49,6 +48,8 @@ else
 fi
 check 'its log says that there is room again' wait_until "$hang_seconds" says disk_has_room 1
 check 'each of it was said once' says disk_full 1
+# disk_low clears only when an eighth of the disk is free.
+mount -o remount,size=600m "$disk" || give_up 'the disk can be enlarged'
 has_no_warning() { # disk_low can clear later than disk_full
     [ "$(status_value 'trouble == ""')" = true ]
 }
