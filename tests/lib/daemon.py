@@ -24,7 +24,6 @@ from ports import free_ports
 from wire import HANG_SECONDS
 
 VXCD, WORK = sys.argv[1], sys.argv[2]
-_EBUSY, _ENOTPRIMARY = -5, -12
 failures = 0
 _nodes: list["Node"] = []
 
@@ -218,7 +217,7 @@ def _serves_requests(node: Node) -> bool:
             reply = connection.ask("map_get", map="probe", key="probe")
     except OSError:
         return False
-    return reply.kind_name != "error_reply" or reply.code not in (_EBUSY, _ENOTPRIMARY)
+    return reply.kind_name != "error_reply" or reply.code not in (wire.BUSY, wire.NOT_PRIMARY)
 
 
 def primary_of(nodes):

@@ -10,6 +10,7 @@ import struct
 import zlib
 
 REQUEST, RESPONSE, PING, PONG, EVENT, SEQUENCED, STALE, MORE = 1, 2, 4, 8, 16, 32, 64, 128
+NO_SPACE, BUSY, NOT_PRIMARY = -4, -5, -12  # codes of error_reply
 
 # Limit of every wait that is expected to succeed: detects hangs, not slowness.
 HANG_SECONDS = 60

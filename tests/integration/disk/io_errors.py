@@ -25,7 +25,6 @@ STRIDE = int(os.environ.get("IO_ERRORS_STRIDE", "12"))
 SAMPLE = "IO_ERRORS_STRIDE" not in os.environ
 WORKERS = 3
 ONLY = os.environ.get("IO_ERRORS_ONLY", "")  # a regular expression over "story: plan"
-NO_SPACE, BUSY = -4, -5
 BIN = os.path.dirname(daemon.VXCD)
 SHIM = "fail_io.so"  # node.sh sets LD_LIBRARY_PATH
 SPACE = "write,size,open,rename"  # what a full disk refuses
@@ -100,7 +99,7 @@ class Talk:
             if reply.kind_name == "value_reply":
                 self.acknowledged[key] = value
                 return
-            assert reply.code in (NO_SPACE, BUSY) and self.failure.no_space, reply
+            assert reply.code in (wire.NO_SPACE, wire.BUSY) and self.failure.no_space, reply
             self.refused += 1
             self.failure.make_room()
             assert time.monotonic() < deadline, "writes do not go on although there is room"

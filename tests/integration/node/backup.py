@@ -8,7 +8,6 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import wire  # noqa: E402
 from daemon import check, finish, primary_of, start_cluster, status_of, until  # noqa: E402
 
-NOT_PRIMARY = -12
 # A short stall of the machine must neither expire a session nor cause an election.
 nodes, _ = start_cluster("--timeout", "60s", "--ping-interval", "60s",
                          "--election-timeout", "3s", "--heartbeat", "100ms")
@@ -51,7 +50,7 @@ def backups_say_who_is_primary_in_both_protocols():
         assert redirect.leader_address.decode() == first.endpoint
         for refused in (c.ask("map_put", map="m", key="k", value="v"), c.ask("map_get", map="m", key="k"),
                         c.ask("session_open", timeout_ms=1000), c.ask("checkpoint"), c.ask("member_remove", id=1)):
-            assert refused.kind_name == "error_reply" and refused.code == NOT_PRIMARY, refused
+            assert refused.kind_name == "error_reply" and refused.code == wire.NOT_PRIMARY, refused
             assert refused.message.decode().split()[-1] == first.endpoint, refused
         assert c.ask("ping").kind_name == "pong"
         status = json.loads(c.ask("status").value)
