@@ -94,6 +94,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
 endif()
 if(VXC_SANITIZE)
     add_compile_options(-fsanitize=${VXC_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
+    # Instrumented code compiles twice as fast as with -O2 -g, and reports still name files and lines.
+    # At -O1 gcc's range analysis gives false warnings; the release build checks for the real ones.
+    if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
+        add_compile_options(-O1 -g1 "$<$<C_COMPILER_ID:GNU>:-Wno-format-truncation;-Wno-restrict>")
+    endif()
     add_link_options(-fsanitize=${VXC_SANITIZE})
     add_compile_definitions(VXC_DEBUG_CHECKS)
 endif()
