@@ -2,8 +2,8 @@
  *
  *     if (!VXC_PLANTED(vote_not_flushed) && fdatasync(fd) != 0) …
  *
- * The condition is a constant 0, which the compiler removes, in every build but that of
- * `tools/test planted`. There the simulator is told which bug it has (tests/sim/planted.c).
+ * The condition is a constant 0, which the compiler removes, in every program except
+ * vxc-sim-planted. There an environment variable selects the bug (tests/sim/planted.c).
  */
 #ifndef VXC_BASE_PLANTED_H
 #define VXC_BASE_PLANTED_H

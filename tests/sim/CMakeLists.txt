@@ -1,14 +1,14 @@
 # Its own base/check.h, net/conn.h and disk calls come first in the link; the archives
 # give the rest. Top layer first: a static library resolves what those before it asked for.
-add_executable(vxc-sim main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
+add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
     peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
     ../unit/fsm/model.c ../unit/fsm/model_cluster.c ../unit/fsm/model_registration.c ../unit/fsm/model_query.c)
-if(VXC_PLANTED)
-    target_sources(vxc-sim PRIVATE planted.c)
-endif()
-target_include_directories(vxc-sim PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(vxc-sim PRIVATE vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
-target_link_options(vxc-sim PRIVATE -Wl,--wrap=vxc_log_set_base)
+target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+target_link_libraries(simulator PUBLIC vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
+target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_set_base)
+
+add_executable(vxc-sim)
+target_link_libraries(vxc-sim PRIVATE simulator)
 set_target_properties(vxc-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 vxc_add_test(sim.short COST 20 SLOTS 2 COMMAND nice tests/sim/run_seeds 1 150)
@@ -23,10 +23,27 @@ vxc_add_test(extended.sim TIER extended COST 60 SLOTS 2
 vxc_add_test(soak.sim TIER soak COST 600 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 4000 --seconds 60)
 
-vxc_add_build(planted vxc-sim)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS planted.txt)
 file(STRINGS planted.txt bugs ENCODING UTF-8)
 foreach(line IN LISTS bugs)
     string(REGEX MATCH "^[a-z_]+" bug "${line}")
-    vxc_add_test(planted.${bug} TIER extended PRESET planted COMMAND nice tests/sim/find_planted ${bug})
+    vxc_add_test(planted.${bug} TIER extended COMMAND nice tests/sim/find_planted ${bug})
 endforeach()
+
+# The simulator with planted bugs. Only the files that use VXC_PLANTED() are compiled again, and their
+# objects replace those in the archives. A new bug changes planted.txt, which repeats this search.
+if(NOT VXC_SANITIZE AND NOT VXC_COVERAGE)
+    add_executable(vxc-sim-planted planted.c)
+    file(GLOB_RECURSE sources ${PROJECT_SOURCE_DIR}/src/*.c ${PROJECT_SOURCE_DIR}/storage/*.c)
+    foreach(source IN LISTS sources)
+        file(STRINGS ${source} planted REGEX "VXC_PLANTED[(]" LIMIT_COUNT 1)
+        if(planted)
+            target_sources(vxc-sim-planted PRIVATE ${source})
+        endif()
+    endforeach()
+    target_compile_definitions(vxc-sim-planted PRIVATE VXC_PLANTED_BUILD)
+    target_link_libraries(vxc-sim-planted PRIVATE simulator)
+    # Editors and clang-tidy must see these files as the product compiles them.
+    set_target_properties(vxc-sim-planted PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}
+        EXPORT_COMPILE_COMMANDS OFF)
+endif()
