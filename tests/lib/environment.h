@@ -17,6 +17,14 @@
 /* The timeout of everything that is expected to succeed. It detects hangs, not slowness. */
 enum { TEST_HANG_S = 60, TEST_HANG_MS = TEST_HANG_S * 1000 };
 
+/* The number of rounds of a sweep over inputs. More inputs add no interleavings of threads, so TSan
+ * runs a fifth of them. The release and ASan builds run them all. */
+#ifdef __SANITIZE_THREAD__
+#define TEST_SWEEP(rounds) (((rounds) + 4) / 5)
+#else
+#define TEST_SWEEP(rounds) (rounds)
+#endif
+
 static inline time_t test_now_s(void)
 {
     struct timespec now;

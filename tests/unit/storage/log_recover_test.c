@@ -203,7 +203,7 @@ static void damage_is_reported_or_harmless(void **state)
         last = vxc_log_last_index(log);
         vxc_log_close(log);
         image_load(&whole, path);
-        for (int k = 0; k < 110; k++) {
+        for (int k = 0; k < TEST_SWEEP(110); k++) {
             struct image damaged;
             struct fault fault;
             image_write(&whole, path);
@@ -217,8 +217,8 @@ static void damage_is_reported_or_harmless(void **state)
         }
         image_free(&whole);
     }
-    print_message("1320 faults, each opened twice, %d reported\n", reported);
-    assert_true(reported > 200);
+    print_message("%d faults, each opened twice, %d reported\n", 12 * TEST_SWEEP(110), reported);
+    assert_true(reported > TEST_SWEEP(200));
     folder_remove(path);
 }
 
@@ -516,7 +516,7 @@ static void power_cuts_lose_nothing_durable(void **state)
     (void)state;
     folder_make_fast(path);
     folder_make_fast(copy);
-    for (uint64_t s = first_seed; s < first_seed + 60; s++) {
+    for (uint64_t s = first_seed; s < first_seed + TEST_SWEEP(60); s++) {
         uint64_t seed = s;
         uint64_t term = 1;
         struct sim *sim = sim_create(&seed);

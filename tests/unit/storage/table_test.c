@@ -243,7 +243,9 @@ static void step(struct driver *d)
 
 static void run_model(uint64_t first_seed, bool synchronous)
 {
-    for (uint64_t seed = first_seed; seed < first_seed + SEEDS; seed++) {
+    const uint64_t seeds = synchronous ? TEST_SWEEP(SEEDS) : SEEDS;
+
+    for (uint64_t seed = first_seed; seed < first_seed + seeds; seed++) {
         struct driver d;
 
         print_message("seed %llu\n", (unsigned long long)seed);

@@ -4,7 +4,9 @@
 
 #include <fcntl.h>
 
-enum { FAULTS = 480, PAGE = 4096, SECTOR = 512 };
+#include "lib/environment.h"
+
+enum { FAULTS = TEST_SWEEP(480), PAGE = 4096, SECTOR = 512 };
 
 struct image {
     uint8_t *data;
