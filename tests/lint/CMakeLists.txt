@@ -3,4 +3,4 @@ foreach(check format shell python go)
 endforeach()
 vxc_add_test(lint.java TIER lint SINGLE_CASE LOCK maven COMMAND tests/lint/run java)
 vxc_add_test(lint.tidy TIER lint SINGLE_CASE TIMEOUT 2400 COST 400 SLOTS 2 LOCK compiler
-    COMMAND nice tests/lint/run tidy)
+    SOAK TIDY_NODES_MAX=50000 COMMAND nice tests/lint/run tidy)

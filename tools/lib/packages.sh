@@ -27,7 +27,7 @@ packages_packaging="git g++ make curl prometheus chromium debhelper lintian mand
     systemd-container $packages_java"
 # Third-party Node.js packages include npm and conflict with Debian's.
 command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"
-packages_soak="clang libclang-rt-dev e2fsprogs $packages_compatibility"
+packages_soak="clang clang-tidy libclang-rt-dev e2fsprogs $packages_compatibility"
 packages_limits="$packages_extended $packages_system $packages_compatibility $packages_packaging"
 
 # The Python linters, which install_linters puts into build/lint: Debian has old ones or none.
