@@ -75,6 +75,11 @@ struct vxc_store {
     struct vxc_buffer configuration;
     uint64_t digest;
 
+    /* loop thread: written without the mutex, so kept apart from the flags under it, which the
+     * compiler may read in one wide load together with their neighbours */
+    bool thread_started;
+    pthread_t thread;
+
     struct vxc_store_writer writer;
 
     pthread_mutex_t gate; /* held by a commit; whoever holds it knows that none comes in between */
@@ -83,8 +88,6 @@ struct vxc_store {
     pthread_mutex_t mutex;
     pthread_cond_t work; /* to the storage thread: a job or closing */
     pthread_cond_t done; /* to waiters: a job has ended */
-    pthread_t thread;
-    bool thread_started;
     bool closing;
     bool abandoned;      /* a commit that meets no space is not tried again */
     bool commit_pending; /* given, not yet in LMDB */
