@@ -2,7 +2,10 @@ package io.bop.vxc.vertx.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bop.vxc.VxcOptions;
 import io.bop.vxc.core.Endpoint;
+import io.bop.vxc.vertx.data.AllowList;
+import io.bop.vxc.vertx.data.Values;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -207,6 +210,23 @@ public final class VxcConfig {
     public ServerConfig server() {
         JsonObject server = json.getJsonObject("server");
         return server == null ? null : ServerConfig.of(server);
+    }
+
+    /** Returns the options of a client that connects to {@code endpoints} with this configuration. */
+    public VxcOptions clientOptions(String endpoints) {
+        VxcOptions options = new VxcOptions(endpoints);
+        if (tls() != null) {
+            options.tls(tls()).tlsName(tlsName());
+        }
+        if (token() != null) {
+            options.tokenFile(token());
+        }
+        return options.namespace(namespace()).clientName(clientName()).timeoutMs(timeoutMs());
+    }
+
+    /** Returns the codec for map keys and values with this configuration. */
+    public Values values() {
+        return new Values(AllowList.of(serializationAllow()));
     }
 
     /** All keys as they apply: a copy. */

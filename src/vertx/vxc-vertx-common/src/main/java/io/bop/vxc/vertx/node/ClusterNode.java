@@ -10,7 +10,6 @@ import io.bop.vxc.WatchListener;
 import io.bop.vxc.WatchTarget;
 import io.bop.vxc.vertx.config.ManagedServer;
 import io.bop.vxc.vertx.config.VxcConfig;
-import io.bop.vxc.vertx.data.AllowList;
 import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.data.LockTimeoutException;
 import io.bop.vxc.vertx.data.SharedCounter;
@@ -93,7 +92,7 @@ public final class ClusterNode {
         this.vertx = vertx;
         this.host = host;
         log = host.log();
-        values = new Values(AllowList.of(config.serializationAllow()));
+        values = config.values();
         Consumer<Throwable> failed = failure -> log.error("a listener of the cluster failed", failure);
         dispatcher = new OrderedThread("dispatch", failed);
         members = new Membership(id, () -> new OrderedThread("nodes", failed));
@@ -193,17 +192,7 @@ public final class ClusterNode {
     }
 
     private VxcOptions options() {
-        VxcOptions options = new VxcOptions(endpoints);
-        if (config.tls() != null) {
-            options.tls(config.tls()).tlsName(config.tlsName());
-        }
-        if (config.token() != null) {
-            options.tokenFile(config.token());
-        }
-        return options
-                .namespace(config.namespace())
-                .clientName(config.clientName())
-                .timeoutMs(config.timeoutMs())
+        return config.clientOptions(endpoints)
                 .queueMax(CALLS_WAITING_MAX)
                 .executor(dispatcher);
     }
