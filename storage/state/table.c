@@ -3,6 +3,7 @@
 #include "base/memory.h"
 
 enum {
+    MISS_WORK = 4,          /* units of work for a read from LMDB */
     SETTLE_PER_TURN = 2048, /* thawing rows settled at the end of a turn */
     SETTLE_PER_CHANGE = 2,  /* and before each put or del, to be done before the next freeze */
     EVICT_BUCKETS_PER_TURN =
@@ -226,6 +227,7 @@ static int load(struct vxc_table *table, enum vxc_database db, struct vxc_slice 
     err.code = 0;
     err.text[0] = '\0';
     table->misses_total++;
+    table->work += MISS_WORK;
     rv = vxc_store_get(table->store, db, key, &stored, &err);
     if (rv != 0) {
         if (rv != VXC_ENOTFOUND) {
@@ -233,6 +235,7 @@ static int load(struct vxc_table *table, enum vxc_database db, struct vxc_slice 
         }
         return VXC_ENOTFOUND;
     }
+    table->work += stored.size / VXC_WORK_UNIT_BYTES;
     if (stored.size > CACHED_VALUE_MAX) {
         *body = stored;
         return 0;
@@ -255,6 +258,7 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
         return load(table, db, key, hash, body);
     }
     table->hits_total++;
+    table->work++;
     if (row->deleted) {
         return VXC_ENOTFOUND;
     }
@@ -384,6 +388,7 @@ void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_sli
     struct vxc_row *graveyard = NULL;
     struct vxc_row *row;
 
+    table->work += 1 + (head.size + tail.size) / VXC_WORK_UNIT_BYTES;
     settle(table, SETTLE_PER_CHANGE);
     row = vxc_row_hash_find(&table->hash, db, key, hash);
     if (row == NULL || row->deleted) {
@@ -407,6 +412,7 @@ void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_sli
     struct vxc_row *graveyard = NULL;
     struct vxc_row *row;
 
+    table->work++;
     settle(table, SETTLE_PER_CHANGE);
     row = vxc_row_hash_find(&table->hash, db, key, hash);
     if (row != NULL && row->deleted) {
@@ -535,6 +541,11 @@ void vxc_table_end_turn(struct vxc_table *table)
 }
 
 /* ---- inspection ---- */
+
+uint64_t vxc_table_work(const struct vxc_table *table)
+{
+    return table->work;
+}
 
 void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stats)
 {

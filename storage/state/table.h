@@ -75,6 +75,11 @@ void vxc_table_thaw(struct vxc_table *table);
 /* End of a loop turn: ends the store's reads, evicts clean rows over the bound. */
 void vxc_table_end_turn(struct vxc_table *table);
 
+/* Work done so far. One unit is about the cost of one row operation in memory. It depends only on
+ * the calls and on what was cached, so the simulator reproduces it. */
+enum { VXC_WORK_UNIT_BYTES = 512 }; /* copying this many bytes counts as one more unit */
+uint64_t vxc_table_work(const struct vxc_table *table);
+
 struct vxc_table_stats {
     uint64_t dirty_rows, dirty_bytes;   /* not yet frozen */
     uint64_t frozen_rows, frozen_bytes; /* in the running commit */

@@ -205,6 +205,7 @@ struct vxc_table {
     uint64_t clean_bytes;
     uint64_t hits_total;
     uint64_t misses_total;
+    uint64_t work; /* see vxc_table_work() */
 };
 
 /* Latches the first failure of the store. */

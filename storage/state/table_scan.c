@@ -2,6 +2,8 @@
 
 #include "base/memory.h"
 
+enum { OPEN_WORK = 4 }; /* units of work for positioning a scan */
+
 /* A scan merges three ordered sources: the dirty rows, the frozen rows, the store. On equal keys
  * the newest wins, in that order. A source is moved on only when the next row is asked for, so that
  * "first row" costs one step of each. */
@@ -235,6 +237,7 @@ struct vxc_table_scan *vxc_table_scan_open(struct vxc_table *table, enum vxc_dat
     scan->whole_objects = vxc_database_has_objects(db) && prefix.size < VXC_ROW_ELEMENT_KEY_MIN;
     scan->header_known = false;
     table->open_scans++;
+    table->work += OPEN_WORK;
     scan->low_known = false;
     if (begins_with_prefix(scan, vxc_row_key_slice(&scan->from)) && skip_known_gap(scan)) {
         open_sources(scan);
@@ -401,6 +404,7 @@ bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, str
     size_t dead_rows = 0;
 
     while (take_next(scan, &row)) {
+        scan->table->work++;
         if (scan->after && vxc_slice_equal(row.key, vxc_row_key_slice(&scan->from))) {
             continue;
         }
