@@ -37,8 +37,8 @@ struct vxc_conn_hooks {
     /* May be NULL. This frame has not been checked yet, and will be handed out after some
      * VXC_CONN_AHEAD others, if at all: time to fetch the memory that it will need. */
     void (*on_ahead)(void *data, struct vxc_conn *conn, const struct vxc_frame *frame);
-    /* May be NULL. The connection was choked by unread replies and has room again; called before
-     * frames are handed out. */
+    /* May be NULL. The connection was choked by unread replies and has room again, or
+     * vxc_conn_await_room() asked for it; called before frames are handed out. */
     void (*on_room)(void *data, struct vxc_conn *conn);
     /* The end. code and reason say why (VXC_ECLOSED: the other side left). */
     void (*on_close)(void *data, struct vxc_conn *conn, int code, const char *reason);
@@ -103,6 +103,11 @@ bool vxc_conn_is_stalled(const struct vxc_conn *conn);
 void vxc_conn_suit_distance(const struct vxc_conn *conn);
 /* Too many replies are unread, so no frames are handed out until they are gone. on_room follows. */
 bool vxc_conn_is_choked(const struct vxc_conn *conn);
+/* Bytes that an owner who can wait should append now. It shrinks while the unsent output of all
+ * connections takes much of their budget. */
+size_t vxc_conn_output_space(const struct vxc_conn *conn);
+/* on_room follows once the system has taken all output. */
+void vxc_conn_await_room(struct vxc_conn *conn);
 /* The socket is being read, or the peer may feed. Otherwise silence says nothing about the other
  * side. */
 bool vxc_conn_is_read(const struct vxc_conn *conn);

@@ -58,7 +58,8 @@ struct vxc_conn {
     enum vxc_conn_life life;
     enum vxc_conn_outflow outflow;
     enum vxc_conn_channel channel;
-    bool paused;  /* by the owner */
+    bool paused; /* by the owner */
+    bool awaits_room;
     bool greeted; /* its first frame came whole */
     bool reading;
     bool writing; /* `sending`, by `write` */

@@ -6,6 +6,11 @@
 
 #include <netinet/tcp.h>
 
+enum {
+    OUTPUT_SPACE = 2 * VXC_CONN_SEND_BYTES, /* so that send_much() keeps a fast reader supplied */
+    OUTPUT_SPACE_LOW = 1024,                /* the most connections then fit the least budget */
+};
+
 struct vxc_buffer *vxc_conn_out(struct vxc_conn *conn)
 {
     if (conn->life == CONN_CLOSING) {
@@ -26,6 +31,22 @@ uint64_t vxc_conn_outbound_bytes(const struct vxc_conn *conn)
 {
     return conn->out.size +
            (conn->writing ? uv_stream_get_write_queue_size((const uv_stream_t *)&conn->tcp) : 0);
+}
+
+size_t vxc_conn_output_space(const struct vxc_conn *conn)
+{
+    const struct vxc_listener *l = conn->listener;
+    const uint64_t space =
+        l->held_bytes - conn->held_bytes > l->held_bytes_max / 4 ? OUTPUT_SPACE_LOW : OUTPUT_SPACE;
+    const uint64_t outbound = vxc_conn_outbound_bytes(conn);
+
+    return conn->writing || outbound >= space ? 0 : (size_t)(space - outbound);
+}
+
+void vxc_conn_await_room(struct vxc_conn *conn)
+{
+    conn->awaits_room = true;
+    vxc_conn_touch(conn);
 }
 
 uint64_t vxc_conn_taken_bytes(const struct vxc_conn *conn)
@@ -78,6 +99,11 @@ static void after_flush(struct vxc_conn *conn)
     }
     if (conn->outflow == OUTFLOW_CHOKED &&
         vxc_conn_outbound_bytes(conn) <= VXC_CONN_CHOKE_BYTES / 2) {
+        conn->outflow = OUTFLOW_RELIEVED;
+        vxc_conn_enqueue(conn);
+    }
+    if (conn->awaits_room && vxc_conn_outbound_bytes(conn) == 0) {
+        conn->awaits_room = false;
         conn->outflow = OUTFLOW_RELIEVED;
         vxc_conn_enqueue(conn);
     }
