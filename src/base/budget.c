@@ -25,7 +25,7 @@ const struct vxc_budget vxc_budget_usual = {
     .inflight = VXC_NODE_INFLIGHT_BYTES_MAX,
     .deferred = VXC_NODE_DEFERRED_BYTES_MAX,
     .held = VXC_NODE_HELD_BYTES_MAX,
-    .news = VXC_NODE_NEWS_BYTES_MAX,
+    .backlog = VXC_BACKLOG_BYTES_MAX,
 };
 
 struct vxc_budget vxc_budget_of(uint64_t memory)
@@ -41,6 +41,6 @@ struct vxc_budget vxc_budget_of(uint64_t memory)
         .inflight = part(all, 16, 2ull * VXC_FRAME_SIZE_MAX, VXC_NODE_INFLIGHT_BYTES_MAX),
         .deferred = part(all, 64, 4ull * VXC_MIB, VXC_NODE_DEFERRED_BYTES_MAX),
         .held = part(all, 8, 2ull * VXC_FRAME_SIZE_MAX, VXC_NODE_HELD_BYTES_MAX),
-        .news = part(all, 64, VXC_NEWS_BYTES_MAX, VXC_NODE_NEWS_BYTES_MAX),
+        .backlog = part(all, 16, VXC_BACKLOG_BYTES_MIN, VXC_BACKLOG_BYTES_MAX),
     };
 }

@@ -13,7 +13,7 @@ struct vxc_budget {
     uint64_t inflight; /* requests of all clients that are under way */
     uint64_t deferred; /* of these, reads whose client must first take earlier replies */
     uint64_t held;     /* unfinished frames and unread replies of all connections */
-    uint64_t news;     /* lists of addresses that wait for their client */
+    uint64_t backlog;  /* events that await delivery */
 };
 
 /* What limits.h allows: as on a machine with enough of it. */

@@ -171,11 +171,13 @@
 #define VXC_SESSION_REPLY_BYTES_MAX    (1u * VXC_MIB) /* bytes of cached replies per session */
 #define VXC_SESSION_LOCKS_MAX          131072u        /* locks held or waited for per session */
 #define VXC_SESSION_WATCHES_MAX        4096u
-#define VXC_SESSION_REGISTRATIONS_MAX  1048576u
-#define VXC_LOCK_WAITERS_MAX           65536u          /* per lock */
-#define VXC_EVENT_HISTORY_BYTES        (64u * VXC_MIB) /* events kept for sessions that resume */
-#define VXC_REAP_ROWS_PER_ENTRY        1000u /* due rows reaped at the head of one entry */
-#define VXC_STAMP_STEP_MS_MAX          1000u /* most that one look at the clock counts */
+/* watches of single addresses, in addition to those: a Vert.x node has one per address it uses */
+#define VXC_SESSION_ADDRESS_WATCHES_MAX 131072u
+#define VXC_SESSION_REGISTRATIONS_MAX   1048576u
+#define VXC_LOCK_WAITERS_MAX            65536u          /* per lock */
+#define VXC_EVENT_HISTORY_BYTES         (64u * VXC_MIB) /* events kept for sessions that resume */
+#define VXC_REAP_ROWS_PER_ENTRY         1000u /* due rows reaped at the head of one entry */
+#define VXC_STAMP_STEP_MS_MAX           1000u /* most that one look at the clock counts */
 
 /* ---- the cluster's members ---- */
 /* rows of members that are not forgotten: twice a configuration (VXC_CONFIGURATION_MEMBERS_MAX),
@@ -215,25 +217,48 @@
 #define VXC_CONN_INFLIGHT_REQUESTS_MAX 8192u /* per connection; then its socket is not read */
 #define VXC_CONN_INFLIGHT_BYTES_MAX    (32u * VXC_MIB) /* request bytes waiting per connection */
 #define VXC_CONN_OUTBOUND_BYTES_MAX    (64u * VXC_MIB) /* unread replies; a slower reader is cut */
-/* bytes of an address's list from which on it waits for the turn's end: smaller ones cost less to
- * send than to keep */
-#define VXC_NEWS_HELD_SIZE_MIN    (4u * VXC_KIB)
-#define VXC_NEWS_ADDRESSES_MAX    64u /* that wait so, per connection; searched in turn */
-#define VXC_NEWS_BYTES_MAX        (8u * VXC_MIB)   /* their lists: two of the largest */
-#define VXC_NEWS_REPLIES_SIZE_MAX (64u * VXC_KIB)  /* bytes of replies that wait behind them */
-#define VXC_CONN_SEND_BYTES       (256u * VXC_KIB) /* replies that do not wait for the turn's end */
-#define VXC_CONN_READ_SIZE        (256u * VXC_KIB) /* bytes asked of the socket per read */
-#define VXC_CONN_HELLO_MS         10000u /* to the first whole frame; a slowloris is cut */
-#define VXC_CONN_FRAME_MS         30000u /* to complete a frame once begun */
+#define VXC_CONN_SEND_BYTES            (256u * VXC_KIB) /* replies that do not wait for the turn's end */
+#define VXC_CONN_READ_SIZE             (256u * VXC_KIB) /* bytes asked of the socket per read */
+#define VXC_CONN_HELLO_MS              10000u /* to the first whole frame; a slowloris is cut */
+#define VXC_CONN_FRAME_MS              30000u /* to complete a frame once begun */
 /* request bytes waiting on all connections */
 #define VXC_NODE_INFLIGHT_BYTES_MAX (256ull * VXC_MIB)
 /* of reads whose client must first take earlier replies */
 #define VXC_NODE_DEFERRED_BYTES_MAX (64ull * VXC_MIB)
 /* unfinished frames + unread replies of all; then the stuck are cut */
 #define VXC_NODE_HELD_BYTES_MAX (512ull * VXC_MIB)
-/* lists of addresses that wait for their turn's end, or for their client to read */
-#define VXC_NODE_NEWS_BYTES_MAX (64ull * VXC_MIB)
 #define VXC_CONN_CONNECT_MS     2000u /* to look a name up and connect to it, per attempt */
+
+/* ---- work per loop iteration, in the units of vxc_table_work() ---- */
+/* Applying the log and delivering events each stop after this much, which takes 5 to 15 ms. The
+ * loop then sends heartbeats and reads its sockets. */
+#define VXC_APPLY_WORK_PER_TURN    16384u
+#define VXC_DELIVERY_WORK_PER_TURN 32768u
+
+/* ---- events that await delivery (the backlog) ---- */
+/* bytes; above it, connections that keep producing events are not read */
+#define VXC_BACKLOG_BYTES_MIN (16ull * VXC_MIB)
+#define VXC_BACKLOG_BYTES_MAX (256ull * VXC_MIB)
+/* bytes of events after which a connection counts as such a producer: occasional writers go on */
+#define VXC_BACKLOG_PRODUCER_BYTES (64u * VXC_KIB)
+/* multiple of the budget at which the slowest watcher is disconnected; requests that were in flight
+ * when throttling began fit below it */
+#define VXC_BACKLOG_HARD_TIMES 4u
+/* ms that a watcher may throttle producers without reading anything: a long garbage collection */
+#define VXC_BACKLOG_STALL_MS 2000u
+/* ms that it may throttle them while reading; longer is a sustained overload, not a burst */
+#define VXC_BACKLOG_PATIENCE_MS 30000u
+/* bytes of replies queued behind a connection's events from which its requests are not read */
+#define VXC_BACKLOG_REPLY_BYTES (1u * VXC_MIB)
+/* addresses whose lists one connection coalesces at a time; about 150 bytes each */
+#define VXC_COALESCED_ADDRESSES_MAX 1024u
+/* bytes of member lists for all watchers of a namespace together; older events are coalesced. It
+ * covers 160 simultaneous changes among 200 applications and takes about 0.3 s to send */
+#define VXC_MEMBER_LIST_BYTES_MAX (256ull * VXC_MIB)
+/* departed nodes kept for rebuilding past member lists, and bytes of their ids: the event history
+ * of several namespaces */
+#define VXC_DEPARTED_NODES_MAX      65536u
+#define VXC_DEPARTED_NODE_BYTES_MAX (16u * VXC_MIB)
 
 /* ---- TLS ---- */
 #define VXC_TLS_FILE_SIZE_MAX (1u * VXC_MIB) /* bytes of certificates: some hundred authorities */

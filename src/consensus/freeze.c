@@ -247,7 +247,7 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
     if (vxc_table_freezing(freeze->table)) {
         return VXC_FREEZE_LOOK_MS;
     }
-    if (freeze->applied_ms == 0) {
+    if (freeze->applied_ms == 0 || vxc_fsm_is_paused(freeze->fsm)) {
         return UINT64_MAX;
     }
     vxc_table_stats(freeze->table, &table);

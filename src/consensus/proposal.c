@@ -129,11 +129,16 @@ bool vxc_proposals_take(const struct vxc_proposals *proposals, uint64_t index, u
            proposals->entries[slot].term == term;
 }
 
-struct vxc_proposal *vxc_proposals_at(const struct vxc_proposals *proposals, uint32_t position)
+struct vxc_proposal *vxc_proposals_answer(struct vxc_proposals *proposals, uint32_t position)
 {
+    struct vxc_proposal **slot =
+        &proposals->waiting[(proposals->waiting_head + position) & WAITING_MASK];
+    struct vxc_proposal *proposal = *slot;
+
     vxc_check(vxc_proposals_in_flight(proposals) > 0);
     vxc_check(position < proposals->entries[proposals->entries_head & ENTRIES_MASK].count);
-    return proposals->waiting[(proposals->waiting_head + position) & WAITING_MASK];
+    *slot = NULL;
+    return proposal;
 }
 
 void vxc_proposals_done(struct vxc_proposals *proposals)
@@ -174,7 +179,7 @@ void vxc_proposals_fail(struct vxc_proposals *proposals, int open_code, void *da
         uint32_t count = proposals->entries[proposals->entries_head & ENTRIES_MASK].count;
 
         for (uint32_t i = 0; i < count; i++) {
-            struct vxc_proposal *proposal = vxc_proposals_at(proposals, i);
+            struct vxc_proposal *proposal = vxc_proposals_answer(proposals, i);
             if (proposal != NULL) {
                 fail(data, proposal, VXC_EUNKNOWN);
             }

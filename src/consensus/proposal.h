@@ -78,8 +78,8 @@ void vxc_proposals_submitted(struct vxc_proposals *proposals, uint64_t index, ui
 
 /* Is the entry (index, term), about to be applied, the oldest of ours? */
 bool vxc_proposals_take(const struct vxc_proposals *proposals, uint64_t index, uint64_t term);
-/* Who waits for command `position` of the oldest entry; NULL: nobody. */
-struct vxc_proposal *vxc_proposals_at(const struct vxc_proposals *proposals, uint32_t position);
+/* Removes and returns who waits for command `position` of the oldest entry; NULL: nobody. */
+struct vxc_proposal *vxc_proposals_answer(struct vxc_proposals *proposals, uint32_t position);
 /* The oldest entry is applied. */
 void vxc_proposals_done(struct vxc_proposals *proposals);
 

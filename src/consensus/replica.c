@@ -178,6 +178,7 @@ static void restart_engine(struct vxc_replica *replica)
     struct vxc_error err = {0};
     int rv;
 
+    vxc_replica_finish_entry(replica); /* the new engine takes what is applied for committed */
     replica->restart_engine = false;
     replica->install_asked = false;
     vxc_engine_free(replica->engine);
@@ -316,7 +317,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     }
     if (time_ms >= vxc_engine_timeout_ms(replica->engine)) {
         vxc_engine_timeout(replica->engine, time_ms);
-        (void)progress(replica);
+        wait_ms = progress(replica) ? 0 : wait_ms;
     }
     vxc_replica_submit_proposed(replica); /* what being applied brought about */
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_tick(replica));
@@ -418,6 +419,9 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
     if (options->budget == NULL) {
         started->options.budget = &vxc_budget_usual;
     }
+    if (options->apply_work == 0) {
+        started->options.apply_work = VXC_APPLY_WORK_PER_TURN;
+    }
     started->vote = options->initial_vote;
     started->held_index = UINT64_MAX;
     vxc_replica_begin_disk_watch(started);
@@ -444,8 +448,11 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
 
 uint64_t vxc_replica_ask_commit(struct vxc_replica *replica)
 {
-    vxc_freeze_want(&replica->freeze, replica->applied_index);
-    return replica->applied_index;
+    /* Commands of a paused entry may be acknowledged already. */
+    const uint64_t index = replica->applied_index + vxc_fsm_is_paused(replica->options.fsm);
+
+    vxc_freeze_want(&replica->freeze, index);
+    return index;
 }
 
 int vxc_replica_asked_commit(const struct vxc_replica *replica, uint64_t index)
@@ -458,6 +465,7 @@ int vxc_replica_asked_commit(const struct vxc_replica *replica, uint64_t index)
 
 void vxc_replica_settle(struct vxc_replica *replica)
 {
+    vxc_replica_finish_entry(replica);
     (void)vxc_freeze_settle(&replica->freeze); /* without space the rows stay in log and memory */
 }
 
@@ -478,6 +486,7 @@ void vxc_replica_stop(struct vxc_replica *replica)
     }
     vxc_table_end_turn(replica->options.table);
     vxc_fsm_set_hooks(replica->options.fsm, &none);
+    vxc_fsm_limit_work(replica->options.fsm, 0);
     free_replica(replica);
 }
 

@@ -72,6 +72,7 @@ struct vxc_replica_options {
     uint64_t sync_log_bytes; /* log between two syncs of the state */
     uint64_t trailing_bytes; /* log kept below its base */
     uint64_t inflight_bytes; /* of entries on their way to one peer */
+    uint64_t apply_work;     /* per turn */
 
     void *data; /* for the hooks below */
     /* Once for each accepted proposal. result->code VXC_EUNKNOWN when its fate cannot be known (the
@@ -82,7 +83,8 @@ struct vxc_replica_options {
     /* Role, term or primary changed; also once when a new primary's own no-op is applied. */
     void (*on_role)(void *data);
     /* All reads of this round and of those before it may be answered from the applied state (code
-     * 0), or must be refused (VXC_ENOTPRIMARY). */
+     * 0), or must be refused (VXC_ENOTPRIMARY). Round 0: a paused entry is complete, and the reads
+     * that vxc_fsm_can_read() held back must look at the state now. */
     void (*on_reads)(void *data, uint64_t round, int code);
     /* `peer` needs what the log no longer holds: the owner makes an image at or above
      * vxc_replica_base_index() and gives it to vxc_replica_offer_image(). May come again while that

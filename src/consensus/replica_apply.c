@@ -14,7 +14,7 @@ static void on_fsm_result(void *data, uint32_t position, const struct vxc_result
     struct vxc_replica *replica = data;
 
     if (replica->applying_ours) {
-        struct vxc_proposal *proposal = vxc_proposals_at(&replica->proposals, position);
+        struct vxc_proposal *proposal = vxc_proposals_answer(&replica->proposals, position);
         if (proposal != NULL) {
             replica->options.on_result(replica->options.data, proposal, result);
         }
@@ -38,57 +38,69 @@ static void commit_each(void *data, uint32_t done)
     vxc_freeze_each(&replica->freeze);
 }
 
-static void apply_command_entry(struct vxc_replica *replica, const struct vxc_log_entry *entry)
+/* Notes that the next entry is applied completely. */
+static void count_applied(struct vxc_replica *replica)
 {
     struct vxc_error err = {0};
-    int rv;
+    const uint64_t index = replica->applied_index + 1;
 
-    replica->applying_ours = vxc_proposals_take(&replica->proposals, entry->index, entry->term);
-    rv = vxc_fsm_apply(replica->options.fsm, entry->index, entry->term, entry->payload,
-                       replica->applying_ours, replica->applied_within,
-                       replica->options.apply_each || VXC_PLANTED(freeze_inside_entry) ? commit_each
-                                                                                       : NULL,
-                       replica, &err);
-    if (rv != 0) {
-        vxc_replica_end_unread(&err, "applying");
-    }
     if (replica->applying_ours) {
         vxc_proposals_done(&replica->proposals);
         replica->applying_ours = false;
     }
-    replica->applied_within = 0;
-}
-
-static void apply_entry(struct vxc_replica *replica, const struct vxc_log_entry *entry)
-{
-    struct vxc_error err = {0};
-
-    switch (entry->type) {
-    case VXC_LOG_COMMAND:
-        apply_command_entry(replica, entry);
-        break;
-    case VXC_LOG_CHANGE:
-        if (vxc_configuration_decode(entry->payload, &replica->committed) != 0) {
-            vxc_fatal("entry %" PRIu64 " is not a configuration", entry->index);
-        }
-        vxc_freeze_configure(&replica->freeze, entry->index, entry->payload);
-        vxc_engine_configured(replica->engine, vxc_replica_now_ms(replica), entry->index,
-                              entry->payload);
-        vxc_fsm_pass(replica->options.fsm, entry->index, entry->term);
-        vxc_replica_changed(replica, entry);
-        break;
-    default: /* a barrier only makes sure of what is before it */
-        vxc_fsm_pass(replica->options.fsm, entry->index, entry->term);
-        break;
-    }
     if (vxc_table_error(replica->options.table, &err) != 0) {
-        (void)vxc_error_prefix(&err, "entry %" PRIu64, entry->index);
+        (void)vxc_error_prefix(&err, "entry %" PRIu64, index);
         vxc_replica_end_unread(&err, "applying");
     }
-    replica->applied_index = entry->index;
-    if (vxc_fsm_checkpoint_index(replica->options.fsm) == entry->index) {
-        replica->checkpoint_due = entry->index;
+    replica->applied_within = 0;
+    replica->applied_index = index;
+    if (vxc_fsm_checkpoint_index(replica->options.fsm) == index) {
+        replica->checkpoint_due = index;
     }
+}
+
+static void apply_command_entry(struct vxc_replica *replica, const struct vxc_log_entry *entry)
+{
+    const bool each = replica->options.apply_each || VXC_PLANTED(freeze_inside_entry);
+    struct vxc_error err = {0};
+
+    replica->applying_ours = vxc_proposals_take(&replica->proposals, entry->index, entry->term);
+    if (vxc_fsm_apply(replica->options.fsm, entry->index, entry->term, entry->payload,
+                      replica->applying_ours, replica->applied_within, each ? commit_each : NULL,
+                      replica, &err) != 0) {
+        vxc_replica_end_unread(&err, "applying");
+    }
+}
+
+/* Applies the next entry, which may pause. Returns its size. */
+static size_t apply_next(struct vxc_replica *replica)
+{
+    struct vxc_error err = {0};
+    struct vxc_log_entry entry;
+
+    if (vxc_log_get(replica->options.log, replica->applied_index + 1, &entry, &err) != 0) {
+        (void)vxc_error_prefix(&err, "entry %" PRIu64, replica->applied_index + 1);
+        vxc_replica_end_unread(&err, "reading");
+    }
+    switch (entry.type) {
+    case VXC_LOG_COMMAND:
+        apply_command_entry(replica, &entry);
+        break;
+    case VXC_LOG_CHANGE:
+        if (vxc_configuration_decode(entry.payload, &replica->committed) != 0) {
+            vxc_fatal("entry %" PRIu64 " is not a configuration", entry.index);
+        }
+        vxc_freeze_configure(&replica->freeze, entry.index, entry.payload);
+        vxc_engine_configured(replica->engine, vxc_replica_now_ms(replica), entry.index,
+                              entry.payload);
+        vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
+        vxc_replica_changed(replica, &entry);
+        break;
+    default: /* a barrier only makes sure of what is before it */
+        vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
+        break;
+    }
+    return entry.payload.size;
 }
 
 /* At a checkpoint every node commits the state of the same entry, so nothing is applied until that
@@ -122,44 +134,74 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
     return commit < durable ? commit : durable;
 }
 
+/* What follows each call of the state machine. False when the next entry cannot begin. */
+static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
+{
+    if (vxc_fsm_is_paused(replica->options.fsm)) {
+        return false;
+    }
+    count_applied(replica);
+    vxc_freeze_applied(&replica->freeze, time_ms);
+    if (is_held_by_checkpoint(replica)) {
+        return false; /* the commit that is under way wakes us */
+    }
+    if (replica->options.apply_each) {
+        vxc_freeze_each(&replica->freeze);
+    } else {
+        vxc_freeze_by_size(&replica->freeze);
+    }
+    return true;
+}
+
+/* Reads that waited for the entry must see the state before any later one. */
+static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
+{
+    struct vxc_error err = {0};
+
+    if (vxc_fsm_continue(replica->options.fsm, &err) != 0) {
+        vxc_replica_end_unread(&err, "applying");
+    }
+    (void)after_apply(replica, time_ms); /* the turn has done its work in any case */
+    if (!vxc_fsm_is_paused(replica->options.fsm)) {
+        replica->options.on_reads(replica->options.data, 0, 0);
+    }
+}
+
+void vxc_replica_finish_entry(struct vxc_replica *replica)
+{
+    while (vxc_fsm_is_paused(replica->options.fsm)) {
+        continue_entry(replica, vxc_replica_now_ms(replica));
+    }
+}
+
 bool vxc_replica_advance(struct vxc_replica *replica)
 {
-    struct vxc_log *log = replica->options.log;
-    uint64_t limit = apply_limit(replica);
+    struct vxc_fsm *fsm = replica->options.fsm;
+    const uint64_t limit = apply_limit(replica);
+    const uint64_t work_end = vxc_fsm_work(fsm) + replica->options.apply_work;
     uint64_t begun_ns;
-    uint64_t time_ms;
     size_t bytes = 0;
 
     vxc_check(!replica->applying);
-    if (is_held_by_checkpoint(replica) || replica->applied_index >= limit) {
+    if (!vxc_fsm_is_paused(fsm) &&
+        (is_held_by_checkpoint(replica) || replica->applied_index >= limit)) {
         return false;
     }
     replica->applying = true;
     begun_ns = vxc_replica_now_ns(replica);
-    time_ms = begun_ns / 1000000;
-    while (replica->applied_index < limit && bytes < APPLY_BYTES_PER_TURN) {
-        struct vxc_error err = {0};
-        struct vxc_log_entry entry;
-
-        if (vxc_log_get(log, replica->applied_index + 1, &entry, &err) != 0) {
-            (void)vxc_error_prefix(&err, "entry %" PRIu64, replica->applied_index + 1);
-            vxc_replica_end_unread(&err, "reading");
-        }
-        bytes += entry.payload.size + VXC_LOG_BLOCK_SIZE;
-        apply_entry(replica, &entry);
-        vxc_freeze_applied(&replica->freeze, time_ms);
-        if (is_held_by_checkpoint(replica)) {
-            limit = replica->applied_index; /* the commit that is under way wakes us */
-        } else if (replica->options.apply_each) {
-            vxc_freeze_each(&replica->freeze);
-        } else {
-            vxc_freeze_by_size(&replica->freeze);
-        }
+    if (vxc_fsm_is_paused(fsm)) {
+        continue_entry(replica, begun_ns / 1000000);
+    } else {
+        do {
+            bytes += apply_next(replica) + VXC_LOG_BLOCK_SIZE;
+        } while (after_apply(replica, begun_ns / 1000000) && replica->applied_index < limit &&
+                 bytes < APPLY_BYTES_PER_TURN && vxc_fsm_work(fsm) < work_end);
     }
-    vxc_log_release(log, replica->applied_index);
+    vxc_log_release(replica->options.log, replica->applied_index);
     replica->applying = false;
     vxc_latency_add(&replica->applies, (vxc_replica_now_ns(replica) - begun_ns) / 1000);
-    return replica->applied_index < limit;
+    return vxc_fsm_is_paused(fsm) ||
+           (replica->checkpoint_due == 0 && replica->applied_index < limit);
 }
 
 /* ---- checkpoints ---- */
@@ -234,4 +276,5 @@ void vxc_replica_hook_fsm(struct vxc_replica *replica)
         .data = replica, .on_result = on_fsm_result, .on_event = on_fsm_event};
 
     vxc_fsm_set_hooks(replica->options.fsm, &hooks);
+    vxc_fsm_limit_work(replica->options.fsm, replica->options.apply_work);
 }

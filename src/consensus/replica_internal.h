@@ -142,6 +142,9 @@ void vxc_replica_refuse_for_a_while(struct vxc_replica *replica, int lack);
 /* Applies what is committed and durable; returns true when more is left than one turn should do. */
 bool vxc_replica_advance(struct vxc_replica *replica);
 
+/* Completes a paused entry without regard to the work limit. */
+void vxc_replica_finish_entry(struct vxc_replica *replica);
+
 /* From now on results and events of the state machine come to the replica. */
 void vxc_replica_hook_fsm(struct vxc_replica *replica);
 

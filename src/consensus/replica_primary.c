@@ -147,7 +147,8 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
     if (vxc_freeze_is_full(&replica->freeze) && vxc_command_grows(command)) {
         return VXC_EBUSY;
     }
-    if (vxc_proposals_overflow(&replica->proposals, command) &&
+    if ((vxc_proposals_overflow(&replica->proposals, command) ||
+         (replica->proposals.open_count > 0 && vxc_fsm_is_long(replica->options.fsm, command))) &&
         vxc_proposals_have_room(&replica->proposals)) {
         int rv = submit_proposals(replica, &next);
         if (rv != 0) {
@@ -226,8 +227,10 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
         probe.probe.term = vxc_engine_term(replica->engine);
         vxc_replica_push_all(replica, &probe, true);
     }
-    round = vxc_read_index_collect(&replica->reads, replica->options.node_id, &replica->committed,
-                                   &newest, replica->applied_index);
+    /* Reads do not wait for a paused entry. A ready primary has applied all that was acknowledged. */
+    round = vxc_read_index_collect(
+        &replica->reads, replica->options.node_id, &replica->committed, &newest,
+        vxc_fsm_is_paused(replica->options.fsm) ? UINT64_MAX : replica->applied_index);
     if (round != 0) {
         replica->options.on_reads(replica->options.data, round, 0);
     }
@@ -420,6 +423,7 @@ void vxc_replica_fail_all(struct vxc_replica *replica, int open_code)
     struct vxc_proposal *change = replica->change.proposal;
     uint64_t round = vxc_read_index_abort(&replica->reads);
 
+    replica->applying_ours = false; /* the rest of a paused entry */
     vxc_proposals_fail(&replica->proposals, open_code, replica, vxc_replica_fail_proposal);
     replica->change.index = 0;
     replica->change.proposal = NULL;

@@ -3,11 +3,13 @@
 # sessions.
 vxc_layer(fsm
     SOURCES catch_up.c command.c deadline.c describe.c dump.c fsm.c json.c member.c meta.c
-        restore.c settle.c state.c state_sync.c user.c objects/counter.c objects/element.c objects/list.c
+        restore.c settle.c state.c state_sync.c task.c user.c objects/counter.c objects/element.c objects/list.c
         objects/lock.c objects/lock_query.c objects/lock_row.c objects/map.c objects/multimap.c
         objects/namespace.c objects/object.c objects/set.c objects/transaction.c
-        sessions/event_ring.c sessions/event_rows.c sessions/node_registry.c sessions/registration.c
-        sessions/registration_resync.c sessions/session.c sessions/session_owned.c
-        sessions/session_query.c sessions/session_reply.c sessions/session_row.c sessions/watch.c
-        sessions/watch_replay.c
+        sessions/address.c sessions/event_record.c sessions/event_ring.c sessions/event_rows.c
+        sessions/feed.c sessions/feed_lists.c sessions/format1_registration.c sessions/format1_resync.c
+        sessions/node_list.c sessions/node_registry.c sessions/registration.c
+        sessions/registration_resync.c sessions/registration_upgrade.c sessions/session.c
+        sessions/session_owned.c sessions/session_query.c sessions/session_reply.c sessions/session_row.c
+        sessions/topic.c sessions/watch.c sessions/watch_notify.c sessions/watch_replay.c
     LINK vxc_state vxc_log vxc_base PkgConfig::XXHASH)

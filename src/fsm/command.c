@@ -78,6 +78,9 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
             }
         }
     }
+    if (op == VXC_OP_UPGRADE && words[VXC_FIELD_A] > VXC_FORMAT_LATEST) {
+        return VXC_EVERSION;
+    }
     for (int field = VXC_FIELD_NAME; field < FIELD_COUNT; field++) {
         if ((present & 1u << field) != 0) {
             const struct vxc_slice slice = vxc_reader_bytes(&reader);

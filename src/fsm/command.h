@@ -38,6 +38,7 @@
       "session open") /* value secret (16), a timeout ms, name, key node id if legacy */           \
     X(SESSION_CLOSE, 11, "session close")   /* session */                                          \
     X(SESSION_EXPIRE, 12, "session expire") /* a session id, b last-heard guard */                 \
+    X(UPGRADE, 13, "upgrade")               /* a state format to migrate to */                     \
     X(MAP_CREATE, 20, "map create")         /* name */                                             \
     X(MAP_PUT, 21, "map put")               /* name key value, a ttl ms, flag WANT_OLD */          \
     X(MAP_PUT_IF_ABSENT, 22, "map put-if-absent")                                                  \
@@ -123,6 +124,14 @@ static inline bool vxc_op_is_query(uint16_t op)
 {
     return op >= 200;
 }
+
+/* State formats (docs/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
+enum {
+    VXC_FORMAT_LISTS = 1,  /* one row per address; events contain full lists */
+    VXC_FORMAT_DELTAS = 2, /* one row per registration; events contain changes */
+    VXC_FORMAT_LATEST = VXC_FORMAT_DELTAS,
+    VXC_FORMAT_LATEST_PEER_VERSION = 3, /* members that support it speak this peer protocol */
+};
 
 enum vxc_command_flags {
     VXC_COMMAND_WANT_OLD = 1, /* give the value that was there before */

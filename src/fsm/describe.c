@@ -165,6 +165,7 @@ static int describe_meta(struct vxc_slice key, struct vxc_slice body, struct vxc
     if (body.size != META_WORDS_OFFSET + 8 * count) {
         return VXC_ECORRUPT;
     }
+    vxc_json_u64(json, "format", body.data[0]);
     vxc_json_bool(json, "bootstrapped", body.data[1] != 0);
     vxc_json_u64(json, "applied_position", vxc_load_u32(body.data + 2));
     vxc_json_hex(json, "cluster_id", vxc_slice(body.data + 10, 16));
@@ -215,7 +216,7 @@ static int describe_row(enum vxc_database db, struct vxc_slice key, struct vxc_s
     case VXC_DB_NODES:
         return vxc_node_describe_row(key, body, json);
     case VXC_DB_REGISTRATIONS:
-        return vxc_registration_describe_row(key, body, json);
+        return vxc_registration_describe_row(key, body, resolver->address, json);
     case VXC_DB_SESSIONS:
         return vxc_session_describe_row(key, body, json);
     case VXC_DB_WATCHES:

@@ -39,7 +39,7 @@ void vxc_json_array_close(struct vxc_json *json);
 int vxc_lock_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_node_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_registration_describe_row(struct vxc_slice key, struct vxc_slice body,
-                                  struct vxc_json *json);
+                                  struct vxc_buffer *rows, struct vxc_json *json);
 int vxc_session_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_watch_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_event_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);

@@ -38,6 +38,7 @@ struct dump {
     bool full;
     uint8_t tail[1 + VXC_ROW_KEY_SIZE_MAX]; /* database and key of the row last looked at */
     size_t tail_size;
+    struct vxc_buffer address; /* while it holds rows, the page cannot end after them */
 };
 
 /* Adds the row when it is shown. False when the page is full: then the row stays for the next one.
@@ -45,7 +46,7 @@ struct dump {
 static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice key,
                      struct vxc_slice body)
 {
-    const struct vxc_row_resolver resolver = {dump->fsm, resolve};
+    const struct vxc_row_resolver resolver = {dump->fsm, resolve, &dump->address};
     struct vxc_slice name = vxc_slice_of_string(vxc_database_name(db));
     struct vxc_buffer *line = &dump->fsm->work;
     struct vxc_slice text;
@@ -59,6 +60,9 @@ static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice k
     if (rv != 0 && rv != VXC_ENOTFOUND) {
         vxc_fsm_damaged(dump->fsm, db, "row");
         return false;
+    }
+    if (dump->address.size != 0) {
+        return true;
     }
     if (rv == 0 && line->size > VXC_VALUE_SIZE_MAX) {
         shorten(db, key, body, line);
@@ -84,7 +88,8 @@ static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_sl
     struct vxc_slice key, body;
 
     while (!dump->full && vxc_table_scan_next(scan, &key, &body)) {
-        if (dump->looked_at++ == LOOKED_AT_MAX || !dump_row(dump, db, key, body)) {
+        if ((dump->looked_at++ >= LOOKED_AT_MAX && dump->address.size == 0) ||
+            !dump_row(dump, db, key, body)) {
             dump->full = true;
         }
     }
@@ -116,4 +121,5 @@ void vxc_dump_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
     }
     vxc_page_mark(&dump.page, vxc_slice(dump.tail, dump.tail_size));
     vxc_page_end(&dump.page, dump.full, result);
+    vxc_buffer_free(&dump.address);
 }

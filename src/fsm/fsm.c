@@ -7,9 +7,11 @@
 #include "base/planted.h"
 #include "fsm/deadline.h"
 #include "fsm/dump.h"
+#include "fsm/memory.h"
 #include "fsm/meta.h"
 #include "fsm/objects/element.h"
 #include "fsm/state.h"
+#include "fsm/task.h"
 
 /* ---- birth and death ---- */
 
@@ -24,7 +26,7 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
     fsm->table = table;
     vxc_meta_begin(fsm);
     rv = vxc_meta_load(fsm, err);
-    if (rv == 0 && vxc_objects_create(fsm) != 0) {
+    if (rv == 0 && (vxc_objects_create(fsm) != 0 || vxc_address_edit_create(fsm) != 0)) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory for object headers");
     }
     if (rv == 0) {
@@ -59,11 +61,16 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     if (fsm == NULL) {
         return;
     }
+    if (fsm->entry.task != NULL) {
+        fsm->entry.task->free(fsm->entry.task);
+    }
+    vxc_buffer_free(&fsm->entry.copy);
     vxc_users_free(fsm);
     vxc_state_syncs_free(fsm);
     vxc_cluster_members_free(fsm);
     vxc_watches_free(fsm);
     vxc_sessions_free(fsm);
+    vxc_address_edit_free(fsm);
     vxc_objects_free(fsm);
     vxc_buffer_free(&fsm->scratch);
     vxc_buffer_free(&fsm->head);
@@ -143,12 +150,24 @@ static void carry_out(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_state_sync_apply(fsm, command, result);
     } else if (op == VXC_OP_USER_SET || op == VXC_OP_USER_REMOVE) {
         vxc_user_apply(fsm, command, result);
+    } else if (op == VXC_OP_UPGRADE) {
+        vxc_upgrade_apply(fsm, command, result);
     } else if (op == VXC_OP_BOOTSTRAP) {
         bootstrap(fsm, command, result);
     } else if (op == VXC_OP_CHECKPOINT) {
         fsm->checkpoint_index = fsm->index; /* changes nothing: the nodes freeze here */
     } else {
         vxc_result_fail(result, VXC_EINVAL, "a query is no command");
+    }
+}
+
+/* Completes a command that was admitted, unless its task has paused. */
+static void complete(struct vxc_fsm *fsm, const struct vxc_command *command,
+                     struct vxc_result *result)
+{
+    result->index = fsm->index;
+    if (fsm->entry.task == NULL && command->session != 0 && command->sequence != 0) {
+        vxc_session_remember(fsm, command, result);
     }
 }
 
@@ -160,6 +179,7 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
 
     vxc_buffer_clear(&fsm->scratch);
     fsm->stats.commands_total++;
+    fsm->extra_work++;
     if (command->session != 0) {
         if (command->sequence != 0) {
             rv = vxc_session_admit(fsm, command, result);
@@ -173,13 +193,11 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
     }
     if (rv < 0) {
         vxc_result_fail(result, rv, vxc_strerror(rv));
-    } else {
-        carry_out(fsm, command, result);
+        result->index = fsm->index;
+        return;
     }
-    result->index = fsm->index;
-    if (rv == 0 && command->session != 0 && command->sequence != 0) {
-        vxc_session_remember(fsm, command, result);
-    }
+    carry_out(fsm, command, result);
+    complete(fsm, command, result);
 }
 
 /* ---- entries ---- */
@@ -249,33 +267,94 @@ struct pipeline {
     uint32_t count;        /* commands of the entry */
     uint32_t decoded;
     struct vxc_command ring[VXC_FSM_EXPECT_AHEAD];
+    struct vxc_slice after[VXC_FSM_EXPECT_AHEAD]; /* the rest of the entry after each of them */
 };
 
 static void look_ahead(struct vxc_fsm *fsm, struct pipeline *p, uint32_t position)
 {
     while (p->decoded < p->count && p->decoded < position + VXC_FSM_EXPECT_AHEAD) {
-        struct vxc_command *command = &p->ring[p->decoded++ % VXC_FSM_EXPECT_AHEAD];
+        const uint32_t slot = p->decoded++ % VXC_FSM_EXPECT_AHEAD;
+        struct vxc_command *command = &p->ring[slot];
         struct vxc_slice bytes;
 
         /* as check_commands() found, or as vxc_entry_add() wrote it */
         vxc_check(vxc_entry_next(&p->rest, &bytes) == 0);
         vxc_check(vxc_command_decode(bytes, command) == 0);
+        p->after[slot] = p->rest;
         vxc_fsm_expect(fsm, command);
     }
 }
 
-/* One command with its result given out, unless what it read was damaged. */
-static int apply_at(struct vxc_fsm *fsm, uint32_t position, const struct vxc_command *command,
-                    struct vxc_error *err)
+/* Gives out the result of the current command, unless what it read was damaged. */
+static int give_result(struct vxc_fsm *fsm, const struct vxc_result *result, struct vxc_error *err)
 {
-    struct vxc_result result = {0};
+    const struct vxc_entry_progress *entry = &fsm->entry;
+    const uint32_t done = fsm->position + 1;
+    const int rv = check_damage(fsm, err);
+
+    if (rv != 0 || entry->task != NULL) {
+        return rv;
+    }
+    if (fsm->hooks.on_result != NULL) {
+        fsm->hooks.on_result(fsm->hooks.data, fsm->position, result);
+    }
+    fsm->applied_position = done;
+    if (done == entry->count) { /* the last commit of an entry is that of the entry */
+        finish_entry(fsm, fsm->index, entry->term);
+    }
+    if (entry->after_each != NULL) {
+        entry->after_each(entry->data, done);
+    }
+    return 0;
+}
+
+static bool is_finished(const struct vxc_fsm *fsm)
+{
+    return fsm->applied_index == fsm->index;
+}
+
+/* Applies the commands of fsm->entry.rest until the entry is finished or must pause. */
+static int apply_rest(struct vxc_fsm *fsm, struct vxc_error *err)
+{
+    struct vxc_entry_progress *entry = &fsm->entry;
+    VXC_UNINITIALIZED struct pipeline pipeline;
     int rv;
 
-    fsm->position = position;
-    apply_command(fsm, command, &result);
-    rv = check_damage(fsm, err);
-    if (rv == 0 && fsm->hooks.on_result != NULL) {
-        fsm->hooks.on_result(fsm->hooks.data, position, &result);
+    pipeline.rest = entry->rest;
+    pipeline.count = entry->count;
+    pipeline.decoded = fsm->applied_position;
+    do {
+        const uint32_t slot = fsm->applied_position % VXC_FSM_EXPECT_AHEAD;
+        const struct vxc_command *command = &pipeline.ring[slot];
+        struct vxc_result result = {0};
+
+        fsm->position = fsm->applied_position;
+        look_ahead(fsm, &pipeline, fsm->position);
+        apply_command(fsm, command, &result);
+        entry->rest = pipeline.after[slot];
+        if (entry->task != NULL) {
+            entry->command = (struct vxc_command){
+                .op = command->op, .session = command->session, .sequence = command->sequence};
+        }
+        rv = give_result(fsm, &result, err);
+    } while (rv == 0 && !is_finished(fsm) && entry->task == NULL && !vxc_fsm_must_pause(fsm));
+    return rv;
+}
+
+/* Ends a call of apply or continue. */
+static int pause_or_finish(struct vxc_fsm *fsm, int rv, struct vxc_error *err)
+{
+    struct vxc_entry_progress *entry = &fsm->entry;
+
+    entry->paused = rv == 0 && !is_finished(fsm);
+    if (!entry->paused) {
+        vxc_buffer_free(&entry->copy);
+    } else if (entry->copy.size == 0) {
+        vxc_must(vxc_buffer_append(&entry->copy, entry->rest.data, entry->rest.size));
+        entry->rest = vxc_buffer_slice(&entry->copy);
+    }
+    if (rv != 0) {
+        (void)vxc_error_prefix(err, "entry %" PRIu64, fsm->index);
     }
     return rv;
 }
@@ -285,43 +364,95 @@ int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc
                   void *data, struct vxc_error *err)
 {
     struct vxc_entry_head head;
-    VXC_UNINITIALIZED struct pipeline pipeline;
-    int rv = check_entry(entry, own, skip, &head, &pipeline.rest, err);
+    int rv = check_entry(entry, own, skip, &head, &fsm->entry.rest, err);
 
+    vxc_check(!fsm->entry.paused);
     vxc_check(index > fsm->applied_index);
     vxc_check(skip == fsm->applied_position);
-    if (rv == 0) {
-        fsm->index = index;
-        if (skip == 0) {
-            begin_entry(fsm, head.stamp_ms);
-        }
-        rv = check_damage(fsm, err);
-        pipeline.count = head.count;
-        pipeline.decoded = 0;
-    }
-    for (uint32_t i = 0; rv == 0 && i < head.count; i++) {
-        look_ahead(fsm, &pipeline, i);
-        if (i < skip) {
-            continue;
-        }
-        rv = apply_at(fsm, i, &pipeline.ring[i % VXC_FSM_EXPECT_AHEAD], err);
-        if (rv != 0) {
-            break;
-        }
-        fsm->applied_position = i + 1;
-        if (i + 1 == head.count) {
-            finish_entry(fsm, index, term); /* the last commit of an entry is that of the entry */
-        }
-        if (after_each != NULL) {
-            after_each(data, i + 1);
-        }
-    }
     if (rv != 0) {
         (void)vxc_error_prefix(err, "entry %" PRIu64, index);
         return rv;
     }
-    finish_entry(fsm, index, term);
-    return 0;
+    fsm->index = index;
+    fsm->work_end = vxc_fsm_work(fsm) + fsm->work_limit;
+    fsm->entry.term = term;
+    fsm->entry.count = head.count;
+    fsm->entry.after_each = after_each;
+    fsm->entry.data = data;
+    if (skip == 0) {
+        begin_entry(fsm, head.stamp_ms);
+    }
+    for (uint32_t i = 0; i < skip; i++) {
+        struct vxc_slice skipped;
+
+        vxc_check(vxc_entry_next(&fsm->entry.rest, &skipped) == 0);
+    }
+    rv = check_damage(fsm, err);
+    if (rv == 0 && head.count == 0) {
+        finish_entry(fsm, index, term);
+    } else if (rv == 0) {
+        rv = apply_rest(fsm, err);
+    }
+    return pause_or_finish(fsm, rv, err);
+}
+
+int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err)
+{
+    struct vxc_entry_progress *entry = &fsm->entry;
+    int rv = 0;
+
+    vxc_check(entry->paused);
+    entry->paused = false;
+    fsm->work_end = vxc_fsm_work(fsm) + fsm->work_limit;
+    if (entry->task != NULL) {
+        struct vxc_result result = {0};
+
+        vxc_buffer_clear(&fsm->scratch);
+        vxc_task_run(fsm, entry->task, &result);
+        complete(fsm, &entry->command, &result);
+        rv = give_result(fsm, &result, err);
+    }
+    if (rv == 0 && !is_finished(fsm) && entry->task == NULL) {
+        rv = apply_rest(fsm, err);
+    }
+    return pause_or_finish(fsm, rv, err);
+}
+
+void vxc_fsm_limit_work(struct vxc_fsm *fsm, uint64_t work)
+{
+    fsm->work_limit = work;
+}
+
+uint64_t vxc_fsm_work(const struct vxc_fsm *fsm)
+{
+    return vxc_table_work(fsm->table) + fsm->extra_work;
+}
+
+bool vxc_fsm_is_paused(const struct vxc_fsm *fsm)
+{
+    return fsm->entry.paused;
+}
+
+bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data)
+{
+    return !fsm->entry.paused || (data && fsm->applied_position == 0);
+}
+
+bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    enum { WORK_PER_ITEM = 8, BYTES_PER_ITEM = 64 }; /* of a registration or a lock, roughly */
+    const uint64_t session =
+        command->op == VXC_OP_SESSION_EXPIRE ? (uint64_t)command->a : command->session;
+    uint64_t items = command->value.size / BYTES_PER_ITEM;
+
+    if (command->op != VXC_OP_SESSION_CLOSE && command->op != VXC_OP_SESSION_EXPIRE &&
+        command->op != VXC_OP_NODE_LEAVE && command->op != VXC_OP_REGISTRATION_RESYNC) {
+        return false;
+    }
+    for (enum vxc_owned_kind kind = VXC_OWNED_REGISTRATION; kind <= VXC_OWNED_NODE; kind++) {
+        items += vxc_session_owned_count(fsm, session, kind);
+    }
+    return fsm->work_limit != 0 && items * WORK_PER_ITEM > fsm->work_limit;
 }
 
 void vxc_fsm_pass(struct vxc_fsm *fsm, uint64_t index, uint64_t term)
@@ -409,6 +540,8 @@ void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
 
 void vxc_fsm_write_back(struct vxc_fsm *fsm)
 {
+    vxc_check(!fsm->entry.paused);
+    vxc_watches_flush(fsm);
     vxc_objects_flush(fsm);
     vxc_sessions_flush(fsm);
     vxc_meta_flush(fsm);
@@ -428,6 +561,11 @@ void vxc_fsm_flush(struct vxc_fsm *fsm, struct vxc_store_meta *meta)
 }
 
 /* ---- inspection ---- */
+
+unsigned vxc_fsm_format(const struct vxc_fsm *fsm)
+{
+    return fsm->format;
+}
 
 uint64_t vxc_fsm_applied_index(const struct vxc_fsm *fsm)
 {

@@ -19,6 +19,9 @@
  * their events, then locks and queue places, whose grants follow, then watches, then the node,
  * whose node-left event comes last, then the session.
  *
+ * An entry that exceeds the work limit (vxc_fsm_limit_work) pauses, also within a long command, and
+ * vxc_fsm_continue() resumes it. Pauses are local to a node and do not change the resulting state.
+ *
  * Loop thread only.
  */
 #ifndef VXC_FSM_FSM_H
@@ -44,11 +47,12 @@ enum vxc_event_type {
     VXC_EVENT_DESTROY = 5,
     VXC_EVENT_LOCKED = 6, /* lock watch: number session of the holder, token */
     VXC_EVENT_UNLOCKED = 7,
-    /* to watchers of members: key node id, value info, view */
+    /* to watchers of members: key node id, value info, number epoch */
     VXC_EVENT_NODE_JOINED = 20,
     VXC_EVENT_NODE_LEFT = 21,
     VXC_EVENT_NODE_INFO = 22,
-    /* to watchers of registrations: name address, view = full new list of that address */
+    /* to watchers of registrations: name address; in format 2, key the removed and value the added
+     * registrations, both encoded like a view */
     VXC_EVENT_REGISTRATIONS = 30,
     /* to the session itself */
     VXC_EVENT_LOCK_GRANTED = 40, /* name, ticket, token */
@@ -63,15 +67,18 @@ struct vxc_event {
     enum vxc_watch_kind kind; /* of what is watched; 0 for events to the session itself */
     uint64_t index;           /* log index; events are ordered by (index, ordinal) */
     uint32_t ordinal;         /* within the index */
-    uint64_t session;         /* whom it goes to */
-    uint64_t watch;           /* id of the watch; 0 for events to the session itself */
+    uint32_t count;           /* members, or registrations of the address, after it; format 2 */
+    uint64_t namespace_id;    /* of what is watched */
+    uint64_t session;         /* recipient of an event to the session itself */
+    uint64_t join_order;      /* of a node that left; format 2 */
     uint64_t ticket;          /* of the acquire that this answers */
     uint64_t token;
     int64_t number; /* counter value; membership epoch */
     struct vxc_slice name;
     struct vxc_slice key;
     struct vxc_slice value; /* data == NULL: none */
-    /* encoded list: node ids in join order, or pairs (node id, registration info) */
+    /* Format 1 only; see vxc_fsm_event_view(). An encoded list: node ids in join order, or pairs
+     * (node id, seq u64 + data). */
     struct vxc_slice view;
 };
 
@@ -79,6 +86,7 @@ struct vxc_fsm_hooks {
     void *data;
     /* One per command, in order; position counts from 0. Slices are borrowed during the call. */
     void (*on_result)(void *data, uint32_t position, const struct vxc_result *result);
+    /* Once per event, however many sessions watch it. They receive it through feed.h. */
     void (*on_event)(void *data, const struct vxc_event *event);
 };
 
@@ -97,6 +105,22 @@ int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc
                   bool own, uint32_t skip, void (*after_each)(void *data, uint32_t done),
                   void *data, struct vxc_error *err);
 
+/* Makes an entry pause after about `work` units (vxc_table_work) per call; 0, the default: never.
+ */
+void vxc_fsm_limit_work(struct vxc_fsm *fsm, uint64_t work);
+/* Units of work done so far. */
+uint64_t vxc_fsm_work(const struct vxc_fsm *fsm);
+/* True when apply() or continue() left an entry unfinished. Until it is finished the state must not
+ * be flushed, and queries need vxc_fsm_can_read(). */
+bool vxc_fsm_is_paused(const struct vxc_fsm *fsm);
+/* Resumes the paused entry. Errors as for apply(). */
+int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err);
+/* Whether a client's read may run now. While an entry is paused in its first command, nothing of it
+ * is acknowledged and `data` (maps, sets, multimaps, counters) can still be read. */
+bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data);
+/* True when the command will probably pause, and should therefore be the first of its entry. */
+bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command);
+
 /* Passes over an entry that is the engine's own: a configuration or a barrier. */
 void vxc_fsm_pass(struct vxc_fsm *fsm, uint64_t index, uint64_t term);
 
@@ -112,6 +136,7 @@ void vxc_fsm_expect(struct vxc_fsm *fsm, const struct vxc_command *command);
 /* Writes resident objects back as rows; fills applied index, term, time into *meta. */
 void vxc_fsm_flush(struct vxc_fsm *fsm, struct vxc_store_meta *meta);
 
+unsigned vxc_fsm_format(const struct vxc_fsm *fsm);
 uint64_t vxc_fsm_applied_index(const struct vxc_fsm *fsm);
 uint64_t vxc_fsm_time_ms(const struct vxc_fsm *fsm); /* effective cluster time */
 /* of the last entry: a primary goes on from it */
@@ -163,9 +188,12 @@ int vxc_fsm_member(struct vxc_fsm *fsm, uint64_t id, struct vxc_member_view *vie
 void vxc_fsm_each_member(struct vxc_fsm *fsm,
                          void (*each)(void *data, const struct vxc_member_view *), void *data);
 
-/* Replays to on_event the events after `last_index` that go to `session`: 0, or VXC_ERESYNC when
- * they are no longer all kept (then nothing is replayed). */
-int vxc_fsm_replay(struct vxc_fsm *fsm, uint64_t session, uint64_t last_index);
+/* The full list of a members or registrations event, borrowed from the event or from `buffer`.
+ * Members are those as of the event. Registrations of format 2 are the current ones. */
+struct vxc_slice vxc_fsm_event_view(struct vxc_fsm *fsm, const struct vxc_event *event,
+                                    struct vxc_buffer *buffer);
+/* Changes whenever the registrations of any address do: a cached view is valid until then. */
+uint64_t vxc_fsm_registrations_version(const struct vxc_fsm *fsm);
 
 struct vxc_fsm_stats {
     uint64_t sessions, legacy_sessions, nodes, objects, locks, counters, watches, registrations;
@@ -178,10 +206,13 @@ void vxc_fsm_stats(struct vxc_fsm *fsm, struct vxc_fsm_stats *stats);
 
 /* One row as a JSON object on one line ({"db":"maps","map":…,"key":…,"value":…} or key64/value64),
  * for dump, live and offline; appended to `out`. VXC_ENOTFOUND for rows that are not shown (old
- * generations), VXC_ECORRUPT. `resolve` gives the object header body for element rows. */
+ * generations), VXC_ECORRUPT. `resolve` gives the object header body for element rows. The rows of
+ * one address make one line: they must be passed in key order, and all but the last are not shown.
+ */
 struct vxc_row_resolver {
     void *data;
     int (*object)(void *data, enum vxc_database db, uint64_t object_id, struct vxc_slice *body);
+    struct vxc_buffer *address; /* collects the rows of an address; not empty until its last row */
 };
 int vxc_row_describe(enum vxc_database db, struct vxc_slice key, struct vxc_slice body,
                      const struct vxc_row_resolver *resolve, struct vxc_buffer *out);

@@ -4,7 +4,6 @@
 #include "base/planted.h"
 
 enum {
-    META_FORMAT = 1,
     META_WORD_COUNT = 17,
     META_BODY_SIZE = 1 + 1 + 4 + 4 + 16 + META_WORD_COUNT * 8,
 };
@@ -42,6 +41,7 @@ static void words_of(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
 
 void vxc_meta_begin(struct vxc_fsm *fsm)
 {
+    fsm->format = VXC_FORMAT_LISTS;
     fsm->next_id = 1; /* 0 is the default namespace, and "none" elsewhere */
     fsm->next_token = 1;
     fsm->quota_bytes = VXC_QUOTA_BYTES_DEFAULT;
@@ -58,7 +58,8 @@ int vxc_meta_load(struct vxc_fsm *fsm, struct vxc_error *err)
         return vxc_table_error(fsm->table, err);
     }
     reader = vxc_reader(body);
-    if (vxc_reader_u8(&reader) > META_FORMAT) {
+    fsm->format = vxc_reader_u8(&reader);
+    if (fsm->format > VXC_FORMAT_LATEST) {
         return vxc_error_set(err, VXC_EVERSION, "meta: row \"fsm\" is of a newer version");
     }
     fsm->bootstrapped = vxc_reader_u8(&reader) != 0;
@@ -92,7 +93,7 @@ void vxc_meta_flush(struct vxc_fsm *fsm)
         fsm->flushed_position == fsm->applied_position) {
         return;
     }
-    *at++ = META_FORMAT;
+    *at++ = fsm->format;
     *at++ = fsm->bootstrapped;
     vxc_store_u32(at, fsm->applied_position);
     vxc_store_u32(at + 4, fsm->ordinal);

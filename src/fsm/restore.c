@@ -71,7 +71,7 @@ static int release_all(struct restore *r, enum vxc_owned_kind kind, struct vxc_e
     int rv = 0;
 
     for (size_t i = 0; rv == 0 && i < r->session_count; i++) {
-        vxc_session_release(r->fsm, r->sessions[i], kind);
+        vxc_session_release(r->fsm, r->sessions[i], 1u << kind, 0, NULL, NULL);
         rv = check(r, err);
         rv = rv != 0 ? rv : commit_some(r, err);
     }

@@ -22,7 +22,9 @@
  *                  'o' session(8) kind(1) key      locks, waits, registrations and watches
  *   nodes          namespace(8) 'n' node id        join order, session, info
  *                  namespace(8) 'e'                epoch
- *   registrations  namespace(8) address            the whole list of the address
+ *   registrations  'r' namespace(8) address        count, size, name
+ *                  the same, 1, seq(8) node id     a registration
+ *                  namespace(8) address            format 1: the whole list of the address
  *   watches        session(8) watch(8)             what it looks at
  *   deadlines      due_ms(8) kind(1) key           what falls due
  *   cluster        'm' member(8)                   incarnation, life, gone, address
@@ -39,6 +41,8 @@
 #include "fsm/fsm.h"
 #include "storage/state/table.h"
 
+#include <sys/queue.h>
+
 struct vxc_object_cache;    /* src/fsm/objects/object.c */
 struct vxc_session_set;     /* src/fsm/sessions/session.c */
 struct vxc_watch_set;       /* src/fsm/sessions/watch.c */
@@ -46,6 +50,10 @@ struct vxc_node_registry;   /* src/fsm/sessions/node_registry.c; made and freed 
 struct vxc_cluster_members; /* src/fsm/member.c */
 struct vxc_state_syncs;     /* src/fsm/state_sync.c */
 struct vxc_users;           /* src/fsm/user.c */
+struct vxc_address_edit;    /* src/fsm/sessions/address.h */
+struct vxc_task;            /* src/fsm/task.h */
+struct vxc_watch;           /* src/fsm/sessions/watch_internal.h */
+struct vxc_subscriber;      /* src/fsm/feed.h */
 
 /* Where the next page begins, opaque for clients: the byte 1, then the tail of the last row's
  * key. */
@@ -53,6 +61,19 @@ enum { VXC_CURSOR_SIZE_MAX = 1 + 1 + VXC_ROW_KEY_SIZE_MAX };
 struct vxc_cursor {
     size_t size;
     uint8_t data[VXC_CURSOR_SIZE_MAX];
+};
+
+/* The entry being applied. It outlives a call only while it is paused. */
+struct vxc_entry_progress {
+    uint64_t term;
+    uint32_t count;         /* commands */
+    struct vxc_slice rest;  /* those that have not started */
+    struct vxc_buffer copy; /* owns `rest` after the first pause */
+    bool paused;
+    struct vxc_task *task;      /* owned; of the command at applied_position, if it has started */
+    struct vxc_command command; /* that command, without its slices */
+    void (*after_each)(void *data, uint32_t done);
+    void *data;
 };
 
 struct vxc_fsm {
@@ -71,6 +92,7 @@ struct vxc_fsm {
     uint64_t quota_bytes;
     uint64_t quota_bytes_used;
     uint8_t cluster_id[16];
+    uint8_t format;
     bool bootstrapped;
     bool meta_dirty;
 
@@ -85,6 +107,10 @@ struct vxc_fsm {
     struct vxc_buffer head;    /* head of the row being written */
 
     /* resident, not replicated */
+    struct vxc_entry_progress entry;
+    uint64_t work_limit;     /* per call of apply or continue; 0 = none */
+    uint64_t work_end;       /* the value of vxc_fsm_work() at which this call pauses */
+    uint64_t extra_work;     /* units that the table does not count */
     uint64_t next_due_ms;    /* no deadline falls due before this */
     struct vxc_buffer work;  /* of one step: due rows, outcomes of a transaction's operations */
     struct vxc_error damage; /* first row met that no version of ours wrote; stops the node */
@@ -96,6 +122,7 @@ struct vxc_fsm {
     struct vxc_session_set *sessions;
     struct vxc_watch_set *watches;
     struct vxc_node_registry *nodes;
+    struct vxc_address_edit *address;
     struct vxc_cluster_members *cluster_members;
     struct vxc_state_syncs *state_syncs;
     struct vxc_users *users;
@@ -132,12 +159,20 @@ struct vxc_slice vxc_fsm_keep(struct vxc_fsm *fsm, struct vxc_slice bytes);
 void vxc_fsm_write_back(struct vxc_fsm *fsm);
 
 /* vxc_fsm_session(), vxc_fsm_each_session() and vxc_fsm_legacy_session() of fsm.h live in
- * session.c, vxc_fsm_replay() in watch.c. */
+ * session.c. */
 
 /* ---- sessions (session.c): owner of leases, reply caches, and of the list of what each owns
  * ---- */
 
 struct vxc_session; /* opaque outside session.c */
+
+/* What the watch modules keep per session. */
+struct vxc_session_watches {
+    LIST_HEAD(, vxc_watch) list;
+    uint32_t address_count;            /* watches of single addresses */
+    uint32_t removals;                 /* of watches so far; wraps around */
+    struct vxc_subscriber *subscriber; /* NULL while no connection receives its events */
+};
 
 /* fills fsm->sessions from rows */
 int vxc_sessions_create(struct vxc_fsm *fsm, struct vxc_error *err);
@@ -146,6 +181,7 @@ void vxc_sessions_flush(struct vxc_fsm *fsm); /* writes dirty lease and reply ro
 
 /* NULL when there is none (any more). */
 struct vxc_session *vxc_session_find(struct vxc_fsm *fsm, uint64_t id);
+struct vxc_session_watches *vxc_session_watches(struct vxc_session *session);
 uint64_t vxc_session_namespace(const struct vxc_session *session);
 struct vxc_slice vxc_session_client_name(const struct vxc_session *session);
 /* Of its node entry; size 0 = it has none. */
@@ -183,23 +219,41 @@ enum vxc_owned_kind {
     VXC_OWNED_NODE = 5,
 };
 /* Keeps the list of what a session owns: rows 'o' session kind key. `key` is the module's own row
- * key of the thing, ≤ 480 bytes. For registrations that is the row of an address: their own number
- * is counted beside. Both keep the counts of fsm->stats. */
+ * key of the thing. Format 1 owns addresses instead of registrations, so these are counted
+ * separately. Both keep the counts of fsm->stats. */
+enum { VXC_OWNED_KEY_SIZE_MAX = VXC_ROW_KEY_SIZE_MAX - (1 + 8 + 1) };
 void vxc_session_own(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
                      struct vxc_slice key);
 void vxc_session_disown(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
                         struct vxc_slice key);
+bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
+                      struct vxc_slice key);
 uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind);
 void vxc_session_count_registrations(struct vxc_fsm *fsm, uint64_t session, int64_t more);
 uint64_t vxc_session_registration_count(struct vxc_fsm *fsm, uint64_t session);
-/* Takes away all it owns of one kind, through the disown functions below. */
-void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind);
-/* The keys of what it owns of one kind, in key order: calls `each` on copies, so that it may
- * write. */
-void vxc_session_each_owned(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
-                            void (*each)(struct vxc_fsm *fsm, uint64_t session, void *data,
-                                         struct vxc_slice key),
-                            void *data);
+
+/* Iterates over the keys of what a session owns, in key order. It returns copies, so the table may
+ * change between calls. Start from a zeroed cursor, which may then be opened repeatedly. */
+struct vxc_owned_cursor {
+    struct vxc_row_key prefix;
+    struct vxc_row_key last; /* row copied last */
+    struct vxc_buffer keys;  /* a batch: u16 size + bytes each */
+    size_t offset;           /* of the next key in the batch */
+    bool more;               /* rows may follow the batch */
+};
+/* Selects the keys of one kind that start with `prefix`. */
+void vxc_owned_open(struct vxc_owned_cursor *cursor, uint64_t session, enum vxc_owned_kind kind,
+                    struct vxc_slice prefix);
+/* The key is borrowed until the next call. False after the last one. */
+bool vxc_owned_next(struct vxc_fsm *fsm, struct vxc_owned_cursor *cursor, struct vxc_slice *key);
+void vxc_owned_deinit(struct vxc_owned_cursor *cursor);
+
+/* A task (task.h) that removes what the session owns of `kinds`, a set of 1u << kind, through the
+ * disown functions below. Then it calls `done`, unless that is NULL, with `argument`. */
+typedef void vxc_released_cb(struct vxc_fsm *fsm, uint64_t session, uint64_t argument,
+                             struct vxc_result *result);
+void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, uint64_t argument,
+                         struct vxc_result *result, vxc_released_cb *done);
 
 void vxc_session_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result); /* SESSION_* */
@@ -212,6 +266,14 @@ void vxc_session_query(struct vxc_fsm *fsm, const struct vxc_command *query,
 /* called by vxc_sessions_create() */
 int vxc_node_registry_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_node_registry_free(struct vxc_fsm *fsm);
+
+/* ---- registrations (address.c, registration_upgrade.c) ---- */
+
+int vxc_address_edit_create(struct vxc_fsm *fsm);
+void vxc_address_edit_free(struct vxc_fsm *fsm);
+/* UPGRADE: a format → found = the state was migrated now. */
+void vxc_upgrade_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                       struct vxc_result *result);
 
 /* ---- the cluster (member.c: who is in it; state_sync.c: what was applied once; user.c: who may
  * do what) ---- */
@@ -250,15 +312,21 @@ void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
 
 int vxc_watches_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_watches_free(struct vxc_fsm *fsm);
+void vxc_watches_flush(struct vxc_fsm *fsm); /* writes the event rows */
 
 /* True when somebody watches this object: lets the data path skip building the event. O(1). */
 bool vxc_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
                  struct vxc_slice name);
 /* A change of watched data or of members/registrations: goes into history and to every matching
- * watch. event->session and ->watch are filled in here. */
+ * watch. Its place and namespace are filled in here. */
 void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_event *event);
-/* An event to one session itself (lock outcomes, its end). */
+/* An event to one session itself: a lock outcome. */
 void vxc_session_notify(struct vxc_fsm *fsm, uint64_t session, struct vxc_event *event);
+/* The session starts to end: its watches get no further events. */
+void vxc_watches_mute(struct vxc_fsm *fsm, struct vxc_session_watches *watches);
+/* The last event of a session that no longer exists; `subscriber` was its subscriber, or NULL. */
+void vxc_session_notify_end(struct vxc_fsm *fsm, uint64_t session,
+                            struct vxc_subscriber *subscriber, enum vxc_event_type type);
 
 void vxc_watch_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_result *result); /* WATCH_* */
@@ -303,6 +371,7 @@ VXC_FSM_MODULE(user)
 /* Called by the end of a session for each thing it owned, in the order of enum vxc_owned_kind; the
  * module removes the thing, emits its events and calls vxc_session_disown(). */
 void vxc_registration_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
+void vxc_registration_disowned(struct vxc_fsm *fsm); /* after the last registration */
 void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);      /* held */
 void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key); /* queued */
 void vxc_watch_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);

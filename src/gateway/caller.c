@@ -9,6 +9,9 @@
  * then. So a read looks at the state before the write behind it is applied, and its reply is kept
  * until the round is confirmed; so is the result of the write. Where no write follows, or no round
  * is needed, nothing is kept: the read looks when it is answered.
+ *
+ * While an entry is paused, most reads cannot look. They do so as soon as it is complete, before any
+ * later entry is applied.
  */
 #include "base/check.h"
 #include "base/memory.h"
@@ -19,8 +22,8 @@
 
 /* ---- flow control ---- */
 
-/* Reads the socket or not: not while blocked, and with hysteresis around the in-flight bounds. */
-static void update_pause(struct vxc_caller *caller)
+/* Not while blocked, and with hysteresis around the in-flight bounds. */
+void vxc_caller_update_pause(struct vxc_caller *caller)
 {
     bool over = caller->requests >= VXC_CONN_INFLIGHT_REQUESTS_MAX ||
                 caller->bytes >= VXC_CONN_INFLIGHT_BYTES_MAX;
@@ -31,7 +34,8 @@ static void update_pause(struct vxc_caller *caller)
         return;
     }
     caller->throttled = over || (caller->throttled && !under);
-    if (caller->throttled || caller->blocked || caller->leaving) {
+    if (caller->throttled || caller->blocked || caller->leaving || vxc_delivery_is_full(caller) ||
+        caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES) {
         vxc_conn_pause(caller->conn);
     } else {
         vxc_conn_resume(caller->conn);
@@ -41,13 +45,13 @@ static void update_pause(struct vxc_caller *caller)
 void vxc_caller_block(struct vxc_caller *caller)
 {
     caller->blocked = true;
-    update_pause(caller);
+    vxc_caller_update_pause(caller);
 }
 
 void vxc_caller_unblock(struct vxc_caller *caller)
 {
     caller->blocked = false;
-    update_pause(caller);
+    vxc_caller_update_pause(caller);
 }
 
 /* ---- requests ---- */
@@ -85,7 +89,7 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
     g->stats.inflight_bytes += r->cost;
     if (caller->requests >= VXC_CONN_INFLIGHT_REQUESTS_MAX ||
         caller->bytes >= VXC_CONN_INFLIGHT_BYTES_MAX) {
-        update_pause(caller);
+        vxc_caller_update_pause(caller);
     }
     return r;
 }
@@ -215,6 +219,14 @@ static void keep_reply(struct vxc_pending *r, struct vxc_buffer *reply)
     r->state = VXC_PENDING_READY;
 }
 
+static void await(struct vxc_caller *caller)
+{
+    if (!caller->awaits_round) {
+        LIST_INSERT_HEAD(&caller->gateway->rounds.callers, caller, of_waiting);
+        caller->awaits_round = true;
+    }
+}
+
 /* Reads from here on up to the next write in the log's hands look at the state now, for that write
  * changes it: it may be applied before their round is confirmed. */
 static void look_early(struct vxc_pending *r)
@@ -223,6 +235,10 @@ static void look_early(struct vxc_pending *r)
         if (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind)) {
             struct vxc_buffer reply = {0};
 
+            if (!vxc_read_is_possible(r->caller->gateway, r->kind)) {
+                await(r->caller);
+                return;
+            }
             r->caller->early = &reply;
             vxc_read_answer(r);
             keep_reply(r, &reply);
@@ -240,6 +256,12 @@ static void stop_awaiting(struct vxc_caller *caller)
 
 /* ---- what is at the front ---- */
 
+static bool looks_at_state(const struct vxc_pending *r)
+{
+    return r->state == VXC_PENDING_BEGUN ||
+           (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
+}
+
 /* Does it wait for more than its turn? */
 static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
 {
@@ -248,14 +270,12 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
     if (r->state == VXC_PENDING_PROPOSED || r->state == VXC_PENDING_HELD) {
         return true;
     }
-    if (r->round <= g->rounds.confirmed || r->round <= g->rounds.refused ||
-        r->state == VXC_PENDING_REFUSED) {
+    if (r->state == VXC_PENDING_REFUSED ||
+        ((r->round <= g->rounds.confirmed || r->round <= g->rounds.refused) &&
+         (!looks_at_state(r) || vxc_read_is_possible(g, r->kind)))) {
         return false;
     }
-    if (!caller->awaits_round) {
-        LIST_INSERT_HEAD(&g->rounds.callers, caller, of_waiting);
-        caller->awaits_round = true;
-    }
+    await(caller);
     if (caller->proposed > 0 && r->state == VXC_PENDING_WAITING) {
         look_early(caller->head);
     }
@@ -304,8 +324,8 @@ static void begin(struct vxc_pending *r)
  * primary, or says hello again. */
 static void leave_when_idle(struct vxc_caller *caller)
 {
-    if (caller->leaving && caller->head == NULL && caller->conn != NULL) {
-        vxc_news_tell(caller);
+    if (caller->leaving && caller->head == NULL && caller->conn != NULL &&
+        !vxc_delivery_is_behind(caller)) {
         vxc_conn_cut(caller->conn, caller->leave_code, caller->leave_reason, true);
     }
 }
@@ -322,7 +342,7 @@ void vxc_caller_leave_because(struct vxc_caller *caller, int code, const char *r
     caller->leaving = true;
     caller->leave_code = code;
     caller->leave_reason = reason;
-    update_pause(caller);
+    vxc_caller_update_pause(caller);
     leave_when_idle(caller);
 }
 
@@ -368,13 +388,13 @@ void vxc_caller_drain(struct vxc_caller *caller)
 
         look_ahead(caller, &outlook);
 
-        if (may_defer && caller->conn != NULL && vxc_conn_is_choked(caller->conn)) {
+        if (may_defer && caller->conn != NULL &&
+            (vxc_conn_is_choked(caller->conn) || vxc_delivery_is_full(caller))) {
             if (defer(caller)) {
                 break;
             }
             may_defer = false; /* it is cut when this becomes too much */
         }
-        vxc_news_tell(caller); /* which may be too much for the connection */
         if (caller->conn != NULL && vxc_conn_out(caller->conn) != NULL) {
             if (r->state == VXC_PENDING_WAITING && vxc_pending_begins(r->kind)) {
                 begin(r);
@@ -388,7 +408,7 @@ void vxc_caller_drain(struct vxc_caller *caller)
         step_on(caller, &outlook);
     }
     if (caller->throttled) {
-        update_pause(caller);
+        vxc_caller_update_pause(caller);
     }
     leave_when_idle(caller);
 }
@@ -473,12 +493,15 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
         /* the next primary knows the answer: the client asks there again, under this sequence */
         vxc_caller_leave(caller);
     } else if (caller->conn != NULL || vxc_membership_is_change(r->kind)) {
-        caller->early = front ? vxc_news_replies(caller, r->kind) : &early;
+        caller->early = front ? NULL : &early;
+        caller->outbound.reply_merges =
+            r->kind == VXC_KIND_REGISTRATION_ADD || r->kind == VXC_KIND_REGISTRATION_REMOVE;
         if (reply(r, result)) {
             vxc_check(front);
             return; /* the next stage was proposed under the same request */
         }
         caller->early = NULL;
+        caller->outbound.reply_merges = false;
     }
     caller->proposed--;
     caller->gateway->proposed--;
@@ -503,7 +526,8 @@ void vxc_caller_close(struct vxc_caller *caller)
 
     stop_deferring(caller);
     stop_awaiting(caller);
-    vxc_news_forget(caller);
+    vxc_delivery_free(caller);
+    vxc_backlog_forget(caller);
     caller->conn = NULL;
     caller->head = caller->tail = NULL;
     while (r != NULL) {
@@ -523,5 +547,8 @@ void vxc_caller_close(struct vxc_caller *caller)
 void vxc_caller_resume(struct vxc_caller *caller)
 {
     stop_awaiting(caller);
+    if (caller->proposed > 0) {
+        look_early(caller->head);
+    }
     vxc_caller_drain(caller);
 }

@@ -17,14 +17,13 @@ int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gat
         return VXC_ENOMEM;
     }
     g->options = *options;
-    if (options->news_held_size_min == 0) {
-        g->options.news_held_size_min = VXC_NEWS_HELD_SIZE_MIN;
+    if (options->delivery_work == 0) {
+        g->options.delivery_work = VXC_DELIVERY_WORK_PER_TURN;
     }
     if (options->budget == NULL) {
         g->options.budget = &vxc_budget_usual;
     }
     LIST_INIT(&g->rounds.callers);
-    LIST_INIT(&g->with_news);
     LIST_INIT(&g->with_user);
     *out = g;
     return 0;
@@ -41,6 +40,7 @@ void vxc_gateway_free(struct vxc_gateway *g)
         g->free_requests = r->next;
         vxc_free(r);
     }
+    vxc_push_clear(g);
     vxc_buffer_free(&g->scratch);
     vxc_free(g);
 }
@@ -88,6 +88,10 @@ void vxc_gateway_work(const struct vxc_gateway *g, struct vxc_gateway_work *work
         .sockets = g->sockets,
         .heard_ms = g->heard_ms,
     };
+    for (const struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL;
+         c = LIST_NEXT(c, of_subscribers)) {
+        work->requests += c->outbound.replies.size > 0;
+    }
 }
 
 uint64_t vxc_gateway_applied_index(const struct vxc_gateway *g)
@@ -115,17 +119,35 @@ uint64_t vxc_caller_session(const struct vxc_caller *caller)
 
 /* Version of the protocol between nodes from which on a member knows users. */
 enum { USERS_VERSION = 2 };
+enum { UPGRADE_RETRY_MS = 5000 };
+
+static bool all_speak(const struct vxc_gateway *g, uint8_t version)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+
+    return vxc_replica_members(g->options.replica, members) <= 1 ||
+           (g->options.members_speak != NULL && g->options.members_speak(g->options.data, version));
+}
 
 /* An operation that one member cannot apply ends it, so the first user waits for all of them. Where
  * there are users each member has applied that, also one that is down at present. */
 static bool all_know_users(const struct vxc_gateway *g)
 {
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    return vxc_fsm_has_users(g->options.fsm) || all_speak(g, USERS_VERSION);
+}
 
-    return vxc_fsm_has_users(g->options.fsm) ||
-           vxc_replica_members(g->options.replica, members) <= 1 ||
-           (g->options.members_speak != NULL &&
-            g->options.members_speak(g->options.data, USERS_VERSION));
+void vxc_gateway_upgrade(struct vxc_gateway *g)
+{
+    static const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST};
+
+    if (vxc_fsm_format(g->options.fsm) == VXC_FORMAT_LATEST ||
+        vxc_gateway_now_ms(g) < g->upgrade_due_ms ||
+        !all_speak(g, VXC_FORMAT_LATEST_PEER_VERSION)) {
+        return;
+    }
+    /* A proposal can still fail for lack of disk space. A repeated one changes nothing. */
+    (void)vxc_replica_propose(g->options.replica, &upgrade, NULL);
+    g->upgrade_due_ms = vxc_gateway_now_ms(g) + UPGRADE_RETRY_MS;
 }
 
 static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
@@ -416,6 +438,7 @@ void vxc_gateway_log_rest(struct vxc_gateway *g, uint64_t now_ms)
 void vxc_gateway_on_room(void *data, struct vxc_conn *conn)
 {
     (void)data;
+    vxc_delivery_on_room(vxc_conn_user(conn));
     vxc_caller_drain(vxc_conn_user(conn));
 }
 
@@ -450,6 +473,7 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     }
     if (result->code == 0) {
         vxc_latency_add(&g->stats.writes, vxc_gateway_turn_us(g) - r->begun_us);
+        vxc_backlog_charge(caller);
     }
     if (result->code == 0 && (r->kind == VXC_KIND_SESSION_OPEN || r->kind == VXC_KIND_JOIN)) {
         vxc_session_opened(g, result->token);
@@ -483,6 +507,8 @@ void vxc_gateway_on_role(void *data)
         g->leading = true;
         vxc_leases_restart(g);
         vxc_membership_lead(g);
+        g->upgrade_due_ms = 0;
+        vxc_gateway_upgrade(g);
     }
     vxc_membership_on_role(g);
 }
@@ -490,6 +516,7 @@ void vxc_gateway_on_role(void *data)
 void vxc_gateway_set_replica(struct vxc_gateway *g, struct vxc_replica *replica,
                              struct vxc_fsm *fsm)
 {
+    vxc_delivery_reset(g);
     g->options.replica = replica;
     g->options.fsm = fsm;
     g->user_changes = UINT64_MAX; /* other users, perhaps */

@@ -24,11 +24,12 @@
  *   caller.c      the FIFO of a connection      session.c     hello and sessions
  *   gateway.c     dispatch and hooks            lease.c       leases
  *   read.c        reads                         membership.c  members of the cluster
- *   route.c       message → command             push.c        events
- *   reply.c       result → message              news.c        events of addresses
+ *   route.c       message → command             push.c        event → frame
+ *   reply.c       result → message              delivery.c    events and replies, in order
  *   legacy.c      kinds 1–74                    sync.c        kind 73
  *   identity.c    who asks                      right.c       and may he?
  *   audit.c       who did what, in the log      slow.c        what took long, in the log
+ *   backlog.c     watchers that fall behind
  *
  * Loop thread only.
  */
@@ -67,7 +68,7 @@ struct vxc_gateway_options {
     uint32_t timeout_ms;             /* VERTX_CLUSTER_TIMEOUT: default session timeout */
     uint32_t ping_interval_ms;       /* added for legacy nodes, who ping at their own pace */
     uint32_t election_timeout_ms;    /* how long a transfer may take */
-    uint32_t news_held_size_min;     /* 0 = VXC_NEWS_HELD_SIZE_MIN */
+    uint32_t delivery_work;          /* per turn; 0 = VXC_DELIVERY_WORK_PER_TURN */
     const struct vxc_budget *budget; /* borrowed; NULL = vxc_budget_usual */
     void *data;
     struct vxc_snapshots *snapshots; /* borrowed */
@@ -118,9 +119,9 @@ void vxc_gateway_on_reads(void *gateway, uint64_t round, int code);
  * until it wants to be called again. */
 uint64_t vxc_gateway_turn(struct vxc_gateway *gateway);
 
-/* Sends what was held back during the turn. Called at the end of each turn, before connections send
- * what was gathered. */
-void vxc_gateway_end_turn(struct vxc_gateway *gateway);
+/* Delivers events, up to the work limit. Called at the end of each turn, before connections send
+ * what was gathered. Returns ms until it wants to be called again. */
+uint64_t vxc_gateway_end_turn(struct vxc_gateway *gateway);
 
 /* Looks at all leases now, due or not. Within or right after a turn, whose sockets were read. */
 void vxc_gateway_judge(struct vxc_gateway *gateway);

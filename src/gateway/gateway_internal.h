@@ -3,6 +3,7 @@
 #define VXC_GATEWAY_GATEWAY_INTERNAL_H
 
 #include "base/limits.h"
+#include "fsm/feed.h"
 #include "gateway/gateway.h"
 #include "gateway/slow.h"
 
@@ -14,6 +15,9 @@
 /* The namespace of a caller whose hello a backup answered without having that namespace: nothing is
  * in it. */
 #define VXC_NAMESPACE_NONE UINT64_MAX
+
+/* The bits of `features` in hello that this node supports. */
+enum { VXC_FEATURE_DELTAS = 1 };
 
 /* A message with all fields zero, absent, empty. */
 static inline struct vxc_message vxc_message_of(uint16_t kind)
@@ -76,15 +80,31 @@ struct vxc_pending {
     char name[VXC_SLOW_NAME_SIZE];
 };
 
-struct vxc_news_item;
-
-/* Lists of addresses that have not left yet, and what waits behind them (news.c). */
-struct vxc_news {
-    TAILQ_HEAD(, vxc_news_item) items; /* valid while count > 0; by (index, ordinal) */
-    uint32_t count;
-    uint64_t bytes; /* that the items take */
-    struct vxc_buffer replies;
+/* What has yet to be sent to a connection that has had a session (delivery.c, backlog.c). */
+struct vxc_outbound {
+    struct vxc_subscriber *subscriber; /* NULL: it has had none */
+    struct vxc_buffer replies;         /* that wait behind events; see delivery.c */
+    size_t replies_sent;               /* bytes of them */
+    size_t last_group;                 /* offset of the last group in them … */
+    bool last_group_merges;            /* … and whether it may wait for later events */
+    bool reply_merges;                 /* the reply being made may */
+    bool is_cut;                       /* events were dropped: nothing more may be sent */
+    bool awaits_room;                  /* its socket is full */
+    uint64_t taken_bytes;              /* by the socket, when last seen to change … */
+    uint64_t taken_ms;                 /* … and when that was */
+    uint64_t slowest_ms;               /* for which it has throttled producers since it caught up */
 };
+
+/* An encoded event (push.c). */
+struct vxc_event_frame {
+    uint64_t index;
+    uint32_t ordinal;
+    bool as_list;
+    uint64_t version; /* of the registrations in it */
+    struct vxc_buffer bytes;
+};
+
+enum { VXC_EVENT_FRAMES = 2048 }; /* cached at most; a power of two */
 
 /* What a caller may do in a namespace, as sets of VXC_LEVEL_BIT. */
 struct vxc_levels {
@@ -115,15 +135,18 @@ struct vxc_caller {
     uint32_t proposed; /* of them: in the log's hands */
     uint64_t bytes;
     struct vxc_buffer *early; /* where a reply goes that comes before its turn; NULL: to conn */
-    struct vxc_news news;
-    LIST_ENTRY(vxc_caller) of_news; /* valid while news.count > 0 */
-    uint64_t deferred;              /* bytes of reads that wait for room for their replies */
-    uint64_t taken_bytes;           /* when its lease was last over and it was not read */
-    bool blocked;                   /* by a request that decides what later ones mean */
+    struct vxc_outbound outbound;
+    LIST_ENTRY(vxc_caller) of_subscribers; /* valid while outbound.subscriber != NULL */
+    uint64_t features;                     /* agreed in its hello */
+    uint64_t produced_bytes; /* of events that it caused while the backlog was over its budget */
+    LIST_ENTRY(vxc_caller) of_producers; /* valid while produced_bytes > 0 */
+    uint64_t deferred;                   /* bytes of reads that wait for room for their replies */
+    uint64_t taken_bytes;                /* when its lease was last over and it was not read */
+    bool blocked;                        /* by a request that decides what later ones mean */
     bool throttled;
     bool greeted;             /* its first frame has come */
     bool operates;            /* a guest that says that it is an operator */
-    bool awaits_round;        /* a read at the front waits for its round */
+    bool awaits_round;        /* a read waits for its round, or for a paused entry */
     bool leaving;             /* cut once nothing is owed … */
     bool is_admin;            /* by its certificate */
     bool is_client;           /* the same with the name that is known from the start */
@@ -167,8 +190,20 @@ struct vxc_gateway {
     LIST_HEAD(, vxc_caller) with_certificate;
     uint64_t user_changes;   /* as last looked at */
     uint64_t deferred_bytes; /* of all callers */
-    LIST_HEAD(, vxc_caller) with_news;
-    uint64_t news_bytes; /* of all callers */
+    struct {
+        LIST_HEAD(, vxc_caller) subscribers;
+        uint64_t work;                  /* done in this turn */
+        struct vxc_event_frame *frames; /* VXC_EVENT_FRAMES, by place; NULL until the first */
+        size_t frame_bytes;             /* their capacity */
+        struct vxc_buffer view;         /* of the event being encoded … */
+        struct vxc_buffer pairs[2];     /* … and its lists as the wire has them */
+    } delivery;
+    struct {
+        LIST_HEAD(, vxc_caller) producers;
+        uint64_t queued_total; /* of the feed, at the last result */
+        uint64_t looked_ms;    /* at the slow watchers; 0 while within the budget */
+    } backlog;
+    uint64_t upgrade_due_ms; /* the state format is not proposed again before then */
     struct vxc_buffer scratch;
     struct vxc_gateway_stats stats;
 };
@@ -212,6 +247,8 @@ void vxc_pending_returned(struct vxc_pending *request, const struct vxc_result *
 void vxc_caller_drain(struct vxc_caller *caller);
 /* Goes on with a caller whose read waited for a round. */
 void vxc_caller_resume(struct vxc_caller *caller);
+/* Reads the socket or not, after one of the reasons has changed. */
+void vxc_caller_update_pause(struct vxc_caller *caller);
 /* Takes no frames of the caller until vxc_caller_unblock(). */
 void vxc_caller_block(struct vxc_caller *caller);
 void vxc_caller_unblock(struct vxc_caller *caller);
@@ -231,6 +268,8 @@ void vxc_gateway_log_rest(struct vxc_gateway *gateway, uint64_t now_ms);
 int vxc_gateway_serves(const struct vxc_gateway *gateway);
 /* The applied index of the state; 0 while there is no state. */
 uint64_t vxc_gateway_applied_index(const struct vxc_gateway *gateway);
+/* Proposes the latest state format, once all members support it. */
+void vxc_gateway_upgrade(struct vxc_gateway *gateway);
 /* The namespace in which names of this caller's requests are looked up. */
 uint64_t vxc_caller_namespace(struct vxc_caller *caller);
 /* The session for which this connection sends extensions. The implicit session of a node that
@@ -289,6 +328,8 @@ bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *fram
 
 /* ---- read.c ---- */
 
+/* False while a paused entry holds back a read of this kind, or a resume. */
+bool vxc_read_is_possible(const struct vxc_gateway *gateway, uint16_t kind);
 /* True when the request is a read. It has then been answered, or waits in the FIFO. */
 bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
                       const struct vxc_message *message);
@@ -317,10 +358,8 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
                      const char *text);
 /* Reads an encoded list of the state machine as pairs. VXC_EPROTO. */
 int vxc_state_pairs(struct vxc_slice encoded, struct vxc_list *pairs);
-/* Turns the list of one address into pairs of node id and registration_info, in the gateway's
- * scratch buffer. */
-int vxc_reply_registrations(struct vxc_gateway *gateway, struct vxc_slice view,
-                            struct vxc_list *pairs);
+/* Turns the list of one address into pairs of node id and registration_info, in `out`. */
+int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struct vxc_list *pairs);
 /* Sends the reply that message.def names for the request's kind. */
 void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *request,
                       const struct vxc_result *result);
@@ -331,17 +370,48 @@ bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id,
 /* Appends a record as an item: u32 length and its payload. */
 int vxc_record_put(struct vxc_message *record, struct vxc_buffer *out);
 
-/* ---- news.c ---- */
+/* ---- push.c ---- */
 
-/* Sends the event that the list of an address has changed, now or when its turn comes. */
-void vxc_news_add(struct vxc_caller *caller, const struct vxc_event *event);
-/* The buffer for the reply to a request of this kind, so that it stays behind the events before it.
- * NULL: nothing waits, and the reply goes to the connection. */
-struct vxc_buffer *vxc_news_replies(struct vxc_caller *caller, uint16_t kind);
-/* Sends all events that wait, before anything else is sent. */
-void vxc_news_tell(struct vxc_caller *caller);
-/* The connection is gone. */
-void vxc_news_forget(struct vxc_caller *caller);
+/* Appends the frame of an event to `out`. */
+int vxc_push_encode(struct vxc_gateway *gateway, const struct vxc_delivery *delivery,
+                    struct vxc_buffer *out);
+/* Forgets the encoded events: always, or when they take more memory than an idle node should. */
+void vxc_push_clear(struct vxc_gateway *gateway);
+void vxc_push_trim(struct vxc_gateway *gateway);
+
+/* ---- delivery.c ---- */
+
+/* The caller receives the events of this session from now on, or no further ones. */
+void vxc_delivery_start(struct vxc_caller *caller, uint64_t session);
+void vxc_delivery_stop(struct vxc_caller *caller);
+/* Drops all that is queued: the connection is closed, or must be. */
+void vxc_delivery_free(struct vxc_caller *caller);
+/* The same, and closes the connection. The client resumes its session and misses nothing. */
+void vxc_delivery_cut(struct vxc_caller *caller, int code, const char *reason);
+/* The state is about to be freed. */
+void vxc_delivery_reset(struct vxc_gateway *gateway);
+/* The connection's socket has taken all output. */
+void vxc_delivery_on_room(struct vxc_caller *caller);
+
+/* True while events or replies are queued. */
+bool vxc_delivery_is_behind(const struct vxc_caller *caller);
+/* Sends what is queued, as far as is possible now. False: a reply must be queued behind the rest.
+ */
+bool vxc_delivery_catch_up(struct vxc_caller *caller);
+void vxc_delivery_queue_replies(struct vxc_caller *caller, struct vxc_slice frames);
+/* True while so many replies are queued that no requests are read. */
+bool vxc_delivery_is_full(const struct vxc_caller *caller);
+
+/* ---- backlog.c ---- */
+
+/* Charges the events of the command just applied to its sender. */
+void vxc_backlog_charge(struct vxc_caller *caller);
+void vxc_backlog_forget(struct vxc_caller *caller);
+/* Reads from all producers again. */
+void vxc_backlog_release(struct vxc_gateway *gateway);
+/* Throttles or disconnects as the backlog requires. Returns ms until it wants to be called again.
+ */
+uint64_t vxc_backlog_turn(struct vxc_gateway *gateway);
 
 /* ---- route.c ---- */
 

@@ -57,6 +57,9 @@ void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller)
     lease->callers = caller;
     lease->heard_ms = vxc_gateway_now_ms(caller->gateway);
     lease->closed_ms = 0;
+    if (!lease->legacy) {
+        vxc_delivery_start(caller, lease->session);
+    }
 }
 
 void vxc_lease_detach(struct vxc_caller *caller)
@@ -73,6 +76,7 @@ void vxc_lease_detach(struct vxc_caller *caller)
     *at = caller->next_of_lease;
     caller->next_of_lease = NULL;
     caller->lease = NULL;
+    vxc_delivery_stop(caller);
 }
 
 void vxc_lease_closed(struct vxc_caller *caller, int code)
@@ -149,7 +153,7 @@ static bool takes_nothing(struct vxc_caller *c)
     uint64_t before = c->taken_bytes;
 
     c->taken_bytes = vxc_conn_taken_bytes(c->conn);
-    return vxc_conn_is_choked(c->conn) && c->taken_bytes == before;
+    return (vxc_conn_is_choked(c->conn) || c->outbound.awaits_room) && c->taken_bytes == before;
 }
 
 /* A connection of the session is not read from at present, so its silence says nothing. */
@@ -231,6 +235,7 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
     if (!g->leading) {
         return LOOK_MS_MAX;
     }
+    vxc_gateway_upgrade(g);
     if (now_ms >= g->leases_due_ms) {
         g->leases_due_ms = now_ms + judge(g, now_ms);
     }

@@ -19,6 +19,14 @@ static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
     }
 }
 
+bool vxc_read_is_possible(const struct vxc_gateway *g, uint16_t kind)
+{
+    const bool is_data = kind >= VXC_KIND_MAP_GET && kind <= VXC_KIND_COUNTER_LIST;
+
+    return g->options.fsm == NULL || vxc_fsm_can_read(g->options.fsm, is_data) ||
+           is_answered_anywhere(kind, 0);
+}
+
 static void read_now(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -125,7 +133,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
         vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
         return true;
     }
-    if (caller->head == NULL && round == 0) {
+    if (caller->head == NULL && round == 0 && vxc_read_is_possible(g, m->kind)) {
         read_now(caller, frame->request_id, m);
         return true;
     }
@@ -182,7 +190,7 @@ void vxc_gateway_on_reads(void *data, uint64_t round, int code)
 {
     struct vxc_gateway *g = data;
 
-    round += g->rounds.base;
+    round += round != 0 ? g->rounds.base : 0;
     if (code != 0) {
         vxc_rounds_refuse(g, round, code);
         return;

@@ -157,20 +157,17 @@ static int registration_row(struct vxc_caller *caller, struct vxc_slice first,
                             struct vxc_slice second, struct vxc_buffer *spare,
                             struct vxc_buffer *out)
 {
-    struct vxc_message m = vxc_message_of(VXC_KIND_REGISTRATION_INFO);
-    struct vxc_reader r = vxc_reader(second);
-    int rv;
+    int rv = second.size < 8 ? VXC_ECORRUPT : vxc_buffer_put_bytes(out, first);
 
     (void)caller;
     (void)spare;
-    m.registration_info.seq = vxc_reader_u64(&r);
-    m.registration_info.data = vxc_reader_raw(&r, vxc_reader_left(&r));
-    rv = vxc_reader_ok(&r) ? 0 : VXC_ECORRUPT;
-    rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
-    return rv != 0 ? rv : vxc_record_put(&m, out);
+    /* registration_info, without the codec: a list can have 200,000 of them */
+    rv = rv != 0 ? rv : vxc_buffer_put_u32(out, (uint32_t)second.size + 4);
+    rv = rv != 0 ? rv : vxc_buffer_append(out, second.data, 8);
+    return rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_slice(second.data + 8, second.size - 8));
 }
 
-int vxc_reply_registrations(struct vxc_gateway *g, struct vxc_slice view, struct vxc_list *pairs)
+int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struct vxc_list *pairs)
 {
     struct vxc_slice node_id;
     struct vxc_slice registration;
@@ -178,11 +175,11 @@ int vxc_reply_registrations(struct vxc_gateway *g, struct vxc_slice view, struct
     int rv = vxc_state_pairs(view, &list);
 
     pairs->count = list.count;
-    vxc_buffer_clear(&g->scratch);
+    vxc_buffer_clear(out);
     while (rv == 0 && vxc_list_next_pair(&list, &node_id, &registration)) {
-        rv = registration_row(NULL, node_id, registration, NULL, &g->scratch);
+        rv = registration_row(NULL, node_id, registration, NULL, out);
     }
-    pairs->raw = vxc_buffer_slice(&g->scratch);
+    pairs->raw = vxc_buffer_slice(out);
     return rv;
 }
 
@@ -191,7 +188,7 @@ static int address_row(struct vxc_caller *caller, struct vxc_slice first, struct
                        struct vxc_buffer *spare, struct vxc_buffer *out)
 {
     struct vxc_list pairs;
-    int rv = vxc_reply_registrations(caller->gateway, second, &pairs);
+    int rv = vxc_reply_registrations(second, &caller->gateway->scratch, &pairs);
 
     vxc_buffer_clear(spare);
     rv = rv != 0 ? rv : vxc_buffer_put_u32(spare, pairs.count);

@@ -7,10 +7,17 @@
 #include <stdio.h>
 #include <string.h>
 
+/* NULL when nothing more will be sent. */
+static struct vxc_buffer *connection_output(const struct vxc_caller *caller)
+{
+    return caller->outbound.is_cut ? NULL : vxc_conn_out(caller->conn);
+}
+
 void vxc_reply_message(struct vxc_caller *caller, uint32_t request_id, uint8_t flags,
                        const struct vxc_message *message)
 {
-    struct vxc_buffer *out;
+    struct vxc_buffer queued = {0};
+    struct vxc_buffer *out = caller->early;
     int rv;
 
     if (caller->conn == NULL) {
@@ -20,7 +27,9 @@ void vxc_reply_message(struct vxc_caller *caller, uint32_t request_id, uint8_t f
         flags |= VXC_FRAME_RESPONSE;
         caller->gateway->stats.replies_total++;
     }
-    out = caller->early != NULL ? caller->early : vxc_conn_out(caller->conn);
+    if (out == NULL) {
+        out = vxc_delivery_catch_up(caller) ? connection_output(caller) : &queued;
+    }
     if (out == NULL) {
         return; /* it was cut in this turn */
     }
@@ -29,22 +38,31 @@ void vxc_reply_message(struct vxc_caller *caller, uint32_t request_id, uint8_t f
         message->kind != VXC_KIND_ERROR_REPLY && message->kind != VXC_KIND_LEGACY_ERROR) {
         vxc_reply_error(caller, message->kind, request_id, VXC_ETOOBIG,
                         "the answer does not fit into a frame; read it in pages");
-        return;
-    }
-    if (rv != 0) {
+    } else if (rv != 0) {
         vxc_conn_cut(caller->conn, rv, "a reply could not be encoded", false);
-        return;
-    }
-    if (caller->early == NULL) {
+    } else if (out == &queued) {
+        vxc_delivery_queue_replies(caller, vxc_buffer_slice(&queued));
+    } else if (caller->early == NULL) {
         vxc_conn_touch(caller->conn);
+    }
+    if (out == &queued) {
+        vxc_buffer_free(&queued);
     }
 }
 
 void vxc_reply_kept(struct vxc_caller *caller, struct vxc_slice frames)
 {
-    struct vxc_buffer *out = vxc_conn_out(caller->conn);
+    struct vxc_buffer *out;
 
-    if (out == NULL || frames.size == 0) {
+    if (frames.size == 0) {
+        return;
+    }
+    if (!vxc_delivery_catch_up(caller)) {
+        vxc_delivery_queue_replies(caller, frames);
+        return;
+    }
+    out = connection_output(caller);
+    if (out == NULL) {
         return;
     }
     if (vxc_buffer_append(out, frames.data, frames.size) != 0) {

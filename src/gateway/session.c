@@ -21,6 +21,7 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id)
         vxc_replica_status(g->options.replica, &status);
     }
     m.hello_reply.version = VXC_PROTOCOL_VERSION;
+    m.hello_reply.features = caller->features;
     m.hello_reply.node_id = g->options.node_id;
     m.hello_reply.cluster_id =
         vxc_slice(g->options.fsm != NULL ? vxc_fsm_cluster_id(g->options.fsm) : no_cluster, 16);
@@ -163,13 +164,18 @@ static void answer_session(struct vxc_caller *caller, uint32_t request_id,
 /* The connection takes the session over; another connection of it is closed. */
 static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
 {
+    static const char resumed_elsewhere[] = "its session was resumed on another connection";
     const struct vxc_levels levels = vxc_levels_at(caller, lease->namespace_id);
 
     while (lease->callers != NULL && lease->callers != caller) {
         struct vxc_caller *old = lease->callers;
 
         vxc_lease_detach(old);
-        vxc_conn_cut(old->conn, VXC_ECLOSED, "its session was resumed on another connection", true);
+        if (vxc_delivery_is_behind(old)) {
+            vxc_delivery_cut(old, VXC_ECLOSED, resumed_elsewhere);
+        } else {
+            vxc_conn_cut(old->conn, VXC_ECLOSED, resumed_elsewhere, true);
+        }
     }
     vxc_lease_attach(lease, caller);
     caller->namespace_id = lease->namespace_id;
@@ -260,10 +266,10 @@ void vxc_session_resumed(struct vxc_pending *r)
                         "this user has no right to the namespace of the session");
         return;
     }
+    resync = caller->lease != lease; /* the connection that has the session has missed nothing */
     take_over(lease, caller);
     lease->close_grace_ms = r->close_grace_ms;
-    resync = vxc_fsm_replay(g->options.fsm, session, last_index) != 0;
-    vxc_news_tell(caller);
+    resync = resync && vxc_subscriber_replay(caller->outbound.subscriber, last_index) != 0;
     if (resync) {
         struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_RESYNC);
         m.event_resync.index = vxc_fsm_applied_index(g->options.fsm);
@@ -286,6 +292,9 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
                (rv == VXC_EBUSY || m->kind != VXC_KIND_USE_NAMESPACE)) {
         vxc_pending_refuse(r, rv, NULL);
     } else if (m->kind == VXC_KIND_HELLO) {
+        if (r->caller->lease == NULL) { /* the form of a session's events does not change */
+            r->caller->features = m->hello.features & VXC_FEATURE_DELTAS;
+        }
         vxc_identity_hello(r->caller, m->hello.token);
         enter_namespace(r, m->hello.namespace_name);
     } else if (m->kind == VXC_KIND_USE_NAMESPACE) {

@@ -61,7 +61,7 @@ uint64_t vxc_node_on_turn(void *data)
                                     : n->replica == NULL
                                         ? 100
                                         : vxc_replica_admission_percent(n->replica));
-    vxc_gateway_end_turn(n->gateway);
+    wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(n->gateway));
     vxc_listener_flush(n->listener);
     vxc_node_turn_tls(n);
     if (must_end(n) || vxc_node_stop_turn(n, &wait_ms)) {

@@ -437,6 +437,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_members(&w, n, &stats);
     put_image(&w, n);
     put_clients(&w, &stats);
+    number(&w, "state_format", n->fsm != NULL ? vxc_fsm_format(n->fsm) : 0);
     put_state(&w, &stats);
     put_storage(&w, n, &stats);
     put_bounds(&w, n, &stats);

@@ -220,7 +220,7 @@ def with_release(commit, cluster):
 
 def speaks_with_all(t, node, mark):
     """A node of the current build negotiates the highest protocol version that each peer supports."""
-    versions = {str(other.number): "2" if other.programs == t.cluster.programs else t.cluster.old_peer_version
+    versions = {str(other.number): "3" if other.programs == t.cluster.programs else t.cluster.old_peer_version
                 for other in t.cluster.others(node)}
 
     def spoken():
@@ -255,29 +255,49 @@ def hand_over_to(t, node):
     eventually(asked, "node %d becomes the primary" % node.number)
 
 
+def change_in_turn(t, nodes, programs, rest):
+    """Starts another build of each node. After each, both it and a node of the other build become the primary."""
+    for node in nodes:
+        change_programs(t, node, programs, damaged=node == nodes[0])
+        other = next((other for other in nodes + rest if other.programs != programs), None)
+        for primary in (node, other) if other else ():
+            hand_over_to(t, primary)
+            t.pause(0.1, 0.3)
+
+
+def serves_client_of(t, programs):
+    done = t.cluster.client("counter", "add", "probe", "1", programs=programs)
+    if done.returncode == OUTCOME_UNKNOWN:  # an election interrupted it
+        done = t.cluster.client("counter", "add", "probe", "1", programs=programs)
+    t.check("a client of the other build is served", done.returncode == 0, done.stderr)
+
+
 def upgrade(t):
-    """A cluster of an older build is upgraded node by node, and goes back."""
+    """A cluster of an older build is upgraded node by node. It can go back until the last node is upgraded."""
     nodes = list(t.cluster.nodes.values())
     old, new = t.cluster.old_programs, t.cluster.programs
     for node in nodes:
         t.caught_up(node)
-    rounds = 0
     while t.time():
-        for programs, others in (new, old), (old, new):
-            order = t.random.sample(nodes, len(nodes))
-            for node in order:
-                change_programs(t, node, programs, damaged=node == order[0])
-                if node != order[-1]:
-                    hand_over_to(t, node)  # over at least one of the other build
-                    t.pause(0.1, 0.3)
-                    hand_over_to(t, order[-1])
-                    t.pause(0.1, 0.3)
-            done = t.cluster.client("counter", "add", "probe", "1", programs=others)
-            if done.returncode == OUTCOME_UNKNOWN:  # an election interrupted it
-                done = t.cluster.client("counter", "add", "probe", "1", programs=others)
-            t.check("a client of the other build is served", done.returncode == 0, done.stderr)
-        rounds += 1
-    t.check("all nodes went there and back", True, "%d times" % rounds)
+        *most, last = t.random.sample(nodes, len(nodes))
+        change_in_turn(t, most, new, [last])
+        t.check("a mixed cluster keeps state format 1", t.cluster.status_of(most[0])["state_format"] == 1)
+        change_in_turn(t, most, old, [last])
+        serves_client_of(t, new)
+    change_in_turn(t, t.random.sample(nodes, len(nodes)), new, [])
+    for node in nodes:
+        eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == 2,
+                   "node %d migrates to state format 2" % node.number)
+    serves_client_of(t, old)
+    node = t.random.choice(nodes)
+    node.stop()
+    refusal = subprocess.run([os.path.join(old, "vxcd"), "--data", os.path.join(node.disk.path, "data"), "--node-id",
+                              str(node.number), "--port", "0"], stderr=subprocess.PIPE, text=True,
+                             timeout=HANG_SECONDS, check=False)
+    t.check("the older build refuses a migrated state", refusal.returncode == 6 and "newer" in refusal.stderr,
+            refusal.stderr)
+    node.start()
+    t.caught_up(node)
 
 
 ALL.extend(Scenario(upgrade, 12, "upgrade", prepare=functools.partial(with_release, commit), error_free=True,

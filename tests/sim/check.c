@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "client/core_internal.h"
+#include "deltas.h"
 #include "witness.h"
 #include "world.h"
 
@@ -253,33 +254,79 @@ static uint64_t hash_of_list(struct vxc_rows rows)
     return hash;
 }
 
+static uint64_t hash_of_members(struct vxc_rows rows)
+{
+    struct vxc_bytes node_id;
+    struct vxc_bytes none;
+    uint64_t hash = 0;
+
+    while (vxc_rows_next(&rows, &node_id, &none)) {
+        hash = witness_hash_registration(hash, slice_of(node_id), 0, vxc_slice(NULL, 0));
+    }
+    return hash;
+}
+
 /* `ordinal` is the notice's, which callers are not told. */
 static bool is_same_event(const struct event_seen *event, const struct vxc_notice *notice,
                           uint64_t ordinal)
 {
     return event->index == notice->index && event->ordinal == ordinal &&
            event->type == (uint32_t)notice->type && event->watch == notice->id &&
-           event->list == (event->address != 0 ? hash_of_list(notice->view) : 0) &&
            event->hash == witness_hash_event(slice_of(notice->name), slice_of(notice->key),
                                              slice_of(notice->value));
 }
 
+static bool is_same_list(const struct event_seen *a, const struct event_seen *b)
+{
+    return a->type == b->type && a->watch == b->watch && a->address == b->address;
+}
+
+/* A list of registrations is that of its event or of a later one, and then covers all up to it. */
+static bool cover(struct event_seen *events, size_t at, size_t count, uint64_t list)
+{
+    bool found = false;
+
+    for (size_t i = count; i-- > at;) {
+        if (is_same_list(&events[i], &events[at])) {
+            found = found || events[i].list == list;
+            events[i].covered = events[i].covered || found;
+        }
+    }
+    return found;
+}
+
+static bool has_right_view(struct world *world, unsigned client, struct event_seen *events,
+                           size_t count, const struct vxc_notice *notice)
+{
+    const struct follower *follower = &world->check->followers[client];
+    const struct event_seen *event = &events[follower->at];
+
+    if (event->address == 0) {
+        return hash_of_members(notice->view) == (deltas_wanted(client) ? 0 : event->list);
+    }
+    if (event->delta == 0 || deltas_wanted(client)) {
+        return hash_of_list(notice->view) == (event->delta != 0 ? event->delta : event->list);
+    }
+    /* The history has no changes from after the end of the session. */
+    return cover(events, follower->at, count, hash_of_list(notice->view)) ||
+           !witness_has_session(world->witness, follower->session);
+}
+
 /* Does a later list of the same address follow? It has all that this one tells, and may be told
  * alone. */
-static bool is_outdated(const struct event_seen *events, size_t at, size_t count)
+static bool is_outdated(unsigned client, const struct event_seen *events, size_t at, size_t count)
 {
     const struct event_seen *event = &events[at];
 
-    if (event->type != VXC_EVENT_REGISTRATIONS) {
+    if (event->type != VXC_EVENT_REGISTRATIONS || (event->delta != 0 && deltas_wanted(client))) {
         return false;
     }
     while (++at < count) {
-        if (events[at].type == event->type && events[at].watch == event->watch &&
-            events[at].address == event->address) {
+        if (is_same_list(&events[at], event)) {
             return true;
         }
     }
-    return false;
+    return event->covered;
 }
 
 /* Every event of the session's watches, once and in order, but for outdated lists; after a resync
@@ -289,7 +336,7 @@ void check_notice(struct world *world, unsigned client, uint64_t session,
 {
     struct follower *follower = &world->check->followers[client];
     const uint64_t ordinal = world->clients_of[client].core->session.event_ordinal;
-    const struct event_seen *events;
+    struct event_seen *events;
     size_t count;
 
     if (notice->watched == 0 || session == 0) {
@@ -297,11 +344,13 @@ void check_notice(struct world *world, unsigned client, uint64_t session,
     }
     events = witness_events(world->witness, session, &count);
     while (follower->at < count && !is_same_event(&events[follower->at], notice, ordinal) &&
-           (follower->resyncing || is_outdated(events, follower->at, count))) {
+           (follower->resyncing || is_outdated(client, events, follower->at, count) ||
+            (events[follower->at].address != 0 && !witness_has_session(world->witness, session)))) {
         follower->at++;
     }
     follower->resyncing = false;
-    if (follower->at >= count || !is_same_event(&events[follower->at], notice, ordinal)) {
+    if (follower->at >= count || !is_same_event(&events[follower->at], notice, ordinal) ||
+        !has_right_view(world, client, events, count, notice)) {
         const struct event_seen none = {0};
         const struct event_seen *next = follower->at < count ? &events[follower->at] : &none;
 
@@ -366,12 +415,16 @@ bool check_is_live(struct world *world)
 static bool has_all_events(const struct world *world, unsigned client)
 {
     const struct follower *follower = &world->check->followers[client];
+    const struct event_seen *events;
     size_t count;
 
     if (follower->session == 0 || vxc_core_session(world->clients_of[client].core, NULL) == 0) {
         return true;
     }
-    (void)witness_events(world->witness, follower->session, &count);
+    events = witness_events(world->witness, follower->session, &count);
+    while (count > follower->at && events[count - 1].covered) {
+        count--;
+    }
     return follower->at == count || follower->resyncing;
 }
 

@@ -1,5 +1,6 @@
 #include "conn.h"
 
+#include "deltas.h"
 #include "world.h"
 
 #include <stdlib.h>
@@ -20,6 +21,7 @@ struct vxc_conn {
     bool closed; /* the node's end is */
     bool opened;
     bool paused;
+    bool awaits_room;
     bool cut; /* after this turn's flush */
     int cut_code;
     char reason[64];
@@ -161,7 +163,15 @@ static void on_reply(struct world *world, void *subject, uint64_t number)
 
     (void)world, (void)number;
     if (!parcel->conn->left) {
-        client_receive(parcel->conn->client, parcel->conn, vxc_slice(parcel->bytes, parcel->size));
+        struct vxc_slice bytes = vxc_slice(parcel->bytes, parcel->size);
+        struct vxc_buffer translated = {0};
+
+        if (deltas_wanted(parcel->conn->client->number)) {
+            deltas_translate(world, bytes, &translated);
+            bytes = vxc_buffer_slice(&translated);
+        }
+        client_receive(parcel->conn->client, parcel->conn, bytes);
+        vxc_buffer_free(&translated);
     }
     free(parcel);
 }
@@ -195,6 +205,9 @@ static void deliver(struct vxc_conn *conn)
         if (rv != 0) {
             sim_violation(world, "a client sent what is no frame: %s", vxc_error_name(rv));
         }
+        if (deltas_wanted(conn->client->number)) {
+            deltas_ask(&frame, conn->in.data + conn->taken);
+        }
         conn->taken += frame.size;
         conn->hooks.on_frame(conn->hooks.data, conn, &frame);
     }
@@ -214,6 +227,10 @@ void conns_deliver(struct node *node)
             conn->opened = true;
             conn->user = conn->hooks.on_open(conn->hooks.data, conn);
         }
+        if (conn->awaits_room && !conn->cut && conn->out.size == 0) {
+            conn->awaits_room = false;
+            conn->hooks.on_room(conn->hooks.data, conn);
+        }
         deliver(conn);
     }
 }
@@ -229,6 +246,9 @@ static void flush(struct vxc_conn *conn)
             sim_at(world, arrival(world, &conn->to_client_ns), on_reply, pack(conn, &bytes, 1), 0);
         }
         vxc_buffer_clear(&conn->out);
+    }
+    if (conn->awaits_room) {
+        node_wake(conn->node, NODE_WAKE_FRAMES);
     }
     if (conn->cut) {
         close_conn(conn, conn->cut_code, conn->reason);
@@ -332,6 +352,19 @@ bool vxc_conn_is_choked(const struct vxc_conn *conn)
 {
     (void)conn;
     return false;
+}
+
+/* Some sockets take only an event or two per turn. */
+size_t vxc_conn_output_space(const struct vxc_conn *conn)
+{
+    const size_t space = conn->id % 3 == 0 ? 100 : VXC_CONN_SEND_BYTES;
+
+    return conn->out.size < space ? space - conn->out.size : 0;
+}
+
+void vxc_conn_await_room(struct vxc_conn *conn)
+{
+    conn->awaits_room = true;
 }
 
 bool vxc_conn_is_read(const struct vxc_conn *conn)

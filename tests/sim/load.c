@@ -428,10 +428,11 @@ static void watch(struct client *client)
         int what;
         const char *name;
         const char *key;
-    } watches[] = {{VXC_WATCHED_MAP, "m0", NULL},          {VXC_WATCHED_MAP, "m1", "k3"},
-                   {VXC_WATCHED_COUNTER, "c0", NULL},      {VXC_WATCHED_SET, "s1", NULL},
-                   {VXC_WATCHED_LOCK, "l1", NULL},         {VXC_WATCHED_MEMBERS, NULL, NULL},
-                   {VXC_WATCHED_REGISTRATIONS, NULL, NULL}};
+    } watches[] = {
+        {VXC_WATCHED_MAP, "m0", NULL},           {VXC_WATCHED_MAP, "m1", "k3"},
+        {VXC_WATCHED_COUNTER, "c0", NULL},       {VXC_WATCHED_SET, "s1", NULL},
+        {VXC_WATCHED_LOCK, "l1", NULL},          {VXC_WATCHED_MEMBERS, NULL, NULL},
+        {VXC_WATCHED_REGISTRATIONS, NULL, NULL}, {VXC_WATCHED_REGISTRATIONS, "a1", NULL}};
     struct vxc_request r = vxc_request(VXC_CALL_NODE_JOIN);
 
     client->load->watches = true;

@@ -232,7 +232,8 @@ static void turn(struct node *node, void *data)
     wait_ms = vxc_gateway_turn(node->gateway);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(node->replica));
     bind_vote(node);
-    vxc_gateway_end_turn(node->gateway);
+    wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(node->gateway));
+    node->world->counts.paused_turns += vxc_fsm_is_paused(node->fsm);
     look_at_vote(node, before.term, before.voted_for);
     if (node->world->now_ns < node->paused_until_ns) {
         plan_turn(node, node->paused_until_ns); /* within this turn: nothing of it has left yet */
@@ -371,6 +372,23 @@ static const char *address_of(void *data, uint64_t id)
     return id >= 1 && id <= SIM_NODES_MAX ? node->world->nodes[id].address : "";
 }
 
+/* The state is migrated 0 to 15 s into a run, so that every run has both formats. */
+static bool members_speak(void *data, uint8_t version)
+{
+    const struct world *world = ((const struct node *)data)->world;
+
+    return version < VXC_FORMAT_LATEST_PEER_VERSION ||
+           world->now_ns >= world->options.seed % 16 * SIM_S;
+}
+
+/* The usual limit, or one so low that ordinary entries pause and events wait. */
+static uint32_t work_limit(const struct node *node, unsigned which)
+{
+    static const uint32_t limits[] = {0, 12, 60};
+
+    return limits[(node->world->options.seed / (1 + 2 * which) + node->id) % 3];
+}
+
 static void give_status(void *data, struct vxc_buffer *out)
 {
     (void)data;
@@ -398,10 +416,11 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .timeout_ms = TIMEOUT_MS,
         .ping_interval_ms = TIMEOUT_MS,
         .election_timeout_ms = ELECTION_MS,
-        .news_held_size_min = 1, /* lists are short here */
+        .delivery_work = work_limit(node, 0),
         .data = node,
         .status = give_status,
         .address_of = address_of,
+        .members_speak = members_speak,
     };
     struct vxc_configuration initial = initial_configuration(node->world);
     struct vxc_replica_options options = {
@@ -421,6 +440,7 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .sync_log_bytes = node->sync_log_bytes,
         .trailing_bytes = node->trailing_bytes,
         .inflight_bytes = node->trailing_bytes / 64, /* a few entries: the bound is often met */
+        .apply_work = work_limit(node, 1),
         .data = node,
         .on_result = on_result,
         .on_event = on_event,

@@ -85,6 +85,9 @@ struct sim_counts {
     X(refused, "refused")                                                                          \
     X(reads, "reads")                                                                              \
     X(stale_reads, "stale_reads")                                                                  \
+    X(deltas, "deltas")                                                                            \
+    X(paused_turns, "paused_turns")                                                                \
+    X(upgrades, "upgrades")                                                                        \
     X(notices, "events")                                                                           \
     X(resyncs, "resyncs")                                                                          \
     X(sessions_lost, "sessions_lost")                                                              \

@@ -5,6 +5,7 @@
 #include "members.h"
 #include "queues.h"
 #include "unit/fsm/model.h"
+#include "unit/fsm/recipients.h"
 #include "versions.h"
 #include "world.h"
 
@@ -192,7 +193,7 @@ static struct session_events *events_of(struct witness *w, uint64_t session)
     return &w->sessions[at];
 }
 
-const struct event_seen *witness_events(const struct witness *w, uint64_t session, size_t *count)
+struct event_seen *witness_events(const struct witness *w, uint64_t session, size_t *count)
 {
     for (size_t i = w->session_count; i-- > 0;) {
         if (w->sessions[i].session == session) {
@@ -204,7 +205,7 @@ const struct event_seen *witness_events(const struct witness *w, uint64_t sessio
     return NULL;
 }
 
-static void note_lock_event(struct witness *w, const struct vxc_event *e)
+static void note_lock_event(struct witness *w, const struct received_event *e)
 {
     struct outcome *outcome = outcome_place(w, e->session, e->ticket);
 
@@ -227,12 +228,24 @@ static void note_lock_event(struct witness *w, const struct vxc_event *e)
     outcome->code = e->type == VXC_EVENT_LOCK_CANCELED ? VXC_ECANCELED : 0;
 }
 
-static uint64_t hash_of_list(struct vxc_slice view)
+static uint64_t hash_of_members(struct vxc_slice view)
+{
+    struct vxc_list list = {0};
+    struct vxc_slice node_id;
+    uint64_t hash = 0;
+
+    (void)vxc_list_read_items(view, &list); /* stays empty for other events */
+    while (vxc_list_next_item(&list, &node_id)) {
+        hash = witness_hash_registration(hash, node_id, 0, vxc_slice(NULL, 0));
+    }
+    return hash;
+}
+
+static uint64_t hash_of_list(uint64_t hash, struct vxc_slice view)
 {
     struct vxc_list list;
     struct vxc_slice node_id;
     struct vxc_slice second; /* seq u64, data */
-    uint64_t hash = 0;
 
     if (vxc_list_read_items(view, &list) != 0) {
         return 0;
@@ -244,8 +257,10 @@ static uint64_t hash_of_list(struct vxc_slice view)
     return hash;
 }
 
-static void on_event(void *data, const struct vxc_event *e)
+static void on_received(void *data, const struct received_event *e)
 {
+    const bool of_address = e->type == VXC_EVENT_REGISTRATIONS;
+    const struct vxc_slice none = {NULL, 0};
     struct witness *w = data;
     struct session_events *s;
 
@@ -268,11 +283,25 @@ static void on_event(void *data, const struct vxc_event *e)
         .watch = e->watch,
         .token = e->token,
         .number = e->number,
-        .hash = witness_hash_event(e->name, e->key, e->value),
-        .address = e->type == VXC_EVENT_REGISTRATIONS ? witness_hash(e->name) : 0,
-        .list = e->type == VXC_EVENT_REGISTRATIONS ? hash_of_list(e->view) : 0,
+        .hash =
+            witness_hash_event(e->name, of_address ? none : e->key, of_address ? none : e->value),
+        .address = of_address ? witness_hash(e->name) : 0,
+        .list = of_address ? hash_of_list(0, e->view) : hash_of_members(e->view),
+        .delta = of_address && e->is_delta ? hash_of_list(hash_of_list(0, e->key), e->value) : 0,
         .type = (uint32_t)e->type,
     };
+}
+
+static void on_event(void *data, const struct vxc_event *event)
+{
+    recipients_each(((struct witness *)data)->fsm, event, data, on_received);
+}
+
+bool witness_has_session(struct witness *w, uint64_t session)
+{
+    struct vxc_session_view view;
+
+    return vxc_fsm_session(w->fsm, session, &view) == 0;
 }
 
 /* ---- results ---- */
@@ -318,6 +347,7 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
 
     vxc_check(position < w->command_count);
     trace_result(w, position, result);
+    w->world->counts.upgrades += c->op == VXC_OP_UPGRADE && result->found;
     ask_model(w, c, result);
     note_outcome(w, c, result);
     if (result->code == 0 && !result->replayed) {
@@ -454,7 +484,8 @@ static void look_at_log(struct witness *w, struct node *node)
 
 static void look_at_applied(struct witness *w, struct node *node)
 {
-    const uint64_t applied = vxc_fsm_applied_index(node->fsm);
+    /* Results and events of a paused entry may have left already. */
+    const uint64_t applied = vxc_fsm_applied_index(node->fsm) + vxc_fsm_is_paused(node->fsm);
 
     if (applied < node->applied_index) {
         sim_violation(w->world, "node %" PRIu64 " went back from applied %" PRIu64 " to %" PRIu64,

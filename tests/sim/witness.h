@@ -36,7 +36,10 @@ struct version {
 
 struct event_seen {
     uint64_t index, ordinal, watch, token, hash;
-    uint64_t address, list; /* hashes of name and list when it is of an address; else 0 */
+    uint64_t address; /* hash of the name when it is of an address; else 0 */
+    uint64_t list;    /* hash of the registrations or members after it */
+    uint64_t delta;   /* hash of the removed and added registrations; 0 in format 1 */
+    bool covered;     /* the client has received a list that contains it (check.c) */
     int64_t number;
     uint32_t type;
 };
@@ -56,8 +59,8 @@ const struct outcome *witness_outcome(const struct witness *witness, uint64_t se
 const struct version *witness_versions(struct witness *witness, char what, const char *name,
                                        const char *key, size_t *count);
 /* Events for a session's watches, in order. */
-const struct event_seen *witness_events(const struct witness *witness, uint64_t session,
-                                        size_t *count);
+struct event_seen *witness_events(const struct witness *witness, uint64_t session, size_t *count);
+bool witness_has_session(struct witness *witness, uint64_t session);
 /* Digest of the witness's own state. */
 uint64_t witness_digest(struct witness *witness);
 

@@ -6,9 +6,7 @@
 #ifndef VXC_FSM_SESSIONS_EVENT_RING_H
 #define VXC_FSM_SESSIONS_EVENT_RING_H
 
-#include "fsm/fsm.h"
-
-struct vxc_event_record;
+#include "fsm/sessions/event_record.h"
 
 struct vxc_event_ring {
     uint64_t complete_after; /* every event with a higher log index is here */
@@ -22,14 +20,11 @@ struct vxc_event_ring {
 void vxc_event_ring_init(struct vxc_event_ring *ring, uint64_t complete_after);
 void vxc_event_ring_deinit(struct vxc_event_ring *ring);
 
-/* Copies the event; its session counts only for events without a kind (to the session itself). */
-void vxc_event_ring_add(struct vxc_event_ring *ring, uint64_t namespace_id,
-                        const struct vxc_event *event);
+/* Takes a reference of its own. */
+void vxc_event_ring_add(struct vxc_event_ring *ring, struct vxc_event_record *record);
 
-/* Position of the first event with an index above last_index; count when there is none. */
-size_t vxc_event_ring_after(const struct vxc_event_ring *ring, uint64_t last_index);
-/* Slices are borrowed until the next add. */
-void vxc_event_ring_at(const struct vxc_event_ring *ring, size_t position, uint64_t *namespace_id,
-                       struct vxc_event *event);
+/* A new reference to the first event at or after `from`; NULL when there is none. */
+struct vxc_event_record *vxc_event_ring_find(const struct vxc_event_ring *ring,
+                                             struct vxc_event_place from);
 
 #endif

@@ -5,6 +5,7 @@
 #include "fsm/describe.h"
 #include "fsm/hash.h"
 #include "fsm/memory.h"
+#include "fsm/sessions/node_list.h"
 
 enum {
     EVENT_KEY_SIZE = 8 + 8 + 8,
@@ -18,6 +19,7 @@ struct place {
     uint64_t index;
     uint32_t ordinal;
     uint32_t size;
+    struct vxc_event_record *unwritten; /* NULL once the row is in the table */
 };
 
 struct vxc_event_space {
@@ -28,10 +30,18 @@ struct vxc_event_space {
     size_t capacity;      /* a power of two */
     size_t head;
     size_t count;
+    bool dirty;
+    LIST_ENTRY(vxc_event_space) of_dirty;
     UT_hash_handle hh;
 };
 
 /* ---- bodies ---- */
+
+static size_t event_size(const struct vxc_event *event)
+{
+    return 3 + 8 + 4 * 4 + event->name.size + event->key.size + event->value.size +
+           (event->view.data != NULL ? event->view.size : 4 + 8);
+}
 
 static void event_encode(const struct vxc_event *event, struct vxc_buffer *out)
 {
@@ -47,6 +57,10 @@ static void event_encode(const struct vxc_event *event, struct vxc_buffer *out)
     vxc_must(vxc_buffer_put_bytes(out, event->key));
     vxc_must(vxc_buffer_put_bytes(out, event->value));
     vxc_must(vxc_buffer_put_bytes(out, event->view));
+    if (event->view.data == NULL) {
+        vxc_must(vxc_buffer_put_u32(out, event->count));
+        vxc_must(vxc_buffer_put_u64(out, event->join_order));
+    }
 }
 
 static struct vxc_slice when(struct vxc_slice part, unsigned given)
@@ -67,6 +81,10 @@ static int event_decode(struct vxc_slice body, struct vxc_event *event)
     event->key = when(vxc_reader_bytes(&reader), given & GIVEN_KEY);
     event->value = when(vxc_reader_bytes(&reader), given & GIVEN_VALUE);
     event->view = when(vxc_reader_bytes(&reader), given & GIVEN_VIEW);
+    if (event->view.data == NULL) {
+        event->count = vxc_reader_u32(&reader);
+        event->join_order = vxc_reader_u64(&reader);
+    }
     if (!vxc_reader_at_end(&reader) || given > GIVEN_ALL ||
         (event->kind != VXC_WATCH_MEMBERS && event->kind != VXC_WATCH_REGISTRATIONS)) {
         return VXC_ECORRUPT;
@@ -132,8 +150,12 @@ static void delete_oldest(struct vxc_fsm *fsm, struct vxc_event_space *space)
     struct place place = *place_at(space, 0);
     struct vxc_row_key key;
 
-    event_key(&key, space->namespace_id, &place);
-    vxc_table_del(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key));
+    if (place.unwritten != NULL) {
+        vxc_event_record_release(place.unwritten);
+    } else {
+        event_key(&key, space->namespace_id, &place);
+        vxc_table_del(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key));
+    }
     space->dropped_index = place.index;
     space->bytes -= place.size;
     space->head = (space->head + 1) & (space->capacity - 1);
@@ -146,25 +168,39 @@ static void space_key(struct vxc_row_key *key, uint64_t namespace_id)
     vxc_row_key_u64(key, namespace_id);
 }
 
-static void trim(struct vxc_fsm *fsm, struct vxc_event_space *space)
+static void space_flush(struct vxc_fsm *fsm, struct vxc_event_space *space, struct vxc_buffer *body)
 {
-    uint8_t body[8];
     struct vxc_row_key key;
 
-    if (space->count <= VXC_EVENT_ROWS_MAX && space->bytes <= VXC_EVENT_ROWS_BYTES_MAX) {
-        return;
+    for (size_t i = space->count; i > 0 && place_at(space, i - 1)->unwritten != NULL; i--) {
+        struct place *place = place_at(space, i - 1);
+
+        vxc_buffer_clear(body);
+        event_encode(&place->unwritten->event, body);
+        vxc_check(body->size == place->size);
+        event_key(&key, space->namespace_id, place);
+        vxc_table_put(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), vxc_buffer_slice(body),
+                      vxc_slice(NULL, 0));
+        vxc_event_record_release(place->unwritten);
+        place->unwritten = NULL;
     }
-    while (space->count > VXC_EVENT_ROWS_MAX || space->bytes > VXC_EVENT_ROWS_BYTES_MAX) {
-        delete_oldest(fsm, space);
+    if (space->dropped_index != 0) {
+        vxc_buffer_clear(body);
+        vxc_must(vxc_buffer_put_u64(body, space->dropped_index));
+        space_key(&key, space->namespace_id);
+        vxc_table_put(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), vxc_buffer_slice(body),
+                      vxc_slice(NULL, 0));
     }
-    space_key(&key, space->namespace_id);
-    vxc_store_u64(body, space->dropped_index);
-    vxc_table_put(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), vxc_slice(body, sizeof body),
-                  vxc_slice(NULL, 0));
 }
 
 static void space_free(struct vxc_event_rows *rows, struct vxc_event_space *space)
 {
+    for (size_t i = 0; i < space->count; i++) {
+        vxc_event_record_release(place_at(space, i)->unwritten);
+    }
+    if (space->dirty) {
+        LIST_REMOVE(space, of_dirty);
+    }
     HASH_DELETE(hh, rows->spaces, space);
     vxc_free(space->places);
     vxc_free(space);
@@ -172,7 +208,8 @@ static void space_free(struct vxc_event_rows *rows, struct vxc_event_space *spac
 
 /* ---- birth and death ---- */
 
-static int load_row(struct vxc_event_rows *rows, struct vxc_slice key, struct vxc_slice body)
+static int load_row(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct vxc_slice key,
+                    struct vxc_slice body)
 {
     struct vxc_event_space *space;
     struct vxc_event event;
@@ -189,6 +226,11 @@ static int load_row(struct vxc_event_rows *rows, struct vxc_slice key, struct vx
     push(space, (struct place){.index = vxc_load_be64(key.data + 8),
                                .ordinal = (uint32_t)vxc_load_be64(key.data + 16),
                                .size = (uint32_t)body.size});
+    if (event.join_order != 0) {
+        vxc_node_list_add_departed(fsm->nodes,
+                                   vxc_node_list_ensure(fsm->nodes, space->namespace_id),
+                                   event.join_order, (uint64_t)event.number, event.key);
+    }
     return 0;
 }
 
@@ -201,7 +243,7 @@ int vxc_event_rows_load(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct
     int rv = 0;
 
     while (rv == 0 && vxc_table_scan_next(scan, &key, &body)) {
-        rv = load_row(rows, key, body);
+        rv = load_row(fsm, rows, key, body);
     }
     vxc_table_scan_close(scan);
     return rv == 0 ? 0 : vxc_error_set(err, rv, "events: a row cannot be read");
@@ -220,23 +262,35 @@ void vxc_event_rows_deinit(struct vxc_event_rows *rows)
 
 /* ---- work ---- */
 
-void vxc_event_rows_add(struct vxc_fsm *fsm, struct vxc_event_rows *rows, uint64_t namespace_id,
-                        const struct vxc_event *event)
+void vxc_event_rows_add(struct vxc_fsm *fsm, struct vxc_event_rows *rows,
+                        struct vxc_event_record *record)
 {
-    struct vxc_event_space *space = ensure(rows, namespace_id);
-    struct place place = {.index = event->index, .ordinal = event->ordinal};
-    struct vxc_buffer body = {0};
-    struct vxc_row_key key;
+    struct vxc_event_space *space = ensure(rows, record->event.namespace_id);
 
-    event_encode(event, &body);
-    vxc_check(body.size <= UINT32_MAX);
-    place.size = (uint32_t)body.size;
-    event_key(&key, namespace_id, &place);
-    vxc_table_put(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), vxc_buffer_slice(&body),
-                  vxc_slice(NULL, 0));
+    push(space, (struct place){.index = record->event.index,
+                               .ordinal = record->event.ordinal,
+                               .size = (uint32_t)event_size(&record->event),
+                               .unwritten = vxc_event_record_retain(record)});
+    while (space->count > VXC_EVENT_ROWS_MAX || space->bytes > VXC_EVENT_ROWS_BYTES_MAX) {
+        delete_oldest(fsm, space);
+    }
+    if (!space->dirty) {
+        space->dirty = true;
+        LIST_INSERT_HEAD(&rows->dirty, space, of_dirty);
+    }
+}
+
+void vxc_event_rows_flush(struct vxc_fsm *fsm, struct vxc_event_rows *rows)
+{
+    struct vxc_buffer body = {0};
+
+    for (struct vxc_event_space *space = LIST_FIRST(&rows->dirty); space != NULL;
+         space = LIST_NEXT(space, of_dirty)) {
+        space_flush(fsm, space, &body);
+        space->dirty = false;
+    }
+    LIST_INIT(&rows->dirty);
     vxc_buffer_free(&body);
-    push(space, place);
-    trim(fsm, space);
 }
 
 void vxc_event_rows_drop(struct vxc_fsm *fsm, struct vxc_event_rows *rows, uint64_t namespace_id)
@@ -266,54 +320,49 @@ uint64_t vxc_event_rows_complete_after(const struct vxc_event_rows *rows, uint64
     return space == NULL ? 0 : space->dropped_index;
 }
 
-size_t vxc_event_rows_after(const struct vxc_event_rows *rows, uint64_t namespace_id,
-                            uint64_t last_index)
+static struct vxc_event_record *load_record(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                            const struct place *place)
+{
+    struct vxc_row_key key;
+    struct vxc_slice body;
+    struct vxc_event event;
+
+    event_key(&key, namespace_id, place);
+    if (vxc_table_get(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), &body) != 0 ||
+        event_decode(body, &event) != 0) {
+        vxc_fsm_damaged(fsm, VXC_DB_EVENTS, "an event that should be kept cannot be read");
+        return NULL;
+    }
+    event.index = place->index;
+    event.ordinal = place->ordinal;
+    event.namespace_id = namespace_id;
+    return vxc_event_record_create(&event);
+}
+
+struct vxc_event_record *vxc_event_rows_find(struct vxc_fsm *fsm, const struct vxc_event_rows *rows,
+                                             uint64_t namespace_id, struct vxc_event_place from)
 {
     const struct vxc_event_space *space = find(rows, namespace_id);
+    const struct place *place;
     size_t low = 0;
     size_t high = space == NULL ? 0 : space->count;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (place_at(space, middle)->index <= last_index) {
+
+        place = place_at(space, middle);
+        if (vxc_event_is_before((struct vxc_event_place){place->index, place->ordinal}, from)) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    return low;
-}
-
-bool vxc_event_rows_place(const struct vxc_event_rows *rows, uint64_t namespace_id, size_t position,
-                          uint64_t *index, uint32_t *ordinal)
-{
-    const struct vxc_event_space *space = find(rows, namespace_id);
-
-    if (space == NULL || position >= space->count) {
-        return false;
+    if (space == NULL || low == space->count) {
+        return NULL;
     }
-    *index = place_at(space, position)->index;
-    *ordinal = place_at(space, position)->ordinal;
-    return true;
-}
-
-int vxc_event_rows_at(struct vxc_fsm *fsm, const struct vxc_event_rows *rows, uint64_t namespace_id,
-                      size_t position, struct vxc_event *event)
-{
-    const struct vxc_event_space *space = find(rows, namespace_id);
-    const struct place *place = place_at(space, position);
-    struct vxc_row_key key;
-    struct vxc_slice body;
-
-    event_key(&key, namespace_id, place);
-    if (vxc_table_get(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), &body) != 0 ||
-        event_decode(body, event) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_EVENTS, "an event that should be kept cannot be read");
-        return VXC_ECORRUPT;
-    }
-    event->index = place->index;
-    event->ordinal = place->ordinal;
-    return 0;
+    place = place_at(space, low);
+    return place->unwritten != NULL ? vxc_event_record_retain(place->unwritten)
+                                    : load_record(fsm, namespace_id, place);
 }
 
 int vxc_event_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
@@ -338,10 +387,10 @@ int vxc_event_describe_row(struct vxc_slice key, struct vxc_slice body, struct v
     if (event.kind == VXC_WATCH_MEMBERS) {
         vxc_json_bytes(json, "node", event.key);
         vxc_json_i64(json, "epoch", event.number);
-        vxc_json_u64(json, "members", count);
+        vxc_json_u64(json, "members", event.view.data != NULL ? count : event.count);
     } else {
         vxc_json_bytes(json, "address", event.name);
-        vxc_json_u64(json, "registrations", count / 2);
+        vxc_json_u64(json, "registrations", event.view.data != NULL ? count / 2 : event.count);
     }
     return json->code;
 }

@@ -11,8 +11,8 @@
  *                  (node id, info) in join order, number epoch
  *
  * The join order is the epoch at which each node joined. The epoch counts the joins and leaves of
- * the namespace and never falls. Every event carries the whole ordered list of node ids as of that
- * epoch, the same list for all who watch.
+ * the namespace and never falls. Events of format 1 contain the ordered list of node ids; in
+ * format 2 it is rebuilt for the watchers that need it (node_list.h).
  *
  * A session has at most one node. When a node id joins again under a new session while the old one
  * lives, the node moves to the new session. Its place, the epoch and the list stay as they are, so
@@ -29,11 +29,11 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "fsm/describe.h"
-#include "fsm/hash.h"
 #include "fsm/memory.h"
+#include "fsm/sessions/node_list.h"
 #include "fsm/state.h"
 
-/* The encoded list of node ids of one namespace: it travels whole in every membership event. */
+/* The encoded list of node ids of one namespace: it must fit a reply or an event. */
 #define NODE_VIEW_SIZE_MAX (4u * VXC_MIB)
 /* What a node says of itself (host, port, a little metadata). */
 #define NODE_INFO_SIZE_MAX VXC_NAME_SIZE_MAX
@@ -43,29 +43,7 @@
 static_assert(NODE_VIEW_SIZE_MAX + NODE_INFO_SIZE_MAX < VXC_VALUE_SIZE_MAX,
               "a membership event fits a frame");
 
-enum { NODE_HAS_INFO = 1, NODES_FIRST = 8, EPOCH_KEY_SIZE = 8 + 1 };
-
-struct node_entry {
-    uint64_t order;
-    struct vxc_slice node_id; /* owned */
-};
-
-/* The nodes of one namespace, resident. */
-struct node_space {
-    uint64_t namespace_id;
-    uint64_t epoch;
-    struct node_entry *entries; /* in join order */
-    size_t count;
-    size_t capacity;
-    size_t view_size; /* of the encoded list */
-    bool view_current;
-    struct vxc_buffer view; /* the encoded list, when current */
-    UT_hash_handle hh;
-};
-
-struct vxc_node_registry {
-    struct node_space *spaces;
-};
+enum { NODE_HAS_INFO = 1, EPOCH_KEY_SIZE = 8 + 1 };
 
 /* What a row says. */
 struct node_row {
@@ -134,7 +112,7 @@ static bool row_get(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice
     return true;
 }
 
-static void epoch_put(struct vxc_fsm *fsm, const struct node_space *space)
+static void epoch_put(struct vxc_fsm *fsm, const struct vxc_node_list *space)
 {
     struct vxc_row_key key;
     uint8_t body[8];
@@ -147,116 +125,17 @@ static void epoch_put(struct vxc_fsm *fsm, const struct node_space *space)
                   vxc_slice(NULL, 0));
 }
 
-/* ---- the resident view ---- */
-
-static struct node_space *find(const struct vxc_node_registry *set, uint64_t namespace_id)
-{
-    struct node_space *space = NULL;
-
-    HASH_FIND(hh, set->spaces, &namespace_id, sizeof namespace_id, space);
-    return space;
-}
-
-static struct node_space *ensure(struct vxc_node_registry *set, uint64_t namespace_id)
-{
-    struct node_space *space = find(set, namespace_id);
-
-    if (space == NULL) {
-        space = vxc_must_calloc(1, sizeof *space);
-        space->namespace_id = namespace_id;
-        space->view_size = 4;
-        HASH_ADD(hh, set->spaces, namespace_id, sizeof space->namespace_id, space);
-    }
-    return space;
-}
-
-static void view_append(struct node_space *space, const struct node_entry *entry)
-{
-    vxc_must(vxc_buffer_put_bytes(&space->view, entry->node_id));
-    vxc_store_u32(space->view.data, (uint32_t)space->count);
-}
-
-/* The list of node ids in join order, borrowed until the next join or leave. */
-static struct vxc_slice view_of(struct node_space *space)
-{
-    if (!space->view_current) {
-        vxc_buffer_clear(&space->view);
-        vxc_must(vxc_buffer_put_u32(&space->view, (uint32_t)space->count));
-        for (size_t i = 0; i < space->count; i++) {
-            view_append(space, &space->entries[i]);
-        }
-        space->view_current = true;
-    }
-    vxc_check(space->view.size == space->view_size);
-    return vxc_buffer_slice(&space->view);
-}
-
-static void view_push(struct node_space *space, uint64_t order, struct vxc_slice node_id)
-{
-    struct node_entry *entry;
-
-    if (space->count == space->capacity) {
-        space->capacity = space->capacity == 0 ? NODES_FIRST : space->capacity * 2;
-        space->entries = vxc_must_realloc(space->entries, space->capacity, sizeof *space->entries);
-    }
-    entry = &space->entries[space->count++];
-    entry->order = order;
-    entry->node_id = vxc_must_copy(node_id);
-    space->view_size += 4 + node_id.size;
-    if (space->view_current) {
-        view_append(space, entry);
-    }
-}
-
-/* Position of the first node that joined at this order or later. */
-static size_t position_of(const struct node_space *space, uint64_t order)
-{
-    size_t low = 0;
-    size_t high = space->count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (space->entries[middle].order < order) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
-static void view_remove(struct node_space *space, uint64_t order)
-{
-    size_t position = position_of(space, order);
-
-    vxc_check(position < space->count && space->entries[position].order == order);
-    space->view_size -= 4 + space->entries[position].node_id.size;
-    vxc_slice_free(&space->entries[position].node_id);
-    space->count--;
-    memmove(&space->entries[position], &space->entries[position + 1],
-            (space->count - position) * sizeof *space->entries);
-    space->view_current = false;
-}
-
 /* ---- birth and death ---- */
-
-static int compare_entries(const void *a, const void *b)
-{
-    const struct node_entry *left = a;
-    const struct node_entry *right = b;
-
-    return left->order < right->order ? -1 : left->order > right->order;
-}
 
 static int load_row(struct vxc_node_registry *set, struct vxc_slice key, struct vxc_slice body)
 {
     struct node_row row;
-    struct node_space *space;
+    struct vxc_node_list *space;
 
     if (key.size < EPOCH_KEY_SIZE) {
         return VXC_ECORRUPT;
     }
-    space = ensure(set, vxc_load_be64(key.data));
+    space = vxc_node_list_ensure(set, vxc_load_be64(key.data));
     if (key.data[8] == 'e') {
         space->epoch = body.size == 8 ? vxc_load_u64(body.data) : 0;
         return body.size == 8 && key.size == EPOCH_KEY_SIZE ? 0 : VXC_ECORRUPT;
@@ -264,21 +143,19 @@ static int load_row(struct vxc_node_registry *set, struct vxc_slice key, struct 
     if (key.data[8] != 'n' || row_decode(body, &row) != 0) {
         return VXC_ECORRUPT;
     }
-    view_push(space, row.order, row.node_id);
+    vxc_node_list_push(space, row.order, row.node_id);
     return 0;
 }
 
 int vxc_node_registry_create(struct vxc_fsm *fsm, struct vxc_error *err)
 {
     struct vxc_slice all = {NULL, 0};
-    struct node_space *space;
-    struct node_space *next;
     struct vxc_table_scan *scan;
     struct vxc_slice key;
     struct vxc_slice body;
     int rv = 0;
 
-    fsm->nodes = vxc_calloc(1, sizeof *fsm->nodes);
+    fsm->nodes = vxc_node_lists_create();
     if (fsm->nodes == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory for the nodes");
     }
@@ -291,34 +168,13 @@ int vxc_node_registry_create(struct vxc_fsm *fsm, struct vxc_error *err)
         vxc_node_registry_free(fsm);
         return vxc_error_set(err, rv, "nodes: a row cannot be read");
     }
-    HASH_ITER(hh, fsm->nodes->spaces, space, next)
-    {
-        if (space->count > 1) {
-            qsort(space->entries, space->count, sizeof *space->entries, compare_entries);
-        }
-    }
+    vxc_node_lists_sort(fsm->nodes);
     return 0;
 }
 
 void vxc_node_registry_free(struct vxc_fsm *fsm)
 {
-    struct node_space *space;
-    struct node_space *next;
-
-    if (fsm->nodes == NULL) {
-        return;
-    }
-    HASH_ITER(hh, fsm->nodes->spaces, space, next)
-    {
-        HASH_DELETE(hh, fsm->nodes->spaces, space);
-        for (size_t i = 0; i < space->count; i++) {
-            vxc_slice_free(&space->entries[i].node_id);
-        }
-        vxc_free(space->entries);
-        vxc_buffer_free(&space->view);
-        vxc_free(space);
-    }
-    vxc_free(fsm->nodes);
+    vxc_node_lists_free(fsm->nodes);
     fsm->nodes = NULL;
 }
 
@@ -329,35 +185,42 @@ static struct vxc_slice info_of(const struct node_row *row)
     return row->has_info ? row->info : vxc_slice(NULL, 0);
 }
 
-static void notify(struct vxc_fsm *fsm, struct node_space *space, enum vxc_event_type type,
-                   struct vxc_slice node_id, struct vxc_slice info)
+static void notify(struct vxc_fsm *fsm, struct vxc_node_list *space, enum vxc_event_type type,
+                   const struct node_row *row)
 {
     struct vxc_event event = {.type = type, .kind = VXC_WATCH_MEMBERS};
 
-    if (vxc_watched(fsm, VXC_WATCH_MEMBERS, space->namespace_id, vxc_slice(NULL, 0))) {
-        event.key = node_id;
-        event.value = info;
-        event.view = view_of(space);
-        event.number = (int64_t)space->epoch;
-        vxc_watch_notify(fsm, space->namespace_id, &event);
+    if (!vxc_watched(fsm, VXC_WATCH_MEMBERS, space->namespace_id, vxc_slice(NULL, 0))) {
+        return;
     }
+    event.key = row->node_id;
+    event.value = type == VXC_EVENT_NODE_LEFT ? vxc_slice(NULL, 0) : info_of(row);
+    event.number = (int64_t)space->epoch;
+    if (fsm->format == VXC_FORMAT_LISTS) {
+        event.view = vxc_node_list_view(space);
+    } else {
+        event.count = (uint32_t)space->count;
+        event.join_order = type == VXC_EVENT_NODE_LEFT ? row->order : 0;
+    }
+    vxc_watch_notify(fsm, space->namespace_id, &event);
 }
 
 /* Takes the node entry of a session away. The slices of *row are kept in scratch. */
 static void leave(struct vxc_fsm *fsm, struct vxc_session *session, struct node_row *row)
 {
     uint64_t namespace_id = vxc_session_node_namespace(session);
-    struct node_space *space = find(fsm->nodes, namespace_id);
+    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, namespace_id);
 
     vxc_check(space != NULL);
     row->node_id = vxc_fsm_keep(fsm, row->node_id);
     vxc_table_del(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&row->key));
-    view_remove(space, row->order);
+    vxc_node_list_remove(space, row->order);
     space->epoch++;
+    vxc_node_list_add_departed(fsm->nodes, space, row->order, space->epoch, row->node_id);
     epoch_put(fsm, space);
     vxc_session_disown(fsm, row->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
     vxc_session_set_node(fsm, session, 0, vxc_slice(NULL, 0));
-    notify(fsm, space, VXC_EVENT_NODE_LEFT, row->node_id, vxc_slice(NULL, 0));
+    notify(fsm, space, VXC_EVENT_NODE_LEFT, row);
 }
 
 void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice key)
@@ -380,7 +243,7 @@ void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice
 static int check_join(struct vxc_fsm *fsm, const struct vxc_command *command,
                       const struct vxc_session *session, const char **text)
 {
-    const struct node_space *space = find(fsm->nodes, command->namespace_id);
+    const struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, command->namespace_id);
     size_t view_size = space == NULL ? 4 : space->view_size;
     struct vxc_slice own;
 
@@ -413,7 +276,7 @@ static int check_join(struct vxc_fsm *fsm, const struct vxc_command *command,
 static void join_new(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_session *session, struct node_row *row)
 {
-    struct node_space *space = ensure(fsm->nodes, command->namespace_id);
+    struct vxc_node_list *space = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
 
     if (space->count == 0 && command->name.size != 0) {
         vxc_map_clear_by_name(fsm, command->namespace_id, command->name);
@@ -427,17 +290,17 @@ static void join_new(struct vxc_fsm *fsm, const struct vxc_command *command,
     row->node_id = command->key;
     row->info = command->value;
     row_put(fsm, row);
-    view_push(space, row->order, command->key);
+    vxc_node_list_push(space, row->order, command->key);
     vxc_session_own(fsm, command->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
     vxc_session_set_node(fsm, session, command->namespace_id, command->key);
-    notify(fsm, space, VXC_EVENT_NODE_JOINED, command->key, info_of(row));
+    notify(fsm, space, VXC_EVENT_NODE_JOINED, row);
 }
 
 /* A node that joins again, under the same session or under another one that takes it over. */
 static void join_again(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_session *session, struct node_row *row)
 {
-    struct node_space *space = find(fsm->nodes, command->namespace_id);
+    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, command->namespace_id);
     bool new_info =
         command->value.size != 0 && !(row->has_info && vxc_slice_equal(row->info, command->value));
     struct vxc_session *before = vxc_session_find(fsm, row->session);
@@ -460,7 +323,7 @@ static void join_again(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     row_put(fsm, row);
     if (new_info) {
-        notify(fsm, space, VXC_EVENT_NODE_INFO, command->key, command->value);
+        notify(fsm, space, VXC_EVENT_NODE_INFO, row);
     }
 }
 
@@ -475,7 +338,7 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_session *session = live_session(fsm, command->session);
     const char *text = NULL;
     int rv = check_join(fsm, command, session, &text);
-    struct node_space *space;
+    struct vxc_node_list *space;
     struct node_row row;
 
     if (rv != 0) {
@@ -491,8 +354,9 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_result_fail(result, VXC_EEXISTS, "another node id has the same hash; use another one");
         return;
     }
-    space = ensure(fsm->nodes, command->namespace_id);
-    result->value = view_of(space);
+    space = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
+    result->value = vxc_node_list_view(space);
+    fsm->extra_work += result->value.size / VXC_WORK_UNIT_BYTES + space->count / 16;
     result->number = (int64_t)space->epoch;
 }
 
@@ -518,12 +382,19 @@ static bool own_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     return true;
 }
 
+static void on_left(struct vxc_fsm *fsm, uint64_t session, uint64_t namespace_id,
+                    struct vxc_result *result)
+{
+    (void)session;
+    result->found = true;
+    result->number = (int64_t)vxc_node_list_find(fsm->nodes, namespace_id)->epoch;
+}
+
 static void apply_leave(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *result)
 {
     struct vxc_session *session;
     struct vxc_slice node_id;
-    uint64_t namespace_id;
 
     if (!own_entry(fsm, command, &session, &node_id, result)) {
         if (result->code == VXC_ENOTFOUND) {
@@ -531,11 +402,8 @@ static void apply_leave(struct vxc_fsm *fsm, const struct vxc_command *command,
         }
         return;
     }
-    namespace_id = vxc_session_node_namespace(session);
-    vxc_session_release(fsm, command->session, VXC_OWNED_REGISTRATION);
-    vxc_session_release(fsm, command->session, VXC_OWNED_NODE);
-    result->found = true;
-    result->number = (int64_t)find(fsm->nodes, namespace_id)->epoch;
+    vxc_session_release(fsm, command->session, 1u << VXC_OWNED_REGISTRATION | 1u << VXC_OWNED_NODE,
+                        vxc_session_node_namespace(session), result, on_left);
 }
 
 static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -543,7 +411,7 @@ static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *comman
 {
     struct vxc_session *session;
     struct vxc_slice node_id;
-    struct node_space *space;
+    struct vxc_node_list *space;
     struct node_row row;
 
     if (!own_entry(fsm, command, &session, &node_id, result)) {
@@ -553,7 +421,7 @@ static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *comman
         vxc_result_fail(result, VXC_ETOOBIG, "the info of a node is at most 64 KiB");
         return;
     }
-    space = find(fsm->nodes, vxc_session_node_namespace(session));
+    space = vxc_node_list_find(fsm->nodes, vxc_session_node_namespace(session));
     if (!row_get(fsm, vxc_session_node_namespace(session), node_id, &row)) {
         vxc_fsm_damaged(fsm, VXC_DB_NODES, "a session owns a node entry that is not there");
         return;
@@ -566,7 +434,7 @@ static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *comman
     row.has_info = true;
     row.info = vxc_fsm_keep(fsm, command->value);
     row_put(fsm, &row);
-    notify(fsm, space, VXC_EVENT_NODE_INFO, node_id, row.info);
+    notify(fsm, space, VXC_EVENT_NODE_INFO, &row);
 }
 
 void vxc_node_registry_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -608,7 +476,8 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
 }
 
 /* First position behind the cursor (1, join order). */
-static bool list_position(const struct node_space *space, struct vxc_slice cursor, size_t *position)
+static bool list_position(const struct vxc_node_list *space, struct vxc_slice cursor,
+                          size_t *position)
 {
     *position = 0;
     if (cursor.data == NULL) {
@@ -617,14 +486,15 @@ static bool list_position(const struct node_space *space, struct vxc_slice curso
     if (cursor.size != 1 + 8 || cursor.data[0] != 1) {
         return false;
     }
-    *position = space == NULL ? 0 : position_of(space, vxc_load_be64(cursor.data + 1) + 1);
+    *position =
+        space == NULL ? 0 : vxc_node_list_position(space, vxc_load_be64(cursor.data + 1) + 1);
     return true;
 }
 
 static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
-    struct node_space *space = find(fsm->nodes, query->namespace_id);
+    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, query->namespace_id);
     struct vxc_page page;
     uint8_t tail[8];
     size_t position;
@@ -640,7 +510,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
         page.size_max = NODE_LIST_SIZE_MAX;
     }
     for (; space != NULL && position < space->count; position++) {
-        const struct node_entry *entry = &space->entries[position];
+        const struct vxc_node_entry *entry = &space->entries[position];
         struct node_row row;
         if (!row_get(fsm, space->namespace_id, entry->node_id, &row)) {
             vxc_fsm_damaged(fsm, VXC_DB_NODES, "a node is missing");

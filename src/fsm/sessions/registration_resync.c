@@ -1,274 +1,299 @@
 /* Resync: after a gap a node says what all its registrations are, and the rest follows in one
- * command. Nothing is written before it is known that every address can take what is wanted. */
-#include "fsm/sessions/registration_internal.h"
-
-#include "base/check.h"
-#include "base/memory.h"
+ * command. Nothing is written before it is known that every address can take what is wanted.
+ *
+ * A request can name several hundred thousand registrations, so every phase is a task step. */
 #include "fsm/memory.h"
+#include "fsm/sessions/format1.h"
+#include "fsm/task.h"
 
 #include <stdlib.h>
 
-/* The wanted set, in order of (address, node id, seq), each once. */
-struct wanted {
-    struct vxc_command *adds; /* owned */
-    size_t count;
+enum phase {
+    PARSE,        /* the request, into a heap */
+    SORT,         /* the heap */
+    CHECK,        /* each wanted address, by a dry run */
+    DROP_SURPLUS, /* addresses where nothing is wanted */
+    APPLY,        /* each wanted address */
+    DONE,
+};
+
+enum { COMPARISON_WORK = 8 }; /* units for a search or a heap operation */
+
+struct resync {
+    struct vxc_task task;
+    struct vxc_buffer request; /* what `wanted` borrows from */
+    struct vxc_slice unparsed;
+    size_t announced; /* number of adds in the request */
+    struct vxc_wanted wanted;
+    enum phase phase;
+    size_t next; /* in wanted.adds; while sorting, the size of the heap */
+    struct vxc_owned_cursor owned;
+    uint64_t view_size; /* that the address being checked would get */
+    bool changed;
+    int code;
+    const char *text;
 };
 
 static int compare_adds(const void *a, const void *b)
 {
-    const struct vxc_command *left = a;
-    const struct vxc_command *right = b;
+    const struct vxc_wanted_add *left = a;
+    const struct vxc_wanted_add *right = b;
     int order = vxc_slice_compare(left->name, right->name);
 
     if (order == 0) {
-        order = vxc_slice_compare(left->key, right->key);
+        order = vxc_slice_compare(left->node_id, right->node_id);
     }
-    if (order == 0 && left->a != right->a) {
-        order = (uint64_t)left->a < (uint64_t)right->a ? -1 : 1;
-    }
-    return order;
-}
-
-static int wanted_read(const struct vxc_command *command, struct wanted *wanted, const char **text)
-{
-    struct vxc_slice rest;
-    uint32_t count;
-    int rv = vxc_list_read_head(command->value, &count, &rest);
-
-    *text = "a resync takes a list of encoded adds";
-    if (rv != 0) {
-        return VXC_EINVAL;
-    }
-    wanted->adds = vxc_must_calloc(count, sizeof *wanted->adds);
-    for (uint32_t i = 0; i < count; i++) {
-        struct vxc_command *add = &wanted->adds[i];
-        struct vxc_slice item;
-        if (vxc_list_next(&rest, &item) != 0 || vxc_command_decode(item, add) != 0 ||
-            add->op != VXC_OP_REGISTRATION_ADD) {
-            return VXC_EINVAL;
-        }
-        rv = vxc_registration_check_names(add->name, add->key, text);
-        if (rv != 0) {
-            return rv;
-        }
-        add->namespace_id = command->namespace_id;
-        add->session = command->session;
-    }
-    if (rest.size != 0) {
-        return VXC_EINVAL;
-    }
-    wanted->count = count;
-    qsort(wanted->adds, count, sizeof *wanted->adds, compare_adds);
-    for (uint32_t i = 1; i < count; i++) {
-        if (compare_adds(&wanted->adds[i - 1], &wanted->adds[i]) == 0) {
-            *text = "a resync names each registration once";
-            return VXC_EINVAL;
-        }
-    }
-    return 0;
-}
-
-/* End of the run of wanted registrations with the address of the first. */
-static size_t run_end(const struct wanted *wanted, size_t first)
-{
-    size_t end = first + 1;
-
-    while (end < wanted->count &&
-           vxc_slice_equal(wanted->adds[end].name, wanted->adds[first].name)) {
-        end++;
-    }
-    return end;
-}
-
-static int compare_add_item(const void *key, const void *element)
-{
-    const struct vxc_address_item *item = key;
-    const struct vxc_command *add = element;
-    int order = vxc_slice_compare(item->node_id, add->key);
-
-    if (order == 0 && item->seq != (uint64_t)add->a) {
-        order = item->seq < (uint64_t)add->a ? -1 : 1;
+    if (order == 0 && left->seq != right->seq) {
+        order = left->seq < right->seq ? -1 : 1;
     }
     return order;
 }
 
-/* Makes the list of an address what it shall be: those of others as they are unless wanted, of ours
- * exactly adds[0..count). `kept` tells which adds were found. True when a reader would see a
- * change. */
-static bool merge(struct vxc_address *address, const struct vxc_command *adds, size_t count,
-                  uint64_t session)
+static int compare_names(const void *a, const void *b)
 {
-    bool *kept = vxc_must_calloc(count, sizeof *kept);
-    size_t filled = 0;
-    bool changed = false;
-
-    for (size_t i = 0; i < address->count; i++) {
-        struct vxc_address_item item = address->items[i];
-        const struct vxc_command *add = bsearch(&item, adds, count, sizeof *adds, compare_add_item);
-        if (add == NULL && item.session == session) {
-            changed = true;
-            continue;
-        }
-        if (add != NULL) {
-            kept[add - adds] = true;
-            item.taken_from = item.session == session ? 0 : item.session;
-            item.session = session;
-            changed = changed || !vxc_slice_equal(item.data, add->value);
-            item.data = add->value;
-        }
-        address->items[filled++] = item;
-    }
-    address->count = filled;
-    for (size_t i = 0; i < count; i++) {
-        if (!kept[i]) {
-            changed = true;
-            (void)vxc_address_push(address, (struct vxc_address_item){.session = session,
-                                                                      .seq = (uint64_t)adds[i].a,
-                                                                      .node_id = adds[i].key,
-                                                                      .data = adds[i].value});
-        }
-    }
-    vxc_free(kept);
-    return changed;
+    return vxc_slice_compare(((const struct vxc_wanted_add *)a)->name,
+                             ((const struct vxc_wanted_add *)b)->name);
 }
 
-/* Could every address take what is wanted? Nothing is written before that is known. */
-static int check_wanted(struct vxc_fsm *fsm, const struct vxc_command *command,
-                        const struct wanted *wanted, const char **text)
+static void fail(struct resync *r, int code, const char *text)
 {
-    int rv = 0;
+    r->code = code;
+    r->text = text;
+}
 
-    if (wanted->count > VXC_SESSION_REGISTRATIONS_MAX) {
-        *text = "the session has too many registrations";
-        return VXC_ELIMIT;
+/* ---- reading the request: heapsort, because it can stop after each element ---- */
+
+static void heap_push(struct vxc_wanted_add *heap, size_t at, struct vxc_wanted_add add)
+{
+    for (; at > 0 && compare_adds(&heap[(at - 1) / 2], &add) < 0; at = (at - 1) / 2) {
+        heap[at] = heap[(at - 1) / 2];
     }
-    for (size_t first = 0, end; rv == 0 && first < wanted->count; first = end) {
-        struct vxc_address address;
-        end = run_end(wanted, first);
-        vxc_address_load(fsm, command->namespace_id, wanted->adds[first].name, &address);
-        rv = vxc_address_check_clash(&address, text);
-        if (rv == 0) {
-            (void)merge(&address, &wanted->adds[first], end - first, command->session);
-            rv = vxc_address_view_size(&address) > VXC_ADDRESS_VIEW_SIZE_MAX ? VXC_ELIMIT : 0;
-            *text = "the registrations of an address take more than 4 MiB";
+    heap[at] = add;
+}
+
+/* Moves the greatest element to heap[size - 1]. */
+static void heap_pop(struct vxc_wanted_add *heap, size_t size)
+{
+    const struct vxc_wanted_add greatest = heap[0];
+    const struct vxc_wanted_add last = heap[--size];
+    size_t at = 0;
+
+    for (size_t child = 1; child < size; child = 2 * at + 1) {
+        child += child + 1 < size && compare_adds(&heap[child], &heap[child + 1]) < 0;
+        heap[at] = heap[child];
+        at = child;
+    }
+    heap_push(heap, at, last);
+    heap[size] = greatest;
+}
+
+static void parse_one(struct resync *r)
+{
+    struct vxc_command add;
+    struct vxc_slice item;
+
+    if (r->wanted.count == r->announced && r->unparsed.size == 0) {
+        r->phase = SORT;
+        r->next = r->wanted.count;
+    } else if (r->wanted.count == r->announced || vxc_list_next(&r->unparsed, &item) != 0 ||
+               vxc_command_decode(item, &add) != 0 || add.op != VXC_OP_REGISTRATION_ADD) {
+        fail(r, VXC_EINVAL, "a resync takes a list of encoded adds");
+    } else {
+        r->code = vxc_registration_check_names(add.name, add.key, &r->text);
+        heap_push(r->wanted.adds, r->wanted.count++,
+                  (struct vxc_wanted_add){add.name, add.key, (uint64_t)add.a, add.value});
+    }
+}
+
+static void sort_one(struct vxc_fsm *fsm, struct resync *r)
+{
+    struct vxc_wanted_add *adds = r->wanted.adds;
+
+    if (r->next > 0) {
+        heap_pop(adds, r->next--);
+        if (r->next + 1 < r->wanted.count &&
+            compare_adds(&adds[r->next], &adds[r->next + 1]) == 0) {
+            fail(r, VXC_EINVAL, "a resync names each registration once");
         }
-        vxc_address_deinit(&address);
+    } else if (r->wanted.count > VXC_SESSION_REGISTRATIONS_MAX) {
+        fail(r, VXC_ELIMIT, "the session has too many registrations");
+    } else if (fsm->format == VXC_FORMAT_LISTS) {
+        r->code = vxc_format1_resync(fsm, &r->wanted, &r->changed, &r->text);
+        r->phase = DONE;
+    } else {
+        r->phase = CHECK;
     }
-    return rv;
 }
 
-/* Settles with those whose registrations were taken over: each once, with what it had and has. */
-static void settle_taken(struct vxc_fsm *fsm, const struct vxc_address *address, size_t position)
-{
-    uint64_t owner = address->items[position].taken_from;
-    size_t taken = 0;
-    size_t left = vxc_address_count_of(address, owner);
+/* ---- wanted addresses: CHECK computes the size that APPLY produces ---- */
 
-    for (size_t i = 0; i < address->count; i++) {
-        if (address->items[i].taken_from == owner) {
-            if (i < position) {
-                return; /* settled at its first one */
-            }
-            taken++;
-        }
-    }
-    vxc_address_settle_owner(fsm, address, owner, left + taken, left);
+static void close_address(struct vxc_fsm *fsm, struct resync *r)
+{
+    r->changed = r->changed || fsm->address->changed;
+    vxc_address_close(fsm);
 }
 
-static bool resync_address(struct vxc_fsm *fsm, const struct vxc_command *adds, size_t count)
+/* Removes a registration of the session at the open address, unless it is wanted. */
+static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice key)
 {
-    struct vxc_address address;
-    uint64_t session = adds[0].session;
-    size_t had;
-    bool any_taken = false;
-    bool changed;
+    struct vxc_address_item item;
+    struct vxc_wanted_add add = {.name = vxc_buffer_slice(&fsm->address->name)};
 
-    vxc_address_load(fsm, adds[0].namespace_id, adds[0].name, &address);
-    had = vxc_address_count_of(&address, session);
-    changed = merge(&address, adds, count, session);
-    for (size_t i = 0; i < address.count; i++) {
-        any_taken = any_taken || address.items[i].taken_from != 0;
-    }
-    if (changed || any_taken) {
-        vxc_address_store(fsm, &address);
-        vxc_address_settle_owner(fsm, &address, session, had,
-                                 vxc_address_count_of(&address, session));
-        for (size_t i = 0; any_taken && i < address.count; i++) {
-            if (address.items[i].taken_from != 0) {
-                settle_taken(fsm, &address, i);
-            }
-        }
-    }
-    if (changed) {
-        vxc_address_notify(fsm, &address);
-    }
-    vxc_address_deinit(&address);
-    return changed;
-}
-
-struct surplus {
-    const struct vxc_command *command;
-    const struct wanted *wanted;
-    bool changed;
-};
-
-static int compare_name_add(const void *key, const void *element)
-{
-    return vxc_slice_compare(*(const struct vxc_slice *)key,
-                             ((const struct vxc_command *)element)->name);
-}
-
-/* Takes the session away from an owned address where it wants nothing any more. */
-static void drop_surplus(struct vxc_fsm *fsm, uint64_t session, void *data, struct vxc_slice key)
-{
-    struct surplus *surplus = data;
-    struct vxc_slice body;
-    struct vxc_reader reader;
-    struct vxc_slice name;
-
-    if (vxc_table_get(fsm->table, VXC_DB_REGISTRATIONS, key, &body) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session owns an address that is not there");
+    if (!vxc_address_get(fsm, key, &item)) {
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session owns a registration that is missing");
         return;
     }
-    reader = vxc_reader(body);
-    name = vxc_reader_bytes(&reader);
-    if (vxc_load_be64(key.data) == surplus->command->namespace_id &&
-        bsearch(&name, surplus->wanted->adds, surplus->wanted->count, sizeof *surplus->wanted->adds,
-                compare_name_add) != NULL) {
+    add.node_id = item.node_id;
+    add.seq = item.seq;
+    if (bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_adds) != NULL) {
         return;
     }
-    vxc_registration_disown(fsm, session, key);
-    surplus->changed = true;
+    if (r->phase == CHECK) {
+        r->view_size -= vxc_address_item_size(item.node_id, item.data);
+    } else {
+        vxc_address_remove(fsm, key, &item);
+    }
+}
+
+static void put_wanted(struct vxc_fsm *fsm, struct resync *r, const struct vxc_wanted_add *add)
+{
+    const struct vxc_address_item item = {
+        .session = r->wanted.session, .seq = add->seq, .node_id = add->node_id, .data = add->data};
+    struct vxc_address_item old;
+    struct vxc_row_key key;
+    bool exists;
+
+    vxc_address_item_key(fsm, &key, add->node_id, add->seq);
+    exists = vxc_address_get(fsm, vxc_row_key_slice(&key), &old);
+    if (r->phase == CHECK) {
+        r->view_size += vxc_address_item_size(add->node_id, add->data);
+        r->view_size -= exists ? vxc_address_item_size(old.node_id, old.data) : 0;
+    } else {
+        vxc_address_put(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
+    }
+}
+
+static void open_wanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice name)
+{
+    const struct vxc_address_edit *edit = vxc_address_open(fsm, r->wanted.namespace_id, name);
+
+    r->code = vxc_registration_check_clash(edit->clash, &r->text);
+    r->view_size = edit->view_size;
+    vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
+                   vxc_row_key_slice(&edit->key));
+    r->owned.more = edit->count > 0; /* saves the scan for a new address */
+}
+
+static void visit_wanted(struct vxc_fsm *fsm, struct resync *r)
+{
+    const struct vxc_wanted_add *adds = r->wanted.adds;
+    struct vxc_slice key;
+
+    if (r->next == r->wanted.count) {
+        r->next = 0;
+        r->phase = r->phase == CHECK ? DROP_SURPLUS : DONE;
+        vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
+    } else if (fsm->address->key.size == 0) {
+        open_wanted(fsm, r, adds[r->next].name);
+    } else if (vxc_owned_next(fsm, &r->owned, &key)) {
+        remove_unwanted(fsm, r, key);
+    } else {
+        put_wanted(fsm, r, &adds[r->next++]);
+        if (r->next < r->wanted.count && compare_names(&adds[r->next - 1], &adds[r->next]) == 0) {
+            return;
+        }
+        if (r->view_size > VXC_ADDRESS_VIEW_SIZE_MAX) {
+            fail(r, VXC_ELIMIT, "the registrations of an address take more than 4 MiB");
+        }
+        close_address(fsm, r);
+    }
+}
+
+/* ---- other addresses ---- */
+
+static void drop_surplus(struct vxc_fsm *fsm, struct resync *r)
+{
+    struct vxc_wanted_add add = {0};
+    struct vxc_slice key;
+
+    if (!vxc_owned_next(fsm, &r->owned, &key)) {
+        close_address(fsm, r);
+        r->phase = APPLY;
+        return;
+    }
+    add.name = vxc_buffer_slice(&vxc_address_open_row(fsm, key)->name);
+    if (vxc_load_be64(key.data + 1) != r->wanted.namespace_id ||
+        bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_names) == NULL) {
+        vxc_registration_disown(fsm, r->wanted.session, key);
+        r->changed = true;
+    }
+}
+
+/* ---- the task ---- */
+
+static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
+{
+    struct resync *r = (struct resync *)task;
+
+    fsm->extra_work += COMPARISON_WORK;
+    switch (r->phase) {
+    case PARSE:
+        parse_one(r);
+        break;
+    case SORT:
+        sort_one(fsm, r);
+        break;
+    case CHECK:
+    case APPLY:
+        visit_wanted(fsm, r);
+        break;
+    case DROP_SURPLUS:
+        drop_surplus(fsm, r);
+        break;
+    case DONE:
+        if (vxc_session_registration_count(fsm, r->wanted.session) != r->wanted.count) {
+            vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS,
+                            "registrations of a session are not all there");
+        }
+        result->found = r->changed;
+        result->number = (int64_t)r->wanted.count;
+        return true;
+    }
+    if (r->code != 0) {
+        vxc_address_close(fsm);
+        vxc_result_fail(result, r->code, r->text);
+    }
+    return r->code != 0;
+}
+
+static void resync_free(struct vxc_task *task)
+{
+    struct resync *r = (struct resync *)task;
+
+    vxc_owned_deinit(&r->owned);
+    vxc_buffer_free(&r->request);
+    vxc_free(r->wanted.adds);
+    vxc_free(r);
 }
 
 void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *command,
                              struct vxc_result *result)
 {
-    struct wanted wanted = {0};
-    struct surplus surplus = {.command = command, .wanted = &wanted};
-    const char *text = NULL;
-    int rv = vxc_registration_check_session(fsm, command, &text);
+    struct vxc_slice rest;
+    struct resync *r;
+    uint32_t count;
 
-    if (rv == 0) {
-        rv = wanted_read(command, &wanted, &text);
-    }
-    if (rv == 0) {
-        rv = check_wanted(fsm, command, &wanted, &text);
-    }
-    if (rv != 0) {
-        vxc_result_fail(result, rv, text);
-        vxc_free(wanted.adds);
+    if (vxc_list_read_head(command->value, &count, &rest) != 0) {
+        vxc_result_fail(result, VXC_EINVAL, "a resync takes a list of encoded adds");
         return;
     }
-    vxc_session_each_owned(fsm, command->session, VXC_OWNED_REGISTRATION, drop_surplus, &surplus);
-    for (size_t first = 0, end; first < wanted.count; first = end) {
-        end = run_end(&wanted, first);
-        surplus.changed |= resync_address(fsm, &wanted.adds[first], end - first);
-    }
-    if (vxc_session_registration_count(fsm, command->session) != wanted.count) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "registrations of a session are not all there");
-    }
-    result->found = surplus.changed;
-    result->number = (int64_t)wanted.count;
-    vxc_free(wanted.adds);
+    r = vxc_must_calloc(1, sizeof *r);
+    r->task = (struct vxc_task){resync_step, resync_free};
+    vxc_must(vxc_buffer_append(&r->request, rest.data, rest.size));
+    r->unparsed = vxc_buffer_slice(&r->request);
+    r->announced = count;
+    r->wanted = (struct vxc_wanted){.namespace_id = command->namespace_id,
+                                    .session = command->session,
+                                    .adds = vxc_must_calloc(count, sizeof *r->wanted.adds)};
+    vxc_task_run(fsm, &r->task, result);
 }

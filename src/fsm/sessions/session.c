@@ -60,6 +60,11 @@ bool vxc_session_live(const struct vxc_fsm *fsm, uint64_t id)
     return session != NULL && !session->ending;
 }
 
+struct vxc_session_watches *vxc_session_watches(struct vxc_session *session)
+{
+    return &session->watches;
+}
+
 uint64_t vxc_session_namespace(const struct vxc_session *session)
 {
     return session->namespace_id;
@@ -311,19 +316,12 @@ static void apply_open(struct vxc_fsm *fsm, const struct vxc_command *command,
     result->number = session->timeout_ms;
 }
 
-static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum vxc_event_type type)
+static void on_released(struct vxc_fsm *fsm, uint64_t id, uint64_t type, struct vxc_result *result)
 {
-    uint64_t id = session->id;
-    struct vxc_event event = {.type = type};
+    struct vxc_session *session = vxc_session_find(fsm, id);
+    struct vxc_subscriber *subscriber = session->watches.subscriber;
     struct vxc_row_key key;
 
-    vxc_check(!session->ending);
-    session->ending = true;
-    vxc_session_release(fsm, id, VXC_OWNED_REGISTRATION);
-    vxc_session_release(fsm, id, VXC_OWNED_LOCK);
-    vxc_session_release(fsm, id, VXC_OWNED_WAIT);
-    vxc_session_release(fsm, id, VXC_OWNED_WATCH);
-    vxc_session_release(fsm, id, VXC_OWNED_NODE);
     vxc_session_row_key(&key, 's', id);
     vxc_table_del(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&key));
     if (!vxc_reply_window_is_blank(&session->replies)) {
@@ -332,7 +330,17 @@ static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum v
     }
     detach(fsm, session);
     session_free(session);
-    vxc_session_notify(fsm, id, &event);
+    vxc_session_notify_end(fsm, id, subscriber, (enum vxc_event_type)type);
+    result->found = true;
+}
+
+static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum vxc_event_type type,
+                        struct vxc_result *result)
+{
+    vxc_check(!session->ending);
+    session->ending = true;
+    vxc_watches_mute(fsm, &session->watches);
+    vxc_session_release(fsm, session->id, ~0u, type, result, on_released);
 }
 
 static void apply_close(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -344,8 +352,7 @@ static void apply_close(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_result_fail(result, VXC_ESESSION, VXC_TEXT_SESSION);
         return;
     }
-    end_session(fsm, session, VXC_EVENT_SESSION_CLOSED);
-    result->found = true;
+    end_session(fsm, session, VXC_EVENT_SESSION_CLOSED, result);
 }
 
 static void apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -356,8 +363,7 @@ static void apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (session == NULL || (command->b != 0 && session->replies.heard_index > command->b)) {
         return;
     }
-    end_session(fsm, session, VXC_EVENT_SESSION_EXPIRED);
-    result->found = true;
+    end_session(fsm, session, VXC_EVENT_SESSION_EXPIRED, result);
 }
 
 void vxc_session_apply(struct vxc_fsm *fsm, const struct vxc_command *command,

@@ -33,6 +33,7 @@ struct vxc_session {
     struct vxc_slice name;       /* owned */
     struct vxc_slice legacy_key; /* owned: namespace (8), node id; size 0 when not legacy */
     struct vxc_reply_window replies;
+    struct vxc_session_watches watches;
 
     bool lease_dirty;
     bool replies_dirty;

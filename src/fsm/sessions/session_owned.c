@@ -1,15 +1,14 @@
 /* What a session owns: the list of it, and taking it all away. */
 #include "fsm/sessions/session_internal.h"
 
-enum {
-    OWNED_KEY_SIZE_MAX = 480,
-    OWNED_BATCH_SIZE = 4 * 1024 * 1024, /* bytes of keys copied before any of them is taken away */
-};
+#include "fsm/task.h"
+
+enum { OWNED_BATCH_SIZE = 16 * 1024 }; /* bytes of keys that a cursor copies per scan */
 
 static void owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_owned_kind kind,
                       struct vxc_slice key)
 {
-    vxc_check(key.size <= OWNED_KEY_SIZE_MAX);
+    vxc_check(key.size <= VXC_OWNED_KEY_SIZE_MAX);
     vxc_session_row_key(row, 'o', session);
     vxc_row_key_u8(row, (uint8_t)kind);
     if (key.size != 0) {
@@ -30,7 +29,7 @@ static uint64_t *stat_of(struct vxc_fsm *fsm, enum vxc_owned_kind kind)
         return &fsm->stats.watches;
     case VXC_OWNED_NODE:
         return &fsm->stats.nodes;
-    case VXC_OWNED_REGISTRATION: /* addresses; vxc_session_count_registrations() counts them */
+    case VXC_OWNED_REGISTRATION: /* vxc_session_count_registrations() counts them */
     default:
         return NULL;
     }
@@ -76,6 +75,16 @@ void vxc_session_disown(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind ki
     count_owned(fsm, session, kind, (uint64_t)-1);
 }
 
+bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
+                      struct vxc_slice key)
+{
+    struct vxc_row_key row;
+    struct vxc_slice body;
+
+    owned_key(&row, id, kind, key);
+    return vxc_table_get(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row), &body) == 0;
+}
+
 uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind)
 {
     const struct vxc_session *session = vxc_session_find(fsm, id);
@@ -118,59 +127,76 @@ void vxc_session_set_node(struct vxc_fsm *fsm, struct vxc_session *session, uint
     vxc_session_lease_dirty(fsm, session);
 }
 
-/* Copies keys (u16 size + bytes each) of one kind behind `from` until a batch is full; false at the
- * end of the kind. `from` becomes the last row copied. */
-static bool copy_owned_keys(struct vxc_fsm *fsm, const struct vxc_row_key *prefix,
-                            struct vxc_row_key *from, struct vxc_buffer *keys)
+/* ---- cursors ---- */
+
+void vxc_owned_open(struct vxc_owned_cursor *cursor, uint64_t session, enum vxc_owned_kind kind,
+                    struct vxc_slice prefix)
+{
+    owned_key(&cursor->prefix, session, kind, prefix);
+    cursor->last.size = 0;
+    vxc_buffer_clear(&cursor->keys);
+    cursor->offset = 0;
+    cursor->more = true;
+}
+
+static void copy_batch(struct vxc_fsm *fsm, struct vxc_owned_cursor *cursor)
 {
     struct vxc_table_scan *scan =
-        vxc_table_scan_open(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(prefix),
-                            vxc_row_key_slice(from), from->size > prefix->size);
+        vxc_table_scan_open(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&cursor->prefix),
+                            vxc_row_key_slice(&cursor->last), true);
     struct vxc_slice key;
     struct vxc_slice body;
-    bool more = false;
 
-    vxc_buffer_clear(keys);
-    while (!more && vxc_table_scan_next(scan, &key, &body)) {
+    vxc_buffer_clear(&cursor->keys);
+    cursor->offset = 0;
+    cursor->more = false;
+    while (!cursor->more && vxc_table_scan_next(scan, &key, &body)) {
         vxc_check(key.size > VXC_OWNED_HEAD_SIZE && key.size <= VXC_ROW_KEY_SIZE_MAX);
-        vxc_must(vxc_buffer_put_u16(keys, (uint16_t)(key.size - VXC_OWNED_HEAD_SIZE)));
-        vxc_must(vxc_buffer_append(keys, key.data + VXC_OWNED_HEAD_SIZE,
+        vxc_must(vxc_buffer_put_u16(&cursor->keys, (uint16_t)(key.size - VXC_OWNED_HEAD_SIZE)));
+        vxc_must(vxc_buffer_append(&cursor->keys, key.data + VXC_OWNED_HEAD_SIZE,
                                    key.size - VXC_OWNED_HEAD_SIZE));
-        memcpy(from->data, key.data, key.size);
-        from->size = (uint16_t)key.size;
-        more = keys->size >= OWNED_BATCH_SIZE;
+        memcpy(cursor->last.data, key.data, key.size);
+        cursor->last.size = (uint16_t)key.size;
+        cursor->more = cursor->keys.size >= OWNED_BATCH_SIZE;
     }
     vxc_table_scan_close(scan);
-    return more;
 }
 
-void vxc_session_each_owned(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
-                            void (*each)(struct vxc_fsm *fsm, uint64_t session, void *data,
-                                         struct vxc_slice key),
-                            void *data)
+bool vxc_owned_next(struct vxc_fsm *fsm, struct vxc_owned_cursor *cursor, struct vxc_slice *key)
 {
-    struct vxc_buffer keys = {0};
-    struct vxc_row_key prefix;
-    struct vxc_row_key from;
-    bool more = vxc_session_owned_count(fsm, id, kind) > 0;
-
-    owned_key(&prefix, id, kind, vxc_slice(NULL, 0));
-    from = prefix;
-    while (more) {
-        struct vxc_reader reader;
-        more = copy_owned_keys(fsm, &prefix, &from, &keys);
-        reader = vxc_reader(vxc_buffer_slice(&keys));
-        while (vxc_reader_left(&reader) > 0) {
-            uint16_t size = vxc_reader_u16(&reader);
-            each(fsm, id, data, vxc_reader_raw(&reader, size));
-        }
+    if (cursor->offset == cursor->keys.size && cursor->more) {
+        copy_batch(fsm, cursor);
     }
-    vxc_buffer_free(&keys);
+    if (cursor->offset == cursor->keys.size) {
+        return false;
+    }
+    *key = vxc_slice(cursor->keys.data + cursor->offset + 2,
+                     vxc_load_u16(cursor->keys.data + cursor->offset));
+    cursor->offset += 2 + key->size;
+    return true;
 }
 
-static void release_one(struct vxc_fsm *fsm, uint64_t session, void *data, struct vxc_slice key)
+void vxc_owned_deinit(struct vxc_owned_cursor *cursor)
 {
-    switch (*(const enum vxc_owned_kind *)data) {
+    vxc_buffer_free(&cursor->keys);
+}
+
+/* ---- releasing ---- */
+
+struct release {
+    struct vxc_task task;
+    uint64_t session;
+    unsigned kinds;
+    unsigned kind; /* being released; 0 before the first */
+    struct vxc_owned_cursor cursor;
+    vxc_released_cb *done;
+    uint64_t argument;
+};
+
+static void release_one(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
+                        struct vxc_slice key)
+{
+    switch (kind) {
     case VXC_OWNED_REGISTRATION:
         vxc_registration_disown(fsm, session, key);
         break;
@@ -189,10 +215,61 @@ static void release_one(struct vxc_fsm *fsm, uint64_t session, void *data, struc
     }
 }
 
-void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind)
+/* Opens the next kind of which the session owns something; false when there is none. */
+static bool next_kind(struct vxc_fsm *fsm, struct release *release)
 {
-    vxc_session_each_owned(fsm, session, kind, release_one, &kind);
-    if (vxc_session_owned_count(fsm, session, kind) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "what a session owns is not all there");
+    while (++release->kind <= VXC_OWNED_KINDS) {
+        if ((release->kinds & 1u << release->kind) != 0 &&
+            vxc_session_owned_count(fsm, release->session, release->kind) > 0) {
+            vxc_owned_open(&release->cursor, release->session, release->kind, vxc_slice(NULL, 0));
+            return true;
+        }
     }
+    return false;
+}
+
+static bool release_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
+{
+    struct release *release = (struct release *)task;
+    struct vxc_slice key;
+
+    if (vxc_owned_next(fsm, &release->cursor, &key)) {
+        release_one(fsm, release->session, release->kind, key);
+        return false;
+    }
+    if (release->kind == VXC_OWNED_REGISTRATION) {
+        vxc_registration_disowned(fsm);
+    }
+    if (release->kind != 0 && vxc_session_owned_count(fsm, release->session, release->kind) != 0) {
+        vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "what a session owns is not all there");
+        return true;
+    }
+    if (next_kind(fsm, release)) {
+        return false;
+    }
+    if (release->done != NULL) {
+        release->done(fsm, release->session, release->argument, result);
+    }
+    return true;
+}
+
+static void release_free(struct vxc_task *task)
+{
+    struct release *release = (struct release *)task;
+
+    vxc_owned_deinit(&release->cursor);
+    vxc_free(release);
+}
+
+void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, uint64_t argument,
+                         struct vxc_result *result, vxc_released_cb *done)
+{
+    struct release *release = vxc_must_calloc(1, sizeof *release);
+
+    release->task = (struct vxc_task){release_step, release_free};
+    release->session = session;
+    release->kinds = kinds;
+    release->done = done;
+    release->argument = argument;
+    vxc_task_run(fsm, &release->task, result);
 }

@@ -11,19 +11,12 @@
  *   watch record  watch id u64 | session u64 | namespace u64 | kind u8 | has key u8 |
  *                 name | key (u32 length + bytes each; of an address watch the address is the key)
  *
- * All watches are resident, hung under what they look at, so that an unwatched change costs one
- * look at a counter. Every change that somebody watches takes one place (index, ordinal) in the
- * order of events, the same for all who watch it. Events of members and registrations are rows
- * (event_rows.h); data events and what a session is told about itself stand in memory
- * (event_ring.h). Replay of both: watch_replay.c.
+ * All watches are resident, indexed by what they look at (topic.h). Events: watch_notify.c.
  *
  * Rows.  session(8) watch id(8)   added index u64 | added ordinal u32 | namespace u64 | kind u8 |
  *                                 has key u8 | name | key (u32 length + bytes each)
  */
 #include "fsm/sessions/watch_internal.h"
-
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
 #include "base/limits.h"
 #include "base/memory.h"
@@ -33,93 +26,7 @@
 /* Names and keys of all watches together: they stay resident, so they need a bound of their own. */
 #define WATCH_NAME_BYTES_MAX (256ull * VXC_MIB)
 
-enum {
-    BUCKETS_FIRST = 64,
-    WATCH_KEY_SIZE = 8 + 8,
-};
-
-/* ---- the index of what is watched ---- */
-
-static uint64_t hash_of(enum vxc_watch_kind kind, uint64_t namespace_id, struct vxc_slice name)
-{
-    return XXH3_64bits_withSeed(name.data, name.size,
-                                namespace_id * UINT64_C(0x9e3779b97f4a7c15) + (uint64_t)kind);
-}
-
-static struct vxc_watched *find_watched(const struct vxc_watch_set *set, enum vxc_watch_kind kind,
-                                        uint64_t namespace_id, struct vxc_slice name)
-{
-    uint64_t hash;
-    struct vxc_watched *on;
-
-    if (set->count_of_kind[kind] == 0) {
-        return NULL;
-    }
-    hash = hash_of(kind, namespace_id, name);
-    on = set->buckets[hash & (set->bucket_count - 1)];
-    while (on != NULL && (on->hash != hash || on->kind != kind ||
-                          on->namespace_id != namespace_id || !vxc_slice_equal(on->name, name))) {
-        on = on->next;
-    }
-    return on;
-}
-
-static void grow_buckets(struct vxc_watch_set *set)
-{
-    size_t count = set->bucket_count == 0 ? BUCKETS_FIRST : set->bucket_count * 2;
-    struct vxc_watched **buckets = vxc_must_calloc(count, sizeof *buckets);
-
-    for (size_t i = 0; i < set->bucket_count; i++) {
-        struct vxc_watched *on = set->buckets[i];
-        while (on != NULL) {
-            struct vxc_watched *next = on->next;
-            on->next = buckets[on->hash & (count - 1)];
-            buckets[on->hash & (count - 1)] = on;
-            on = next;
-        }
-    }
-    vxc_free(set->buckets);
-    set->buckets = buckets;
-    set->bucket_count = count;
-}
-
-static struct vxc_watched *ensure_watched(struct vxc_watch_set *set, enum vxc_watch_kind kind,
-                                          uint64_t namespace_id, struct vxc_slice name)
-{
-    struct vxc_watched *on = find_watched(set, kind, namespace_id, name);
-    struct vxc_watched **bucket;
-
-    if (on != NULL) {
-        return on;
-    }
-    if (set->watched_count == set->bucket_count) {
-        grow_buckets(set);
-    }
-    on = vxc_must_calloc(1, sizeof *on);
-    on->kind = kind;
-    on->namespace_id = namespace_id;
-    on->name = vxc_must_copy(name);
-    on->hash = hash_of(kind, namespace_id, name);
-    TAILQ_INIT(&on->watches);
-    bucket = &set->buckets[on->hash & (set->bucket_count - 1)];
-    on->next = *bucket;
-    *bucket = on;
-    set->watched_count++;
-    return on;
-}
-
-static void drop_watched(struct vxc_watch_set *set, struct vxc_watched *on)
-{
-    struct vxc_watched **link = &set->buckets[on->hash & (set->bucket_count - 1)];
-
-    while (*link != on) {
-        link = &(*link)->next;
-    }
-    *link = on->next;
-    set->watched_count--;
-    vxc_slice_free(&on->name);
-    vxc_free(on);
-}
+enum { WATCH_KEY_SIZE = 8 + 8 };
 
 /* ---- watches ---- */
 
@@ -131,39 +38,82 @@ struct vxc_watch *vxc_watch_find(const struct vxc_watch_set *set, uint64_t id)
     return watch;
 }
 
-static uint64_t resident_bytes(const struct vxc_watch *watch)
+/* What a row says. */
+struct watch_row {
+    struct vxc_event_place added;
+    uint64_t namespace_id;
+    enum vxc_watch_kind kind;
+    struct vxc_slice name;
+    struct vxc_slice filter; /* data == NULL: the whole object */
+};
+
+static uint64_t resident_bytes(const struct vxc_topic *topic)
 {
-    return watch->on->name.size + watch->filter.size;
+    return topic->name.size + (topic->object != NULL ? topic->object->name.size : 0);
 }
 
-/* Takes a watch with id, session, filter and place set into the indexes. */
-static void attach(struct vxc_watch_set *set, struct vxc_watch *watch, struct vxc_watched *on)
+static bool is_address(const struct vxc_topic *topic)
 {
-    watch->on = on;
-    TAILQ_INSERT_TAIL(&on->watches, watch, on_link);
+    return topic->kind == VXC_WATCH_REGISTRATIONS && topic->object != NULL;
+}
+
+static struct vxc_session_watches *watches_of(struct vxc_fsm *fsm, uint64_t session)
+{
+    return vxc_session_watches(vxc_session_find(fsm, session));
+}
+
+static void attach(struct vxc_fsm *fsm, uint64_t session, uint64_t id, const struct watch_row *row)
+{
+    struct vxc_watch_set *set = fsm->watches;
+    struct vxc_session_watches *own = watches_of(fsm, session);
+    struct vxc_watch *watch = vxc_must_calloc(1, sizeof *watch);
+
+    watch->id = id;
+    watch->session = session;
+    watch->added = row->added;
+    watch->topic =
+        vxc_topic_acquire(&set->topics, row->kind, row->namespace_id, row->name, row->filter);
+    LIST_INSERT_HEAD(&watch->topic->watches, watch, of_topic);
+    LIST_INSERT_HEAD(&own->list, watch, of_session);
     HASH_ADD(hh, set->by_id, id, sizeof watch->id, watch);
-    set->count_of_kind[on->kind]++;
-    set->name_bytes += resident_bytes(watch);
-}
-
-static void watch_free(struct vxc_watch *watch)
-{
-    vxc_slice_free(&watch->filter);
-    vxc_free(watch);
-}
-
-static void detach(struct vxc_watch_set *set, struct vxc_watch *watch)
-{
-    struct vxc_watched *on = watch->on;
-
-    TAILQ_REMOVE(&on->watches, watch, on_link);
-    HASH_DELETE(hh, set->by_id, watch);
-    set->count_of_kind[on->kind]--;
-    set->name_bytes -= resident_bytes(watch);
-    if (TAILQ_EMPTY(&on->watches)) {
-        drop_watched(set, on);
+    own->address_count += is_address(watch->topic);
+    set->name_bytes += resident_bytes(watch->topic);
+    if (own->subscriber != NULL) {
+        vxc_feed_attach(own->subscriber, watch);
     }
-    watch_free(watch);
+}
+
+static void mute(struct vxc_watch *watch)
+{
+    if (!watch->muted) {
+        watch->muted = true;
+        LIST_REMOVE(watch, of_topic);
+        vxc_feed_detach(watch);
+    }
+}
+
+void vxc_watches_mute(struct vxc_fsm *fsm, struct vxc_session_watches *watches)
+{
+    for (struct vxc_watch *watch = LIST_FIRST(&watches->list); watch != NULL;
+         watch = LIST_NEXT(watch, of_session)) {
+        mute(watch);
+        fsm->extra_work++;
+    }
+}
+
+static void detach(struct vxc_fsm *fsm, struct vxc_watch *watch)
+{
+    struct vxc_watch_set *set = fsm->watches;
+    struct vxc_session_watches *own = watches_of(fsm, watch->session);
+
+    mute(watch);
+    LIST_REMOVE(watch, of_session);
+    HASH_DELETE(hh, set->by_id, watch);
+    own->address_count -= is_address(watch->topic);
+    own->removals++;
+    set->name_bytes -= resident_bytes(watch->topic);
+    vxc_topic_release(&set->topics, watch->topic);
+    vxc_free(watch);
 }
 
 /* ---- rows ---- */
@@ -175,28 +125,20 @@ static void row_key(struct vxc_row_key *key, uint64_t session, uint64_t id)
     vxc_row_key_u64(key, id);
 }
 
-static void write_row(struct vxc_fsm *fsm, const struct vxc_watch *watch, struct vxc_slice key)
+static void write_row(struct vxc_fsm *fsm, const struct watch_row *row, struct vxc_slice key)
 {
     struct vxc_buffer body = {0};
 
-    vxc_must(vxc_buffer_put_u64(&body, watch->added.index));
-    vxc_must(vxc_buffer_put_u32(&body, watch->added.ordinal));
-    vxc_must(vxc_buffer_put_u64(&body, watch->on->namespace_id));
-    vxc_must(vxc_buffer_put_u8(&body, (uint8_t)watch->on->kind));
-    vxc_must(vxc_buffer_put_u8(&body, watch->filter.data != NULL));
-    vxc_must(vxc_buffer_put_bytes(&body, watch->on->name));
-    vxc_must(vxc_buffer_put_bytes(&body, watch->filter));
+    vxc_must(vxc_buffer_put_u64(&body, row->added.index));
+    vxc_must(vxc_buffer_put_u32(&body, row->added.ordinal));
+    vxc_must(vxc_buffer_put_u64(&body, row->namespace_id));
+    vxc_must(vxc_buffer_put_u8(&body, (uint8_t)row->kind));
+    vxc_must(vxc_buffer_put_u8(&body, row->filter.data != NULL));
+    vxc_must(vxc_buffer_put_bytes(&body, row->name));
+    vxc_must(vxc_buffer_put_bytes(&body, row->filter));
     vxc_table_put(fsm->table, VXC_DB_WATCHES, key, vxc_buffer_slice(&body), vxc_slice(NULL, 0));
     vxc_buffer_free(&body);
 }
-
-struct watch_row {
-    struct vxc_event_place added;
-    uint64_t namespace_id;
-    enum vxc_watch_kind kind;
-    struct vxc_slice name;
-    struct vxc_slice filter;
-};
 
 static int row_decode(struct vxc_slice body, struct watch_row *row)
 {
@@ -223,21 +165,13 @@ static int row_decode(struct vxc_slice body, struct watch_row *row)
 
 static int load_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
 {
-    struct vxc_watch_set *set = fsm->watches;
     struct watch_row row;
-    struct vxc_watch *watch;
 
-    if (key.size != WATCH_KEY_SIZE || row_decode(body, &row) != 0) {
+    if (key.size != WATCH_KEY_SIZE || row_decode(body, &row) != 0 ||
+        vxc_session_find(fsm, vxc_load_be64(key.data)) == NULL) {
         return VXC_ECORRUPT;
     }
-    watch = vxc_must_calloc(1, sizeof *watch);
-    watch->session = vxc_load_be64(key.data);
-    watch->id = vxc_load_be64(key.data + 8);
-    watch->added = row.added;
-    if (row.filter.data != NULL) {
-        watch->filter = vxc_must_copy(row.filter);
-    }
-    attach(set, watch, ensure_watched(set, row.kind, row.namespace_id, row.name));
+    attach(fsm, vxc_load_be64(key.data), vxc_load_be64(key.data + 8), &row);
     fsm->stats.watches++;
     return 0;
 }
@@ -255,6 +189,7 @@ int vxc_watches_create(struct vxc_fsm *fsm, struct vxc_error *err)
         return vxc_error_set(err, VXC_ENOMEM, "watches");
     }
     fsm->stats.watches = 0;
+    TAILQ_INIT(&fsm->watches->feed.ready);
     /* Events of an entry that is in the state by half are gone like those before it. */
     vxc_event_ring_init(&fsm->watches->ring, fsm->applied_index + (fsm->applied_position != 0));
     scan = vxc_table_scan_open(fsm->table, VXC_DB_WATCHES, all, all, false);
@@ -284,121 +219,38 @@ void vxc_watches_free(struct vxc_fsm *fsm)
     }
     HASH_ITER(hh, set->by_id, watch, next)
     {
-        detach(set, watch);
+        detach(fsm, watch);
     }
-    vxc_free(set->buckets);
+    vxc_topics_deinit(&set->topics);
     vxc_event_ring_deinit(&set->ring);
     vxc_event_rows_deinit(&set->rows);
     vxc_free(set);
     fsm->watches = NULL;
 }
 
-/* ---- notifying ---- */
-
-bool vxc_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                 struct vxc_slice name)
+void vxc_watches_flush(struct vxc_fsm *fsm)
 {
-    if (vxc_watch_is_of_state(kind)) {
-        name = vxc_slice(NULL, 0);
-    }
-    return find_watched(fsm->watches, kind, namespace_id, name) != NULL;
-}
-
-/* What a filter is compared with. */
-static struct vxc_slice filtered_part(const struct vxc_event *event)
-{
-    return event->kind == VXC_WATCH_REGISTRATIONS ? event->name : event->key;
-}
-
-bool vxc_watch_passes(const struct vxc_watch *watch, const struct vxc_event *event)
-{
-    if (watch->filter.data == NULL || event->type == VXC_EVENT_CLEAR ||
-        event->type == VXC_EVENT_DESTROY) {
-        return true;
-    }
-    return vxc_slice_equal(watch->filter, filtered_part(event));
-}
-
-struct vxc_watched *vxc_watched_of(const struct vxc_watch_set *set, uint64_t namespace_id,
-                                   const struct vxc_event *event)
-{
-    struct vxc_slice name = vxc_watch_is_of_state(event->kind) ? vxc_slice(NULL, 0) : event->name;
-
-    return find_watched(set, event->kind, namespace_id, name);
-}
-
-void vxc_event_emit(struct vxc_fsm *fsm, const struct vxc_event *event)
-{
-    if (fsm->hooks.on_event != NULL) {
-        fsm->hooks.on_event(fsm->hooks.data, event);
-    }
-}
-
-/* Gives the event the next place in the order. */
-static void place_event(struct vxc_fsm *fsm, struct vxc_event *event)
-{
-    event->index = fsm->index;
-    event->ordinal = fsm->ordinal++;
-}
-
-static void keep_data_event(struct vxc_fsm *fsm, uint64_t namespace_id,
-                            const struct vxc_event *event)
-{
-    vxc_event_ring_add(&fsm->watches->ring, namespace_id, event);
-    fsm->stats.event_ring_bytes = fsm->watches->ring.bytes;
-}
-
-void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_event *event)
-{
-    struct vxc_watch_set *set = fsm->watches;
-    const struct vxc_watched *on = vxc_watched_of(set, namespace_id, event);
-    const struct vxc_watch *watch;
-    bool placed = false;
-
-    if (on == NULL) {
-        return;
-    }
-    TAILQ_FOREACH(watch, &on->watches, on_link)
-    {
-        if (!vxc_watch_passes(watch, event) || !vxc_session_live(fsm, watch->session)) {
-            continue;
-        }
-        if (!placed) {
-            place_event(fsm, event);
-            placed = true;
-        }
-        event->session = watch->session;
-        event->watch = watch->id;
-        vxc_event_emit(fsm, event);
-    }
-    if (!placed) {
-        return;
-    }
-    event->session = 0;
-    event->watch = 0;
-    if (vxc_watch_is_of_state(event->kind)) {
-        vxc_event_rows_add(fsm, &set->rows, namespace_id, event);
-    } else {
-        keep_data_event(fsm, namespace_id, event);
-    }
-}
-
-void vxc_session_notify(struct vxc_fsm *fsm, uint64_t id, struct vxc_event *event)
-{
-    struct vxc_session *session = vxc_session_find(fsm, id);
-
-    place_event(fsm, event);
-    event->kind = 0;
-    event->session = id;
-    event->watch = 0;
-    if (session != NULL) {
-        vxc_session_set_notified(fsm, session, fsm->index);
-        keep_data_event(fsm, 0, event);
-    }
-    vxc_event_emit(fsm, event);
+    vxc_event_rows_flush(fsm, &fsm->watches->rows);
 }
 
 /* ---- commands ---- */
+
+static int check_count(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
+{
+    const bool separate =
+        fsm->format >= VXC_FORMAT_DELTAS; /* address watches have their own limit */
+    const uint64_t addresses = separate ? watches_of(fsm, command->session)->address_count : 0;
+
+    if (separate && command->a == VXC_WATCH_REGISTRATIONS && command->name.size != 0) {
+        *text = "the session watches too many addresses; watch all addresses, or remove some";
+        return addresses < VXC_SESSION_ADDRESS_WATCHES_MAX ? 0 : VXC_ELIMIT;
+    }
+    *text = "the session has too many watches; watch whole maps, or remove some";
+    return vxc_session_owned_count(fsm, command->session, VXC_OWNED_WATCH) - addresses <
+                   VXC_SESSION_WATCHES_MAX
+               ? 0
+               : VXC_ELIMIT;
+}
 
 static int check_add(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
 {
@@ -421,9 +273,7 @@ static int check_add(struct vxc_fsm *fsm, const struct vxc_command *command, con
         *text = "a watch of this kind takes no key";
         return VXC_EINVAL;
     }
-    if (vxc_session_owned_count(fsm, command->session, VXC_OWNED_WATCH) >=
-        VXC_SESSION_WATCHES_MAX) {
-        *text = "the session has too many watches; watch whole maps, or remove some";
+    if (check_count(fsm, command, text) != 0) {
         return VXC_ELIMIT;
     }
     if (fsm->watches->name_bytes + command->name.size + command->key.size > WATCH_NAME_BYTES_MAX) {
@@ -436,49 +286,45 @@ static int check_add(struct vxc_fsm *fsm, const struct vxc_command *command, con
 static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_result *result)
 {
-    enum vxc_watch_kind kind = (enum vxc_watch_kind)command->a;
-    struct vxc_slice name = command->name;
-    struct vxc_slice filter = command->key;
+    struct watch_row row = {.added = {fsm->index, fsm->ordinal},
+                            .namespace_id = command->namespace_id,
+                            .kind = (enum vxc_watch_kind)command->a,
+                            .name = command->name,
+                            .filter = command->key};
     const char *text = NULL;
     int rv = check_add(fsm, command, &text);
-    struct vxc_watch *watch;
     struct vxc_row_key key;
+    uint64_t id;
 
     if (rv != 0) {
         vxc_result_fail(result, rv, text);
         return;
     }
-    if (kind == VXC_WATCH_REGISTRATIONS) {
-        filter = name.size != 0 ? name : vxc_slice(NULL, 0);
-        name = vxc_slice(NULL, 0);
+    if (row.kind == VXC_WATCH_REGISTRATIONS) {
+        row.filter = row.name.size != 0 ? row.name : vxc_slice(NULL, 0);
+        row.name = vxc_slice(NULL, 0);
     }
-    watch = vxc_must_calloc(1, sizeof *watch);
-    watch->id = vxc_fsm_take_id(fsm);
-    watch->session = command->session;
-    watch->added = (struct vxc_event_place){fsm->index, fsm->ordinal};
-    if (filter.data != NULL) {
-        watch->filter = vxc_must_copy(filter);
-    }
-    attach(fsm->watches, watch, ensure_watched(fsm->watches, kind, command->namespace_id, name));
-    row_key(&key, watch->session, watch->id);
-    write_row(fsm, watch, vxc_row_key_slice(&key));
-    vxc_session_own(fsm, watch->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
+    id = vxc_fsm_take_id(fsm);
+    attach(fsm, command->session, id, &row);
+    row_key(&key, command->session, id);
+    write_row(fsm, &row, vxc_row_key_slice(&key));
+    vxc_session_own(fsm, command->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
     result->found = true;
-    result->number = (int64_t)watch->id;
+    result->number = (int64_t)id;
 }
 
 static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
 {
     struct vxc_watch_set *set = fsm->watches;
-    uint64_t namespace_id = watch->on->namespace_id;
-    bool was_state = vxc_watch_is_of_state(watch->on->kind);
+    uint64_t namespace_id = watch->topic->namespace_id;
+    bool was_state = vxc_watch_is_of_state(watch->topic->kind);
     struct vxc_slice no_name = {NULL, 0};
     struct vxc_row_key key;
 
     row_key(&key, watch->session, watch->id);
     vxc_table_del(fsm->table, VXC_DB_WATCHES, vxc_row_key_slice(&key));
     vxc_session_disown(fsm, watch->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
-    detach(set, watch);
+    detach(fsm, watch);
     if (was_state && !vxc_watched(fsm, VXC_WATCH_MEMBERS, namespace_id, no_name) &&
         !vxc_watched(fsm, VXC_WATCH_REGISTRATIONS, namespace_id, no_name)) {
         vxc_event_rows_drop(fsm, &set->rows, namespace_id);

@@ -1,69 +1,93 @@
-/* Inside the watches: what watch.c and watch_replay.c share. Nobody else includes this. */
+/* Inside the watches: what watch*.c and feed*.c share. Nobody else includes this. */
 #ifndef VXC_FSM_SESSIONS_WATCH_INTERNAL_H
 #define VXC_FSM_SESSIONS_WATCH_INTERNAL_H
 
-#include <sys/queue.h>
-
+#include "fsm/feed.h"
 #include "fsm/hash.h"
 #include "fsm/sessions/event_ring.h"
 #include "fsm/sessions/event_rows.h"
-#include "fsm/state.h"
-
-enum { VXC_WATCH_KINDS = VXC_WATCH_REGISTRATIONS };
-
-/* Place in the order of events. */
-struct vxc_event_place {
-    uint64_t index;
-    uint32_t ordinal;
-};
+#include "fsm/sessions/topic.h"
 
 struct vxc_watch {
     uint64_t id;
     uint64_t session;
-    struct vxc_watched *on;
+    struct vxc_topic *topic;
     struct vxc_event_place added;
-    struct vxc_slice filter; /* owned; data == NULL: everything of `on` */
-    TAILQ_ENTRY(vxc_watch) on_link;
+    bool muted;                     /* its session is ending; it is not in topic->watches */
+    struct vxc_feed_cursor *cursor; /* NULL while its session has no subscriber */
+    LIST_ENTRY(vxc_watch) of_topic;
+    LIST_ENTRY(vxc_watch) of_session;
     UT_hash_handle hh; /* by id */
 };
 
-/* Something that at least one watch looks at. */
-struct vxc_watched {
-    enum vxc_watch_kind kind;
-    uint64_t namespace_id;
-    struct vxc_slice name; /* owned; empty for members and registrations */
-    uint64_t hash;
-    TAILQ_HEAD(, vxc_watch) watches;
-    struct vxc_watched *next; /* in its bucket */
+/* What all subscribers share. */
+struct vxc_feed {
+    struct vxc_feed_stats stats;
+    TAILQ_HEAD(, vxc_subscriber) ready;
 };
 
 struct vxc_watch_set {
     struct vxc_watch *by_id;
-    struct vxc_watched **buckets;
-    size_t bucket_count; /* a power of two */
-    size_t watched_count;
-    uint64_t count_of_kind[VXC_WATCH_KINDS + 1];
+    struct vxc_topics topics;
     uint64_t name_bytes;
     struct vxc_event_ring ring;
     struct vxc_event_rows rows;
+    struct vxc_feed feed;
 };
 
-static inline bool vxc_watch_is_of_state(enum vxc_watch_kind kind)
-{
-    return kind == VXC_WATCH_MEMBERS || kind == VXC_WATCH_REGISTRATIONS;
-}
-
-static inline bool vxc_event_is_before(struct vxc_event_place a, struct vxc_event_place b)
-{
-    return a.index != b.index ? a.index < b.index : a.ordinal < b.ordinal;
-}
-
 struct vxc_watch *vxc_watch_find(const struct vxc_watch_set *set, uint64_t id);
-/* What an event is about, if anybody watches it, else NULL. */
-struct vxc_watched *vxc_watched_of(const struct vxc_watch_set *set, uint64_t namespace_id,
-                                   const struct vxc_event *event);
-/* A whole map being cleared or destroyed concerns every key of it. */
-bool vxc_watch_passes(const struct vxc_watch *watch, const struct vxc_event *event);
-void vxc_event_emit(struct vxc_fsm *fsm, const struct vxc_event *event);
+
+/* ---- feed.c ---- */
+
+/* Starts and stops queueing the events of a watch. What is queued is still delivered. */
+void vxc_feed_attach(struct vxc_subscriber *subscriber, struct vxc_watch *watch);
+void vxc_feed_detach(struct vxc_watch *watch); /* accepts one that is not attached */
+/* Queues the newest event, for which feed.stats.sequence was just incremented. */
+void vxc_feed_publish(struct vxc_fsm *fsm, struct vxc_chain *chain,
+                      struct vxc_event_record *record);
+void vxc_feed_publish_to(struct vxc_subscriber *subscriber, struct vxc_event_record *record);
+/* The subscriber's session has been freed. */
+void vxc_feed_orphan(struct vxc_subscriber *subscriber);
+/* A reference that counts towards the backlog. */
+void vxc_feed_retain(struct vxc_feed *feed, struct vxc_event_record *record);
+void vxc_feed_release(struct vxc_feed *feed, struct vxc_event_record *record);
+
+/* ---- feed_lists.c: coalescing for subscribers that receive full lists ---- */
+
+struct vxc_held_list;
+
+struct vxc_held_lists {
+    struct vxc_held_list *by_address;
+    TAILQ_HEAD(, vxc_held_list) pending; /* not yet sent, in the order of their events */
+};
+
+/* Records that the list of the event's address is due; `sequence` is that of the event. False when
+ * the pending lists must be sent first. */
+bool vxc_held_lists_add(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
+                        struct vxc_event_record *record, uint64_t watch, uint64_t sequence,
+                        bool replayed);
+/* A new reference to the event of the first pending list. NULL while its address is being changed.
+ */
+struct vxc_event_record *vxc_held_lists_take(struct vxc_fsm *fsm, struct vxc_held_lists *lists,
+                                             uint64_t *watch);
+void vxc_held_lists_clear(struct vxc_fsm *fsm, struct vxc_held_lists *lists);
+/* True when a members event is to be skipped, because `readers` watchers are too far behind for the
+ * list of every event to be sent. */
+bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_event *event,
+                                   uint32_t readers);
+
+/* ---- watch_replay.c: the events that a session missed, read from the history step by step ---- */
+
+struct vxc_replay;
+
+/* 0, or VXC_ERESYNC when they are no longer all kept. *replay is NULL when there can be none. */
+int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t id,
+                      uint64_t last_index, struct vxc_replay **replay);
+void vxc_replay_free(struct vxc_replay *replay);
+/* VXC_FEED_EVENT with the next event, borrowed until pop, and its watch (NULL for an event to the
+ * session itself); VXC_FEED_AGAIN, VXC_FEED_EMPTY or VXC_FEED_LOST. */
+enum vxc_feed_status vxc_replay_peek(struct vxc_replay *replay, struct vxc_event_record **record,
+                                     const struct vxc_watch **watch);
+void vxc_replay_pop(struct vxc_replay *replay);
 
 #endif

@@ -19,7 +19,7 @@ static uint64_t sum(const struct vxc_budget *b)
     const uint64_t pages =
         b->commit_rows == UINT64_MAX ? VXC_COMMIT_PAGES_BYTES_MAX : b->commit_rows * 4096;
 
-    return b->clean + b->dirty + pages + b->inflight + b->held + b->news;
+    return b->clean + b->dirty + pages + b->inflight + b->held + b->backlog;
 }
 
 static void the_parts_are_no_more_than_the_memory(void **state)

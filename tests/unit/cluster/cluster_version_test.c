@@ -25,7 +25,7 @@ static void the_oldest_member_decides(void **state)
     static const struct {
         uint8_t of_2, of_3; /* 0: not heard yet */
         uint8_t all;
-    } cases[] = {{2, 2, 2}, {1, 2, 1}, {2, 1, 1}, {0, 2, 1}, {2, 0, 1}};
+    } cases[] = {{3, 3, 3}, {3, 2, 2}, {1, 2, 1}, {2, 1, 1}, {0, 2, 1}, {2, 0, 1}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct vxc_cluster *c = calloc(1, sizeof *c);
@@ -33,7 +33,7 @@ static void the_oldest_member_decides(void **state)
         assert_non_null(c);
         c->node_id = 1;
         member(c, 1, 0);
-        assert_int_equal(vxc_cluster_version(c), 2); /* alone */
+        assert_int_equal(vxc_cluster_version(c), 3); /* alone */
         member(c, 2, cases[i].of_2);
         member(c, 3, cases[i].of_3);
         assert_int_equal(vxc_cluster_version(c), cases[i].all);
@@ -51,7 +51,7 @@ static void only_members_count(void **state)
     member(c, 1, 0);
     member(c, 2, 1);
     c->member_count--;
-    assert_int_equal(vxc_cluster_version(c), 2);
+    assert_int_equal(vxc_cluster_version(c), 3);
     free(c);
 }
 

@@ -73,12 +73,12 @@ static void proposals_come_back_by_index_term_and_position(void **state)
     assert_false(vxc_proposals_take(&proposals, 9, 2));
     assert_false(vxc_proposals_take(&proposals, 10, 1)); /* another primary's entry */
     assert_true(vxc_proposals_take(&proposals, 10, 2));
-    assert_ptr_equal(vxc_proposals_at(&proposals, 0), &a);
-    assert_null(vxc_proposals_at(&proposals, 1));
-    assert_ptr_equal(vxc_proposals_at(&proposals, 2), &b);
+    assert_ptr_equal(vxc_proposals_answer(&proposals, 0), &a);
+    assert_null(vxc_proposals_answer(&proposals, 1));
+    assert_ptr_equal(vxc_proposals_answer(&proposals, 2), &b);
     vxc_proposals_done(&proposals);
     assert_true(vxc_proposals_take(&proposals, 11, 2));
-    assert_ptr_equal(vxc_proposals_at(&proposals, 0), &c);
+    assert_ptr_equal(vxc_proposals_answer(&proposals, 0), &c);
     vxc_proposals_done(&proposals);
     assert_int_equal(vxc_proposals_bytes(&proposals), 0);
     vxc_proposals_deinit(&proposals);

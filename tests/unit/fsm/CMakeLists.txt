@@ -1,11 +1,14 @@
 # One program per module of src/fsm; all but the pure ones run on a real table and store.
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
+add_library(fsm_recipients STATIC recipients.c)
+target_link_libraries(fsm_recipients PUBLIC vxc_fsm)
 foreach(module catch_up command counter deadline describe fsm map member multimap node_registry registration restore
-        set state_sync transaction user watch)
-    vxc_test(fsm ${module} SOURCES fixture.c LINK vxc_fsm PkgConfig::JANSSON)
+        set state_sync transaction upgrade user watch)
+    vxc_test(fsm ${module} SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
 foreach(module lock session)
-    vxc_test(fsm ${module} SOAK SOURCES fixture.c LINK vxc_fsm PkgConfig::JANSSON)
+    vxc_test(fsm ${module} SOAK SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
-vxc_test(fsm failover SOAK SOURCES fixture.c LINK vxc_fsm vxc_image PkgConfig::JANSSON)
-vxc_test(fsm model COST 20 SOAK SOURCES model.c model_cluster.c model_query.c model_registration.c LINK vxc_fsm)
+vxc_test(fsm failover SOAK SOURCES fixture.c LINK fsm_recipients vxc_image PkgConfig::JANSSON)
+vxc_test(fsm model COST 20 SOAK SOURCES model.c model_cluster.c model_query.c model_registration.c
+    LINK fsm_recipients)

@@ -18,7 +18,7 @@
 #include "storage/image/image.h"
 
 enum {
-    SEEDS_DEFAULT = 12,
+    SEEDS_DEFAULT = 6, /* per state format */
     STEPS_DEFAULT = 600,
     SESSIONS_MAX = 6,
     WATCHES_MAX = 12,
@@ -308,13 +308,15 @@ static bool same_part(struct vxc_slice a, struct vxc_slice b)
     return (a.data == NULL) == (b.data == NULL) && vxc_slice_equal(a, b);
 }
 
-static bool same_event(const struct vxc_event *a, const struct vxc_event *b)
+static bool same_event(const struct received_event *a, const struct received_event *b)
 {
     return a->type == b->type && a->kind == b->kind && a->index == b->index &&
            a->ordinal == b->ordinal && a->session == b->session && a->watch == b->watch &&
            a->ticket == b->ticket && a->token == b->token && a->number == b->number &&
            vxc_slice_equal(a->name, b->name) && same_part(a->key, b->key) &&
-           same_part(a->value, b->value) && same_part(a->view, b->view);
+           same_part(a->value, b->value) &&
+           /* a replayed delta of registrations has the current list */
+           ((a->is_delta && a->kind == VXC_WATCH_REGISTRATIONS) || same_part(a->view, b->view));
 }
 
 /* A session that gave a watch up hears no more of it, nor of what it missed before. */
@@ -367,10 +369,8 @@ static void resume(struct world *w, struct node *node, uint64_t session, uint64_
 {
     int rv;
 
-    harness_listen(&node->h);
     harness_forget(&node->h);
-    rv = vxc_fsm_replay(node->h.f.fsm, session, last_index);
-    fall_silent(node);
+    rv = harness_replay(&node->h, session, last_index);
     w->compared++;
     if (rv == 0) {
         expect_all_that_was_told(w, node, session, last_index);
@@ -469,5 +469,5 @@ int main(void)
         cmocka_unit_test(a_resumed_session_hears_all_that_it_missed_and_nothing_twice),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return fixture_run_in_all_formats(tests);
 }

@@ -22,6 +22,8 @@ struct vxc_command fixture_command(uint16_t op, const char *name, const char *ke
         .op = op, .name = text(name), .key = text(key), .value = text(value)};
 }
 
+unsigned fixture_format = VXC_FORMAT_LATEST;
+
 static void copy_text(char *to, size_t room, struct vxc_slice from)
 {
     size_t size = from.size < room - 1 ? from.size : room - 1;
@@ -32,7 +34,7 @@ static void copy_text(char *to, size_t room, struct vxc_slice from)
     to[size] = '\0';
 }
 
-static void on_event(void *data, const struct vxc_event *event)
+static void on_received(void *data, const struct received_event *event)
 {
     struct fixture *f = data;
     struct fixture_event *copy;
@@ -52,6 +54,11 @@ static void on_event(void *data, const struct vxc_event *event)
     copy_text(copy->name, sizeof copy->name, event->name);
     copy_text(copy->key, sizeof copy->key, event->key);
     copy_text(copy->value, sizeof copy->value, event->value);
+}
+
+static void on_event(void *data, const struct vxc_event *event)
+{
+    recipients_each(((struct fixture *)data)->fsm, event, data, on_received);
 }
 
 /* Copies the result with what its slices borrow. */
@@ -107,6 +114,7 @@ void fixture_open(struct fixture *f)
     (void)snprintf(f->folder, sizeof f->folder, "%s/vxc-fsm-XXXXXX", base == NULL ? "/tmp" : base);
     assert_non_null(mkdtemp(f->folder));
     open_state(f);
+    f->fsm->format = (uint8_t)fixture_format; /* an empty state needs no migration */
 }
 
 static int remove_one(const char *path, const struct stat *info, int type, struct FTW *ftw)

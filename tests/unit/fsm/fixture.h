@@ -7,6 +7,7 @@
 
 #include "fsm/fsm.h"
 #include "fsm/state.h"
+#include "recipients.h"
 #include "storage/state/store.h"
 #include "storage/state/table.h"
 
@@ -37,6 +38,16 @@ struct fixture {
     struct fixture_event events[FIXTURE_EVENTS_MAX]; /* since fixture_forget_events() */
     unsigned event_count;
 };
+
+/* The state format of the fixtures opened from now on; by default the latest. */
+extern unsigned fixture_format;
+/* For main(): runs a cmocka group once per state format. */
+#define fixture_run_in_all_formats(tests)                                                          \
+    (fixture_format = VXC_FORMAT_LISTS,                                                            \
+     cmocka_run_group_tests_name("format 1", tests, NULL, NULL) != 0                               \
+         ? 1                                                                                       \
+         : (fixture_format = VXC_FORMAT_DELTAS,                                                    \
+            cmocka_run_group_tests_name("format 2", tests, NULL, NULL)))
 
 void fixture_open(struct fixture *f);
 void fixture_close(struct fixture *f);

@@ -11,8 +11,8 @@
 #include "fixture.h"
 
 struct harness {
-    struct fixture f;         /* first: the hooks' data is its address */
-    struct vxc_event *events; /* slices are owned copies; since the last harness_forget() */
+    struct fixture f;              /* first: the hooks' data is its address */
+    struct received_event *events; /* slices are owned copies; since the last harness_forget() */
     size_t event_count;
     size_t event_capacity;
 };
@@ -37,10 +37,10 @@ static inline void harness_drop(struct vxc_slice owned)
     free((void *)(uintptr_t)owned.data);
 }
 
-static inline void harness_on_event(void *data, const struct vxc_event *event)
+static inline void harness_on_received(void *data, const struct received_event *event)
 {
     struct harness *h = data;
-    struct vxc_event *copy;
+    struct received_event *copy;
 
     if (h->event_count == h->event_capacity) {
         h->event_capacity = h->event_capacity == 0 ? 64 : h->event_capacity * 2;
@@ -53,6 +53,17 @@ static inline void harness_on_event(void *data, const struct vxc_event *event)
     copy->key = harness_copy(event->key);
     copy->value = harness_copy(event->value);
     copy->view = harness_copy(event->view);
+}
+
+static inline void harness_on_event(void *data, const struct vxc_event *event)
+{
+    recipients_each(((struct harness *)data)->f.fsm, event, data, harness_on_received);
+}
+
+/* Appends the events that the session missed to h->events. */
+static inline int harness_replay(struct harness *h, uint64_t session, uint64_t last_index)
+{
+    return recipients_replay(h->f.fsm, session, last_index, h, harness_on_received);
 }
 
 static inline void harness_forget(struct harness *h)
@@ -199,11 +210,12 @@ static inline const struct vxc_result *add_registration(struct harness *h, uint6
 /* Live rows of a database that begin with a prefix. */
 static inline size_t count_rows(struct harness *h, enum vxc_database db, const char *prefix)
 {
-    struct vxc_table_scan *scan =
-        vxc_table_scan_open(h->f.table, db, text(prefix), text(prefix), false);
+    struct vxc_table_scan *scan;
     struct vxc_slice key, body;
     size_t count = 0;
 
+    vxc_watches_flush(h->f.fsm);
+    scan = vxc_table_scan_open(h->f.table, db, text(prefix), text(prefix), false);
     while (vxc_table_scan_next(scan, &key, &body)) {
         count++;
     }

@@ -29,7 +29,7 @@ static const struct vxc_result *info(struct harness *h, const char *lock)
     return harness_ask(h, (struct vxc_command){.op = VXC_OP_LOCK_INFO, .name = text(lock)});
 }
 
-static const struct vxc_event *last_event(const struct harness *h)
+static const struct received_event *last_event(const struct harness *h)
 {
     assert_true(h->event_count > 0);
     return &h->events[h->event_count - 1];
@@ -537,7 +537,7 @@ static void check_events(struct model *m)
 {
     assert_int_equal(m->h->event_count, m->expected_count);
     for (size_t i = 0; i < m->expected_count; i++) {
-        const struct vxc_event *event = &m->h->events[i];
+        const struct received_event *event = &m->h->events[i];
         assert_int_equal(event->type, m->expected[i].type);
         assert_int_equal(event->session, m->expected[i].session);
         assert_int_equal(event->ticket, m->expected[i].ticket);
@@ -673,7 +673,7 @@ static void step_time(struct model *m)
     fixture_pass_time(&m->h->f, ms);
     /* Order between locks depends on their ids: foretell one wait at a time from what happened. */
     for (size_t e = 0; e < m->h->event_count; e++) {
-        const struct vxc_event *event = &m->h->events[e];
+        const struct received_event *event = &m->h->events[e];
         bool known = false;
         assert_int_equal(event->type, VXC_EVENT_LOCK_TIMEOUT);
         for (int l = 0; l < MODEL_LOCKS && !known; l++) {

@@ -21,6 +21,7 @@
 #include "fsm/user.h"
 #include "lib/environment.h"
 #include "model.h"
+#include "recipients.h"
 #include "storage/state/store.h"
 #include "storage/state/table.h"
 
@@ -32,6 +33,7 @@ enum {
     STEPS_MAX = 1000000,
     SESSIONS_MAX = 10, /* open at a time, about */
     SYNC_IDS = 900,
+    UPGRADE_ENTRIES = 1000,
     CLEAN_BYTES =
         64 * 1024, /* of rows that a node keeps in memory; and one that keeps next to none */
     CLEAN_BYTES_SMALL = 512,
@@ -68,7 +70,7 @@ static void hash_bytes(uint64_t *hash, const void *data, size_t size)
     }
 }
 
-static void on_event(void *data, const struct vxc_event *event)
+static void on_received(void *data, const struct received_event *event)
 {
     struct node *node = data;
     const uint64_t words[] = {
@@ -85,6 +87,11 @@ static void on_event(void *data, const struct vxc_event *event)
     hash_bytes(&hash, event->view.data, event->view.size);
     node->event_hash += hash; /* sessions that are told the same thing have no order among them */
     node->event_count++;
+}
+
+static void on_event(void *data, const struct vxc_event *event)
+{
+    recipients_each(((struct node *)data)->fsm, event, data, on_received);
 }
 
 static void on_result(void *data, uint32_t position, const struct vxc_result *result)
@@ -113,6 +120,8 @@ static void node_open(struct node *node)
         fail_msg("%s", err.text);
     }
     vxc_fsm_set_hooks(node->fsm, &hooks);
+    vxc_fsm_limit_work(node->fsm,
+                       node->clean_bytes == CLEAN_BYTES_SMALL); /* pauses at every step */
 }
 
 static void node_drop(struct node *node)
@@ -179,6 +188,10 @@ static void node_apply(struct node *node, uint64_t index, struct vxc_slice entry
     if (vxc_fsm_apply(node->fsm, index, 1, entry, index % 2 == 0, skip,
                       node->each ? after_each : NULL, node, &err) != 0) {
         fail_msg("%s", err.text);
+    }
+    while (vxc_fsm_is_paused(node->fsm)) {
+        vxc_table_end_turn(node->table);
+        assert_int_equal(vxc_fsm_continue(node->fsm, &err), 0);
     }
 }
 
@@ -841,6 +854,12 @@ static void step(struct world *w)
         } else {
             add_command(w, &record->entry);
         }
+    }
+    if (w->index % UPGRADE_ENTRIES == 0) { /* the first migrates, the others change nothing */
+        const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST};
+
+        assert_int_equal(vxc_entry_add(&record->entry, &upgrade), 0);
+        count++;
     }
     vxc_entry_finish(&record->entry, w->stamp_ms, count);
     if (count > 1 && one_in(w, 30)) {

@@ -15,7 +15,7 @@ static const char *members(struct harness *h)
                   sizeof out);
 }
 
-static const char *view(const struct vxc_event *event)
+static const char *view(const struct received_event *event)
 {
     static char out[256];
 
@@ -113,7 +113,7 @@ static void all_watchers_see_the_same_ordered_views(void **state)
     (void)expire_session(h, node);
     assert_int_equal(h->event_count, 2 * 4 + 1);
     for (size_t i = 0; i < 8; i++) {
-        const struct vxc_event *event = &h->events[i];
+        const struct received_event *event = &h->events[i];
         assert_int_equal(event->session, watchers[i % 2]);
         assert_int_equal(event->type, expected[i / 2].type);
         assert_slice_is(event->key, expected[i / 2].key);
@@ -297,5 +297,5 @@ int main(void)
         test(node_ids_take_a_bounded_room),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return fixture_run_in_all_formats(tests);
 }

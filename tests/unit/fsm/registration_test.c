@@ -371,5 +371,5 @@ int main(void)
         test(a_session_with_100000_addresses_ends_in_one_command),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return fixture_run_in_all_formats(tests);
 }

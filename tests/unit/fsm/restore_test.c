@@ -197,5 +197,5 @@ int main(void)
         TEST(an_empty_state_can_begin_too),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return fixture_run_in_all_formats(tests);
 }

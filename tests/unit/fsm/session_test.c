@@ -483,6 +483,8 @@ static void every_row_can_be_described(void **state)
     struct harness *h = *state;
     uint64_t session = open_session(h, "client");
     struct vxc_buffer line = {0};
+    struct vxc_buffer address = {0};
+    const struct vxc_row_resolver resolver = {.address = &address};
     size_t count = 0;
 
     (void)watch(h, session, VXC_WATCH_MEMBERS, NULL, NULL);
@@ -495,8 +497,14 @@ static void every_row_can_be_described(void **state)
         struct vxc_table_scan *scan =
             vxc_table_scan_open(h->f.table, databases[i], all, all, false);
         while (vxc_table_scan_next(scan, &key, &body)) {
+            int rv;
+
             vxc_buffer_clear(&line);
-            assert_int_equal(vxc_row_describe(databases[i], key, body, NULL, &line), 0);
+            rv = vxc_row_describe(databases[i], key, body, &resolver, &line);
+            if (address.size != 0) {
+                continue; /* an address is shown with its last row */
+            }
+            assert_int_equal(rv, 0);
             assert_int_equal(line.data[0], '{');
             assert_int_equal(line.data[line.size - 1], '}');
             assert_null(memmem(line.data, line.size, "0123456789abcdef", 16)); /* the secret */
@@ -505,6 +513,7 @@ static void every_row_can_be_described(void **state)
         vxc_table_scan_close(scan);
     }
     assert_true(count >= 15);
+    vxc_buffer_free(&address);
     vxc_buffer_free(&line);
 }
 

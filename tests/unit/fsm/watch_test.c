@@ -161,13 +161,16 @@ static void list_shows_own_or_all_watches(void **state)
 
 /* ---- replay ---- */
 
-static bool same_event(const struct vxc_event *a, const struct vxc_event *b)
+static bool same_event(const struct received_event *a, const struct received_event *b)
 {
     return a->type == b->type && a->kind == b->kind && a->index == b->index &&
            a->ordinal == b->ordinal && a->session == b->session && a->watch == b->watch &&
            a->ticket == b->ticket && a->token == b->token && a->number == b->number &&
            vxc_slice_equal(a->name, b->name) && vxc_slice_equal(a->key, b->key) &&
-           vxc_slice_equal(a->value, b->value) && vxc_slice_equal(a->view, b->view);
+           vxc_slice_equal(a->value, b->value) &&
+           /* a replayed delta of registrations has the current list */
+           ((a->is_delta && a->kind == VXC_WATCH_REGISTRATIONS) ||
+            vxc_slice_equal(a->view, b->view));
 }
 
 /* What replay gives a session must be what it was given at the time, from that index on. */
@@ -176,7 +179,7 @@ static void check_replay(struct harness *h, uint64_t session, uint64_t last_inde
     size_t given = h->event_count;
     size_t next = given;
 
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, session, last_index), 0);
+    assert_int_equal(harness_replay(h, session, last_index), 0);
     for (size_t i = 0; i < given; i++) {
         if (h->events[i].session == session && h->events[i].index > last_index) {
             assert_true(next < h->event_count);
@@ -235,7 +238,7 @@ static void replay_begins_where_the_watch_was_added(void **state)
     (void)watch(h, session, VXC_WATCH_MAP, "m", NULL);
     put(h, "m", "k", "after");
     harness_forget(h);
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, session, 0), 0);
+    assert_int_equal(harness_replay(h, session, 0), 0);
     assert_int_equal(h->event_count, 1);
     assert_slice_is(h->events[0].value, "after");
 }
@@ -267,14 +270,14 @@ static void lost_data_events_are_told_never_skipped(void **state)
     seen = h->f.index - 1;
     put(h, "m", "k", "v");
     harness_restart(h);
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, session, seen), VXC_ERESYNC);
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, session, seen + 1), 0);
+    assert_int_equal(harness_replay(h, session, seen), VXC_ERESYNC);
+    assert_int_equal(harness_replay(h, session, seen + 1), 0);
     put(h, "m", "k", "w");
     harness_forget(h);
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, session, seen + 1), 0);
+    assert_int_equal(harness_replay(h, session, seen + 1), 0);
     assert_int_equal(h->event_count, 1);
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, session, h->f.index), VXC_ERESYNC); /* the future */
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, session + 1, 0), VXC_ESESSION);
+    assert_int_equal(harness_replay(h, session, h->f.index), VXC_ERESYNC); /* the future */
+    assert_int_equal(harness_replay(h, session + 1, 0), VXC_ESESSION);
 }
 
 static void a_grant_lost_by_a_restart_is_told(void **state)
@@ -288,12 +291,12 @@ static void a_grant_lost_by_a_restart_is_told(void **state)
     (void)acquire(h, waiter, "l", 1, -1);
     harness_restart(h);
     seen = h->f.index - 1;
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, waiter, 0), 0); /* it was told nothing yet */
+    assert_int_equal(harness_replay(h, waiter, 0), 0); /* it was told nothing yet */
     (void)expire_session(h, holder);
     check_replay(h, waiter, seen);
     harness_restart(h);
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, waiter, seen), VXC_ERESYNC);
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, waiter, h->f.index - 1), 0);
+    assert_int_equal(harness_replay(h, waiter, seen), VXC_ERESYNC);
+    assert_int_equal(harness_replay(h, waiter, h->f.index - 1), 0);
 }
 
 static void kept_rows_are_bounded_and_then_resynchronise(void **state)
@@ -311,8 +314,8 @@ static void kept_rows_are_bounded_and_then_resynchronise(void **state)
     assert_int_equal(count_rows(h, VXC_DB_EVENTS, ""), 10000 + 1);
     harness_restart(h);
     assert_int_equal(count_rows(h, VXC_DB_EVENTS, ""), 10000 + 1);
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, session, seen), VXC_ERESYNC);
-    assert_int_equal(vxc_fsm_replay(h->f.fsm, session, seen + 9), VXC_ERESYNC);
+    assert_int_equal(harness_replay(h, session, seen), VXC_ERESYNC);
+    assert_int_equal(harness_replay(h, session, seen + 9), VXC_ERESYNC);
     check_replay(h, session, seen + 10);
     (void)expire_session(h, session); /* nobody watches: nothing is kept */
     assert_int_equal(count_rows(h, VXC_DB_EVENTS, ""), 0);
@@ -325,29 +328,28 @@ static void the_ring_is_bounded_by_bytes(void **state)
     static uint8_t value[VXC_MIB];
     struct vxc_event_ring ring;
     struct vxc_event event = {.type = VXC_EVENT_PUT, .kind = VXC_WATCH_MAP, .name = text("m")};
-    uint64_t namespace_id;
-    uint64_t last = 0;
+    struct vxc_event_record *record;
+    uint64_t last;
 
     (void)state;
     vxc_event_ring_init(&ring, 5);
     assert_int_equal(ring.complete_after, 5);
     event.value = vxc_slice(value, sizeof value);
     for (event.index = 6; event.index < 200; event.index++) {
-        vxc_event_ring_add(&ring, 3, &event);
+        record = vxc_event_record_create(&event);
+        vxc_event_ring_add(&ring, record);
+        vxc_event_record_release(record);
         assert_true(ring.bytes <= VXC_EVENT_HISTORY_BYTES);
     }
     assert_true(ring.complete_after > 100);
-    for (size_t i = vxc_event_ring_after(&ring, ring.complete_after); i < ring.count; i++) {
-        struct vxc_event kept;
-        vxc_event_ring_at(&ring, i, &namespace_id, &kept);
-        assert_int_equal(namespace_id, 3);
-        assert_true(kept.index > ring.complete_after && kept.index > last);
-        assert_int_equal(kept.value.size, sizeof value);
-        assert_null(kept.key.data);
-        last = kept.index;
+    last = ring.complete_after;
+    while ((record = vxc_event_ring_find(&ring, (struct vxc_event_place){last + 1, 0})) != NULL) {
+        assert_int_equal(record->event.index, ++last);
+        assert_int_equal(record->event.value.size, sizeof value);
+        assert_null(record->event.key.data);
+        vxc_event_record_release(record);
     }
     assert_int_equal(last, 199);
-    assert_int_equal(vxc_event_ring_after(&ring, 199), ring.count);
     vxc_event_ring_deinit(&ring);
 }
 
@@ -372,5 +374,5 @@ int main(void)
         cmocka_unit_test(the_ring_is_bounded_by_bytes),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return fixture_run_in_all_formats(tests);
 }

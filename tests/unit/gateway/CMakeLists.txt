@@ -6,8 +6,9 @@ foreach(function propose read is_primary is_ready status members add_standby pro
     list(APPEND PUPPET -Wl,--wrap=vxc_replica_${function})
 endforeach()
 vxc_test(gateway gateway SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
-vxc_test(gateway news SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway ${PUPPET} -Wl,--wrap=vxc_snapshots_forget -Wl,--wrap=vxc_conn_is_choked)
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+vxc_test(gateway delivery SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget
+    -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room)
 vxc_test(gateway right SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)

@@ -194,15 +194,34 @@ static void forget_proposals(struct world *w)
     w->replica.proposal_count = 0;
 }
 
-void world_commit(struct world *w)
+static void commit_rest(struct world *w)
 {
-    w->committing = true;
-    for (w->position = 0; w->position < w->replica.proposal_count; w->position++) {
+    for (; w->position < w->replica.proposal_count; w->position++) {
         apply(w, &w->replica.proposals[w->position]); /* results may propose more */
+        if (vxc_fsm_is_paused(w->state.fsm)) {
+            world_settle(w);
+            return;
+        }
     }
     w->committing = false;
     forget_proposals(w);
     world_settle(w);
+}
+
+void world_commit(struct world *w)
+{
+    w->committing = true;
+    w->position = 0;
+    commit_rest(w);
+}
+
+void world_finish_entry(struct world *w)
+{
+    vxc_fsm_limit_work(w->state.fsm, 0);
+    assert_int_equal(vxc_fsm_continue(w->state.fsm, NULL), 0);
+    vxc_gateway_on_reads(w->gateway, 0, 0);
+    w->position++;
+    commit_rest(w);
 }
 
 void world_confirm(struct world *w, uint64_t round)
@@ -320,6 +339,7 @@ int world_setup(void **state)
     fixture_open(&w->state);
     vxc_fsm_set_hooks(w->state.fsm, &(struct vxc_fsm_hooks){w, on_result, on_event});
     w->now_ms = 1000;
+    w->budget = vxc_budget_usual;
     w->clock = (struct vxc_clock){w, monotonic_ns, wall_us, not_so_random};
     w->replica = (struct vxc_replica){.term = 1,
                                       .added = UINT64_MAX,
@@ -327,6 +347,7 @@ int world_setup(void **state)
                                       .removed = UINT64_MAX,
                                       .transferred = UINT64_MAX};
     options = (struct vxc_gateway_options){.clock = &w->clock,
+                                           .budget = &w->budget,
                                            .node_id = 1,
                                            .address = "10.0.0.1:7400",
                                            .timeout_ms = 20000,
@@ -415,7 +436,7 @@ void world_settle(struct world *w)
 {
     for (int i = 0; i < 3; i++) { /* hand out what was resumed; send; close what was cut */
         vxc_loop_dispatch(w->loop);
-        vxc_gateway_end_turn(w->gateway);
+        (void)vxc_gateway_end_turn(w->gateway);
         vxc_listener_flush(w->listener);
     }
 }

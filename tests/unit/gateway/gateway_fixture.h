@@ -39,6 +39,7 @@ struct world {
     struct vxc_listener *listener;
     struct vxc_gateway *gateway;
     struct vxc_clock clock;
+    struct vxc_budget budget;
     uint64_t now_ms;
     struct vxc_conn *peer; /* the last one that was handed over */
     unsigned peer_hellos;
@@ -68,6 +69,8 @@ int world_teardown(void **state);
 void world_settle(struct world *w);
 /* Applies what is proposed, in order; configuration changes succeed. */
 void world_commit(struct world *w);
+/* Completes an entry that has paused, as the replica does. */
+void world_finish_entry(struct world *w);
 void world_confirm(struct world *w, uint64_t round);
 /* Becomes ready primary, or a backup of `primary_id`; what is proposed fails as the replica fails
  * it. */

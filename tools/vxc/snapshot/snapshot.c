@@ -206,7 +206,8 @@ static int resolve(void *data, enum vxc_database db, uint64_t object_id, struct 
 static int export_database(struct vxc_cli *cli, struct vxc_store *store, enum vxc_database db,
                            uint64_t *left, struct vxc_error *err)
 {
-    const struct vxc_row_resolver resolver = {store, resolve};
+    struct vxc_buffer address = {0};
+    const struct vxc_row_resolver resolver = {store, resolve, &address};
     const char *name = vxc_database_name(db);
     struct vxc_buffer line = {0};
     struct vxc_store_cursor *cursor;
@@ -229,6 +230,7 @@ static int export_database(struct vxc_cli *cli, struct vxc_store *store, enum vx
     }
     vxc_store_cursor_close(cursor);
     vxc_buffer_free(&line);
+    vxc_buffer_free(&address);
     return rv == VXC_ENOTFOUND ? VXC_OK : rv;
 }
 

@@ -167,7 +167,7 @@ static int no_object(void *data, enum vxc_database db, uint64_t object_id, struc
 
 json_t *vxc_snapshot_describe_header(enum vxc_database db, uint64_t id, struct vxc_slice body)
 {
-    const struct vxc_row_resolver resolver = {NULL, no_object};
+    const struct vxc_row_resolver resolver = {.object = no_object};
     struct vxc_buffer line = {0};
     struct vxc_row_key key;
     json_t *header = NULL;

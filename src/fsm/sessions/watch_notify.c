@@ -1,0 +1,97 @@
+/* Recording events. Every change that somebody watches takes one place (index, ordinal) in the
+ * order of events, the same for all who watch it. It is copied once, into a record that the history
+ * and the feed share. Events of members and registrations are rows (event_rows.h); data events and
+ * what a session is told about itself stand in memory (event_ring.h). */
+#include "fsm/sessions/watch_internal.h"
+
+bool vxc_watched(const struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
+                 struct vxc_slice name)
+{
+    return vxc_topic_find(&fsm->watches->topics, kind, namespace_id, name) != NULL;
+}
+
+/* Gives the event the next place in the order. */
+static struct vxc_event_record *record_event(struct vxc_fsm *fsm, struct vxc_event *event)
+{
+    struct vxc_event_record *record;
+
+    event->index = fsm->index;
+    event->ordinal = fsm->ordinal++;
+    record = vxc_event_record_create(event);
+    fsm->watches->feed.stats.sequence++;
+    fsm->extra_work += 1 + record->size / VXC_WORK_UNIT_BYTES;
+    return record;
+}
+
+static void finish_event(struct vxc_fsm *fsm, struct vxc_event_record *record)
+{
+    if (fsm->hooks.on_event != NULL) {
+        fsm->hooks.on_event(fsm->hooks.data, &record->event);
+    }
+    vxc_event_record_release(record);
+}
+
+static void keep_data_event(struct vxc_fsm *fsm, struct vxc_event_record *record)
+{
+    vxc_event_ring_add(&fsm->watches->ring, record);
+    fsm->stats.event_ring_bytes = fsm->watches->ring.bytes;
+}
+
+void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_event *event)
+{
+    struct vxc_watch_set *set = fsm->watches;
+    struct vxc_event_record *record = NULL;
+
+    event->namespace_id = namespace_id;
+    if (event->kind == VXC_WATCH_MEMBERS && fsm->format >= VXC_FORMAT_DELTAS) {
+        /* Rebuilding the list of an event needs all later ones, whichever nodes are watched. */
+        record = record_event(fsm, event);
+    }
+    for (struct vxc_topic *topic = vxc_topic_next(&set->topics, event, NULL); topic != NULL;
+         topic = vxc_topic_next(&set->topics, event, topic)) {
+        if (!LIST_EMPTY(&topic->watches)) {
+            record = record != NULL ? record : record_event(fsm, event);
+            vxc_feed_publish(fsm, &topic->chain, record);
+        }
+    }
+    if (record == NULL) {
+        return;
+    }
+    if (vxc_watch_is_of_state(event->kind)) {
+        vxc_event_rows_add(fsm, &set->rows, record);
+    } else {
+        keep_data_event(fsm, record);
+    }
+    finish_event(fsm, record);
+}
+
+void vxc_session_notify(struct vxc_fsm *fsm, uint64_t id, struct vxc_event *event)
+{
+    struct vxc_session *session = vxc_session_find(fsm, id);
+    struct vxc_event_record *record;
+
+    event->kind = 0;
+    event->session = id;
+    record = record_event(fsm, event);
+    if (session != NULL) {
+        vxc_session_set_notified(fsm, session, fsm->index);
+        keep_data_event(fsm, record);
+    }
+    if (session != NULL && vxc_session_watches(session)->subscriber != NULL) {
+        vxc_feed_publish_to(vxc_session_watches(session)->subscriber, record);
+    }
+    finish_event(fsm, record);
+}
+
+void vxc_session_notify_end(struct vxc_fsm *fsm, uint64_t session,
+                            struct vxc_subscriber *subscriber, enum vxc_event_type type)
+{
+    struct vxc_event_record *record =
+        record_event(fsm, &(struct vxc_event){.type = type, .session = session});
+
+    if (subscriber != NULL) {
+        vxc_feed_publish_to(subscriber, record);
+        vxc_feed_orphan(subscriber);
+    }
+    finish_event(fsm, record);
+}
