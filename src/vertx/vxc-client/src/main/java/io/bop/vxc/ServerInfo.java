@@ -8,17 +8,23 @@ public final class ServerInfo {
     private final byte[] clusterId;
     private final String version;
     private final boolean primary;
+    private final boolean deltaEvents;
 
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary) {
+        this(nodeId, clusterId, version, primary, false);
+    }
+
+    public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary, boolean deltaEvents) {
         this.nodeId = nodeId;
         this.clusterId = clusterId;
         this.version = version;
         this.primary = primary;
+        this.deltaEvents = deltaEvents;
     }
 
     /** The same node, in this role. */
     public ServerInfo as(boolean primary) {
-        return new ServerInfo(nodeId, clusterId, version, primary);
+        return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents);
     }
 
     public long nodeId() {
@@ -37,5 +43,10 @@ public final class ServerInfo {
 
     public boolean isPrimary() {
         return primary;
+    }
+
+    /** Whether the node announced the feature that {@link VxcOptions#deltaEvents} requests. */
+    public boolean supportsDeltaEvents() {
+        return deltaEvents;
     }
 }

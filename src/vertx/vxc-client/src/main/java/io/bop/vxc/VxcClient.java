@@ -76,6 +76,7 @@ public final class VxcClient implements AutoCloseable {
         Random random = new Random();
         core = new Core(options.clientName, Arguments.name(options.namespace), options.pingIntervalMs, random,
                 new Notices(this));
+        core.setDeltaEvents(options.deltaEvents);
         Router router = new Router(Endpoint.parse(options.endpoints), options.onlyGiven, random);
         connection = new Connection(core, router, options.secured(), options.resolver,
                 task -> execute(nowMs -> task.run(), () -> { }));

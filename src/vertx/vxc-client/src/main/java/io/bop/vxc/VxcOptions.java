@@ -21,6 +21,7 @@ public final class VxcOptions {
     long closeGraceMs;
     int queueMax;
     boolean onlyGiven;
+    boolean deltaEvents;
     Transport transport = new TcpTransport();
     String tls;
     String tlsName;
@@ -43,6 +44,7 @@ public final class VxcOptions {
         closeGraceMs = other.closeGraceMs;
         queueMax = other.queueMax;
         onlyGiven = other.onlyGiven;
+        deltaEvents = other.deltaEvents;
         transport = other.transport;
         tls = other.tls;
         tlsName = other.tlsName;
@@ -108,6 +110,16 @@ public final class VxcOptions {
     /** Only the given endpoints are used, not those that the server names; for tools that ask certain nodes. */
     public VxcOptions onlyGivenEndpoints() {
         this.onlyGiven = true;
+        return this;
+    }
+
+    /**
+     * Requests membership and registration events that carry only the change instead of the full list; default false.
+     * A server that does not {@linkplain ServerInfo#supportsDeltaEvents support} them still sends full lists, so
+     * listeners must accept both forms.
+     */
+    public VxcOptions deltaEvents(boolean enabled) {
+        this.deltaEvents = enabled;
         return this;
     }
 

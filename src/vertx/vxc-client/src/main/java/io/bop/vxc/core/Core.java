@@ -42,6 +42,7 @@ public final class Core {
     private static final int LOCK_TIMED_OUT = 41;
     private static final int SESSION_EXPIRED = 50;
     private static final int SESSION_CLOSED = 51;
+    private static final long FEATURE_DELTA_EVENTS = 1;
     private static final byte[] NO_TOKEN = new byte[0];
 
     private final String clientName;
@@ -49,6 +50,7 @@ public final class Core {
     private final CoreListener listener;
     private final Random random;
     final Patience patience;
+    private long features; // requested in each hello
 
     Phase phase = Phase.DOWN;
     Session session = new Session();
@@ -80,6 +82,11 @@ public final class Core {
 
     // ---- the connection ----
 
+    /** Applies from the next connection on. */
+    public void setDeltaEvents(boolean enabled) {
+        features = enabled ? FEATURE_DELTA_EVENTS : 0;
+    }
+
     public void connected(long nowMs) {
         connected(nowMs, NO_TOKEN);
     }
@@ -93,7 +100,7 @@ public final class Core {
         phase = Phase.HELLO;
         patience.connected(nowMs);
         handshakeId = nextId();
-        Message hello = new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, 0L,
+        Message hello = new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features,
                 clientName.getBytes(StandardCharsets.UTF_8), namespace, token);
         write(hello, Frame.REQUEST, handshakeId);
     }
@@ -593,8 +600,8 @@ public final class Core {
         if (m.kind != Kind.HELLO_REPLY) {
             throw VxcException.failed(VxcError.EPROTO, "the server answered hello with " + m.kind);
         }
-        server = new ServerInfo(
-                m.number("node_id"), m.bytes("cluster_id"), m.text("server_version"), m.truth("primary"));
+        server = new ServerInfo(m.number("node_id"), m.bytes("cluster_id"), m.text("server_version"),
+                m.truth("primary"), (m.number("features") & FEATURE_DELTA_EVENTS) != 0);
         if (!server.isPrimary()) {
             primaryAddress = m.text("primary_address");
             if (needsPrimary()) {
@@ -801,7 +808,9 @@ public final class Core {
                 break;
             case EVENT_DATA:
             case EVENT_MEMBERS:
+            case EVENT_MEMBERS_DELTA:
             case EVENT_REGISTRATIONS:
+            case EVENT_REGISTRATIONS_DELTA:
                 if (session.isNew(m)) {
                     listener.event(m);
                 }

@@ -24,7 +24,7 @@ public interface CoreListener {
 
     void lockLost(byte[] name, long token, String reason);
 
-    /** EVENT_DATA, EVENT_MEMBERS or EVENT_REGISTRATIONS, each once and in order. */
+    /** Watch events (data, members, registrations and their deltas), each once and in order. */
     void event(Message event);
 
     /** Events up to this index were missed: what is watched is to be read again. */

@@ -228,6 +228,31 @@ class CoreTest {
     }
 
     @Test
+    void deltaEventsAreNegotiatedAndDeliveredOnce() {
+        peer.connect();
+        assertEquals(0, peer.asked.element().message.number("features"));
+        peer.answerHello(true, "");
+        assertFalse(peer.core.server().supportsDeltaEvents());
+        peer.disconnect();
+
+        peer.core.setDeltaEvents(true);
+        peer.wantSession(0);
+        peer.connect();
+        Asked hello = peer.take(Kind.HELLO);
+        assertEquals(1, hello.message.number("features"));
+        peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24);
+        peer.answerSession();
+        assertTrue(peer.core.server().supportsDeltaEvents());
+        peer.told.clear();
+        for (int repeat = 0; repeat < 2; repeat++) {
+            peer.event(Kind.EVENT_MEMBERS_DELTA, 20L, 0L, 1L, 30L, 1L, bytes("node"), Peer.NONE);
+            peer.event(Kind.EVENT_REGISTRATIONS_DELTA, 20L, 1L, 2L, bytes("address"), Collections.emptyList(),
+                    Collections.emptyList());
+        }
+        assertEquals(Arrays.asList("event 20.0.1", "event 20.1.2"), peer.told);
+    }
+
+    @Test
     void canceledBeforeItWasSentItNeverIs() {
         Noted call = peer.add("c");
         peer.core.cancel(call, peer.nowMs);
