@@ -107,7 +107,10 @@ public final class VxcOptions {
         return this;
     }
 
-    /** Only the given endpoints are used, not those that the server names; for tools that ask certain nodes. */
+    /**
+     * Only the given endpoints are used, not those that the server names: for tools that ask certain nodes, and for
+     * clients that reach the members through forwarded ports.
+     */
     public VxcOptions onlyGivenEndpoints() {
         this.onlyGiven = true;
         return this;

@@ -10,7 +10,6 @@ import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import io.bop.vxc.wire.Pair;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -42,15 +41,12 @@ public final class Core {
     private static final int LOCK_TIMED_OUT = 41;
     private static final int SESSION_EXPIRED = 50;
     private static final int SESSION_CLOSED = 51;
-    private static final long FEATURE_DELTA_EVENTS = 1;
     private static final byte[] NO_TOKEN = new byte[0];
 
-    private final String clientName;
-    private final byte[] namespace;
+    private final Handshake handshake;
     private final CoreListener listener;
     private final Random random;
     final Patience patience;
-    private long features; // requested in each hello
 
     Phase phase = Phase.DOWN;
     Session session = new Session();
@@ -67,14 +63,14 @@ public final class Core {
     private String primaryAddress = "";
     private String trouble = ""; // why the last connection or attempt ended, until one serves
     private boolean refused; // … and that only its user can mend: the silence of others is no news
+    private String unreachablePrimary = "";
     private boolean searching; // the last server was not the primary
     private long graceMsMin; // the server is to wait so long for a closed connection, if it does not for the lease
     boolean leaving; // this one is not: nothing more is asked, what was is answered …
     private long leaveMs; // … until then at the latest
 
     public Core(String clientName, byte[] namespace, long pingIntervalMs, Random random, CoreListener listener) {
-        this.clientName = clientName;
-        this.namespace = namespace;
+        this.handshake = new Handshake(clientName, namespace);
         this.listener = listener;
         this.random = random;
         this.patience = new Patience(this, pingIntervalMs);
@@ -84,7 +80,16 @@ public final class Core {
 
     /** Applies from the next connection on. */
     public void setDeltaEvents(boolean enabled) {
-        features = enabled ? FEATURE_DELTA_EVENTS : 0;
+        handshake.deltaEvents = enabled;
+    }
+
+    public void setClusterCheck(ClusterCheck check) {
+        handshake.check = check;
+    }
+
+    /** Replaces "no primary" in failures; see {@link Router#unreachablePrimary}. */
+    public void setUnreachablePrimary(String description) {
+        unreachablePrimary = description;
     }
 
     public void connected(long nowMs) {
@@ -99,10 +104,13 @@ public final class Core {
         primaryAddress = "";
         phase = Phase.HELLO;
         patience.connected(nowMs);
+        handshake.begin(token);
+        sendHello();
+    }
+
+    private void sendHello() {
         handshakeId = nextId();
-        Message hello = new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features,
-                clientName.getBytes(StandardCharsets.UTF_8), namespace, token);
-        write(hello, Frame.REQUEST, handshakeId);
+        write(handshake.request(), Frame.REQUEST, handshakeId);
     }
 
     /** Ends what cannot be asked again (unknown), keeps the rest. */
@@ -260,7 +268,9 @@ public final class Core {
         if (call.kind == Kind.SESSION_CLOSE) {
             session.closing = true; // not sequenced: the record of what was answered goes with the session
         }
-        if (mayWrite()) {
+        if (mayWrite() && handshake.provisional && !p.anyNode) {
+            startLeaving(nowMs);
+        } else if (mayWrite()) {
             write(p, nowMs);
         }
     }
@@ -399,8 +409,7 @@ public final class Core {
     }
 
     private void giveUpSession() {
-        VxcException failure = searching
-                ? VxcException.failed(VxcError.ENOTPRIMARY, "the cluster has no primary now" + because())
+        VxcException failure = searching ? noPrimary()
                 : VxcException.failed(phase == Phase.DOWN ? VxcError.ECLOSED : VxcError.ETIMEOUT,
                         "no session in time" + (trouble.isEmpty() ? ": the server does not answer" : because()));
         refuseSession(failure);
@@ -540,7 +549,7 @@ public final class Core {
             session.closing = false;
         }
         if ((unasked || p.read && p.state == State.WAITING) && searching) {
-            fail(p, VxcException.failed(VxcError.ENOTPRIMARY, "the cluster has no primary now" + because()));
+            fail(p, noPrimary());
         } else if (unasked && p.busyCount > 0) {
             fail(p, VxcException.failed(VxcError.EBUSY, "the server is busy: try again later"));
         } else if (unasked || p.read) {
@@ -550,8 +559,14 @@ public final class Core {
         }
     }
 
+    private VxcException noPrimary() {
+        return VxcException.failed(VxcError.ENOTPRIMARY,
+                unreachablePrimary.isEmpty() ? "the cluster has no primary now" + because() : unreachablePrimary);
+    }
+
     private String because() {
-        return trouble.isEmpty() ? "" : ": " + trouble;
+        String cause = unreachablePrimary.isEmpty() ? trouble : unreachablePrimary;
+        return cause.isEmpty() ? "" : ": " + cause;
     }
 
     private void askAgainLater(Pending p, long nowMs) {
@@ -593,15 +608,12 @@ public final class Core {
     }
 
     private void takeHello(Message m, long nowMs) {
-        VxcError error = Replies.error(m);
-        if (error != null) {
-            throw VxcException.failed(error, "the server refused the hello: " + Replies.text(m));
+        ServerInfo node = handshake.accept(m);
+        if (node == null) {
+            sendHello();
+            return;
         }
-        if (m.kind != Kind.HELLO_REPLY) {
-            throw VxcException.failed(VxcError.EPROTO, "the server answered hello with " + m.kind);
-        }
-        server = new ServerInfo(m.number("node_id"), m.bytes("cluster_id"), m.text("server_version"),
-                m.truth("primary"), (m.number("features") & FEATURE_DELTA_EVENTS) != 0);
+        server = node;
         if (!server.isPrimary()) {
             primaryAddress = m.text("primary_address");
             if (needsPrimary()) {
@@ -619,6 +631,7 @@ public final class Core {
     private void becomeReady(long nowMs) {
         phase = Phase.READY;
         trouble = "";
+        unreachablePrimary = "";
         refused = false;
         searching = searching && !server.isPrimary();
         patience.ready(server.nodeId(), nowMs);

@@ -40,13 +40,16 @@ final class Replies {
         }
     }
 
-    /** Where a refusal says that the primary is: the field, or the last word of the text; "" when it does not say. */
+    /** Where a refusal says that the primary is: the field, or a text that ends in "at HOST:PORT"; else "". */
     static String primary(Message refusal) {
         if (refusal.kind == Kind.LEADER_REDIRECT) {
             byte[] address = refusal.bytes("leader_address");
             return address == null ? "" : new String(address, StandardCharsets.UTF_8);
         }
         String text = refusal.text("message");
-        return text.substring(text.lastIndexOf(' ') + 1);
+        int start = text.lastIndexOf(' ') + 1;
+        String word = text.substring(start);
+        boolean introduced = start == 0 || text.startsWith(" at ", start - " at ".length());
+        return introduced && Endpoint.parseOne(word) != null ? word : "";
     }
 }

@@ -2,7 +2,9 @@ package io.bop.vxc.core;
 
 import io.bop.vxc.Limits;
 import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -23,8 +25,11 @@ import java.util.Set;
  * <p>The next place is the one whose time comes first, and of equals the one that follows in the list. So everything
  * that can be tried now is tried now, nothing is tried in a loop without a pause, and two nodes that name each other
  * lead nobody in a circle.
+ *
+ * <p>The given endpoints define which cluster the client belongs to. A learned address is used only if the node there
+ * has the cluster id that a given endpoint reported last. When that id changes, all learned addresses are forgotten.
  */
-public final class Router {
+public final class Router implements ClusterCheck {
     private static final long NEVER = -1;
 
     private static final class Place {
@@ -42,6 +47,8 @@ public final class Router {
     private final int givenCount;
     private final boolean fixed;
     private final Random random;
+    private final Redirect redirect = new Redirect();
+    private byte[] clusterId = new byte[16];
     private Place at;
     private long searchBeganMs = NEVER;
     private int denials; // since a place has let us in
@@ -106,6 +113,36 @@ public final class Router {
         return denials >= places.size();
     }
 
+    /** The problem and its remedy if a node names a primary that this client cannot reach, otherwise "". */
+    public String unreachablePrimary() {
+        return redirect.describe(fixed);
+    }
+
+    // ---- cluster identity ----
+
+    @Override
+    public boolean isLearned() {
+        return places.indexOf(at) >= givenCount;
+    }
+
+    @Override
+    public void verify(byte[] reported) {
+        if (Arrays.equals(reported, clusterId)) {
+            return;
+        }
+        boolean identified = ClusterCheck.isIdentified(reported);
+        if (isLearned()) {
+            throw VxcException.failed(VxcError.EFOREIGN, identified && ClusterCheck.isIdentified(clusterId)
+                    ? "this address was learned from the cluster, but leads to a different cluster"
+                    : "this address was learned from the cluster, but its cluster id cannot be verified yet");
+        }
+        if (identified) {
+            clusterId = reported;
+            places.subList(givenCount, places.size()).clear();
+            redirect.clear();
+        }
+    }
+
     // ---- what became of it ----
 
     /** The place serves. */
@@ -114,10 +151,16 @@ public final class Router {
         at.dueMs = 0;
         searchBeganMs = NEVER;
         denials = 0;
+        redirect.clear();
     }
 
     /** Its connection ended so; {@code primary} is the address that the node named, "" when none. */
     public void ended(long nowMs, VxcError why, String primary) {
+        ended(nowMs, why, why.text, primary);
+    }
+
+    /** The same, with the reason that {@link #unreachablePrimary} reports. */
+    public void ended(long nowMs, VxcError why, String reason, String primary) {
         switch (why) {
             case ENOTPRIMARY:
                 denials = 0; // it let us in
@@ -128,13 +171,16 @@ public final class Router {
             case EUNKNOWN:
             case ENOSPC:
             case ENOMEM:
+                redirect.clear(); // the primary answered
                 postponed(nowMs);
                 break;
             case EDENIED:
+                redirect.failed(at.endpoint, reason);
                 denials = isDenied() ? 1 : denials + 1; // each answer takes a whole round
                 failed(nowMs, false);
                 break;
             default:
+                redirect.failed(at.endpoint, reason);
                 failed(nowMs, why == VxcError.ETIMEOUT);
                 break;
         }
@@ -174,6 +220,10 @@ public final class Router {
         postponed(nowMs);
         Endpoint named = Endpoint.parseOne(primary);
         Place place = named == null ? null : findOrAdd(named);
+        redirect.refused(at.endpoint, named);
+        if (named != null && place == null) {
+            redirect.failed(named, "it is not a configured endpoint");
+        }
         if (place != null && place != at && place.dueMs <= nowMs) {
             at = place;
         } else {

@@ -50,6 +50,7 @@ public final class Connection {
         this.transport = transport;
         this.resolver = resolver;
         this.executor = executor;
+        core.setClusterCheck(router);
         core.setOthers(router.hasOthers());
     }
 
@@ -264,7 +265,8 @@ public final class Connection {
         VxcError ended = core.isLeaving() ? VxcError.ENOTPRIMARY : why; // however it ended, it had said so
         closeLink(why == VxcError.ETIMEOUT);
         close();
-        router.ended(nowMs, ended, core.primaryAddress());
+        router.ended(nowMs, ended, text, core.primaryAddress());
+        core.setUnreachablePrimary(router.unreachablePrimary());
         dueMs = router.dueMs();
         core.setOthers(router.hasOthers());
         if (why == VxcError.EPROTO || why == VxcError.EUNSUPPORTED || why == VxcError.EVERSION) {

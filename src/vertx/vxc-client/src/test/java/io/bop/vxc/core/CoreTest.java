@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** Calls over one connection, another one, and at another server; no socket, and time as the test says. */
@@ -225,6 +226,45 @@ class CoreTest {
         peer.ready();
         peer.receive(Frame.encode(Frame.EVENT, 239, 0, new byte[] {1}));
         assertTrue(peer.core.isReady());
+    }
+
+    @Test
+    void onlyAnAddressIntroducedAsSuchIsFollowed() {
+        String[][] cases = {
+            {"not the primary; it is node 2 at [::1]:7400", "[::1]:7400"},
+            {"not the primary; no primary is known at present", ""},
+            {"not the primary; it is node 2", ""},
+            {"not the primary since 12:30", ""},
+            {"", ""}};
+        for (String[] pair : cases) {
+            assertEquals(pair[1], Replies.primary(new Message(Kind.ERROR_REPLY, -12L, 0L, bytes(pair[0]))), pair[0]);
+        }
+    }
+
+    @Test
+    void aLearnedAddressGetsNamespaceAndTokenOnlyAfterItsClusterIsVerified() {
+        Router router = new Router(Endpoint.parse("a:1"), false, new Random(1));
+        router.refused(peer.nowMs, "x:1");
+        peer.core.setClusterCheck(router);
+        peer.core.connected(peer.nowMs, bytes("shop.secret"));
+        peer.send();
+        Message probe = peer.asked.element().message;
+        assertEquals("", probe.text("namespace_name") + probe.text("token"));
+        peer.answerHello(true, "");
+        assertFalse(peer.core.isReady());
+        Message hello = peer.take(Kind.HELLO).message;
+        assertEquals("space shop.secret", hello.text("namespace_name") + " " + hello.text("token"));
+    }
+
+    @Test
+    void aNodeWithoutClusterIdIsGreetedAgainBeforeAWrite() {
+        peer.core.setClusterCheck(new Router(Endpoint.parse("a:1"), false, new Random(1)));
+        peer.connect();
+        peer.answerHello(false, "");
+        peer.add("c");
+        assertEquals(VxcError.ENOTPRIMARY, refused(() -> peer.tick(0)));
+        peer.send();
+        assertTrue(peer.asked.isEmpty());
     }
 
     @Test

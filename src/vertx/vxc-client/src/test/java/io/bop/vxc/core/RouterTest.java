@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.Limits;
 import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -155,5 +156,43 @@ class RouterTest {
         fixed.refused(1000, "x:1");
         assertFalse(fixed.hasOthers());
         assertEquals("a:1", fixed.place().toString());
+    }
+
+    private static byte[] cluster(int number) {
+        byte[] id = new byte[16];
+        id[15] = (byte) number;
+        return id;
+    }
+
+    @Test
+    void onlyAConfiguredEndpointChangesTheCluster() {
+        Router router = router("a:1");
+        router.verify(cluster(0));
+        router.refused(1000, "x:1");
+        assertThrows(VxcException.class, () -> router.verify(cluster(1)), "nothing to compare with");
+        router.failed(2000, false);
+        router.verify(cluster(1));
+        router.refused(4000, "x:1");
+        assertTrue(router.isLearned());
+        router.verify(cluster(1));
+        assertThrows(VxcException.class, () -> router.verify(cluster(2)));
+        assertThrows(VxcException.class, () -> router.verify(cluster(0)));
+
+        router.failed(5000, false);
+        router.verify(cluster(0));
+        assertTrue(router.hasOthers(), "a node without state says nothing about the cluster");
+        router.verify(cluster(2));
+        assertFalse(router.hasOthers(), "addresses of the previous cluster are forgotten");
+    }
+
+    @Test
+    void aPrimaryIsUnreachableOnlyWhileAFollowerNamesIt() {
+        Router router = router("a:1");
+        router.refused(1000, "x:1");
+        assertEquals("", router.unreachablePrimary());
+        router.ended(2000, VxcError.ECLOSED, "no route", "");
+        assertTrue(router.unreachablePrimary().startsWith("the primary at x:1 is unreachable (no route)"));
+        router.refused(2001, "");
+        assertEquals("", router.unreachablePrimary());
     }
 }

@@ -1,0 +1,68 @@
+package io.bop.vxc.core;
+
+import io.bop.vxc.ServerInfo;
+import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcException;
+import io.bop.vxc.wire.Frame;
+import io.bop.vxc.wire.Kind;
+import io.bop.vxc.wire.Message;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The hello exchange of a connection.
+ *
+ * <p>A hello creates its namespace and discloses the token, and a learned address may lead to a different cluster. Such
+ * an address therefore gets a probe first: a hello with neither, whose reply identifies the cluster.
+ */
+final class Handshake {
+    private static final long FEATURE_DELTA_EVENTS = 1;
+    private static final byte[] NONE = new byte[0];
+
+    private final byte[] clientName;
+    private final byte[] namespace;
+    private byte[] token = NONE;
+    private boolean probing;
+    boolean provisional; // the node had no cluster id yet, so it must be greeted again before it is used as primary
+    boolean deltaEvents;
+    ClusterCheck check; // null: any cluster is accepted
+
+    Handshake(String clientName, byte[] namespace) {
+        this.clientName = clientName.getBytes(StandardCharsets.UTF_8);
+        this.namespace = namespace;
+    }
+
+    void begin(byte[] token) {
+        this.token = token;
+        probing = check != null && check.isLearned() && (namespace.length > 0 || token.length > 0);
+    }
+
+    Message request() {
+        return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION,
+                deltaEvents ? FEATURE_DELTA_EVENTS : 0, clientName, probing ? NONE : namespace, probing ? NONE : token);
+    }
+
+    /**
+     * Returns the node that replied, or {@code null} if the reply was to the probe and another {@link #request} is due.
+     *
+     * @throws VxcException the connection must be dropped
+     */
+    ServerInfo accept(Message reply) {
+        VxcError error = Replies.error(reply);
+        if (error != null) {
+            throw VxcException.failed(error, "the server refused the hello: " + Replies.text(reply));
+        }
+        if (reply.kind != Kind.HELLO_REPLY) {
+            throw VxcException.failed(VxcError.EPROTO, "the server answered hello with " + reply.kind);
+        }
+        if (check != null) {
+            check.verify(reply.bytes("cluster_id"));
+            provisional = !reply.truth("primary") && !ClusterCheck.isIdentified(reply.bytes("cluster_id"));
+        }
+        if (probing) {
+            probing = false;
+            return null;
+        }
+        return new ServerInfo(reply.number("node_id"), reply.bytes("cluster_id"), reply.text("server_version"),
+                reply.truth("primary"), (reply.number("features") & FEATURE_DELTA_EVENTS) != 0);
+    }
+}
