@@ -28,7 +28,8 @@
  * all members are, so one endpoint is enough to begin with. A request that a node refuses because
  * it is no longer the primary is asked again at the next one, until its deadline (then
  * VXC_ENOTPRIMARY). Sessions go on there, with their locks and watches. The client leaves a silent
- * server after about 2 s, if there is another one to go to.
+ * server after about 2 s, if there is another one to go to. A learned address is used only if it
+ * leads to the same cluster as the configured endpoints.
  *
  * Driving: some thread has to read and write the socket and to look at the clock. There are three
  * ways:

@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "client/payload.h"
+#include "client/pin.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -128,7 +129,8 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
         .at_once = on_call_reply,
         .leave = vxc_driver_leave,
         .enter = vxc_driver_enter,
-        .on_members = vxc_socket_on_members};
+        .on_members = vxc_socket_on_members,
+        .router = &client->router};
     int rv;
 
     client->clock->random(client->clock->data, &core.random_seed, sizeof core.random_seed);
@@ -213,6 +215,30 @@ void vxc_client_stay(struct vxc_client *client)
     lock(client);
     client->router.fixed = true;
     unlock(client);
+}
+
+void vxc_client_cluster_id(struct vxc_client *client, struct vxc_cluster_pin *pin)
+{
+    lock(client);
+    memcpy(pin->id, client->router.cluster_id, sizeof pin->id);
+    unlock(client);
+}
+
+void vxc_client_pin(struct vxc_client *client, const struct vxc_cluster_pin *pin)
+{
+    lock(client);
+    vxc_router_pin(&client->router, pin->id);
+    unlock(client);
+}
+
+bool vxc_client_found_other_cluster(struct vxc_client *client)
+{
+    bool found;
+
+    lock(client);
+    found = client->found_other_cluster;
+    unlock(client);
+    return found;
 }
 
 void vxc_client_heed_refusals(struct vxc_client *client)
@@ -500,6 +526,9 @@ static int no_answer(struct vxc_client *client)
 {
     const char *trouble = vxc_core_trouble(client->core);
 
+    if (vxc_core_primary_is_unreachable(client->core, &client->error)) {
+        return VXC_ENOTPRIMARY;
+    }
     if (vxc_core_is_searching(client->core)) {
         return vxc_error_set(&client->error, VXC_ENOTPRIMARY,
                              "the cluster has no primary now; asked last: %s",

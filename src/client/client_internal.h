@@ -84,11 +84,12 @@ struct vxc_client {
     size_t address_at;              /* … beginning with this one */
     uint64_t looked_ms;             /* when the connection was last seen open */
     bool reached;
+    bool found_other_cluster; /* at an endpoint of a pinned client */
     /* A server takes no clear text, one side not the other's TLS, or the token cannot be sent. This
      * is told although other servers are silent or gone, until one answers. Code 0: nothing. */
     struct vxc_error refusal;
     bool heeds_refusals; /* until a server has served it: when all refuse, nobody waits on */
-    char endpoint_text[VXC_ENDPOINT_HOST_MAX + 10];
+    char endpoint_text[VXC_ENDPOINT_TEXT_SIZE];
     uint8_t *read_buffer;
 
     struct {

@@ -297,6 +297,9 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
     p->on_reply = on_reply;
     p->lent = lent;
     p->lent_at = lent_at;
+    if (may_write(core) && core->provisional && !p->any_node) {
+        vxc_core_start_leaving(core, now_ms);
+    }
     add_pending(core, p, now_ms);
     return 0;
 }
@@ -331,10 +334,24 @@ int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token)
     return vxc_buffer_append(&core->token, token.data, token.size);
 }
 
-void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
+void vxc_core_send_hello(struct vxc_core *core)
 {
     struct vxc_message hello = {.kind = VXC_KIND_HELLO};
 
+    hello.hello = (struct vxc_msg_hello){.version_min = VXC_PROTOCOL_VERSION,
+                                         .version_max = VXC_PROTOCOL_VERSION,
+                                         .client_name = vxc_buffer_slice(&core->client_name)};
+    if (!core->probing) {
+        hello.hello.namespace_name = vxc_buffer_slice(&core->namespace_name);
+        hello.hello.token = vxc_buffer_slice(&core->token);
+    }
+    core->handshake_id = vxc_core_next_id(core);
+    /* Without memory for a hello the silence ends this connection. */
+    (void)vxc_message_frame(&hello, VXC_FRAME_REQUEST, core->handshake_id, &core->out);
+}
+
+void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
+{
     vxc_check(core->state == VXC_CORE_DOWN);
     core->in.size = 0;
     vxc_core_output_clear(core);
@@ -343,14 +360,11 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
     core->sent_ms = now_ms;
     core->primary_address[0] = '\0';
     core->state = VXC_CORE_HELLO;
-    core->handshake_id = vxc_core_next_id(core);
-    hello.hello = (struct vxc_msg_hello){.version_min = VXC_PROTOCOL_VERSION,
-                                         .version_max = VXC_PROTOCOL_VERSION,
-                                         .client_name = vxc_buffer_slice(&core->client_name),
-                                         .namespace_name = vxc_buffer_slice(&core->namespace_name),
-                                         .token = vxc_buffer_slice(&core->token)};
-    /* Without memory for a hello the silence ends this connection. */
-    (void)vxc_message_frame(&hello, VXC_FRAME_REQUEST, core->handshake_id, &core->out);
+    /* A hello creates its namespace and discloses the token, and a learned address may lead to a
+     * different cluster. Such an address gets a hello with neither first. */
+    core->probing = core->options.router != NULL && vxc_router_is_learned(core->options.router) &&
+                    (core->namespace_name.size > 0 || core->token.size > 0);
+    vxc_core_send_hello(core);
 }
 
 void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
@@ -425,6 +439,29 @@ bool vxc_core_may_leave(const struct vxc_core *core)
         }
     }
     return true;
+}
+
+void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms)
+{
+    core->searching = true;
+    core->server.primary = false;
+    if (!core->leaving) {
+        core->leaving = true;
+        core->leave_ms = now_ms + VXC_CLIENT_LEAVE_MS;
+    }
+}
+
+bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_error *err)
+{
+    char text[VXC_ERROR_TEXT_MAX] = "";
+
+    if (core->options.router != NULL && core->searching) {
+        vxc_redirect_describe(&core->options.router->redirect, text, sizeof text);
+    }
+    if (text[0] != '\0') {
+        (void)vxc_error_set(err, VXC_ENOTPRIMARY, "%s", text);
+    }
+    return text[0] != '\0';
 }
 
 int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err)

@@ -35,6 +35,7 @@
 #define VXC_CLIENT_PENDING_MAX 4096u
 
 struct vxc_core;
+struct vxc_router;
 
 struct vxc_core_options {
     struct vxc_slice namespace_name; /* copied */
@@ -52,6 +53,8 @@ struct vxc_core_options {
     /* The addresses of all members, as the server knows them; asked for by each connection and then
      * now and then. Borrowed; must not call the core. NULL = not asked for. */
     void (*on_members)(void *data, const struct vxc_slice *addresses, size_t count);
+    /* Decides which cluster may be used. Borrowed; NULL = any. */
+    struct vxc_router *router;
 };
 
 enum vxc_core_state { VXC_CORE_DOWN, VXC_CORE_HELLO, VXC_CORE_SESSION, VXC_CORE_READY };
@@ -165,5 +168,7 @@ const struct vxc_server *vxc_core_server(const struct vxc_core *core);
 const char *vxc_core_primary_address(const struct vxc_core *core);
 /* Why the last connection, or attempt at one, has ended; "" while one serves, or before. */
 const char *vxc_core_trouble(const struct vxc_core *core);
+/* Sets VXC_ENOTPRIMARY and returns true if a node names a primary that cannot be reached. */
+bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_error *err);
 
 #endif

@@ -5,16 +5,24 @@
 
 #include <stdio.h>
 
-/* Whether it is an address shows when the driver reads it. */
 void vxc_core_note_primary(struct vxc_core *core, struct vxc_slice text)
 {
+    static const char lead[] = " at ";
+    const size_t lead_size = sizeof lead - 1;
+    struct vxc_endpoint endpoint;
     size_t at = text.size;
 
     while (at > 0 && text.data[at - 1] != ' ') {
         at--;
     }
     core->primary_address[0] = '\0';
-    if (text.size > at && text.size - at < sizeof core->primary_address) {
+    if (at == text.size || text.size - at >= sizeof core->primary_address) {
+        return;
+    }
+    if (at > 0 && (at < lead_size || memcmp(text.data + at - lead_size, lead, lead_size) != 0)) {
+        return;
+    }
+    if (vxc_endpoint_parse((const char *)text.data + at, text.size - at, &endpoint) == 0) {
         (void)snprintf(core->primary_address, sizeof core->primary_address, "%.*s",
                        (int)(text.size - at), (const char *)text.data + at);
     }
@@ -24,6 +32,7 @@ static int on_hello_reply(struct vxc_core *core, const struct vxc_message *m, ui
                           struct vxc_error *err)
 {
     const struct vxc_msg_hello_reply *h = &m->hello_reply;
+    struct vxc_server server = {0};
     struct vxc_reply reply;
 
     if (m->kind != VXC_KIND_HELLO_REPLY) {
@@ -33,14 +42,28 @@ static int on_hello_reply(struct vxc_core *core, const struct vxc_message *m, ui
                    : vxc_error_set(err, VXC_EPROTO,
                                    "the server answered hello with a message of kind %u", m->kind);
     }
-    core->server = (struct vxc_server){
-        .node_id = h->node_id, .connection_id = h->connection_id, .primary = h->primary};
-    (void)snprintf(core->server.version, sizeof core->server.version, "%.*s",
+    if (h->cluster_id.size == sizeof server.cluster_id) { /* a test's server has none */
+        memcpy(server.cluster_id, h->cluster_id.data, h->cluster_id.size);
+    }
+    if (core->options.router != NULL) {
+        const int rv = vxc_router_verify(core->options.router, server.cluster_id, err);
+        if (rv != 0) {
+            return rv;
+        }
+        core->provisional = !h->primary && !vxc_cluster_id_is_set(server.cluster_id);
+    }
+    if (core->probing) {
+        core->probing = false;
+        vxc_core_send_hello(core);
+        return 0;
+    }
+    server.node_id = h->node_id;
+    server.connection_id = h->connection_id;
+    server.primary = h->primary;
+    (void)snprintf(server.version, sizeof server.version, "%.*s",
                    h->server_version.size < 100 ? (int)h->server_version.size : 100,
                    h->server_version.data == NULL ? "" : (const char *)h->server_version.data);
-    if (h->cluster_id.size == sizeof core->server.cluster_id) { /* a test's server has none */
-        memcpy(core->server.cluster_id, h->cluster_id.data, h->cluster_id.size);
-    }
+    core->server = server;
     if (!h->primary) {
         vxc_core_note_primary(core, h->primary_address);
         if (vxc_core_needs_primary(core)) {
@@ -88,12 +111,7 @@ static void ask_elsewhere(struct vxc_core *core, struct pending *p, struct vxc_s
     vxc_core_move(core, p, PENDING_WAITING);
     p->retry_ms = 0;
     vxc_core_note_primary(core, named);
-    core->searching = true;
-    core->server.primary = false;
-    if (!core->leaving) {
-        core->leaving = true;
-        core->leave_ms = now_ms + VXC_CLIENT_LEAVE_MS;
-    }
+    vxc_core_start_leaving(core, now_ms);
 }
 
 static struct vxc_slice named_primary(const struct vxc_message *m)

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "client/payload.h"
+#include "client/router.h"
 #include "wire/frame.h"
 #include "wire/message.h"
 
@@ -114,6 +115,9 @@ struct vxc_core {
 
     enum vxc_core_state state;
     bool was_ready;
+    bool probing; /* the hello in flight has neither namespace nor token */
+    bool
+        provisional; /* the node had no cluster id yet: greet it again before using it as primary */
     struct core_session session;
     struct vxc_server server;
     char primary_address[ADDRESS_SIZE_MAX];
@@ -180,6 +184,9 @@ bool vxc_core_needs_primary(const struct vxc_core *core);
 /* May a server that is not the primary be left now? False: it still owes answers. */
 bool vxc_core_may_leave(const struct vxc_core *core);
 int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err);
+void vxc_core_send_hello(struct vxc_core *core);
+/* Sends nothing more to this server, and drops the connection once it owes no answer. */
+void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms);
 /* Notes that a request is due at this time. */
 void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms);
 void vxc_core_tell(struct vxc_core *core, const struct vxc_notice *notice);
@@ -232,7 +239,7 @@ void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct v
 void vxc_core_forget_locks(struct vxc_core *core);
 
 /* core_input.c */
-/* Notes the primary's address, which is the last word of a server's text. */
+/* Notes the primary's address if the server's text is one, or ends in "at HOST:PORT". */
 void vxc_core_note_primary(struct vxc_core *core, struct vxc_slice text);
 int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, uint64_t now_ms,
                         struct vxc_error *err);

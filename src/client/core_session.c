@@ -47,7 +47,9 @@ int vxc_core_want_session(struct vxc_core *core, uint64_t session, struct vxc_sl
     if (secret.size > 0) {
         memcpy(s->secret, secret.data, secret.size);
     }
-    if (core->state == VXC_CORE_READY) {
+    if (core->state == VXC_CORE_READY && core->provisional) {
+        vxc_core_start_leaving(core, core->sent_ms);
+    } else if (core->state == VXC_CORE_READY) {
         return vxc_core_begin_session(core, core->sent_ms);
     }
     return 0;

@@ -113,10 +113,14 @@ static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err
 static void fail_overdue(struct vxc_core *core, struct pending *p, uint64_t now_ms)
 {
     const bool unasked = p->state == PENDING_WAITING && (p->read || !p->ever_sent);
+    struct vxc_error redirect = {0};
+    const bool is_unreachable = vxc_core_primary_is_unreachable(core, &redirect);
+    const char *cause = is_unreachable ? redirect.text : core->trouble;
 
     vxc_core_give_up_acquire(core, p, now_ms);
     if (unasked && core->searching) {
-        vxc_core_fail(core, p, VXC_ENOTPRIMARY, "the cluster has no primary now");
+        vxc_core_fail(core, p, VXC_ENOTPRIMARY,
+                      is_unreachable ? cause : "the cluster has no primary now");
     } else if (p->state == PENDING_WAITING && p->busy_count > 0 && !p->ever_sent) {
         vxc_core_fail(core, p, VXC_EBUSY, "the server is busy: try again later");
     } else {
@@ -124,7 +128,7 @@ static void fail_overdue(struct vxc_core *core, struct pending *p, uint64_t now_
 
         (void)vxc_error_set(&late, VXC_ETIMEOUT, "no answer in time%s%s%s",
                             unasked || p->read ? "" : "; it may still take effect",
-                            core->trouble[0] == '\0' ? "" : ": ", core->trouble);
+                            cause[0] == '\0' ? "" : ": ", cause);
         vxc_core_fail(core, p, late.code, late.text);
     }
 }

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -27,6 +28,18 @@ int vxc_endpoints_parse(const char *text, struct vxc_endpoint *endpoints, size_t
         }
     }
     return 0;
+}
+
+void vxc_endpoint_format(const struct vxc_endpoint *endpoint, char text[VXC_ENDPOINT_TEXT_SIZE])
+{
+    (void)snprintf(text, VXC_ENDPOINT_TEXT_SIZE,
+                   strchr(endpoint->host, ':') != NULL ? "[%s]:%s" : "%s:%s", endpoint->host,
+                   endpoint->port);
+}
+
+bool vxc_endpoints_equal(const struct vxc_endpoint *a, const struct vxc_endpoint *b)
+{
+    return strcmp(a->host, b->host) == 0 && strcmp(a->port, b->port) == 0;
 }
 
 int vxc_address_connect(const union vxc_address *address, const char *port)

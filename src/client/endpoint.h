@@ -26,4 +26,10 @@ int vxc_connect_result(int fd, int timeout_ms);
  * other. Gives a non-blocking connection; poll it for POLLOUT. VXC_EADDRESS, VXC_ECLOSED. */
 int vxc_endpoint_connect(const struct vxc_endpoint *endpoint, int *fd, struct vxc_error *err);
 
+#define VXC_ENDPOINT_TEXT_SIZE (VXC_ENDPOINT_HOST_MAX + 10) /* brackets, colon, port and NUL */
+
+/* Writes "host:port", with an IPv6 address in brackets. */
+void vxc_endpoint_format(const struct vxc_endpoint *endpoint, char text[VXC_ENDPOINT_TEXT_SIZE]);
+bool vxc_endpoints_equal(const struct vxc_endpoint *a, const struct vxc_endpoint *b);
+
 #endif

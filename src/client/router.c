@@ -22,17 +22,12 @@ int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed
 
 /* ---- the list ---- */
 
-static bool is_same(const struct vxc_endpoint *a, const struct vxc_endpoint *b)
-{
-    return strcmp(a->host, b->host) == 0 && strcmp(a->port, b->port) == 0;
-}
-
 /* Its index, or `count`. */
 static size_t find(const struct vxc_router *router, const struct vxc_endpoint *endpoint)
 {
     size_t i = 0;
 
-    while (i < router->count && !is_same(&router->places[i].endpoint, endpoint)) {
+    while (i < router->count && !vxc_endpoints_equal(&router->places[i].endpoint, endpoint)) {
         i++;
     }
     return i;
@@ -78,7 +73,7 @@ static bool is_among(const struct vxc_endpoint *endpoint, const struct vxc_slice
     struct vxc_endpoint other;
 
     for (size_t i = 0; i < count; i++) {
-        if (read_address(addresses[i], &other) && is_same(endpoint, &other)) {
+        if (read_address(addresses[i], &other) && vxc_endpoints_equal(endpoint, &other)) {
             return true;
         }
     }
@@ -185,6 +180,50 @@ static void choose(struct vxc_router *router, uint64_t now_ms)
     router->at = best;
 }
 
+/* ---- cluster identity ---- */
+
+bool vxc_cluster_id_is_set(const uint8_t *cluster_id)
+{
+    static const uint8_t none[VXC_ROUTER_CLUSTER_ID_SIZE];
+
+    return memcmp(cluster_id, none, sizeof none) != 0;
+}
+
+bool vxc_router_is_learned(const struct vxc_router *router)
+{
+    return router->pinned || router->at >= router->given_count;
+}
+
+int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, struct vxc_error *err)
+{
+    const bool is_set = vxc_cluster_id_is_set(cluster_id);
+
+    if (memcmp(cluster_id, router->cluster_id, sizeof router->cluster_id) == 0) {
+        return 0;
+    }
+    if (!is_set && router->at < router->given_count) {
+        return 0; /* it says nothing about the cluster */
+    }
+    if (vxc_router_is_learned(router)) {
+        return vxc_error_set(err, VXC_EFOREIGN, "this address was learned from the cluster, but %s",
+                             is_set && vxc_cluster_id_is_set(router->cluster_id)
+                                 ? "leads to a different cluster"
+                                 : "its cluster id cannot be verified yet");
+    }
+    memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
+    router->count = router->given_count;
+    vxc_redirect_clear(&router->redirect);
+    return 0;
+}
+
+void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id)
+{
+    if (vxc_cluster_id_is_set(cluster_id)) {
+        memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
+        router->pinned = true;
+    }
+}
+
 /* ---- what became of it ---- */
 
 void vxc_router_begin(struct vxc_router *router)
@@ -208,6 +247,7 @@ void vxc_router_found(struct vxc_router *router)
     router->places[router->at].failures = 0;
     router->places[router->at].due_ms = 0;
     router->search_began_ms = 0;
+    vxc_redirect_clear(&router->redirect);
 }
 
 void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool silent)
@@ -247,33 +287,45 @@ void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms)
     place->due_ms = now_ms + search_delay_ms(router, now_ms);
 }
 
+/* The primary answered, but cannot serve yet. */
+static bool is_temporary(int why)
+{
+    return why == VXC_EBUSY || why == VXC_ENOQUORUM || why == VXC_EUNKNOWN || why == VXC_ENOSPC ||
+           why == VXC_ENOMEM;
+}
+
+void vxc_router_note_failure(struct vxc_router *router, int why, const char *reason)
+{
+    if (is_temporary(why)) {
+        vxc_redirect_clear(&router->redirect);
+    } else if (why != VXC_ENOTPRIMARY) {
+        vxc_redirect_failed(&router->redirect, vxc_router_place(router), reason);
+    }
+}
+
 void vxc_router_ended(struct vxc_router *router, uint64_t now_ms, int why, const char *primary)
 {
-    switch (why) {
-    case VXC_ENOTPRIMARY:
+    if (why == VXC_ENOTPRIMARY) {
         vxc_router_refused(router, now_ms, primary);
-        break;
-    case VXC_EBUSY:
-    case VXC_ENOQUORUM:
-    case VXC_EUNKNOWN:
-    case VXC_ENOSPC:
-    case VXC_ENOMEM:
+    } else if (is_temporary(why)) {
         vxc_router_postponed(router, now_ms);
-        break;
-    default:
+    } else {
         vxc_router_failed(router, now_ms, why == VXC_ETIMEOUT);
-        break;
     }
 }
 
 void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *primary)
 {
     struct vxc_endpoint named;
+    const bool is_named = read_address(vxc_slice_of_string(primary), &named);
 
     vxc_router_postponed(router, now_ms);
-    if (read_address(vxc_slice_of_string(primary), &named)) {
+    vxc_redirect_refused(&router->redirect, vxc_router_place(router), is_named ? &named : NULL);
+    if (is_named) {
         const size_t at = find_or_add(router, &named);
-        if (at < router->count && at != router->at && router->places[at].due_ms <= now_ms) {
+        if (at == router->count) {
+            vxc_redirect_failed(&router->redirect, &named, "it is not a configured endpoint");
+        } else if (at != router->at && router->places[at].due_ms <= now_ms) {
             router->at = at;
             return;
         }

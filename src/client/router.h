@@ -11,6 +11,10 @@
  * first; of equal ones, the one that follows in the list. So everything that can be tried now is
  * tried now, and nothing is tried without a pause. Two nodes that name each other lead nobody in a
  * circle, because a node that has just refused is not believed to be the primary.
+ *
+ * The given endpoints define which cluster the client belongs to. A learned address is used only if
+ * the node there has the cluster id that a given endpoint reported last. When that id changes, all
+ * learned addresses are forgotten.
  */
 #ifndef VXC_CLIENT_ROUTER_H
 #define VXC_CLIENT_ROUTER_H
@@ -19,11 +23,13 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "client/endpoint.h"
+#include "client/redirect.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define VXC_ROUTER_PLACES_MAX (VXC_ENDPOINTS_MAX + VXC_CLIENT_LEARNED_MAX)
+#define VXC_ROUTER_PLACES_MAX      (VXC_ENDPOINTS_MAX + VXC_CLIENT_LEARNED_MAX)
+#define VXC_ROUTER_CLUSTER_ID_SIZE 16u
 
 struct vxc_router_place {
     struct vxc_endpoint endpoint;
@@ -41,6 +47,9 @@ struct vxc_router {
     bool fixed;               /* only those that were given; may be set at any time */
     uint64_t search_began_ms; /* 0: a primary was found last */
     uint32_t random;
+    uint8_t cluster_id[VXC_ROUTER_CLUSTER_ID_SIZE]; /* zeros: not known yet */
+    bool pinned; /* the given endpoints were learned by another client, and cannot change the id */
+    struct vxc_redirect redirect;
 };
 
 /* Reads the endpoints. fixed: nothing is learned, and a named place is followed only if it was
@@ -63,6 +72,18 @@ size_t vxc_router_turn(const struct vxc_router *router, size_t addresses);
 /* Is there another place to go to? */
 bool vxc_router_has_others(const struct vxc_router *router);
 
+/* ---- cluster identity ---- */
+
+/* Whether the address of the current place came from a server rather than from the user. */
+bool vxc_router_is_learned(const struct vxc_router *router);
+/* Checks the cluster id in a hello reply from the current place. VXC_EFOREIGN: the node must not be
+ * used. */
+int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, struct vxc_error *err);
+/* Treats the given endpoints as learned from this cluster. An id of zeros changes nothing. */
+void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id);
+/* A node that has no state yet reports an id of zeros. */
+bool vxc_cluster_id_is_set(const uint8_t *cluster_id);
+
 /* ---- what became of it ---- */
 
 /* An attempt to connect to the place begins. */
@@ -81,6 +102,8 @@ void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms);
 /* Calls one of the three above, by the code with which the connection ended; `primary` as for
  * refused. */
 void vxc_router_ended(struct vxc_router *router, uint64_t now_ms, int why, const char *primary);
+/* Records why the connection ended, for router->redirect. Call it before vxc_router_ended(). */
+void vxc_router_note_failure(struct vxc_router *router, int why, const char *reason);
 /* Replaces the learned places by these members. Addresses that cannot be read, and those for which
  * there is no room, are left out. */
 void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *addresses, size_t count);

@@ -17,11 +17,7 @@
 
 static void go_on(struct vxc_client *client)
 {
-    const struct vxc_endpoint *place = vxc_router_place(&client->router);
-
-    (void)snprintf(client->endpoint_text, sizeof client->endpoint_text,
-                   strchr(place->host, ':') != NULL ? "[%s]:%s" : "%s:%s", place->host,
-                   place->port);
+    vxc_endpoint_format(vxc_router_place(&client->router), client->endpoint_text);
     client->connect_due_ms = vxc_router_due_ms(&client->router);
     vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
 }
@@ -74,6 +70,15 @@ static uint64_t closed_since_ms(const struct vxc_client *client, int why)
     return last_ms;
 }
 
+static const char *without_endpoint(const struct vxc_client *client, const char *reason)
+{
+    const size_t size = strlen(client->endpoint_text);
+
+    return strncmp(reason, client->endpoint_text, size) == 0 && strncmp(reason + size, ": ", 2) == 0
+               ? reason + size + 2
+               : reason;
+}
+
 /* Drops the connection, or what was to become one; where the next one goes follows from why. The
  * reason stays in client->error. */
 static void disconnect(struct vxc_client *client, int why)
@@ -90,9 +95,9 @@ static void disconnect(struct vxc_client *client, int why)
     vxc_socket_close(client);
     client->addresses_left = 0;
     /* However it ended: it had said that it is not the primary. */
-    vxc_router_ended(&client->router, now_ms,
-                     vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : why,
-                     vxc_core_primary_address(client->core));
+    why = vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : why;
+    vxc_router_note_failure(&client->router, why, without_endpoint(client, reason.text));
+    vxc_router_ended(&client->router, now_ms, why, vxc_core_primary_address(client->core));
     go_on(client);
     vxc_core_on_disconnected(client->core, reason.text);
 }
@@ -135,7 +140,8 @@ static bool take(struct vxc_client *client, struct vxc_slice bytes)
     if (rv != 0) {
         (void)vxc_error_prefix(&err, "%s", client->endpoint_text);
         client->error = err;
-        if (rv == VXC_EUNSUPPORTED || rv == VXC_EVERSION) {
+        client->found_other_cluster = rv == VXC_EFOREIGN && client->router.pinned;
+        if (rv == VXC_EUNSUPPORTED || rv == VXC_EVERSION || client->found_other_cluster) {
             disconnect_refused(client, rv);
         } else {
             disconnect(client, rv);

@@ -97,7 +97,8 @@ static const char *advice(const struct vxc_cli *cli, int status, const char *tex
         if (strstr(text, "the certificate ") != NULL) {
             return "whose certificate is whose: vxc cert show DIR, here and for the node's --tls";
         }
-        if (strstr(text, " TLS") != NULL || strstr(text, "refused the hello") != NULL) {
+        if (strstr(text, " TLS") != NULL || strstr(text, "refused the hello") != NULL ||
+            strstr(text, " redirects to it") != NULL) {
             return NULL;
         }
         if (vxc_installed_is_asked()) {

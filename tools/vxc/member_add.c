@@ -89,10 +89,10 @@ struct habits {
     bool tls;
 };
 
-static struct habits habits_of(struct vxc_cli *cli, const struct vxc_members *members)
+static struct habits habits_of(struct vxc_cli *cli)
 {
-    const struct vxc_member *primary = vxc_members_primary(members);
-    json_t *status = primary == NULL ? NULL : vxc_census_ask(cli, primary->address, ANSWER_MS);
+    /* Not the primary's advertised address, which may lead elsewhere from here. */
+    json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS);
     const struct habits habits = {.secret = json_is_true(json_object_get(status, "secret")),
                                   .tls = json_is_true(json_object_get(status, "tls"))};
 
@@ -123,7 +123,7 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
 {
     const char *secret = getenv("VERTX_CLUSTER_SECRET_FILE");
     const bool off_loopback = !vxc_host_is_loopback(node->endpoint.host);
-    const struct habits habits = habits_of(cli, members);
+    const struct habits habits = habits_of(cli);
     struct vxc_buffer places = {0};
     bool exposed = false; /* the others are reached from other machines */
     char text[96];

@@ -622,12 +622,56 @@ static void every_write_of_a_session_takes_effect_once_whoever_is_primary(void *
     }
 }
 
+static void the_last_word_of_a_sentence_is_not_an_address(void **state)
+{
+    static const char *const texts[] = {"not the primary; no primary is known at present",
+                                        "not the primary; it is node 2",
+                                        "not the primary since 12:30"};
+    struct outcome get;
+    struct vxc_frame frame;
+    struct vxc_message m;
+    struct peer p;
+
+    (void)state;
+    peer_init(&p);
+    assert_int_equal(peer_submit(&p, VXC_CALL_MAP_GET, UINT64_MAX, &get), 0);
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        peer_hello(&p);
+        assert_true(peer_next(&p, &frame, &m));
+        assert_int_equal(peer_fail_with(&p, frame.request_id, VXC_ENOTPRIMARY, texts[i]),
+                         VXC_ENOTPRIMARY);
+        assert_string_equal(vxc_core_primary_address(p.core), "");
+        vxc_core_on_disconnected(p.core, "not the primary");
+    }
+    peer_deinit(&p);
+}
+
+static void a_node_without_cluster_id_is_greeted_again_before_a_write(void **state)
+{
+    struct vxc_router router;
+    const struct vxc_core_options options = {
+        .client_name = "test", .ping_interval_ms = 20000, .router = &router};
+    struct peer p = {.now_ms = 1000};
+    struct outcome put;
+
+    (void)state;
+    assert_int_equal(vxc_router_init(&router, "h:1", false, 7, NULL), 0);
+    assert_int_equal(vxc_core_create(&options, &p.core), 0);
+    assert_int_equal(peer_hello_of(&p, 2, false, ""), 0);
+    assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &put), 0);
+    assert_int_equal(peer_waiting(&p), 0);
+    assert_int_equal(vxc_core_tick(p.core, p.now_ms, NULL), VXC_ENOTPRIMARY);
+    peer_deinit(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_backup_is_left_at_its_hello_when_there_is_work_for_the_primary),
         cmocka_unit_test(a_backup_will_do_for_reads_that_may_be_stale_and_for_the_status),
         cmocka_unit_test(a_refusal_names_the_primary_as_its_last_word),
+        cmocka_unit_test(the_last_word_of_a_sentence_is_not_an_address),
+        cmocka_unit_test(a_node_without_cluster_id_is_greeted_again_before_a_write),
         cmocka_unit_test(refused_writes_without_a_session_are_all_asked_elsewhere),
         cmocka_unit_test(a_node_that_does_not_tell_the_fate_of_a_write_is_left_after_a_while),
         cmocka_unit_test(without_a_primary_a_request_ends_at_its_deadline_and_says_so),

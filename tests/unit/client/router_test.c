@@ -275,6 +275,51 @@ static void a_fixed_one_goes_only_where_it_was_told(void **state)
     assert_int_equal(vxc_router_init(&r, "h", true, 7, NULL), VXC_EADDRESS);
 }
 
+static void only_a_given_endpoint_changes_the_cluster(void **state)
+{
+    static const uint8_t none[16], first[16] = {1}, second[16] = {2};
+    struct vxc_router r = make("h:1");
+
+    (void)state;
+    assert_int_equal(vxc_router_verify(&r, none, NULL), 0);
+    vxc_router_refused(&r, 1000, "h:2");
+    assert_int_equal(vxc_router_verify(&r, first, NULL), VXC_EFOREIGN); /* nothing to compare */
+    vxc_router_failed(&r, 2000, false);
+    assert_int_equal(vxc_router_verify(&r, first, NULL), 0);
+    vxc_router_refused(&r, 4000, "h:2");
+    assert_string_equal(port(&r), "2");
+    assert_int_equal(vxc_router_verify(&r, first, NULL), 0);
+    assert_int_equal(vxc_router_verify(&r, second, NULL), VXC_EFOREIGN);
+    assert_int_equal(vxc_router_verify(&r, none, NULL), VXC_EFOREIGN);
+
+    vxc_router_failed(&r, 5000, false);
+    assert_int_equal(vxc_router_verify(&r, none, NULL), 0);
+    assert_true(vxc_router_has_others(&r));
+    assert_int_equal(vxc_router_verify(&r, second, NULL), 0);
+    assert_false(vxc_router_has_others(&r));
+    vxc_router_refused(&r, 6000, "h:3"); /* a follower of the new cluster */
+    assert_int_equal(vxc_router_verify(&r, first, NULL), VXC_EFOREIGN);
+    assert_int_equal(vxc_router_verify(&r, second, NULL), 0);
+}
+
+static void a_primary_is_unreachable_only_while_a_follower_names_it(void **state)
+{
+    struct vxc_router r = make("h:1");
+    char text[VXC_ERROR_TEXT_MAX];
+
+    (void)state;
+    vxc_router_refused(&r, 1000, "h:2");
+    vxc_redirect_describe(&r.redirect, text, sizeof text);
+    assert_string_equal(text, "");
+    vxc_router_note_failure(&r, VXC_ECLOSED, "no route");
+    vxc_router_ended(&r, 2000, VXC_ECLOSED, "");
+    vxc_redirect_describe(&r.redirect, text, sizeof text);
+    assert_non_null(strstr(text, "the primary at h:2 is unreachable (no route), but h:1"));
+    vxc_router_refused(&r, 2001, "");
+    vxc_redirect_describe(&r.redirect, text, sizeof text);
+    assert_string_equal(text, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -292,6 +337,8 @@ int main(void)
         cmocka_unit_test(members_are_learned_and_forgotten_and_the_present_place_kept),
         cmocka_unit_test(no_more_members_are_learned_than_there_is_room_for),
         cmocka_unit_test(a_fixed_one_goes_only_where_it_was_told),
+        cmocka_unit_test(only_a_given_endpoint_changes_the_cluster),
+        cmocka_unit_test(a_primary_is_unreachable_only_while_a_follower_names_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

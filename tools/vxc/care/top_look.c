@@ -70,7 +70,7 @@ void vxc_top_look_begin(struct vxc_top_look *look, const char *endpoints)
     const char *word;
     size_t size;
 
-    *look = (struct vxc_top_look){.count = 0};
+    *look = (struct vxc_top_look){.endpoints = endpoints};
     while (vxc_text_list_next(&endpoints, &word, &size)) {
         char address[VXC_MEMBER_ADDRESS_SIZE];
         if (size > 0 && size < sizeof address) {
@@ -185,6 +185,9 @@ static int dial(struct vxc_top_member *m)
     rv = vxc_client_create(&options, &m->client);
     if (rv == VXC_OK) {
         vxc_client_stay(m->client);
+        if (!vxc_census_is_endpoint(m->look->endpoints, m->address)) {
+            vxc_client_pin(m->client, &m->look->cluster);
+        }
     }
     return rv;
 }
@@ -315,6 +318,21 @@ static int by_id(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+static void note_cluster(struct vxc_top_look *look, struct vxc_top_member *m)
+{
+    struct vxc_cluster_pin cluster;
+
+    if (m->client == NULL || !vxc_census_is_endpoint(look->endpoints, m->address)) {
+        return;
+    }
+    vxc_client_cluster_id(m->client, &cluster);
+    if (vxc_cluster_id_is_set(cluster.id)) {
+        look->cluster = cluster;
+    } else {
+        m->broken = true; /* it had no cluster id yet: the next connection asks again */
+    }
+}
+
 /* After answers have come: who they are, and who else is a member now. */
 static void settle(struct vxc_top_look *look)
 {
@@ -323,8 +341,10 @@ static void settle(struct vxc_top_look *look)
     size_t at;
 
     for (size_t i = 0; i < look->count; i++) {
-        if (look->members[i]->answers) {
-            look->members[i]->id = vxc_census_number(look->members[i]->now, "node_id");
+        struct vxc_top_member *m = look->members[i];
+        if (m->answers) {
+            m->id = vxc_census_number(m->now, "node_id");
+            note_cluster(look, m);
         }
     }
     for (size_t i = look->count; i > 0; i--) {

@@ -36,7 +36,9 @@ struct vxc_top_member {
 };
 
 struct vxc_top_look {
-    uint64_t others; /* answers that the primary gave to other questions of ours */
+    const char *endpoints;          /* borrowed */
+    struct vxc_cluster_pin cluster; /* the one that they led to last */
+    uint64_t others;                /* answers that the primary gave to other questions of ours */
     /* by id, those without one last; each stays where it is, for its client calls back there */
     struct vxc_top_member *members[VXC_CENSUS_MAX];
     size_t count;

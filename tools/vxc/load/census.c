@@ -52,6 +52,19 @@ static void add_endpoints(struct vxc_census *census, const char *list)
     }
 }
 
+bool vxc_census_is_endpoint(const char *endpoints, const char *address)
+{
+    const char *word;
+    size_t size;
+
+    while (vxc_text_list_next(&endpoints, &word, &size)) {
+        if (size == strlen(address) && memcmp(word, address, size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- asking ---- */
 
 /* One node that is being asked. */
@@ -71,7 +84,9 @@ static void on_status(void *data, const struct vxc_reply *reply)
     }
 }
 
-static int ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms, struct question *q)
+/* pin: the cluster that the node must belong to; NULL = any. */
+static int ask(struct vxc_cli *cli, const char *address, const struct vxc_cluster_pin *pin,
+               uint64_t timeout_ms, struct question *q)
 {
     struct vxc_client_options options = vxc_client_options();
     struct vxc_request request = vxc_request(VXC_CALL_STATUS);
@@ -86,6 +101,9 @@ static int ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms, st
         return 0; /* a member whose address is not known */
     }
     if (rv == VXC_OK) {
+        if (pin != NULL) {
+            vxc_client_pin(q->client, pin);
+        }
         vxc_client_stay(q->client);
         vxc_client_heed_refusals(q->client);
         q->done = false;
@@ -172,20 +190,30 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
 {
     const uint64_t timeout_ms = cli->timeout_ms < VXC_CENSUS_MS ? cli->timeout_ms : VXC_CENSUS_MS;
     struct question questions[VXC_CENSUS_MAX];
+    struct vxc_cluster_pin pin = {0};
     size_t asked = 0;
     int rv = 0;
 
+    if (cli->client != NULL) {
+        vxc_client_cluster_id(cli->client, &pin);
+    }
     census->count = 0;
     for (size_t i = 0; i < members->count; i++) {
         add_row(census, members->list[i].id, members->list[i].address);
     }
     add_endpoints(census, cli->endpoints);
     for (; rv == 0 && asked < census->count; asked++) {
-        rv = ask(cli, census->rows[asked].address, timeout_ms, &questions[asked]);
+        const char *address = census->rows[asked].address;
+        rv = ask(cli, address, vxc_census_is_endpoint(cli->endpoints, address) ? NULL : &pin,
+                 timeout_ms, &questions[asked]);
     }
     while (rv == 0 && wait_for_answers(questions, asked)) {
     }
     for (size_t i = 0; i < asked; i++) {
+        if (questions[i].client != NULL && vxc_client_found_other_cluster(questions[i].client)) {
+            vxc_cli_say(cli, "%s, the address of member %llu, leads to a different cluster",
+                        census->rows[i].address, (unsigned long long)census->rows[i].id);
+        }
         vxc_client_free(questions[i].client); /* ends what is under way: on_status once more */
         census->rows[i].status = questions[i].status;
     }
@@ -198,7 +226,7 @@ json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeou
 {
     struct question q;
 
-    if (ask(cli, address, timeout_ms, &q) == 0) {
+    if (ask(cli, address, NULL, timeout_ms, &q) == 0) {
         while (wait_for_answers(&q, 1)) {
         }
     }

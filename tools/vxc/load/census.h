@@ -3,6 +3,7 @@
 #define VXC_TOOLS_LOAD_CENSUS_H
 
 #include "client/endpoint.h"
+#include "client/pin.h"
 #include "tools/vxc/members.h"
 
 #include <jansson.h>
@@ -27,6 +28,9 @@ struct vxc_census {
 int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
                     struct vxc_census *census);
 void vxc_census_free(struct vxc_census *census);
+
+/* Whether the user named this address. Any other must lead to the cluster it was learned from. */
+bool vxc_census_is_endpoint(const char *endpoints, const char *address);
 
 /* The status of the node at this address, to be freed by json_decref(); NULL without an answer. */
 json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms);
