@@ -38,8 +38,8 @@ class ClientCall<T> extends Call {
         T result;
         try {
             result = decode.apply(reply);
-        } catch (VxcException malformed) { // a record within it
-            future.completeExceptionally(malformed);
+        } catch (RuntimeException | Error e) { // a malformed record, or no memory for the result
+            future.completeExceptionally(e);
             return;
         }
         if (!future.complete(result)) {

@@ -38,4 +38,11 @@ public interface ClientListener {
     /** Events were missed: what is watched is to be read again. Each watch is told too. */
     default void resync(long index) {
     }
+
+    /**
+     * The client's I/O thread hit an error from which it cannot recover. The client is closed and all calls fail with
+     * EIO; create a new one. If a session was open or being opened, {@link #sessionLost} follows.
+     */
+    default void failed(Throwable cause) {
+    }
 }

@@ -35,7 +35,8 @@ final class Dispatcher {
         Runnable guarded = () -> run(task);
         try {
             executor.execute(guarded);
-        } catch (RejectedExecutionException e) { // the caller's executor has ended: a stage completes all the same
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
+            // The executor has ended, or cannot start a thread: a stage completes all the same.
             guarded.run();
         }
     }

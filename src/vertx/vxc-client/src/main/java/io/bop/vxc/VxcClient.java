@@ -320,10 +320,17 @@ public final class VxcClient implements AutoCloseable {
     }
 
     private void loopEnded() {
-        dispatch(() -> {
-            sessionEnded("the client was closed");
-            ended.complete(null);
-        });
+        Throwable failure = loop.failure();
+        String reason = failure == null ? "the client was closed" : closed().text();
+        if (failure != null) {
+            tell(listener -> listener.failed(failure));
+        }
+        dispatch(() -> sessionEnded(reason));
+        if (failure != null && core.hasSession()) {
+            long session = core.sessionId();
+            tell(listener -> listener.sessionLost(session, reason));
+        }
+        dispatch(() -> ended.complete(null));
     }
 
     // ---- calls ----
@@ -363,8 +370,10 @@ public final class VxcClient implements AutoCloseable {
         dispatcher.execute(task);
     }
 
-    private static VxcException closed() {
-        return VxcException.failed(VxcError.ECANCELED, "the client is closed");
+    private VxcException closed() {
+        Throwable failure = loop.failure();
+        return failure == null ? VxcException.failed(VxcError.ECANCELED, "the client is closed")
+                : VxcException.failed(VxcError.EIO, "the client has failed: " + failure);
     }
 
     private void execute(LongConsumer work, Runnable otherwise) {

@@ -179,9 +179,26 @@ public final class Core {
         patience.setHelloMs(ms);
     }
 
-    /** Room for bytes that arrive; say {@link #received} behind it. */
+    /**
+     * Room for bytes that arrive; say {@link #received} behind it.
+     *
+     * @throws VxcException ENOMEM: drop the connection
+     */
     public ByteBuffer space() {
-        return in.space();
+        try {
+            return in.space();
+        } catch (OutOfMemoryError e) {
+            throw outOfMemory(in.firstRequestId(), in.capacity(), e);
+        }
+    }
+
+    /** A call whose reply is large fails, because a retry would exhaust memory again. Others are retried as usual. */
+    private VxcException outOfMemory(int requestId, int frameSize, OutOfMemoryError cause) {
+        Pending p = pending.ofRequest(requestId);
+        if (p != null && frameSize >= Limits.READ_SIZE) {
+            fail(p, p.outOfMemory("receive the reply", true, cause));
+        }
+        return VxcException.failed(VxcError.ENOMEM, "this JVM cannot receive a message: " + cause);
     }
 
     /**
@@ -314,6 +331,7 @@ public final class Core {
 
     /** Ends everything: calls, and a session that is being opened. */
     public void failAll(VxcError error, String text) {
+        out.clear(); // the client may be ending for lack of memory
         for (Pending p = pending.first(), next; p != null; p = next) {
             next = p.next;
             boolean unknown = !p.read && (p.everSent || p.state != State.WAITING);
@@ -506,6 +524,9 @@ public final class Core {
         } catch (VxcException tooBig) {
             fail(p, tooBig);
             return;
+        } catch (OutOfMemoryError e) {
+            fail(p, p.outOfMemory("send the request", p.everSent, e));
+            return;
         }
         if (!pending.hasSent()) {
             patience.asked(nowMs);
@@ -588,7 +609,12 @@ public final class Core {
         if (event && Kind.of(frame.kind) == null) {
             return; // of a later version
         }
-        Message m = frame.message();
+        Message m;
+        try {
+            m = frame.message();
+        } catch (OutOfMemoryError e) {
+            throw outOfMemory(frame.requestId, frame.size, e);
+        }
         if (event) {
             takeEvent(m);
         } else if (frame.requestId == handshakeId && phase == Phase.HELLO) {
@@ -939,6 +965,11 @@ public final class Core {
     /** Of the open session; 0 when there is none. */
     public long sessionId() {
         return session.id;
+    }
+
+    /** Whether a session is open or being opened. */
+    public boolean hasSession() {
+        return session.wanted;
     }
 
     public byte[] sessionSecret() {

@@ -20,6 +20,15 @@ final class Input {
         return in;
     }
 
+    int capacity() {
+        return in.capacity();
+    }
+
+    /** The request id of the incomplete frame that has filled the buffer. */
+    int firstRequestId() {
+        return Frame.requestId(in, 0);
+    }
+
     /** What arrived can be read now, by {@link Frame#decode}; {@link #endReading} must follow. */
     ByteBuffer beginReading() {
         in.flip();

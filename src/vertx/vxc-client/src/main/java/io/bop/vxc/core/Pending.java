@@ -1,5 +1,7 @@
 package io.bop.vxc.core;
 
+import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 
@@ -41,6 +43,11 @@ final class Pending {
         this.anyNode = read && (call.stale || kind == Kind.STATUS);
         // Closing a session twice closes it once.
         this.repeatable = read || sequence != 0 || kind == Kind.SESSION_CLOSE;
+    }
+
+    VxcException outOfMemory(String step, boolean sent, OutOfMemoryError cause) {
+        String text = "this JVM cannot " + step + " (" + cause + "); request less at a time, or raise -Xmx";
+        return sent && !read ? VxcException.unknown(VxcError.ENOMEM, text) : VxcException.failed(VxcError.ENOMEM, text);
     }
 
     int flags() {

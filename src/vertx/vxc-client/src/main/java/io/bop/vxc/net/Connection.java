@@ -160,7 +160,7 @@ public final class Connection {
             link = transport.open(new InetSocketAddress(address, place.port), place.host);
             connecting = true;
             greeting = false;
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             leaveAddress(VxcError.ECLOSED, reason(e), nowMs);
         }
     }
@@ -182,7 +182,7 @@ public final class Connection {
                 leaveAddress(VxcError.ETIMEOUT, greeting ? "no end of the TLS handshake in time"
                         : "no answer to the connection attempt", nowMs);
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             leaveAddress(e instanceof ProtocolException ? VxcError.EPROTO : VxcError.ECLOSED, reason(e), nowMs);
         }
     }
@@ -211,12 +211,18 @@ public final class Connection {
 
     private void read(long nowMs) {
         for (int i = 0; i < Limits.READS_PER_TURN; i++) {
-            ByteBuffer space = core.space();
+            ByteBuffer space;
+            try {
+                space = core.space();
+            } catch (VxcException e) {
+                drop(e, nowMs);
+                return;
+            }
             int room = space.remaining();
             int got;
             try {
                 got = link.read(space);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 drop(VxcError.ECLOSED, reason(e), nowMs);
                 return;
             }
@@ -252,7 +258,7 @@ public final class Connection {
                 core.sent(sent, nowMs);
             }
             link.flush();
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             drop(VxcError.ECLOSED, reason(e), nowMs);
         }
     }

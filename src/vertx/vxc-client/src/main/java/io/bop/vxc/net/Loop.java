@@ -34,12 +34,14 @@ public final class Loop {
     /** Between waking the selector and closing it; the selector holds its own lock while it sleeps. */
     private final Object gate = new Object();
     private final Thread thread;
+    private Task current; // taken from the queue, and not finished
     private Link registered;
     private SelectionKey key;
     private boolean readable; // something has arrived
     private volatile boolean asleep;
     private volatile boolean stopped;
     private volatile boolean ended;
+    private volatile Throwable failure;
 
     /** @param onEnd runs once, on the loop's thread, when all calls have ended */
     public Loop(Core core, Connection connection, Runnable onEnd) throws IOException {
@@ -88,25 +90,28 @@ public final class Loop {
         return ended;
     }
 
+    /** What ended the loop; {@code null} if it is running or was stopped. Any thread. */
+    public Throwable failure() {
+        return failure;
+    }
+
     private void run() {
-        VxcError why = VxcError.ECANCELED;
-        String text = "the client was closed";
         try {
             while (!stopped) {
                 turn();
             }
-        } catch (Throwable e) { // a bug, or no memory: nobody may wait for ever
-            why = VxcError.EIO;
-            text = "the client ended: " + e;
-            report(e);
+        } catch (Throwable e) { // the state of the core is unknown now, so it cannot go on
+            failure = e;
         }
-        end(why, text);
+        end();
     }
 
     private void turn() throws IOException {
         long nowMs = nowMs();
         for (Task task; (task = tasks.poll()) != null; ) {
+            current = task;
             task.run(nowMs);
+            current = null;
         }
         connection.turn(nowMs(), readable);
         register();
@@ -141,8 +146,32 @@ public final class Loop {
         thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
     }
 
-    private void end(VxcError why, String text) {
-        connection.close();
+    private void end() {
+        attempt(connection::close);
+        attempt(this::closeSelector);
+        attempt(() -> core.failAll(failure == null ? VxcError.ECANCELED : VxcError.EIO,
+                failure == null ? "the client was closed" : "the client has failed: " + failure));
+        if (current != null) {
+            attempt(current::rejected);
+        }
+        ended = true;
+        attempt(this::rejectAll);
+        attempt(onEnd);
+        if (failure != null) {
+            report(failure);
+        }
+    }
+
+    /** A step that fails must not keep the later ones from completing calls and notifying the owner. */
+    private static void attempt(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException | Error e) {
+            report(e);
+        }
+    }
+
+    private void closeSelector() {
         try {
             synchronized (gate) {
                 selector.close();
@@ -150,10 +179,6 @@ public final class Loop {
         } catch (IOException e) {
             // nobody waits on it any more
         }
-        core.failAll(why, text);
-        ended = true;
-        rejectAll();
-        onEnd.run();
     }
 
     private void rejectAll() {

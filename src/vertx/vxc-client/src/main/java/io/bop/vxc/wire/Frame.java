@@ -46,7 +46,7 @@ public final class Frame {
         this.size = size;
         flags = in.get(start + 9) & 0xff;
         kind = in.getShort(start + 10) & 0xffff;
-        requestId = in.getInt(start + 12);
+        requestId = requestId(in, start);
         boolean sequenced = (flags & SEQUENCED) != 0;
         int head = sequenced ? HEADER_SIZE + SEQUENCED_SIZE : HEADER_SIZE;
         if (size < head) {
@@ -104,6 +104,11 @@ public final class Frame {
     public static long sizeNeeded(ByteBuffer in) {
         in.order(ByteOrder.LITTLE_ENDIAN);
         return in.remaining() < AT_SIZE + 4 ? HEADER_SIZE : in.getInt(in.position() + AT_SIZE) & 0xffffffffL;
+    }
+
+    /** The request id in the header at this index. The frame need not be complete. */
+    public static int requestId(ByteBuffer in, int start) {
+        return in.order(ByteOrder.LITTLE_ENDIAN).getInt(start + 12);
     }
 
     /**
