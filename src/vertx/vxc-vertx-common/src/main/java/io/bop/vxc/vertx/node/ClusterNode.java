@@ -511,6 +511,15 @@ public final class ClusterNode {
         public void sessionLost(long session, String reason) {
             ClusterNode.this.sessionLost(reason);
         }
+
+        @Override
+        public void failed(Throwable cause) {
+            if (isActive()) {
+                log.error("node " + id + " is closing because its connection to the cluster has failed", cause);
+                leave();
+                host.closeVertx();
+            }
+        }
     }
 
     private final class Nodes implements WatchListener {
