@@ -25,9 +25,9 @@ class VxcdCluster:
 
     NAME = "ours"
 
-    def __init__(self, ctx, environment_of=lambda name: None, certificates=None):
+    def __init__(self, ctx, environment_of=lambda name: None, certificates=None, options=()):
         """environment_of: name of a node, "n1" …, → what its environment has in addition. certificates: a folder of
-        `vxc cert init`; None is clear text."""
+        `vxc cert init`; None is clear text. options: further arguments of every node."""
         self.ctx, ports = ctx, free_ports(NODES)
         self.environment = {}  # what a client's has in addition
         tls = []
@@ -38,9 +38,9 @@ class VxcdCluster:
         initial = ",".join("%d=%s" % (i + 1, address) for i, address in enumerate(addresses))
         self.endpoints, self.nodes = ",".join(addresses), {}
         for i, port in enumerate(ports):
-            options = ["--node-id", str(i + 1), "--port", str(port), "--initial-cluster", initial, *tls]
+            arguments = ["--node-id", str(i + 1), "--port", str(port), "--initial-cluster", initial, *tls, *options]
             name = "n%d" % (i + 1)
-            self.nodes[i + 1] = Vxcd(ctx, name, options=options, environment=environment_of(name), wait=False)
+            self.nodes[i + 1] = Vxcd(ctx, name, options=arguments, environment=environment_of(name), wait=False)
         for node in self.nodes.values():
             node.wait_ready()
         until(self.is_settled, 60, "the cluster has a primary and two backups")

@@ -78,12 +78,17 @@ def free_port():
     return free_ports(1)[0]
 
 
-def anonymous_bytes(pid):
+def status_bytes(pid, field):
+    """A memory figure of /proc/PID/status."""
     with open("/proc/%d/status" % pid, encoding="ascii") as status:
         for line in status:
-            if line.startswith("RssAnon"):
+            if line.startswith(field):
                 return int(line.split()[1]) * 1024
-    raise BenchError("process %d has no RssAnon" % pid)
+    raise BenchError("process %d has no %s" % (pid, field))
+
+
+def anonymous_bytes(pid):
+    return status_bytes(pid, "RssAnon")
 
 
 def cpu_seconds(pid):

@@ -15,7 +15,7 @@ import xml.etree.ElementTree as ElementTree
 import zipfile
 
 from clusters import NODES, VxcdCluster, ZookeeperCluster
-from programs import BenchError, Vxcd, free_ports, output_of, spawn
+from programs import BenchError, Vxcd, free_ports, output_of, spawn, status_bytes
 
 HOST = "127.0.0.1"
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -28,11 +28,11 @@ ANSWER_SECONDS = 120
 LOG_SIZE = 2_000  # of the end of a log that a mistake tells
 
 
-def build():
+def build(managers):
     """The node and the class path of each manager; jars come from the local Maven repository when it has them."""
     if shutil.which("mvn") is None:
         raise BenchError("mvn is not there: install the packages of the group bench in tools/lib/packages.sh")
-    modules = ["%s/managers/%s" % (BENCH, each.MODULE) for each in ALL.values()]
+    modules = ["%s/managers/%s" % (BENCH, each.MODULE) for each in managers]
     output_of(["mvn", "-B", "-q", "-f", JAVA_SOURCES, "-P", "bench", "-am", "-pl", ",".join(sorted(set(modules))),
                "-DskipTests", "package"])
 
@@ -107,8 +107,7 @@ class Node:
         self.process.wait()
 
     def resident_bytes(self):
-        with open("/proc/%d/status" % self.process.pid, encoding="ascii") as status:
-            return next(int(line.split()[1]) * 1024 for line in status if line.startswith("VmRSS"))
+        return status_bytes(self.process.pid, "VmRSS")
 
 
 class Manager:

@@ -8,7 +8,7 @@ A section is a module with
 so that the document can be written again from the raw figures alone.
 """
 from . import (machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, snapshot, others,
-               profile, cluster, slow_backup, failover, crowd, catch_up, far_standby, vertx, watched)
+               profile, cluster, slow_backup, failover, crowd, catch_up, far_standby, vertx, watched, growth)
 
 BY_NODES = {
     1: [machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, watched, snapshot, others,
@@ -16,6 +16,6 @@ BY_NODES = {
     3: [cluster, slow_backup, failover, crowd, catch_up, far_standby],
 }
 # What is measured only when --only names it, for it wants peers and a build of its own.
-APART = [vertx]
+APART = [vertx, growth]
 ALL = [section for chosen in BY_NODES.values() for section in chosen] + APART
 PEERS = ["redis", "etcd", "zookeeper", "hazelcast", "infinispan"]

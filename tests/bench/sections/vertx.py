@@ -151,7 +151,7 @@ def _kill(manager):
 def measure(ctx):
     kinds = [Ours, OursAlone] + [PEERS[name] for name in ("zookeeper", "hazelcast", "infinispan") if name in ctx.peers]
     ctx.step("building the Vert.x nodes")
-    vertx_clusters.build()
+    vertx_clusters.build(kinds)
     raw = {"keys": ctx.keys(KEYS), "managers": {kind.NAME: {"formed": [], "loaded": [], "killed": [],
                                                             **{load: [] for load in LOADS}} for kind in kinds}}
     for run in range(ctx.runs):

@@ -1,6 +1,7 @@
 package io.bop.vxc.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -14,6 +15,7 @@ import io.vertx.core.impl.VertxInternal;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.spi.cluster.ClusterManager;
+import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -29,6 +31,9 @@ import java.util.function.IntFunction;
  */
 public final class BenchNode {
     private static final long POLL_MS = 1;
+    private static final long SEND_INTERVAL_MS = 100;
+    private static final long REGISTRATIONS_POLL_MS = 20; // each poll copies the whole list
+    private static final long REGISTRATIONS_WAIT_MS = 60_000;
     private static final long LOCK_TIMEOUT_MS = 30_000;
     private static final int FILL_IN_FLIGHT = 32;
     private static final int UNREGISTER_IN_FLIGHT = 64;
@@ -42,6 +47,7 @@ public final class BenchNode {
     private ClusterManager manager;
     private ContextInternal context; // of the loads
     private DeathWatch watch;
+    private volatile String crowdDeployment;
 
     private BenchNode(PrintStream answers) {
         this.answers = answers;
@@ -88,6 +94,15 @@ public final class BenchNode {
             return consume(command.getString("address"), command.getInteger("others"));
         case "unregister":
             return unregister();
+        case "deployCrowd":
+            return deployCrowd(new Crowd(command.getString("address"), command.getInteger("count"),
+                    command.getBoolean("shared")));
+        case "undeployCrowd":
+            return vertx.undeploy(crowdDeployment).map(new JsonObject().put("failures", new JsonObject()));
+        case "keepSending":
+            return keepSending(command.getString("address"));
+        case "registrations":
+            return untilRegistrations(command.getString("address"), command.getInteger("count"));
         case "watch":
             watch = new DeathWatch(vertx.createEventLoopContext(), manager, command.getString("address"),
                     command.getString("node"));
@@ -215,6 +230,40 @@ public final class BenchNode {
     private Future<JsonObject> consume(String address, int others) {
         return completion(vertx.eventBus().consumer(address, message -> message.reply("")))
                 .compose(done -> Load.ofCount(others, context, FILL_IN_FLIGHT, this::register));
+    }
+
+    private Future<JsonObject> deployCrowd(Crowd crowd) {
+        return vertx.deployVerticle(crowd).map(deployment -> {
+            crowdDeployment = deployment;
+            return new JsonObject().put("failures", crowd.failures());
+        });
+    }
+
+    /** Keeps the address in use, so that this node has to follow its registrations. */
+    private Future<JsonObject> keepSending(String address) {
+        context.runOnContext(nothing ->
+                vertx.setPeriodic(SEND_INTERVAL_MS, timer -> vertx.eventBus().send(address, "")));
+        return untilRegistrations(address, 1);
+    }
+
+    /** Answers with the number of registrations when it is the expected one, or when the wait has timed out. */
+    private Future<JsonObject> untilRegistrations(String address, int expected) {
+        Promise<JsonObject> seen = Promise.promise();
+        pollRegistrations(address, expected, System.nanoTime() + MILLISECONDS.toNanos(REGISTRATIONS_WAIT_MS), seen);
+        return seen.future();
+    }
+
+    private void pollRegistrations(String address, int expected, long deadlineNs, Promise<JsonObject> seen) {
+        Promise<List<RegistrationInfo>> lookup = context.promise();
+        context.runOnContext(nothing -> manager.getRegistrations(address, lookup));
+        lookup.future().onFailure(seen::fail).onSuccess(found -> {
+            int count = found == null ? 0 : found.size();
+            if (count == expected || System.nanoTime() - deadlineNs > 0) {
+                seen.complete(new JsonObject().put("count", count));
+            } else {
+                vertx.setTimer(REGISTRATIONS_POLL_MS, timer -> pollRegistrations(address, expected, deadlineNs, seen));
+            }
+        });
     }
 
     /** Twice: what the first collection finalizes, the second one frees. */

@@ -1,0 +1,48 @@
+"""A cluster with a memory limit, and what a load does to it: CPU time, stalls, elections and peak memory."""
+import contextlib
+import json
+import os
+import subprocess
+import sys
+import time
+
+from clusters import VxcdCluster
+from programs import BenchError, cpu_seconds, spawn, status_bytes
+
+MEMORY_MIB = 256
+PROBE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "node_probe.py")
+
+
+class ObservedCluster(VxcdCluster):
+    def __init__(self, ctx):
+        super().__init__(ctx, options=["--memory", "%dM" % MEMORY_MIB])
+        self._first_term = self._term()
+
+    def _term(self):
+        self.settle()
+        return max(member["term"] for member in self.members().values())
+
+    def _cpu_seconds(self):
+        return sum(cpu_seconds(node.pid) for node in self.nodes.values())
+
+    @contextlib.contextmanager
+    def observe(self):
+        """Yields a dict that has the figures when the block ends. Elections and resident memory count from the
+        start of the cluster, everything else within the block."""
+        self.settle()
+        probes = [spawn([sys.executable, PROBE, node.endpoint, str(node.pid)], stdin=subprocess.PIPE,
+                        stdout=subprocess.PIPE, text=True) for node in self.nodes.values()]
+        for probe in probes:
+            probe.stdout.readline()
+        found, cpu_before, started = {}, self._cpu_seconds(), time.perf_counter()
+        yield found
+        found["seconds"] = time.perf_counter() - started
+        found["elections"] = self._term() - self._first_term  # also waits until the followers have applied the load
+        found["cpu_s"] = self._cpu_seconds() - cpu_before
+        outputs = [probe.communicate()[0] for probe in probes]
+        if not all(outputs):
+            raise BenchError("a node stopped answering pings")
+        seen = [json.loads(output) for output in outputs]
+        found["loop_ms"] = [each["loop_ms"] for each in seen]
+        found["anonymous_bytes"] = [each["anonymous_bytes"] for each in seen]
+        found["resident_bytes"] = [status_bytes(node.pid, "VmHWM") for node in self.nodes.values()]
