@@ -41,6 +41,7 @@ final class Schema {
 
     static final Schema ROOT = new Schema()
             .key("endpoints", Schema::checkEndpoints)
+            .key("onlyGivenEndpoints", value -> expect(value instanceof Boolean, "expected true or false", value))
             .key("tls", TEXT_OR_NULL)
             .key("tlsName", FILLED)
             .key("token", Schema::checkTokenFile)

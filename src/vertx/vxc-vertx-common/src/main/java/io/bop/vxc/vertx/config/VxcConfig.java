@@ -35,8 +35,9 @@ import java.util.stream.Collectors;
  * <li>{@code vxc.json} on the class path
  * <li>the file that the system property {@code vxc.config} names: a path, or {@code classpath:name}
  * <li>the environment variables {@code VERTX_CLUSTER_ENDPOINTS}, {@code VERTX_CLUSTER_CLIENT_TLS}, {@code
- *     VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}
- * <li>the system properties {@code vxc.endpoints}, {@code vxc.tls}, {@code vxc.tlsName}, {@code vxc.token}
+ *     VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}, {@code VERTX_CLUSTER_NAMESPACE}
+ * <li>the system properties {@code vxc.endpoints}, {@code vxc.tls}, {@code vxc.tlsName}, {@code vxc.token},
+ *     {@code vxc.namespace}
  * <li>the object that the program gives
  * </ol>
  * A key that is unknown, or holds what it may not, is a {@link ConfigException}. An empty variable counts as none.
@@ -46,6 +47,8 @@ import java.util.stream.Collectors;
  * <tr><th>key</th><th>default</th><th>meaning</th></tr>
  * <tr><td>{@code endpoints}</td><td>127.0.0.1:7400</td><td>where nodes are: {@code "host:port,host:port"}, or an array
  *     of strings; one member is enough to begin with</td></tr>
+ * <tr><td>{@code onlyGivenEndpoints}</td><td>false</td><td>connect only to {@code endpoints}, never to the addresses
+ *     that the servers advertise</td></tr>
  * <tr><td>{@code tls}</td><td>null</td><td>a folder with {@code ca.crt}, and perhaps {@code tls.crt} and {@code
  *     tls.key}: with it all connections to nodes are encrypted</td></tr>
  * <tr><td>{@code tlsName}</td><td>node.vxc.internal</td><td>the name that nodes have certificates for; {@code address}:
@@ -86,6 +89,8 @@ public final class VxcConfig {
     public static final String TLS_NAME_VARIABLE = "VERTX_CLUSTER_TLS_NAME";
     public static final String TOKEN_PROPERTY = "vxc.token";
     public static final String TOKEN_VARIABLE = "VERTX_CLUSTER_TOKEN_FILE";
+    public static final String NAMESPACE_PROPERTY = "vxc.namespace";
+    public static final String NAMESPACE_VARIABLE = "VERTX_CLUSTER_NAMESPACE";
     /** Bytes of a file. */
     public static final int FILE_SIZE_MAX = 1 << 20;
 
@@ -133,10 +138,12 @@ public final class VxcConfig {
         config.addSingle("tls", TLS_VARIABLE, ENVIRONMENT, environment);
         config.addSingle("tlsName", TLS_NAME_VARIABLE, ENVIRONMENT, environment);
         config.addSingle("token", TOKEN_VARIABLE, ENVIRONMENT, environment);
+        config.addSingle("namespace", NAMESPACE_VARIABLE, ENVIRONMENT, environment);
         config.addSingle("endpoints", ENDPOINTS_PROPERTY, PROPERTIES, properties);
         config.addSingle("tls", TLS_PROPERTY, PROPERTIES, properties);
         config.addSingle("tlsName", TLS_NAME_PROPERTY, PROPERTIES, properties);
         config.addSingle("token", TOKEN_PROPERTY, PROPERTIES, properties);
+        config.addSingle("namespace", NAMESPACE_PROPERTY, PROPERTIES, properties);
         if (given != null) {
             config.add("the given JsonObject", given);
         }
@@ -146,6 +153,11 @@ public final class VxcConfig {
     /** "host:port", several with commas between. */
     public String endpoints() {
         return json.getString("endpoints");
+    }
+
+    /** Whether the addresses that the servers advertise are ignored. */
+    public boolean onlyGivenEndpoints() {
+        return json.getBoolean("onlyGivenEndpoints");
     }
 
     /** The folder with the files of TLS; {@code null}: connections are in the clear. */
@@ -215,6 +227,9 @@ public final class VxcConfig {
     /** Returns the options of a client that connects to {@code endpoints} with this configuration. */
     public VxcOptions clientOptions(String endpoints) {
         VxcOptions options = new VxcOptions(endpoints);
+        if (onlyGivenEndpoints()) {
+            options.onlyGivenEndpoints();
+        }
         if (tls() != null) {
             options.tls(tls()).tlsName(tlsName());
         }

@@ -131,6 +131,22 @@ class VxcConfigTest {
         assertEquals("null property given", security(load("{\"tls\":null,\"token\":\"given\"}")));
     }
 
+    @Test
+    void theNamespaceHasAVariableAndAProperty() throws IOException {
+        write("vxc.json", "{\"namespace\":\"file\"}");
+        environment.put("VERTX_CLUSTER_NAMESPACE", "variable");
+        assertEquals("variable", load((JsonObject) null).namespace());
+        properties.put("vxc.namespace", "property");
+        assertEquals("property", load((JsonObject) null).namespace());
+        assertEquals("", load("{\"namespace\":\"\"}").namespace());
+    }
+
+    @Test
+    void onlyGivenEndpointsMustBeABoolean() {
+        assertEquals("\"onlyGivenEndpoints\" in the given JsonObject: expected true or false, not \"true\"",
+                refused(new JsonObject().put("onlyGivenEndpoints", "true")).getMessage());
+    }
+
     private static String security(VxcConfig config) {
         return config.tls() + " " + config.tlsName() + " " + config.token();
     }
@@ -243,8 +259,8 @@ class VxcConfigTest {
         "onexpire                   | did you mean \"onExpired\"?",
         "allow                      | it belongs into the object \"serialization\"",
         "binary                     | it belongs into the object \"server\"",
-        "quorum                     | there are endpoints, tls, tlsName, token, namespace, clientName, "
-                + "sessionTimeoutMs, closeGraceMs, timeoutMs, joinTimeoutMs, onExpired, "
+        "quorum                     | there are endpoints, onlyGivenEndpoints, tls, tlsName, token, namespace, "
+                + "clientName, sessionTimeoutMs, closeGraceMs, timeoutMs, joinTimeoutMs, onExpired, "
                 + "clusterHost, clusterPublicHost, serialization, server"})
     void unknownKeysComeWithASuggestion(String key, String hint) {
         ConfigException e = refused(new JsonObject().put(key, "x"));
