@@ -18,6 +18,8 @@ import java.util.Set;
 final class Schema {
     static final int SESSION_TIMEOUT_MS_MIN = 100;
     static final int TIMEOUT_MS_MAX = 3_600_000;
+    /** Levels of objects; so many need a thread stack of about 16 MiB. */
+    private static final int NESTING_DEPTH_MAX = 10_000;
     private static final int PORT_MAX = 65_535;
 
     /** What a key may hold: throws an IllegalArgumentException that tells what was expected. */
@@ -37,7 +39,8 @@ final class Schema {
             .key("arguments", Schema::checkStrings);
 
     private static final Schema SERIALIZATION = new Schema()
-            .key("allow", value -> AllowList.of(checkStrings(value)));
+            .key("allow", value -> AllowList.of(checkStrings(value)))
+            .key("maxDepth", whole(1, NESTING_DEPTH_MAX));
 
     static final Schema ROOT = new Schema()
             .key("endpoints", Schema::checkEndpoints)

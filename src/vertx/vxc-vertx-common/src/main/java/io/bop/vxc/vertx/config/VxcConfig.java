@@ -69,6 +69,8 @@ import java.util.stream.Collectors;
  * <tr><td>{@code clusterPublicHost}</td><td>null</td><td>where others reach the event bus, if elsewhere</td></tr>
  * <tr><td>{@code serialization.allow}</td><td>[]</td><td>classes that Java serialization may write and read besides
  *     those of the JDK: {@code com.acme.Order}, {@code com.acme.*}, {@code com.acme.**}</td></tr>
+ * <tr><td>{@code serialization.maxDepth}</td><td>256</td><td>how deeply the objects in a Java-serialized value may be
+ *     nested; 1 to 10000</td></tr>
  * <tr><td>{@code server}</td><td>null</td><td>a vxcd that the manager starts, for development and tests; its endpoint
  *     is used instead of {@code endpoints}</td></tr>
  * <tr><td>{@code server.binary}</td><td>vxcd</td><td>a path, or a name looked up in {@code PATH}</td></tr>
@@ -218,6 +220,11 @@ public final class VxcConfig {
         return strings(json.getJsonObject("serialization").getJsonArray("allow"));
     }
 
+    /** The nesting limit of Java-serialized values. */
+    public int serializationMaxDepth() {
+        return json.getJsonObject("serialization").getInteger("maxDepth");
+    }
+
     /** {@code null}: none is to be started. */
     public ServerConfig server() {
         JsonObject server = json.getJsonObject("server");
@@ -241,7 +248,7 @@ public final class VxcConfig {
 
     /** Returns the codec for map keys and values with this configuration. */
     public Values values() {
-        return new Values(AllowList.of(serializationAllow()));
+        return new Values(AllowList.of(serializationAllow()), serializationMaxDepth());
     }
 
     /** All keys as they apply: a copy. */

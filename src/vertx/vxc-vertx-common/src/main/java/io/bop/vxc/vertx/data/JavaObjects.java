@@ -10,18 +10,19 @@ import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
 import java.io.ObjectStreamException;
 import java.io.OutputStream;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Java serialization behind an allow-list, which every class of a stream has to be on, at writing as at reading, before
- * it is loaded. Bounds of depth, references and array lengths go to the JDK's own filter (Java 9, and Java 8 since its
- * update 121); without one nothing is read.
+ * it is loaded. Bounds of depth, references and array lengths are added to the JVM's own filter (Java 9, and Java 8
+ * since its update 121); without one nothing is read.
  */
 final class JavaObjects {
-    /** Objects within objects; a superclass with fields counts as one too. */
-    static final int DEPTH_MAX = 20;
+    /**
+     * The default limit of objects within objects; a superclass with fields counts as one too. A thread stack of 1 MiB,
+     * the JVM's default, holds about 450 levels of HashMaps.
+     */
+    static final int DEPTH_MAX = 256;
     /** Objects and references to them in one value. */
     static final int REFERENCES_MAX = 1_000_000;
     /**
@@ -36,14 +37,12 @@ final class JavaObjects {
     static final int READ_MS_MAX = 5000;
 
     private final AllowList allowed;
+    private final int depthMax;
     private final int readMsMax;
 
-    JavaObjects(AllowList allowed) {
-        this(allowed, READ_MS_MAX);
-    }
-
-    JavaObjects(AllowList allowed, int readMsMax) {
+    JavaObjects(AllowList allowed, int depthMax, int readMsMax) {
         this.allowed = allowed;
+        this.depthMax = depthMax;
         this.readMsMax = readMsMax;
     }
 
@@ -59,15 +58,21 @@ final class JavaObjects {
 
     Object read(byte[] bytes) throws Exception {
         try (Input input = new Input(new TimedInput(bytes, readMsMax))) {
-            Filter.set(input, "maxdepth=" + DEPTH_MAX + ";maxrefs=" + REFERENCES_MAX + ";maxarray="
-                    + Math.max(bytes.length, ARRAY_LENGTH_GRANTED));
-            return input.readObject();
-        } catch (InvalidClassException e) {
-            if (e.classname == null && String.valueOf(e.getMessage()).contains("REJECTED")) {
-                throw new ValueException("a serialized object exceeds a bound: depth " + DEPTH_MAX + ", "
-                        + REFERENCES_MAX + " references, arrays no longer than its bytes, or the JVM's own filter", e);
+            SerialFilter filter = SerialFilter.install(input, "maxdepth=" + depthMax + ";maxrefs=" + REFERENCES_MAX
+                    + ";maxarray=" + Math.max(bytes.length, ARRAY_LENGTH_GRANTED));
+            try {
+                return input.readObject();
+            } catch (InvalidClassException e) {
+                if (filter.rejectedByJvm() != null) {
+                    throw new ValueException(filter.rejectedByJvm() + " is rejected by the JVM's deserialization "
+                            + "filter: check jdk.serialFilter and jdk.serialFilterFactory", e);
+                } else if (e.classname == null && String.valueOf(e.getMessage()).contains("REJECTED")) {
+                    throw new ValueException("a serialized object exceeds a bound: depth " + depthMax
+                            + " (serialization.maxDepth in vxc.json), " + REFERENCES_MAX
+                            + " references, arrays no longer than its bytes, or the JVM's own filter", e);
+                }
+                throw e;
             }
-            throw e;
         }
     }
 
@@ -134,49 +139,6 @@ final class JavaObjects {
                 throw new ValueException("a serialized object takes more than " + limitMs + " ms to read");
             }
             return super.read(target, at, size);
-        }
-    }
-
-    /** The JDK's filter of streams, which Java 8 has under another name and does not let us compile against. */
-    private static final class Filter {
-        private static final Method CREATE;
-        private static final Method SET;
-
-        static {
-            Method create = null;
-            Method set = null;
-            try {
-                Class<?> type = Class.forName("java.io.ObjectInputFilter");
-                create = Class.forName("java.io.ObjectInputFilter$Config").getMethod("createFilter", String.class);
-                set = ObjectInputStream.class.getMethod("setObjectInputFilter", type);
-            } catch (ReflectiveOperationException newer) {
-                try {
-                    Class<?> type = Class.forName("sun.misc.ObjectInputFilter");
-                    Class<?> config = Class.forName("sun.misc.ObjectInputFilter$Config");
-                    create = config.getMethod("createFilter", String.class);
-                    set = config.getMethod("setObjectInputFilter", ObjectInputStream.class, type);
-                } catch (ReflectiveOperationException older) {
-                    // told by set
-                }
-            }
-            CREATE = create;
-            SET = set;
-        }
-
-        static void set(ObjectInputStream input, String bounds) throws ReflectiveOperationException {
-            if (SET == null) {
-                throw new ValueException("this JVM cannot bound what it deserializes: update it (Java 8u121 or later)");
-            }
-            try {
-                Object filter = CREATE.invoke(null, bounds);
-                if (SET.getParameterCount() == 1) {
-                    SET.invoke(input, filter);
-                } else {
-                    SET.invoke(null, input, filter);
-                }
-            } catch (InvocationTargetException e) {
-                throw new ValueException("the JVM's serialization filter refuses bounds: " + e.getCause(), e);
-            }
         }
     }
 }

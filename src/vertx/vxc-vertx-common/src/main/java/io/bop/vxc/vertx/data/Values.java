@@ -51,7 +51,15 @@ public final class Values {
 
     /** @param allowed what Java serialization may write and read */
     public Values(AllowList allowed) {
-        javaObjects = new JavaObjects(allowed);
+        this(allowed, JavaObjects.DEPTH_MAX);
+    }
+
+    /** @param maxDepth how deeply the objects in a Java-serialized value may be nested */
+    public Values(AllowList allowed, int maxDepth) {
+        if (maxDepth < 1) {
+            throw new IllegalArgumentException("maxDepth must be at least 1, not " + maxDepth);
+        }
+        javaObjects = new JavaObjects(allowed, maxDepth, JavaObjects.READ_MS_MAX);
     }
 
     /**
@@ -69,7 +77,7 @@ public final class Values {
         } catch (ValueException e) {
             throw e;
         } catch (Throwable e) { // values bring their own code; a circle in them ends as a StackOverflowError
-            throw new ValueException("a value of " + value.getClass().getName() + " cannot be written: " + e, e);
+            throw new ValueException("a value of " + value.getClass().getName() + " cannot be written: " + why(e), e);
         }
     }
 
@@ -90,8 +98,14 @@ public final class Values {
         } catch (ValueException e) {
             throw e;
         } catch (Throwable e) { // bytes may be anybody's, and bring any code of the list to any end
-            throw new ValueException("a value with the tag " + tag + ": cannot be read: " + e, e);
+            throw new ValueException("a value with the tag " + tag + ": cannot be read: " + why(e), e);
         }
+    }
+
+    private static String why(Throwable failure) {
+        return failure instanceof StackOverflowError
+                ? failure + ": it contains itself, or is nested too deeply for the thread's stack (-Xss)"
+                : failure.toString();
     }
 
     private byte[] write(Object value) throws Throwable {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.vertx.data.ValueException;
+import io.bop.vxc.vertx.data.Values;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -145,6 +147,27 @@ class VxcConfigTest {
     void onlyGivenEndpointsMustBeABoolean() {
         assertEquals("\"onlyGivenEndpoints\" in the given JsonObject: expected true or false, not \"true\"",
                 refused(new JsonObject().put("onlyGivenEndpoints", "true")).getMessage());
+    }
+
+    @Test
+    void theNestingLimitIsConfigurable() {
+        Object nested = "leaf";
+        for (int i = 0; i < 256; i++) {
+            nested = Collections.singletonList(nested);
+        }
+        Object deepest = nested;
+        Object deeper = Collections.singletonList(nested);
+        Values standard = load((JsonObject) null).values();
+        assertEquals(deepest, standard.decode(standard.encode(deepest)));
+        String message = assertThrows(ValueException.class, () -> standard.encode(deeper)).getMessage();
+        assertTrue(message.contains("depth 256 (serialization.maxDepth"), message);
+        Values raised = load("{\"serialization\":{\"maxDepth\":257}}").values();
+        assertEquals(deeper, raised.decode(raised.encode(deeper)));
+        assertEquals(10_000, load("{\"serialization\":{\"maxDepth\":10000}}").serializationMaxDepth());
+        for (int wrong : new int[] {0, 10_001}) {
+            assertEquals("serialization.maxDepth",
+                    refused(new JsonObject().put("serialization", new JsonObject().put("maxDepth", wrong))).key());
+        }
     }
 
     private static String security(VxcConfig config) {

@@ -154,15 +154,16 @@ class HostileValuesTest {
 
     @Test
     void aDeepBombIsRefused() {
-        assertTrue(refusal(bomb(2, 100)).contains("depth " + JavaObjects.DEPTH_MAX));
+        assertTrue(refusal(bomb(2, JavaObjects.DEPTH_MAX + 1)).contains("depth " + JavaObjects.DEPTH_MAX));
     }
 
     @Test
-    void aWideBombIsRefused() {
-        byte[] bytes = bomb(5, 16);
-        JavaObjects objects = new JavaObjects(AllowList.of(Collections.emptyList()), 100);
-        String message = timedRefusal(() -> objects.read(Arrays.copyOfRange(bytes, 2, bytes.length)));
-        assertEquals("a serialized object takes more than 100 ms to read", message);
+    void aBombWithinTheDepthLimitTimesOut() {
+        JavaObjects objects = new JavaObjects(AllowList.of(Collections.emptyList()), JavaObjects.DEPTH_MAX, 100);
+        for (byte[] bytes : Arrays.asList(bomb(5, 16), bomb(2, 100))) {
+            String message = timedRefusal(() -> objects.read(Arrays.copyOfRange(bytes, 2, bytes.length)));
+            assertEquals("a serialized object takes more than 100 ms to read", message);
+        }
     }
 
     @Test
