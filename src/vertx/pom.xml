@@ -50,6 +50,7 @@
     <vertx4.discovery.version>4.5.27</vertx4.discovery.version>
     <vertx5.discovery.version>5.0.7</vertx5.discovery.version>
     <assertj.version>3.27.7</assertj.version>
+    <guava.version>32.1.2-jre</guava.version> <!-- that of vertx-dependencies -->
     <awaitility.version>1.7.0</awaitility.version>
     <!-- of what the profile bench measures: the newest of Vert.x 4.5 that are published completely -->
     <vertx4.bench.version>4.5.36</vertx4.bench.version>

@@ -5,6 +5,7 @@ import io.bop.vxc.WatchTarget;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Stages;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.VertxException;
@@ -16,15 +17,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
  * A map of the cluster: linearizable and durable, with all of Vert.x's operations, those with a time to live included.
- * Keys and values are equal when their bytes are ({@link Values}). Their classes are looked for by the context class
- * loader of the thread that calls, then by that of the thread that asked for the map. Thread-safe.
+ * Keys and values are compared by their encoded state ({@link Values}). Their classes are looked for by the context
+ * class loader of the thread that calls, then by that of the thread that asked for the map. Thread-safe.
  *
  * <p>It can do more than Vert.x asks for:
  *
@@ -34,9 +34,6 @@ import java.util.function.Supplier;
  * </pre>
  */
 public final class SharedMap<K, V> implements AsyncMap<K, V> {
-    /** Each time somebody else has put another value meanwhile, and so got on. */
-    private static final int TTL_TRIES_MAX = 100;
-
     private final ClusterNode node;
     private final String name;
     private final Values values;
@@ -71,7 +68,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<V> get(K key) {
-        return call(key, VxcMap::get, contents::value);
+        return run(call -> call.send(key, VxcMap::get, contents::value));
     }
 
     @Override
@@ -98,52 +95,58 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Void> put(K key, V value) {
-        return call(map -> map.put(values.encode(key), values.encode(value)));
+        return write(key, value, VxcMap::put, (located, none) -> null);
     }
 
     @Override
     public Future<Void> put(K key, V value, long ttlMs) {
-        return call(map -> map.put(values.encode(key), values.encode(value), ttlMs));
+        return write(key, value, (map, located, bytes) -> map.put(located, bytes, ttlMs), (located, none) -> null);
     }
 
     @Override
     public Future<V> putIfAbsent(K key, V value) {
-        return call(key, (map, bytes) -> map.putIfAbsent(bytes, values.encode(value)), contents::value);
+        return write(key, value, VxcMap::putIfAbsent, contents::value);
     }
 
     @Override
     public Future<V> putIfAbsent(K key, V value, long ttlMs) {
-        return call(key, (map, bytes) -> map.putIfAbsent(bytes, values.encode(value), ttlMs), contents::value);
+        return write(key, value, (map, located, bytes) -> map.putIfAbsent(located, bytes, ttlMs), contents::value);
     }
 
     @Override
     public Future<V> remove(K key) {
-        return call(key, VxcMap::remove, contents::before);
+        return run(call -> call.send(key, VxcMap::remove, contents::before));
     }
 
     @Override
     public Future<Boolean> removeIfPresent(K key, V value) {
-        return call(map -> map.removeIf(values.encode(key), values.encode(value)));
+        return run(call -> call.ifMatches(key, value, VxcMap::removeIf));
     }
 
     @Override
     public Future<V> replace(K key, V value) {
-        return call(key, (map, bytes) -> map.replace(bytes, values.encode(value)), contents::before);
+        return write(key, value, VxcMap::replace, contents::before);
     }
 
     @Override
     public Future<V> replace(K key, V value, long ttlMs) {
-        return call(key, (map, bytes) -> map.replace(bytes, values.encode(value), ttlMs), contents::before);
+        return write(key, value, (map, located, bytes) -> map.replace(located, bytes, ttlMs), contents::before);
     }
 
     @Override
     public Future<Boolean> replaceIfPresent(K key, V oldValue, V newValue) {
-        return call(map -> map.replaceIf(values.encode(key), values.encode(oldValue), values.encode(newValue)));
+        return run(call -> {
+            byte[] bytes = call.encode(newValue);
+            return call.ifMatches(key, oldValue, (map, located, old) -> map.replaceIf(located, old, bytes));
+        });
     }
 
     @Override
     public Future<Boolean> replaceIfPresent(K key, V oldValue, V newValue, long ttlMs) {
-        return call(map -> map.replaceIf(values.encode(key), values.encode(oldValue), values.encode(newValue), ttlMs));
+        return run(call -> {
+            byte[] bytes = call.encode(newValue);
+            return call.ifMatches(key, oldValue, (map, located, old) -> map.replaceIf(located, old, bytes, ttlMs));
+        });
     }
 
     @Override
@@ -160,24 +163,26 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * @return false when it is not there
      */
     public Future<Boolean> setTtl(K key, long ttlMs) {
-        return call(map -> retime(map, values.encode(key), (bytes, value) -> map.replaceIf(bytes, value, value, ttlMs),
-                TTL_TRIES_MAX));
+        return retime(key, (map, located, value) -> map.replaceIf(located, value, value, ttlMs));
     }
 
     /** Lets the entry stay until it is removed; otherwise as {@link #setTtl}. */
     public Future<Boolean> removeTtl(K key) {
-        return call(map -> retime(map, values.encode(key), (bytes, value) -> map.replaceIf(bytes, value, value),
-                TTL_TRIES_MAX));
+        return retime(key, (map, located, value) -> map.replaceIf(located, value, value));
+    }
+
+    private Future<Boolean> retime(K key, MapCall.Write<Boolean> put) {
+        return run(call -> call.send(key, (map, located) -> retime(map, located, put, MapCall.ATTEMPTS_MAX),
+                (located, done) -> done));
     }
 
     /** Puts the value that is there once more, if it is still there by then. */
-    private CompletionStage<Boolean> retime(VxcMap map, byte[] key,
-            BiFunction<byte[], byte[], CompletionStage<Boolean>> put, int tries) {
+    private CompletionStage<Boolean> retime(VxcMap map, byte[] key, MapCall.Write<Boolean> put, int tries) {
         return map.get(key).thenCompose(value -> {
             if (value == null) {
                 return CompletableFuture.completedFuture(false);
             }
-            return put.apply(key, value).thenCompose(done -> {
+            return put.send(map, key, value).thenCompose(done -> {
                 if (done) {
                     return CompletableFuture.completedFuture(true);
                 } else if (tries == 1) {
@@ -198,43 +203,38 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * @return what ends it; a verticle does so when it stops
      */
     public Future<MapWatch> watch(Handler<MapChange<K, V>> handler) {
-        return watch(() -> WatchTarget.map(name), handler);
+        return watch(() -> WatchTarget.map(name), classes.behindCaller(), Objects.requireNonNull(handler, "handler"));
     }
 
     /** The same for the entry under that key. */
     public Future<MapWatch> watch(K key, Handler<MapChange<K, V>> handler) {
-        return watch(() -> WatchTarget.map(name, values.encode(key)), handler);
-    }
-
-    private Future<MapWatch> watch(Supplier<WatchTarget> target, Handler<MapChange<K, V>> handler) {
         Objects.requireNonNull(handler, "handler");
         Classes known = classes.behindCaller();
-        return MapWatch.open(node, () -> known.with(target), event -> MapChange.of(event, contents, known), handler);
+        return this.<byte[]>run(call -> call.locate(key).thenApply(located -> () -> located))
+                .compose(located -> watch(() -> WatchTarget.map(name, located), known, handler));
+    }
+
+    private Future<MapWatch> watch(Supplier<WatchTarget> target, Classes known, Handler<MapChange<K, V>> handler) {
+        return MapWatch.open(node, target, event -> MapChange.of(event, contents, known), handler);
     }
 
     // ---- calls ----
 
-    /** @param read the answer, together with the key */
-    private Future<V> call(K key, BiFunction<VxcMap, byte[], CompletionStage<byte[]>> call,
-            BiFunction<byte[], byte[], V> read) {
-        AtomicReference<byte[]> bytes = new AtomicReference<>();
-        return call(map -> {
-            bytes.set(values.encode(key));
-            return call.apply(map, bytes.get());
-        }, value -> read.apply(bytes.get(), value));
+    private <T, R> Future<R> write(K key, V value, MapCall.Write<T> write, BiFunction<byte[], T, R> read) {
+        return run(call -> call.write(key, value, write, read));
     }
 
-    private <T> Future<T> call(Function<VxcMap, CompletionStage<T>> call) {
-        return call(call, result -> result);
+    private <T, R> Future<R> call(Function<VxcMap, CompletionStage<T>> request, Function<T, R> read) {
+        return run(call -> call.send(request, read));
     }
 
-    /**
-     * Both run with the classes that the caller knows: the call again, and elsewhere, if its session has just ended.
-     */
-    private <T, R> Future<R> call(Function<VxcMap, CompletionStage<T>> call, Function<T, R> read) {
-        Classes known = classes.behindCaller();
-        return Contexts.future(node.vertx(),
-                node.inSession(client -> known.with(() -> call.apply(client.map(name)))),
-                result -> known.with(() -> read.apply(result)));
+    /** The future completes on the caller's context, and fails with what the operation throws. */
+    private <T> Future<T> run(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
+        MapCall call = newCall(node.vertx().getOrCreateContext());
+        return Contexts.future(node.vertx(), Stages.of(() -> operation.apply(call)), call::withClasses);
+    }
+
+    private MapCall newCall(Context context) {
+        return new MapCall(node, name, values, classes.behindCaller(), task -> Contexts.run(context, task));
     }
 }

@@ -1,23 +1,39 @@
 package io.bop.vxc.vertx.data;
 
+import io.bop.vxc.Page;
+import io.bop.vxc.Rows;
 import io.bop.vxc.VxcMap;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Stages;
 import io.vertx.core.VertxException;
 import java.util.AbstractMap;
-import java.util.List;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The blocking view of a map of the cluster, of the same one as {@link SharedMap} under this name. Each call waits for
- * the server, so that it belongs on worker threads. {@link #entrySet} is a copy. Thread-safe.
+ * the server, so that it belongs on worker threads. Thread-safe.
+ *
+ * <p>Operations on one key are atomic across the cluster. {@link #compute} and its relatives call their function again
+ * if the entry changes before the result is stored. The collection views are live: they write through, and their
+ * iterators read the map page by page and are weakly consistent. Neither keys nor values may be null.
  */
-public final class SyncMap<K, V> extends AbstractMap<K, V> {
+public final class SyncMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
     private final ClusterNode node;
     private final String name;
     private final Values values;
@@ -31,82 +47,225 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> {
         this.contents = new Contents<>(name, values);
     }
 
+    // ---- single requests ----
+
     @Override
     public V get(Object key) {
-        return wait(key, VxcMap::get, contents::value);
+        return query(call -> call.send(key, VxcMap::get, contents::value));
     }
 
     @Override
     public boolean containsKey(Object key) {
-        return wait(map -> map.containsKey(values.encode(key)));
+        return query(call -> call.send(key, VxcMap::containsKey, (located, found) -> found));
     }
 
     @Override
     public V put(K key, V value) {
         node.haInfoPut(name, key, value);
-        return wait(key, (map, bytes) -> map.getAndPut(bytes, values.encode(value)), contents::before);
+        return run(call -> call.write(key, value, VxcMap::getAndPut, contents::before));
     }
 
     @Override
     public V remove(Object key) {
         node.haInfoPut(name, key, null);
-        return wait(key, VxcMap::remove, contents::before);
+        return query(call -> call.send(key, VxcMap::remove, contents::before));
     }
 
     @Override
     public void clear() {
-        wait(VxcMap::clear);
+        send(VxcMap::clear);
     }
 
     @Override
     public int size() {
-        return (int) Math.min(wait(VxcMap::size), Integer.MAX_VALUE);
+        return (int) Math.min(send(VxcMap::size), Integer.MAX_VALUE);
     }
 
     @Override
     public V putIfAbsent(K key, V value) {
-        return wait(key, (map, bytes) -> map.putIfAbsent(bytes, values.encode(value)), contents::value);
-    }
-
-    @Override
-    public boolean remove(Object key, Object value) {
-        return wait(map -> map.removeIf(values.encode(key), values.encode(value)));
+        return run(call -> call.write(key, value, VxcMap::putIfAbsent, contents::value));
     }
 
     @Override
     public V replace(K key, V value) {
-        return wait(key, (map, bytes) -> map.replace(bytes, values.encode(value)), contents::before);
+        return run(call -> call.write(key, value, VxcMap::replace, contents::before));
+    }
+
+    // ---- conditional writes ----
+
+    @Override
+    public boolean remove(Object key, Object value) {
+        return query(call -> call.ifMatches(key, value, VxcMap::removeIf));
     }
 
     @Override
     public boolean replace(K key, V oldValue, V newValue) {
-        return wait(map -> map.replaceIf(values.encode(key), values.encode(oldValue), values.encode(newValue)));
+        return run(call -> {
+            byte[] bytes = call.encode(newValue);
+            return call.ifMatches(key, oldValue, (map, located, old) -> map.replaceIf(located, old, bytes));
+        });
+    }
+
+    @Override
+    public V compute(K key, BiFunction<? super K, ? super V, ? extends V> function) {
+        Objects.requireNonNull(function, "function");
+        byte[] located = run(call -> call.locate(key).thenApply(bytes -> () -> bytes));
+        return update(located, old -> function.apply(key, old));
+    }
+
+    @Override
+    public V computeIfPresent(K key, BiFunction<? super K, ? super V, ? extends V> function) {
+        Objects.requireNonNull(function, "function");
+        return compute(key, (same, old) -> old == null ? null : function.apply(key, old));
+    }
+
+    @Override
+    public V merge(K key, V value, BiFunction<? super V, ? super V, ? extends V> function) {
+        Objects.requireNonNull(value, "value");
+        Objects.requireNonNull(function, "function");
+        return compute(key, (same, old) -> old == null ? value : function.apply(old, value));
+    }
+
+    @Override
+    public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
+        Objects.requireNonNull(function, "function");
+        rows(Rows.KEYS).forEachRemaining(row -> {
+            K key = key(row);
+            update(row.key(), old -> old == null ? null : Objects.requireNonNull(function.apply(key, old), "result"));
+        });
+    }
+
+    /**
+     * The write expects the bytes that were read. The default methods of ConcurrentMap expect the old value instead,
+     * and would retry forever if the function modified it.
+     */
+    private V update(byte[] key, UnaryOperator<V> function) {
+        while (true) { // a failed write means that another one succeeded
+            byte[] stored = send(map -> map.get(key));
+            V value = function.apply(withClasses(() -> contents.value(key, stored)));
+            if (swap(key, stored, value == null ? null : encode(value))) {
+                return value;
+            }
+        }
+    }
+
+    /** {@code null} stands for no entry. */
+    boolean swap(byte[] key, byte[] expected, byte[] value) {
+        if (expected == null) {
+            return value == null || send(map -> map.putIfAbsent(key, value)) == null;
+        }
+        return send(map -> value == null ? map.removeIf(key, expected) : map.replaceIf(key, expected, value));
+    }
+
+    // ---- views ----
+
+    @Override
+    public boolean containsValue(Object value) {
+        return values().contains(value);
+    }
+
+    @Override
+    public Set<K> keySet() {
+        return new SyncViews<>(this).keys();
+    }
+
+    @Override
+    public Collection<V> values() {
+        return new SyncViews<>(this).values();
     }
 
     @Override
     public Set<Entry<K, V>> entrySet() {
-        List<io.bop.vxc.Entry> entries = wait(VxcMap::entries);
-        return classes.behindCaller().with(() -> contents.entries(entries)).entrySet();
+        return new SyncViews<>(this).entries();
     }
 
-    /** @param read the answer, together with the key */
-    private V wait(Object key, BiFunction<VxcMap, byte[], CompletionStage<byte[]>> call,
-            BiFunction<byte[], byte[], V> read) {
-        Classes known = classes.behindCaller();
-        byte[] bytes = known.with(() -> values.encode(key));
-        byte[] answer = wait(map -> call.apply(map, bytes));
-        return known.with(() -> read.apply(bytes, answer));
+    /** Holds one page at a time. */
+    Iterator<io.bop.vxc.Entry> rows(Rows what) {
+        return new Iterator<io.bop.vxc.Entry>() {
+            private Iterator<io.bop.vxc.Entry> rest = Collections.emptyIterator();
+            private Page page;
+
+            @Override
+            public boolean hasNext() {
+                while (!rest.hasNext() && (page == null || page.next() != null)) {
+                    byte[] cursor = page == null ? null : page.next();
+                    page = send(map -> map.scan(what, cursor, 0));
+                    rest = page.entries().iterator();
+                }
+                return rest.hasNext();
+            }
+
+            @Override
+            public io.bop.vxc.Entry next() {
+                if (!hasNext()) {
+                    throw new NoSuchElementException();
+                }
+                return rest.next();
+            }
+        };
     }
 
-    private <T> T wait(Function<VxcMap, CompletionStage<T>> call) {
+    K key(io.bop.vxc.Entry row) {
+        return withClasses(() -> contents.key(row.key()));
+    }
+
+    V value(io.bop.vxc.Entry row) {
+        return withClasses(() -> contents.value(row.key(), row.value()));
+    }
+
+    byte[] encode(Object value) {
+        return withClasses(() -> values.encode(value));
+    }
+
+    /** Recognizes the encodings of a value. */
+    Predicate<byte[]> matcher(Object value) {
+        byte[] expected = ofQuery(() -> encode(value));
+        Equivalence equivalence = new Equivalence(values);
+        return stored -> withClasses(() -> equivalence.matches(stored, expected));
+    }
+
+    boolean containsEntry(Object key, Object value) {
+        Predicate<byte[]> matcher = matcher(value);
+        return query(call -> call.send(key, VxcMap::get, (located, stored) -> stored != null && matcher.test(stored)));
+    }
+
+    // ---- calls ----
+
+    private <T> T withClasses(Supplier<T> work) {
+        return classes.behindCaller().with(work);
+    }
+
+    <T> T send(Function<VxcMap, CompletionStage<T>> request) {
+        return run(call -> call.send(request, reply -> reply));
+    }
+
+    private <T> T query(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
+        return run(call -> ofQuery(() -> operation.apply(call)));
+    }
+
+    /** Map's methods that accept any Object report an argument of an unsuitable type by ClassCastException. */
+    private static <T> T ofQuery(Supplier<T> encoding) {
+        try {
+            return encoding.get();
+        } catch (ValueException e) {
+            throw (ClassCastException) new ClassCastException(e.getMessage()).initCause(e);
+        }
+    }
+
+    /** Waits for the operation, and meanwhile runs the steps that it leaves to the caller. */
+    private <T> T run(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
         if (node.isDispatcher()) {
             throw new IllegalStateException("the map " + name + " blocks, and this thread would have to end that");
         }
-        Classes known = classes.behindCaller();
-        CompletableFuture<T> stage = Stages.unwrapped(
-                node.inSession(client -> known.with(() -> call.apply(client.map(name)))));
+        BlockingQueue<Runnable> steps = new LinkedBlockingQueue<>();
+        MapCall call = new MapCall(node, name, values, classes.behindCaller(), steps::add);
+        CompletableFuture<Supplier<T>> stage = Stages.unwrapped(operation.apply(call));
+        stage.whenComplete((reply, failure) -> steps.add(() -> { }));
         try {
-            return stage.get(); // ends by the call's own time limit
+            while (!stage.isDone()) {
+                steps.take().run(); // ends by the call's own time limit
+            }
+            return call.withClasses(stage.get());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new VertxException("interrupted while waiting for the map " + name, e);

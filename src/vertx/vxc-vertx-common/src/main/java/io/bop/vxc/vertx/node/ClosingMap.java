@@ -3,12 +3,13 @@ package io.bop.vxc.vertx.node;
 import java.util.AbstractMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentMap;
 
 /**
  * The blocking map of Vert.x' HA. While Vert.x closes it changes its own entry there, which must not wait for a cluster
  * that is away. Thread-safe as the map is.
  */
-final class ClosingMap<K, V> extends AbstractMap<K, V> {
+final class ClosingMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
     private final Map<K, V> map;
     private final Farewell farewell;
 

@@ -153,8 +153,9 @@ public abstract class ClusterManagerBase {
         return farewell.unlessAway(node().removeRegistration(address, registration));
     }
 
-    /** Blocks: for worker threads. */
+    /** Returns a {@link java.util.concurrent.ConcurrentMap}. It blocks: use it on worker threads. */
     public <K, V> Map<K, V> getSyncMap(String name) {
-        return new ClosingMap<>(node().syncMap(name), farewell);
+        Map<K, V> map = node().syncMap(name);
+        return name.equals(HaVerticles.MAP) ? new ClosingMap<>(map, farewell) : map;
     }
 }
