@@ -64,6 +64,9 @@ public final class AllowList {
         "java.util.concurrent.atomic.DoubleAdder$SerializationProxy",
         "java.util.concurrent.atomic.LongAdder$SerializationProxy",
         "sun.util.BuddhistCalendar", "sun.util.calendar.ZoneInfo",
+        // element types of arrays, such as the one in Arrays.asList("a", 1)
+        "java.io.Serializable", "java.lang.CharSequence", "java.lang.Comparable", "java.util.Collection",
+        "java.util.List", "java.util.Map", "java.util.Map$Entry", "java.util.Set",
         // the serialized form of ConcurrentHashMap and of the blocking queues contains locks
         "java.util.concurrent.locks.AbstractOwnableSynchronizer",
         "java.util.concurrent.locks.AbstractQueuedSynchronizer",

@@ -70,7 +70,8 @@ class JdkTypesTest {
                 Collections.unmodifiableSortedMap(map), Collections.unmodifiableNavigableMap(map),
                 Collections.synchronizedSortedSet(set), Collections.synchronizedNavigableSet(set),
                 Collections.synchronizedSortedMap(map), Collections.synchronizedNavigableMap(map),
-                Collections.emptySortedSet(), Collections.emptySortedMap());
+                Collections.emptySortedSet(), Collections.emptySortedMap(), asList("a", 1),
+                asList(asList(1), asList(2)), asList(singletonMap(1, 2)));
     }
 
     static Stream<Object> withoutEquals() {
