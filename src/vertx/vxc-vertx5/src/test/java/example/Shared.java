@@ -6,7 +6,9 @@ import io.bop.vxc.vertx.data.SharedMap;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.streams.ReadStream;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** What nodes share. */
 public final class Shared {
@@ -31,6 +33,14 @@ public final class Shared {
             long token = lock.fencingToken(); // a store that remembers the largest one refuses whoever was overtaken
             lock.release();
             return token;
+        });
+    }
+
+    /** Reads a map of any size. */
+    public static Future<Integer> itemsOrdered(Vertx vertx) {
+        return vertx.sharedData().<Long, JsonObject>getAsyncMap("orders").compose(map -> {
+            ReadStream<JsonObject> orders = SharedMap.of(map).valueStream();
+            return orders.collect(Collectors.summingInt(order -> order.getInteger("count")));
         });
     }
 

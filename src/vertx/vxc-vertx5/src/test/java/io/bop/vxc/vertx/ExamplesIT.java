@@ -69,6 +69,16 @@ class ExamplesIT {
     }
 
     @Test
+    void aMapIsStreamed() {
+        int added = with(Clustered.given(), vertx -> {
+            int before = of(Shared.itemsOrdered(vertx));
+            of(Shared.order(vertx));
+            return of(Shared.itemsOrdered(vertx)) - before;
+        });
+        assertEquals(2, added);
+    }
+
+    @Test
     void fencingTokensRise() {
         long first = with(Clustered.given(), vertx -> of(Shared.fenced(vertx)));
         long second = with(Clustered.given(), vertx -> of(Shared.fenced(vertx)));

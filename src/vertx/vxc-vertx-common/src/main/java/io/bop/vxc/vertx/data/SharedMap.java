@@ -1,5 +1,7 @@
 package io.bop.vxc.vertx.data;
 
+import io.bop.vxc.Entry;
+import io.bop.vxc.Rows;
 import io.bop.vxc.VxcMap;
 import io.bop.vxc.WatchTarget;
 import io.bop.vxc.vertx.node.ClusterNode;
@@ -11,6 +13,8 @@ import io.vertx.core.Handler;
 import io.vertx.core.VertxException;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.shareddata.impl.SharedDataImpl;
+import io.vertx.core.streams.ReadStream;
+import java.util.AbstractMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -89,6 +93,38 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     @Override
     public Future<Map<K, V>> entries() {
         return call(VxcMap::entries, contents::entries);
+    }
+
+    // ---- streams ----
+
+    /**
+     * Streams the keys page by page, with back-pressure, on the caller's context. Reading starts when the handler is
+     * set and stops when it is set to {@code null}. The first failure, including an exception from the handler, closes
+     * the stream and goes to the exception handler.
+     *
+     * <p>It is not a snapshot: an entry that exists throughout is delivered exactly once, and one that is added or
+     * removed meanwhile at most once.
+     */
+    public ReadStream<K> keyStream() {
+        return stream(Rows.KEYS, row -> contents.key(row.key()));
+    }
+
+    /** Streams the values like {@link #keyStream}. */
+    public ReadStream<V> valueStream() {
+        return stream(Rows.ENTRIES, row -> contents.value(row.key(), row.value())); // an error names the key
+    }
+
+    /** Streams the entries like {@link #keyStream}. */
+    public ReadStream<Map.Entry<K, V>> entryStream() {
+        return stream(Rows.ENTRIES, row -> new AbstractMap.SimpleImmutableEntry<>(contents.key(row.key()),
+                contents.value(row.key(), row.value())));
+    }
+
+    private <T> ReadStream<T> stream(Rows what, Function<Entry, T> decode) {
+        Context context = node.vertx().getOrCreateContext();
+        MapCall call = newCall(context);
+        return new MapStream<>(context, cursor -> call.send(map -> map.scan(what, cursor, 0)),
+                row -> call.withClasses(() -> decode.apply(row)));
     }
 
     // ---- writes ----
