@@ -23,4 +23,5 @@ foreach(line IN LISTS lines)
     vxc_add_test(${name} ${options} REQUIRES build.java COST 90 COMMAND tests/java/run ${module} ${part})
 endforeach()
 
+vxc_add_test(java.launch TIER java REQUIRES build.java COST 20 COMMAND tests/java/launch/run)
 vxc_add_test(java.api TIER compatibility REQUIRES build.java COST 30 COMMAND tests/java/api)

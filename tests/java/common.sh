@@ -42,6 +42,22 @@ package() {
     flock "$project/target/maven.lock" mvn -B -q -Pctest -DskipTests -f "$@" package
 }
 
+# manager GENERATION: prints the path of the jars that an application gets with vxc-vertxGENERATION.
+manager() {
+    local artifact
+    for artifact in "vxc-vertx$1" vxc-vertx-common vxc-client; do
+        echo "$project/$artifact/target/$artifact-$(property revision).jar"
+    done | paste -sd :
+}
+
+# write_config FILE ALLOWED: writes a vxc.json whose manager starts its own vxcd and tolerates a busy machine.
+write_config() {
+    cat >"$1" <<END
+{"server": {"binary": "$(realpath -m "${VXC_BIN:-$root/build/release}")/vxcd"}, "serialization": {"allow": ["$2"]},
+ "timeoutMs": 60000, "joinTimeoutMs": 60000, "sessionTimeoutMs": 300000}
+END
+}
+
 require_build() {
     [ -f "$tools/Runner.class" ] || fail "the Java tests are not built: run tests/java/build"
 }

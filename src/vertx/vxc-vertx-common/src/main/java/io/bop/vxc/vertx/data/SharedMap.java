@@ -12,8 +12,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.VertxException;
 import io.vertx.core.shareddata.AsyncMap;
-import io.vertx.core.shareddata.impl.SharedDataImpl;
 import io.vertx.core.streams.ReadStream;
+import java.io.Serializable;
 import java.util.AbstractMap;
 import java.util.List;
 import java.util.Map;
@@ -58,20 +58,37 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * @throws IllegalArgumentException when it is one of this JVM alone, or of another cluster manager
      */
     public static <K, V> SharedMap<K, V> of(AsyncMap<K, V> map) {
-        AsyncMap<K, V> inner = map instanceof SharedDataImpl.WrappedAsyncMap
-                ? ((SharedDataImpl.WrappedAsyncMap<K, V>) map).getDelegate()
-                : map;
-        if (inner instanceof SharedMap) {
-            return (SharedMap<K, V>) inner;
+        // Vert.x 5 does not export the class of its wrapper from its module, but the wrapper passes keys on.
+        Probe probe = new Probe();
+        if (map != null) {
+            @SuppressWarnings("unchecked")
+            AsyncMap<Object, V> untyped = (AsyncMap<Object, V>) map;
+            untyped.get(probe);
         }
-        throw new IllegalArgumentException("a map of " + (inner == null ? "nobody" : inner.getClass().getName())
-                + " is none of the cluster: is this Vert.x clustered by a BopClusterManager?");
+        if (probe.receiver == null) {
+            throw new IllegalArgumentException("a map of " + (map == null ? "nobody" : map.getClass().getName())
+                    + " is none of the cluster: is this Vert.x clustered by a BopClusterManager?");
+        }
+        @SuppressWarnings("unchecked")
+        SharedMap<K, V> shared = (SharedMap<K, V>) probe.receiver;
+        return shared;
+    }
+
+    /** A key that records which SharedMap was asked for it. Vert.x accepts only serializable keys. */
+    private static final class Probe implements Serializable {
+        private static final long serialVersionUID = 1;
+
+        transient SharedMap<?, ?> receiver;
     }
 
     // ---- reads ----
 
     @Override
     public Future<V> get(K key) {
+        if (key instanceof Probe) {
+            ((Probe) key).receiver = this;
+            return Future.succeededFuture();
+        }
         return run(call -> call.send(key, VxcMap::get, contents::value));
     }
 
