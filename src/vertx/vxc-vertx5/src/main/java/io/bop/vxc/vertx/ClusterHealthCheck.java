@@ -24,14 +24,24 @@ public final class ClusterHealthCheck {
 
     /** Answers within the second that Vert.x gives a check; with how many nodes there are, or with what is wrong. */
     public static Handler<Promise<Status>> createProcedure(Vertx vertx) {
+        return createProcedure(vertx, true);
+    }
+
+    /** @param detailed false: the status is only up or down, without data */
+    public static Handler<Promise<Status>> createProcedure(Vertx vertx, boolean detailed) {
         ClusterManager manager = ((VertxInternal) vertx).clusterManager();
         if (!(manager instanceof BopClusterManager)) {
             throw new VertxException("this Vert.x has no BopClusterManager but "
                     + (manager == null ? "none" : manager.getClass().getName()));
         }
         return promise -> Stages.whenDone(Stages.of(() -> ((BopClusterManager) manager).health()),
-                (details, failure) -> promise.complete(failure == null
-                        ? Status.OK(details)
-                        : Status.KO(new JsonObject().put("reason", failure.getMessage()))));
+                (details, failure) -> {
+                    Status status = new Status().setOk(failure == null);
+                    if (detailed) {
+                        status.setData(failure == null
+                                ? details : new JsonObject().put("reason", failure.getMessage()));
+                    }
+                    promise.complete(status);
+                });
     }
 }

@@ -26,4 +26,9 @@ public final class ThisGeneration implements Generation {
     public Handler<Promise<Status>> healthCheck(Vertx vertx) {
         return ClusterHealthCheck.createProcedure(vertx);
     }
+
+    @Override
+    public Handler<Promise<Status>> healthCheck(Vertx vertx, boolean detailed) {
+        return ClusterHealthCheck.createProcedure(vertx, detailed);
+    }
 }

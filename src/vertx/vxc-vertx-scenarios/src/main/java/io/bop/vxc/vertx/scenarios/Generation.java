@@ -21,6 +21,8 @@ public interface Generation {
     /** Its {@code ClusterHealthCheck} of a Vert.x. */
     Handler<Promise<Status>> healthCheck(Vertx vertx);
 
+    Handler<Promise<Status>> healthCheck(Vertx vertx, boolean detailed);
+
     static Generation present() {
         Iterator<Generation> found = ServiceLoader.load(Generation.class).iterator();
         if (!found.hasNext()) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
+import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
@@ -19,8 +20,12 @@ public abstract class Health extends Scenario {
     private static final Generation GENERATION = Generation.present();
 
     private static Status check(Vertx vertx) {
+        return check(GENERATION.healthCheck(vertx));
+    }
+
+    private static Status check(Handler<Promise<Status>> procedure) {
         Promise<Status> promise = Promise.promise();
-        GENERATION.healthCheck(vertx).handle(promise);
+        procedure.handle(promise);
         return of(promise.future());
     }
 
@@ -32,7 +37,11 @@ public abstract class Health extends Scenario {
         Wait.until("it is up", () -> last.updateAndGet(previous -> check(vertx)).isOk()); // a slow server is down
         Status up = last.get();
         assertEquals(1, up.getData().getInteger("nodes"), up.getData()::encode);
+        Handler<Promise<Status>> brief = GENERATION.healthCheck(vertx, false);
+        Wait.until("it is up", () -> last.updateAndGet(previous -> check(brief)).isOk());
+        assertEquals(Status.OK().toJson(), last.get().toJson());
         server.kill();
+        assertEquals(Status.KO().toJson(), check(brief).toJson());
         Status down = check(vertx);
         assertFalse(down.isOk());
         assertTrue(down.getData().getString("reason").contains(server.endpoint()), down.getData()::encode);
