@@ -6,6 +6,7 @@ import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Host;
 import io.bop.vxc.vertx.node.Log;
 import io.bop.vxc.vertx.node.Stages;
+import io.bop.vxc.vertx.node.VertxGeneration;
 import io.vertx.core.Completable;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -42,8 +43,6 @@ import java.util.function.Supplier;
  * Thread-safe; one manager belongs to one Vert.x.
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
-    private static final Logger LOGGER = LoggerFactory.getLogger(BopClusterManager.class);
-
     private Vertx vertx; // that joins next
     private RegistrationListener registrationListener; // its
 
@@ -55,6 +54,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     /** @param config wins over what is found outside; the keys are in docs/vertx.md */
     public BopClusterManager(JsonObject config) {
         super(config);
+        VertxGeneration.require(5);
     }
 
     // ---- the life of a node ----
@@ -178,6 +178,9 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     }
 
     private static final class VertxLog implements Log {
+        // Not in the manager, which must initialize under the wrong Vert.x to report it.
+        private static final Logger LOGGER = LoggerFactory.getLogger(BopClusterManager.class);
+
         @Override
         public void info(String message) {
             LOGGER.info(message);
