@@ -24,4 +24,5 @@ foreach(line IN LISTS lines)
 endforeach()
 
 vxc_add_test(java.launch TIER java REQUIRES build.java COST 20 COMMAND tests/java/launch/run)
+vxc_add_test(java.migration TIER packaging REQUIRES build.java COST 90 LOCK maven COMMAND tests/java/migration/run)
 vxc_add_test(java.api TIER compatibility REQUIRES build.java COST 30 COMMAND tests/java/api)
