@@ -6,7 +6,6 @@ import io.bop.vxc.VxcMap;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Stages;
 import io.vertx.core.VertxException;
-import java.util.Arrays;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
@@ -65,26 +64,14 @@ final class MapCall {
     /** @param decode takes the key's bytes and the reply */
     <T, R> CompletionStage<Supplier<R>> send(Object key, BiFunction<VxcMap, byte[], CompletionStage<T>> request,
             BiFunction<byte[], T, R> decode) {
-        return locate(key).thenCompose(located ->
-                send(map -> request.apply(map, located), reply -> decode.apply(located, reply)));
+        byte[] keyBytes = encode(key);
+        return send(map -> request.apply(map, keyBytes), reply -> decode.apply(keyBytes, reply));
     }
 
     <T, R> CompletionStage<Supplier<R>> write(Object key, Object value, Write<T> write,
             BiFunction<byte[], T, R> decode) {
         byte[] bytes = encode(value);
-        return send(key, (map, located) -> write.send(map, located, bytes), decode);
-    }
-
-    /**
-     * Returns the bytes that address the key's entry: the normal form, unless an entry exists under the plain encoding,
-     * which is what older clients write. Only a key whose two forms differ costs a request.
-     */
-    CompletionStage<byte[]> locate(Object key) {
-        byte[] plain = encode(key);
-        byte[] normal = classes.with(() -> Keys.normalize(values, key, plain));
-        return Arrays.equals(plain, normal)
-                ? completedFuture(plain)
-                : send(map -> map.containsKey(plain)).thenApply(exists -> exists ? plain : normal);
+        return send(key, (map, keyBytes) -> write.send(map, keyBytes, bytes), decode);
     }
 
     /**
@@ -95,8 +82,7 @@ final class MapCall {
      */
     CompletionStage<Supplier<Boolean>> ifMatches(Object key, Object expectedValue, Write<Boolean> write) {
         byte[] expected = encode(expectedValue);
-        return locate(key).thenCompose(located -> attempt(located, expected, expected, write, ATTEMPTS_MAX))
-                .thenApply(done -> () -> done);
+        return attempt(encode(key), expected, expected, write, ATTEMPTS_MAX).thenApply(done -> () -> done);
     }
 
     private CompletionStage<Boolean> attempt(byte[] key, byte[] expected, byte[] bytes, Write<Boolean> write,

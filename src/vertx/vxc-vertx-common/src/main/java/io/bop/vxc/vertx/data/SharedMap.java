@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 
 /**
  * A map of the cluster: linearizable and durable, with all of Vert.x's operations, those with a time to live included.
- * Keys and values are compared by their encoded state ({@link Values}). Their classes are looked for by the context
+ * Keys are compared by their bytes, values by their state ({@link Values}). Their classes are looked for by the context
  * class loader of the thread that calls, then by that of the thread that asked for the map. Thread-safe.
  *
  * <p>It can do more than Vert.x asks for:
@@ -148,12 +148,12 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Void> put(K key, V value) {
-        return write(key, value, VxcMap::put, (located, none) -> null);
+        return write(key, value, VxcMap::put, (keyBytes, none) -> null);
     }
 
     @Override
     public Future<Void> put(K key, V value, long ttlMs) {
-        return write(key, value, (map, located, bytes) -> map.put(located, bytes, ttlMs), (located, none) -> null);
+        return write(key, value, (map, keyBytes, bytes) -> map.put(keyBytes, bytes, ttlMs), (keyBytes, none) -> null);
     }
 
     @Override
@@ -163,7 +163,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<V> putIfAbsent(K key, V value, long ttlMs) {
-        return write(key, value, (map, located, bytes) -> map.putIfAbsent(located, bytes, ttlMs), contents::value);
+        return write(key, value, (map, keyBytes, bytes) -> map.putIfAbsent(keyBytes, bytes, ttlMs), contents::value);
     }
 
     @Override
@@ -183,14 +183,14 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<V> replace(K key, V value, long ttlMs) {
-        return write(key, value, (map, located, bytes) -> map.replace(located, bytes, ttlMs), contents::before);
+        return write(key, value, (map, keyBytes, bytes) -> map.replace(keyBytes, bytes, ttlMs), contents::before);
     }
 
     @Override
     public Future<Boolean> replaceIfPresent(K key, V oldValue, V newValue) {
         return run(call -> {
             byte[] bytes = call.encode(newValue);
-            return call.ifMatches(key, oldValue, (map, located, old) -> map.replaceIf(located, old, bytes));
+            return call.ifMatches(key, oldValue, (map, keyBytes, old) -> map.replaceIf(keyBytes, old, bytes));
         });
     }
 
@@ -198,7 +198,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     public Future<Boolean> replaceIfPresent(K key, V oldValue, V newValue, long ttlMs) {
         return run(call -> {
             byte[] bytes = call.encode(newValue);
-            return call.ifMatches(key, oldValue, (map, located, old) -> map.replaceIf(located, old, bytes, ttlMs));
+            return call.ifMatches(key, oldValue, (map, keyBytes, old) -> map.replaceIf(keyBytes, old, bytes, ttlMs));
         });
     }
 
@@ -216,17 +216,17 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * @return false when it is not there
      */
     public Future<Boolean> setTtl(K key, long ttlMs) {
-        return retime(key, (map, located, value) -> map.replaceIf(located, value, value, ttlMs));
+        return retime(key, (map, keyBytes, value) -> map.replaceIf(keyBytes, value, value, ttlMs));
     }
 
     /** Lets the entry stay until it is removed; otherwise as {@link #setTtl}. */
     public Future<Boolean> removeTtl(K key) {
-        return retime(key, (map, located, value) -> map.replaceIf(located, value, value));
+        return retime(key, (map, keyBytes, value) -> map.replaceIf(keyBytes, value, value));
     }
 
     private Future<Boolean> retime(K key, MapCall.Write<Boolean> put) {
-        return run(call -> call.send(key, (map, located) -> retime(map, located, put, MapCall.ATTEMPTS_MAX),
-                (located, done) -> done));
+        return run(call -> call.send(key, (map, keyBytes) -> retime(map, keyBytes, put, MapCall.ATTEMPTS_MAX),
+                (keyBytes, done) -> done));
     }
 
     /** Puts the value that is there once more, if it is still there by then. */
@@ -263,8 +263,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     public Future<MapWatch> watch(K key, Handler<MapChange<K, V>> handler) {
         Objects.requireNonNull(handler, "handler");
         Classes known = classes.behindCaller();
-        return this.<byte[]>run(call -> call.locate(key).thenApply(located -> () -> located))
-                .compose(located -> watch(() -> WatchTarget.map(name, located), known, handler));
+        return watch(() -> WatchTarget.map(name, known.with(() -> values.encode(key))), known, handler);
     }
 
     private Future<MapWatch> watch(Supplier<WatchTarget> target, Classes known, Handler<MapChange<K, V>> handler) {

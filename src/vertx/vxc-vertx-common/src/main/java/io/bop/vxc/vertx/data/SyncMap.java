@@ -56,7 +56,7 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
 
     @Override
     public boolean containsKey(Object key) {
-        return query(call -> call.send(key, VxcMap::containsKey, (located, found) -> found));
+        return query(call -> call.send(key, VxcMap::containsKey, (keyBytes, found) -> found));
     }
 
     @Override
@@ -102,15 +102,14 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     public boolean replace(K key, V oldValue, V newValue) {
         return run(call -> {
             byte[] bytes = call.encode(newValue);
-            return call.ifMatches(key, oldValue, (map, located, old) -> map.replaceIf(located, old, bytes));
+            return call.ifMatches(key, oldValue, (map, keyBytes, old) -> map.replaceIf(keyBytes, old, bytes));
         });
     }
 
     @Override
     public V compute(K key, BiFunction<? super K, ? super V, ? extends V> function) {
         Objects.requireNonNull(function, "function");
-        byte[] located = run(call -> call.locate(key).thenApply(bytes -> () -> bytes));
-        return update(located, old -> function.apply(key, old));
+        return update(encode(key), old -> function.apply(key, old));
     }
 
     @Override
@@ -226,7 +225,7 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
 
     boolean containsEntry(Object key, Object value) {
         Predicate<byte[]> matcher = matcher(value);
-        return query(call -> call.send(key, VxcMap::get, (located, stored) -> stored != null && matcher.test(stored)));
+        return query(call -> call.send(key, VxcMap::get, (keyBytes, stored) -> stored != null && matcher.test(stored)));
     }
 
     // ---- calls ----

@@ -15,8 +15,8 @@ import java.util.Arrays;
 
 /**
  * Keys and values of shared maps as bytes, readable by other languages and by {@code vxc map get}: a letter, a colon,
- * and what follows. Equal objects may have different bytes: those of a HashMap include its capacity. Maps therefore
- * store keys in a normal form, and conditional operations compare the decoded state when the bytes differ. Thread-safe.
+ * and what follows. Equal objects may have different bytes: those of a HashMap include its capacity. Conditional
+ * operations therefore compare the decoded state when the bytes differ. Thread-safe.
  *
  * <table>
  * <caption>The format</caption>

@@ -6,7 +6,6 @@ import static java.util.Collections.singletonList;
 import static java.util.Collections.singletonMap;
 import static java.util.stream.Collectors.toList;
 import static java.util.stream.Collectors.toSet;
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,18 +15,14 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.Serializable;
 import java.math.BigDecimal;
-import java.time.LocalDate;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Hashtable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -130,10 +125,6 @@ class EquivalenceTest {
         return EQUIVALENCE.matches(VALUES.encode(stored), VALUES.encode(expected));
     }
 
-    private static byte[] key(Object key) {
-        return Keys.normalize(VALUES, key, VALUES.encode(key));
-    }
-
     static Stream<Object> values() throws Exception {
         return Stream.of(ValuesTest.all(), JdkTypesTest.withEquals(), JdkTypesTest.withoutEquals(), Stream.of(
                 family(30), new Stamped(1), new Lossy(1, 2), new Box(set(1024, "a")),
@@ -188,36 +179,5 @@ class EquivalenceTest {
     void aValueThatCannotBeDecodedDoesNotMatch() {
         assertFalse(EQUIVALENCE.matches("i:seven".getBytes(UTF_8), VALUES.encode(7)));
         assertFalse(EQUIVALENCE.matches(new byte[0], VALUES.encode(7)));
-    }
-
-    @Test
-    void aKeyThatWasListedFindsItsEntry() throws Exception {
-        Stream.of(ValuesTest.all(), JdkTypesTest.withEquals(), Stream.of(new Box(set(1024, "a", "q")),
-                map(new Hashtable<>(), "Aa", "BB"), map(new LinkedHashMap<>(1024), 2, 1),
-                new JsonObject().put("n", new BigDecimal("1.10")))).flatMap(keys -> keys).forEach(key -> {
-                    byte[] stored = key(key);
-                    assertArrayEquals(stored, key(VALUES.decode(stored)), key.getClass().getName());
-                });
-    }
-
-    @Test
-    void equalKeysShareAnEntry() {
-        assertArrayEquals(key(set(16, "Aa", "BB", "c")), key(set(1024, "c", "BB", "Aa")));
-        assertArrayEquals(key(map(new HashMap<>(2), "Aa", "BB")), key(map(new HashMap<>(), "BB", "Aa")));
-        assertArrayEquals(key(asList("same", "same")), key(asList("same", new String("same"))));
-    }
-
-    @Test
-    void differentKeysStayApart() {
-        assertFalse(Arrays.equals(key(new Lossy(1, 2)), key(new Lossy(1, 3))));
-        assertFalse(Arrays.equals(key(new Entity(1, 1)), key(new Entity(1, 2))));
-    }
-
-    @Test
-    void ordinaryKeysKeepTheirEncoding() {
-        Stream.concat(ValuesTest.simple(), Stream.of(new UUID(1, 2), new Order("tea", Order.Status.OPEN),
-                new Stamped(1), LocalDate.of(2024, 2, 29), asList("a", 1), set(16, "a", "b"))).forEach(key -> {
-                    assertArrayEquals(VALUES.encode(key), key(key), key.getClass().getName());
-                });
     }
 }

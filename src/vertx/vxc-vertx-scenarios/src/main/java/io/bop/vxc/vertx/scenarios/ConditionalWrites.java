@@ -1,24 +1,18 @@
 package io.bop.vxc.vertx.scenarios;
 
 import static java.util.Arrays.asList;
-import static java.util.Collections.singletonList;
 import static java.util.Collections.singletonMap;
 import static java.util.stream.Collectors.toList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bop.vxc.VxcMap;
 import io.bop.vxc.testing.Settings;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
-import io.bop.vxc.vertx.data.AllowList;
-import io.bop.vxc.vertx.data.SharedMap;
-import io.bop.vxc.vertx.data.Values;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.shareddata.AsyncMap;
 import java.math.BigDecimal;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,7 +20,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -118,28 +111,5 @@ public abstract class ConditionalWrites extends Scenario {
         assertFalse(blocking.entrySet().removeIf(entry -> blocking.put("key", "fresher") != null));
         assertEquals("fresher", blocking.get("key"));
         assertTrue(node.manager.getSyncMap("__vertx.haInfo") instanceof ConcurrentMap);
-    }
-
-    @Test
-    void anEqualKeyFindsTheEntry() {
-        List<Object> changes = new CopyOnWriteArrayList<>();
-        of(SharedMap.of(map).watch(set(256, "Aa", "BB"), change -> changes.add(change.value())));
-        of(map.put(set(64, "Aa", "BB"), "first"));
-        assertEquals("first", of(map.get(of(map.keys()).iterator().next())));
-        assertEquals("first", of(map.putIfAbsent(set(1024, "BB", "Aa"), "second")));
-        assertEquals(1, of(map.size()));
-        assertEquals(singletonList("first"), changes);
-    }
-
-    @Test
-    void anEntryThatAnOlderClientWroteStaysReachable() {
-        Values plain = new Values(AllowList.of(Collections.emptyList()));
-        Set<Object> key = set(64, "Aa", "BB");
-        VxcMap older = client(server.endpoint()).map("map");
-        Wait.of(older.put(plain.encode(key), plain.encode("old")));
-        assertTrue(of(map.replaceIfPresent(key, "old", "new")));
-        assertEquals("new", plain.decode(Wait.of(older.get(plain.encode(key)))));
-        assertEquals("new", of(map.remove(key)));
-        assertEquals(0, of(map.size()));
     }
 }
