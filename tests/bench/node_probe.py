@@ -11,16 +11,10 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
 import wire  # noqa: E402
-from programs import anonymous_bytes  # noqa: E402
+from programs import anonymous_bytes, loop_cpu_ns  # noqa: E402
 
 PAUSE_SECONDS = 0.005
 REPLY_SECONDS_MAX = 300
-
-
-def loop_cpu_ns(pid):
-    """The event loop is the main thread."""
-    with open("/proc/%d/task/%d/schedstat" % (pid, pid), encoding="ascii") as file:
-        return int(file.read().split()[0])
 
 
 def main(endpoint, pid):

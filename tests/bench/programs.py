@@ -98,6 +98,12 @@ def cpu_seconds(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def loop_cpu_ns(pid):
+    """CPU time of a node's event loop, which is its main thread."""
+    with open("/proc/%d/task/%d/schedstat" % (pid, pid), encoding="ascii") as file:
+        return int(file.read().split()[0])
+
+
 def bench_arguments(op, options):
     """Of vxc, for a load whose figures are read by a program."""
     arguments = ["bench", "-q", "-o", "json", "--timeout", "60s", "--op", op]
