@@ -188,6 +188,9 @@ int vxc_fsm_member(struct vxc_fsm *fsm, uint64_t id, struct vxc_member_view *vie
 void vxc_fsm_each_member(struct vxc_fsm *fsm,
                          void (*each)(void *data, const struct vxc_member_view *), void *data);
 
+/* The node ids of a namespace as of an epoch, in join order; borrowed from `buffer`. */
+struct vxc_slice vxc_fsm_members_at(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t epoch,
+                                    struct vxc_buffer *buffer);
 /* The full list of a members or registrations event, borrowed from the event or from `buffer`.
  * Members are those as of the event. Registrations of format 2 are the current ones. */
 struct vxc_slice vxc_fsm_event_view(struct vxc_fsm *fsm, const struct vxc_event *event,

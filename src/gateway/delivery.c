@@ -4,16 +4,19 @@
  * A reply must not overtake the events that precede it. While a connection has such events, its
  * replies are queued in groups:
  *
- *   sequence u64 | frames (u32 length + bytes)
+ *   sequence u64 | is_join u8 | frames (u32 length + bytes)
  *
  * A group leaves after the events up to its sequence. Consecutive replies to registration changes
- * share one group, so that their lists can be coalesced.
+ * share one group, so that their lists can be coalesced. The reply to a join contains the member
+ * list, so it is encoded only when it is sent; its group holds a struct vxc_join_reply.
  */
 #include "base/order.h"
 #include "gateway/gateway_internal.h"
 
 enum {
-    GROUP_HEAD_SIZE = 8 + 4,
+    GROUP_IS_JOIN = 8, /* offsets in a group */
+    GROUP_SIZE = 9,
+    GROUP_HEAD_SIZE = 13,
     WRITE_WORK = 32,       /* units for the write to a socket */
     VISIT_WORK_MIN = 256,  /* so that the write is a small part of a visit */
     WORK_UNIT_BYTES = 256, /* of output, which is checksummed and copied twice */
@@ -92,7 +95,7 @@ bool vxc_delivery_is_full(const struct vxc_caller *caller)
     return caller->outbound.replies.size - caller->outbound.replies_sent >= VXC_BACKLOG_REPLY_BYTES;
 }
 
-void vxc_delivery_queue_replies(struct vxc_caller *caller, struct vxc_slice frames)
+static void queue(struct vxc_caller *caller, struct vxc_slice frames, bool is_join)
 {
     struct vxc_outbound *o = &caller->outbound;
     const uint64_t sequence = vxc_feed_stats(caller->gateway->options.fsm)->sequence;
@@ -117,18 +120,43 @@ void vxc_delivery_queue_replies(struct vxc_caller *caller, struct vxc_slice fram
     }
     head = o->replies.data + o->last_group;
     vxc_store_u64(head, sequence);
-    vxc_store_u32(head + 8, vxc_load_u32(head + 8) + (uint32_t)frames.size);
+    head[GROUP_IS_JOIN] = is_join;
+    vxc_store_u32(head + GROUP_SIZE, vxc_load_u32(head + GROUP_SIZE) + (uint32_t)frames.size);
     (void)vxc_buffer_append(&o->replies, frames.data, frames.size); /* reserved above */
     if (vxc_delivery_is_full(caller)) {
         vxc_caller_update_pause(caller);
     }
 }
 
-static int send_group(struct vxc_outbound *o, struct vxc_buffer *out)
+void vxc_delivery_queue_replies(struct vxc_caller *caller, struct vxc_slice frames)
 {
+    queue(caller, frames, false);
+}
+
+void vxc_delivery_queue_join(struct vxc_caller *caller, const struct vxc_join_reply *join)
+{
+    queue(caller, vxc_slice(join, sizeof *join), true);
+}
+
+static int send_join(struct vxc_gateway *g, const uint8_t *queued, struct vxc_buffer *out)
+{
+    struct vxc_join_reply join;
+    struct vxc_message m;
+    int rv;
+
+    memcpy(&join, queued, sizeof join);
+    rv = vxc_reply_members(g, &join, vxc_slice(NULL, 0), &m);
+    g->stats.replies_total++;
+    return rv != 0 ? rv : vxc_message_frame(&m, VXC_FRAME_RESPONSE, join.request_id, out);
+}
+
+static int send_group(struct vxc_caller *caller, struct vxc_buffer *out)
+{
+    struct vxc_outbound *o = &caller->outbound;
     const uint8_t *head = o->replies.data + o->replies_sent;
-    const uint32_t size = vxc_load_u32(head + 8);
-    const int rv = vxc_buffer_append(out, head + GROUP_HEAD_SIZE, size);
+    const uint32_t size = vxc_load_u32(head + GROUP_SIZE);
+    const int rv = head[GROUP_IS_JOIN] ? send_join(caller->gateway, head + GROUP_HEAD_SIZE, out)
+                                       : vxc_buffer_append(out, head + GROUP_HEAD_SIZE, size);
 
     o->replies_sent += GROUP_HEAD_SIZE + size;
     if (o->replies_sent == o->replies.size) {
@@ -159,7 +187,7 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
         caller->gateway->stats.events_total++;
         *rv = vxc_push_encode(caller->gateway, &delivery, out);
     } else if (status == VXC_FEED_EMPTY && has_replies) {
-        *rv = send_group(o, out);
+        *rv = send_group(caller, out);
         return VXC_FEED_AGAIN;
     }
     return status;

@@ -95,6 +95,14 @@ struct vxc_outbound {
     uint64_t slowest_ms;               /* for which it has throttled producers since it caught up */
 };
 
+/* What the reply to a node_join is built from. */
+struct vxc_join_reply {
+    uint64_t namespace_id;
+    uint64_t index;
+    uint64_t epoch;
+    uint32_t request_id;
+};
+
 /* An encoded event (push.c). */
 struct vxc_event_frame {
     uint64_t index;
@@ -361,6 +369,9 @@ int vxc_state_pairs(struct vxc_slice encoded, struct vxc_list *pairs);
 /* Turns the list of one address into pairs of node id and registration_info, in `out`. */
 int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struct vxc_list *pairs);
 /* Sends the reply that message.def names for the request's kind. */
+/* `list`: as a result of format 1 has it. Otherwise it is built, and valid until the next delivery. */
+int vxc_reply_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
+                      struct vxc_slice list, struct vxc_message *m);
 void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *request,
                       const struct vxc_result *result);
 /* Answers reads that need more than the state machine: status, session lists, lock records and
@@ -399,6 +410,7 @@ bool vxc_delivery_is_behind(const struct vxc_caller *caller);
  */
 bool vxc_delivery_catch_up(struct vxc_caller *caller);
 void vxc_delivery_queue_replies(struct vxc_caller *caller, struct vxc_slice frames);
+void vxc_delivery_queue_join(struct vxc_caller *caller, const struct vxc_join_reply *join);
 /* True while so many replies are queued that no requests are read. */
 bool vxc_delivery_is_full(const struct vxc_caller *caller);
 

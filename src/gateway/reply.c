@@ -286,6 +286,19 @@ static void lock_reply(const struct vxc_result *result, struct vxc_message *m)
     m->lock_reply.queue_position = result->found ? 0 : (uint64_t)result->number;
 }
 
+int vxc_reply_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
+                      struct vxc_slice list, struct vxc_message *m)
+{
+    if (list.data == NULL) {
+        list =
+            vxc_fsm_members_at(g->options.fsm, join->namespace_id, join->epoch, &g->delivery.view);
+    }
+    m->kind = VXC_KIND_MEMBERS_REPLY;
+    m->members_reply.index = join->index;
+    m->members_reply.epoch = join->epoch;
+    return vxc_list_read_items(list, &m->members_reply.nodes);
+}
+
 void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
                       const struct vxc_result *result)
 {
@@ -307,11 +320,17 @@ void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
         m.items_reply.index = result->index;
         rv = vxc_list_read_items(result->value, &m.items_reply.items);
         break;
-    case VXC_KIND_MEMBERS_REPLY:
-        m.members_reply.index = result->index;
-        m.members_reply.epoch = (uint64_t)result->number;
-        rv = vxc_list_read_items(result->value, &m.members_reply.nodes);
+    case VXC_KIND_MEMBERS_REPLY: {
+        const struct vxc_join_reply join = {caller->namespace_id, result->index,
+                                            (uint64_t)result->number, r->request_id};
+
+        if (result->value.data == NULL && caller->early == NULL && !vxc_delivery_catch_up(caller)) {
+            vxc_delivery_queue_join(caller, &join);
+            return;
+        }
+        rv = vxc_reply_members(caller->gateway, &join, result->value, &m);
         break;
+    }
     case VXC_KIND_LOCK_REPLY:
         lock_reply(result, &m);
         flags = !result->found && result->number > 0 ? VXC_FRAME_MORE : 0;

@@ -117,18 +117,24 @@ bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_e
     return readers > 0 && behind > VXC_MEMBER_LIST_BYTES_MAX / readers / size;
 }
 
+struct vxc_slice vxc_fsm_members_at(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t epoch,
+                                    struct vxc_buffer *buffer)
+{
+    static const struct vxc_node_list none;
+    const struct vxc_node_list *nodes = vxc_node_list_find(fsm->nodes, namespace_id);
+
+    fsm->extra_work += vxc_node_list_view_at(nodes != NULL ? nodes : &none, epoch, buffer) / 16;
+    fsm->extra_work += buffer->size / VXC_WORK_UNIT_BYTES;
+    return vxc_buffer_slice(buffer);
+}
+
 struct vxc_slice vxc_fsm_event_view(struct vxc_fsm *fsm, const struct vxc_event *event,
                                     struct vxc_buffer *buffer)
 {
-    struct vxc_node_list *nodes;
-
     if (event->view.data != NULL) {
         return event->view;
     }
-    if (event->kind == VXC_WATCH_REGISTRATIONS) {
-        return vxc_registration_view(fsm, event->namespace_id, event->name, buffer);
-    }
-    nodes = vxc_node_list_find(fsm->nodes, event->namespace_id);
-    fsm->extra_work += vxc_node_list_view_at(nodes, (uint64_t)event->number, buffer) / 16;
-    return vxc_buffer_slice(buffer);
+    return event->kind == VXC_WATCH_REGISTRATIONS
+               ? vxc_registration_view(fsm, event->namespace_id, event->name, buffer)
+               : vxc_fsm_members_at(fsm, event->namespace_id, (uint64_t)event->number, buffer);
 }

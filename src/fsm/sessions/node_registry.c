@@ -1,8 +1,8 @@
 /* The node registry: the nodes that the applications of a namespace register, in join order.
  *
  *   NODE_JOIN      session, key node id, value info (no bytes: none yet), name of a map to clear
- *                  when this is the first node → value the list of node ids in join order,
- *                  number epoch, found = it joined now
+ *                  when this is the first node → number epoch, found = it joined now; in format 1
+ *                  also value, the list of node ids in join order
  *   NODE_LEAVE     session, key node id (optional) → found, number epoch
  *   NODE_SET_INFO  session, key node id (optional), value info → found
  *   NODE_GET       key node id → found = it has info, value info, number join order,
@@ -12,7 +12,7 @@
  *
  * The join order is the epoch at which each node joined. The epoch counts the joins and leaves of
  * the namespace and never falls. Events of format 1 contain the ordered list of node ids; in
- * format 2 it is rebuilt for the watchers that need it (node_list.h).
+ * format 2 it is rebuilt for the clients that need it (node_list.h).
  *
  * A session has at most one node. When a node id joins again under a new session while the old one
  * lives, the node moves to the new session. Its place, the epoch and the list stay as they are, so
@@ -355,8 +355,10 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
         return;
     }
     space = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
-    result->value = vxc_node_list_view(space);
-    fsm->extra_work += result->value.size / VXC_WORK_UNIT_BYTES + space->count / 16;
+    if (fsm->format == VXC_FORMAT_LISTS) {
+        result->value = vxc_node_list_view(space);
+        fsm->extra_work += result->value.size / VXC_WORK_UNIT_BYTES + space->count / 16;
+    }
     result->number = (int64_t)space->epoch;
 }
 

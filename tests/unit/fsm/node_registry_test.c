@@ -32,12 +32,15 @@ static void join_gives_the_view_in_join_order(void **state)
     struct harness *h = *state;
     uint64_t first = open_session(h, "c");
     uint64_t second = open_session(h, "c");
+    struct vxc_buffer list = {0};
     char out[64];
 
     assert_true(join(h, first, "zeta", "i1")->found);
     assert_int_equal(h->f.result.number, 1);
     assert_int_equal(join(h, second, "alpha", "i2")->number, 2);
-    assert_string_equal(joined(h->f.result.value, out, sizeof out), "zeta alpha");
+    assert_string_equal(joined(vxc_fsm_members_at(h->f.fsm, 0, 2, &list), out, sizeof out),
+                        "zeta alpha");
+    vxc_buffer_free(&list);
     assert_string_equal(members(h), "zeta i1 alpha i2");
     assert_int_equal(h->f.result.number, 2);
     harness_restart(h);

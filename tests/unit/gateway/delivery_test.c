@@ -477,6 +477,40 @@ static void member_lists_beyond_the_limit_are_skipped(void **state)
                     EVENTS + 1);
 }
 
+static void a_delayed_join_reply_has_the_list_of_its_epoch(void **state)
+{
+    struct world *w = *state;
+    struct client first;
+    struct client second;
+    struct client third;
+    struct vxc_slice node_id;
+    struct vxc_message m;
+
+    (void)open_watcher(w, &first);
+    open_delta_watcher(w, &second);
+    (void)open_watcher(w, &third);
+    join(&first, text("first"));
+    world_commit(w);
+    choked = second.conn;
+    join(&second, text("second"));
+    world_commit(w);
+    join(&third, text("third"));
+    (void)ask(&first, VXC_KIND_NODE_LEAVE);
+    world_commit(w);
+    unchoke(&second);
+    client_expect(&second, 0, VXC_KIND_EVENT_MEMBERS_DELTA, &m);
+    client_expect(&second, 0, VXC_KIND_EVENT_MEMBERS_DELTA, &m);
+    assert_true(client_next(&second, &m));
+    assert_int_equal(m.kind, VXC_KIND_MEMBERS_REPLY);
+    assert_int_equal(m.members_reply.epoch, 2);
+    assert_int_equal(m.members_reply.nodes.count, 2);
+    assert_true(vxc_list_next_item(&m.members_reply.nodes, &node_id));
+    assert_slice_is(node_id, "first");
+    client_close(&first);
+    client_close(&second);
+    client_close(&third);
+}
+
 /* ---- watchers that fall behind ---- */
 
 enum { BUDGET = 1 * VXC_MIB, VALUE_SIZE = 128 * VXC_KIB };
@@ -690,6 +724,7 @@ int main(void)
         test(deltas_are_not_coalesced_and_precede_the_departure),
         test(every_member_event_has_its_own_list),
         test(member_lists_beyond_the_limit_are_skipped),
+        test(a_delayed_join_reply_has_the_list_of_its_epoch),
         test(a_burst_throttles_its_writer_and_disconnects_nobody),
         test(a_watcher_that_stops_reading_is_disconnected),
         test(a_watcher_cannot_throttle_writers_for_ever),
