@@ -33,11 +33,16 @@ uint64_t vxc_conn_outbound_bytes(const struct vxc_conn *conn)
            (conn->writing ? uv_stream_get_write_queue_size((const uv_stream_t *)&conn->tcp) : 0);
 }
 
-size_t vxc_conn_output_space(const struct vxc_conn *conn)
+static bool others_hold_much(const struct vxc_conn *conn)
 {
     const struct vxc_listener *l = conn->listener;
-    const uint64_t space =
-        l->held_bytes - conn->held_bytes > l->held_bytes_max / 4 ? OUTPUT_SPACE_LOW : OUTPUT_SPACE;
+
+    return l->held_bytes - conn->held_bytes > l->held_bytes_max / 4;
+}
+
+size_t vxc_conn_output_space(const struct vxc_conn *conn)
+{
+    const uint64_t space = others_hold_much(conn) ? OUTPUT_SPACE_LOW : OUTPUT_SPACE;
     const uint64_t outbound = vxc_conn_outbound_bytes(conn);
 
     return conn->writing || outbound >= space ? 0 : (size_t)(space - outbound);
@@ -204,10 +209,13 @@ void vxc_conn_flush(struct vxc_conn *conn)
 }
 
 /* Many or large replies leave at once, while they are in the processor's cache: at the end of the
- * turn they would have to come from memory again. A peer is called at the end only. */
+ * turn they would have to come from memory again. So does any output while memory is short, lest
+ * the output of one turn exceed the budget. A peer is called at the end only. */
 static void send_much(struct vxc_conn *conn)
 {
-    if (conn->out.size >= VXC_CONN_SEND_BYTES && !conn->writing && !vxc_conn_is_local(conn)) {
+    const size_t much = others_hold_much(conn) ? OUTPUT_SPACE_LOW : VXC_CONN_SEND_BYTES;
+
+    if (conn->out.size >= much && !conn->writing && !vxc_conn_is_local(conn)) {
         vxc_conn_flush(conn);
     }
 }

@@ -1,8 +1,9 @@
 /* Large buffers of a listener that wait for the next large reply. */
 #include "net/conn_internal.h"
 
-/* Bytes of an emptied buffer that stays with its connection. */
-enum { KEEP_BUFFER_MAX = 64 * 1024 };
+/* Bytes of an emptied buffer that stays with its connection. Connections share KEEP_TOTAL_MAX, so
+ * that a burst of events to thousands of them leaves no memory behind. */
+enum { KEEP_BUFFER_MIN = 512, KEEP_BUFFER_MAX = 64 * 1024, KEEP_TOTAL_MAX = 8 * VXC_MIB };
 
 /* The system takes longer to give and take memory for a large reply than to send it, so such
  * buffers go round. An emptied one that is small stays where it is. */
@@ -12,6 +13,9 @@ void vxc_spares_give_back(struct vxc_conn *conn, struct vxc_buffer *buffer)
 
     vxc_buffer_clear(buffer);
     if (buffer->capacity <= KEEP_BUFFER_MAX) {
+        if (buffer->capacity > KEEP_BUFFER_MIN && buffer->capacity * l->count > KEEP_TOTAL_MAX) {
+            vxc_buffer_free(buffer);
+        }
         return;
     }
     if (l->spare_count == VXC_NODE_SPARE_BUFFERS_MAX ||
