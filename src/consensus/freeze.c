@@ -121,6 +121,8 @@ static void start_commit(struct vxc_freeze *freeze)
                   .configuration = meta.configuration,
               });
     freeze->logged_at[FROZEN] = freeze->logged_bytes;
+    freeze->released_committed = freeze->released_at_freeze;
+    freeze->released_at_freeze = vxc_fsm_released_bytes(freeze->fsm);
     freeze->applied_ms = 0;
     freeze->wanted = freeze->wanted <= meta.applied_index ? 0 : freeze->wanted;
     vxc_table_freeze(freeze->table, &meta);
@@ -357,13 +359,16 @@ int vxc_freeze_admission_percent(const struct vxc_freeze *freeze)
 {
     const int by_log = percent_of(vxc_freeze_unsynced_log_bytes(freeze), freeze->budget->log);
     struct vxc_table_stats stats;
+    uint64_t used;
     int by_rows;
 
     if (!vxc_table_freezing(freeze->table)) {
         return by_log;
     }
     vxc_table_stats(freeze->table, &stats);
-    by_rows = percent_of(stats.dirty_bytes + stats.frozen_bytes, freeze->budget->dirty);
+    used = stats.dirty_bytes + stats.frozen_bytes;
+    used -= vxc_min_u64(used, vxc_fsm_released_bytes(freeze->fsm) - freeze->released_committed);
+    by_rows = percent_of(used, freeze->budget->dirty);
     return by_rows < by_log ? by_rows : by_log;
 }
 

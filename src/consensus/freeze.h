@@ -17,7 +17,8 @@
  *
  * Pacing: while a commit runs and changed and frozen rows fill more than half of their budget, or
  * the log that is not synced half of its own, less is read from clients, from 100 down to 0
- * percent. So the load settles where the store drains.
+ * percent. So the load settles where the store drains. Rows removed with a session do not count:
+ * clients cannot repeat that load, and pings must be read while it is committed.
  *
  * `--apply each`, the reference mode, freezes and waits after every command instead.
  */
@@ -67,6 +68,8 @@ struct vxc_freeze {
     struct vxc_buffer configurations[4]; /* owned bytes of the four above */
     uint64_t logged_bytes;               /* log written in this life … */
     uint64_t logged_at[4];               /* … when each of the four was the newest state */
+    uint64_t released_at_freeze;         /* vxc_fsm_released_bytes() at the last freeze … */
+    uint64_t released_committed;         /* … and at the one before */
     uint64_t looked_ms;                  /* at the statistics below */
     /* the node is not ready: what it replays is in the log, and commits only delay */
     bool replaying;

@@ -428,6 +428,11 @@ uint64_t vxc_fsm_work(const struct vxc_fsm *fsm)
     return vxc_table_work(fsm->table) + fsm->extra_work;
 }
 
+uint64_t vxc_fsm_released_bytes(const struct vxc_fsm *fsm)
+{
+    return fsm->released_bytes;
+}
+
 bool vxc_fsm_is_paused(const struct vxc_fsm *fsm)
 {
     return fsm->entry.paused;

@@ -110,6 +110,8 @@ int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc
 void vxc_fsm_limit_work(struct vxc_fsm *fsm, uint64_t work);
 /* Units of work done so far. */
 uint64_t vxc_fsm_work(const struct vxc_fsm *fsm);
+/* Bytes of dirty rows so far that came from removing what sessions owned. */
+uint64_t vxc_fsm_released_bytes(const struct vxc_fsm *fsm);
 /* True when apply() or continue() left an entry unfinished. Until it is finished the state must not
  * be flushed, and queries need vxc_fsm_can_read(). */
 bool vxc_fsm_is_paused(const struct vxc_fsm *fsm);

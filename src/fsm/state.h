@@ -111,6 +111,7 @@ struct vxc_fsm {
     uint64_t work_limit;     /* per call of apply or continue; 0 = none */
     uint64_t work_end;       /* the value of vxc_fsm_work() at which this call pauses */
     uint64_t extra_work;     /* units that the table does not count */
+    uint64_t released_bytes; /* see vxc_fsm_released_bytes() */
     uint64_t next_due_ms;    /* no deadline falls due before this */
     struct vxc_buffer work;  /* of one step: due rows, outcomes of a transaction's operations */
     struct vxc_error damage; /* first row met that no version of ours wrote; stops the node */

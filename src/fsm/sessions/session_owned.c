@@ -1,6 +1,7 @@
 /* What a session owns: the list of it, and taking it all away. */
 #include "fsm/sessions/session_internal.h"
 
+#include "base/order.h"
 #include "fsm/task.h"
 
 enum { OWNED_BATCH_SIZE = 16 * 1024 }; /* bytes of keys that a cursor copies per scan */
@@ -228,13 +229,24 @@ static bool next_kind(struct vxc_fsm *fsm, struct release *release)
     return false;
 }
 
+static uint64_t dirty_bytes(const struct vxc_fsm *fsm)
+{
+    struct vxc_table_stats stats;
+
+    vxc_table_stats(fsm->table, &stats);
+    return stats.dirty_bytes;
+}
+
 static bool release_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
 {
     struct release *release = (struct release *)task;
     struct vxc_slice key;
 
     if (vxc_owned_next(fsm, &release->cursor, &key)) {
+        const uint64_t before = dirty_bytes(fsm);
+
         release_one(fsm, release->session, release->kind, key);
+        fsm->released_bytes += vxc_max_u64(dirty_bytes(fsm), before) - before;
         return false;
     }
     if (release->kind == VXC_OWNED_REGISTRATION) {

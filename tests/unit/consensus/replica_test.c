@@ -37,6 +37,15 @@ static void begin(struct world *world, const struct world_options *options)
     world_ready(world);
 }
 
+/* A commit that takes as long as a test needs: linked with --wrap=vxc_table_freezing. */
+__typeof__(vxc_table_freezing) __real_vxc_table_freezing, __wrap_vxc_table_freezing;
+static bool commit_is_running;
+
+bool __wrap_vxc_table_freezing(const struct vxc_table *table)
+{
+    return commit_is_running || __real_vxc_table_freezing(table);
+}
+
 /* Without space in the log, on demand: this program is linked with --wrap=vxc_log_append. */
 int __real_vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t type,
                           struct vxc_slice payload);
@@ -562,6 +571,51 @@ static void log_written_during_a_commit_counts_for_the_next_sync(void **state)
     world_destroy(&world);
 }
 
+/* The admission while a commit of the rows that are dirty now is running. */
+static int admission_during_commit(struct world *world)
+{
+    int percent;
+
+    commit_is_running = true;
+    percent = vxc_replica_admission_percent(world->replica);
+    commit_is_running = false;
+    return percent;
+}
+
+static void closing_a_large_session_does_not_stop_the_reading_of_requests(void **state)
+{
+    static struct vxc_budget budget;
+    struct world world;
+    struct write write = {.proposal = {.data = &write}};
+    struct vxc_command command = {
+        .op = VXC_OP_SESSION_OPEN, .value = text("0123456789abcdef"), .a = 20000};
+
+    (void)state;
+    begin(&world, &(struct world_options){.seed = 8});
+    assert_int_equal(vxc_replica_propose(world.replica, &command, &write.proposal), 0);
+    world_wait(&world, &write);
+    command = (struct vxc_command){.op = VXC_OP_REGISTRATION_ADD,
+                                   .session = write.token,
+                                   .name = vxc_slice(&command.a, sizeof command.a),
+                                   .key = text("n")};
+    for (; command.a < 1000; command.a++) {
+        assert_int_equal(vxc_replica_propose(world.replica, &command, NULL), 0);
+    }
+    world_quiet(&world);
+    budget = vxc_budget_usual;
+    budget.dirty = 64 * VXC_KIB;
+    world.replica->freeze.budget = &budget;
+    assert_int_equal(admission_during_commit(&world), 0);
+    vxc_replica_settle(world.replica);
+    world.replica->freeze.budget = &vxc_budget_usual;
+    command = (struct vxc_command){.op = VXC_OP_SESSION_CLOSE, .session = command.session};
+    assert_int_equal(vxc_replica_propose(world.replica, &command, NULL), 0);
+    world_quiet(&world);
+    world.replica->freeze.budget = &budget;
+    assert_int_equal(admission_during_commit(&world), 100);
+    world_destroy(&world);
+}
+
 static void settled_state_is_in_the_store(void **state)
 {
     struct world world;
@@ -1064,6 +1118,7 @@ int main(void)
         cmocka_unit_test(much_at_once_is_frozen_by_size_without_waiting_for_age),
         cmocka_unit_test(much_log_is_committed_though_few_rows_changed),
         cmocka_unit_test(log_written_during_a_commit_counts_for_the_next_sync),
+        cmocka_unit_test(closing_a_large_session_does_not_stop_the_reading_of_requests),
         cmocka_unit_test(settled_state_is_in_the_store),
         cmocka_unit_test(clean_stop_leaves_nothing_to_replay),
         cmocka_unit_test(log_is_dropped_behind_the_synced_state_and_restarts_work),

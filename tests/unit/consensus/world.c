@@ -96,6 +96,7 @@ static void count_result(void *data, struct vxc_proposal *proposal, const struct
     write->code = result->code;
     write->found = result->found;
     write->number = result->number;
+    write->token = result->token;
     write->index = result->index;
     if (world->on_result != NULL) {
         world->on_result(world->data, proposal, result);

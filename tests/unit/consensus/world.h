@@ -57,6 +57,7 @@ struct write {
     bool done; /* a result came */
     bool found;
     int64_t number;
+    uint64_t token;
     uint64_t index;
 };
 
