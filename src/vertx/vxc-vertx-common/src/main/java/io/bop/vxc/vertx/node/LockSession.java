@@ -9,7 +9,6 @@ import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 
 /**
  * A session with locks in it. Thread-safe.
@@ -27,17 +26,17 @@ final class LockSession {
     private final Set<Long> waiting = new LinkedHashSet<>(); // the oldest first
     private final Set<HeldLock> held = new LinkedHashSet<>();
     private long acquires;
+    private final Runnable changed;
     private boolean lost;
+    private Throwable refusal; // of the request to open it
 
-    LockSession(VxcOptions options, String owner, long leaseMs, Log log, Consumer<LockSession> whenLost) {
+    /** @param changed called, without the monitor, when the session may have become idle or was lost */
+    LockSession(VxcOptions options, String owner, long leaseMs, Log log, Runnable changed) {
+        this.changed = changed;
         client = VxcClient.create(options.listener(new ClientListener() {
             @Override
             public void sessionLost(long session, String reason) {
-                synchronized (LockSession.this) {
-                    lost = true;
-                }
-                whenLost.accept(LockSession.this);
-                client.abandon();
+                end(null);
             }
 
             @Override
@@ -45,11 +44,29 @@ final class LockSession {
                 log.warn("lock " + name + " (fencing token " + token + ") is lost: " + reason);
             }
         }));
-        client.openSession(leaseMs, owner, VxcClient.FOREVER);
+        Stages.whenDone(client.openSession(leaseMs, owner, VxcClient.FOREVER), (session, failure) -> {
+            if (failure != null) {
+                end(failure);
+            }
+        });
+    }
+
+    private void end(Throwable refused) {
+        synchronized (this) {
+            lost = true;
+            refusal = refused;
+        }
+        client.abandon();
+        changed.run();
     }
 
     synchronized boolean isLost() {
         return lost;
+    }
+
+    /** Why the server did not open the session; {@code null} if it did, or still may. */
+    synchronized Throwable refusal() {
+        return refusal;
     }
 
     synchronized boolean takesMore() {
@@ -57,13 +74,8 @@ final class LockSession {
         return !lost && (!oldest.hasNext() || acquires - oldest.next() < BEHIND_MAX);
     }
 
-    /** One that takes no more, and has nothing left, is closed. */
-    synchronized boolean endIfIdle() {
-        if (takesMore() || !waiting.isEmpty() || !held.isEmpty()) {
-            return false;
-        }
-        client.shutdown();
-        return true;
+    synchronized boolean isIdle() {
+        return waiting.isEmpty() && held.isEmpty();
     }
 
     CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs) {
@@ -77,18 +89,19 @@ final class LockSession {
             synchronized (this) {
                 waiting.remove(mine);
                 if (failure == null) {
-                    lock.ifPresent(this::hold);
+                    lock.ifPresent(held::add);
                 } else if (Stages.isSessionOver(Stages.unwrap(failure))) {
                     lost = true; // it is told of a moment later, and takes no more from now on
                 }
             }
+            if (failure == null && lock.isPresent()) {
+                lock.get().lost().thenRun(() -> { // possibly before the session ends
+                    released(lock.get());
+                    changed.run();
+                });
+            }
+            changed.run();
         });
-    }
-
-    /** Until it is released, or lost: that may be before the session's end. */
-    private void hold(HeldLock lock) {
-        held.add(lock);
-        lock.lost().thenRun(() -> released(lock));
     }
 
     synchronized void released(HeldLock lock) {

@@ -16,7 +16,8 @@ import java.util.function.Supplier;
  * The locks of a node. They live in sessions of their own: while an acquire waits, the server keeps the answer to every
  * later write of its session, 4,096 at most, so that a leader's lock that is waited for all day must not share a
  * session with what the application writes all day. For the same reason a session in which an acquire has waited for
- * long gets no new ones: the next session does. The first is opened by the first lock. Thread-safe.
+ * long gets no new ones until that acquire ends: another session does. The first is opened by the first lock, and an
+ * idle one is closed unless no other accepts acquires. Thread-safe.
  */
 final class Locks {
     /**
@@ -29,7 +30,7 @@ final class Locks {
     private final Log log;
     private final Sessions calls;
     private final Supplier<VxcOptions> options;
-    private final List<LockSession> sessions = new ArrayList<>(); // the last one takes new acquires
+    private final List<LockSession> sessions = new ArrayList<>(); // oldest first
     private boolean closed;
 
     /** @param owner whom the server's lists show as the holder: the node */
@@ -51,16 +52,22 @@ final class Locks {
     private void acquire(String name, long restMs, long waitMs, long begunNs,
             CompletableFuture<Optional<HeldLock>> result) {
         LockSession session;
+        CompletionStage<Optional<HeldLock>> acquired;
         try {
-            session = current();
+            synchronized (this) { // the session must not be closed as idle in between
+                session = current();
+                acquired = session.acquire(name, restMs);
+            }
         } catch (RuntimeException e) {
             result.completeExceptionally(e);
             return;
         }
-        Stages.whenDone(session.acquire(name, restMs), (held, failure) -> {
+        Stages.whenDone(acquired, (held, failure) -> {
             long leftMs = waitMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
             if (failure == null || !session.isLost()) {
                 Stages.complete(result, held, failure);
+            } else if (session.refusal() != null) {
+                result.completeExceptionally(session.refusal());
             } else if (leftMs > 0) {
                 acquire(name, leftMs, waitMs, begunNs, result);
             } else {
@@ -69,26 +76,32 @@ final class Locks {
         });
     }
 
-    private synchronized LockSession current() {
+    private LockSession current() {
         if (closed) {
             throw VxcException.failed(VxcError.ECANCELED, "this node has left the cluster");
         }
-        sessions.removeIf(LockSession::endIfIdle);
-        LockSession last = sessions.isEmpty() ? null : sessions.get(sessions.size() - 1);
-        if (last != null && last.takesMore()) {
-            return last;
+        for (LockSession session : sessions) {
+            if (session.takesMore()) {
+                return session;
+            }
         }
         if (sessions.size() >= SESSIONS_MAX) {
             throw VxcException.failed(VxcError.EBUSY, "this node waits for locks in " + SESSIONS_MAX
                     + " sessions already: acquire fewer at a time, or wait shorter");
         }
-        LockSession next = new LockSession(options.get(), owner, leaseMs, log, this::lost);
+        LockSession next = new LockSession(options.get(), owner, leaseMs, log, this::closeUnused);
         sessions.add(next);
         return next;
     }
 
-    private synchronized void lost(LockSession session) {
-        sessions.remove(session);
+    private synchronized void closeUnused() {
+        for (int i = sessions.size() - 1; i >= 0; i--) {
+            LockSession session = sessions.get(i);
+            if (session.isIdle() && (session.isLost()
+                    || sessions.stream().anyMatch(other -> other != session && other.takesMore()))) {
+                sessions.remove(i).close();
+            }
+        }
     }
 
     /** Until it is done: a lock that nobody gives back would be held for as long as this program runs. */
@@ -112,6 +125,7 @@ final class Locks {
 
     private synchronized void released(HeldLock lock) {
         sessions.forEach(session -> session.released(lock));
+        closeUnused();
     }
 
     CompletionStage<Void> close() {

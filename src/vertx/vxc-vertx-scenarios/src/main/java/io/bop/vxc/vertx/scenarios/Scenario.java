@@ -121,6 +121,12 @@ abstract class Scenario {
         return failure.get();
     }
 
+    /** The I/O threads of all clients in this JVM. */
+    static long clientThreads() {
+        return Thread.getAllStackTraces().keySet().stream().filter(each -> each.getName().startsWith("vxc-client"))
+                .count();
+    }
+
     static long millisSince(long ns) {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - ns);
     }
