@@ -156,6 +156,6 @@ public abstract class ClusterManagerBase {
     /** Returns a {@link java.util.concurrent.ConcurrentMap}. It blocks: use it on worker threads. */
     public <K, V> Map<K, V> getSyncMap(String name) {
         Map<K, V> map = node().syncMap(name);
-        return name.equals(HaVerticles.MAP) ? new ClosingMap<>(map, farewell) : map;
+        return name.equals(HaRegistry.MAP) ? new ClosingMap<>(map, farewell) : map;
     }
 }

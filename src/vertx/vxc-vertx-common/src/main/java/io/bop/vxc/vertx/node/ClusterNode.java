@@ -31,13 +31,13 @@ import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -78,10 +78,11 @@ public final class ClusterNode {
     private volatile String endpoints;
     private volatile VxcClient client;
     private volatile NodeInfo info;
-    private final HaVerticles haVerticles;
-    private final AtomicBoolean hasHa = new AtomicBoolean();
+    private final HighAvailability ha;
     // the following on the dispatcher alone
-    private int attempt; // to come back
+    private volatile int attempt; // to come back
+    private byte[] clusterId; // where the node last entered
+    private long sessionId; // in which it did
     private boolean doubtful; // the session may be over
     private boolean away; // it was, and all is not as before yet
 
@@ -98,7 +99,7 @@ public final class ClusterNode {
         members = new Membership(id, () -> new OrderedThread("nodes", failed));
         sessions = new Sessions(vertx, this::isActive);
         registrations = new Registrations(host, dispatcher, this::client, sessions);
-        haVerticles = new HaVerticles(id, vertx, log, values, sessions, this::client);
+        ha = new HighAvailability(this, log, members, sessions, this::client);
         locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, this::options);
     }
 
@@ -165,7 +166,7 @@ public final class ClusterNode {
         long begunNs = System.nanoTime();
         CompletionStage<Void> entered = client
                 .openSession(config.sessionTimeoutMs(), config.clientName(), timeMs)
-                .thenCompose(session -> enter());
+                .thenCompose(this::enter);
         CompletableFuture<Void> result = new CompletableFuture<>();
         Stages.whenDone(entered, (done, failure) -> {
             long restMs = timeMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
@@ -198,14 +199,22 @@ public final class ClusterNode {
     }
 
     /** Watches first, then the node entry: what changes behind it is told. On one connection the order is kept. */
-    private CompletionStage<Void> enter() {
+    private CompletionStage<Void> enter(long session) {
         VxcClient to = client;
+        // HA entries are obsolete in a restored cluster, but not when its nodes have merely lost their sessions.
+        // Restoring a snapshot twice repeats the cluster id, but session ids never decrease within one history.
+        byte[] cluster = to.server().clusterId();
+        boolean sameCluster = Arrays.equals(cluster, clusterId) && session > sessionId;
         CompletionStage<?> nodes = to.watch(WatchTarget.nodes(), new Nodes());
         CompletionStage<?> addresses = to.watch(WatchTarget.registrations(), new Addresses());
         NodeInfo known = info;
         CompletionStage<Void> entry = to.nodes().join(id, known == null ? NO_INFO : NodeInfos.encode(known),
-                        HaVerticles.MAP)
-                .thenAccept(members::update);
+                        sameCluster ? null : HaRegistry.MAP)
+                .thenAccept(view -> {
+                    clusterId = cluster;
+                    sessionId = session;
+                    members.update(view);
+                });
         return nodes.thenCompose(done -> addresses).thenCompose(done -> entry);
     }
 
@@ -214,7 +223,7 @@ public final class ClusterNode {
         int mine = ++attempt;
         CompletionStage<Void> back = to
                 .openSession(config.sessionTimeoutMs(), config.clientName(), VxcClient.FOREVER)
-                .thenCompose(session -> enter())
+                .thenCompose(this::enter)
                 .thenCompose(done -> registrations.addAllAgain());
         sessions.next();
         Stages.whenDone(back, (done, failure) -> {
@@ -224,7 +233,7 @@ public final class ClusterNode {
             if (failure == null && state.compareAndSet(State.REJOINING, State.ACTIVE)) {
                 log.info("node " + id + " has joined the cluster again");
                 tellAllAgain();
-                Stages.whenDone(haVerticles.giveWay(), (known, none) -> {
+                Stages.whenDone(ha.rejoined(() -> mine == attempt), (known, none) -> {
                     if (mine == attempt) {
                         away = false;
                         comeBack();
@@ -264,17 +273,17 @@ public final class ClusterNode {
 
     /** The others may take over this node's work soon, or have: it stops, and sees nobody. May be repeated. */
     private void cutOff() {
-        members.cutOff(haVerticles.cutOff());
+        members.cutOff(ha.cutOff());
     }
 
     /** Its place is sure, if nothing speaks against it. */
     private void comeBack() {
         if (!doubtful && !away && isActive()) {
-            Stages.whenDone(haVerticles.back(), (done, none) -> {
+            Stages.whenDone(ha.back(), (done, none) -> {
                 if (doubtful || away) {
                     cutOff(); // again, meanwhile
                 } else {
-                    members.back(haVerticles::startAgain);
+                    members.back(ha::restartVerticles);
                 }
             });
         }
@@ -295,6 +304,7 @@ public final class ClusterNode {
         VxcClient own = client;
         CompletionStage<Void> closed = own == null ? CompletableFuture.completedFuture(null) : own.shutdown();
         sessions.end();
+        ha.close();
         CompletionStage<Void> all = locks.close().thenCompose(done -> closed).thenCompose(done -> stopServer());
         if (first) {
             all.whenComplete((done, failure) -> left.complete(null));
@@ -342,7 +352,7 @@ public final class ClusterNode {
     }
 
     public void nodeListener(NodeListener listener) {
-        members.listener(listener);
+        members.listener(ha.supervise(listener));
     }
 
     public NodeInfo info() {
@@ -407,12 +417,12 @@ public final class ClusterNode {
 
     public <K, V> Map<K, V> syncMap(String name) {
         SyncMap<K, V> map = new SyncMap<>(this, Objects.requireNonNull(name, "name"), values);
-        return name.equals(HaVerticles.MAP) ? haInfoMap(map) : map;
+        return name.equals(HaRegistry.MAP) ? haInfoMap(map) : map;
     }
 
     @SuppressWarnings("unchecked") // Vert.x has texts in it
     private <K, V> Map<K, V> haInfoMap(Map<K, V> map) {
-        return (Map<K, V>) new HaInfoMap(id, (Map<String, String>) map, haVerticles);
+        return (Map<K, V>) new HaInfoMap(id, (Map<String, String>) map, ha);
     }
 
     public Counter counter(String name) {
@@ -449,8 +459,8 @@ public final class ClusterNode {
 
     /** Does this node tell the others of HA verticles? Then it has to know ahead that they may be taken over. */
     public void haInfoPut(String map, Object key, Object json) {
-        if (map.equals(HaVerticles.MAP) && id.equals(key) && hasHa.compareAndSet(false, true)) {
-            client.doubtAhead(HaVerticles.AHEAD_MS, HaVerticles.GRACE_MS);
+        if (map.equals(HaRegistry.MAP) && id.equals(key)) {
+            ha.enable();
         }
     }
 

@@ -1,7 +1,6 @@
 package io.bop.vxc.vertx.node;
 
 import java.util.AbstractMap;
-import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
@@ -13,60 +12,59 @@ import java.util.concurrent.ConcurrentMap;
 final class HaInfoMap extends AbstractMap<String, String> implements ConcurrentMap<String, String> {
     private final String self;
     private final Map<String, String> cluster;
-    private final HaVerticles verticles;
+    private final HighAvailability ha;
 
-    HaInfoMap(String self, Map<String, String> cluster, HaVerticles verticles) {
+    HaInfoMap(String self, Map<String, String> cluster, HighAvailability ha) {
         this.self = self;
         this.cluster = cluster;
-        this.verticles = verticles;
+        this.ha = ha;
     }
 
     @Override
     public String get(Object node) {
-        return verticles.isCutOff() ? null : cluster.get(node);
+        return ha.get(node);
     }
 
     @Override
     public boolean containsKey(Object node) {
-        return !verticles.isCutOff() && cluster.containsKey(node);
+        return get(node) != null;
     }
 
     @Override
     public String put(String node, String info) {
-        String told = self.equals(node) ? verticles.told(info) : info;
-        return told == null || verticles.isCutOff() ? null : cluster.put(node, told);
+        if (self.equals(node)) {
+            return ha.putOwn(info);
+        }
+        return ha.isCutOff() ? null : cluster.put(node, info);
     }
 
     @Override
     public String remove(Object node) {
-        if (self.equals(node)) {
-            verticles.takenAway();
-        }
-        return verticles.isCutOff() ? null : cluster.remove(node);
+        return ha.prepareRemoval(node) ? cluster.remove(node) : null;
     }
 
     @Override
     public String putIfAbsent(String node, String info) {
-        return verticles.isCutOff() ? null : cluster.putIfAbsent(node, info);
+        return ha.isCutOff() ? null : cluster.putIfAbsent(node, info);
     }
 
     @Override
     public boolean remove(Object node, Object info) {
-        return !verticles.isCutOff() && cluster.remove(node, info);
+        return !ha.isCutOff() && cluster.remove(node, info);
     }
 
     @Override
     public String replace(String node, String info) {
-        return verticles.isCutOff() ? null : cluster.replace(node, info);
+        return ha.isCutOff() ? null : cluster.replace(node, info);
     }
 
     @Override
     public boolean replace(String node, String oldInfo, String newInfo) {
-        return !verticles.isCutOff() && cluster.replace(node, oldInfo, newInfo);
+        return !ha.isCutOff() && cluster.replace(node, oldInfo, newInfo);
     }
 
     @Override
     public Set<Entry<String, String>> entrySet() {
-        return verticles.isCutOff() ? Collections.emptySet() : cluster.entrySet();
+        return ha.entries().entrySet();
     }
 }

@@ -1,323 +1,337 @@
 package io.bop.vxc.vertx.node;
 
-import io.bop.vxc.VxcClient;
-import io.bop.vxc.vertx.data.Values;
-import io.vertx.core.DeploymentOptions;
+import io.bop.vxc.vertx.node.HaEntry.Verticle;
 import io.vertx.core.Vertx;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
- * The HA verticles of this node while it is cut off, and when it comes back.
+ * The HA deployments that this node owns, each with an identity that outlives restarts and failovers ({@link HaEntry}).
  *
- * <p>Vert.x stops them when it finds no quorum, a second later, and starts them when it finds one, even if another node
- * runs them by then. So they are stopped here first, at once, and are started again unless another node has taken them
- * over. Which ones there are is known from what Vert.x tells the other nodes of them, in a map of the cluster: it
- * passes through here ({@link HaInfoMap}).
+ * <p>Vert.x stops HA verticles a second after it loses its quorum, and restarts them when it regains it, even if
+ * another node runs them by then. So this class stops them as soon as the node is cut off, and restarts those that no
+ * other node has taken over.
  *
- * <pre>
- *     {"group": "__DEFAULT__", "verticles": [{"dep_id": "…", "verticle_name": "java:…", "options": {…}}, …]}
- * </pre>
+ * <p>Vert.x reports deployments only by writing its entry of the HA map, and a restarted deployment has a new
+ * deployment id. It is recognized by its name and options; equal deployments are interchangeable.
  *
- * Thread-safe.
+ * <p>Thread-safe. Vert.x is never called with the monitor held.
  */
 final class HaVerticles {
-    /** The map of Vert.x's HA, emptied in the step in which the first node joins: nothing is left to fail over. */
-    static final String MAP = "__vertx.haInfo";
-    /** Milliseconds before the session's possible end at which verticles are stopped: that takes its time. */
-    static final long AHEAD_MS = 1000;
-    /** Milliseconds for a node to be back when its connection was closed: another primary is found within a second. */
-    static final long GRACE_MS = 3000;
-
     /** Milliseconds that the listeners of a cut-off node wait for its verticles to stop, at most. */
     private static final long STOP_MS = 500;
-    /** Milliseconds that the others have to take over the verticles of a node that they saw leave. */
-    private static final long TAKE_OVER_MS = 3000;
-    private static final String VERTICLES = "verticles";
+    /**
+     * Ids of the latest undeployed verticles that the entry lists, so that a node with an outdated copy drops it. Every
+     * HA node reads the entry when the membership changes, and this many add 10 KB to it.
+     */
+    static final int UNDEPLOYED_MAX = 256;
 
-    private final String id;
+    private enum State {
+        RUNNING,
+        STOPPING,
+        STOPPED,
+        /** This class has asked Vert.x to deploy it. */
+        STARTING,
+        /** Vert.x has undeployed it for lack of a quorum, and will redeploy it. */
+        SUSPENDED,
+        /** Suspended, or undeployed by the application, while this class tried to stop it. */
+        VANISHED
+    }
+
+    private static final class Deployment {
+        Verticle verticle;
+        ClassLoader loader;
+        State state = State.RUNNING;
+        boolean identified; // false while it may be part of a failover that is in progress
+        boolean superseded;
+    }
+
+    private final String self;
     private final Vertx vertx;
     private final Log log;
-    private final Values values;
-    private final Sessions sessions;
-    private final Supplier<VxcClient> client;
-    private final Map<String, ClassLoader> loaders = new LinkedHashMap<>(); // by deployment
-    private final Map<String, Stopped> stopped = new LinkedHashMap<>(); // by deployment
-    private JsonObject own; // as Vert.x has put it last; null: it has not, or has taken it away
+    private final Runnable changed;
+    private final List<Deployment> deployments = new ArrayList<>();
+    private final Set<String> undeployed = new LinkedHashSet<>();
+    private final List<Verticle> offered = new ArrayList<>(); // to Vert.x, by the failover in progress
+    private HaEntry reported; // by Vert.x; null without HA, and once Vert.x closes
     private boolean cutOff;
 
-    HaVerticles(String id, Vertx vertx, Log log, Values values, Sessions sessions, Supplier<VxcClient> client) {
-        this.id = id;
+    /** @param changed called when {@link #entry} has changed on this class's own initiative */
+    HaVerticles(String self, Vertx vertx, Log log, Runnable changed) {
+        this.self = self;
         this.vertx = vertx;
         this.log = log;
-        this.values = values;
-        this.sessions = sessions;
-        this.client = client;
+        this.changed = changed;
     }
 
-    /** One that was stopped here and is nobody's yet. */
-    private static final class Stopped {
-        final JsonObject verticle;
-        final ClassLoader loader;
-        final CompletableFuture<Void> end = new CompletableFuture<>();
-        boolean starting;
-
-        Stopped(JsonObject verticle, ClassLoader loader) {
-            this.verticle = verticle;
-            this.loader = loader;
-        }
-
-        String name() {
-            return verticle.getString("verticle_name");
-        }
-
-        DeploymentOptions options() {
-            return new DeploymentOptions(verticle.getJsonObject("options"));
-        }
-
-        boolean isAs(JsonObject other) {
-            return name().equals(other.getString("verticle_name"))
-                    && options().toJson().equals(new DeploymentOptions(other.getJsonObject("options")).toJson());
-        }
+    /** What the other nodes must fail over if this node dies; {@code null} without HA. */
+    synchronized HaEntry entry() {
+        return reported == null ? null : reported.with(deployments.stream()
+                .filter(each -> each.identified && !each.superseded && each.state != State.VANISHED)
+                .map(each -> each.verticle).collect(Collectors.toList()), undeployed);
     }
 
-    // ---- what Vert.x tells the others ----
-
-    synchronized boolean isCutOff() {
-        return cutOff;
+    synchronized boolean isEnabled() {
+        return reported != null;
     }
 
-    /**
-     * Vert.x has something new to tell.
-     *
-     * @return what the others are told, with what is still to be started again; {@code null}: nothing now
-     */
-    String told(String json) {
-        List<Stopped> late = new ArrayList<>();
-        String all;
+    synchronized boolean isEmpty() {
+        return deployments.isEmpty();
+    }
+
+    // ---- reports from Vert.x ----
+
+    /** Vert.x has written its entry. Called on the thread that deployed. */
+    void report(String json) {
+        Set<String> deployed = vertx.deploymentIDs();
         synchronized (this) {
-            Set<String> before = deployments(own);
-            own = new JsonObject(json);
-            for (JsonObject verticle : verticles(own)) {
-                String deployment = verticle.getString("dep_id");
-                if (before.contains(deployment)) {
-                    continue;
-                }
-                loaders.put(deployment, Thread.currentThread().getContextClassLoader());
-                drop(verticle, true);
-                if (cutOff) { // its start was under way
-                    late.add(toStop(verticle));
-                }
+            Set<String> before = deploymentIds(reported);
+            reported = HaEntry.parse(self, json);
+            Set<String> after = deploymentIds(reported);
+            for (Deployment gone : select(each -> each.state == State.RUNNING
+                    && !after.contains(each.verticle.deploymentId))) {
+                deployments.remove(gone);
+                rememberUndeployed(gone.verticle.id);
             }
-            loaders.keySet().retainAll(deployments(own));
-            all = cutOff ? null : all();
+            noteSuspended(deployed);
+            reported.verticles.stream().filter(each -> !before.contains(each.deploymentId)).forEach(this::add);
         }
-        late.forEach(this::stop);
-        return all;
+        stopUnwanted();
     }
 
     /** Vert.x closes. */
-    synchronized void takenAway() {
-        own = null;
-        stopped.clear();
+    synchronized void withdraw() {
+        reported = null;
+        deployments.clear();
     }
 
-    private String all() {
-        JsonObject all = own.copy();
-        Set<String> running = deployments(own);
-        stopped.forEach((deployment, one) -> {
-            if (!running.contains(deployment)) {
-                all.getJsonArray(VERTICLES).add(one.verticle);
-            }
-        });
-        return all.encode();
+    private static Set<String> deploymentIds(HaEntry entry) {
+        return entry == null ? Collections.emptySet()
+                : entry.verticles.stream().map(each -> each.deploymentId).collect(Collectors.toSet());
     }
 
-    private static List<JsonObject> verticles(JsonObject info) {
-        List<JsonObject> all = new ArrayList<>();
-        JsonArray array = info == null ? null : info.getJsonArray(VERTICLES);
-        for (int i = 0; array != null && i < array.size(); i++) {
-            all.add(array.getJsonObject(i));
+    private void rememberUndeployed(String id) {
+        undeployed.add(id);
+        if (undeployed.size() > UNDEPLOYED_MAX) {
+            undeployed.remove(undeployed.iterator().next());
         }
-        return all;
     }
 
-    private static Set<String> deployments(JsonObject info) {
-        Set<String> all = new HashSet<>();
-        verticles(info).forEach(verticle -> all.add(verticle.getString("dep_id")));
-        return all;
+    /** Vert.x does not report a suspension: it keeps the old deployment in its entry, and adds the new one later. */
+    private void noteSuspended(Set<String> deployed) {
+        select(each -> each.state == State.RUNNING && !deployed.contains(each.verticle.deploymentId))
+                .forEach(each -> each.state = State.SUSPENDED);
     }
 
-    /** One like this runs: takes it off those to be started. */
-    private boolean drop(JsonObject running, boolean here) {
-        for (Iterator<Stopped> each = stopped.values().iterator(); each.hasNext(); ) {
-            Stopped one = each.next();
-            if (one.starting == here && one.isAs(running)) {
-                each.remove();
-                return true;
+    private void add(Verticle verticle) {
+        Deployment added = new Deployment();
+        added.verticle = verticle;
+        added.loader = Thread.currentThread().getContextClassLoader();
+        deployments.add(added);
+        if (offered.stream().noneMatch(verticle::isLike)) {
+            identify(added);
+        }
+    }
+
+    /** A deployment that is not part of a failover is either an expected restart, or new. */
+    private void identify(Deployment added) {
+        Deployment expected = find(each -> each.identified
+                && (each.state == State.STARTING || each.state == State.SUSPENDED || each.state == State.VANISHED)
+                && each.verticle.isLike(added.verticle));
+        if (expected != null) {
+            deployments.remove(expected);
+            added.verticle = added.verticle.withIdentity(expected.verticle.id, expected.verticle.generation);
+            added.superseded = expected.superseded;
+        }
+        added.identified = true;
+    }
+
+    // ---- failover to this node ----
+
+    /** Vert.x has read these verticles of a dead node, and deploys them if it chooses this node. */
+    synchronized void offer(List<Verticle> verticles) {
+        offered.addAll(verticles);
+    }
+
+    /** Vert.x has chosen this node and deployed the verticles. Each copy here becomes their next generation. */
+    void adopt(List<Verticle> verticles) {
+        synchronized (this) {
+            for (Verticle original : verticles) {
+                offered.remove(original);
+                Deployment copy = find(each -> !each.identified && each.verticle.isLike(original));
+                if (copy != null) { // otherwise its start has failed, which Vert.x logs
+                    select(each -> each.verticle.id.equals(original.id)).forEach(this::supersede);
+                    copy.verticle = copy.verticle.withIdentity(original.id, original.generation + 1);
+                    copy.identified = true;
+                }
             }
         }
-        return false;
+        stopUnwanted();
     }
 
-    // ---- cut off ----
+    /** The failover has ended. Deployments that merely resembled the offered ones get their own identity. */
+    void endFailover() {
+        List<Deployment> rest;
+        synchronized (this) {
+            offered.clear();
+            rest = select(each -> !each.identified);
+            rest.forEach(this::identify);
+        }
+        if (!rest.isEmpty()) {
+            stopUnwanted();
+            changed.run();
+        }
+        startStopped();
+    }
+
+    // ---- failover to other nodes ----
+
+    /** Gives up the deployments that another node owns or has undeployed. */
+    void yieldTo(HaEntry other) {
+        List<Deployment> lost;
+        synchronized (this) {
+            lost = select(each -> each.identified && !each.superseded && other.supersedes(each.verticle, self));
+            lost.forEach(this::supersede);
+        }
+        if (!lost.isEmpty()) {
+            stopUnwanted();
+            changed.run();
+        }
+    }
+
+    /** The same by name and options, for an entry without identities. Only right if this node was failed over. */
+    synchronized void yieldToSimilar(HaEntry other) {
+        for (Verticle running : other.verticles) {
+            Deployment lost = find(each -> !each.superseded && each.verticle.isLike(running));
+            if (lost != null) {
+                supersede(lost);
+            }
+        }
+    }
+
+    private void supersede(Deployment deployment) {
+        log.info("HA verticle " + deployment.verticle.name
+                + " runs on another node since this one was cut off, and stays there");
+        deployment.superseded = true;
+        if (deployment.state == State.STOPPED) {
+            deployments.remove(deployment);
+        }
+    }
+
+    // ---- stopping and restarting ----
 
     /**
-     * Another node may start them soon: they are stopped.
+     * Stops all verticles, because another node may start them soon.
      *
-     * @return waits until they have, for a moment at most: Vert.x is to find nothing to stop
+     * @return waits briefly until they have stopped, so that Vert.x finds nothing to suspend
      */
     Runnable cutOff() {
-        List<Stopped> now = new ArrayList<>();
         synchronized (this) {
             cutOff = true;
-            for (JsonObject verticle : verticles(own)) {
-                if (!stopped.containsKey(verticle.getString("dep_id"))) {
-                    now.add(toStop(verticle));
-                }
-            }
         }
-        now.forEach(this::stop);
-        CompletableFuture<Void> all = CompletableFuture.allOf(
-                now.stream().map(one -> one.end).toArray(CompletableFuture[]::new));
-        return () -> await(all);
+        CompletableFuture<Void> stopped = stopUnwanted();
+        return () -> {
+            try {
+                stopped.get(STOP_MS, TimeUnit.MILLISECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } catch (ExecutionException | TimeoutException e) {
+                // the undeployment is in progress, and Vert.x cannot start a second one
+            }
+        };
     }
 
-    private Stopped toStop(JsonObject verticle) {
-        String deployment = verticle.getString("dep_id");
-        Stopped one = new Stopped(verticle, loaders.get(deployment));
-        stopped.put(deployment, one);
-        return one;
+    private CompletableFuture<Void> stopUnwanted() {
+        List<Deployment> unwanted;
+        synchronized (this) {
+            unwanted = select(each -> each.state == State.RUNNING && (cutOff || each.superseded));
+            unwanted.forEach(each -> each.state = State.STOPPING);
+        }
+        return CompletableFuture.allOf(unwanted.stream().map(this::stop).toArray(CompletableFuture[]::new));
     }
 
-    private void stop(Stopped one) {
-        String deployment = one.verticle.getString("dep_id");
-        vertx.undeploy(deployment).onComplete(done -> {
-            if (done.cause() instanceof IllegalStateException) { // its owner was faster, or Vert.x, which restarts it
-                synchronized (this) {
-                    stopped.remove(deployment);
-                }
+    private CompletableFuture<Void> stop(Deployment deployment) {
+        Verticle verticle;
+        synchronized (this) {
+            verticle = deployment.verticle;
+        }
+        if (!vertx.deploymentIDs().contains(verticle.deploymentId)) {
+            stopped(deployment, State.SUSPENDED);
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        vertx.undeploy(verticle.deploymentId).onComplete(done -> {
+            if (done.cause() instanceof IllegalStateException && isAlreadyUndeployed(done.cause().getMessage())) {
+                stopped(deployment, State.VANISHED);
             } else {
-                log.info("HA verticle " + one.name() + " is stopped, for this node may have lost its place"
+                log.info("HA verticle " + verticle.name + " is stopped, for this node may have lost its place"
                         + (done.failed() ? "; its stop has failed: " + done.cause() : ""));
+                stopped(deployment, State.STOPPED);
             }
-            one.end.complete(null);
+            end.complete(null);
         });
+        return end;
     }
 
-    private static void await(CompletableFuture<Void> end) {
-        try {
-            end.get(STOP_MS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
-            // it is being stopped: Vert.x cannot do it a second time
-        }
+    /** A verticle's own stop method can throw the same exception class. */
+    private static boolean isAlreadyUndeployed(String message) {
+        return "Already undeployed".equals(message) || "Unknown deployment".equals(message);
     }
 
-    // ---- back ----
-
-    /**
-     * The others saw this node leave: what they run now is not to be started here. Completes when that is known. Called
-     * on the dispatcher.
-     */
-    CompletionStage<Void> giveWay() {
-        CompletableFuture<Void> known = new CompletableFuture<>();
-        giveWay(System.nanoTime(), known);
-        return known;
-    }
-
-    private void giveWay(long begunNs, CompletableFuture<Void> known) {
+    private void stopped(Deployment deployment, State state) {
         synchronized (this) {
-            if (stopped.isEmpty()) {
-                known.complete(null);
-                return;
+            deployment.state = state;
+            if (state == State.STOPPED && deployment.superseded) {
+                deployments.remove(deployment);
             }
         }
-        Stages.whenDone(client.get().map(MAP).entries().thenApply(entries -> {
-            Map<String, JsonObject> infos = new LinkedHashMap<>();
-            entries.forEach(entry -> infos.put(values.decode(entry.key()), new JsonObject(
-                    values.<String>decode(entry.value()))));
-            return infos;
-        }), (infos, failure) -> {
-            boolean timeIsOver = System.nanoTime() - begunNs >= TimeUnit.MILLISECONDS.toNanos(TAKE_OVER_MS);
-            // Whoever takes a node's verticles over removes its entry when they run.
-            if (failure != null || infos.containsKey(id) && infos.size() > 1 && !timeIsOver) {
-                sessions.later(() -> giveWay(begunNs, known));
-                return;
-            }
-            if (!infos.containsKey(id)) {
-                infos.values().forEach(this::leaveTo);
-            }
-            known.complete(null);
-        });
+        startStopped();
     }
 
-    private synchronized void leaveTo(JsonObject info) {
-        for (JsonObject verticle : verticles(info)) {
-            if (drop(verticle, false)) {
-                log.info("HA verticle " + verticle.getString("verticle_name")
-                        + " runs on another node since this one was cut off, and stays there");
-            }
-        }
+    /** The node is a member again, and has yielded what the others have taken over. */
+    synchronized void back() {
+        cutOff = false;
     }
 
-    /** This node has its place. Completes when the others know what it has, with what it is about to start again. */
-    CompletionStage<Void> back() {
-        String all;
+    /** Restarts the stopped verticles unless the node is cut off. Vert.x defers that until it has a quorum. */
+    void startStopped() {
+        List<Deployment> due;
         synchronized (this) {
-            cutOff = false;
-            if (own == null) {
-                return CompletableFuture.completedFuture(null);
-            }
-            all = all();
+            due = select(each -> !cutOff && each.state == State.STOPPED && each.identified);
+            due.forEach(each -> each.state = State.STARTING);
         }
-        return sessions.repeated(() -> client.get().map(MAP).put(values.encode(id), values.encode(all)))
-                .exceptionally(failure -> {
-                    log.warn("the other nodes cannot be told of the HA verticles here: "
-                            + Stages.unwrap(failure).getMessage());
-                    return null;
-                });
+        due.forEach(this::start);
     }
 
-    /** Vert.x has been told of the other nodes: what is still this node's own is started, once there is a quorum. */
-    void startAgain() {
-        List<Stopped> now;
-        synchronized (this) {
-            now = new ArrayList<>(stopped.values());
-        }
-        now.forEach(one -> one.end.thenRun(() -> start(one)));
-    }
-
-    private void start(Stopped one) {
-        synchronized (this) {
-            if (cutOff || one.starting || !stopped.containsValue(one)) {
-                return;
-            }
-            one.starting = true;
-        }
-        vertx.deployVerticle(one.name(), one.options().setClassLoader(one.loader)).onComplete(done -> {
-            synchronized (this) {
-                stopped.values().remove(one);
-            }
+    private void start(Deployment deployment) {
+        Verticle verticle = deployment.verticle;
+        vertx.deployVerticle(verticle.name, verticle.options().setClassLoader(deployment.loader)).onComplete(done -> {
             if (done.succeeded()) {
-                log.info("HA verticle " + one.name() + " runs here again");
-            } else {
-                log.error("HA verticle " + one.name() + " cannot be started again", done.cause());
+                log.info("HA verticle " + verticle.name + " runs here again");
+                return;
             }
+            log.error("HA verticle " + verticle.name + " cannot be started again", done.cause());
+            synchronized (this) { // an equal deployment may have taken its identity
+                deployments.remove(find(each -> each.state == State.STARTING && each.verticle.isLike(verticle)));
+            }
+            changed.run();
         });
+    }
+
+    private List<Deployment> select(Predicate<Deployment> condition) {
+        return deployments.stream().filter(condition).collect(Collectors.toList());
+    }
+
+    private Deployment find(Predicate<Deployment> condition) {
+        return deployments.stream().filter(condition).findFirst().orElse(null);
     }
 }

@@ -47,6 +47,20 @@ final class Membership {
         return now != null ? now : view;
     }
 
+    /** Whether the cluster's latest view has the node, even while this node is cut off. */
+    synchronized boolean isMember(Object id) {
+        return latest.contains(id);
+    }
+
+    /** Runs a notification on the listener's thread with the current view, unless this node is cut off. */
+    synchronized void repeat(NodeListener listener, Runnable notification) {
+        for (Target target : targets) {
+            if (seen == null && target.listener == listener) {
+                target.tell(view, notification);
+            }
+        }
+    }
+
     /** The view after a change. */
     synchronized void update(List<String> next) {
         latest = Collections.unmodifiableList(new ArrayList<>(next));

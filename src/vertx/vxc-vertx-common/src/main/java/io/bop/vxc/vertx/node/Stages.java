@@ -2,6 +2,7 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -69,8 +70,22 @@ public final class Stages {
 
     /** Did it end with its session, whether it took effect or not? The client asks again for all that it can ask. */
     static boolean isSessionOver(Throwable failure) {
-        VxcError error = failure instanceof VxcException ? ((VxcException) failure).error() : null;
-        return error == VxcError.ESESSION || error == VxcError.EUNKNOWN;
+        return is(failure, VxcError.ESESSION, VxcError.EUNKNOWN);
+    }
+
+    /** Whether the call failed because the cluster did not answer it. False for {@code null}. */
+    static boolean isUnavailable(Throwable failure) {
+        return is(failure, VxcError.ETIMEOUT, VxcError.ENOTPRIMARY, VxcError.ENOQUORUM, VxcError.ECLOSED,
+                VxcError.EBUSY, VxcError.ESESSION, VxcError.EUNKNOWN);
+    }
+
+    /** The same, or the cluster lacks a resource for now. */
+    static boolean isTemporary(Throwable failure) {
+        return isUnavailable(failure) || is(failure, VxcError.ENOSPC, VxcError.ENOMEM);
+    }
+
+    static boolean is(Throwable failure, VxcError... errors) {
+        return failure instanceof VxcException && Arrays.asList(errors).contains(((VxcException) failure).error());
     }
 
     /**

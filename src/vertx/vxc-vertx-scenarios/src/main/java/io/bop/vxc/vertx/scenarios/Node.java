@@ -15,6 +15,8 @@ import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.core.spi.cluster.NodeListener;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
@@ -69,6 +71,14 @@ final class Node implements AutoCloseable {
 
     boolean heard(String what, Node of) {
         return news.contains(what + " " + of.id());
+    }
+
+    /** The number of verticles that each node lists in the HA map. */
+    Map<String, Integer> haEntries() {
+        Map<String, Integer> counts = new TreeMap<>();
+        manager.<String, String>getSyncMap("__vertx.haInfo")
+                .forEach((id, entry) -> counts.put(id, new JsonObject(entry).getJsonArray("verticles").size()));
+        return counts;
     }
 
     // ---- the event bus ----

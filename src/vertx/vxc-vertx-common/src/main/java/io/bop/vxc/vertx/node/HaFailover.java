@@ -1,0 +1,206 @@
+package io.bop.vxc.vertx.node;
+
+import io.bop.vxc.vertx.node.HaEntry.Verticle;
+import io.vertx.core.spi.cluster.NodeListener;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/**
+ * Supervises Vert.x's failover. When a node leaves, Vert.x reads its entry on every node, deploys its verticles on one
+ * of them, and removes the entry there. This class
+ *
+ * <ul>
+ *   <li>hides nodes that have returned, and verticles that another node owns;
+ *   <li>passes the identities of the verticles to their copies on this node;
+ *   <li>repeats the notification if no node has completed the failover.
+ * </ul>
+ *
+ * <p>Thread-safe.
+ */
+final class HaFailover implements NodeListener {
+    /** Milliseconds until a failover is checked for completion. It doubles after each incomplete one. */
+    private static final long CHECK_MS_MIN = 2000;
+    private static final long CHECK_MS_MAX = 16_000;
+
+    private final ClusterNode node;
+    private final Membership members;
+    private final HaVerticles verticles;
+    private final HaRegistry registry;
+    private final Map<String, Offer> offers = new ConcurrentHashMap<>(); // of the failover in progress, by dead node
+    private final Set<String> uncounted = ConcurrentHashMap.newKeySet(); // members in which Vert.x found no entry
+    private volatile NodeListener delegate;
+    private volatile Thread failingOver;
+    private long checks; // only the latest scheduled check runs; guarded by this
+
+    /** A dead node's entry as stored, and the verticles in it that still need a node. */
+    private static final class Offer {
+        final String stored;
+        final List<Verticle> verticles;
+
+        Offer(String stored, List<Verticle> verticles) {
+            this.stored = stored;
+            this.verticles = verticles;
+        }
+    }
+
+    HaFailover(ClusterNode node, Membership members, HaVerticles verticles, HaRegistry registry) {
+        this.node = node;
+        this.members = members;
+        this.verticles = verticles;
+        this.registry = registry;
+    }
+
+    /** Returns the listener to register: this object in place of Vert.x's HA listener, and any other unchanged. */
+    NodeListener supervise(NodeListener listener) {
+        if (listener == null || !listener.getClass().getName().startsWith("io.vertx.core.impl.HAManager")) {
+            return listener;
+        }
+        delegate = listener;
+        return this;
+    }
+
+    @Override
+    public void nodeAdded(String id) {
+        delegate.nodeAdded(id);
+    }
+
+    @Override
+    public void nodeLeft(String id) {
+        uncounted.remove(id);
+        failingOver = Thread.currentThread();
+        try {
+            delegate.nodeLeft(id);
+        } finally {
+            failingOver = null;
+            offers.clear();
+            verticles.endFailover();
+            checkLater(CHECK_MS_MIN);
+        }
+    }
+
+    // ---- the map as Vert.x sees it ----
+
+    String get(Object id) {
+        if (isDeadInFailover(id)) {
+            Map<String, String> entries = registry.entries();
+            return entries.containsKey(id) ? offer((String) id, entries) : null;
+        }
+        String entry = registry.get(id);
+        if (entry == null && delegate != null && members.isMember(id)) {
+            uncounted.add((String) id);
+        }
+        return entry;
+    }
+
+    Map<String, String> entries() {
+        Map<String, String> stored = registry.entries();
+        Map<String, String> shown = new HashMap<>(stored);
+        for (String id : stored.keySet()) {
+            if (isDeadInFailover(id)) {
+                shown.compute(id, (same, entry) -> offer(id, stored));
+            }
+        }
+        return shown;
+    }
+
+    private boolean isDeadInFailover(Object id) {
+        return failingOver == Thread.currentThread() && !members.nodes().contains(id);
+    }
+
+    /** Returns the entry for Vert.x to fail over, or null if the node has joined since the change being processed. */
+    private String offer(String id, Map<String, String> stored) {
+        HaEntry own = verticles.entry();
+        if (own == null || members.isMember(id)) {
+            return null;
+        }
+        HaEntry dead = HaEntry.parse(id, stored.get(id));
+        List<Verticle> orphans = new ArrayList<>(dead.verticles);
+        stored.forEach((other, text) -> {
+            if (!other.equals(id) && !orphans.isEmpty()) {
+                HaEntry entry = other.equals(node.id()) ? own : HaEntry.parse(other, text);
+                orphans.removeIf(verticle -> entry.supersedes(verticle, id));
+            }
+        });
+        offers.put(id, new Offer(stored.get(id), orphans));
+        verticles.offer(orphans);
+        return dead.with(orphans, Collections.emptyList()).encode();
+    }
+
+    /**
+     * Vert.x removes an entry. If that ends a failover, the dead node's entry is removed only after this node's lists
+     * the verticles, so that a crash in between loses none.
+     *
+     * @return whether the entry belongs to a failover
+     */
+    boolean complete(Object id) {
+        Offer offer = offers.remove(id);
+        if (offer == null) {
+            return false;
+        }
+        verticles.adopt(offer.verticles);
+        if (registry.publishAndWait()) {
+            registry.removeIfUnchanged((String) id, offer.stored);
+        }
+        return true;
+    }
+
+    // ---- repeated notifications ----
+
+    /** Vert.x waits only 10 s for the entry of a member before it gives up counting it for the quorum. */
+    void entryWritten(String id) {
+        if (uncounted.remove(id)) {
+            members.repeat(this, () -> nodeAdded(id));
+        }
+    }
+
+    private void checkLater(long delayMs) {
+        long check;
+        synchronized (this) {
+            check = ++checks;
+        }
+        if (node.isActive()) {
+            node.vertx().setTimer(delayMs, timer -> {
+                if (isLatest(check) && node.isActive()) {
+                    check(Math.min(2 * delayMs, CHECK_MS_MAX));
+                }
+            });
+        }
+    }
+
+    private synchronized boolean isLatest(long check) {
+        return check == checks;
+    }
+
+    /** The chosen node may have had no quorum, been cut off, or seen other members than the rest. */
+    private void check(long nextDelayMs) {
+        Stages.whenDone(registry.read(), (entries, failure) -> {
+            List<String> orphaned = failure == null ? orphaned(entries) : Collections.emptyList();
+            if (!orphaned.isEmpty()) {
+                members.repeat(this, () -> {
+                    nodeLeft(orphaned.get(0)); // Vert.x resumes the failovers of all other dead nodes too
+                    checkLater(nextDelayMs);
+                });
+            }
+            if (failure != null || !orphaned.isEmpty()) {
+                checkLater(nextDelayMs);
+            }
+        });
+    }
+
+    /** Nodes of this node's HA group that have left, and whose verticles no node has taken over. */
+    List<String> orphaned(Map<String, String> entries) {
+        HaEntry own = verticles.entry();
+        return entries.keySet().stream()
+                .filter(id -> own != null && !members.isMember(id))
+                .map(id -> HaEntry.parse(id, entries.get(id)))
+                .filter(entry -> !entry.verticles.isEmpty() && Objects.equals(entry.group(), own.group()))
+                .map(entry -> entry.node).collect(Collectors.toList());
+    }
+}

@@ -1,0 +1,168 @@
+package io.bop.vxc.vertx.node;
+
+import io.bop.vxc.VxcClient;
+import io.vertx.core.spi.cluster.NodeListener;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Makes every HA verticle run exactly once across lost sessions, partitions and restores. Connects the node's life
+ * cycle with {@link HaVerticles}, {@link HaRegistry} and {@link HaFailover}. Thread-safe.
+ */
+final class HighAvailability {
+    /** Milliseconds before the session's possible end at which verticles are stopped: that takes its time. */
+    private static final long AHEAD_MS = 1000;
+    /** Milliseconds for a node to be back when its connection was closed: another primary is found within a second. */
+    private static final long GRACE_MS = 3000;
+    /**
+     * Milliseconds that a returning node waits for the others to finish taking over its verticles, and for nodes that
+     * lost their sessions with it to return before it takes over theirs.
+     */
+    private static final long SETTLE_MS = 3000;
+
+    private final String self;
+    private final Sessions sessions;
+    private final Supplier<VxcClient> client;
+    private final Membership members;
+    private final HaVerticles verticles;
+    private final HaRegistry registry;
+    private final HaFailover failover;
+    private final AtomicBoolean enabled = new AtomicBoolean();
+
+    HighAvailability(ClusterNode node, Log log, Membership members, Sessions sessions, Supplier<VxcClient> client) {
+        self = node.id();
+        this.sessions = sessions;
+        this.client = client;
+        this.members = members;
+        verticles = new HaVerticles(self, node.vertx(), log, this::publish);
+        registry = new HaRegistry(node, log, sessions, client, verticles::entry, this::observe);
+        failover = new HaFailover(node, members, verticles, registry);
+    }
+
+    private void publish() {
+        registry.publish();
+    }
+
+    private void observe(String id, String entry) {
+        if (!verticles.isEmpty()) {
+            verticles.yieldTo(HaEntry.parse(id, entry));
+        }
+        failover.entryWritten(id);
+    }
+
+    NodeListener supervise(NodeListener listener) {
+        return failover.supervise(listener);
+    }
+
+    /** A node with HA must learn ahead of time that its session may expire. May be repeated. */
+    void enable() {
+        if (enabled.compareAndSet(false, true)) {
+            client.get().doubtAhead(AHEAD_MS, GRACE_MS);
+            registry.follow();
+        }
+    }
+
+    // ---- Vert.x's blocking calls of the HA map ----
+
+    boolean isCutOff() {
+        return registry.isCutOff();
+    }
+
+    String get(Object id) {
+        return failover.get(id);
+    }
+
+    Map<String, String> entries() {
+        return failover.entries();
+    }
+
+    /** Returns the previous entry. */
+    String putOwn(String json) {
+        HaEntry previous = verticles.entry();
+        enable();
+        verticles.report(json);
+        registry.publishAndWait();
+        return previous == null ? null : previous.encode();
+    }
+
+    /** Returns whether the caller still has to remove the entry from the cluster. */
+    boolean prepareRemoval(Object id) {
+        if (self.equals(id)) {
+            verticles.withdraw();
+        }
+        return !failover.complete(id) && !isCutOff();
+    }
+
+    // ---- the node's life cycle ----
+
+    /** Stops the verticles. The returned task waits briefly until they have stopped. */
+    Runnable cutOff() {
+        registry.cutOff();
+        return verticles.cutOff();
+    }
+
+    /**
+     * The node has a new session. Completes when it has yielded the verticles that other nodes took over.
+     *
+     * @param current false once that session is lost too
+     */
+    CompletionStage<Void> rejoined(BooleanSupplier current) {
+        CompletableFuture<Void> settled = new CompletableFuture<>();
+        settle(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLE_MS), current, settled);
+        return settled;
+    }
+
+    private void settle(long deadlineNs, BooleanSupplier current, CompletableFuture<Void> settled) {
+        if (!verticles.isEnabled() || !current.getAsBoolean()) {
+            settled.complete(null);
+            return;
+        }
+        Stages.whenDone(registry.read(), (entries, failure) -> {
+            if (failure != null || System.nanoTime() - deadlineNs < 0 && isUnsettled(entries)) {
+                sessions.later(() -> settle(deadlineNs, current, settled));
+                return;
+            }
+            boolean failedOver = entries.remove(self) == null;
+            entries.forEach((id, text) -> {
+                HaEntry entry = HaEntry.parse(id, text);
+                verticles.yieldTo(entry);
+                if (failedOver && !entry.hasIdentities()) {
+                    verticles.yieldToSimilar(entry);
+                }
+            });
+            settled.complete(null);
+        });
+    }
+
+    /** The node that takes over the verticles of another removes its entry once they run. */
+    private boolean isUnsettled(Map<String, String> entries) {
+        boolean takeoverPossible = !verticles.isEmpty() && entries.containsKey(self)
+                && entries.keySet().stream().anyMatch(id -> !id.equals(self) && members.isMember(id));
+        return takeoverPossible || !failover.orphaned(entries).isEmpty();
+    }
+
+    /** The node's membership is certain. Completes after an attempt to publish its entry. */
+    CompletionStage<?> back() {
+        verticles.back();
+        registry.back();
+        if (verticles.isEnabled()) {
+            registry.follow();
+        }
+        return registry.publish();
+    }
+
+    /** Vert.x has been notified of the other nodes. */
+    void restartVerticles() {
+        verticles.startStopped();
+    }
+
+    /** The node has left the cluster. */
+    void close() {
+        registry.cutOff();
+    }
+}

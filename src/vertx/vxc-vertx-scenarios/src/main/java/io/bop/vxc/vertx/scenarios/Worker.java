@@ -1,0 +1,55 @@
+package io.bop.vxc.vertx.scenarios;
+
+import io.vertx.core.AbstractVerticle;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+
+/** An HA verticle that records where it runs, and consumes at the address of its kind. */
+public final class Worker extends AbstractVerticle {
+    static final List<Worker> RUNNING = new CopyOnWriteArrayList<>();
+    static final List<Worker> STARTING = new CopyOnWriteArrayList<>();
+    /** A start finishes only when this has completed. */
+    static volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
+
+    static void reset() {
+        RUNNING.clear();
+        STARTING.clear();
+        gate = CompletableFuture.completedFuture(null);
+    }
+
+    /** Workers of one kind have equal options. */
+    static Future<String> deploy(Node node, String kind) {
+        return node.vertx.deployVerticle("java:" + Worker.class.getName(),
+                new DeploymentOptions().setHa(true).setConfig(new JsonObject().put("kind", kind)));
+    }
+
+    static List<Worker> on(Node node) {
+        return RUNNING.stream().filter(worker -> worker.vertx == node.vertx).collect(Collectors.toList());
+    }
+
+    String kind() {
+        return config().getString("kind");
+    }
+
+    @Override
+    public void start(Promise<Void> started) {
+        STARTING.add(this);
+        gate.thenRun(() -> context.runOnContext(none -> {
+            vertx.eventBus().consumer(kind(), message -> message.reply(kind()));
+            RUNNING.add(this);
+            STARTING.remove(this);
+            started.complete();
+        }));
+    }
+
+    @Override
+    public void stop() {
+        RUNNING.remove(this);
+    }
+}
