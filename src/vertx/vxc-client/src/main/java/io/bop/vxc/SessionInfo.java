@@ -49,4 +49,8 @@ public final class SessionInfo {
     public long registrations() {
         return info.number("registrations");
     }
+
+    public long watches() {
+        return info.number("watches");
+    }
 }

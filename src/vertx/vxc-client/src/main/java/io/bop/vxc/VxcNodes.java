@@ -4,6 +4,7 @@ import static io.bop.vxc.Arguments.info;
 import static io.bop.vxc.Arguments.name;
 
 import io.bop.vxc.wire.Kind;
+import io.bop.vxc.wire.Message;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,9 +36,27 @@ public final class VxcNodes extends Handle<VxcNodes> {
      * @param mapToClearIfFirst {@code null} = none
      */
     public CompletionStage<List<String>> join(String nodeId, byte[] info, String mapToClearIfFirst) {
-        return call(() -> message(Kind.NODE_JOIN, name(nodeId), info(info),
-                        mapToClearIfFirst == null ? null : name(mapToClearIfFirst)),
-                reply -> texts(reply.items("nodes")));
+        return call(() -> joining(nodeId, info, mapToClearIfFirst), reply -> texts(reply.items("nodes")));
+    }
+
+    /** The same, with a result to which delta events can be applied. */
+    public CompletionStage<NodeView> joinWithView(String nodeId, byte[] info, String mapToClearIfFirst) {
+        return call(() -> joining(nodeId, info, mapToClearIfFirst),
+                reply -> new NodeView(texts(reply.items("nodes")), reply.number("index"), reply.number("epoch")));
+    }
+
+    private static Message joining(String nodeId, byte[] info, String mapToClearIfFirst) {
+        return message(Kind.NODE_JOIN, name(nodeId), info(info),
+                mapToClearIfFirst == null ? null : name(mapToClearIfFirst));
+    }
+
+    /** The current members, to which delta events can be applied. */
+    public CompletionStage<NodeView> view() {
+        return call(() -> message(Kind.NODE_LIST), reply -> {
+            List<String> ids = new ArrayList<>();
+            reply.pairs("rows").forEach(row -> ids.add(Arguments.text(row.first)));
+            return new NodeView(ids, reply.number("index"), Long.MAX_VALUE);
+        });
     }
 
     /** Sets the info of the node that this session joined as; at most 64 KiB. */

@@ -57,6 +57,20 @@ public final class VxcRegistrations extends Handle<VxcRegistrations> {
                 entry -> Arguments.text(entry.key()));
     }
 
+    /**
+     * As {@link VxcClient#watch}, with this handle's timeout.
+     *
+     * @param address {@code null} for all addresses
+     */
+    public CompletionStage<Watch> watch(String address, WatchListener listener) {
+        try {
+            WatchTarget target = address == null ? WatchTarget.registrations() : WatchTarget.registrations(address);
+            return client.submit(new WatchCall(client, client.watches(), target, listener, timeoutMs));
+        } catch (VxcException tooBig) {
+            return client.failed(tooBig);
+        }
+    }
+
     private static Message adding(String address, Registration registration) {
         return message(Kind.REGISTRATION_ADD, name(address), name(registration.nodeId()), registration.seq(),
                 Arguments.value(registration.data()));

@@ -21,7 +21,7 @@ public final class WatchEvent {
         NODE_JOINED(20),
         NODE_LEFT(21),
         NODE_INFO(22),
-        /** The registrations of an address: {@link #registrations} is the full new list. */
+        /** The registrations of an address: the full new list, or a {@linkplain #isDelta delta}. */
         REGISTRATIONS(-1),
         /** A type of a later version. */
         OTHER(-2);
@@ -49,7 +49,17 @@ public final class WatchEvent {
     }
 
     public Type type() {
-        return event.kind == Kind.EVENT_REGISTRATIONS ? Type.REGISTRATIONS : Type.of(event.number("type"));
+        return event.kind == Kind.EVENT_REGISTRATIONS || event.kind == Kind.EVENT_REGISTRATIONS_DELTA
+                ? Type.REGISTRATIONS : Type.of(event.number("type"));
+    }
+
+    /**
+     * Whether this node or registration event carries only the change ({@link VxcOptions#deltaEvents}). One watch can
+     * receive both forms. A node that joined is last in the view. For registrations, apply {@link #removed} and then
+     * {@link #added}.
+     */
+    public boolean isDelta() {
+        return event.kind == Kind.EVENT_MEMBERS_DELTA || event.kind == Kind.EVENT_REGISTRATIONS_DELTA;
     }
 
     /** Place in the log. */
@@ -72,6 +82,7 @@ public final class WatchEvent {
             case EVENT_DATA:
                 return event.text("name");
             case EVENT_REGISTRATIONS:
+            case EVENT_REGISTRATIONS_DELTA:
                 return event.text("address");
             default:
                 return event.text("node_id");
@@ -91,6 +102,7 @@ public final class WatchEvent {
             case EVENT_DATA:
                 return event.bytes("value");
             case EVENT_MEMBERS:
+            case EVENT_MEMBERS_DELTA:
                 return event.bytes("info");
             default:
                 return null;
@@ -103,6 +115,7 @@ public final class WatchEvent {
             case EVENT_DATA:
                 return event.number("number");
             case EVENT_MEMBERS:
+            case EVENT_MEMBERS_DELTA:
                 return event.number("epoch");
             default:
                 return 0;
@@ -114,16 +127,28 @@ public final class WatchEvent {
         return event.kind == Kind.EVENT_DATA ? event.number("token") : 0;
     }
 
-    /** For node events: all node ids after it, in join order; the same for everybody. */
+    /** For node events: all node ids after it, in join order; the same for everybody. Empty in a delta. */
     public List<String> view() {
         return event.kind == Kind.EVENT_MEMBERS ? VxcNodes.texts(event.items("view")) : Collections.emptyList();
     }
 
-    /** For {@link Type#REGISTRATIONS}. */
+    /** For {@link Type#REGISTRATIONS}: the full new list. Empty in a delta. */
     public List<Registration> registrations() {
-        return event.kind == Kind.EVENT_REGISTRATIONS
-                ? Registration.of(event.pairs("registrations"))
-                : Collections.emptyList();
+        return registrations(Kind.EVENT_REGISTRATIONS, "registrations");
+    }
+
+    /** For a delta of registrations: those that were removed, without their data. */
+    public List<Registration> removed() {
+        return registrations(Kind.EVENT_REGISTRATIONS_DELTA, "removed");
+    }
+
+    /** For a delta of registrations. One that exists keeps its position and gets the new data; others are appended. */
+    public List<Registration> added() {
+        return registrations(Kind.EVENT_REGISTRATIONS_DELTA, "added");
+    }
+
+    private List<Registration> registrations(Kind kind, String field) {
+        return event.kind == kind ? Registration.of(event.pairs(field)) : Collections.emptyList();
     }
 
     @Override
