@@ -5,9 +5,6 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.VxcOptions;
-import io.bop.vxc.WatchEvent;
-import io.bop.vxc.WatchListener;
-import io.bop.vxc.WatchTarget;
 import io.bop.vxc.vertx.config.ManagedServer;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.bop.vxc.vertx.data.FencedLock;
@@ -30,7 +27,6 @@ import io.vertx.core.spi.cluster.NodeListener;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +65,8 @@ public final class ClusterNode {
     private final Values values;
     private final OrderedThread dispatcher;
     private final Membership members;
+    private final Outage outage;
+    private final NodeDirectory directory;
     private final Registrations registrations;
     private final Sessions sessions;
     private final Locks locks;
@@ -97,8 +95,10 @@ public final class ClusterNode {
         Consumer<Throwable> failed = failure -> log.error("a listener of the cluster failed", failure);
         dispatcher = new OrderedThread("dispatch", failed);
         members = new Membership(id, () -> new OrderedThread("nodes", failed));
-        sessions = new Sessions(vertx, this::isActive);
-        registrations = new Registrations(host, dispatcher, this::client, sessions);
+        sessions = new Sessions(vertx, dispatcher, this::isActive);
+        outage = new Outage(sessions);
+        directory = new NodeDirectory(this::client, members, outage);
+        registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage, directory::prefetch);
         ha = new HighAvailability(this, log, members, sessions, this::client);
         locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, this::options);
     }
@@ -147,7 +147,8 @@ public final class ClusterNode {
         }
         this.endpoints = endpoints;
         try {
-            client = VxcClient.create(options().closeGraceMs(config.closeGraceMs()).listener(new Notices()));
+            client = VxcClient.create(
+                    options().closeGraceMs(config.closeGraceMs()).deltaEvents(true).listener(new Notices()));
         } catch (IllegalArgumentException e) { // files of TLS, or with the token
             throw new VertxException("cannot join the cluster at " + endpoints + ": " + e.getMessage(), e, true);
         }
@@ -198,24 +199,20 @@ public final class ClusterNode {
                 .executor(dispatcher);
     }
 
-    /** Watches first, then the node entry: what changes behind it is told. On one connection the order is kept. */
     private CompletionStage<Void> enter(long session) {
         VxcClient to = client;
         // HA entries are obsolete in a restored cluster, but not when its nodes have merely lost their sessions.
         // Restoring a snapshot twice repeats the cluster id, but session ids never decrease within one history.
         byte[] cluster = to.server().clusterId();
-        boolean sameCluster = Arrays.equals(cluster, clusterId) && session > sessionId;
-        CompletionStage<?> nodes = to.watch(WatchTarget.nodes(), new Nodes());
-        CompletionStage<?> addresses = to.watch(WatchTarget.registrations(), new Addresses());
-        NodeInfo known = info;
-        CompletionStage<Void> entry = to.nodes().join(id, known == null ? NO_INFO : NodeInfos.encode(known),
-                        sameCluster ? null : HaRegistry.MAP)
-                .thenAccept(view -> {
+        String obsoleteMap = Arrays.equals(cluster, clusterId) && session > sessionId ? null : HaRegistry.MAP;
+        CompletionStage<Void> addresses = registrations.sessionStarted();
+        return new MemberWatch(to, sessions, members, directory, registrations::flush)
+                .start(() -> to.nodes().joinWithView(id, info == null ? NO_INFO : NodeInfos.encode(info), obsoleteMap))
+                .thenCompose(done -> {
                     clusterId = cluster;
                     sessionId = session;
-                    members.update(view);
+                    return addresses;
                 });
-        return nodes.thenCompose(done -> addresses).thenCompose(done -> entry);
     }
 
     private void rejoin() {
@@ -232,7 +229,6 @@ public final class ClusterNode {
             }
             if (failure == null && state.compareAndSet(State.REJOINING, State.ACTIVE)) {
                 log.info("node " + id + " has joined the cluster again");
-                tellAllAgain();
                 Stages.whenDone(ha.rejoined(() -> mine == attempt), (known, none) -> {
                     if (mine == attempt) {
                         away = false;
@@ -241,11 +237,12 @@ public final class ClusterNode {
                 });
             } else if (failure != null) {
                 log.warn("node " + id + " cannot come back yet: " + failure.getMessage());
-                to.closeSession().whenComplete((closed, none) -> sessions.later(() -> dispatcher.execute(() -> {
+                registrations.sessionEnded();
+                to.closeSession().whenComplete((closed, none) -> sessions.later(() -> {
                     if (mine == attempt) {
                         rejoin();
                     }
-                })));
+                }));
             }
         });
     }
@@ -253,6 +250,7 @@ public final class ClusterNode {
     private void sessionLost(String reason) {
         State now = state.get();
         doubtful = false;
+        registrations.sessionEnded();
         if (now == State.LEFT || now == State.JOINING) {
             return; // who joins tries again
         }
@@ -287,15 +285,6 @@ public final class ClusterNode {
                 }
             });
         }
-    }
-
-    private void tellAllAgain() {
-        Stages.whenDone(registrations.tellAllAgain(), (done, failure) -> {
-            if (failure != null && isActive()) {
-                log.warn("registrations cannot be read yet: " + failure.getMessage());
-                sessions.later(() -> dispatcher.execute(this::tellAllAgain));
-            }
-        });
     }
 
     /** Gives everything back in one step. Always completes, and may be repeated, also while the node joins. */
@@ -365,12 +354,7 @@ public final class ClusterNode {
     }
 
     public CompletionStage<NodeInfo> infoOf(String nodeId) {
-        return call(() -> client.nodes().get(nodeId).thenApply(bytes -> {
-            if (bytes == null || bytes.length == 0) {
-                throw new VertxException("node " + nodeId + " is not a member of the cluster", true);
-            }
-            return NodeInfos.decode(nodeId, bytes);
-        }));
+        return call(() -> dispatcher.call(() -> directory.get(nodeId)));
     }
 
     /**
@@ -483,6 +467,7 @@ public final class ClusterNode {
 
         @Override
         public void disconnected(String reason) {
+            outage.disconnected();
             if (isActive() && !broken) {
                 broken = true;
                 log.warn("the connection to the cluster is broken, and is being made again: " + reason);
@@ -491,6 +476,7 @@ public final class ClusterNode {
 
         @Override
         public void connected(long session) {
+            outage.end();
             if (isActive() && session != 0) {
                 broken = false;
                 log.info("connected to the cluster");
@@ -500,6 +486,7 @@ public final class ClusterNode {
         @Override
         public void sessionDoubtful(long session) {
             doubtful = true;
+            outage.begin();
             if (isActive()) {
                 log.warn("nothing was heard of the cluster for so long that the place in it may be lost"
                         + " (sessionTimeoutMs is " + config.sessionTimeoutMs()
@@ -511,6 +498,7 @@ public final class ClusterNode {
         @Override
         public void sessionConfirmed(long session) {
             doubtful = false;
+            outage.end();
             if (isActive()) {
                 log.info("the cluster answers again: node " + id + " has kept its place");
                 comeBack();
@@ -529,41 +517,6 @@ public final class ClusterNode {
                 leave();
                 host.closeVertx();
             }
-        }
-    }
-
-    private final class Nodes implements WatchListener {
-        @Override
-        public void event(WatchEvent event) {
-            members.update(event.view());
-        }
-
-        @Override
-        public void resync(long index) {
-            Stages.whenDone(client.nodes().list(), (nodes, failure) -> {
-                if (failure == null) {
-                    members.update(new ArrayList<>(nodes.keySet()));
-                } else if (isActive()) {
-                    sessions.later(() -> dispatcher.execute(() -> resync(index)));
-                }
-            });
-        }
-    }
-
-    private final class Addresses implements WatchListener {
-        @Override
-        public void event(WatchEvent event) {
-            registrations.event(event);
-        }
-
-        @Override
-        public void resync(long index) {
-            tellAllAgain();
-        }
-
-        @Override
-        public void lost(String reason) {
-            registrations.missed();
         }
     }
 }

@@ -29,7 +29,8 @@ final class HaFailover implements NodeListener {
     private static final long CHECK_MS_MIN = 2000;
     private static final long CHECK_MS_MAX = 16_000;
 
-    private final ClusterNode node;
+    private final String self;
+    private final Sessions sessions;
     private final Membership members;
     private final HaVerticles verticles;
     private final HaRegistry registry;
@@ -50,8 +51,9 @@ final class HaFailover implements NodeListener {
         }
     }
 
-    HaFailover(ClusterNode node, Membership members, HaVerticles verticles, HaRegistry registry) {
-        this.node = node;
+    HaFailover(String self, Sessions sessions, Membership members, HaVerticles verticles, HaRegistry registry) {
+        this.self = self;
+        this.sessions = sessions;
         this.members = members;
         this.verticles = verticles;
         this.registry = registry;
@@ -124,7 +126,7 @@ final class HaFailover implements NodeListener {
         List<Verticle> orphans = new ArrayList<>(dead.verticles);
         stored.forEach((other, text) -> {
             if (!other.equals(id) && !orphans.isEmpty()) {
-                HaEntry entry = other.equals(node.id()) ? own : HaEntry.parse(other, text);
+                HaEntry entry = other.equals(self) ? own : HaEntry.parse(other, text);
                 orphans.removeIf(verticle -> entry.supersedes(verticle, id));
             }
         });
@@ -165,13 +167,11 @@ final class HaFailover implements NodeListener {
         synchronized (this) {
             check = ++checks;
         }
-        if (node.isActive()) {
-            node.vertx().setTimer(delayMs, timer -> {
-                if (isLatest(check) && node.isActive()) {
-                    check(Math.min(2 * delayMs, CHECK_MS_MAX));
-                }
-            });
-        }
+        sessions.dispatchAfter(delayMs, () -> {
+            if (isLatest(check)) {
+                check(Math.min(2 * delayMs, CHECK_MS_MAX));
+            }
+        });
     }
 
     private synchronized boolean isLatest(long check) {

@@ -135,6 +135,11 @@ final class HaRegistry {
         write();
     }
 
+    /** Does not wait, and does not retry. */
+    void deleteOwn() {
+        map().delete(values.encode(node.id()));
+    }
+
     // ---- the entries of other nodes ----
 
     /** Completes once the observer receives every later change in this session. May be repeated. */

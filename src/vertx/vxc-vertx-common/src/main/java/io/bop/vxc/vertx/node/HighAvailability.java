@@ -41,7 +41,7 @@ final class HighAvailability {
         this.members = members;
         verticles = new HaVerticles(self, node.vertx(), log, this::publish);
         registry = new HaRegistry(node, log, sessions, client, verticles::entry, this::observe);
-        failover = new HaFailover(node, members, verticles, registry);
+        failover = new HaFailover(self, sessions, members, verticles, registry);
     }
 
     private void publish() {
@@ -94,6 +94,9 @@ final class HighAvailability {
     boolean prepareRemoval(Object id) {
         if (self.equals(id)) {
             verticles.withdraw();
+            if (isCutOff()) {
+                registry.deleteOwn(); // the node may have a session already, and must not be failed over
+            }
         }
         return !failover.complete(id) && !isCutOff();
     }

@@ -24,7 +24,8 @@ final class Membership {
     private final Supplier<Executor> executors;
     private final List<Target> targets = new CopyOnWriteArrayList<>();
     private final ThreadLocal<List<String>> told = new ThreadLocal<>();
-    private List<String> latest = Collections.emptyList(); // as the cluster has said last
+    private MemberList members = new MemberList();
+    private List<String> latest = members.snapshot(); // as the cluster has said last
     private volatile List<String> view = latest; // as it is shown
     private List<String> seen; // before this node was cut off; null while it is not
 
@@ -49,7 +50,7 @@ final class Membership {
 
     /** Whether the cluster's latest view has the node, even while this node is cut off. */
     synchronized boolean isMember(Object id) {
-        return latest.contains(id);
+        return members.contains(id);
     }
 
     /** Runs a notification on the listener's thread with the current view, unless this node is cut off. */
@@ -63,11 +64,33 @@ final class Membership {
 
     /** The view after a change. */
     synchronized void update(List<String> next) {
-        latest = Collections.unmodifiableList(new ArrayList<>(next));
+        members = new MemberList();
+        next.forEach(members::add);
+        latest = members.snapshot();
         if (seen == null) {
             List<String> before = view;
             view = latest;
             tell(others(before, latest), others(latest, before));
+        }
+    }
+
+    synchronized void joined(String id) {
+        if (members.add(id)) {
+            changed(Collections.emptyList(), Collections.singletonList(id));
+        }
+    }
+
+    synchronized void left(String id) {
+        if (members.remove(id)) {
+            changed(Collections.singletonList(id), Collections.emptyList());
+        }
+    }
+
+    private void changed(List<String> left, List<String> added) {
+        latest = members.snapshot();
+        if (seen == null) {
+            view = latest;
+            tell(others(left, Collections.emptyList()), others(added, Collections.emptyList()));
         }
     }
 

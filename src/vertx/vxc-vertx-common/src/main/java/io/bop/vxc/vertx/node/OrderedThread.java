@@ -1,10 +1,13 @@
 package io.bop.vxc.vertx.node;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** A thread that runs tasks in order. It is a daemon, and goes while it is idle. Thread-safe. */
 final class OrderedThread implements Executor {
@@ -28,13 +31,27 @@ final class OrderedThread implements Executor {
         one.execute(() -> {
             running = Thread.currentThread();
             try {
-                task.run();
-            } catch (RuntimeException e) {
-                failed.accept(e);
+                guarded(task);
             } finally {
                 running = null;
             }
         });
+    }
+
+    /** Runs the task on the calling thread, and reports whatever it throws. */
+    void guarded(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            failed.accept(e);
+        }
+    }
+
+    /** Starts the work on this thread. So it never completes in the caller's stack, on which Vert.x relies. */
+    <T> CompletionStage<T> call(Supplier<CompletionStage<T>> work) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        execute(() -> Stages.into(result, Stages.of(work)));
+        return result;
     }
 
     /** Is this called from one of its tasks? Then nothing may wait for another. */

@@ -2,287 +2,199 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.Registration;
 import io.bop.vxc.VxcClient;
-import io.bop.vxc.VxcError;
-import io.bop.vxc.VxcException;
-import io.bop.vxc.WatchEvent;
+import io.bop.vxc.vertx.node.AddressList.Change;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
  * Who listens on which event-bus address, as this node needs it.
  *
- * <p>The server owns the registrations and takes them away with the session, so nobody ever cleans up behind somebody
- * else. Here is kept: what this node has registered, to do it again in a new session; what is registered on this node
- * alone, which the server never hears of; and the lists that the event bus holds ({@link Host#wantsUpdatesFor}), to
- * tell it anew after a gap. Vert.x 5 forgets nothing by itself then, so it is told each address.
+ * <p>The event bus looks an address up once, keeps the list unless it is empty, and expects full lists as updates. So
+ * an address is watched only from a lookup that finds consumers until its list is empty. A message to an address
+ * without consumers costs one read and no write, and a reply needs no lookup.
  *
- * <p>All state is touched on the dispatcher alone, where replies and events come in the order of the log: the list that
- * is told last is the latest. Public methods are thread-safe.
+ * <p>An update costs time in proportion to the list. It is delivered at once if a node gains its first consumer or
+ * loses its last, which is all that decides whether a message arrives. Other changes of a long list only shift the
+ * round-robin weights, and are coalesced.
+ *
+ * <p>All state is touched on the dispatcher alone, where replies and events come in the order of the log. The methods
+ * that Vert.x calls are thread-safe.
  */
 final class Registrations {
-    private static final byte[] NO_DATA = new byte[0];
-    private static final int PRUNE_AT_MIN = 1024; // lists: fewer are not worth a look
-    private static final int WINDOW = 256; // calls at a time: well below the client's bound, enough to fill the wire
+    /** Cached lists: fewer are not worth checking for those that the event bus has dropped. */
+    private static final int PRUNE_AT_MIN = 1024;
+    /** Registrations up to which a list is cheap enough to deliver after every change. */
+    private static final int SHORT_LIST_MAX = 256;
+    /** Milliseconds for which weight changes are coalesced. An update of 80,000 registrations takes about 10. */
+    private static final long COALESCE_MS = 250;
 
+    private final String self;
     private final Host host;
-    private final Executor dispatcher;
+    private final OrderedThread dispatcher;
     private final Supplier<VxcClient> client;
     private final Sessions sessions;
-
-    private final Map<String, Set<RegistrationInfo>> own = new LinkedHashMap<>();
-    private final Map<String, Set<RegistrationInfo>> local = new HashMap<>();
-    private final Map<String, List<RegistrationInfo>> known = new HashMap<>(); // the server's part of what is held
-    private final ListReads reads = new ListReads();
+    private final Outage outage;
+    private final Consumer<String> destinations;
+    private final OwnRegistrations own;
+    private final AddressCache cache;
+    private final Set<String> urgent = new LinkedHashSet<>();
+    private final Set<String> coalesced = new LinkedHashSet<>();
+    private boolean timerSet;
+    private boolean wantsAll;
     private int pruneAt = PRUNE_AT_MIN;
-    private final Set<Key> leftovers = new LinkedHashSet<>(); // may be there and must not be
-    private boolean sweeping;
 
-    Registrations(Host host, Executor dispatcher, Supplier<VxcClient> client, Sessions sessions) {
+    /** @param destinations receives the nodes to which the event bus may send */
+    Registrations(ClusterNode node, Host host, OrderedThread dispatcher, Supplier<VxcClient> client, Sessions sessions,
+            Outage outage, Consumer<String> destinations) {
+        self = node.id();
         this.host = host;
         this.dispatcher = dispatcher;
         this.client = client;
         this.sessions = sessions;
+        this.outage = outage;
+        this.destinations = destinations;
+        own = new OwnRegistrations(dispatcher, client, sessions, node.config().timeoutMs());
+        cache = new AddressCache(self, client, sessions, this::changed);
     }
 
     // ---- what Vert.x asks for ----
 
     CompletionStage<Void> add(String address, RegistrationInfo info) {
-        return dispatched(() -> {
-            if (info.localOnly()) {
-                put(local, address, info);
-                localChanged(address);
-                return CompletableFuture.completedFuture(null);
-            }
-            put(own, address, info);
-            Key key = new Key(address, info);
-            leftovers.remove(key);
-            return checked(sessions.repeated(() -> addToServer(key)), key);
-        });
+        return changeOwn(address, info, () -> own.add(address, info));
     }
 
     CompletionStage<Void> remove(String address, RegistrationInfo info) {
-        return dispatched(() -> {
-            if (info.localOnly()) {
-                take(local, address, info);
-                localChanged(address);
-                return CompletableFuture.completedFuture(null);
+        return changeOwn(address, info, () -> own.remove(address, info));
+    }
+
+    /** An urgent update is dispatched before the stage completes, so a send from this node then sees the change. */
+    private CompletionStage<Void> changeOwn(String address, RegistrationInfo info, Runnable change) {
+        return dispatcher.call(() -> {
+            boolean wasEmpty = own.at(address).isEmpty();
+            change.run();
+            if (cache.get(address) != null) {
+                changed(address, wasEmpty == own.at(address).isEmpty() ? Change.WEIGHTS : Change.NODES);
+            } else if (wantsAll && info.localOnly()) {
+                cache.discover(address);
             }
-            take(own, address, info);
-            Key key = new Key(address, info);
-            return checked(sessions.repeated(() -> removeFromServer(key)), key);
+            return info.localOnly() ? CompletableFuture.runAsync(() -> { }, dispatcher) : own.write(address, info);
         });
     }
 
+    /** During an outage an address with consumers on this node resolves to those, until the cluster answers. */
     CompletionStage<List<RegistrationInfo>> get(String address) {
-        return dispatched(() -> read(address).thenApply(list -> {
-            known.put(address, list);
-            prune();
-            return withLocal(address, list);
-        }));
+        return dispatcher.call(() -> {
+            List<Registration> unknown = new ArrayList<>();
+            return outage.withFallback(() -> client.get().registrations().get(address),
+                            () -> own.at(address).isEmpty() ? null : unknown)
+                    .thenApply(rows -> answer(address, rows == unknown ? null : rows));
+        });
     }
 
-    private CompletionStage<List<RegistrationInfo>> read(String address) {
-        reads.begins(address);
-        CompletableFuture<List<RegistrationInfo>> result = new CompletableFuture<>();
-        Stages.whenDone(Stages.of(() -> client.get().registrations().get(address)), (rows, failure) ->
-                Stages.complete(result, reads.ends(address, failure == null ? infos(rows) : null), failure));
-        return result;
-    }
-
-    /** Who asks for many addresses does not hold them all for ever, and does not say when he lets go. */
-    private void prune() {
-        if (known.size() >= pruneAt) {
-            known.keySet().removeIf(address -> !host.wantsUpdatesFor(address));
-            pruneAt = Math.max(PRUNE_AT_MIN, 2 * known.size());
+    /** @param rows {@code null} if the cluster has not answered */
+    private List<RegistrationInfo> answer(String address, List<Registration> rows) {
+        AddressList list = cache.get(address);
+        if (list != null) {
+            if (rows != null) {
+                cache.refresh(address, rows);
+            }
+            return list.with(own.at(address));
         }
+        list = new AddressList(self);
+        list.replace(rows == null ? Collections.emptyList() : rows);
+        List<RegistrationInfo> all = list.with(own.at(address));
+        if (!all.isEmpty() && host.wantsUpdatesFor(address)) {
+            prune();
+            cache.put(address, list);
+            list.nodes().forEach(destinations);
+        }
+        return all;
     }
 
-    /** A failed change may have taken effect all the same, or a removal not: it is made true in the background. */
-    private CompletionStage<Void> checked(CompletionStage<Void> change, Key key) {
-        CompletableFuture<Void> result = new CompletableFuture<>();
-        Stages.whenDone(change, (done, failure) -> {
-            if (failure != null) {
-                take(own, key.address, key.info);
-                if (!isRefused(failure)) {
-                    leftovers.add(key);
-                    sweepLater();
+    /** A custom node selector may drop lists without notice. */
+    private void prune() {
+        if (cache.addresses().size() >= pruneAt) {
+            for (String address : new ArrayList<>(cache.addresses())) {
+                if (!host.wantsUpdatesFor(address)) {
+                    cache.remove(address);
                 }
             }
-            Stages.complete(result, done, failure);
-        });
-        return result;
-    }
-
-    /** Is it the request that cannot be, an address that is too long? Then there is nothing to remove. */
-    private static boolean isRefused(Throwable failure) {
-        VxcError error = failure instanceof VxcException ? ((VxcException) failure).error() : null;
-        return error == VxcError.ETOOBIG || error == VxcError.EINVAL;
-    }
-
-    private void sweepLater() {
-        if (!sweeping) {
-            sweeping = true;
-            sessions.later(() -> dispatcher.execute(this::sweep));
+            pruneAt = Math.max(PRUNE_AT_MIN, 2 * cache.addresses().size());
         }
     }
 
-    private void sweep() {
-        Stages.forEach(new ArrayList<>(leftovers), WINDOW, this::sweep).whenComplete((done, failure) -> {
-            sweeping = false;
-            if (!leftovers.isEmpty()) {
-                sweepLater();
-            }
-        });
+    // ---- sessions ----
+
+    /** A custom node selector may want every address, even those it never looked up. A random one reveals that. */
+    CompletionStage<Void> sessionStarted() {
+        wantsAll = host.wantsUpdatesFor("__vxc." + UUID.randomUUID());
+        return cache.sessionStarted(wantsAll ? host::wantsUpdatesFor : null);
     }
 
-    private CompletionStage<?> sweep(Key key) {
-        if (!leftovers.contains(key)) {
-            return CompletableFuture.completedFuture(null); // it was registered again meanwhile
-        }
-        return removeFromServer(key).thenRun(() -> leftovers.remove(key));
-    }
-
-    private CompletionStage<Void> addToServer(Key key) {
-        return client.get().registrations().add(key.address,
-                new Registration(key.info.nodeId(), key.info.seq(), NO_DATA));
-    }
-
-    private CompletionStage<Void> removeFromServer(Key key) {
-        return client.get().registrations().remove(key.address, key.info.nodeId(), key.info.seq())
-                .thenApply(was -> null);
-    }
-
-    // ---- on the dispatcher ----
-
-    /** Of any address, of thousands at a time: a list that nobody wants is not looked at. */
-    void event(WatchEvent event) {
-        String address = event.name();
-        if (!reads.isUnderWay(address) && !host.wantsUpdatesFor(address)) {
-            known.remove(address);
-            return;
-        }
-        List<RegistrationInfo> list = infos(event.registrations());
-        reads.told(address, list);
-        changed(address, list);
-    }
-
-    /** Events were missed: what was told until now may be older than what a read says. */
-    void missed() {
-        reads.missed();
-    }
-
-    private void changed(String address, List<RegistrationInfo> list) {
-        if (!host.wantsUpdatesFor(address)) {
-            known.remove(address);
-            return;
-        }
-        known.put(address, list);
-        host.registrationsUpdated(new RegistrationUpdateEvent(address, withLocal(address, list)));
-    }
-
-    private void localChanged(String address) {
-        if (host.wantsUpdatesFor(address)) {
-            List<RegistrationInfo> list = known.getOrDefault(address, Collections.emptyList());
-            host.registrationsUpdated(new RegistrationUpdateEvent(address, withLocal(address, list)));
-        }
+    void sessionEnded() {
+        cache.sessionEnded();
     }
 
     /** The session is a new one: all that this node has registered is registered again. */
     CompletionStage<Void> addAllAgain() {
-        List<Key> all = new ArrayList<>();
-        own.forEach((address, infos) -> infos.forEach(info -> all.add(new Key(address, info))));
-        return Stages.forEach(all, WINDOW, key -> isOwn(key)
-                ? addToServer(key)
-                : CompletableFuture.completedFuture(null)); // removed meanwhile
+        return own.writeAll();
     }
 
-    private boolean isOwn(Key key) {
-        return own.getOrDefault(key.address, Collections.emptySet()).contains(key.info);
-    }
+    // ---- updates ----
 
-    /**
-     * Events were missed: each address that the event bus holds is read and told anew. Until then its old list counts.
-     * The bus of Vert.x 4.5 can be told to forget all its lists, but then it answers requests that wait for their
-     * first list as if nobody listened.
-     */
-    CompletionStage<Void> tellAllAgain() {
-        missed();
-        List<String> held = new ArrayList<>(known.keySet());
-        return Stages.forEach(held, WINDOW, address -> {
-            if (!host.wantsUpdatesFor(address)) {
-                known.remove(address);
-                return CompletableFuture.completedFuture(null);
+    private void changed(String address, Change change) {
+        if (change == Change.NONE) {
+            return;
+        }
+        if (change == Change.NODES || cache.get(address).size() + own.at(address).size() <= SHORT_LIST_MAX) {
+            if (urgent.isEmpty()) {
+                dispatcher.execute(this::flush); // behind the events that have already arrived
             }
-            return read(address).thenAccept(list -> changed(address, list));
-        });
-    }
-
-    // ---- lists ----
-
-    private List<RegistrationInfo> withLocal(String address, List<RegistrationInfo> list) {
-        Set<RegistrationInfo> here = local.get(address);
-        if (here == null) {
-            return list;
+            urgent.add(address);
+        } else if (coalesced.add(address) && !timerSet) {
+            timerSet = true;
+            sessions.dispatchAfter(COALESCE_MS, () -> {
+                timerSet = false;
+                urgent.addAll(coalesced);
+                flush();
+            });
         }
-        List<RegistrationInfo> both = new ArrayList<>(list);
-        both.addAll(here);
-        return both;
     }
 
-    private static List<RegistrationInfo> infos(List<Registration> rows) {
-        List<RegistrationInfo> infos = new ArrayList<>(rows.size());
-        rows.forEach(row -> infos.add(new RegistrationInfo(row.nodeId(), row.seq(), false)));
-        return infos;
-    }
-
-    private static void put(Map<String, Set<RegistrationInfo>> table, String address, RegistrationInfo info) {
-        table.computeIfAbsent(address, none -> new LinkedHashSet<>()).add(info);
-    }
-
-    private static void take(Map<String, Set<RegistrationInfo>> table, String address, RegistrationInfo info) {
-        table.computeIfPresent(address, (same, infos) -> infos.remove(info) && infos.isEmpty() ? null : infos);
-    }
-
-    /**
-     * The work, and what hangs on its stages, runs on the dispatcher. So it never completes in the caller's stack, on
-     * which Vert.x relies.
-     */
-    private <T> CompletionStage<T> dispatched(Supplier<CompletionStage<T>> work) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        dispatcher.execute(() -> Stages.into(result, Stages.of(work)));
-        return result;
-    }
-
-    private static final class Key {
-        final String address;
-        final RegistrationInfo info;
-
-        Key(String address, RegistrationInfo info) {
-            this.address = address;
-            this.info = info;
+    /** Delivers the urgent updates. */
+    void flush() {
+        while (!urgent.isEmpty()) {
+            String address = urgent.iterator().next();
+            urgent.remove(address);
+            coalesced.remove(address);
+            dispatcher.guarded(() -> update(address));
         }
+    }
 
-        @Override
-        public boolean equals(Object other) {
-            return other instanceof Key && address.equals(((Key) other).address) && info.equals(((Key) other).info);
+    private void update(String address) {
+        AddressList list = cache.get(address);
+        if (list == null) {
+            return;
         }
-
-        @Override
-        public int hashCode() {
-            return Objects.hash(address, info);
+        if (!host.wantsUpdatesFor(address)) {
+            cache.remove(address);
+            return;
         }
+        List<RegistrationInfo> all = list.with(own.at(address));
+        if (all.isEmpty()) {
+            cache.remove(address);
+        }
+        list.nodes().forEach(destinations);
+        host.registrationsUpdated(new RegistrationUpdateEvent(address, all));
     }
 }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -12,15 +13,19 @@ import java.util.function.Supplier;
 
 /** What to do with calls that meet the end of a session. Thread-safe. */
 final class Sessions {
+    /** Milliseconds between the retries of background work that may concern many addresses. */
+    static final long RETRY_MS = 500;
     private static final long LATER_MS = 250; // a server in trouble is asked four to eight times a second
 
     private final Vertx vertx;
+    private final Executor dispatcher;
     private final BooleanSupplier active;
     private List<Runnable> waiting = new ArrayList<>(); // for the next session
     private long count; // of sessions that were asked for
     private boolean over;
 
-    Sessions(Vertx vertx, BooleanSupplier active) {
+    Sessions(Vertx vertx, Executor dispatcher, BooleanSupplier active) {
+        this.dispatcher = dispatcher;
         this.vertx = vertx;
         this.active = active;
     }
@@ -84,14 +89,22 @@ final class Sessions {
         due.forEach(Runnable::run);
     }
 
-    /** A bit later, unless the node has left by then. */
+    /** Runs the task on the dispatcher a bit later, unless the node has left by then. */
     void later(Runnable task) {
-        if (active.getAsBoolean()) {
-            vertx.setTimer(LATER_MS / 2 + ThreadLocalRandom.current().nextLong(LATER_MS / 2), timer -> {
-                if (active.getAsBoolean()) {
-                    task.run();
-                }
-            });
-        }
+        dispatchAfter(LATER_MS / 2 + ThreadLocalRandom.current().nextLong(LATER_MS / 2), task);
+    }
+
+    /** Runs the task on the dispatcher after the delay, unless the node has left by then. */
+    void dispatchAfter(long delayMs, Runnable task) {
+        // Set from the dispatcher: a timer that is set on a verticle's thread is canceled with that verticle.
+        dispatcher.execute(() -> {
+            if (active.getAsBoolean()) {
+                vertx.setTimer(delayMs, timer -> dispatcher.execute(() -> {
+                    if (active.getAsBoolean()) {
+                        task.run();
+                    }
+                }));
+            }
+        });
     }
 }

@@ -57,7 +57,7 @@ public final class Stages {
     public static <T> CompletionStage<T> of(Supplier<CompletionStage<T>> call) {
         try {
             return call.get();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             return failed(e);
         }
     }

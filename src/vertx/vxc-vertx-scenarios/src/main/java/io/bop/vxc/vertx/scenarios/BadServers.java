@@ -151,6 +151,12 @@ public abstract class BadServers extends Scenario {
         }
     }
 
+    /** Vert.x keeps a consumer whose registration has failed. */
+    private void awaitRegistered(String endpoints, String address) {
+        VxcClient client = client(endpoints);
+        Wait.until("it is registered after all", () -> Wait.of(client.registrations().get(address)).size() == 1);
+    }
+
     private static void assertAllSucceed(Node node, String name) {
         assertEquals("value", node.put("map", name, "value"));
         assertEquals("value", of(node.getting("map", name)));
@@ -172,7 +178,7 @@ public abstract class BadServers extends Scenario {
         assertAllFail(node, "lost", "no answer in time: " + server.endpoint() + ": Connection refused");
         server.start();
         assertAllSucceed(node, "found");
-        Wait.until("of what failed nothing is left", () -> node.listeners("lost").isEmpty());
+        awaitRegistered(server.endpoint(), "lost");
     }
 
     @Test
@@ -193,8 +199,8 @@ public abstract class BadServers extends Scenario {
         servers[0].start();
         Wait.until("there is a primary", () -> primary(servers) != null);
         assertAllSucceed(node, "found");
-        Wait.until("of what failed nothing is left", () -> node.listeners("lost").isEmpty()
-                && node.listeners("later").isEmpty());
+        awaitRegistered(Vxcd.endpoints(servers), "lost");
+        awaitRegistered(Vxcd.endpoints(servers), "later");
     }
 
     @Test
@@ -213,7 +219,7 @@ public abstract class BadServers extends Scenario {
             server.signal("CONT");
         }
         assertAllSucceed(node, "found");
-        Wait.until("of what failed nothing is left", () -> node.listeners("lost").isEmpty());
+        awaitRegistered(server.endpoint(), "lost");
     }
 
     // ---- cut frames ----

@@ -1,5 +1,7 @@
 package io.bop.vxc.vertx.scenarios;
 
+import io.bop.vxc.SessionInfo;
+import io.bop.vxc.VxcClient;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.node.ClusterManagerBase;
@@ -71,6 +73,12 @@ final class Node implements AutoCloseable {
 
     boolean heard(String what, Node of) {
         return news.contains(what + " " + of.id());
+    }
+
+    /** The session that owns this node's entry. */
+    SessionInfo session(VxcClient operator) {
+        return Wait.of(operator.cluster().sessions()).stream().filter(each -> each.nodeId().equals(id())).findFirst()
+                .orElseThrow(AssertionError::new);
     }
 
     /** The number of verticles that each node lists in the HA map. */

@@ -1,0 +1,190 @@
+package io.bop.vxc.vertx.node;
+
+import io.bop.vxc.Limits;
+import io.bop.vxc.Registration;
+import io.bop.vxc.VxcClient;
+import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcRegistrations;
+import io.vertx.core.spi.cluster.RegistrationInfo;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * The consumers of this node, and the writes that make the server agree with them.
+ *
+ * <p>Vert.x keeps a consumer whose registration has failed, and forgets one whose removal has. So a failed write is
+ * reported to the caller and then retried until the server has the current state. Used on the dispatcher alone.
+ */
+final class OwnRegistrations {
+    /**
+     * Writes in flight. The rest of a burst waits here, where its timeout has not started and it delays no other call.
+     */
+    private static final int IN_FLIGHT_MAX = Limits.PENDING_MAX / 2;
+    /** Retries in flight: few, because the server may be refusing all of them. */
+    private static final int RETRIES_MAX = 256;
+    private static final byte[] NO_DATA = new byte[0];
+
+    private final Executor dispatcher;
+    private final Supplier<VxcClient> client;
+    private final Sessions sessions;
+    private final long timeoutNs;
+
+    private final Map<String, Set<RegistrationInfo>> byAddress = new LinkedHashMap<>();
+    private final Deque<Write> queue = new ArrayDeque<>();
+    private final Map<Key, Integer> unanswered = new HashMap<>(); // writes that are queued or in flight
+    private final Set<Key> uncertain = new LinkedHashSet<>(); // the server may disagree
+    private int inFlight;
+    private boolean retrying;
+
+    OwnRegistrations(Executor dispatcher, Supplier<VxcClient> client, Sessions sessions, long timeoutMs) {
+        this.dispatcher = dispatcher;
+        this.client = client;
+        this.sessions = sessions;
+        timeoutNs = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+    }
+
+    /** A read-only view, including local-only consumers. */
+    Set<RegistrationInfo> at(String address) {
+        return byAddress.getOrDefault(address, Collections.emptySet());
+    }
+
+    void add(String address, RegistrationInfo info) {
+        byAddress.computeIfAbsent(address, none -> new LinkedHashSet<>()).add(info);
+    }
+
+    void remove(String address, RegistrationInfo info) {
+        byAddress.computeIfPresent(address, (same, infos) -> infos.remove(info) && infos.isEmpty() ? null : infos);
+    }
+
+    /** Adds the registration to the server or removes it there, according to its state here. */
+    CompletionStage<Void> write(String address, RegistrationInfo info) {
+        return write(new Key(address, info));
+    }
+
+    /** Adds all registrations in a new session. Fails only if the cluster is unavailable. */
+    CompletionStage<Void> writeAll() {
+        List<Key> all = new ArrayList<>();
+        byAddress.forEach((address, infos) -> infos.stream().filter(info -> !info.localOnly())
+                .forEach(info -> all.add(new Key(address, info))));
+        return Stages.forEach(all, IN_FLIGHT_MAX, key -> {
+            CompletableFuture<Void> written = new CompletableFuture<>();
+            Stages.whenDone(write(key), (done, failure) ->
+                    Stages.complete(written, null, Stages.isUnavailable(failure) ? failure : null));
+            return written;
+        });
+    }
+
+    private CompletionStage<Void> write(Key key) {
+        Write write = new Write(key);
+        unanswered.merge(key, 1, Integer::sum);
+        queue.add(write);
+        sendQueued();
+        return write.result;
+    }
+
+    private void sendQueued() {
+        while (inFlight < IN_FLIGHT_MAX && !queue.isEmpty()) {
+            Write write = queue.remove();
+            boolean adding = isWanted(write.key);
+            inFlight++;
+            Stages.whenDone(sessions.repeated(() -> send(write.key, adding)), (done, failure) ->
+                    dispatcher.execute(() -> answered(write, adding, failure)));
+        }
+    }
+
+    private boolean isWanted(Key key) {
+        return at(key.address).contains(key.info);
+    }
+
+    private CompletionStage<Void> send(Key key, boolean adding) {
+        VxcRegistrations server = client.get().registrations();
+        return adding ? server.add(key.address, new Registration(key.info.nodeId(), key.info.seq(), NO_DATA))
+                : server.remove(key.address, key.info.nodeId(), key.info.seq()).thenApply(was -> null);
+    }
+
+    private void answered(Write write, boolean added, Throwable failure) {
+        inFlight--;
+        // An invalid request, such as an address that is too long, has no effect and can never succeed.
+        boolean invalid = Stages.is(failure, VxcError.ETOOBIG, VxcError.EINVAL);
+        finish(write, invalid || failure == null && added == isWanted(write.key), failure);
+        while (Stages.isUnavailable(failure) && !queue.isEmpty()
+                && System.nanoTime() - queue.peek().queuedNs >= timeoutNs) {
+            finish(queue.remove(), false, failure);
+        }
+        sendQueued();
+    }
+
+    /** A busy server can reorder the writes of one registration, so the last answer decides. */
+    private void finish(Write write, boolean agreed, Throwable failure) {
+        if (unanswered.compute(write.key, (same, count) -> count == 1 ? null : count - 1) == null) {
+            if (agreed) {
+                uncertain.remove(write.key);
+            } else {
+                uncertain.add(write.key);
+                retryLater();
+            }
+        }
+        Stages.complete(write.result, null, failure);
+    }
+
+    private void retryLater() {
+        if (!retrying && !uncertain.isEmpty()) {
+            retrying = true;
+            sessions.later(this::retry);
+        }
+    }
+
+    private void retry() {
+        // A key that fails again moves to the end, so that it cannot starve the others.
+        Stages.whenDone(Stages.forEach(new ArrayList<>(uncertain), RETRIES_MAX,
+                key -> uncertain.remove(key) ? write(key) : CompletableFuture.completedFuture(null)),
+                (done, failure) -> {
+                    retrying = false;
+                    retryLater();
+                });
+    }
+
+    private static final class Write {
+        final Key key;
+        final long queuedNs = System.nanoTime();
+        final CompletableFuture<Void> result = new CompletableFuture<>();
+
+        Write(Key key) {
+            this.key = key;
+        }
+    }
+
+    private static final class Key {
+        final String address;
+        final RegistrationInfo info;
+
+        Key(String address, RegistrationInfo info) {
+            this.address = address;
+            this.info = info;
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Key && address.equals(((Key) other).address) && info.equals(((Key) other).info);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(address, info);
+        }
+    }
+}

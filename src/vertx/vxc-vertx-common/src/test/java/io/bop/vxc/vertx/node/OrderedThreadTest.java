@@ -1,0 +1,29 @@
+package io.bop.vxc.vertx.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.bop.vxc.testing.Wait;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+class OrderedThreadTest {
+    @Test
+    void anErrorIsReportedOrFailsItsCallAndLaterTasksRun() {
+        List<Throwable> reported = new CopyOnWriteArrayList<>();
+        OrderedThread thread = new OrderedThread("test", reported::add);
+        Error error = new StackOverflowError();
+        thread.execute(() -> {
+            throw error;
+        });
+        assertSame(error, assertThrows(StackOverflowError.class, () -> Wait.of(thread.call(() -> {
+            throw error;
+        }))));
+        assertEquals("next", Wait.of(thread.call(() -> CompletableFuture.completedFuture("next"))));
+        assertEquals(Collections.singletonList(error), reported);
+    }
+}
