@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /**
  * One node for all tests of a JVM that keep apart by namespaces: started when the first one asks, stopped when the JVM
@@ -31,19 +29,11 @@ public final class SharedVxcd {
             Vxcd started = Vxcd.alone(folder.resolve("data"));
             Runtime.getRuntime().addShutdownHook(new Thread(() -> {
                 started.close();
-                remove(folder);
+                Directories.remove(folder);
             }, "stop-vxcd"));
             return started;
         } catch (IOException e) {
             throw new UncheckedIOException("no folder for vxcd can be made", e);
-        }
-    }
-
-    private static void remove(Path folder) {
-        try (Stream<Path> all = Files.walk(folder)) {
-            all.sorted(Comparator.reverseOrder()).forEach(path -> path.toFile().delete());
-        } catch (IOException e) {
-            throw new UncheckedIOException(folder + " cannot be removed", e);
         }
     }
 }

@@ -71,6 +71,18 @@ public final class Vxcd implements AutoCloseable {
         return nodes;
     }
 
+    /** Replaces a {@link #cluster} with one that is restored from the snapshot, on the same ports. */
+    public static void restore(Path snapshot, Vxcd... nodes) {
+        Arrays.stream(nodes).forEach(Vxcd::kill);
+        for (Vxcd node : nodes) {
+            Directories.remove(node.folder);
+            Vxc.run("-q", "snapshot", "restore", snapshot.toString(), "--data", node.folder.toString(),
+                    "--node-id", String.valueOf(node.id),
+                    "--initial-cluster", node.options.get(node.options.indexOf("--initial-cluster") + 1));
+        }
+        Arrays.stream(nodes).forEach(Vxcd::start);
+    }
+
     /** Unused ports that stay reserved until the JVM exits. */
     public static int[] freePorts(int count) {
         return IntStream.generate(Ports::reserve).limit(count).toArray();

@@ -1,0 +1,78 @@
+package io.bop.vxc.vertx.scenarios;
+
+import io.bop.vxc.testing.Proxy;
+import io.bop.vxc.testing.Vxcd;
+import io.vertx.core.Future;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.eventbus.DeliveryOptions;
+import io.vertx.core.eventbus.MessageConsumer;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/** An HA node with short timeouts, consumers, and its own network to each server. */
+final class Application implements AutoCloseable {
+    private static final long SESSION_TIMEOUT_MS = 3000;
+    private static final long CALL_TIMEOUT_MS = 2000;
+    /** More than the consumers of one address, so that the round robin reaches every node in the list. */
+    private static final int REQUESTS = 100;
+
+    final Node node;
+    final List<MessageConsumer<String>> consumers = new ArrayList<>();
+    final Set<String> received = ConcurrentHashMap.newKeySet();
+    private final List<Proxy> links = new ArrayList<>();
+    private boolean closed;
+
+    Application(Vxcd[] servers, int quorum) {
+        for (Vxcd server : servers) {
+            links.add(new Proxy(0, server.endpoint(), Proxy.Cut.NEVER));
+        }
+        JsonObject config = Scenario.config(links.stream().map(Proxy::endpoint).collect(Collectors.joining(",")))
+                .put("onlyGivenEndpoints", true).put("sessionTimeoutMs", SESSION_TIMEOUT_MS)
+                .put("timeoutMs", CALL_TIMEOUT_MS);
+        node = Node.of(Node.joining(config, new VertxOptions().setHAEnabled(true).setQuorumSize(quorum)));
+    }
+
+    /** Ignores the outcome of the registration, as most applications do. */
+    void addConsumer(String address) {
+        consumers.add(node.vertx.eventBus().consumer(address, message -> {
+            received.add(message.body());
+            message.reply(node.id());
+        }));
+    }
+
+    void removeConsumer(int choice) {
+        if (!consumers.isEmpty()) {
+            consumers.remove(choice % consumers.size()).unregister();
+        }
+    }
+
+    boolean isAlwaysAnswered(String address) {
+        List<Future<?>> requests = new ArrayList<>();
+        for (int i = 0; i < REQUESTS; i++) {
+            requests.add(node.vertx.eventBus().request(address, "request",
+                    new DeliveryOptions().setSendTimeout(Scenario.SHORT_LEASE_MS)));
+        }
+        return Node.of(Future.all(requests).map(true).otherwise(false));
+    }
+
+    void partition(boolean silent) {
+        links.forEach(silent ? Proxy::cutSilently : Proxy::cutLoudly);
+    }
+
+    void heal() {
+        links.forEach(Proxy::heal);
+    }
+
+    @Override
+    public void close() {
+        if (!closed) {
+            closed = true;
+            node.close();
+            links.forEach(Proxy::close);
+        }
+    }
+}
