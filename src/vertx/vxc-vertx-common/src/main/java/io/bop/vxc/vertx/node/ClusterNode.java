@@ -201,6 +201,7 @@ public final class ClusterNode {
 
     private CompletionStage<Void> enter(long session) {
         VxcClient to = client;
+        doubtful = false; // about the previous session, which a failed rejoin may have closed without a verdict
         // HA entries are obsolete in a restored cluster, but not when its nodes have merely lost their sessions.
         // Restoring a snapshot twice repeats the cluster id, but session ids never decrease within one history.
         byte[] cluster = to.server().clusterId();
