@@ -168,7 +168,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
         @Override
         public boolean wantsUpdatesFor(String address) {
-            return selector.wantsUpdatesFor(address);
+            return selector != null && selector.wantsUpdatesFor(address); // null: used without an event bus
         }
 
         @Override

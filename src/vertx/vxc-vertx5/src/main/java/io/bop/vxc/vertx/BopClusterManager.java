@@ -163,7 +163,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
         @Override
         public boolean wantsUpdatesFor(String address) {
-            return listener.wantsUpdatesFor(address);
+            return listener != null && listener.wantsUpdatesFor(address); // null: used without an event bus
         }
 
         @Override
