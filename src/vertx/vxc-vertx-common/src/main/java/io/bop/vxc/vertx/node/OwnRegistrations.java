@@ -36,6 +36,9 @@ final class OwnRegistrations {
     private static final int IN_FLIGHT_MAX = Limits.PENDING_MAX / 2;
     /** Retries in flight: few, because the server may be refusing all of them. */
     private static final int RETRIES_MAX = 256;
+    /** Milliseconds between retries, doubled while the server refuses them: a refused write costs a log entry too. */
+    private static final long RETRY_MS_MIN = 250;
+    private static final long RETRY_MS_MAX = 4000;
     private static final byte[] NO_DATA = new byte[0];
 
     private final Executor dispatcher;
@@ -49,6 +52,7 @@ final class OwnRegistrations {
     private final Set<Key> uncertain = new LinkedHashSet<>(); // the server may disagree
     private int inFlight;
     private boolean retrying;
+    private long retryMs = RETRY_MS_MIN;
 
     OwnRegistrations(Executor dispatcher, Supplier<VxcClient> client, Sessions sessions, long timeoutMs) {
         this.dispatcher = dispatcher;
@@ -144,7 +148,7 @@ final class OwnRegistrations {
     private void retryLater() {
         if (!retrying && !uncertain.isEmpty()) {
             retrying = true;
-            sessions.later(this::retry);
+            sessions.dispatchAfter(retryMs, this::retry);
         }
     }
 
@@ -153,6 +157,8 @@ final class OwnRegistrations {
         Stages.whenDone(Stages.forEach(new ArrayList<>(uncertain), RETRIES_MAX,
                 key -> uncertain.remove(key) ? write(key) : CompletableFuture.completedFuture(null)),
                 (done, failure) -> {
+                    boolean refused = failure != null && !Stages.isUnavailable(failure);
+                    retryMs = refused ? Math.min(2 * retryMs, RETRY_MS_MAX) : RETRY_MS_MIN;
                     retrying = false;
                     retryLater();
                 });
