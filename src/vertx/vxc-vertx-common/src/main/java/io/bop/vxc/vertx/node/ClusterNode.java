@@ -364,7 +364,7 @@ public final class ClusterNode {
      */
     public CompletionStage<JsonObject> health() {
         return call(() -> client.nodes().list().thenApply(nodes -> {
-            if (!nodes.containsKey(id)) {
+            if (!nodes.containsKey(id) || state.get() != State.ACTIVE) {
                 throw new VertxException("this node has lost its place in the cluster", true);
             }
             return new JsonObject()
