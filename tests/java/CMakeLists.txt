@@ -16,7 +16,10 @@ foreach(line IN LISTS lines)
         # Vert.x's own suites use fixed ports, and TTLs of a few milliseconds.
         list(APPEND options SERIAL)
     elseif(module MATCHES "^vxc-(client|vertx-common)$" OR part STREQUAL "faults")
-        list(APPEND options SOAK VXC_JAVA_KILL9_ROUNDS=5 VXC_JAVA_CUT_STRIDE=1)
+        list(APPEND options SOAK VXC_JAVA_KILL9_ROUNDS=5 VXC_JAVA_CUT_STRIDE=1 VXC_JAVA_CONSUMERS=80000
+             VXC_JAVA_NODES=2000)
+    elseif(part STREQUAL "convergence")
+        list(APPEND options SOAK VXC_JAVA_CONVERGENCE_ROUNDS=40)
     elseif(part STREQUAL "scenarios")
         list(APPEND options SOAK VXC_JAVA_MAP_ROUNDS=150 VXC_JAVA_STREAM_ENTRIES=3000)
     endif()

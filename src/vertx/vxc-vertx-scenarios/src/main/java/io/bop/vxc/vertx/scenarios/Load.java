@@ -5,26 +5,36 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.testing.Proxy;
+import io.bop.vxc.testing.Settings;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
+import io.vertx.core.AbstractVerticle;
+import io.vertx.core.Context;
+import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Much at once. */
 public abstract class Load extends Scenario {
     private static final int ADDRESSES = 10_000;
-    private static final int CONSUMERS = 5_000;
+    private static final int CONSUMERS = Settings.number("VXC_JAVA_CONSUMERS", 5_000);
+    private static final int NODES = Settings.number("VXC_JAVA_NODES", 50);
+    private static final int PUBLISH_PAUSE_MS = 250;
     private static final int SAMPLES = 100;
     private static final int WRITES = 20_000;
     private static final int LOCKS = 5_000;
@@ -113,34 +123,80 @@ public abstract class Load extends Scenario {
                 () -> Wait.of(client.registrations().addresses()).size() == SAMPLES);
     }
 
-    /** As where each browser has a consumer of its own: every change is of the whole list. */
+    /** As where each WebSocket has a consumer of its own. Both nodes publish to the address meanwhile. */
     @Test
     void thousandsOfConsumersOfOneAddress() {
-        Vxcd server = hidden();
-        Proxy network = closing(Proxy.of(server));
-        // Use the address that the server advertises: a client that knows a second one reconnects after a short stall.
-        JsonObject config = config("localhost:" + server.port).put("sessionTimeoutMs", Wait.HANG_MS);
+        Vxcd server = alone();
+        JsonObject config = config(server).put("sessionTimeoutMs", Wait.HANG_MS);
         Node one = join(config);
         Node two = join(config);
-        int connections = network.accepted();
-        one.consume("news");
+        Said said = closing(new Said());
+        two.consume("news", message -> { });
+        AtomicReference<Context> crowd = new AtomicReference<>(one.vertx.getOrCreateContext());
+        List<Traffic> publishers = new ArrayList<>();
         for (Node node : Arrays.asList(one, two)) {
-            node.ask("news"); // from now on it follows the list
+            publishers.add(Traffic.of(1, () -> node.vertx.timer(PUBLISH_PAUSE_MS)
+                    .compose(fired -> drained(crowd.get())) // or undelivered copies would fill the heap
+                    .compose(done -> node.vertx.eventBus().publisher("news").write("news"))
+                    .otherwiseEmpty())); // the last consumer of a node may just have gone
         }
-        List<MessageConsumer<?>> consumers = Collections.synchronizedList(new ArrayList<>());
-        long tookMs = calls(CONSUMERS, CONSUMERS, i -> {
-            MessageConsumer<String> consumer = one.consumer("news");
-            consumers.add(consumer);
-            return one.registered(consumer);
-        });
-        assertEquals(one.id(), two.ask("news"));
+        publishers.forEach(each -> each.awaitMore(1));
+        long beganNs = System.nanoTime();
+        String deployment = slowly(one.vertx.deployVerticle(() -> new AbstractVerticle() {
+            @Override
+            public void start(Promise<Void> started) {
+                crowd.set(context);
+                List<Future<Void>> all = new ArrayList<>();
+                for (int i = 0; i < CONSUMERS; i++) {
+                    all.add(one.registered(vertx.eventBus().consumer("news", message -> { })));
+                }
+                Future.all(all).<Void>mapEmpty().onComplete(started);
+            }
+        }, new DeploymentOptions()));
+        long registeredMs = millisSince(beganNs);
         assertEquals(CONSUMERS + 1, two.listeners("news").size());
-        long removedMs = calls(CONSUMERS, CONSUMERS, i -> consumers.get(i).unregister());
-        assertEquals(1, two.listeners("news").size());
-        assertEquals(one.id(), two.ask("news"));
-        print("%d consumers of one address: registered %d/s, removed %d/s", CONSUMERS, CONSUMERS * 1000L / tookMs,
-                CONSUMERS * 1000L / removedMs);
-        assertEquals(connections, network.accepted(), "a node had more to read than it could");
+        beganNs = System.nanoTime();
+        slowly(one.vertx.undeploy(deployment));
+        print("%d consumers of one address: registered in %d ms, undeployed in %d ms", CONSUMERS, registeredMs,
+                millisSince(beganNs));
+        assertEquals(Collections.singletonList(two.id()), two.listeners("news"));
+        publishers.forEach(Traffic::stop);
+        assertEquals(0, said.count("connection to the cluster is broken"), "a node had more to read than it could");
+    }
+
+    /** Vert.x copies its own handlers for each change, which takes minutes at the largest size on a busy machine. */
+    private static <T> T slowly(Future<T> future) {
+        Wait.until("Vert.x finishes", Wait.NEVER_MS, future::isComplete);
+        return of(future);
+    }
+
+    private static Future<Void> drained(Context context) {
+        return Future.future(promise -> context.runOnContext(promise::complete));
+    }
+
+    /** Sessions of other programs stand in for the nodes, so that one JVM can hold thousands. */
+    @Test
+    void manyNodesJoinAndLeaveTogether() {
+        Vxcd server = alone();
+        JsonObject config = config(server).put("sessionTimeoutMs", Wait.HANG_MS);
+        Node one = join(config);
+        Node two = join(config);
+        List<VxcClient> clients = new ArrayList<>();
+        for (int i = 0; i < NODES; i++) {
+            clients.add(client(server.endpoint()));
+        }
+        forAll(clients, client -> client.openSession(Wait.NEVER_MS)
+                .thenCompose(session -> client.nodes().join("node " + session, new byte[0])));
+        List<String> view = Wait.of(clients.get(0).nodes().view()).nodeIds();
+        Wait.until("both see all", () -> one.manager.getNodes().equals(view) && two.manager.getNodes().equals(view));
+        forAll(clients, VxcClient::shutdown);
+        Wait.until("both are notified", () -> one.news.size() == 2 * NODES + 1 && two.news.size() == 2 * NODES);
+        assertEquals(new ArrayList<>(one.news).subList(1, 2 * NODES + 1), two.news);
+        assertEquals(Arrays.asList(one.id(), two.id()), two.manager.getNodes());
+    }
+
+    private static void forAll(List<VxcClient> clients, Function<VxcClient, CompletionStage<?>> call) {
+        clients.stream().map(call).collect(Collectors.toList()).forEach(Wait::of);
     }
 
     private static void assertVisibleAtOnce(Node one, Node two) {
