@@ -42,9 +42,7 @@ final class HaVerticles {
         /** This class has asked Vert.x to deploy it. */
         STARTING,
         /** Vert.x has undeployed it for lack of a quorum, and will redeploy it. */
-        SUSPENDED,
-        /** Suspended, or undeployed by the application, while this class tried to stop it. */
-        VANISHED
+        SUSPENDED
     }
 
     private static final class Deployment {
@@ -76,7 +74,7 @@ final class HaVerticles {
     /** What the other nodes must fail over if this node dies; {@code null} without HA. */
     synchronized HaEntry entry() {
         return reported == null ? null : reported.with(deployments.stream()
-                .filter(each -> each.identified && !each.superseded && each.state != State.VANISHED)
+                .filter(each -> each.identified && !each.superseded)
                 .map(each -> each.verticle).collect(Collectors.toList()), undeployed);
     }
 
@@ -97,11 +95,8 @@ final class HaVerticles {
             Set<String> before = deploymentIds(reported);
             reported = HaEntry.parse(self, json);
             Set<String> after = deploymentIds(reported);
-            for (Deployment gone : select(each -> each.state == State.RUNNING
-                    && !after.contains(each.verticle.deploymentId))) {
-                deployments.remove(gone);
-                rememberUndeployed(gone.verticle.id);
-            }
+            select(each -> each.state == State.RUNNING && !after.contains(each.verticle.deploymentId))
+                    .forEach(this::retire);
             noteSuspended(deployed);
             reported.verticles.stream().filter(each -> !before.contains(each.deploymentId)).forEach(this::add);
         }
@@ -119,8 +114,10 @@ final class HaVerticles {
                 : entry.verticles.stream().map(each -> each.deploymentId).collect(Collectors.toSet());
     }
 
-    private void rememberUndeployed(String id) {
-        undeployed.add(id);
+    /** Ends an identity for good: any copy on another node is undeployed too. */
+    private void retire(Deployment deployment) {
+        deployments.remove(deployment);
+        undeployed.add(deployment.verticle.id);
         if (undeployed.size() > UNDEPLOYED_MAX) {
             undeployed.remove(undeployed.iterator().next());
         }
@@ -145,7 +142,7 @@ final class HaVerticles {
     /** A deployment that is not part of a failover is either an expected restart, or new. */
     private void identify(Deployment added) {
         Deployment expected = find(each -> each.identified
-                && (each.state == State.STARTING || each.state == State.SUSPENDED || each.state == State.VANISHED)
+                && (each.state == State.STARTING || each.state == State.SUSPENDED)
                 && each.verticle.isLike(added.verticle));
         if (expected != null) {
             deployments.remove(expected);
@@ -260,22 +257,23 @@ final class HaVerticles {
     }
 
     private CompletableFuture<Void> stop(Deployment deployment) {
+        Set<String> deployed = vertx.deploymentIDs();
         Verticle verticle;
         synchronized (this) {
             verticle = deployment.verticle;
-        }
-        if (!vertx.deploymentIDs().contains(verticle.deploymentId)) {
-            stopped(deployment, State.SUSPENDED);
-            return CompletableFuture.completedFuture(null);
+            if (!deployed.contains(verticle.deploymentId) && deploymentIds(reported).contains(verticle.deploymentId)) {
+                deployment.state = State.SUSPENDED;
+                return CompletableFuture.completedFuture(null);
+            }
         }
         CompletableFuture<Void> end = new CompletableFuture<>();
         vertx.undeploy(verticle.deploymentId).onComplete(done -> {
             if (done.cause() instanceof IllegalStateException && isAlreadyUndeployed(done.cause().getMessage())) {
-                stopped(deployment, State.VANISHED);
+                vanished(deployment);
             } else {
                 log.info("HA verticle " + verticle.name + " is stopped, for this node may have lost its place"
                         + (done.failed() ? "; its stop has failed: " + done.cause() : ""));
-                stopped(deployment, State.STOPPED);
+                stopped(deployment);
             }
             end.complete(null);
         });
@@ -287,10 +285,21 @@ final class HaVerticles {
         return "Already undeployed".equals(message) || "Unknown deployment".equals(message);
     }
 
-    private void stopped(Deployment deployment, State state) {
+    /**
+     * The application has undeployed it first, or Vert.x has suspended it, and the two look the same. Retiring it is
+     * right for both: Vert.x redeploys a suspended one, which then has a new identity.
+     */
+    private void vanished(Deployment deployment) {
         synchronized (this) {
-            deployment.state = state;
-            if (state == State.STOPPED && deployment.superseded) {
+            retire(deployment);
+        }
+        changed.run();
+    }
+
+    private void stopped(Deployment deployment) {
+        synchronized (this) {
+            deployment.state = State.STOPPED;
+            if (deployment.superseded) {
                 deployments.remove(deployment);
             }
         }

@@ -10,6 +10,7 @@ import io.bop.vxc.testing.Vxc;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
+import io.vertx.core.AsyncResult;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -45,6 +47,8 @@ public abstract class Convergence extends Scenario {
     private final List<Application> applications = new ArrayList<>();
     private final Map<String, AtomicInteger> deployed = new TreeMap<>();
     private final Set<String> undeployedKinds = new HashSet<>(); // in this round
+    /** Completed deployments. Vert.x keeps one in its HA entry for good if it is undeployed earlier. */
+    private final Set<String> known = ConcurrentHashMap.newKeySet();
     private final AtomicInteger unfinished = new AtomicInteger(); // deployments, undeployments and acquires
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
     private Vxcd[] servers;
@@ -79,6 +83,8 @@ public abstract class Convergence extends Scenario {
     /** A restore forgets the verticles of a crashed node by design, so a round has one or the other. */
     private void runRound(boolean restore) {
         undeployedKinds.clear();
+        Worker.RUNNING.forEach(worker -> known.add(worker.deploymentID()));
+        print("verticles by node: %s", runningByNode());
         List<Runnable> steps = new ArrayList<>();
         for (int i = 0; i < WORK_REPEATS; i++) {
             add(steps, "add a consumer", () -> pick(applications).addConsumer(pick(ADDRESSES)));
@@ -126,7 +132,8 @@ public abstract class Convergence extends Scenario {
     private void deploy(Application application, String kind) {
         unfinished.incrementAndGet();
         deployed.get(kind).incrementAndGet();
-        Worker.deploy(application.node, kind).onFailure(failures::add).onComplete(done -> unfinished.decrementAndGet());
+        Worker.deploy(application.node, kind).onSuccess(known::add).onFailure(failures::add)
+                .onComplete(done -> finished("deploy " + kind, application, done));
     }
 
     /** Once per kind and round: a second undeployment could hit another copy of the same deployment. */
@@ -134,14 +141,20 @@ public abstract class Convergence extends Scenario {
         Application application = pick(applications);
         for (Worker worker : Worker.on(application.node)) {
             String kind = worker.kind();
-            if (undeployedKinds.add(kind)) {
+            if (known.contains(worker.deploymentID()) && undeployedKinds.add(kind)) {
                 unfinished.incrementAndGet();
                 application.node.vertx.undeploy(worker.deploymentID()) // fails if it is being stopped already
                         .onSuccess(done -> deployed.get(kind).decrementAndGet())
-                        .onComplete(done -> unfinished.decrementAndGet());
+                        .onComplete(done -> finished("undeploy " + kind, application, done));
                 return;
             }
         }
+    }
+
+    private void finished(String what, Application application, AsyncResult<?> outcome) {
+        print("%tT.%<tL %s on %s: %s", System.currentTimeMillis(), what, application.node.id(),
+                outcome.succeeded() ? "done" : outcome.cause());
+        unfinished.decrementAndGet();
     }
 
     /** One acquire waits behind another while enough others follow to need a second lock session, or a few do. */
