@@ -230,10 +230,10 @@
 #define VXC_CONN_CONNECT_MS     2000u /* to look a name up and connect to it, per attempt */
 
 /* ---- work per loop iteration, in the units of vxc_table_work() ---- */
-/* Applying the log and delivering events each stop after this much, which takes 5 to 15 ms. The
+/* Applying the log and delivering events each stop after this much, which takes 10 to 20 ms. The
  * loop then sends heartbeats and reads its sockets. */
 #define VXC_APPLY_WORK_PER_TURN    16384u
-#define VXC_DELIVERY_WORK_PER_TURN 32768u
+#define VXC_DELIVERY_WORK_PER_TURN 16384u
 
 /* ---- events that await delivery (the backlog) ---- */
 /* bytes; above it, connections that keep producing events are not read */
