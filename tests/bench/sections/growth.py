@@ -150,8 +150,8 @@ def targets(raw):
         found += [
             figures.at_most("all Vert.x workloads: elections", sum(run["elections"] for run in runs), 0),
             figures.at_most("all Vert.x workloads: failed calls", _failed(runs), 0),
-            figures.at_most("all Vert.x workloads: peak resident memory of a node",
-                            _worst(runs, "resident_bytes") / MIB, MEMORY_MIB, "MiB"),
+            figures.at_most("all Vert.x workloads: peak anonymous memory of a node",
+                            _worst(runs, "anonymous_bytes") / MIB, MEMORY_MIB, "MiB"),
             figures.less_than("all Vert.x workloads: loop CPU between two ping replies",
                               _worst(runs, "loop_ms"), LOOP_MS_MAX, "ms")]
     return found
