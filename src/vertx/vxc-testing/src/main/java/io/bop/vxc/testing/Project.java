@@ -32,4 +32,20 @@ public final class Project {
         return Paths.get(environment != null && !environment.isEmpty() ? environment : System.getProperty("vxc.bin"))
                 .toAbsolutePath().normalize();
     }
+
+    /** The directory of vxcd and vxc of a release in tests/lib/releases.txt, which are built on first use. */
+    public static Path releasedPrograms(String commit) {
+        Path programs = file("build/releases/" + commit + "/programs").toAbsolutePath().normalize();
+        try {
+            if (!Files.isDirectory(programs) && new ProcessBuilder("python3",
+                    file("tests/cluster/old_build.py").toString()).inheritIO().start().waitFor() != 0) {
+                throw new IllegalStateException("tests/cluster/old_build.py cannot build release " + commit);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+        return programs;
+    }
 }

@@ -20,6 +20,7 @@ public final class Vxcd implements AutoCloseable {
     private final String host;
     private final Path folder;
     private final List<String> options;
+    private Path programs = Project.programs();
     private Process process;
 
     private Vxcd(Path folder, long id, String host, int port, String... options) {
@@ -55,6 +56,11 @@ public final class Vxcd implements AutoCloseable {
 
     /** Started, as one cluster. */
     public static Vxcd[] cluster(Path folder, int count, String... options) {
+        return cluster(Project.programs(), folder, count, options);
+    }
+
+    /** The same with the vxcd in another directory. */
+    public static Vxcd[] cluster(Path programs, Path folder, int count, String... options) {
         int[] ports = freePorts(count);
         StringBuilder initial = new StringBuilder();
         for (int i = 0; i < count; i++) {
@@ -66,7 +72,7 @@ public final class Vxcd implements AutoCloseable {
             all[options.length] = "--initial-cluster";
             all[options.length + 1] = initial.toString();
             nodes[i] = new Vxcd(folder.resolve(String.valueOf(i + 1)), i + 1, LOCALHOST, ports[i], all);
-            nodes[i].start();
+            nodes[i].start(programs);
         }
         return nodes;
     }
@@ -105,10 +111,16 @@ public final class Vxcd implements AutoCloseable {
         return String.join(",", all);
     }
 
+    /** Starts the vxcd in this directory, now and on later restarts. */
+    public void start(Path directory) {
+        programs = directory;
+        start();
+    }
+
     /** Starts it, again if need be, and waits until it is ready. */
     public void start() {
         Path log = folder.resolveSibling(folder.getFileName() + ".log");
-        List<String> command = new ArrayList<>(Arrays.asList(Project.programs().resolve("vxcd").toString(),
+        List<String> command = new ArrayList<>(Arrays.asList(programs.resolve("vxcd").toString(),
                 "--data", folder.toString(), "--node-id", String.valueOf(id),
                 "--host", host, "--port", String.valueOf(port)));
         command.addAll(options);
