@@ -12,6 +12,8 @@ foreach(line IN LISTS lines)
     set(options TIER java)
     if(module STREQUAL "example-quarkus")
         set(options TIER packaging LOCK maven)
+    elseif(part STREQUAL "upgrade")
+        set(options TIER compatibility REQUIRES build.releases)
     elseif(part STREQUAL "suites")
         # Vert.x's own suites use fixed ports, and TTLs of a few milliseconds.
         list(APPEND options SERIAL)
