@@ -5,11 +5,13 @@ Each is a function over a Test (run): `t.cluster`, `t.network`, `t.history`; `wh
 the clients' history is linearizable, and all nodes have the same state.
 """
 import functools
+import hashlib
 import json
 import os
 import re
 import signal
 import subprocess
+from pathlib import Path
 
 import old_build
 from cluster import HANG_TIMEOUT, Cluster, eventually
@@ -272,6 +274,30 @@ def serves_client_of(t, programs):
     t.check("a client of the other build is served", done.returncode == 0, done.stderr)
 
 
+def file_digests(node):
+    """Leaves out the files that every start rewrites (docs/format.md, Identity)."""
+    data = Path(node.disk.path, "data")
+    return {str(path.relative_to(data)): hashlib.sha256(path.read_bytes()).hexdigest()
+            for path in data.rglob("*") if path.is_file() and path.name not in ("node", "clean", "lock", "lock.mdb")}
+
+
+def refuses_migrated_state(t, node):
+    """The release is started as a member, so it could mistake the state for a damaged one and replace it."""
+    node.stop()
+    before = file_digests(node)
+    node.programs = t.cluster.old_programs
+    node.start()
+    node.expected_down = True
+    status = node.process.wait(timeout=HANG_SECONDS)
+    log = node.log_text()[node.log_start:]
+    t.check("the older build refuses a migrated state", status == 6 and "is of a newer version" in log, log.strip())
+    changed = sorted({name for name, _ in before.items() ^ file_digests(node).items()})
+    t.check("the refusal changes no data", not changed, " ".join(changed))
+    node.programs = t.cluster.programs
+    node.start()
+    t.caught_up(node)
+
+
 def upgrade(t):
     """A cluster of an older build is upgraded node by node. It can go back until the last node is upgraded."""
     nodes = list(t.cluster.nodes.values())
@@ -289,15 +315,7 @@ def upgrade(t):
         eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == 2,
                    "node %d migrates to state format 2" % node.number)
     serves_client_of(t, old)
-    node = t.random.choice(nodes)
-    node.stop()
-    refusal = subprocess.run([os.path.join(old, "vxcd"), "--data", os.path.join(node.disk.path, "data"), "--node-id",
-                              str(node.number), "--port", "0"], stderr=subprocess.PIPE, text=True,
-                             timeout=HANG_SECONDS, check=False)
-    t.check("the older build refuses a migrated state", refusal.returncode == 6 and "newer" in refusal.stderr,
-            refusal.stderr)
-    node.start()
-    t.caught_up(node)
+    refuses_migrated_state(t, t.random.choice(nodes))
 
 
 ALL.extend(Scenario(upgrade, 12, "upgrade", prepare=functools.partial(with_release, commit), error_free=True,
