@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib/node.sh"
 
 compressions=(lz4 zlib none)
+sessions=$repository/tests/cluster/release_sessions.py
 
 client() {
     vxc --timeout "${hang_seconds}s" -q "$@"
@@ -43,6 +44,19 @@ contents() {
     [ "$has_users" = no ] || client user list
 }
 
+# Prints the node entries and registered addresses, which belong to sessions.
+session_contents() {
+    local namespace
+    for namespace in first second; do
+        client -n "$namespace" node list -o jsonl && client -n "$namespace" registration list -o jsonl || return
+    done
+}
+
+# session_rows COMMAND…: the session, node and registration rows in the output of dump or snapshot export.
+session_rows() {
+    vxc "$@" | jq -cS 'select(.db | IN("sessions", "nodes", "registrations"))'
+}
+
 # write_data PROGRAMS DIRECTORY: the release writes snapshots and the data directories `killed` and
 # `stopped`. Sets has_users and old_token.
 write_data() {
@@ -50,6 +64,7 @@ write_data() {
     mkdir "$directory"
     node_start "$directory/stopped"
     populate first || give_up "$release writes data"
+    "$sessions" create first >"$directory/sessions" || give_up "$release opens sessions"
     has_users=no
     if vxc help user >/dev/null 2>&1; then
         has_users=yes
@@ -61,6 +76,9 @@ write_data() {
     cp -a "$directory/stopped/state" "$directory/earlier-state"
     node_start "$directory/stopped"
     populate second || give_up "$release writes more data"
+    "$sessions" create second >>"$directory/sessions" || give_up "$release opens more sessions"
+    session_contents >"$directory/expected-live" || give_up "$release reads its sessions"
+    equal "$release: all nodes and addresses are written" 12 "$(wc -l <"$directory/expected-live")"
     contents >"$directory/expected" || give_up "$release reads its data"
     equal "$release: all map entries are written" 2006 "$(grep -c '^{"key' "$directory/expected")"
     node_kill
@@ -73,11 +91,33 @@ write_data() {
             give_up "$release saves a snapshot"
     done
     node_stop
+    session_rows dump --data "$directory/stopped" >"$directory/expected-rows"
+    check "$release: the dump has registrations" grep -q '"db":"registrations"' "$directory/expected-rows"
 }
 
-# opens_complete WHAT DATA: this build serves DATA with the contents that the release read from it.
+# reads_unmigrated WHAT COMMAND…: this build reads the same rows in state format 1 as the release.
+reads_unmigrated() {
+    check "$release, $1: sessions are complete before the migration" \
+        diff "$work/$release/expected-rows" <(session_rows "${@:2}")
+}
+
+is_migrated() {
+    [ "$(status_value state_format)" = 2 ]
+}
+
+# keeps_sessions WHAT: the sessions of the release work on the running node, and closing them removes what they own.
+keeps_sessions() {
+    check "$release, $1: nodes and registrations are complete" diff "$work/$release/expected-live" <(session_contents)
+    check "$release, $1: sessions resume and own their registrations" "$sessions" close <"$work/$release/sessions"
+}
+
+# opens_complete WHAT DATA [CHECK]: this build serves DATA with the contents that the release read from it. CHECK
+# closes the sessions of a data directory; a restore removes them.
 opens_complete() {
     node_start "$2"
+    check "$release, $1: the state is migrated" wait_until "$hang_seconds" is_migrated
+    [ $# -lt 3 ] || "$3" "$1"
+    equal "$release, $1: no node or registration is left" '' "$(session_contents || echo failed)"
     contents >"$work/actual"
     check "$release, $1: the contents are complete" cmp "$work/$release/expected" "$work/actual"
     equal "$release, $1: the TTL is kept" expiring \
@@ -96,8 +136,11 @@ for commit in "${commits[@]}"; do
     programs=$repository/build/releases/$commit/programs
     [ -x "$programs/vxcd" ] || give_up "$release is built in $programs"
     write_data "$programs" "$work/$release"
-    opens_complete 'data directory after a clean stop' "$work/$release/stopped"
-    opens_complete 'data directory after kill -9' "$work/$release/killed"
+    reads_unmigrated 'data directory' dump --data "$work/$release/stopped"
+    reads_unmigrated 'data directory after kill -9' dump --data "$work/$release/killed"
+    reads_unmigrated snapshot snapshot export "$work/$release/lz4.snap"
+    opens_complete 'data directory after a clean stop' "$work/$release/stopped" keeps_sessions
+    opens_complete 'data directory after kill -9' "$work/$release/killed" keeps_sessions
     for compression in "${compressions[@]}"; do
         snapshot=$work/$release/$compression.snap
         check "$release, snapshot ($compression): it verifies" vxc snapshot verify "$snapshot"
