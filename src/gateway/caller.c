@@ -10,8 +10,8 @@
  * until the round is confirmed; so is the result of the write. Where no write follows, or no round
  * is needed, nothing is kept: the read looks when it is answered.
  *
- * While an entry is paused, most reads cannot look. They do so as soon as it is complete, before any
- * later entry is applied.
+ * While an entry is paused, most reads cannot look. They do so as soon as it is complete, before
+ * any later entry is applied.
  */
 #include "base/check.h"
 #include "base/memory.h"

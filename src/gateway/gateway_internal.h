@@ -369,7 +369,7 @@ int vxc_state_pairs(struct vxc_slice encoded, struct vxc_list *pairs);
 /* Turns the list of one address into pairs of node id and registration_info, in `out`. */
 int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struct vxc_list *pairs);
 /* Sends the reply that message.def names for the request's kind. */
-/* `list`: as a result of format 1 has it. Otherwise it is built, and valid until the next delivery. */
+/* `list`: that of a format 1 result. Without it one is built, valid until the next delivery. */
 int vxc_reply_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
                       struct vxc_slice list, struct vxc_message *m);
 void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *request,

@@ -86,6 +86,7 @@ counter_sum() { # of the counters bench/…
     repository=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
     # It writes to build/bench of its source tree, which may be read-only or in use: run a copy.
     mkdir tests
+    ln -s "$repository/src" src
     cp -r "$repository"/tests/{bench,cluster,lib} tests
     chmod -R u+w tests
     TMPDIR=$BATS_TEST_TMPDIR run tests/bench/run --quick \

@@ -1,7 +1,8 @@
 /* The rows of an event-bus address in state format 2: a header, followed by one row per
  * registration. A change writes a constant number of rows, whatever the size of the list.
  *
- *   'r' namespace(8) address                    next order u64 | count u32 | list size u32 | address
+ *   'r' namespace(8) address                    next order u64 | count u32 | list size u32 |
+ *                                               address
  *   'r' namespace(8) address 1 seq(8) node id   order u64 | session u64 | seq u64 | node id
  *                                               (u32 length + bytes) | data
  *

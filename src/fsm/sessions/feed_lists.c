@@ -1,8 +1,8 @@
 /* Full lists, for subscribers that do not take deltas.
  *
  * A run of registration events is reduced to the last one of each address and watch. The list that
- * is sent for it is the current one, which also covers later events that are still queued. Those are
- * skipped, so a subscriber that is far behind gets each list once. */
+ * is sent for it is the current one, which also covers later events that are still queued. Those
+ * are skipped, so a subscriber that is far behind gets each list once. */
 #include "fsm/sessions/watch_internal.h"
 
 #include "base/planted.h"

@@ -2,7 +2,8 @@
 import os
 import sys
 
-sys.path[:0] = [os.path.join(os.path.dirname(__file__), "..", "..", directory) for directory in ("lib", "bench")]
+sys.path.append(os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
+sys.path.append(os.path.join(os.path.dirname(__file__), "..", "..", "bench"))
 from applications import WATCH_MAP, Fleet, PutSeries, SeriesWatcher
 from daemon import Node, check, finish
 from programs import anonymous_bytes

@@ -437,7 +437,7 @@ static void a_member_is_welcome(void **state)
     end_world();
 }
 
-/* Says hello and proves it in version 2 or 3; `sent` is behind the proof, which is made of `proved`. */
+/* Says hello and proves it in version 2 or 3; `sent` follows the proof, made of `proved`. */
 static int enter_2(struct person *p, const char *proved, const char *sent)
 {
     struct vxc_message proof = caller_message(VXC_KIND_PEER_PROOF);
