@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -34,6 +35,9 @@ final class HaVerticles {
      * HA node reads the entry when the membership changes, and this many add 10 KB to it.
      */
     static final int UNDEPLOYED_MAX = 256;
+    /** Milliseconds until a failed restart is retried. It doubles after each failure, so as not to flood the log. */
+    private static final long RETRY_MS_MIN = 1000;
+    private static final long RETRY_MS_MAX = 16_000;
 
     private enum State {
         RUNNING,
@@ -41,6 +45,8 @@ final class HaVerticles {
         STOPPED,
         /** This class has asked Vert.x to deploy it. */
         STARTING,
+        /** Its restart has failed, and the retry is not due yet. */
+        FAILED,
         /** Vert.x has undeployed it for lack of a quorum, and will redeploy it. */
         SUSPENDED
     }
@@ -51,24 +57,30 @@ final class HaVerticles {
         State state = State.RUNNING;
         boolean identified; // false while it may be part of a failover that is in progress
         boolean superseded;
+        long retryMs = RETRY_MS_MIN;
     }
 
     private final String self;
     private final Vertx vertx;
     private final Log log;
     private final Runnable changed;
+    private final BiConsumer<Long, Runnable> timer;
     private final List<Deployment> deployments = new ArrayList<>();
     private final Set<String> undeployed = new LinkedHashSet<>();
     private final List<Verticle> offered = new ArrayList<>(); // to Vert.x, by the failover in progress
     private HaEntry reported; // by Vert.x; null without HA, and once Vert.x closes
     private boolean cutOff;
 
-    /** @param changed called when {@link #entry} has changed on this class's own initiative */
-    HaVerticles(String self, Vertx vertx, Log log, Runnable changed) {
+    /**
+     * @param changed called when {@link #entry} has changed on this class's own initiative
+     * @param timer runs a task after so many milliseconds
+     */
+    HaVerticles(String self, Vertx vertx, Log log, Runnable changed, BiConsumer<Long, Runnable> timer) {
         this.self = self;
         this.vertx = vertx;
         this.log = log;
         this.changed = changed;
+        this.timer = timer;
     }
 
     /** What the other nodes must fail over if this node dies; {@code null} without HA. */
@@ -326,14 +338,28 @@ final class HaVerticles {
         vertx.deployVerticle(verticle.name, verticle.options().setClassLoader(deployment.loader)).onComplete(done -> {
             if (done.succeeded()) {
                 log.info("HA verticle " + verticle.name + " runs here again");
+            } else {
+                startFailed(verticle, done.cause());
+            }
+        });
+    }
+
+    /** The start may have needed the cluster during another outage. The verticle stays in the entry meanwhile. */
+    private void startFailed(Verticle verticle, Throwable cause) {
+        Deployment failed;
+        long delayMs;
+        synchronized (this) { // an equal deployment may have taken its identity
+            failed = find(each -> each.state == State.STARTING && each.verticle.isLike(verticle));
+            if (failed == null || failed.superseded) {
+                deployments.remove(failed);
                 return;
             }
-            log.error("HA verticle " + verticle.name + " cannot be started again", done.cause());
-            synchronized (this) { // an equal deployment may have taken its identity
-                deployments.remove(find(each -> each.state == State.STARTING && each.verticle.isLike(verticle)));
-            }
-            changed.run();
-        });
+            failed.state = State.FAILED;
+            delayMs = failed.retryMs;
+            failed.retryMs = Math.min(2 * delayMs, RETRY_MS_MAX);
+        }
+        log.error("HA verticle " + verticle.name + " failed to restart; retrying in " + delayMs + " ms", cause);
+        timer.accept(delayMs, () -> stopped(failed));
     }
 
     private List<Deployment> select(Predicate<Deployment> condition) {

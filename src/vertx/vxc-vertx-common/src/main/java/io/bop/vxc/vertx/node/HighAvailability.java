@@ -39,7 +39,7 @@ final class HighAvailability {
         this.sessions = sessions;
         this.client = client;
         this.members = members;
-        verticles = new HaVerticles(self, node.vertx(), log, this::publish);
+        verticles = new HaVerticles(self, node.vertx(), log, this::publish, sessions::dispatchAfter);
         registry = new HaRegistry(node, log, sessions, client, verticles::entry, this::observe);
         failover = new HaFailover(self, sessions, members, verticles, registry);
     }

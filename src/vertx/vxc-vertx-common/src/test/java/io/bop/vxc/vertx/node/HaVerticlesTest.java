@@ -17,7 +17,7 @@ class HaVerticlesTest {
     void theEntryListsTheLatestUndeployedVerticlesUpToItsLimit() {
         Vertx vertx = Vertx.vertx();
         try {
-            HaVerticles verticles = new HaVerticles("self", vertx, null, () -> { });
+            HaVerticles verticles = new HaVerticles("self", vertx, null, () -> { }, (delay, task) -> { });
             Verticle first = HaEntry.parse("other", entry(0)).verticles.get(0);
             for (int i = 0; i <= HaVerticles.UNDEPLOYED_MAX; i++) {
                 verticles.report(entry(i)); // replaces the previous deployment

@@ -90,6 +90,19 @@ public abstract class HaRecovery extends Scenario {
     }
 
     @Test
+    void aRestartThatFailsIsRetried() {
+        Node node = joinHa(1, 2);
+        CompletableFuture<Void> failing = new CompletableFuture<>();
+        Worker.gate = failing;
+        isolate(node);
+        heal(node);
+        Wait.until("the restart begins", () -> Worker.STARTING.size() == 2);
+        Worker.gate = CompletableFuture.completedFuture(null);
+        failing.completeExceptionally(new IllegalStateException("a dependency is unavailable"));
+        assertWorkers(2, node);
+    }
+
+    @Test
     void aVerticleThatWasUndeployedAfterItsFailoverStaysUndeployed() {
         Node away = joinHa(1, 2);
         Node taker = joinHa(1, 0);

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 public final class Worker extends AbstractVerticle {
     static final List<Worker> RUNNING = new CopyOnWriteArrayList<>();
     static final List<Worker> STARTING = new CopyOnWriteArrayList<>();
-    /** A start finishes only when this has completed. */
+    /** A start finishes only when this has completed, and fails if this fails. */
     static volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
 
     static void reset() {
@@ -39,8 +39,14 @@ public final class Worker extends AbstractVerticle {
 
     @Override
     public void start(Promise<Void> started) {
+        CompletableFuture<Void> awaited = gate; // a test may replace the gate once this is listed
         STARTING.add(this);
-        gate.thenRun(() -> context.runOnContext(none -> {
+        awaited.whenComplete((opened, failure) -> context.runOnContext(none -> {
+            if (failure != null) {
+                STARTING.remove(this);
+                started.fail(failure);
+                return;
+            }
             vertx.eventBus().consumer(kind(), message -> message.reply(kind()));
             RUNNING.add(this);
             STARTING.remove(this);
