@@ -181,10 +181,10 @@ final class HaFailover implements NodeListener {
     /** The chosen node may have had no quorum, been cut off, or seen other members than the rest. */
     private void check(long nextDelayMs) {
         Stages.whenDone(registry.read(), (entries, failure) -> {
-            List<String> orphaned = failure == null ? orphaned(entries) : Collections.emptyList();
+            List<HaEntry> orphaned = failure == null ? orphaned(entries) : Collections.emptyList();
             if (!orphaned.isEmpty()) {
                 members.repeat(this, () -> {
-                    nodeLeft(orphaned.get(0)); // Vert.x resumes the failovers of all other dead nodes too
+                    nodeLeft(orphaned.get(0).node); // Vert.x resumes the failovers of all other dead nodes too
                     checkLater(nextDelayMs);
                 });
             }
@@ -194,13 +194,13 @@ final class HaFailover implements NodeListener {
         });
     }
 
-    /** Nodes of this node's HA group that have left, and whose verticles no node has taken over. */
-    List<String> orphaned(Map<String, String> entries) {
+    /** Entries of this node's HA group whose nodes have left and have not been failed over. */
+    List<HaEntry> orphaned(Map<String, String> entries) {
         HaEntry own = verticles.entry();
         return entries.keySet().stream()
                 .filter(id -> own != null && !members.isMember(id))
                 .map(id -> HaEntry.parse(id, entries.get(id)))
-                .filter(entry -> !entry.verticles.isEmpty() && Objects.equals(entry.group(), own.group()))
-                .map(entry -> entry.node).collect(Collectors.toList());
+                .filter(entry -> Objects.equals(entry.group(), own.group()))
+                .collect(Collectors.toList());
     }
 }

@@ -146,7 +146,7 @@ final class HighAvailability {
     private boolean isUnsettled(Map<String, String> entries) {
         boolean takeoverPossible = !verticles.isEmpty() && entries.containsKey(self)
                 && entries.keySet().stream().anyMatch(id -> !id.equals(self) && members.isMember(id));
-        return takeoverPossible || !failover.orphaned(entries).isEmpty();
+        return takeoverPossible || failover.orphaned(entries).stream().anyMatch(entry -> !entry.verticles.isEmpty());
     }
 
     /** The node's membership is certain. Completes after an attempt to publish its entry. */
