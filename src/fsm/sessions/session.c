@@ -217,6 +217,12 @@ int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (session->replies.floor != floor) {
         vxc_session_replies_dirty(fsm, session);
     }
+    /* Only this request can raise the floor. If later ones had filled the window while it awaited a
+     * retry, it would be refused forever. */
+    if (rv == VXC_EBUSY && fsm->format != VXC_FORMAT_LISTS &&
+        command->sequence == session->replies.floor + 1) {
+        return 0;
+    }
     return rv;
 }
 

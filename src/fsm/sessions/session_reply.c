@@ -235,7 +235,7 @@ void vxc_reply_window_remember(struct vxc_reply_window *window, uint64_t sequenc
                                uint16_t op, const struct vxc_result *result)
 {
     vxc_check(sequence > window->floor);
-    vxc_check(window->count < VXC_SESSION_REPLIES_MAX);
+    vxc_check(window->count <= VXC_SESSION_REPLIES_MAX);
     vxc_check(is_above_all(window, sequence) || find(window, sequence) == NULL);
     insert(window, sequence, op, result);
     window->heard_index = index;
@@ -313,7 +313,7 @@ int vxc_reply_window_decode(struct vxc_slice body, struct vxc_reply_window *wind
     read.floor = vxc_reader_u64(&reader);
     read.heard_index = vxc_reader_u64(&reader);
     count = vxc_reader_u32(&reader);
-    if (!vxc_reader_ok(&reader) || count > VXC_SESSION_REPLIES_MAX) {
+    if (!vxc_reader_ok(&reader) || count > VXC_SESSION_REPLIES_MAX + 1) {
         return VXC_ECORRUPT;
     }
     rv = decode_items(&reader, count, &read);

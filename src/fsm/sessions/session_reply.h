@@ -9,7 +9,7 @@
  *
  * Bounds: VXC_SESSION_REPLIES_MAX results and VXC_SESSION_REPLY_BYTES_MAX bytes. The size of a
  * result is known only after its command, so the last one admitted may go over; then the window is
- * full.
+ * full. A full window still takes the result that directly follows the floor.
  */
 #ifndef VXC_FSM_SESSIONS_SESSION_REPLY_H
 #define VXC_FSM_SESSIONS_SESSION_REPLY_H

@@ -129,6 +129,23 @@ static void a_full_window_is_busy_before_anything_is_done(void **state)
                      VXC_SESSION_REPLIES_MAX + 1);
 }
 
+static void a_full_window_admits_the_oldest_unanswered_request(void **state)
+{
+    enum { LAST = VXC_SESSION_REPLIES_MAX + 2 };
+    struct harness *h = *state;
+    uint64_t session = open_session(h, "c");
+
+    for (uint64_t i = 3; i <= LAST; i++) {
+        assert_int_equal(add_once(h, session, i, 0)->code, 0);
+    }
+    assert_int_equal(add_once(h, session, 2, 0)->code, VXC_EBUSY);
+    assert_int_equal(add_once(h, session, 1, 0)->number, LAST - 1);
+    harness_restart(h);
+    assert_int_equal(add_once(h, session, 1, 0)->number, LAST - 1);
+    assert_int_equal(add_once(h, session, 2, 1)->number, LAST);
+    assert_int_equal(add_once(h, session, LAST + 1, 2)->code, VXC_EBUSY);
+}
+
 static void large_results_fill_the_window_by_their_bytes(void **state)
 {
     struct harness *h = *state;
@@ -581,6 +598,7 @@ int main(void)
         test(a_retried_command_takes_effect_once),
         test(below_the_floor_a_command_is_stale),
         test(a_full_window_is_busy_before_anything_is_done),
+        test(a_full_window_admits_the_oldest_unanswered_request),
         test(large_results_fill_the_window_by_their_bytes),
         test(failures_are_remembered_like_results),
         test(a_sequence_that_comes_again_for_another_operation_is_refused),
