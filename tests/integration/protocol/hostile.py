@@ -320,7 +320,7 @@ def a_flood_of_writes_without_reading_is_held_back():
 
 
 @check
-def a_watcher_that_asks_for_everything_many_times_is_cut_alone():
+def a_watcher_that_asks_for_everything_many_times_costs_one_copy():
     watcher, writer = node.connect(), node.connect()
     watcher.open_session(timeout_ms=60000)
     for _ in range(1000):
@@ -329,13 +329,8 @@ def a_watcher_that_asks_for_everything_many_times_is_cut_alone():
         for _ in range(3):
             assert writer.ask("map_put", map="amplified", key="k", value=b"x" * MIB).kind_name == "value_reply"
     assert probe.grown < 256, probe.figures()
-    received = 0
-    try:
-        while watcher.receive() is not None:
-            received += 1
-    except ConnectionError:
-        pass
-    assert received < 1000
+    assert len({watcher.event().watch for _ in range(100)}) == 100  # of 3,000, which wait until they are read
+    watcher.socket.close()
     again = node.connect()
     reply = again.ask("session_resume", session=watcher.session[0], secret=watcher.session[1],
                       last_event_index=2**63)
