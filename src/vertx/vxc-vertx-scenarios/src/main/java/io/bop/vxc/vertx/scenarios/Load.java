@@ -150,7 +150,8 @@ public abstract class Load extends Scenario {
                 for (int i = 0; i < CONSUMERS; i++) {
                     all.add(one.registered(vertx.eventBus().consumer("news", message -> { })));
                 }
-                Future.all(all).<Void>mapEmpty().onComplete(started);
+                // Compiled against Vert.x 4: in 5, a Promise is not a Handler.
+                Future.all(all).onSuccess(done -> started.complete()).onFailure(started::fail);
             }
         }, new DeploymentOptions()));
         long registeredMs = millisSince(beganNs);
