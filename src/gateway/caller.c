@@ -272,7 +272,8 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
     }
     if (r->state == VXC_PENDING_REFUSED ||
         ((r->round <= g->rounds.confirmed || r->round <= g->rounds.refused) &&
-         (!looks_at_state(r) || vxc_read_is_possible(g, r->kind)))) {
+         (!looks_at_state(r) ||
+          (vxc_read_is_possible(g, r->kind) && !vxc_read_yields(caller, r->kind))))) {
         return false;
     }
     await(caller);

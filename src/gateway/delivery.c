@@ -311,9 +311,10 @@ uint64_t vxc_gateway_end_turn(struct vxc_gateway *g)
     g->turn_us = 0;
     vxc_slow_turn(g);
     vxc_identity_turn(g);
+    vxc_rounds_end_turn(g);
     if (g->options.fsm == NULL) {
         return UINT64_MAX;
     }
-    more = deliver(g);
+    more = deliver(g) || g->rounds.yielded;
     return vxc_min_u64(vxc_backlog_turn(g), more ? 0 : UINT64_MAX);
 }

@@ -181,6 +181,8 @@ struct vxc_gateway {
         uint64_t confirmed; /* up to here they may be answered … */
         uint64_t refused;   /* … and what is not is refused up to here */
         int refusal;        /* why */
+        uint64_t work;      /* of the large reads in this turn */
+        bool yielded;       /* a read waits for the next turn */
     } rounds;
 
     struct vxc_pending *change; /* the one change of the members under way, if any */
@@ -352,6 +354,10 @@ void vxc_read_answer(struct vxc_pending *request);
 int vxc_rounds_ask(struct vxc_gateway *gateway, uint64_t *round);
 /* Refuses all reads that wait for this round or an earlier one. */
 void vxc_rounds_refuse(struct vxc_gateway *gateway, uint64_t round, int code);
+/* True when this turn's work limit for reads is used up, and this one must wait for the next. */
+bool vxc_read_yields(struct vxc_caller *caller, uint16_t kind);
+/* Resumes the reads that yielded. */
+void vxc_rounds_end_turn(struct vxc_gateway *g);
 
 /* ---- replies (reply.c): appended to the caller's connection ---- */
 

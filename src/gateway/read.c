@@ -2,6 +2,12 @@
 #include "base/check.h"
 #include "gateway/gateway_internal.h"
 
+enum {
+    /* Work units up to which a read is not counted: the size of socket reads limits those. */
+    CHEAP_READ_WORK = 16,
+    READ_WORK_PER_TURN = 2 * VXC_APPLY_WORK_PER_TURN, /* rows are read faster than changed */
+};
+
 /* True for reads that say nothing about the replicated state, or that may say what is past: any
  * node answers them at once. */
 static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
@@ -27,6 +33,19 @@ bool vxc_read_is_possible(const struct vxc_gateway *g, uint16_t kind)
            is_answered_anywhere(kind, 0);
 }
 
+/* A read with a write behind it cannot wait: it shows the state before that write. */
+bool vxc_read_yields(struct vxc_caller *caller, uint16_t kind)
+{
+    struct vxc_gateway *g = caller->gateway;
+
+    if (g->rounds.work < READ_WORK_PER_TURN || caller->proposed > 0 ||
+        is_answered_anywhere(kind, 0)) {
+        return false;
+    }
+    g->rounds.yielded = true;
+    return true;
+}
+
 static void read_now(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -34,6 +53,7 @@ static void read_now(struct vxc_caller *caller, uint32_t request_id, const struc
     struct vxc_command query;
     struct vxc_result result;
     const char *text = NULL;
+    uint64_t work;
     int rv;
 
     if (m->kind == VXC_KIND_PING) {
@@ -63,7 +83,10 @@ static void read_now(struct vxc_caller *caller, uint32_t request_id, const struc
     }
     query.namespace_id = caller->namespace_id;
     query.session = vxc_caller_session(caller);
+    work = vxc_fsm_work(g->options.fsm);
     vxc_fsm_query(g->options.fsm, &query, &result);
+    work = vxc_fsm_work(g->options.fsm) - work;
+    g->rounds.work += work > CHEAP_READ_WORK ? work : 0;
     asked.kind = m->kind;
     asked.request_id = request_id;
     asked.stage =
@@ -133,7 +156,8 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
         vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
         return true;
     }
-    if (caller->head == NULL && round == 0 && vxc_read_is_possible(g, m->kind)) {
+    if (caller->head == NULL && round == 0 && vxc_read_is_possible(g, m->kind) &&
+        !vxc_read_yields(caller, m->kind)) {
         read_now(caller, frame->request_id, m);
         return true;
     }
@@ -176,6 +200,16 @@ static void run_waiting(struct vxc_gateway *g)
     for (struct vxc_caller *c = LIST_FIRST(&g->rounds.callers); c != NULL; c = next) {
         next = LIST_NEXT(c, of_waiting); /* who must wait again is put before the first */
         vxc_caller_resume(c);
+    }
+}
+
+void vxc_rounds_end_turn(struct vxc_gateway *g)
+{
+    g->rounds.work = 0;
+    if (g->rounds.yielded) {
+        g->rounds.yielded = false;
+        run_waiting(g);
+        g->rounds.work = 0; /* reads that arrive in the next turn have a limit of their own */
     }
 }
 
