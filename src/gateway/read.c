@@ -46,14 +46,13 @@ bool vxc_read_yields(struct vxc_caller *caller, uint16_t kind)
     return true;
 }
 
-static void read_now(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+static void answer(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
     VXC_UNINITIALIZED struct vxc_pending asked; /* what the reply to a read needs of it is set */
     struct vxc_command query;
     struct vxc_result result;
     const char *text = NULL;
-    uint64_t work;
     int rv;
 
     if (m->kind == VXC_KIND_PING) {
@@ -83,15 +82,28 @@ static void read_now(struct vxc_caller *caller, uint32_t request_id, const struc
     }
     query.namespace_id = caller->namespace_id;
     query.session = vxc_caller_session(caller);
-    work = vxc_fsm_work(g->options.fsm);
     vxc_fsm_query(g->options.fsm, &query, &result);
-    work = vxc_fsm_work(g->options.fsm) - work;
-    g->rounds.work += work > CHEAP_READ_WORK ? work : 0;
     asked.kind = m->kind;
     asked.request_id = request_id;
     asked.stage =
         query.op == VXC_OP_MAP_SCAN || query.op == VXC_OP_MULTIMAP_SCAN ? (uint8_t)query.a : 0;
     vxc_reply_result(caller, &asked, &result);
+}
+
+static uint64_t state_work(const struct vxc_gateway *g)
+{
+    return g->options.fsm == NULL ? 0 : vxc_fsm_work(g->options.fsm);
+}
+
+static void read_now(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+{
+    struct vxc_gateway *g = caller->gateway;
+    const uint64_t before = state_work(g);
+    uint64_t work;
+
+    answer(caller, request_id, m);
+    work = state_work(g) - before;
+    g->rounds.work += work > CHEAP_READ_WORK ? work : 0;
 }
 
 int vxc_read_refusal(const struct vxc_pending *r)
