@@ -256,24 +256,26 @@ static void stop_awaiting(struct vxc_caller *caller)
 
 /* ---- what is at the front ---- */
 
-static bool looks_at_state(const struct vxc_pending *r)
+/* False while a paused entry or the work limit holds back a request that reads the state. */
+static bool may_look(struct vxc_caller *caller, const struct vxc_pending *r)
 {
-    return r->state == VXC_PENDING_BEGUN ||
-           (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
+    const bool looks = r->state == VXC_PENDING_BEGUN ||
+                       (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
+
+    return !looks ||
+           (vxc_read_is_possible(caller->gateway, r->kind) && !vxc_read_yields(caller, r->kind));
 }
 
 /* Does it wait for more than its turn? */
 static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
 {
-    struct vxc_gateway *g = caller->gateway;
+    const struct vxc_gateway *g = caller->gateway;
+    const bool is_settled = r->round <= g->rounds.confirmed || r->round <= g->rounds.refused;
 
     if (r->state == VXC_PENDING_PROPOSED || r->state == VXC_PENDING_HELD) {
         return true;
     }
-    if (r->state == VXC_PENDING_REFUSED ||
-        ((r->round <= g->rounds.confirmed || r->round <= g->rounds.refused) &&
-         (!looks_at_state(r) ||
-          (vxc_read_is_possible(g, r->kind) && !vxc_read_yields(caller, r->kind))))) {
+    if (r->state == VXC_PENDING_REFUSED || (is_settled && may_look(caller, r))) {
         return false;
     }
     await(caller);
