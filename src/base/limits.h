@@ -231,10 +231,14 @@
 #define VXC_CONN_CONNECT_MS     2000u /* to look a name up and connect to it, per attempt */
 
 /* ---- work per loop iteration, in the units of vxc_table_work() ---- */
-/* Applying the log and delivering events each stop after this much, which takes 10 to 20 ms. The
- * loop then sends heartbeats and reads its sockets. */
+/* Applying the log, delivering events and large reads each stop after this much, which takes 10 to
+ * 20 ms. The loop then sends heartbeats and reads its sockets. */
 #define VXC_APPLY_WORK_PER_TURN    16384u
 #define VXC_DELIVERY_WORK_PER_TURN 16384u
+#define VXC_READ_WORK_PER_TURN     16384u
+/* Scans between two pipelined writes of a connection. They all run when the first write is applied;
+ * with more, the second write is not proposed until they are answered. */
+#define VXC_CONN_SCANS_BETWEEN_WRITES_MAX 4u
 
 /* ---- events that await delivery (the backlog) ---- */
 /* bytes; above it, connections that keep producing events are not read */

@@ -12,6 +12,9 @@
  *
  * While an entry is paused, most reads cannot look. They do so as soon as it is complete, before
  * any later entry is applied.
+ *
+ * Reads in front of a proposed write cannot yield to the work limit. A write is therefore left in
+ * the connection's input, unproposed, if the reads in front of it could exceed that limit.
  */
 #include "base/check.h"
 #include "base/memory.h"
@@ -45,12 +48,6 @@ void vxc_caller_update_pause(struct vxc_caller *caller)
 void vxc_caller_block(struct vxc_caller *caller)
 {
     caller->blocked = true;
-    vxc_caller_update_pause(caller);
-}
-
-void vxc_caller_unblock(struct vxc_caller *caller)
-{
-    caller->blocked = false;
     vxc_caller_update_pause(caller);
 }
 
@@ -227,23 +224,49 @@ static void await(struct vxc_caller *caller)
     }
 }
 
+/* False while a paused entry or the work limit holds back a request that reads the state. */
+static bool may_look(struct vxc_caller *caller, const struct vxc_pending *r)
+{
+    const bool looks = r->state == VXC_PENDING_BEGUN ||
+                       (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
+
+    return !looks ||
+           (vxc_read_is_possible(caller->gateway, r->kind) && !vxc_read_yields(caller, r->kind));
+}
+
 /* Reads from here on up to the next write in the log's hands look at the state now, for that write
- * changes it: it may be applied before their round is confirmed. */
-static void look_early(struct vxc_pending *r)
+ * changes it: it may be applied before their round is confirmed. False: some could not. */
+static bool look_early(struct vxc_pending *r)
 {
     for (; r != NULL && r->state != VXC_PENDING_PROPOSED; r = r->next) {
         if (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind)) {
             struct vxc_buffer reply = {0};
 
-            if (!vxc_read_is_possible(r->caller->gateway, r->kind)) {
+            if (!may_look(r->caller, r)) {
                 await(r->caller);
-                return;
+                return false;
+            }
+            if (r->caller->bytes > VXC_CONN_INFLIGHT_BYTES_MAX + VXC_CONN_OUTBOUND_BYTES_MAX) {
+                vxc_delivery_cut(r->caller, VXC_ELIMIT, "slow reader: too many unread replies");
+                return false;
             }
             r->caller->early = &reply;
             vxc_read_answer(r);
             keep_reply(r, &reply);
         }
     }
+    return true;
+}
+
+bool vxc_caller_admit_write(struct vxc_caller *caller)
+{
+    if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
+                             : look_early(caller->head)) {
+        return true;
+    }
+    vxc_conn_put_back(caller->conn);
+    vxc_caller_block(caller);
+    return false;
 }
 
 static void stop_awaiting(struct vxc_caller *caller)
@@ -255,16 +278,6 @@ static void stop_awaiting(struct vxc_caller *caller)
 }
 
 /* ---- what is at the front ---- */
-
-/* False while a paused entry or the work limit holds back a request that reads the state. */
-static bool may_look(struct vxc_caller *caller, const struct vxc_pending *r)
-{
-    const bool looks = r->state == VXC_PENDING_BEGUN ||
-                       (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
-
-    return !looks ||
-           (vxc_read_is_possible(caller->gateway, r->kind) && !vxc_read_yields(caller, r->kind));
-}
 
 /* Does it wait for more than its turn? */
 static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
@@ -280,7 +293,7 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
     }
     await(caller);
     if (caller->proposed > 0 && r->state == VXC_PENDING_WAITING) {
-        look_early(caller->head);
+        (void)look_early(caller->head);
     }
     return true;
 }
@@ -405,12 +418,10 @@ void vxc_caller_drain(struct vxc_caller *caller)
             }
             answer(caller, r);
         }
-        if (caller->blocked && vxc_pending_begins(r->kind)) {
-            vxc_caller_unblock(caller);
-        }
         step_on(caller, &outlook);
     }
-    if (caller->throttled) {
+    if (caller->blocked || caller->throttled) {
+        caller->blocked = caller->blocked && caller->head != NULL;
         vxc_caller_update_pause(caller);
     }
     leave_when_idle(caller);
@@ -435,9 +446,8 @@ void vxc_pending_proposed(struct vxc_pending *r)
     r->state = VXC_PENDING_PROPOSED;
     r->begun_us = vxc_gateway_turn_us(caller->gateway);
     caller->gateway->proposed++;
-    if (caller->proposed++ == 0 && caller->head != r) {
-        look_early(caller->head);
-    }
+    caller->proposed++;
+    caller->scans = 0;
 }
 
 /* Its payload is not kept, and an operator wants to know what was slow. */
@@ -519,7 +529,7 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
     }
     keep_reply(r, &early);
     if (caller->proposed > 0 && !is_overtaking(r, result)) {
-        look_early(r->next);
+        (void)look_early(r->next);
     }
 }
 
@@ -551,7 +561,7 @@ void vxc_caller_resume(struct vxc_caller *caller)
 {
     stop_awaiting(caller);
     if (caller->proposed > 0) {
-        look_early(caller->head);
+        (void)look_early(caller->head);
     }
     vxc_caller_drain(caller);
 }

@@ -141,6 +141,7 @@ struct vxc_caller {
     struct vxc_pending *head, *tail;
     uint32_t requests;
     uint32_t proposed; /* of them: in the log's hands */
+    uint32_t scans;    /* reads of many rows that were queued since the last proposal */
     uint64_t bytes;
     struct vxc_buffer *early; /* where a reply goes that comes before its turn; NULL: to conn */
     struct vxc_outbound outbound;
@@ -150,7 +151,7 @@ struct vxc_caller {
     LIST_ENTRY(vxc_caller) of_producers; /* valid while produced_bytes > 0 */
     uint64_t deferred;                   /* bytes of reads that wait for room for their replies */
     uint64_t taken_bytes;                /* when its lease was last over and it was not read */
-    bool blocked;                        /* by a request that decides what later ones mean */
+    bool blocked;                        /* no frames are taken until the FIFO is empty */
     bool throttled;
     bool greeted;             /* its first frame has come */
     bool operates;            /* a guest that says that it is an operator */
@@ -259,9 +260,11 @@ void vxc_caller_drain(struct vxc_caller *caller);
 void vxc_caller_resume(struct vxc_caller *caller);
 /* Reads the socket or not, after one of the reasons has changed. */
 void vxc_caller_update_pause(struct vxc_caller *caller);
-/* Takes no frames of the caller until vxc_caller_unblock(). */
+/* Takes no frames of the caller until its FIFO is empty. */
 void vxc_caller_block(struct vxc_caller *caller);
-void vxc_caller_unblock(struct vxc_caller *caller);
+/* Precedes the handling of a write's frame. False: the frame was put back, and arrives again after
+ * the requests in front of it are answered. */
+bool vxc_caller_admit_write(struct vxc_caller *caller);
 /* Reads nothing more from the connection, and closes it once all its replies are sent. */
 void vxc_caller_leave(struct vxc_caller *caller);
 /* The same for another reason than that this node is no longer the primary. `reason` is static. */

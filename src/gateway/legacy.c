@@ -285,9 +285,6 @@ bool vxc_legacy_result(struct vxc_pending *r, const struct vxc_result *result)
             break;
         }
     }
-    if (r->kind == VXC_KIND_JOIN && !more) {
-        vxc_caller_unblock(caller);
-    }
     return more;
 }
 

@@ -139,7 +139,6 @@ static void release(struct vxc_pending *r, int code)
         g->change = NULL;
     }
     r->state = VXC_PENDING_ANSWERED;
-    vxc_caller_unblock(r->caller);
 }
 
 static void fail(struct vxc_pending *r, int code, const char *text)

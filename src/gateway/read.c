@@ -2,11 +2,8 @@
 #include "base/check.h"
 #include "gateway/gateway_internal.h"
 
-enum {
-    /* Work units up to which a read is not counted: the size of socket reads limits those. */
-    CHEAP_READ_WORK = 16,
-    READ_WORK_PER_TURN = 2 * VXC_APPLY_WORK_PER_TURN, /* rows are read faster than changed */
-};
+/* Work units up to which a read is not counted: the size of socket reads limits those. */
+enum { CHEAP_READ_WORK = 16 };
 
 /* True for reads that say nothing about the replicated state, or that may say what is past: any
  * node answers them at once. */
@@ -25,6 +22,25 @@ static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
     }
 }
 
+/* True for reads whose cost grows with the number of rows. */
+static bool is_scan(uint16_t kind)
+{
+    switch (kind) {
+    case VXC_KIND_GET_NODES:
+    case VXC_KIND_LOCK_SYNC:
+    case VXC_KIND_LEGACY_MULTIMAP_GET:
+    case VXC_KIND_LEGACY_CONTAINS_VALUE:
+    case VXC_KIND_LEGACY_KEYS:
+    case VXC_KIND_LEGACY_VALUES:
+    case VXC_KIND_LEGACY_ENTRIES:
+    case VXC_KIND_MULTIMAP_CONTAINS_VALUE:
+    case VXC_KIND_LOCK_GET:
+        return true;
+    default:
+        return vxc_message_schema(kind)->reply == VXC_KIND_PAGE_REPLY;
+    }
+}
+
 bool vxc_read_is_possible(const struct vxc_gateway *g, uint16_t kind)
 {
     const bool is_data = kind >= VXC_KIND_MAP_GET && kind <= VXC_KIND_COUNTER_LIST;
@@ -38,7 +54,7 @@ bool vxc_read_yields(struct vxc_caller *caller, uint16_t kind)
 {
     struct vxc_gateway *g = caller->gateway;
 
-    if (g->rounds.work < READ_WORK_PER_TURN || caller->proposed > 0 ||
+    if (g->rounds.work < VXC_READ_WORK_PER_TURN || caller->proposed > 0 ||
         is_answered_anywhere(kind, 0)) {
         return false;
     }
@@ -178,6 +194,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
         return true; /* the connection is cut */
     }
     r->round = round;
+    caller->scans += caller->proposed > 0 && is_scan(m->kind);
     if (rv != 0) {
         vxc_pending_refuse(r, rv, NULL);
     }

@@ -351,6 +351,5 @@ bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
         caller->levels = vxc_levels_at(caller, caller->namespace_id);
         answer_namespace(caller, r, result->index);
     }
-    vxc_caller_unblock(caller);
     return false;
 }

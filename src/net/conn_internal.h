@@ -60,7 +60,8 @@ struct vxc_conn {
     enum vxc_conn_channel channel;
     bool paused; /* by the owner */
     bool awaits_room;
-    bool greeted; /* its first frame came whole */
+    bool is_put_back; /* the frame that was handed out last */
+    bool greeted;     /* its first frame came whole */
     bool reading;
     bool writing; /* `sending`, by `write` */
     int close_code;

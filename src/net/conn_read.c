@@ -76,11 +76,12 @@ static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
             vxc_conn_cut(conn, rv, reason, true);
             break;
         }
-        used += frame.size;
         ahead.frames -= ahead.frames > 0;
         conn->waiting_since_ms = 0;
         conn->greeted = true;
+        conn->is_put_back = false;
         conn->hooks->on_frame(conn->hooks->data, conn, &frame);
+        used += conn->is_put_back ? 0 : frame.size;
     }
     return used;
 }
@@ -285,6 +286,12 @@ void vxc_conn_pause(struct vxc_conn *conn)
 {
     conn->paused = true;
     vxc_conn_update_reading(conn);
+}
+
+void vxc_conn_put_back(struct vxc_conn *conn)
+{
+    conn->is_put_back = true;
+    vxc_conn_pause(conn);
 }
 
 /* Hands out what waits. The idle handle stays active for this iteration, so that it does not block

@@ -27,6 +27,7 @@ struct vxc_conn {
     char reason[64];
     struct vxc_buffer in, out;
     size_t taken;        /* of `in` */
+    size_t frame_at;     /* in `in`, of the frame that was handed out last */
     uint64_t to_node_ns; /* nothing that is sent later arrives earlier */
     uint64_t to_client_ns;
 };
@@ -208,6 +209,7 @@ static void deliver(struct vxc_conn *conn)
         if (deltas_wanted(conn->client->number)) {
             deltas_ask(&frame, conn->in.data + conn->taken);
         }
+        conn->frame_at = conn->taken;
         conn->taken += frame.size;
         conn->hooks.on_frame(conn->hooks.data, conn, &frame);
     }
@@ -421,6 +423,12 @@ bool vxc_conn_take_place(struct vxc_conn *conn)
 
 void vxc_conn_pause(struct vxc_conn *conn)
 {
+    conn->paused = true;
+}
+
+void vxc_conn_put_back(struct vxc_conn *conn)
+{
+    conn->taken = conn->frame_at;
     conn->paused = true;
 }
 

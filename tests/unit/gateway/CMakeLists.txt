@@ -12,3 +12,5 @@ vxc_test(gateway delivery SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/
     -Wl,--wrap=vxc_conn_output_space -Wl,--wrap=vxc_conn_await_room)
 vxc_test(gateway right SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+vxc_test(gateway read SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)

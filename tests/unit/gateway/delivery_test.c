@@ -511,46 +511,6 @@ static void a_delayed_join_reply_has_the_list_of_its_epoch(void **state)
     client_close(&third);
 }
 
-static void large_reads_are_spread_over_turns(void **state)
-{
-    enum { ROWS = 2000, READS = 40 };
-    struct world *w = *state;
-    struct vxc_message m = message_of(VXC_KIND_REGISTRATION_GET);
-    struct vxc_gateway_stats before;
-    struct vxc_gateway_stats after;
-    struct client node;
-    struct client reader;
-    uint32_t first;
-
-    client_open(w, &node);
-    (void)client_open_session(&node);
-    client_open(w, &reader);
-    for (uint64_t seq = 0; seq < ROWS; seq++) {
-        (void)add(&node, "news", seq, 0);
-        world_commit(w);
-    }
-    m.registration_get.address = text("news");
-    vxc_gateway_stats(w->gateway, &before);
-    first = reader.request_id + 1;
-    for (int i = 0; i < READS; i++) {
-        assert_int_equal(vxc_message_frame(&m, VXC_FRAME_REQUEST, ++reader.request_id, &reader.out),
-                         0);
-    }
-    vxc_conn_feed(reader.conn, vxc_buffer_slice(&reader.out));
-    vxc_buffer_clear(&reader.out);
-    vxc_gateway_stats(w->gateway, &after);
-    assert_in_range(after.replies_total - before.replies_total, 1, READS / 2);
-    for (int i = 0; i < READS; i++) {
-        world_settle(w);
-    }
-    for (uint32_t i = 0; i < READS; i++) {
-        client_expect(&reader, first + i, vxc_message_schema(VXC_KIND_REGISTRATION_GET)->reply, &m);
-        assert_int_equal(m.page_reply.rows.count, ROWS);
-    }
-    client_close(&node);
-    client_close(&reader);
-}
-
 /* ---- watchers that fall behind ---- */
 
 enum { BUDGET = 1 * VXC_MIB, VALUE_SIZE = 128 * VXC_KIB };
@@ -740,7 +700,9 @@ static void reads_never_see_half_a_session(void **state)
     world_finish_entry(w);
     client_expect(&reader, ids[0], VXC_KIND_PAGE_REPLY, &m);
     assert_int_equal(m.page_reply.rows.count, 0); /* after the close, before its own write */
+    world_commit(w);
     expect_added(&reader, ids[1]);
+    (void)expect_list(&other, "news", 0);
     (void)expect_list(&other, "news", 1);
     client_close(&node);
     client_close(&other);
@@ -765,7 +727,6 @@ int main(void)
         test(every_member_event_has_its_own_list),
         test(member_lists_beyond_the_limit_are_skipped),
         test(a_delayed_join_reply_has_the_list_of_its_epoch),
-        test(large_reads_are_spread_over_turns),
         test(a_burst_throttles_its_writer_and_disconnects_nobody),
         test(a_watcher_that_stops_reading_is_disconnected),
         test(a_watcher_cannot_throttle_writers_for_ever),

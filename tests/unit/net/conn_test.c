@@ -25,6 +25,7 @@ struct server {
     uint32_t open, closed;
     int close_code;
     uint32_t pause_every; /* pauses after so many frames and resumes from the next turn */
+    unsigned put_back_every, offers;
     struct vxc_conn *paused;
     /* stops the loop after so many frames; 0 = when the last connection ends */
     uint64_t stop_frames;
@@ -65,6 +66,11 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
     size_t at;
 
     if (s->guests_max != 0 && !is_let_in(s, conn, frame)) {
+        return;
+    }
+    if (s->put_back_every != 0 && s->offers++ % s->put_back_every == 0) {
+        vxc_conn_put_back(conn);
+        s->paused = conn;
         return;
     }
     s->in_order = s->in_order && frame->request_id == s->next_id++;
@@ -270,6 +276,20 @@ static void the_largest_frame_passes_between_small_ones(void **state)
     serve(&s, 10);
     assert_int_equal(s.frames, 4);
     assert_true(s.in_order);
+}
+
+static void frames_that_are_put_back_arrive_again(void **state)
+{
+    struct server small = {.client = client_burst, .put_back_every = 37};
+    struct server large = {.client = client_large, .put_back_every = 2};
+
+    (void)state;
+    serve(&small, 10);
+    assert_int_equal(small.frames, 20000);
+    assert_true(small.in_order);
+    serve(&large, 10);
+    assert_int_equal(large.frames, 4);
+    assert_true(large.in_order);
 }
 
 static void *client_garbage(void *data)
@@ -593,6 +613,7 @@ int main(void)
         cmocka_unit_test(a_burst_keeps_its_order),
         cmocka_unit_test(pausing_and_resuming_loses_and_swaps_nothing),
         cmocka_unit_test(the_largest_frame_passes_between_small_ones),
+        cmocka_unit_test(frames_that_are_put_back_arrive_again),
         cmocka_unit_test(bytes_that_are_no_frame_end_the_connection_with_a_reason),
         cmocka_unit_test(connections_over_the_bound_are_closed_and_counted),
         cmocka_unit_test(members_come_in_when_clients_have_all_places),

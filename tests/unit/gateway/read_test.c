@@ -1,0 +1,222 @@
+/* The work limit of reads, with and without pipelined writes behind them. */
+#include "gateway_fixture.h"
+
+#include "base/limits.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum {
+    ROWS = 2000,
+    READS = 40, /* of ROWS each: several times the limit of one turn */
+};
+
+/* Appends a request to the client's output, for flush() to send. */
+static void queue(struct client *c, const struct vxc_message *m)
+{
+    assert_int_equal(vxc_message_frame(m, VXC_FRAME_REQUEST, ++c->request_id, &c->out), 0);
+}
+
+/* Sends the queued requests within the current turn. */
+static void flush(struct client *c)
+{
+    vxc_conn_feed(c->conn, vxc_buffer_slice(&c->out));
+    vxc_buffer_clear(&c->out);
+}
+
+static void queue_add(struct client *c, uint64_t seq)
+{
+    struct vxc_message m = message_of(VXC_KIND_REGISTRATION_ADD);
+
+    m.registration_add.address = text("news");
+    m.registration_add.node_id = text("n");
+    m.registration_add.seq = seq;
+    queue(c, &m);
+}
+
+static void queue_lookups(struct client *c, unsigned count)
+{
+    struct vxc_message m = message_of(VXC_KIND_REGISTRATION_GET);
+
+    m.registration_get.address = text("news");
+    for (unsigned i = 0; i < count; i++) {
+        queue(c, &m);
+    }
+}
+
+static void expect_add(struct client *c, uint32_t *id)
+{
+    struct vxc_message m;
+
+    client_expect(c, (*id)++, vxc_message_schema(VXC_KIND_REGISTRATION_ADD)->reply, &m);
+}
+
+static void expect_lookups(struct client *c, uint32_t *id, unsigned count, uint32_t rows)
+{
+    struct vxc_message m;
+
+    for (unsigned i = 0; i < count; i++) {
+        client_expect(c, (*id)++, VXC_KIND_PAGE_REPLY, &m);
+        assert_int_equal(m.page_reply.rows.count, rows);
+    }
+}
+
+/* Registers ROWS consumers. Returns the id of the client's next request. */
+static uint32_t open_node(struct world *w, struct client *c)
+{
+    uint32_t id;
+
+    client_open(w, c);
+    (void)client_open_session(c);
+    id = c->request_id + 1;
+    for (uint64_t seq = 0; seq < ROWS; seq++) {
+        queue_add(c, seq);
+        flush(c);
+        world_commit(w);
+        expect_add(c, &id);
+    }
+    return id;
+}
+
+static struct vxc_gateway_stats stats_of(const struct world *w)
+{
+    struct vxc_gateway_stats stats;
+
+    vxc_gateway_stats(w->gateway, &stats);
+    return stats;
+}
+
+static void run_turns(struct world *w)
+{
+    for (int i = 0; i < READS; i++) {
+        world_settle(w);
+    }
+}
+
+static void large_reads_are_spread_over_turns(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    uint32_t id = open_node(w, &c);
+    const uint64_t replies = stats_of(w).replies_total;
+
+    queue_lookups(&c, READS);
+    flush(&c);
+    assert_in_range(stats_of(w).replies_total - replies, 1, READS / 2);
+    run_turns(w);
+    expect_lookups(&c, &id, READS, ROWS);
+    client_close(&c);
+}
+
+static void a_write_waits_behind_large_reads(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    uint32_t id = open_node(w, &c);
+
+    for (uint32_t round = 0; round < 2; round++) { /* a single node, then a cluster */
+        const struct vxc_gateway_stats before = stats_of(w);
+
+        w->replica.round = round;
+        queue_lookups(&c, READS);
+        queue_add(&c, ROWS + round);
+        queue_lookups(&c, 1);
+        flush(&c);
+        assert_in_range(stats_of(w).replies_total - before.replies_total, 1, READS / 2);
+        assert_int_equal(w->replica.proposal_count, 0);
+        world_confirm(w, round);
+        run_turns(w);
+        world_commit(w);
+        expect_lookups(&c, &id, READS, ROWS + round);
+        expect_add(&c, &id);
+        expect_lookups(&c, &id, 1, ROWS + round + 1);
+        assert_int_equal(stats_of(w).requests_total - before.requests_total, READS + 2);
+    }
+    client_close(&c);
+}
+
+static void scans_between_two_writes_are_limited(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    uint32_t id = open_node(w, &c);
+
+    queue_add(&c, ROWS);
+    queue_lookups(&c, VXC_CONN_SCANS_BETWEEN_WRITES_MAX);
+    queue_add(&c, ROWS + 1);
+    queue_lookups(&c, VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1);
+    queue_add(&c, ROWS + 2);
+    flush(&c);
+    assert_int_equal(w->replica.proposal_count, 2);
+    world_commit(w);
+    assert_int_equal(w->replica.proposal_count, 1);
+    world_commit(w);
+    expect_add(&c, &id);
+    expect_lookups(&c, &id, VXC_CONN_SCANS_BETWEEN_WRITES_MAX, ROWS + 1);
+    expect_add(&c, &id);
+    expect_lookups(&c, &id, VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1, ROWS + 2);
+    expect_add(&c, &id);
+    client_close(&c);
+}
+
+static void a_waiting_write_is_not_proposed_after_a_failover(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+
+    (void)open_node(w, &c);
+    w->replica.round = 1;
+    queue_lookups(&c, READS);
+    queue_add(&c, ROWS);
+    flush(&c);
+    world_follow(w, 2);
+    run_turns(w);
+    assert_null(c.conn);
+    assert_int_equal(c.close_code, VXC_ENOTPRIMARY);
+    assert_int_equal(w->replica.proposal_count, 0);
+    assert_int_equal(stats_of(w).inflight_bytes, 0);
+    client_close(&c);
+}
+
+static void replies_kept_between_two_writes_are_limited(void **state)
+{
+    enum { GETS = 2 * VXC_CONN_OUTBOUND_BYTES_MAX / VXC_MIB };
+    static const uint8_t value[VXC_MIB];
+    struct world *w = *state;
+    struct vxc_message put = message_of(VXC_KIND_MAP_PUT);
+    struct vxc_message get = message_of(VXC_KIND_MAP_GET);
+    struct client c;
+
+    client_open(w, &c);
+    put.map_put.map = get.map_get.map = text("m");
+    put.map_put.value = vxc_slice(value, sizeof value);
+    w->replica.round = 1; /* never confirmed */
+    queue(&c, &put);
+    for (unsigned i = 0; i < GETS; i++) {
+        queue(&c, &get);
+    }
+    queue(&c, &put);
+    flush(&c);
+    world_commit(w);
+    assert_null(c.conn);
+    assert_int_equal(c.close_code, VXC_ELIMIT);
+    assert_int_equal(stats_of(w).inflight_bytes, 0);
+    client_close(&c);
+}
+
+#define test(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        test(large_reads_are_spread_over_turns),
+        test(a_write_waits_behind_large_reads),
+        test(scans_between_two_writes_are_limited),
+        test(a_waiting_write_is_not_proposed_after_a_failover),
+        test(replies_kept_between_two_writes_are_limited),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
