@@ -234,7 +234,7 @@
 /* Applying the log, delivering events and large reads each stop after this much, which takes 10 to
  * 20 ms. The loop then sends heartbeats and reads its sockets. */
 #define VXC_APPLY_WORK_PER_TURN    16384u
-#define VXC_DELIVERY_WORK_PER_TURN 16384u
+#define VXC_DELIVERY_WORK_PER_TURN 8192u
 #define VXC_READ_WORK_PER_TURN     16384u
 /* Scans between two pipelined writes of a connection. They all run when the first write is applied;
  * with more, the second write is not proposed until they are answered. */
