@@ -258,7 +258,7 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
         return load(table, db, key, hash, body);
     }
     table->hits_total++;
-    table->work++;
+    table->work += 1 + row->value_size / VXC_WORK_UNIT_BYTES;
     if (row->deleted) {
         return VXC_ENOTFOUND;
     }
@@ -305,7 +305,7 @@ static void uncount(struct vxc_table *table, struct vxc_row *row)
 
 static void make_dirty(struct vxc_table *table, struct vxc_row *row)
 {
-    vxc_batch_add(table->dirty, row);
+    table->work += vxc_batch_add(table->dirty, row);
     table->dirty->bytes += vxc_row_bytes(row);
 }
 

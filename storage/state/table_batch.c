@@ -13,9 +13,8 @@ enum {
     PREFETCH = 16,           /* rows fetched ahead of their turn */
     PENDING_FIRST = 2,       /* rows of a view's first chunk of pending ones; then it grows … */
     PENDING_FACTOR = 4,
-    PENDING_MAX = 512,                  /* … up to this */
-    UNSORTED_REGISTRATIONS_MAX = 16384, /* rows; sorting so many takes about 10 ms */
-    HEIGHT_BITS = 2                     /* each level has a quarter of the nodes of the one below */
+    PENDING_MAX = 512, /* … up to this */
+    HEIGHT_BITS = 2    /* each level has a quarter of the nodes of the one below */
 };
 
 struct vxc_view_group {
@@ -220,9 +219,10 @@ static void add_pending(struct vxc_batch *batch, struct vxc_view *view, struct v
 
 static void take_in(struct vxc_batch *batch, struct vxc_view *view);
 
-void vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row)
+size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row)
 {
     enum vxc_database db = (enum vxc_database)row->db;
+    size_t sorted = 0;
 
     if (batch->count == batch->capacity) {
         size_t capacity = batch->capacity == 0 ? ROWS_FIRST : batch->capacity * 2;
@@ -237,15 +237,15 @@ void vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row)
     batch->rows[batch->count++] = row;
     row->epoch = batch->epoch;
     if (!vxc_database_has_objects(db)) {
-        /* Every lookup of an address is a scan, and must not have to sort a whole burst. */
-        if (db == VXC_DB_REGISTRATIONS &&
-            batch->views[db].pending_count >= UNSORTED_REGISTRATIONS_MAX) {
+        if (batch->views[db].pending_count >= VXC_VIEW_PENDING_MAX) {
+            sorted = batch->views[db].pending_count;
             take_in(batch, &batch->views[db]);
         }
         add_pending(batch, &batch->views[db], row);
     } else if (row->key_size >= VXC_ROW_ELEMENT_KEY_MIN) {
         add_pending(batch, &find_or_add_group(batch, db, row->data)->view, row);
     }
+    return sorted;
 }
 
 /* ---- the ordered view ---- */

@@ -122,7 +122,12 @@ struct vxc_view_node {
 
 enum { VXC_VIEW_HEIGHT_MAX = 12 };
 
-/* Rows of a batch in key order: a skip list that takes rows in only when somebody scans. */
+/* Unsorted rows of a database without objects. Lookups of addresses and session closes are scans,
+ * which must not have to sort a whole burst. Sorting so many takes about 5 ms. */
+enum { VXC_VIEW_PENDING_MAX = 8192 };
+
+/* Rows of a batch in key order: a skip list that takes rows in when a scan starts, or at that
+ * limit. */
 struct vxc_view {
     struct vxc_view_pending *pending; /* rows not yet taken in; the newest chunk first */
     size_t pending_count;
@@ -158,8 +163,8 @@ struct vxc_batch *vxc_batch_create(uint32_t epoch);
 void vxc_batch_free(struct vxc_batch *batch);
 /* Frees the views only: the rows are still to be settled. */
 void vxc_batch_drop_views(struct vxc_batch *batch);
-/* Adds a row, once per row and batch. */
-void vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row);
+/* Adds a row, once per row and batch. Returns the number of rows that it had to sort. */
+size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row);
 /* First row of the database ≥ from among those that a scan of prefix has to see. */
 struct vxc_view_node *vxc_batch_seek(struct vxc_batch *batch, enum vxc_database db,
                                      struct vxc_slice prefix, struct vxc_slice from);

@@ -416,6 +416,7 @@ bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, str
         begin_range_after(scan, row.key);
         *key = row.key;
         *body = without_digest(scan, &row);
+        scan->table->work += body->size / VXC_WORK_UNIT_BYTES;
         return true;
     }
     if (scan->table->error.code == 0) {

@@ -1,6 +1,7 @@
 /* The table in front of a store, against a naive sorted array. */
 #include "lib/environment.h"
 #include "state_model.h"
+#include "storage/state/table_internal.h"
 
 #ifdef VXC_DEBUG_CHECKS
 enum { SEEDS = 20, STEPS = 3000 }; /* sanitizers take their time */
@@ -399,6 +400,36 @@ static void preloaded_rows_are_found_without_the_store(void **state)
     driver_deinit(&d);
 }
 
+static void a_burst_is_sorted_in_parts(void **state)
+{
+    enum { ROWS = 3 * VXC_VIEW_PENDING_MAX + 1, STRIDE = 7919 }; /* a prime: visits every number */
+    static const enum vxc_database databases[] = {VXC_DB_REGISTRATIONS, VXC_DB_SESSIONS};
+    const struct vxc_slice none = vxc_slice("", 0);
+    struct driver d;
+
+    (void)state;
+    driver_init(&d, 1, true);
+    for (size_t k = 0; k < sizeof databases / sizeof databases[0]; k++) {
+        struct vxc_table_scan *scan;
+        struct vxc_slice key;
+        struct vxc_slice body;
+        uint64_t found = 0;
+
+        for (uint64_t i = 0; i < ROWS; i++) {
+            put_number(&d, databases[k], i * STRIDE % ROWS, 8);
+            assert_in_range(d.table->dirty->views[databases[k]].pending_count, 1,
+                            VXC_VIEW_PENDING_MAX);
+        }
+        scan = vxc_table_scan_open(d.table, databases[k], none, none, false);
+        while (vxc_table_scan_next(scan, &key, &body)) {
+            assert_int_equal(vxc_load_be64(key.data), found++);
+        }
+        vxc_table_scan_close(scan);
+        assert_int_equal(found, ROWS);
+    }
+    driver_deinit(&d);
+}
+
 static void the_first_row_is_found_quickly_behind_many_deleted_ones(void **state)
 {
     enum { ROWS = 20000 };
@@ -457,6 +488,7 @@ int main(void)
         cmocka_unit_test(values_up_to_the_limit_grow_and_shrink_in_place),
         cmocka_unit_test(clean_rows_stay_within_their_bound),
         cmocka_unit_test(preloaded_rows_are_found_without_the_store),
+        cmocka_unit_test(a_burst_is_sorted_in_parts),
         cmocka_unit_test(the_first_row_is_found_quickly_behind_many_deleted_ones),
         cmocka_unit_test(freeze_without_changes_commits_only_when_meta_moved),
         cmocka_unit_test(table_agrees_with_a_naive_model_when_commits_run_in_the_caller),
