@@ -168,12 +168,13 @@ int vxc_address_collect(struct vxc_buffer *rows, struct vxc_slice key, struct vx
     return rv != 0 ? rv : vxc_load_u32(rows->data) == 0 ? 0 : VXC_ENOTFOUND;
 }
 
+/* Compares structures whose first member is their order. */
 static int compare_orders(const void *a, const void *b)
 {
-    const struct vxc_address_item *left = a;
-    const struct vxc_address_item *right = b;
+    const uint64_t *left = a;
+    const uint64_t *right = b;
 
-    return left->order < right->order ? -1 : left->order > right->order;
+    return *left < *right ? -1 : *left > *right;
 }
 
 int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address)
@@ -200,31 +201,84 @@ int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address)
     return 0;
 }
 
-bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct vxc_address *address)
+/* ---- an encoded list, straight from the rows ---- */
+
+struct place {
+    uint64_t order;
+    uint32_t offset; /* of the pair in the list */
+    uint32_t size;
+};
+
+/* Rows are in key order, which can differ from the order of adding. */
+static void sort_list(struct vxc_buffer *list, struct place *places, uint32_t count)
+{
+    struct vxc_buffer sorted = {0};
+
+    qsort(places, count, sizeof *places, compare_orders);
+    vxc_must(vxc_buffer_reserve(&sorted, list->size));
+    vxc_must(vxc_buffer_put_u32(&sorted, 2 * count));
+    for (uint32_t i = 0; i < count; i++) {
+        vxc_must(vxc_buffer_append(&sorted, list->data + places[i].offset, places[i].size));
+    }
+    vxc_buffer_free(list);
+    *list = sorted;
+}
+
+/* False when one of the `count` rows is missing or malformed. */
+static bool read_items(struct vxc_table_scan *scan, uint32_t count, struct vxc_buffer *list)
+{
+    struct place *places = vxc_must_realloc(NULL, count, sizeof *places);
+    struct vxc_address_item item;
+    struct vxc_slice key;
+    struct vxc_slice body;
+    bool sorted = true;
+    uint32_t i = 0;
+
+    for (; i < count && vxc_table_scan_next(scan, &key, &body) &&
+           vxc_address_key_of(key).size != key.size && item_decode(body, &item);
+         i++) {
+        places[i] =
+            (struct place){.order = item.order,
+                           .offset = (uint32_t)list->size,
+                           .size = (uint32_t)vxc_address_item_size(item.node_id, item.data)};
+        list_add(list, &item, item.data);
+        sorted = sorted && (i == 0 || places[i - 1].order < item.order);
+    }
+    if (i == count && !sorted) {
+        sort_list(list, places, count);
+    }
+    vxc_free(places);
+    return i == count;
+}
+
+bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct vxc_address *address,
+                      struct vxc_buffer *list)
 {
     struct vxc_slice key;
     struct vxc_slice body;
-    int rv = VXC_ENOTFOUND;
+    uint32_t count;
 
-    vxc_buffer_clear(&address->row);
-    address->count = 0;
-    while (rv == VXC_ENOTFOUND && vxc_table_scan_next(scan, &key, &body)) {
-        if (address->row.size == 0) {
-            vxc_row_key_begin(&address->key);
-            key_append(&address->key, key.data, key.size);
+    list_begin(list);
+    if (!vxc_table_scan_next(scan, &key, &body)) {
+        return false;
+    }
+    count = vxc_address_key_of(key).size == key.size && body.size > HEADER_HEAD_SIZE
+                ? vxc_load_u32(body.data + 8)
+                : 0;
+    if (count > 0 && count <= VXC_ADDRESS_VIEW_SIZE_MAX) {
+        vxc_row_key_begin(&address->key);
+        key_append(&address->key, key.data, key.size);
+        vxc_buffer_clear(&address->row);
+        vxc_must(vxc_buffer_append(&address->row, body.data + HEADER_HEAD_SIZE,
+                                   body.size - HEADER_HEAD_SIZE));
+        address->name = vxc_buffer_slice(&address->row);
+        if (read_items(scan, count, list)) {
+            return true;
         }
-        rv = vxc_address_collect(&address->row, key, body);
     }
-    if (rv == VXC_ENOTFOUND && address->row.size == 0) {
-        return false;
-    }
-    vxc_must(rv == VXC_ENOMEM ? rv : 0);
-    if (rv != 0 || vxc_address_decode(vxc_buffer_slice(&address->row), address) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "an address cannot be read");
-        address->count = 0;
-        return false;
-    }
-    return true;
+    vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "an address cannot be read");
+    list_begin(list);
+    return false;
 }
 
 /* ---- changing an address ---- */

@@ -76,10 +76,11 @@ struct vxc_slice vxc_address_encode(const struct vxc_address *address, struct vx
 int vxc_address_collect(struct vxc_buffer *rows, struct vxc_slice key, struct vxc_slice body);
 /* Sets name and items from complete rows, which they borrow from. VXC_ECORRUPT. */
 int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address);
-/* Reads the next address of a scan into an address that is zeroed or was read before. False at the
- * end, or on corruption (vxc_fsm_damaged). */
-bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan,
-                      struct vxc_address *address);
+/* Reads the next address of a scan: its key and name into `address`, which is zeroed or was read
+ * before, and its encoded list into `list`. False, with an empty list, at the end or on corruption
+ * (vxc_fsm_damaged). */
+bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct vxc_address *address,
+                      struct vxc_buffer *list);
 
 /* ---- changing an address ---- */
 

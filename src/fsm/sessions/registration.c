@@ -150,7 +150,6 @@ struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_i
                                        struct vxc_slice name, struct vxc_buffer *out)
 {
     struct vxc_address address = {0};
-    struct vxc_slice view;
 
     if (fsm->format == VXC_FORMAT_LISTS) {
         vxc_address_load(fsm, namespace_id, name, &address);
@@ -161,15 +160,17 @@ struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_i
         scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS,
                                    vxc_row_key_slice(&address.key), vxc_slice(NULL, 0), false);
         address.clash =
-            vxc_address_read(fsm, scan, &address) && !vxc_slice_equal(address.name, name);
+            vxc_address_read(fsm, scan, &address, out) && !vxc_slice_equal(address.name, name);
         vxc_table_scan_close(scan);
     }
     if (address.clash) {
         address.count = 0; /* the row is another address's: this one has none */
     }
-    view = vxc_address_encode(&address, out);
+    if (address.clash || fsm->format == VXC_FORMAT_LISTS) {
+        (void)vxc_address_encode(&address, out);
+    }
     vxc_address_deinit(&address);
-    return view;
+    return vxc_buffer_slice(out);
 }
 
 static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
@@ -225,8 +226,8 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                                vxc_slice(from.data, VXC_ADDRESS_PREFIX_SIZE),
                                vxc_row_key_slice(&from), false);
     vxc_page_begin(fsm, &page, query->b);
-    while (!more && vxc_address_read(fsm, scan, &address)) {
-        const struct vxc_slice view = vxc_address_encode(&address, &list);
+    while (!more && vxc_address_read(fsm, scan, &address, &list)) {
+        const struct vxc_slice view = vxc_buffer_slice(&list);
 
         more = !vxc_page_has_room(&page, 4 + address.name.size + 4 + view.size);
         if (!more) {
