@@ -39,6 +39,11 @@ final class OwnRegistrations {
     /** Milliseconds between retries, doubled while the server refuses them: a refused write costs a log entry too. */
     private static final long RETRY_MS_MIN = 250;
     private static final long RETRY_MS_MAX = 4000;
+    /**
+     * Vert.x copies an address's handlers at every change, so a burst at a long list arrives too slowly for the
+     * server to batch it. Its writes are collected for this many milliseconds, and then share a log entry.
+     */
+    private static final long LINGER_MS = 10;
     private static final byte[] NO_DATA = new byte[0];
 
     private final Executor dispatcher;
@@ -51,6 +56,7 @@ final class OwnRegistrations {
     private final Map<Key, Integer> unanswered = new HashMap<>(); // writes that are queued or in flight
     private final Set<Key> uncertain = new LinkedHashSet<>(); // the server may disagree
     private int inFlight;
+    private boolean lingering;
     private boolean retrying;
     private long retryMs = RETRY_MS_MIN;
 
@@ -96,7 +102,15 @@ final class OwnRegistrations {
         Write write = new Write(key);
         unanswered.merge(key, 1, Integer::sum);
         queue.add(write);
-        sendQueued();
+        if (at(key.address).size() <= Registrations.SHORT_LIST_MAX || inFlight == 0 && !lingering) {
+            sendQueued();
+        } else if (!lingering) {
+            lingering = true;
+            Threads.after(LINGER_MS, () -> dispatcher.execute(() -> {
+                lingering = false;
+                sendQueued();
+            }));
+        }
         return write.result;
     }
 
@@ -129,7 +143,9 @@ final class OwnRegistrations {
                 && System.nanoTime() - queue.peek().queuedNs >= timeoutNs) {
             finish(queue.remove(), false, failure);
         }
-        sendQueued();
+        if (!lingering) {
+            sendQueued();
+        }
     }
 
     /** A busy server can reorder the writes of one registration, so the last answer decides. */

@@ -31,10 +31,10 @@ import java.util.function.Supplier;
  * that Vert.x calls are thread-safe.
  */
 final class Registrations {
+    /** Registrations up to which a list is cheap enough to deliver after every change. */
+    static final int SHORT_LIST_MAX = 256;
     /** Cached lists: fewer are not worth checking for those that the event bus has dropped. */
     private static final int PRUNE_AT_MIN = 1024;
-    /** Registrations up to which a list is cheap enough to deliver after every change. */
-    private static final int SHORT_LIST_MAX = 256;
     /** Milliseconds for which weight changes are coalesced. An update of 80,000 registrations takes about 10. */
     private static final long COALESCE_MS = 250;
 

@@ -1,11 +1,20 @@
 package io.bop.vxc.vertx.node;
 
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Threads, named as Vert.x names its own, for tools that tell threads by their names. */
 final class Threads {
     private static final AtomicInteger COUNT = new AtomicInteger();
+    private static final ScheduledThreadPoolExecutor TIMER =
+            new ScheduledThreadPoolExecutor(1, task -> daemon(name("timer"), task));
+
+    static {
+        TIMER.setKeepAliveTime(1, TimeUnit.SECONDS);
+        TIMER.allowCoreThreadTimeOut(true);
+    }
 
     private Threads() {
     }
@@ -22,6 +31,11 @@ final class Threads {
 
     static void run(String what, Runnable task) {
         daemon(name(what), task).start();
+    }
+
+    /** Runs a short task after the delay. Unlike a Vert.x timer, it does not depend on an event loop. */
+    static void after(long delayMs, Runnable task) {
+        TIMER.schedule(task, delayMs, TimeUnit.MILLISECONDS);
     }
 
     /**

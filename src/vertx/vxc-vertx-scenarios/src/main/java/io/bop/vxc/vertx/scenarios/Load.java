@@ -16,6 +16,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -27,6 +28,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Much at once. */
@@ -163,6 +165,27 @@ public abstract class Load extends Scenario {
         assertEquals(Collections.singletonList(two.id()), two.listeners("news"));
         publishers.forEach(Traffic::stop);
         assertEquals(0, said.count("connection to the cluster is broken"), "a node had more to read than it could");
+    }
+
+    /** Overlapping changes of a long list wait to be sent in batches. */
+    @Test
+    void leavingDuringABurstCompletesEveryRegistration() {
+        Vxcd server = alone();
+        Node one = join(config(server));
+        Node two = join(config(server));
+        register(one, 0, 2 * WIDTH).forEach(Wait::of);
+        assertEquals(2 * WIDTH, two.listeners("news").size());
+        List<CompletionStage<Void>> burst = register(one, 2 * WIDTH, WIDTH);
+        Wait.of(one.manager.node().leave());
+        burst.forEach(each -> Wait.of(each.exceptionally(failure -> null)));
+        Wait.until("its registrations are removed", () -> two.listeners("news").isEmpty());
+    }
+
+    private static List<CompletionStage<Void>> register(Node node, int firstSeq, int count) {
+        return IntStream.range(firstSeq, firstSeq + count)
+                .mapToObj(seq -> new RegistrationInfo(node.id(), seq, false))
+                .map(info -> node.manager.node().addRegistration("news", info))
+                .collect(Collectors.toList());
     }
 
     /** Vert.x copies its own handlers for each change, which takes minutes at the largest size on a busy machine. */
