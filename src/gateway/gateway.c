@@ -20,6 +20,9 @@ int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gat
     if (options->delivery_work == 0) {
         g->options.delivery_work = VXC_DELIVERY_WORK_PER_TURN;
     }
+    if (options->read_work == 0) {
+        g->options.read_work = VXC_READ_WORK_PER_TURN;
+    }
     if (options->budget == NULL) {
         g->options.budget = &vxc_budget_usual;
     }

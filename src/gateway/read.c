@@ -2,8 +2,8 @@
 #include "base/check.h"
 #include "gateway/gateway_internal.h"
 
-/* Work units up to which a read is not counted: the size of socket reads limits those. */
-enum { CHEAP_READ_WORK = 16 };
+/* A read below this fraction of a turn's work is not counted: socket read sizes limit those. */
+enum { CHEAP_READS_PER_TURN = 1024 };
 
 /* True for reads that say nothing about the replicated state, or that may say what is past: any
  * node answers them at once. */
@@ -54,7 +54,7 @@ bool vxc_read_yields(struct vxc_caller *caller, uint16_t kind)
 {
     struct vxc_gateway *g = caller->gateway;
 
-    if (g->rounds.work < VXC_READ_WORK_PER_TURN || caller->proposed > 0 ||
+    if (g->rounds.work < g->options.read_work || caller->proposed > 0 ||
         is_answered_anywhere(kind, 0)) {
         return false;
     }
@@ -119,7 +119,7 @@ static void read_now(struct vxc_caller *caller, uint32_t request_id, const struc
 
     answer(caller, request_id, m);
     work = state_work(g) - before;
-    g->rounds.work += work > CHEAP_READ_WORK ? work : 0;
+    g->rounds.work += work > g->options.read_work / CHEAP_READS_PER_TURN ? work : 0;
 }
 
 int vxc_read_refusal(const struct vxc_pending *r)

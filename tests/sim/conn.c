@@ -428,6 +428,7 @@ void vxc_conn_pause(struct vxc_conn *conn)
 
 void vxc_conn_put_back(struct vxc_conn *conn)
 {
+    conn->node->world->counts.held_writes++;
     conn->taken = conn->frame_at;
     conn->paused = true;
 }

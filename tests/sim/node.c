@@ -381,7 +381,7 @@ static bool members_speak(void *data, uint8_t version)
            world->now_ns >= world->options.seed % 16 * SIM_S;
 }
 
-/* The usual limit, or one so low that ordinary entries pause and events wait. */
+/* The usual limit, or one so low that ordinary entries pause, and events and reads wait. */
 static uint32_t work_limit(const struct node *node, unsigned which)
 {
     static const uint32_t limits[] = {0, 12, 60};
@@ -417,6 +417,7 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .ping_interval_ms = TIMEOUT_MS,
         .election_timeout_ms = ELECTION_MS,
         .delivery_work = work_limit(node, 0),
+        .read_work = work_limit(node, 2),
         .data = node,
         .status = give_status,
         .address_of = address_of,

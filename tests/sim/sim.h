@@ -86,6 +86,7 @@ struct sim_counts {
     X(reads, "reads")                                                                              \
     X(stale_reads, "stale_reads")                                                                  \
     X(deltas, "deltas")                                                                            \
+    X(held_writes, "held_writes")                                                                  \
     X(paused_turns, "paused_turns")                                                                \
     X(upgrades, "upgrades")                                                                        \
     X(notices, "events")                                                                           \
