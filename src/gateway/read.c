@@ -199,6 +199,9 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
         vxc_pending_refuse(r, rv, NULL);
     }
     if (caller->head == r) {
+        if (round == 0) { /* it waits for a later turn: a queue behind it would only take memory */
+            vxc_caller_block(caller);
+        }
         vxc_caller_drain(caller);
     }
     return true;

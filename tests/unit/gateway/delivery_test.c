@@ -694,8 +694,9 @@ static void reads_never_see_half_a_session(void **state)
     client_expect(&reader, client_send(&reader, &m), VXC_KIND_VALUE_REPLY, &m);
     get = message_of(VXC_KIND_REGISTRATION_GET);
     get.registration_get.address = text("news");
-    ids[0] = client_send(&reader, &get);
-    ids[1] = add(&reader, "news", 100, SMALL);
+    ids[0] = ++reader.request_id;
+    assert_int_equal(vxc_message_frame(&get, VXC_FRAME_REQUEST, ids[0], &reader.out), 0);
+    ids[1] = add(&reader, "news", 100, SMALL); /* sends both */
     client_expect_nothing(&reader);
     world_finish_entry(w);
     client_expect(&reader, ids[0], VXC_KIND_PAGE_REPLY, &m);

@@ -105,6 +105,7 @@ static void large_reads_are_spread_over_turns(void **state)
     queue_lookups(&c, READS);
     flush(&c);
     assert_in_range(stats_of(w).replies_total - replies, 1, READS / 2);
+    assert_int_equal(stats_of(w).inflight_requests, 1);
     run_turns(w);
     expect_lookups(&c, &id, READS, ROWS);
     client_close(&c);
