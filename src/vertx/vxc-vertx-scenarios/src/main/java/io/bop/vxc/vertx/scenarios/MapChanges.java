@@ -98,6 +98,8 @@ public abstract class MapChanges extends Scenario {
         for (int i = 0; i < 2; i++) {
             told.clear();
             int before = far.news.size();
+            // Its watch can be back before its membership, and its absence would then be mistaken for the expiry.
+            Wait.until("the node is a member", () -> node.manager.getNodes().contains(far.id()));
             network.cutSilently();
             Wait.until("the node is taken for dead", () -> !node.manager.getNodes().contains(far.id()));
             of(map.put("key", "missed"));
