@@ -224,16 +224,6 @@ static void await(struct vxc_caller *caller)
     }
 }
 
-/* False while a paused entry or the work limit holds back a request that reads the state. */
-static bool may_look(struct vxc_caller *caller, const struct vxc_pending *r)
-{
-    const bool looks = r->state == VXC_PENDING_BEGUN ||
-                       (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
-
-    return !looks ||
-           (vxc_read_is_possible(caller->gateway, r->kind) && !vxc_read_yields(caller, r->kind));
-}
-
 /* Reads from here on up to the next write in the log's hands look at the state now, for that write
  * changes it: it may be applied before their round is confirmed. False: some could not. */
 static bool look_early(struct vxc_pending *r)
@@ -242,7 +232,7 @@ static bool look_early(struct vxc_pending *r)
         if (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind)) {
             struct vxc_buffer reply = {0};
 
-            if (!may_look(r->caller, r)) {
+            if (!vxc_read_may_look(r->caller, r->kind)) {
                 await(r->caller);
                 return false;
             }
@@ -279,6 +269,12 @@ static void stop_awaiting(struct vxc_caller *caller)
 
 /* ---- what is at the front ---- */
 
+static bool looks_at_state(const struct vxc_pending *r)
+{
+    return r->state == VXC_PENDING_BEGUN ||
+           (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
+}
+
 /* Does it wait for more than its turn? */
 static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
 {
@@ -288,7 +284,8 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
     if (r->state == VXC_PENDING_PROPOSED || r->state == VXC_PENDING_HELD) {
         return true;
     }
-    if (r->state == VXC_PENDING_REFUSED || (is_settled && may_look(caller, r))) {
+    if (r->state == VXC_PENDING_REFUSED ||
+        (is_settled && (!looks_at_state(r) || vxc_read_may_look(caller, r->kind)))) {
         return false;
     }
     await(caller);

@@ -341,8 +341,9 @@ bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *fram
 
 /* ---- read.c ---- */
 
-/* False while a paused entry holds back a read of this kind, or a resume. */
-bool vxc_read_is_possible(const struct vxc_gateway *gateway, uint16_t kind);
+/* False while a paused entry or this turn's work limit holds back a read of this kind, or a resume.
+ * The caller must then wait in rounds.callers. */
+bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind);
 /* True when the request is a read. It has then been answered, or waits in the FIFO. */
 bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
                       const struct vxc_message *message);
@@ -357,8 +358,6 @@ void vxc_read_answer(struct vxc_pending *request);
 int vxc_rounds_ask(struct vxc_gateway *gateway, uint64_t *round);
 /* Refuses all reads that wait for this round or an earlier one. */
 void vxc_rounds_refuse(struct vxc_gateway *gateway, uint64_t round, int code);
-/* True when this turn's work limit for reads is used up, and this one must wait for the next. */
-bool vxc_read_yields(struct vxc_caller *caller, uint16_t kind);
 /* Resumes the reads that yielded. */
 void vxc_rounds_end_turn(struct vxc_gateway *g);
 

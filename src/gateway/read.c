@@ -41,25 +41,23 @@ static bool is_scan(uint16_t kind)
     }
 }
 
-bool vxc_read_is_possible(const struct vxc_gateway *g, uint16_t kind)
-{
-    const bool is_data = kind >= VXC_KIND_MAP_GET && kind <= VXC_KIND_COUNTER_LIST;
-
-    return g->options.fsm == NULL || vxc_fsm_can_read(g->options.fsm, is_data) ||
-           is_answered_anywhere(kind, 0);
-}
-
-/* A read with a write behind it cannot wait: it shows the state before that write. */
-bool vxc_read_yields(struct vxc_caller *caller, uint16_t kind)
+bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind)
 {
     struct vxc_gateway *g = caller->gateway;
+    const bool is_data = kind >= VXC_KIND_MAP_GET && kind <= VXC_KIND_COUNTER_LIST;
 
-    if (g->rounds.work < g->options.read_work || caller->proposed > 0 ||
-        is_answered_anywhere(kind, 0)) {
+    if (is_answered_anywhere(kind, 0)) {
+        return true;
+    }
+    if (g->options.fsm != NULL && !vxc_fsm_can_read(g->options.fsm, is_data)) {
         return false;
     }
+    /* A read with a write behind it cannot yield: it shows the state before that write. */
+    if (g->rounds.work < g->options.read_work || caller->proposed > 0) {
+        return true;
+    }
     g->rounds.yielded = true;
-    return true;
+    return false;
 }
 
 static void answer(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
@@ -184,8 +182,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
         vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
         return true;
     }
-    if (caller->head == NULL && round == 0 && vxc_read_is_possible(g, m->kind) &&
-        !vxc_read_yields(caller, m->kind)) {
+    if (caller->head == NULL && round == 0 && vxc_read_may_look(caller, m->kind)) {
         read_now(caller, frame->request_id, m);
         return true;
     }
