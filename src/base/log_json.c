@@ -1,6 +1,7 @@
 #include "log_json.h"
 
 #include "check.h"
+#include "json_string.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -31,51 +32,6 @@ static bool put(struct object *o, const char *bytes, size_t size)
     return true;
 }
 
-/* A character of UTF-8: its bytes, 0 = these are none. No overlong forms, no surrogates. */
-static size_t character(const unsigned char *s, size_t size, uint32_t *code)
-{
-    static const uint32_t lowest[] = {0, 0, 0x80, 0x800, 0x10000};
-    const size_t count = s[0] < 0x80 ? 1 : s[0] < 0xc0 ? 0 : s[0] < 0xe0 ? 2 : s[0] < 0xf0 ? 3 : 4;
-
-    if (count == 0 || count > size || s[0] > 0xf4) {
-        return 0;
-    }
-    *code = count == 1 ? s[0] : s[0] & (0x7fu >> count);
-    for (size_t i = 1; i < count; i++) {
-        if ((s[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-        *code = *code << 6 | (s[i] & 0x3fu);
-    }
-    return *code < lowest[count] || *code > 0x10ffff || (*code >= 0xd800 && *code < 0xe000) ? 0
-                                                                                            : count;
-}
-
-/* Does a terminal obey it, or does it end lines or turn texts round? Then whoever looks at the log
- * as it is sees its number. */
-static bool is_control(uint32_t code)
-{
-    return code < 0x20 || (code >= 0x7f && code < 0xa0) || (code >= 0x2028 && code <= 0x202e) ||
-           (code >= 0x2066 && code <= 0x2069) || code == 0x200e || code == 0x200f;
-}
-
-static bool put_character(struct object *o, const char *at, size_t size, uint32_t code)
-{
-    char escaped[8];
-
-    if (size > 0 && code != '"' && code != '\\' && !is_control(code)) {
-        return put(o, at, size);
-    }
-    if (size == 0) {
-        (void)snprintf(escaped, sizeof escaped, "\\ufffd"); /* a byte that is no text */
-    } else if (code == '"' || code == '\\') {
-        (void)snprintf(escaped, sizeof escaped, "\\%c", (char)code);
-    } else {
-        (void)snprintf(escaped, sizeof escaped, "\\u%04" PRIx32, code & 0xffff);
-    }
-    return put(o, escaped, strlen(escaped));
-}
-
 /* The closing quote has its place behind o->size. */
 static void put_string(struct object *o, const char *text, size_t size)
 {
@@ -85,11 +41,11 @@ static void put_string(struct object *o, const char *text, size_t size)
         return;
     }
     while (at < size && !o->cut) {
-        uint32_t code = 0;
-        const size_t count = character((const unsigned char *)text + at, size - at, &code);
+        const struct vxc_json_character c =
+            vxc_json_encode_character(vxc_slice(text + at, size - at), VXC_JSON_ESCAPES_NUMERIC);
 
-        (void)put_character(o, text + at, count, code);
-        at += count == 0 ? 1 : count;
+        (void)put(o, c.text, c.size);
+        at += c.consumed;
     }
     o->out[o->used++] = '"';
 }

@@ -1,6 +1,7 @@
 #include "settings.h"
 
 #include "limits.h"
+#include "unicode.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -43,53 +44,20 @@ static int read_all(int fd, const char *path, struct vxc_buffer *out, struct vxc
 
 /* ---- UTF-16, as Notepad and PowerShell write it ---- */
 
-static uint32_t unit_at(const struct vxc_buffer *b, size_t at, bool big)
-{
-    return big ? (uint32_t)b->data[at] << 8 | b->data[at + 1]
-               : (uint32_t)b->data[at + 1] << 8 | b->data[at];
-}
-
-static int put_character(struct vxc_buffer *out, uint32_t c)
-{
-    uint8_t bytes[4];
-    size_t size = 0;
-
-    if (c < 0x80) {
-        bytes[size++] = (uint8_t)c;
-    } else if (c < 0x800) {
-        bytes[size++] = (uint8_t)(0xc0 | c >> 6);
-    } else if (c < 0x10000) {
-        bytes[size++] = (uint8_t)(0xe0 | c >> 12);
-        bytes[size++] = (uint8_t)(0x80 | (c >> 6 & 0x3f));
-    } else {
-        bytes[size++] = (uint8_t)(0xf0 | c >> 18);
-        bytes[size++] = (uint8_t)(0x80 | (c >> 12 & 0x3f));
-        bytes[size++] = (uint8_t)(0x80 | (c >> 6 & 0x3f));
-    }
-    if (c >= 0x80) {
-        bytes[size++] = (uint8_t)(0x80 | (c & 0x3f));
-    }
-    return vxc_buffer_append(out, bytes, size);
-}
-
 /* Halves of a pair that stand alone become U+FFFD: in a comment nobody minds. */
 static int from_utf16(struct vxc_buffer *text, bool big)
 {
     struct vxc_buffer out = {0};
     int rv = vxc_buffer_reserve(&out, 1);
 
-    for (size_t at = 2; rv == 0 && at + 1 < text->size; at += 2) {
-        uint32_t c = unit_at(text, at, big);
+    for (size_t at = 2; rv == 0 && at + 1 < text->size;) {
+        uint8_t bytes[VXC_UTF8_SIZE_MAX];
+        uint32_t c;
+        const size_t size = vxc_utf16_decode(text->data + at, text->size - at, big, &c);
 
-        if (c >= 0xd800 && c < 0xdc00 && at + 3 < text->size) {
-            const uint32_t low = unit_at(text, at + 2, big);
-
-            if (low >= 0xdc00 && low < 0xe000) {
-                c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
-                at += 2;
-            }
-        }
-        rv = put_character(&out, c >= 0xd800 && c < 0xe000 ? 0xfffd : c);
+        c = vxc_unicode_is_surrogate(c) ? VXC_UNICODE_REPLACEMENT : c;
+        rv = vxc_buffer_append(&out, bytes, vxc_utf8_encode(c, bytes));
+        at += size == 0 ? 2 : size;
     }
     if (rv != 0) {
         vxc_buffer_free(&out);

@@ -1,6 +1,8 @@
 /* Names of options as people write them, and what they may have meant. */
 #include "node/config_internal.h"
 
+#include "base/edit_distance.h"
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,31 +18,6 @@ static const char *const of_clients[] = {"ENDPOINTS",  "CLIENT_TLS", "TLS_NAME",
 
 /* ---- guesses ---- */
 
-/* Edits between two short words. */
-static size_t distance(const char *a, const char *b)
-{
-    size_t row[64];
-    size_t wide = strlen(b);
-
-    if (wide >= 64) {
-        return SIZE_MAX;
-    }
-    for (size_t j = 0; j <= wide; j++) {
-        row[j] = j;
-    }
-    for (size_t i = 1; a[i - 1] != '\0'; i++) {
-        size_t corner = row[0];
-        row[0] = i;
-        for (size_t j = 1; j <= wide; j++) {
-            size_t best = corner + (a[i - 1] != b[j - 1]);
-            corner = row[j];
-            best = row[j] + 1 < best ? row[j] + 1 : best;
-            row[j] = row[j - 1] + 1 < best ? row[j - 1] + 1 : best;
-        }
-    }
-    return row[wide];
-}
-
 struct guess {
     const char *word;
     const char *best; /* NULL = none is near */
@@ -54,7 +31,7 @@ static struct guess begin_guess(const char *word)
 
 static void consider(struct guess *guess, const char *candidate)
 {
-    const size_t d = distance(guess->word, candidate);
+    const size_t d = vxc_edit_distance(guess->word, candidate);
 
     if (d < guess->distance) {
         guess->distance = d;

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <sys/statvfs.h>
 
+#include "base/json_string.h"
 #include "base/limits.h"
 #include "node/config.h"
 #include "node/health.h"
@@ -55,17 +56,7 @@ static void truth(struct writer *w, const char *name, bool value)
 static void text(struct writer *w, const char *name, const char *value)
 {
     key(w, name);
-    put(w, "\"");
-    for (const char *c = value; *c != '\0'; c++) {
-        if (*c == '"' || *c == '\\') {
-            put(w, "\\%c", *c);
-        } else if ((unsigned char)*c < 0x20) {
-            put(w, "\\u%04x", (unsigned)*c);
-        } else {
-            put(w, "%c", *c);
-        }
-    }
-    put(w, "\"");
+    (void)vxc_json_append_string(w->out, vxc_slice_of_string(value), VXC_JSON_ESCAPES_NUMERIC);
 }
 
 static void open_object(struct writer *w, const char *name)

@@ -464,7 +464,7 @@ int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool s
     if (rv != 0) {
         return rv;
     }
-    if (vxc_text_base64_decode(vxc_slice_of_string(argument), input) != VXC_OK) {
+    if (vxc_base64_decode(vxc_slice_of_string(argument), input) != VXC_OK) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not base64", argument);
     }
     *bytes = bytes_of(input);

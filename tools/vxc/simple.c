@@ -108,7 +108,7 @@ static void show_text(struct vxc_cli *cli, struct vxc_slice value)
     struct vxc_buffer text = {0};
     int rv;
 
-    if (!vxc_text_is_utf8(value)) {
+    if (!vxc_utf8_is_valid(value)) {
         rv = vxc_text_escape(&text, value);
     } else {
         rv = vxc_text_visible(&text, value, VXC_TEXT_ESCAPES_SOME);
@@ -206,7 +206,7 @@ static void show_counter(struct vxc_cli *cli, const struct vxc_reply *reply)
     }
     struct vxc_buffer name = {0};
     const bool decoded = vxc_cli_has(cli, VXC_OPTION_NAME64) &&
-                         vxc_text_base64_decode(vxc_slice_of_string(cli->argv[0]), &name) == VXC_OK;
+                         vxc_base64_decode(vxc_slice_of_string(cli->argv[0]), &name) == VXC_OK;
     vxc_out_begin_single(&cli->out, columns);
     vxc_out_bytes(&cli->out, decoded ? vxc_buffer_slice(&name) : vxc_slice_of_string(cli->argv[0]));
     vxc_buffer_free(&name);

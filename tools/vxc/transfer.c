@@ -127,7 +127,7 @@ static int make_acked_line(const struct vxc_entry_line *p, struct vxc_buffer *ou
         rv = vxc_buffer_append(out, key.data, key.size);
     } else {
         rv = vxc_buffer_append(out, prefix, size);
-        rv = rv != VXC_OK ? rv : vxc_text_base64(out, key);
+        rv = rv != VXC_OK ? rv : vxc_base64_encode(out, key);
     }
     return rv != VXC_OK ? rv : vxc_buffer_put_u8(out, '\n');
 }

@@ -38,7 +38,7 @@ static void utf8_is_taken_strictly(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        assert_int_equal(vxc_text_is_utf8(cases[i].bytes), cases[i].valid);
+        assert_int_equal(vxc_utf8_is_valid(cases[i].bytes), cases[i].valid);
     }
     assert_true(vxc_text_is_printable(S("a \xc3\xa4")));
     assert_false(vxc_text_is_printable(S("\x1b[31m")));
@@ -76,8 +76,8 @@ static void json_of_any_bytes_is_read_back_the_same(void **state)
         } else {
             text = json_object_get(object, "key64");
             assert_int_equal(
-                vxc_text_base64_decode(vxc_slice(json_string_value(text), json_string_length(text)),
-                                       &decoded),
+                vxc_base64_decode(vxc_slice(json_string_value(text), json_string_length(text)),
+                                  &decoded),
                 0);
         }
         assert_int_equal(decoded.size, size);
@@ -107,16 +107,16 @@ static void base64_is_that_of_the_rfc(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         struct vxc_buffer coded = {0}, back = {0};
-        assert_int_equal(vxc_text_base64(&coded, vxc_slice_of_string(pairs[i][0])), 0);
+        assert_int_equal(vxc_base64_encode(&coded, vxc_slice_of_string(pairs[i][0])), 0);
         assert_true(vxc_slice_equal(vxc_buffer_slice(&coded), vxc_slice_of_string(pairs[i][1])));
-        assert_int_equal(vxc_text_base64_decode(vxc_buffer_slice(&coded), &back), 0);
+        assert_int_equal(vxc_base64_decode(vxc_buffer_slice(&coded), &back), 0);
         assert_true(vxc_slice_equal(vxc_buffer_slice(&back), vxc_slice_of_string(pairs[i][0])));
         vxc_buffer_free(&coded);
         vxc_buffer_free(&back);
     }
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         struct vxc_buffer back = {0};
-        assert_int_equal(vxc_text_base64_decode(vxc_slice_of_string(wrong[i]), &back), VXC_EINVAL);
+        assert_int_equal(vxc_base64_decode(vxc_slice_of_string(wrong[i]), &back), VXC_EINVAL);
         vxc_buffer_free(&back);
     }
 }
@@ -161,7 +161,7 @@ static void what_a_terminal_obeys_never_stands_as_it_is(void **state)
         assert_false(vxc_text_is_printable(bytes));
         assert_int_equal(vxc_text_visible(&shown, bytes, VXC_TEXT_ESCAPES_SOME), 0);
         assert_true(vxc_text_is_printable(vxc_buffer_slice(&shown)));
-        if (vxc_text_is_utf8(bytes)) {
+        if (vxc_utf8_is_valid(bytes)) {
             assert_int_equal(vxc_text_json_string(&json, bytes), 0);
             assert_true(vxc_text_is_printable(vxc_buffer_slice(&json)));
         }

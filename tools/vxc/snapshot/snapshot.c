@@ -131,8 +131,7 @@ static void show_difference(void *data, const struct vxc_image_difference *d)
     if (name != NULL) {
         vxc_out_bytes(&cli->out,
                       vxc_slice(name, json_string_length(json_object_get(item, "name"))));
-    } else if (coded != NULL &&
-               vxc_text_base64_decode(vxc_slice_of_string(coded), &decoded) == VXC_OK) {
+    } else if (coded != NULL && vxc_base64_decode(vxc_slice_of_string(coded), &decoded) == VXC_OK) {
         vxc_out_bytes(&cli->out, vxc_buffer_slice(&decoded));
     } else {
         vxc_out_null(&cli->out);

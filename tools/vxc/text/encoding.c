@@ -1,6 +1,7 @@
 #include "tools/vxc/text/encoding.h"
 
 #include "base/error.h"
+#include "base/unicode.h"
 
 static bool begins_with(struct vxc_slice text, const char *bytes, size_t size)
 {
@@ -27,36 +28,6 @@ enum vxc_encoding vxc_encoding_of(struct vxc_slice beginning, bool end)
     return VXC_ENCODING_UTF8;
 }
 
-static uint32_t unit_at(enum vxc_encoding from, const uint8_t *p)
-{
-    return from == VXC_ENCODING_UTF16LE ? (uint32_t)(p[1] << 8 | p[0])
-                                        : (uint32_t)(p[0] << 8 | p[1]);
-}
-
-static size_t put_point(uint8_t *to, uint32_t point)
-{
-    if (point < 0x80) {
-        to[0] = (uint8_t)point;
-        return 1;
-    }
-    if (point < 0x800) {
-        to[0] = (uint8_t)(0xc0 | point >> 6);
-        to[1] = (uint8_t)(0x80 | (point & 0x3f));
-        return 2;
-    }
-    if (point < 0x10000) {
-        to[0] = (uint8_t)(0xe0 | point >> 12);
-        to[1] = (uint8_t)(0x80 | (point >> 6 & 0x3f));
-        to[2] = (uint8_t)(0x80 | (point & 0x3f));
-        return 3;
-    }
-    to[0] = (uint8_t)(0xf0 | point >> 18);
-    to[1] = (uint8_t)(0x80 | (point >> 12 & 0x3f));
-    to[2] = (uint8_t)(0x80 | (point >> 6 & 0x3f));
-    to[3] = (uint8_t)(0x80 | (point & 0x3f));
-    return 4;
-}
-
 int vxc_encoding_convert(enum vxc_encoding from, struct vxc_slice text, size_t *taken,
                          struct vxc_buffer *out)
 {
@@ -67,22 +38,17 @@ int vxc_encoding_convert(enum vxc_encoding from, struct vxc_slice text, size_t *
         return VXC_ENOMEM;
     }
     while (text.size - at >= 2) {
-        uint32_t point = unit_at(from, text.data + at);
-        size_t size = 2;
-        if (point >= 0xd800 && point < 0xdc00) {
-            if (text.size - at < 4) {
-                break;
-            }
-            const uint32_t low = unit_at(from, text.data + at + 2);
-            if (low < 0xdc00 || low >= 0xe000) {
-                return VXC_EINVAL;
-            }
-            point = 0x10000 + ((point - 0xd800) << 10) + (low - 0xdc00);
-            size = 4;
-        } else if (point >= 0xdc00 && point < 0xe000) {
+        uint32_t point;
+        const size_t size =
+            vxc_utf16_decode(text.data + at, text.size - at, from == VXC_ENCODING_UTF16BE, &point);
+
+        if (size == 0) {
+            break;
+        }
+        if (vxc_unicode_is_surrogate(point)) {
             return VXC_EINVAL;
         }
-        out->size += put_point(out->data + out->size, point);
+        out->size += vxc_utf8_encode(point, out->data + out->size);
         at += size;
         *taken = at;
     }

@@ -52,7 +52,7 @@ static int take_bytes(struct vxc_entry_line *entry, const json_t *member, const 
     }
     *bytes = vxc_bytes(json_string_value(member), json_string_length(member));
     if (name[size] != '\0') {
-        if (vxc_text_base64_decode(vxc_slice_of(*bytes), decoded) != VXC_OK) {
+        if (vxc_base64_decode(vxc_slice_of(*bytes), decoded) != VXC_OK) {
             return complain(entry, "\"%s\" is not base64", name);
         }
         *bytes = vxc_bytes(decoded->data == NULL ? "" : (const void *)decoded->data, decoded->size);

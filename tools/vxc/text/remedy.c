@@ -55,7 +55,7 @@ bool vxc_remedy_of_text(struct vxc_slice text, struct vxc_remedy *remedy)
     if (is_compressed(text, remedy)) {
         return true;
     }
-    if (text.size > 0 && !vxc_text_is_utf8(text)) {
+    if (text.size > 0 && !vxc_utf8_is_valid(text)) {
         return tell(remedy,
                     "it is not saved as UTF-8; of an older program of Windows in Western Europe:",
                     "iconv -f WINDOWS-1252 -t UTF-8");
@@ -118,7 +118,7 @@ static bool is_table(struct vxc_slice rest, enum vxc_encoding encoding, struct v
                    "for r in list(csv.reader(open(0,encoding=\"%s\",newline=\"\"),"
                    "delimiter=\"%s\"))%s if r]'",
                    encoding != VXC_ENCODING_UTF8 ? "utf-16"
-                   : vxc_text_is_utf8(whole)     ? "utf-8-sig"
+                   : vxc_utf8_is_valid(whole)    ? "utf-8-sig"
                                                  : "cp1252",
                    name, headed ? "[1:]" : "");
     return true;

@@ -16,7 +16,7 @@ struct shown {
     FILE *file; /* NULL = it is no terminal */
     int fd;
     enum vxc_text_escapes escapes;
-    uint8_t held[VXC_TEXT_CHARACTER_MAX];
+    uint8_t held[VXC_UTF8_SIZE_MAX];
     size_t held_size;
 };
 

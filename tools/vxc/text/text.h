@@ -2,26 +2,29 @@
 #ifndef VXC_TOOLS_TEXT_TEXT_H
 #define VXC_TOOLS_TEXT_TEXT_H
 
+#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/duration.h"
+#include "base/json_string.h"
+#include "base/unicode.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Strict UTF-8: no overlong forms, no surrogates, nothing above U+10FFFF. */
-bool vxc_text_is_utf8(struct vxc_slice bytes);
 /* UTF-8 without anything that a terminal obeys: may go there as it is. */
 bool vxc_text_is_printable(struct vxc_slice bytes);
 
-/* Appends a JSON string with its quotes; `bytes` must be UTF-8. What a terminal obeys is escaped,
- * which means the same to every reader of JSON. 0 or VXC_ENOMEM. */
-int vxc_text_json_string(struct vxc_buffer *out, struct vxc_slice bytes);
-/* Appends "name":"…", or "name64":"<base64>" when the bytes are not UTF-8. */
-int vxc_text_json_member(struct vxc_buffer *out, const char *name, struct vxc_slice bytes);
+/* JSON as vxc prints it (base/json_string.h). */
+static inline int vxc_text_json_string(struct vxc_buffer *out, struct vxc_slice bytes)
+{
+    return vxc_json_append_string(out, bytes, VXC_JSON_ESCAPES_SHORT);
+}
 
-int vxc_text_base64(struct vxc_buffer *out, struct vxc_slice bytes);
-/* RFC 4648 with padding; VXC_EINVAL for anything else. */
-int vxc_text_base64_decode(struct vxc_slice text, struct vxc_buffer *out);
+static inline int vxc_text_json_member(struct vxc_buffer *out, const char *name,
+                                       struct vxc_slice bytes)
+{
+    return vxc_json_append_member(out, name, bytes, VXC_JSON_ESCAPES_SHORT);
+}
 
 /* Appends the bytes with everything that is not printable as \NN, as mdb_dump -p does: for tables
  * and messages. */
@@ -36,8 +39,6 @@ enum vxc_text_escapes {
 
 /* Appends a text of several lines so that a terminal obeys nothing but tabs and ends of lines. */
 int vxc_text_visible(struct vxc_buffer *out, struct vxc_slice bytes, enum vxc_text_escapes escapes);
-
-#define VXC_TEXT_CHARACTER_MAX 4u /* bytes of UTF-8 */
 
 /* How many bytes at the end may belong to a character, or an end of line, that is not whole yet. */
 size_t vxc_text_unfinished(struct vxc_slice bytes);

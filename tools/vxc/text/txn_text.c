@@ -96,8 +96,8 @@ static int get_bytes(struct vxc_txn *t, struct place at, const json_t *object, c
     } else if (coded != NULL) {
         struct vxc_buffer *to = &t->decoded[t->decoded_count++];
         if (!json_is_string(coded) ||
-            vxc_text_base64_decode(vxc_slice(json_string_value(coded), json_string_length(coded)),
-                                   to) != VXC_OK) {
+            vxc_base64_decode(vxc_slice(json_string_value(coded), json_string_length(coded)), to) !=
+                VXC_OK) {
             return fail_at(t, at, name64, "expected base64 as", name64);
         }
         *bytes = vxc_bytes(to->data == NULL ? "" : (const void *)to->data, to->size);

@@ -23,7 +23,7 @@ static int make_secret(struct vxc_buffer *text)
     if (getrandom(secret, sizeof secret, 0) != (ssize_t)sizeof secret) {
         return VXC_EIO;
     }
-    rv = vxc_text_base64(text, vxc_slice(secret, sizeof secret));
+    rv = vxc_base64_encode(text, vxc_slice(secret, sizeof secret));
     OPENSSL_cleanse(secret, sizeof secret);
     if (rv != 0) {
         return rv;
