@@ -19,7 +19,8 @@ export PKG_CONFIG_PATH
 
 for file in bin/vxcd bin/vxc include/vxc.h include/vxc/client.h include/vxc/error.h share/man/man8/vxcd.8 \
     share/man/man5/vxcd.conf.5 share/bash-completion/completions/vxc share/zsh/site-functions/_vxc \
-    share/fish/vendor_completions.d/vxc.fish lib/sysusers.d/vertx-cluster.conf; do
+    share/fish/vendor_completions.d/vxc.fish lib/sysusers.d/vertx-cluster.conf \
+    share/vertx-cluster/vxcd.conf.example share/doc/vertx-cluster/{NOTICE,licenses/{LGPL,GPL}-3.0.txt}; do
     check "installed: $file" test -f "$prefix/$file"
 done
 check 'the installed programs run' "$prefix/bin/vxcd" --version
@@ -38,6 +39,9 @@ unit=$prefix/lib/systemd/system/vertx-cluster.service
 check 'the unit starts the installed program' grep -q "^ExecStart=$prefix/bin/vxcd " "$unit"
 check 'systemd knows all that the unit says' systemd-analyze verify --man=no "$unit"
 check 'it exposes little' systemd-analyze security --offline=1 --threshold=15 "$unit"
+check 'the unit lets the node list its addresses' grep -q '^RestrictAddressFamilies=.*AF_NETLINK' "$unit"
+backups=$(sed -n 's|^#backup = /var/lib/||p' "$prefix/etc/vertx-cluster/vxcd.conf")
+check 'the unit creates the suggested backup directory' grep -qx "StateDirectory=vertx-cluster $backups" "$unit"
 echo 'port = 7499' >"$prefix/etc/vertx-cluster/vxcd.conf"
 cmake --install "$VXC_BIN" --prefix "$prefix" >"$work/install.log" 2>&1
 equal 'another installation leaves the options alone' 'port = 7499' "$(cat "$prefix/etc/vertx-cluster/vxcd.conf")"

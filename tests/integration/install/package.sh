@@ -14,10 +14,14 @@ quiet() { # COMMAND…: what it says is shown when it fails
 quiet "$repository/tools/package" --build "$VXC_BIN" --out "$packages" --no-install
 for name in vertx-cluster libvxc1 libvxc-dev vertx-cluster-doc; do
     check "there is a package $name" compgen -G "$packages/${name}_*.deb"
+    equal "$name carries libraft's notice and licence texts" 3 \
+        "$(dpkg-deb -c "$packages/${name}"_*.deb | grep -cE "/doc/$name/(NOTICE|licenses/L?GPL-3.0.txt)$")"
 done
 check 'and a tarball, whose programs run where it is unpacked' eval "
     tar -C '$work' -xzf '$packages'/*.tar.gz &&
     [ \"\$('$work'/vertx-cluster-*/bin/vxcd --version)\" = \"\$('$VXC_BIN/vxcd' --version)\" ]"
+check 'the tarball carries the LGPL' compgen -G "$work/vertx-cluster-*/share/doc/vertx-cluster/licenses/LGPL-3.0.txt"
+equal 'the tarball has nothing below etc' '' "$(tar -tzf "$packages"/*.tar.gz | grep /etc/)"
 check 'lintian has nothing to say' lintian --fail-on error,warning "$packages"/*.deb
 
 # The release before: the same programs with a lower number.

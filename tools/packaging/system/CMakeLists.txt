@@ -50,6 +50,8 @@ add_dependencies(installable vxcd vxc vxc_pages libvxc_shared libvxc_static libv
 
 # ---- the service ----
 
+install(FILES vxcd.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/vertx-cluster RENAME vxcd.conf.example)
+
 # The prefix is known when it is installed, not before: `cmake --install DIR --prefix /usr`.
 configure_file(service.cmake.in service.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/service.cmake)
