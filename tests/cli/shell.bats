@@ -175,3 +175,35 @@ completes() {
     completes 'vxc> ' 'map keys bad\t\n' '\nk' '' 'vxc> ' 'map list\n' 'title' '' 'vxc> ' '\x04'
     [[ $output != *$'\e]0;title'* ]]
 }
+
+@test "a command is limited to 32 MiB" {
+    comment() { printf '#' && head -c $(($1 - 1)) /dev/zero | tr '\0' x && printf '\nexit 9\n'; }
+    comment 33554432 >script
+    exits 9 vxc shell script
+    comment 33554433 >script
+    exits 2 vxc shell --keep-going script
+    says 'line 1: the command is longer than 33554432 bytes'
+}
+
+@test "a command is limited to 262144 words" {
+    { echo exit && yes 0 | head -n 262143; } | tr '\n' ' ' >script
+    exits 2 vxc shell script
+    says 'exit: expected nothing'
+    echo 0 >>script
+    exits 2 vxc shell script
+    says 'more than 262144 words'
+}
+
+@test "a quote that is never closed is reported in a long script" {
+    { echo "map put m k 'v" && yes "map put m k 'v'" | head -n 100000; } >script
+    exits 2 vxc shell script
+    says 'the end came within a quote'
+}
+
+@test "a script that is binary or unreadable is an error" {
+    printf 'exit 0\0 1\n' >script
+    exits 2 vxc shell script
+    says 'line 1: contains a zero byte'
+    exits 2 vxc shell .
+    says 'Is a directory'
+}

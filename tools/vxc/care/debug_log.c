@@ -12,7 +12,8 @@
 #include <unistd.h>
 
 enum {
-    TAIL_SIZE = 1024 * 1024, /* bytes: some hours of a busy node */
+    LINE_SIZE_MAX = 16 * 1024, /* bytes: more than any line that vxcd writes */
+    TAIL_SIZE = 1024 * 1024,   /* bytes: some hours of a busy node */
     FIELD_SIZE = 48,
 };
 
@@ -164,16 +165,29 @@ static void put_saying(const char *line, FILE *out)
     (void)fprintf(out, "%.*s%s\n", (int)size, line, line[size] != '\0' ? VXC_DEBUG_LEFT_OUT : "");
 }
 
+/* Reads a line without its line feed, and drops what does not fit. False at the end of the log. */
+static bool read_line(FILE *log, char line[LINE_SIZE_MAX])
+{
+    size_t size = 0;
+    int c;
+
+    while ((c = getc(log)) != EOF && c != '\n') {
+        if (size < LINE_SIZE_MAX - 1) {
+            line[size++] = (char)c;
+        }
+    }
+    line[size] = '\0';
+    return c != EOF || size > 0;
+}
+
 static void put_lines(FILE *log, FILE *out)
 {
     unsigned long others = 0;
-    size_t capacity = 0;
-    char *line = NULL;
+    char line[LINE_SIZE_MAX] = "";
 
-    while (getline(&line, &capacity, log) >= 0) {
+    while (read_line(log, line)) {
         const char *at = line;
 
-        line[strcspn(line, "\n")] = '\0';
         if (at[0] == '<' && isdigit((unsigned char)at[1]) && at[2] == '>') {
             at += 3; /* the priority, for the journal */
         }
@@ -187,7 +201,6 @@ static void put_lines(FILE *log, FILE *out)
             put_line(at, out);
         }
     }
-    free(line);
     (void)fprintf(out, "%lu other lines " VXC_DEBUG_LEFT_OUT "\n", others);
 }
 

@@ -17,11 +17,10 @@ struct shell {
     FILE *script;
     const char *script_name;
     unsigned long line_number;
-    char *read;
-    size_t read_room;
-    int status;   /* of the last command */
-    bool ends;    /* exit was typed */
-    bool goes_on; /* behind a command of the script that fails */
+    struct vxc_buffer read; /* the current line of the script */
+    int status;             /* of the last command */
+    bool ends;              /* exit was typed, or the script cannot be read any further */
+    bool goes_on;           /* behind a command of the script that fails */
 };
 
 /* ---- commands ---- */
@@ -108,18 +107,56 @@ static const char *prompt_of(const struct shell *sh, bool goes_on, char text[96]
     return text;
 }
 
-static enum vxc_line_end read_script(struct shell *sh, const char **text)
+/* Stops the script even with --keep-going, because the start of the next command is unknown. */
+static enum vxc_line_end reject_script(struct shell *sh, const char *why)
 {
-    const ssize_t size = getline(&sh->read, &sh->read_room, sh->script);
+    sh->status = vxc_cli_fail(sh->cli, VXC_EXIT_USAGE, "%s, line %lu: %s", sh->script_name,
+                              sh->line_number, why);
+    sh->ends = true;
+    return VXC_LINE_OVER;
+}
 
-    if (size < 0) {
-        return vxc_worker_signal() != 0 ? VXC_LINE_DROPPED : VXC_LINE_OVER;
-    }
-    if (size > 0 && sh->read[size - 1] == '\n') {
-        sh->read[size - 1] = '\0';
-    }
+/* Reads the next line of a command of which `used` bytes were read before. */
+static enum vxc_line_end read_script(struct shell *sh, size_t used, const char **text)
+{
+    int c;
+
+    vxc_buffer_clear(&sh->read);
     sh->line_number++;
-    *text = sh->read;
+    while ((c = getc_unlocked(sh->script)) != EOF) {
+        if (used + sh->read.size + (c != '\n') > VXC_COMMAND_TEXT_SIZE_MAX) {
+            char why[128];
+
+            (void)snprintf(why, sizeof why,
+                           "the command is longer than %u bytes; look for a missing line break or "
+                           "closing quote",
+                           VXC_COMMAND_TEXT_SIZE_MAX);
+            return reject_script(sh, why);
+        }
+        if (c == '\n') {
+            break;
+        }
+        if (c == '\0') {
+            return reject_script(sh, "contains a zero byte; a script must be text in UTF-8");
+        }
+        if (vxc_buffer_put_u8(&sh->read, (uint8_t)c) != VXC_OK) {
+            return reject_script(sh, "out of memory");
+        }
+    }
+    if (c == EOF && vxc_worker_signal() != 0) {
+        return VXC_LINE_DROPPED;
+    }
+    if (c == EOF && ferror(sh->script)) {
+        return reject_script(sh, strerror(errno));
+    }
+    if (c == EOF && sh->read.size == 0) {
+        sh->line_number--;
+        return VXC_LINE_OVER;
+    }
+    if (vxc_buffer_put_u8(&sh->read, 0) != VXC_OK) {
+        return reject_script(sh, "out of memory");
+    }
+    *text = (const char *)sh->read.data;
     return VXC_LINE_TYPED;
 }
 
@@ -127,31 +164,35 @@ static enum vxc_line_end read_script(struct shell *sh, const char **text)
 static enum vxc_line_end read_command(struct shell *sh, struct vxc_buffer *whole,
                                       struct vxc_words *words, enum vxc_words_end *end)
 {
-    const char *text;
+    const char *text = "";
     char prompt[96];
+    char quote = '\0';
 
     *words = (struct vxc_words){.count = 0};
-    do {
+    *end = VXC_WORDS_OPEN;
+    while (*end == VXC_WORDS_OPEN) {
+        const bool continues = whole->size > 0;
         const enum vxc_line_end rv =
-            sh->line != NULL
-                ? vxc_line_read(sh->line, prompt_of(sh, whole->size > 0, prompt), &text)
-                : read_script(sh, &text);
+            sh->line != NULL ? vxc_line_read(sh->line, prompt_of(sh, continues, prompt), &text)
+                             : read_script(sh, whole->size, &text);
         vxc_words_free(words);
-        if (rv != VXC_LINE_TYPED && (rv == VXC_LINE_DROPPED || whole->size == 0)) {
+        if (rv != VXC_LINE_TYPED && (rv == VXC_LINE_DROPPED || !continues || sh->ends)) {
             return rv;
         }
         if (rv == VXC_LINE_OVER) {
             (void)fprintf(stderr, "vxc: the end came within a quote\n");
-            *end = VXC_WORDS_OPEN;
             return VXC_LINE_TYPED;
         }
-        if (whole->size > 0) {
+        if (continues) {
             whole->data[whole->size - 1] = '\n';
         }
-        *end = vxc_buffer_append(whole, text, strlen(text) + 1) == VXC_OK
-                   ? vxc_words_split((const char *)whole->data, words)
-                   : VXC_WORDS_NO_MEMORY;
-    } while (*end == VXC_WORDS_OPEN);
+        if (vxc_buffer_append(whole, text, strlen(text) + 1) != VXC_OK) {
+            *end = VXC_WORDS_NO_MEMORY;
+        } else if (!continues || !vxc_words_stay_open(text, &quote)) {
+            *end = vxc_words_split((const char *)whole->data, words);
+            quote = words->open_quote;
+        }
+    }
     return VXC_LINE_TYPED;
 }
 
@@ -284,7 +325,7 @@ static int run(struct vxc_cli *cli)
         (void)fclose(sh.script); /* was only read */
     }
     vxc_words_free(&sh.before);
-    free(sh.read);
+    vxc_buffer_free(&sh.read);
     return rv;
 }
 

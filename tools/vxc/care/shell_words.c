@@ -1,6 +1,7 @@
 #include "tools/vxc/care/shell_words.h"
 
 #include "base/error.h"
+#include "base/memory.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -80,6 +81,7 @@ static enum vxc_words_end take_quoted(struct splitter *s, char quote)
 {
     for (s->at++; *s->at != quote; s->at++) {
         if (*s->at == '\0') {
+            s->words->open_quote = quote;
             return VXC_WORDS_OPEN;
         }
         if (quote == '"' && is_expansion(s->at, true)) {
@@ -118,6 +120,12 @@ static enum vxc_words_end take(struct splitter *s)
         s->at++;
         return VXC_WORDS_WHOLE;
     }
+    if (s->words->count == VXC_COMMAND_WORDS_MAX) {
+        (void)snprintf(s->words->why, sizeof s->words->why,
+                       "the command has more than %u words; split it into several commands",
+                       VXC_COMMAND_WORDS_MAX);
+        return VXC_WORDS_REFUSED;
+    }
     begin_word(s);
     if (c == '\'' || c == '"') {
         return take_quoted(s, c);
@@ -142,6 +150,20 @@ enum vxc_words_end vxc_words_split(const char *line, struct vxc_words *words)
     end_word(&s);
     vxc_buffer_free(&s.word);
     return s.rv != VXC_OK ? VXC_WORDS_NO_MEMORY : end;
+}
+
+bool vxc_words_stay_open(const char *line, char *quote)
+{
+    struct vxc_words words = {0};
+    char *text = vxc_format("%.*s%s", *quote != '\0', quote, line);
+    const bool open = text != NULL && vxc_words_split(text, &words) == VXC_WORDS_OPEN;
+
+    if (open) {
+        *quote = words.open_quote;
+    }
+    vxc_words_free(&words);
+    vxc_free(text);
+    return open;
 }
 
 bool vxc_words_prepend(struct vxc_words *words, const char *word)
