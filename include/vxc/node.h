@@ -1,15 +1,18 @@
 /* A node of vertx-cluster inside this program.
  *
- *     struct vxc_node_options options = vxc_node_options();
- *     options.data = "./data";
- *     struct vxc_error err;
+ *     struct vxc_config *config = NULL;
  *     struct vxc_node *node = NULL;
- *     if (vxc_node_create(&options, &node, &err) != 0 || vxc_node_start(node, &err) != 0 ||
+ *     struct vxc_error err;
+ *     if (vxc_config_create(&config, &err) != 0 ||
+ *         vxc_config_set(config, "data", "./data", &err) != 0 ||
+ *         vxc_node_create_from_config(config, &node, &err) != 0 ||
+ *         vxc_node_start(node, &err) != 0 ||
  *         vxc_node_spawn(node, &err) != 0)
  *         puts(err.text);
  *     else
  *         … vxc_node_address(node) is where clients find it …
  *     vxc_node_free(node);
+ *     vxc_config_free(config);
  *
  * Life: create → start, which opens, verifies, recovers and listens → driven in one of three ways →
  * stop → free. A node serves its clients only while it is driven:
@@ -59,11 +62,45 @@ struct vxc_node;
 struct vxc_request; /* vxc/client.h */
 struct vxc_reply;
 
-/* ---- options ---- */
+/* ---- configuration ---- */
 
-/* Those of vxcd (docs/configuration.md), under the same names and with the same bounds. */
+/* Every option of vxcd (docs/configuration.md), with the same names, syntax, limits and defaults.
+ * Each call that sets or reads options overrides earlier calls. A call that fails changes nothing;
+ * VXC_EINVAL names the source, the value and what was expected. Values are copied. A configuration
+ * is for one thread at a time. */
+struct vxc_config;
+
+/* Allocates a configuration with the defaults. VXC_ENOMEM. */
+int vxc_config_create(struct vxc_config **config, struct vxc_error *err);
+/* Nodes that were created from it are not affected. NULL is fine. */
+void vxc_config_free(struct vxc_config *config);
+
+/* Sets one option, such as "memory" to "512M". Only "host" accepts NULL: the node then does not
+ * listen (vxc_node_call, vxc_node_connect). VXC_EINVAL, VXC_ENOMEM. */
+int vxc_config_set(struct vxc_config *config, const char *name, const char *value,
+                   struct vxc_error *err);
+/* Copies the value of an option into value[size], in a form that vxc_config_set() accepts; "" = not
+ * set. VXC_EINVAL: unknown name; VXC_ELIMIT: the buffer is too small. */
+int vxc_config_get(const struct vxc_config *config, const char *name, char *value, size_t size,
+                   struct vxc_error *err);
+/* Sends the node's log to a callback instead of stderr; see on_log of struct vxc_node_options. */
+void vxc_config_set_log(struct vxc_config *config, void *data,
+                        void (*on_log)(void *data, enum vxc_log_level level, const char *line));
+
+/* Reads a configuration file of vxcd. VXC_EINVAL, VXC_ENOMEM. */
+int vxc_config_read_file(struct vxc_config *config, const char *path, struct vxc_error *err);
+/* Reads the VERTX_CLUSTER_… variables. VXC_EINVAL, VXC_ENOMEM. */
+int vxc_config_read_environment(struct vxc_config *config, struct vxc_error *err);
+/* Reads what vxcd reads: the flags in argv[1] to argv[argc - 1], which override the environment,
+ * which overrides the file of --config. Any other argument is VXC_EINVAL. VXC_ENOMEM. */
+int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
+                              struct vxc_error *err);
+
+/* ---- options as a struct ---- */
+
+/* A fixed subset of the options, for vxc_node_create(). struct vxc_config has all of them. */
 struct vxc_node_options {
-    size_t struct_size;  /* set by vxc_node_options() */
+    size_t struct_size;  /* private; set by vxc_node_options() */
     const char *data;    /* data directory; made when it is not there */
     const char *host;    /* numeric address to listen on, or "localhost", which is 127.0.0.1; NULL
                                   = none (vxc_node_call, vxc_node_connect) */
@@ -95,18 +132,25 @@ struct vxc_node_options vxc_node_options(void);
 /* Takes what the environment says: VERTX_CLUSTER_… as vxcd does (VERTX_CLUSTER_DATA, …_TIMEOUT, …);
  * where that is not set, NODE_ID, CLUSTER_HOST, CLUSTER_PORT. What is not set is left as it is.
  * VXC_EINVAL names the variable, its value and what was expected; the options are then as before.
- * Texts point into the environment: create the node before changing it. */
+ * Variables without a field in the struct (VERTX_CLUSTER_TLS, …_MEMORY, …) apply too: create reads
+ * them. VERTX_CLUSTER_ADMIN is VXC_EINVAL, because only vxcd has an admin port. Texts point into
+ * the environment: create the node before changing it. */
 int vxc_node_options_environment(struct vxc_node_options *options, struct vxc_error *err);
 
 /* ---- life ---- */
 
-/* Makes a node; touches neither disk nor network. VXC_EINVAL for an option out of its bounds (the
- * text names it), VXC_ENOMEM. */
+/* Creates a node with its own copy of the configuration. It reads the TLS files, and otherwise
+ * touches neither disk nor network. VXC_EINVAL: options contradict each other, the TLS files are
+ * unusable, or "admin" is set, which only vxcd serves; VXC_ENOMEM. */
+int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node **node,
+                                struct vxc_error *err);
+
+/* The same from the struct. VXC_EINVAL also for an option out of its bounds (the text names it). */
 int vxc_node_create(const struct vxc_node_options *options, struct vxc_node **node,
                     struct vxc_error *err);
 
 /* The same for a node that speaks TLS 1.3 on its port. `tls` is a folder with ca.crt, tls.crt and
- * tls.key, as `vxc cert` makes them; NULL or "": without TLS. It is read here, and again each
+ * tls.key, as `vxc cert` makes them; NULL or "": as vxc_node_create(). It is read here, and again each
  * minute: files that have changed count for new connections. Clear text is refused, but where
  * accept_plaintext_on is the host. VXC_EINVAL also for files that do not fit each other. */
 int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,

@@ -90,17 +90,17 @@ enum vxc_log_level vxc_log_stderr_level(enum vxc_log_level made_with)
 /* ---- lines ---- */
 
 /* One line with its end; returns its bytes. */
-static size_t shape(char *out, size_t size, enum vxc_log_level level,
+static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
                     const struct vxc_log_head *head, const char *line, const char *format,
-                    va_list args) __attribute__((format(printf, 6, 0)));
+                    va_list args) __attribute__((format(printf, 7, 0)));
 
-static size_t shape(char *out, size_t size, enum vxc_log_level level,
+static size_t shape(char *out, size_t size, enum vxc_log_level level, bool json,
                     const struct vxc_log_head *head, const char *line, const char *format,
                     va_list args)
 {
     size_t used = put_priority(out, level);
 
-    if (vxc_logger_is_json()) {
+    if (json || vxc_logger_is_json()) {
         used += vxc_log_json(out + used, size - used - 1, head, format, args);
     } else {
         const char *text = used > 0 ? line + strlen(head->time) + 1 : line; /* it knows the time */
@@ -130,7 +130,7 @@ static size_t shape_own(char *out, size_t size, enum vxc_log_level level, enum v
     va_start(args, format);
     va_copy(again, args);
     vxc_log_text(line, time, &head, level, event, node_id, format, args);
-    size = shape(out, size, level, &head, line, format, again);
+    size = shape(out, size, level, false, &head, line, format, again);
     va_end(again);
     va_end(args);
     return size;
@@ -158,11 +158,11 @@ static size_t shape_last(char *out, size_t size, const char *line, size_t line_s
     return used + line_size + 1;
 }
 
-void vxc_log_stderr(enum vxc_log_level level, const struct vxc_log_head *head, const char *line,
-                    const char *format, va_list args)
+void vxc_log_stderr(enum vxc_log_level level, bool json, const struct vxc_log_head *head,
+                    const char *line, const char *format, va_list args)
 {
     char whole[LINE_SIZE];
-    const size_t size = shape(whole, sizeof whole, level, head, line, format, args);
+    const size_t size = shape(whole, sizeof whole, level, json, head, line, format, args);
 
     atomic_store(&speaker, head->node_id);
     vxc_say(STDERR_FILENO, whole, size, tell_left_out);

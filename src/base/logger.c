@@ -93,8 +93,11 @@ static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum
         vxc_recent_add(level, line);
     }
     if (logger->sink == to_stderr) {
-        vxc_log_stderr(level, &head, line, format, again);
+        vxc_log_stderr(level, logger->json, &head, line, format, again);
     } else {
+        if (logger->json) {
+            line[vxc_log_json(line, sizeof line - 1, &head, format, again)] = '\0';
+        }
         logger->sink(logger->data, level, line);
     }
     va_end(again);

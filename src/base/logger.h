@@ -28,6 +28,7 @@ struct vxc_logger {
     void *data;               /* for the sink */
     enum vxc_log_level level; /* events above it are dropped */
     uint64_t node_id;         /* put on every line; 0 = not yet known */
+    bool json; /* lines are JSON objects, whatever vxc_logger_form() has set for stderr */
     /* Receives one whole line without newline; called on the thread that drives the
      * node only. */
     void (*sink)(void *data, enum vxc_log_level level, const char *line);

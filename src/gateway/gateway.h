@@ -68,6 +68,7 @@ struct vxc_gateway_options {
     uint32_t timeout_ms;             /* VERTX_CLUSTER_TIMEOUT: default session timeout */
     uint32_t ping_interval_ms;       /* added for legacy nodes, who ping at their own pace */
     uint32_t election_timeout_ms;    /* how long a transfer may take */
+    uint64_t slow_request_ms;        /* requests that take this long are logged; 0 = none */
     uint32_t delivery_work;          /* per turn; 0 = VXC_DELIVERY_WORK_PER_TURN */
     uint32_t read_work;              /* per turn; 0 = VXC_READ_WORK_PER_TURN */
     const struct vxc_budget *budget; /* borrowed; NULL = vxc_budget_usual */

@@ -12,11 +12,13 @@ enum {
     TOLD_EVERY_MS = 1000 /* as vxc_logger_pace has it */
 };
 
-static atomic_uint_fast64_t bound_us = VXC_SLOW_REQUEST_MS_DEFAULT * 1000ull;
+#define AS_CONFIGURED UINT64_MAX
+
+static atomic_uint_fast64_t override_ms = AS_CONFIGURED;
 
 void vxc_slow_request_bound(uint64_t ms)
 {
-    atomic_store(&bound_us, ms * 1000);
+    atomic_store(&override_ms, ms);
 }
 
 /* ---- what holds up the log ---- */
@@ -97,7 +99,8 @@ void vxc_slow_judge(const struct vxc_pending *r)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_slow *s = &g->slow;
-    const uint64_t bound = atomic_load_explicit(&bound_us, memory_order_relaxed);
+    const uint64_t ms = atomic_load_explicit(&override_ms, memory_order_relaxed);
+    const uint64_t bound = (ms == AS_CONFIGURED ? g->options.slow_request_ms : ms) * 1000;
     const uint64_t now_us = vxc_gateway_turn_us(g);
 
     if (now_us - r->arrived_us < bound || bound == 0 || vxc_membership_is_change(r->kind)) {

@@ -12,10 +12,8 @@
 #include <stdint.h>
 
 /* Requests that take this long or longer are slow, for all nodes of the process, from now on; 0:
- * none is. VXC_SLOW_REQUEST_MS_DEFAULT until then. Any thread. */
+ * none is. Overrides slow_request_ms of their gateways. Any thread. */
 void vxc_slow_request_bound(uint64_t ms);
-
-enum { VXC_SLOW_REQUEST_MS_DEFAULT = 1000 };
 
 /* ---- for the gateway ---- */
 

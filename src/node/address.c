@@ -20,26 +20,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-int vxc_node_advertise(struct vxc_node *n, const char *address, struct vxc_error *err)
-{
-    char host[VXC_ADDRESS_TEXT_MAX] = "";
-    uint16_t port = 0;
-    int rv = 0;
-
-    if (n->begun) {
-        return vxc_error_set(err, VXC_EEXISTS,
-                             "the node was started already: advertise its address before that");
-    }
-    if (address != NULL && address[0] != '\0') {
-        rv = vxc_cluster_parse_advertised(address, host, &port, err);
-    }
-    if (rv == 0) {
-        memcpy(n->advertised.host, host, sizeof host);
-        n->advertised.port = port;
-    }
-    return rv;
-}
-
 /* ---- what is known from before ---- */
 
 /* Its entry in the member table. */
@@ -251,9 +231,15 @@ void vxc_node_find_address(struct vxc_node *n)
 
     (void)snprintf(n->address, sizeof n->address,
                    strchr(host, ':') != NULL ? "[%.100s]:%u" : "%.100s:%u", host, port);
-    if (n->advertised.host[0] != '\0') { /* in brackets where it has to be */
-        (void)snprintf(n->reached, sizeof n->reached, "%.260s:%u", n->advertised.host,
-                       n->advertised.port != 0 ? n->advertised.port : port);
+    if (n->options.advertise[0] != '\0') {
+        char advertised[VXC_ADDRESS_TEXT_MAX] = ""; /* in brackets where it has to be */
+        uint16_t advertised_port = 0;
+
+        /* validated when it was set */
+        (void)vxc_cluster_parse_advertised(n->options.advertise, advertised, &advertised_port,
+                                           NULL);
+        (void)snprintf(n->reached, sizeof n->reached, "%.260s:%u", advertised,
+                       advertised_port != 0 ? advertised_port : port);
     } else if (told != NULL) {
         (void)snprintf(n->reached, sizeof n->reached, "%s", told);
     } else if (vxc_host_is_wildcard(host)) {

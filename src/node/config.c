@@ -3,30 +3,26 @@
 #include "base/endpoint.h"
 #include "base/limits.h"
 #include "base/logger.h"
-#include "cluster/cluster.h"
+#include "base/memory.h"
 #include "node/config_internal.h"
 
+#include <assert.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#define AT(field)   offsetof(struct vxc_node_options, field)
-#define MORE(field) (MORE_BASE + offsetof(struct vxc_config_more, field))
-
-enum { MORE_BASE = 1 << 16 }; /* above every offset in the options */
-
-#define IN(name) .section = #name
+#define AT(field) offsetof(struct vxc_config, field)
+#define IN(name)  .section = #name
 
 /* In the order in which help, the file of `vxc config default` and docs/configuration.md have
  * them. */
-const struct vxc_option vxc_option_table[VXC_OPTION_COUNT] = {
+const struct vxc_option vxc_option_table[] = {
     {"data", "DIR", KIND_TEXT, ANYWHERE, AT(data), 0, 0, "./vxc-data",
      "data directory of this node", IN(node)},
     {"node-id", "ID", KIND_NUMBER, ANYWHERE, AT(node_id), 1, UINT32_MAX, "1",
      "id of this node; a data directory keeps its id for ever", IN(node)},
-    {"memory", "SIZE", KIND_SIZE, ANYWHERE, MORE(memory_mib), 0, 16777216, "0",
+    {"memory", "SIZE", KIND_SIZE, ANYWHERE, AT(memory_mib), 0, 16777216, "0",
      "memory that the node may take, such as 512M or 4G; 0 = half of what the machine or the "
      "container has",
      IN(node)},
@@ -41,19 +37,19 @@ const struct vxc_option vxc_option_table[VXC_OPTION_COUNT] = {
      "port for clients and peers; 0 = that of this member, else any free one, printed and "
      "written to DIR/endpoint",
      IN(listen)},
-    {"advertise", "HOST[:PORT]", KIND_TEXT, ANYWHERE, MORE(advertise), 0, 0, "",
+    {"advertise", "HOST[:PORT]", KIND_TEXT, ANYWHERE, AT(advertise), 0, 0, "",
      "where others reach this node, if it listens on all addresses or behind address translation",
      IN(listen)},
     {"i-accept-plaintext-on", "ADDRESS", KIND_TEXT, NO_VARIABLE, AT(accept_plaintext_on), 0, 0, "",
      "take clear text on exactly this address: off loopback, or beside TLS", IN(listen)},
-    {"admin", "HOST:PORT", KIND_TEXT, ANYWHERE, MORE(admin), 0, 0, "",
+    {"admin", "HOST:PORT", KIND_TEXT, ANYWHERE, AT(admin), 0, 0, "",
      "serve health, metrics, status and a page by HTTP on this address; off loopback with TLS "
      "alone",
      IN(listen)},
 
-    {"tls", "DIR", KIND_TEXT, ANYWHERE, MORE(tls), 0, 0, "",
+    {"tls", "DIR", KIND_TEXT, ANYWHERE, AT(tls), 0, 0, "",
      "speak TLS, with ca.crt, tls.crt and tls.key of this folder (see vxc cert)", IN(tls)},
-    {"admin-name", "NAME", KIND_TEXT, ANYWHERE, MORE(admin_name), 0, 0, "admin.vxc.internal",
+    {"admin-name", "NAME", KIND_TEXT, ANYWHERE, AT(admin_name), 0, 0, "admin.vxc.internal",
      "whose certificate may do everything", IN(tls)},
 
     {"initial-cluster", "ID=ADDRESS,...", KIND_TEXT, ANYWHERE, AT(initial_cluster), 0, 0, "",
@@ -82,22 +78,26 @@ const struct vxc_option vxc_option_table[VXC_OPTION_COUNT] = {
 
     {"log-level", "LEVEL", KIND_LEVEL, ANYWHERE, AT(log_level), 0, 0, "info",
      "error, warn, info or debug", IN(log)},
-    {"log-format", "text|json", KIND_CHOICE, ANYWHERE, MORE(log_format), 0, 0, "text",
+    {"log-format", "text|json", KIND_CHOICE, ANYWHERE, AT(log_format), 0, 0, "text",
      "how events are written on stderr", IN(log)},
-    {"slow-request", "MS", KIND_NUMBER, ANYWHERE, MORE(slow_request_ms), 0, 3600000, "1000",
+    {"slow-request", "MS", KIND_NUMBER, ANYWHERE, AT(slow_request_ms), 0, 3600000, "1000",
      "log requests that take longer; 0 = none", IN(log)},
 
-    {"backup", "DIR", KIND_TEXT, ANYWHERE, MORE(backup), 0, 0, "",
+    {"backup", "DIR", KIND_TEXT, ANYWHERE, AT(backup), 0, 0, "",
      "keep backups of the state in this folder", IN(backup)},
-    {"backup-every", "MS", KIND_NUMBER, ANYWHERE, MORE(backup_every_ms), 1000,
+    {"backup-every", "MS", KIND_NUMBER, ANYWHERE, AT(backup_every_ms), 1000,
      31ull * 24 * 3600 * 1000, "3600000", "how often a backup is made, such as 1h", IN(backup)},
-    {"backup-keep", "N", KIND_NUMBER, ANYWHERE, MORE(backup_keep), 1, 100000, "24",
+    {"backup-keep", "N", KIND_NUMBER, ANYWHERE, AT(backup_keep), 1, 100000, "24",
      "so many backups stay; older ones are removed", IN(backup)},
 };
 
+const size_t vxc_option_count = sizeof vxc_option_table / sizeof vxc_option_table[0];
+static_assert(sizeof vxc_option_table / sizeof vxc_option_table[0] <= VXC_OPTIONS_MAX,
+              "raise VXC_OPTIONS_MAX");
+
 const struct vxc_option *vxc_option_find(const char *name, size_t size)
 {
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
+    for (size_t i = 0; i < vxc_option_count; i++) {
         if (strlen(vxc_option_table[i].name) == size &&
             memcmp(vxc_option_table[i].name, name, size) == 0) {
             return &vxc_option_table[i];
@@ -157,10 +157,9 @@ static int set_size(uint64_t *out, const struct vxc_option *o, const char *where
                          o->help);
 }
 
-void *vxc_option_field(const struct vxc_option_place *place, const struct vxc_option *o)
+const void *vxc_option_field(const struct vxc_config *config, const struct vxc_option *o)
 {
-    return o->offset >= MORE_BASE ? (char *)place->more + (o->offset - MORE_BASE)
-                                  : (char *)place->node + o->offset;
+    return (const char *)config + o->offset;
 }
 
 /* What people call the loopback address; it needs no look-up. */
@@ -192,10 +191,10 @@ static bool is_choice(const char *words, const char *word)
     }
 }
 
-int vxc_option_set(const struct vxc_option_place *place, const struct vxc_option *o,
-                   const char *where, const char *value, struct vxc_error *err)
+int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const char *where,
+                   const char *value, struct vxc_error *err)
 {
-    void *at = vxc_option_field(place, o);
+    void *at = (char *)config + o->offset;
 
     switch (o->kind) {
     case KIND_ADDRESS:
@@ -257,83 +256,56 @@ void vxc_option_variable(const struct vxc_option *o, char name[64])
     name[i] = '\0';
 }
 
-void vxc_option_defaults(const struct vxc_option_place *place)
+struct vxc_config vxc_config_defaults(void)
 {
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
-        (void)vxc_option_set(place, &vxc_option_table[i], "default", vxc_option_table[i].initial,
+    struct vxc_config config = {0};
+
+    for (size_t i = 0; i < vxc_option_count; i++) {
+        (void)vxc_option_set(&config, &vxc_option_table[i], "default", vxc_option_table[i].initial,
                              NULL); /* all are good */
     }
+    return config;
 }
 
-struct vxc_node_options vxc_node_options(void)
+/* NULL if the option is not a text or has no value. */
+static const char **text_field(struct vxc_config *config, const struct vxc_option *o)
 {
-    struct vxc_node_options node = {.struct_size = sizeof node};
-    struct vxc_config_more more;
+    const char **text = (void *)((char *)config + o->offset);
 
-    vxc_option_defaults(&(struct vxc_option_place){&node, &more});
-    return node;
+    return vxc_option_is_text(o) && *text != NULL ? text : NULL;
 }
 
-int vxc_config_copy(const struct vxc_node_options *from, struct vxc_node_options *to,
-                    struct vxc_error *err)
+int vxc_config_assign(struct vxc_config *to, const struct vxc_config *from, struct vxc_error *err)
 {
-    if (from == NULL || from->struct_size < sizeof from->struct_size) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "options without a size: begin with "
-                             "vxc_node_options()");
+    struct vxc_config copy = *from;
+    size_t size = 1;
+    char *next;
+
+    for (size_t i = 0; i < vxc_option_count; i++) {
+        const char **text = text_field(&copy, &vxc_option_table[i]);
+
+        size += text == NULL ? 0 : strlen(*text) + 1;
     }
-    *to = vxc_node_options();
-    memcpy(to, from, from->struct_size < sizeof *to ? from->struct_size : sizeof *to);
+    next = copy.texts = vxc_malloc(size);
+    if (next == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    for (size_t i = 0; i < vxc_option_count; i++) {
+        const char **text = text_field(&copy, &vxc_option_table[i]);
+
+        if (text != NULL) {
+            size = strlen(*text) + 1;
+            *text = memcpy(next, *text, size);
+            next += size;
+        }
+    }
+    vxc_config_release(to);
+    *to = copy;
     return 0;
 }
 
-int vxc_config_take(const struct vxc_node_options *from, struct vxc_node_options *to,
-                    struct vxc_error *err)
+void vxc_config_release(struct vxc_config *config)
 {
-    int rv = vxc_config_copy(from, to, err);
-
-    if (rv == 0 && to->host != NULL) {
-        to->host = numeric(to->host);
-    }
-    if (rv == 0 && to->heartbeat_ms == VXC_HEARTBEAT_MS_DEFAULT) {
-        vxc_config_fit_heartbeat(to);
-    }
-    return rv;
-}
-
-int vxc_config_check(const struct vxc_node_options *node, const char *tls, struct vxc_error *err)
-{
-    struct vxc_node_options scratch = *node;
-    struct vxc_config_more more = {0};
-    const struct vxc_option_place place = {&scratch, &more};
-    struct vxc_cluster_spec spec;
-    char number[32];
-    int rv = 0;
-
-    if (node->data == NULL || node->data[0] == '\0') {
-        return vxc_error_set(err, VXC_EINVAL, "option data: a node needs a data directory");
-    }
-    for (size_t i = 0; rv == 0 && i < VXC_OPTION_COUNT; i++) {
-        const struct vxc_option *o = &vxc_option_table[i];
-        const char *value = NULL;
-        char where[80];
-
-        if (o->offset >= MORE_BASE) {
-            continue; /* an embedding program has functions for them */
-        }
-        (void)snprintf(where, sizeof where, "option %s", o->name);
-        if (vxc_option_is_text(o)) {
-            value = *(const char **)vxc_option_field(&place, o);
-        } else if (o->kind == KIND_NUMBER || o->kind == KIND_SIZE) {
-            (void)snprintf(number, sizeof number, "%" PRIu64,
-                           *(uint64_t *)vxc_option_field(&place, o));
-            value = number;
-        }
-        rv = value == NULL ? 0 : vxc_option_set(&place, o, where, value, err);
-    }
-    if (rv == 0 && (node->log_level < VXC_LOG_ERROR || node->log_level > VXC_LOG_DEBUG)) {
-        rv = vxc_error_set(err, VXC_EINVAL, "option log-level: %d is not a level",
-                           (int)node->log_level);
-    }
-    return rv != 0 ? rv : vxc_config_check_together(node, tls, &spec, err);
+    vxc_free(config->texts);
+    config->texts = NULL;
 }

@@ -16,45 +16,78 @@
 
 /* bytes of a text with its end: the list of the largest cluster, whose names have any length */
 #define VXC_CONFIG_TEXT_MAX 8192
-/* options that are texts, with room for more of them */
-#define VXC_CONFIG_TEXTS_MAX 16
+/* rows of the option table: sizes the arrays that have one element per option */
+#define VXC_OPTIONS_MAX 64
 
-/* Options that have no place in vxc_node_options, which is returned by value and may not grow. */
-struct vxc_config_more {
-    const char *advertise;    /* for vxc_node_advertise(); "" = not given */
-    uint64_t memory_mib;      /* for vxc_node_limit_memory(); 0 = not given */
-    const char *tls;          /* for vxc_node_create_tls(); "" = not given */
-    const char *admin_name;   /* for vxc_node_name_admin(); "" = not given */
-    const char *admin;        /* where vxcd serves HTTP; "" = nowhere */
+/* The complete configuration of a node; opaque in the public header. To add an option, add a field
+ * here and a row to the table in config.c. The node reads it from its own copy, node->options.
+ *
+ * Texts are never NULL, except host; "" = not given. They point into `texts` or at constants, so a
+ * copy by assignment only borrows them: vxc_config_assign() makes an independent one. */
+struct vxc_config {
+    const char *data;
+    uint64_t node_id;
+    uint64_t memory_mib; /* 0 = not given */
+    uint64_t clean_cache_mib;
+    bool apply_each;
+
+    const char *host; /* NULL = the node does not listen */
+    uint64_t port;
+    const char *advertise;
+    const char *accept_plaintext_on;
+    const char *admin; /* where vxcd serves HTTP */
+
+    const char *tls;
+    const char *admin_name;
+
+    const char *initial_cluster;
+    const char *join;
+    const char *secret_file;
+    uint64_t election_timeout_ms;
+    uint64_t heartbeat_ms;
+
+    uint64_t timeout_ms;
+    uint64_t ping_interval_ms;
+    uint64_t connections_max;
+
+    enum vxc_log_level log_level;
     const char *log_format;   /* "text" or "json" */
-    uint64_t slow_request_ms; /* requests that take longer are logged; 0 = none */
-    const char *backup;       /* folder of vxcd's own backups; "" = none are made */
+    uint64_t slow_request_ms; /* 0 = no request is logged as slow */
+
+    const char *backup;
     uint64_t backup_every_ms;
     uint64_t backup_keep;
-};
 
-/* What vxcd is told. Not to be copied: the options point into `texts`. */
-struct vxc_config {
-    struct vxc_node_options node;
-    struct vxc_config_more more;
-    char texts[VXC_CONFIG_TEXTS_MAX][VXC_CONFIG_TEXT_MAX]; /* private: of options that are texts */
+    /* Not options. */
+    char *texts;                       /* owned: one allocation with all text values */
+    uint8_t given_by[VXC_OPTIONS_MAX]; /* enum vxc_given_rank of each row of the table */
+    /* Set by vxcd, which serves `admin`, handles --help and --version, owns the format of stderr
+     * and never changes its working directory. */
+    bool is_vxcd;
     bool file_is_empty; /* that of --config has no byte: something may have cut it off */
     bool help;
     bool version;
+    void *data_of_log;
+    void (*on_log)(void *data_of_log, enum vxc_log_level level, const char *line);
 };
 
-/* Reads everything. VXC_EINVAL with what and where on bad input. */
+/* The defaults. They own no memory. */
+struct vxc_config vxc_config_defaults(void);
+
+/* Replaces *to with a copy of *from that owns its texts; those of *from may point into *to.
+ * VXC_ENOMEM leaves *to unchanged. */
+int vxc_config_assign(struct vxc_config *to, const struct vxc_config *from, struct vxc_error *err);
+/* Frees the texts. */
+void vxc_config_release(struct vxc_config *config);
+
+/* Replaces *config, which is zeroed or was loaded before, with the validated configuration of vxcd.
+ * VXC_EINVAL with what and where on bad input. */
 int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);
 
-/* The options of a caller that may have been compiled with an earlier version of the header: what
- * it did not know has its default. VXC_EINVAL: they were not begun by vxc_node_options(). */
-int vxc_config_take(const struct vxc_node_options *from, struct vxc_node_options *to,
-                    struct vxc_error *err);
-
-/* Checks the options of an embedding program, each and together. `tls`: the folder with its
- * certificate; here and below NULL or "" = there is none. VXC_EINVAL names the first that is
- * wrong. */
-int vxc_config_check(const struct vxc_node_options *options, const char *tls,
+/* Validates the options against each other, and fills in *spec as vxc_config_cluster() does.
+ * VXC_EINVAL. */
+struct vxc_cluster_spec;
+int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_spec *spec,
                      struct vxc_error *err);
 
 /* Calls back for each variable of the environment that looks like one of ours and is none, with a
@@ -66,17 +99,15 @@ void vxc_config_help(FILE *out);
 
 /* ---- config_check.c: what has to fit together ---- */
 
-struct vxc_cluster_spec;
-
 /* Reads initial_cluster or join, whichever is given; count 0 = neither, the node is alone or knows
  * the others from its data. VXC_EINVAL: malformed, both, this node is not in it, or a network is
  * exposed without a secret. */
-int vxc_config_cluster(const struct vxc_node_options *options, const char *tls,
-                       struct vxc_cluster_spec *spec, struct vxc_error *err);
+int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec *spec,
+                       struct vxc_error *err);
 
 /* Checks that the node listens where initial_cluster expects it, unless it advertises another
  * address. VXC_EINVAL. */
-int vxc_config_check_own_address(const struct vxc_node_options *options,
+int vxc_config_check_own_address(const struct vxc_config *config,
                                  const struct vxc_cluster_spec *spec, struct vxc_error *err);
 
 /* One of the other dependencies between options. VXC_CONFIG_CLUSTER fills in *spec. VXC_EINVAL. */
@@ -86,19 +117,16 @@ enum vxc_config_part {
     VXC_CONFIG_CLUSTER,
     VXC_CONFIG_PARTS
 };
-int vxc_config_check_part(enum vxc_config_part part, const struct vxc_node_options *options,
-                          const char *tls, struct vxc_cluster_spec *spec, struct vxc_error *err);
-/* All of them. */
-int vxc_config_check_together(const struct vxc_node_options *options, const char *tls,
-                              struct vxc_cluster_spec *spec, struct vxc_error *err);
+int vxc_config_check_part(enum vxc_config_part part, const struct vxc_config *config,
+                          struct vxc_cluster_spec *spec, struct vxc_error *err);
 
 /* Is this "HOST:PORT" one for --admin, in clear text on loopback alone? VXC_EINVAL. */
 int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *err);
 
 /* Fits the default heartbeat to a short election timeout. */
-void vxc_config_fit_heartbeat(struct vxc_node_options *options);
+void vxc_config_fit_heartbeat(struct vxc_config *config);
 
 /* Does the node take clear text off loopback, where others can read it? */
-bool vxc_config_is_plaintext(const struct vxc_node_options *options, const char *tls);
+bool vxc_config_is_plaintext(const struct vxc_config *config);
 
 #endif

@@ -26,18 +26,14 @@ static bool is_same(const struct vxc_option *o, const void *a, const void *b)
 void vxc_config_changes(const struct vxc_config *before, const struct vxc_config *now, char *names,
                         size_t size)
 {
-    struct vxc_node_options nodes[] = {before->node,
-                                       now->node}; /* whose texts stay where they are */
-    struct vxc_config_more mores[] = {before->more, now->more};
-    const struct vxc_option_place places[] = {{&nodes[0], &mores[0]}, {&nodes[1], &mores[1]}};
     size_t used = 0;
 
     names[0] = '\0';
-    for (size_t i = 0; i < VXC_OPTION_COUNT && used < size; i++) {
+    for (size_t i = 0; i < vxc_option_count && used < size; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
 
         if (!counts_at_once(o) &&
-            !is_same(o, vxc_option_field(&places[0], o), vxc_option_field(&places[1], o))) {
+            !is_same(o, vxc_option_field(before, o), vxc_option_field(now, o))) {
             used +=
                 (size_t)snprintf(names + used, size - used, "%s%s", used > 0 ? "," : "", o->name);
         }

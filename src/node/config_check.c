@@ -17,26 +17,25 @@ static bool is_given(const char *text)
     return text != NULL && text[0] != '\0';
 }
 
-static int check_address(const struct vxc_node_options *node, const char *tls,
-                         struct vxc_error *err)
+static int check_address(const struct vxc_config *config, struct vxc_error *err)
 {
-    if (node->host == NULL || vxc_host_is_loopback(node->host) || is_given(tls)) {
+    if (config->host == NULL || vxc_host_is_loopback(config->host) || is_given(config->tls)) {
         return 0;
     }
-    if (node->accept_plaintext_on == NULL || strcmp(node->host, node->accept_plaintext_on) != 0) {
+    if (strcmp(config->host, config->accept_plaintext_on) != 0) {
         return vxc_error_set(
             err, VXC_EINVAL,
             "refusing to listen on %s: without TLS everybody on that network could "
             "read and change everything; make certificates by vxc cert init certs and say "
             "--tls certs/node, stay on 127.0.0.1, or say --i-accept-plaintext-on %s",
-            node->host, node->host);
+            config->host, config->host);
     }
     return 0;
 }
 
 /* Nodes that talk across a network prove who they are, and say that they know who can listen. */
-static int check_exposure(const struct vxc_node_options *node, const char *tls,
-                          const struct vxc_cluster_spec *spec, struct vxc_error *err)
+static int check_exposure(const struct vxc_config *config, const struct vxc_cluster_spec *spec,
+                          struct vxc_error *err)
 {
     for (uint32_t i = 0; i < spec->count; i++) {
         const char *address = spec->members[i].address;
@@ -46,13 +45,13 @@ static int check_exposure(const struct vxc_node_options *node, const char *tls,
         if (vxc_host_is_loopback(endpoint.host)) {
             continue;
         }
-        if (!is_given(node->secret_file)) {
+        if (!is_given(config->secret_file)) {
             return vxc_error_set(err, VXC_EINVAL,
                                  "%s is off loopback: whoever reaches this port could take part in "
                                  "the cluster; give all nodes the same --secret-file",
                                  address);
         }
-        if (!is_given(tls) && !is_given(node->accept_plaintext_on)) {
+        if (!is_given(config->tls) && !is_given(config->accept_plaintext_on)) {
             return vxc_error_set(err, VXC_EINVAL,
                                  "%s is off loopback, and nodes talk without TLS: give them --tls "
                                  "DIR, or say so by --host ADDRESS --i-accept-plaintext-on ADDRESS",
@@ -62,64 +61,65 @@ static int check_exposure(const struct vxc_node_options *node, const char *tls,
     return 0;
 }
 
-int vxc_config_check_own_address(const struct vxc_node_options *node,
+int vxc_config_check_own_address(const struct vxc_config *config,
                                  const struct vxc_cluster_spec *spec, struct vxc_error *err)
 {
-    const char *address = vxc_cluster_spec_address(spec, node->node_id);
+    const char *address = vxc_cluster_spec_address(spec, config->node_id);
     struct vxc_endpoint endpoint = {0};
 
-    if (!is_given(node->initial_cluster) || address == NULL) {
+    if (!is_given(config->initial_cluster) || is_given(config->advertise) || address == NULL) {
         return 0;
     }
     (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* it was parsed before */
-    if (node->port != 0 && node->port != strtoull(endpoint.port, NULL, 10)) {
+    if (config->port != 0 && config->port != strtoull(endpoint.port, NULL, 10)) {
         return vxc_error_set(
             err, VXC_EINVAL,
             "--port %" PRIu64 ", but --initial-cluster says that node %" PRIu64
             " listens on %s; if others reach it there all the same: --advertise %s",
-            node->port, node->node_id, address, address);
+            config->port, config->node_id, address, address);
     }
-    if (vxc_host_is_numeric(endpoint.host) && !vxc_host_is_wildcard(node->host) &&
-        strcmp(endpoint.host, node->host) != 0) {
+    if (vxc_host_is_numeric(endpoint.host) && !vxc_host_is_wildcard(config->host) &&
+        strcmp(endpoint.host, config->host) != 0) {
         return vxc_error_set(
             err, VXC_EINVAL,
             "--host %s, but --initial-cluster says that node %" PRIu64
             " listens on %s; if others reach it there all the same: --advertise %s",
-            node->host, node->node_id, address, address);
+            config->host, config->node_id, address, address);
     }
     return 0;
 }
 
-int vxc_config_cluster(const struct vxc_node_options *node, const char *tls,
-                       struct vxc_cluster_spec *spec, struct vxc_error *err)
+int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec *spec,
+                       struct vxc_error *err)
 {
     int rv;
 
     memset(spec, 0, sizeof *spec);
-    if (!is_given(node->initial_cluster) && !is_given(node->join)) {
+    if (!is_given(config->initial_cluster) && !is_given(config->join)) {
         return 0;
     }
-    if (is_given(node->initial_cluster) && is_given(node->join)) {
+    if (is_given(config->initial_cluster) && is_given(config->join)) {
         return vxc_error_set(err, VXC_EINVAL,
                              "--initial-cluster makes a new cluster and --join takes part in one "
                              "that runs: give one of them");
     }
-    if (node->host == NULL) {
+    if (config->host == NULL) {
         return vxc_error_set(err, VXC_EINVAL,
                              "a node of a cluster has to listen: option host is not set");
     }
-    rv = is_given(node->join) ? vxc_cluster_parse_join(node->join, spec, err)
-                              : vxc_cluster_parse_initial(node->initial_cluster, spec, err);
+    rv = is_given(config->join) ? vxc_cluster_parse_join(config->join, spec, err)
+                                : vxc_cluster_parse_initial(config->initial_cluster, spec, err);
     if (rv != 0) {
-        return vxc_error_prefix(err, is_given(node->join) ? "--join" : "--initial-cluster");
+        return vxc_error_prefix(err, is_given(config->join) ? "--join" : "--initial-cluster");
     }
-    if (is_given(node->initial_cluster) && vxc_cluster_spec_address(spec, node->node_id) == NULL) {
+    if (is_given(config->initial_cluster) &&
+        vxc_cluster_spec_address(spec, config->node_id) == NULL) {
         return vxc_error_set(err, VXC_EINVAL,
                              "--initial-cluster does not name node %" PRIu64
                              ", which this one is (--node-id)",
-                             node->node_id);
+                             config->node_id);
     }
-    return check_exposure(node, tls, spec, err);
+    return check_exposure(config, spec, err);
 }
 
 /* ---- addresses and names that vxcd passes on ---- */
@@ -152,32 +152,31 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
 int vxc_option_judge(const struct vxc_option *o, const struct vxc_config *config,
                      struct vxc_error *err)
 {
-    const struct vxc_config_more *more = &config->more;
     char host[VXC_ADDRESS_TEXT_MAX];
     uint16_t port;
 
-    if (strcmp(o->name, "admin") == 0 && is_given(more->admin)) {
-        return vxc_config_check_admin(more->admin, is_given(more->tls), err);
+    if (strcmp(o->name, "admin") == 0 && is_given(config->admin)) {
+        return vxc_config_check_admin(config->admin, is_given(config->tls), err);
     }
-    if (strcmp(o->name, "advertise") == 0 && is_given(more->advertise) &&
-        vxc_cluster_parse_advertised(more->advertise, host, &port, err) != 0) {
+    if (strcmp(o->name, "advertise") == 0 && is_given(config->advertise) &&
+        vxc_cluster_parse_advertised(config->advertise, host, &port, err) != 0) {
         return vxc_error_prefix(err, "--advertise");
     }
-    if (strcmp(o->name, "admin-name") == 0 && is_given(more->admin_name) &&
-        !vxc_user_name_is_valid(vxc_slice_of_string(more->admin_name))) {
+    if (strcmp(o->name, "admin-name") == 0 && is_given(config->admin_name) &&
+        !vxc_user_name_is_valid(vxc_slice_of_string(config->admin_name))) {
         return vxc_error_set(err, VXC_EINVAL,
                              "--admin-name: \"%.100s\" is no name of an administrator: 1 to 253 "
                              "letters, digits and -_.@:/, as in its certificate",
-                             more->admin_name);
+                             config->admin_name);
     }
     return 0;
 }
 
 /* ---- the pace of elections ---- */
 
-static bool heartbeat_fits(const struct vxc_node_options *node)
+static bool heartbeat_fits(const struct vxc_config *config)
 {
-    return node->heartbeat_ms * VXC_HEARTBEATS_PER_ELECTION_MIN <= node->election_timeout_ms;
+    return config->heartbeat_ms * VXC_HEARTBEATS_PER_ELECTION_MIN <= config->election_timeout_ms;
 }
 
 /* The ratio of the defaults. */
@@ -188,53 +187,67 @@ static uint64_t good_heartbeat_ms(uint64_t election_timeout_ms)
     return election_timeout_ms / times;
 }
 
-void vxc_config_fit_heartbeat(struct vxc_node_options *node)
+void vxc_config_fit_heartbeat(struct vxc_config *config)
 {
-    if (!heartbeat_fits(node)) {
-        node->heartbeat_ms = good_heartbeat_ms(node->election_timeout_ms);
+    if (!heartbeat_fits(config)) {
+        config->heartbeat_ms = good_heartbeat_ms(config->election_timeout_ms);
     }
 }
 
-static int check_heartbeat(const struct vxc_node_options *node, struct vxc_error *err)
+static int check_heartbeat(const struct vxc_config *config, struct vxc_error *err)
 {
-    if (heartbeat_fits(node)) {
+    if (heartbeat_fits(config)) {
         return 0;
     }
     return vxc_error_set(err, VXC_EINVAL,
                          "--heartbeat %" PRIu64 " does not fit --election-timeout %" PRIu64
                          ": the others would elect a new primary between two heartbeats; give "
                          "--heartbeat %" PRIu64 ", or none",
-                         node->heartbeat_ms, node->election_timeout_ms,
-                         good_heartbeat_ms(node->election_timeout_ms));
+                         config->heartbeat_ms, config->election_timeout_ms,
+                         good_heartbeat_ms(config->election_timeout_ms));
 }
 
-int vxc_config_check_part(enum vxc_config_part part, const struct vxc_node_options *node,
-                          const char *tls, struct vxc_cluster_spec *spec, struct vxc_error *err)
+int vxc_config_check_part(enum vxc_config_part part, const struct vxc_config *config,
+                          struct vxc_cluster_spec *spec, struct vxc_error *err)
 {
     switch (part) {
     case VXC_CONFIG_ADDRESS:
-        return check_address(node, tls, err);
+        return check_address(config, err);
     case VXC_CONFIG_PACE:
-        return check_heartbeat(node, err);
+        return check_heartbeat(config, err);
     default:
-        return vxc_config_cluster(node, tls, spec, err);
+        return vxc_config_cluster(config, spec, err);
     }
 }
 
-int vxc_config_check_together(const struct vxc_node_options *node, const char *tls,
-                              struct vxc_cluster_spec *spec, struct vxc_error *err)
+int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err)
 {
-    int rv = 0;
+    if (is_given(config->admin) && !config->is_vxcd) {
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "option admin (VERTX_CLUSTER_ADMIN) is \"%.100s\", but only vxcd has an "
+            "HTTP admin port; unset it for an embedded node",
+            config->admin);
+    }
+    return 0;
+}
 
+int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_spec *spec,
+                     struct vxc_error *err)
+{
+    int rv = vxc_config_check_supported(config, err);
+
+    for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
+        rv = vxc_option_judge(&vxc_option_table[i], config, err);
+    }
     for (int part = 0; rv == 0 && part < VXC_CONFIG_PARTS; part++) {
-        rv = vxc_config_check_part((enum vxc_config_part)part, node, tls, spec, err);
+        rv = vxc_config_check_part((enum vxc_config_part)part, config, spec, err);
     }
     return rv;
 }
 
-bool vxc_config_is_plaintext(const struct vxc_node_options *node, const char *tls)
+bool vxc_config_is_plaintext(const struct vxc_config *config)
 {
-    return node->host != NULL && !vxc_host_is_loopback(node->host) &&
-           (!is_given(tls) || (node->accept_plaintext_on != NULL &&
-                               strcmp(node->host, node->accept_plaintext_on) == 0));
+    return config->host != NULL && !vxc_host_is_loopback(config->host) &&
+           (!is_given(config->tls) || strcmp(config->host, config->accept_plaintext_on) == 0);
 }

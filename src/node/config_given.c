@@ -70,7 +70,7 @@ static const char *without_line_end(const char *value, char **copy)
 
 void vxc_given_note_environment(struct vxc_given *given, bool embedded)
 {
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
+    for (size_t i = 0; i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
         const char *other = embedded ? short_name(o) : NULL;
         const char *value;
@@ -106,6 +106,9 @@ void vxc_given_origin(const struct vxc_given *given, const struct vxc_option *o,
     case BY_FLAG:
         (void)snprintf(text, VXC_ERROR_TEXT_MAX, "--%s", o->name);
         break;
+    case BY_PROGRAM:
+        (void)snprintf(text, VXC_ERROR_TEXT_MAX, "option %s", o->name);
+        break;
     case BY_FILE:
         (void)snprintf(text, VXC_ERROR_TEXT_MAX, "%s:%u", given->path, given->of[at].line);
         break;
@@ -120,7 +123,7 @@ void vxc_given_origin(const struct vxc_given *given, const struct vxc_option *o,
 }
 
 int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
-                    const struct vxc_option_place *place, struct vxc_error *err)
+                    struct vxc_config *config, struct vxc_error *err)
 {
     const size_t at = (size_t)(o - vxc_option_table);
     const char *value = given->of[at].value;
@@ -135,6 +138,9 @@ int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
         vxc_given_origin(given, o, where);
     }
     if (given->of[at].rank == BY_SERVICE_LINK) {
+        if (config->port != 0) {
+            return 0; /* an explicit port takes precedence */
+        }
         return vxc_error_set(
             err, VXC_EINVAL,
             "%s: \"%.100s\" is not a number from %" PRIu64 " to %" PRIu64
@@ -142,12 +148,13 @@ int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
             "pod enableServiceLinks: false",
             where, value, o->low, o->high, o->name);
     }
-    return vxc_option_set(place, o, where, value, err);
+    config->given_by[at] = (uint8_t)given->of[at].rank;
+    return vxc_option_set(config, o, where, value, err);
 }
 
 void vxc_given_free(struct vxc_given *given)
 {
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
+    for (size_t i = 0; i < vxc_option_count; i++) {
         vxc_free(given->of[i].copy);
     }
 }
@@ -176,12 +183,17 @@ void vxc_given_choose_cluster(struct vxc_given *given)
     }
 }
 
-int vxc_given_check_acceptance(const struct vxc_given *given, const struct vxc_node_options *node,
+static enum vxc_given_rank source_of(const struct vxc_config *config, const char *name)
+{
+    return config->given_by[vxc_option_find(name, strlen(name)) - vxc_option_table];
+}
+
+int vxc_given_check_acceptance(const struct vxc_given *given, const struct vxc_config *config,
                                struct vxc_error *err)
 {
-    if (vxc_given_rank_of(given, "i-accept-plaintext-on") != BY_FILE ||
-        vxc_given_rank_of(given, "host") != BY_ENVIRONMENT || vxc_host_is_loopback(node->host) ||
-        strcmp(node->host, node->accept_plaintext_on) != 0) {
+    if (source_of(config, "i-accept-plaintext-on") != BY_FILE ||
+        source_of(config, "host") != BY_ENVIRONMENT || vxc_host_is_loopback(config->host) ||
+        strcmp(config->host, config->accept_plaintext_on) != 0) {
         return 0;
     }
     return vxc_error_set(
@@ -189,27 +201,23 @@ int vxc_given_check_acceptance(const struct vxc_given *given, const struct vxc_n
         "VERTX_CLUSTER_HOST: refusing to listen on %s: the file accepts clear text "
         "there, but no variable opens a node to a network; write host = %s into "
         "%s, or say --host %s",
-        node->host, node->host, given->path, node->host);
+        config->host, config->host, given->path != NULL ? given->path : "the file", config->host);
 }
 
-int vxc_node_options_environment(struct vxc_node_options *node, struct vxc_error *err)
+int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err)
 {
-    struct vxc_node_options filled;
-    struct vxc_config_more more; /* what has a function of its own, which asks for it */
-    const struct vxc_option_place place = {&filled, &more};
-    struct vxc_given given = {0};
-    int rv = vxc_config_copy(node, &filled, err);
+    int rv = 0;
 
-    vxc_given_note_environment(&given, true);
-    for (size_t i = 0; rv == 0 && i < VXC_OPTION_COUNT; i++) {
-        if (given.of[i].rank != BY_SERVICE_LINK ||
-            filled.port == 0) { /* the program's counts more */
-            rv = vxc_given_apply(&given, &vxc_option_table[i], &place, err);
-        }
+    vxc_given_choose_cluster(given);
+    for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
+        rv = vxc_given_apply(given, &vxc_option_table[i], config, err);
     }
-    if (rv == 0) {
-        memcpy(node, &filled,
-               node->struct_size < sizeof filled ? node->struct_size : sizeof filled);
+    if (rv != 0) {
+        return rv;
     }
-    return rv;
+    if (source_of(config, "heartbeat") == NOWHERE) {
+        config->heartbeat_ms = VXC_HEARTBEAT_MS_DEFAULT;
+        vxc_config_fit_heartbeat(config);
+    }
+    return vxc_given_check_acceptance(given, config, err);
 }

@@ -27,21 +27,15 @@ struct vxc_option {
     const char *value; /* what stands for the value in the help */
     enum vxc_option_kind kind;
     enum vxc_option_origin origin;
-    size_t offset;      /* in vxc_node_options, or VXC_MORE() of one in vxc_config_more */
+    size_t offset;      /* in struct vxc_config */
     uint64_t low, high; /* of numbers */
     const char *initial;
     const char *help;
     const char *section; /* for the reader's eyes */
 };
 
-enum { VXC_OPTION_COUNT = 26 };
-extern const struct vxc_option vxc_option_table[VXC_OPTION_COUNT];
-
-/* Where options are written to. */
-struct vxc_option_place {
-    struct vxc_node_options *node;
-    struct vxc_config_more *more;
-};
+extern const struct vxc_option vxc_option_table[];
+extern const size_t vxc_option_count;
 
 /* The option that is called by the first `size` bytes of `name`; NULL = none is. */
 const struct vxc_option *vxc_option_find(const char *name, size_t size);
@@ -52,26 +46,26 @@ const struct vxc_option *vxc_option_find_written(const char *name);
 int vxc_option_unknown(const char *where, const char *name, struct vxc_error *err);
 /* Its variable of the environment. */
 void vxc_option_variable(const struct vxc_option *o, char name[64]);
-/* Gives all of them their defaults. */
-void vxc_option_defaults(const struct vxc_option_place *place);
-/* The place of its value. */
-void *vxc_option_field(const struct vxc_option_place *place, const struct vxc_option *o);
+/* The field that holds its value. */
+const void *vxc_option_field(const struct vxc_config *config, const struct vxc_option *o);
 /* Is its value a text, of any kind? */
 bool vxc_option_is_text(const struct vxc_option *o);
 /* Sets one option from a text, which is borrowed for as long as the options are. VXC_EINVAL names
  * `where`, the value and its range. */
-int vxc_option_set(const struct vxc_option_place *place, const struct vxc_option *o,
-                   const char *where, const char *value, struct vxc_error *err);
+int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const char *where,
+                   const char *value, struct vxc_error *err);
 /* Judges a value of which others make something: "" is fine. VXC_EINVAL. */
 int vxc_option_judge(const struct vxc_option *o, const struct vxc_config *config,
                      struct vxc_error *err);
-/* The options of a caller, the newer ones with their defaults. */
-int vxc_config_copy(const struct vxc_node_options *from, struct vxc_node_options *to,
-                    struct vxc_error *err);
+/* VXC_EINVAL if an option is set that only vxcd implements, and this is not vxcd. */
+int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err);
+/* Its value in a form that the option accepts; `buffer` is used unless the value is a text. */
+const char *vxc_option_text(const struct vxc_config *config, const struct vxc_option *o,
+                            char buffer[64]);
 
 /* ---- config_given.c: what is given, and by whom ---- */
 
-enum vxc_given_rank { NOWHERE, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG };
+enum vxc_given_rank { NOWHERE, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
 
 /* Of each option the value of the highest rank; of several of one rank the last. */
 struct vxc_given {
@@ -81,7 +75,7 @@ struct vxc_given {
         const char *variable; /* of the environment; NULL = the option's usual one */
         unsigned line;        /* of the file */
         char *copy;           /* the value, when the environment has it in another form; owned */
-    } of[VXC_OPTION_COUNT];
+    } of[VXC_OPTIONS_MAX];
     const char *path; /* of the file */
 };
 
@@ -100,7 +94,9 @@ void vxc_given_origin(const struct vxc_given *given, const struct vxc_option *o,
                       char text[VXC_ERROR_TEXT_MAX]);
 /* Sets one option to what was given for it. */
 int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
-                    const struct vxc_option_place *place, struct vxc_error *err);
+                    struct vxc_config *config, struct vxc_error *err);
+/* Sets all options that were given, over the values that *config has. It borrows the texts. */
+int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err);
 void vxc_given_free(struct vxc_given *given);
 
 enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char *name);
@@ -108,7 +104,7 @@ enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char 
 void vxc_given_choose_cluster(struct vxc_given *given);
 /* A file may accept clear text on an address off loopback, for a host that somebody has chosen:
  * there or by a flag. VXC_EINVAL: a variable of the environment has chosen it. */
-int vxc_given_check_acceptance(const struct vxc_given *given, const struct vxc_node_options *node,
+int vxc_given_check_acceptance(const struct vxc_given *given, const struct vxc_config *node,
                                struct vxc_error *err);
 
 #endif

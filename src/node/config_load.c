@@ -1,27 +1,11 @@
-/* What vxcd is told: flags, environment and file, and the help about them. */
+/* The public configuration API: values by name, from a file, the environment and the command line. */
 #include "base/limits.h"
+#include "base/memory.h"
 #include "base/settings.h"
 #include "cluster/cluster.h"
 #include "node/config_internal.h"
 
 #include <string.h>
-
-/* Texts that were set from elsewhere move in. */
-static void keep_texts(struct vxc_config *config)
-{
-    const struct vxc_option_place place = {&config->node, &config->more};
-    size_t texts = 0;
-
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
-        if (vxc_option_is_text(&vxc_option_table[i])) {
-            char *kept = config->texts[texts++];
-            const char **text = vxc_option_field(&place, &vxc_option_table[i]);
-
-            memcpy(kept, *text, strlen(*text) + 1); /* vxc_option_set() has seen its length */
-            *text = kept;
-        }
-    }
-}
 
 /* ---- the file ---- */
 
@@ -43,6 +27,11 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
 
 /* ---- the command line ---- */
 
+static bool is_word(const char *name, size_t size, const char *word)
+{
+    return size == strlen(word) && memcmp(name, word, size) == 0;
+}
+
 int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct vxc_config *config,
                          struct vxc_error *err)
 {
@@ -60,15 +49,15 @@ int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct 
         name += 2;
         size = equals == NULL ? strlen(name) : (size_t)(equals - name);
         o = vxc_option_find(name, size);
-        if (size == 4 && memcmp(name, "help", 4) == 0) {
-            config->help = true;
+        if (is_word(name, size, "help") || is_word(name, size, "version")) {
+            if (!config->is_vxcd) {
+                return vxc_error_set(err, VXC_EINVAL,
+                                     "--%s is not an option of a node; only vxcd has it", name);
+            }
+            *(name[0] == 'h' ? &config->help : &config->version) = true;
             continue;
         }
-        if (size == 7 && memcmp(name, "version", 7) == 0) {
-            config->version = true;
-            continue;
-        }
-        if (o == NULL && !(size == 6 && memcmp(name, "config", 6) == 0)) {
+        if (o == NULL && !is_word(name, size, "config")) {
             char plain[64];
             (void)snprintf(plain, sizeof plain, "%.*s", (int)(size < 60 ? size : 60), name);
             return vxc_option_unknown("command line", plain, err);
@@ -88,59 +77,150 @@ int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct 
     return 0;
 }
 
-/* ---- all of it ---- */
+/* ---- the public functions ---- */
 
-/* Sets what was given, and looks at the whole. */
-static int fill(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err)
+int vxc_config_create(struct vxc_config **config, struct vxc_error *err)
 {
-    const struct vxc_option_place place = {&config->node, &config->more};
-    struct vxc_cluster_spec spec;
+    *config = vxc_malloc(sizeof **config);
+    if (*config == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    **config = vxc_config_defaults();
+    return 0;
+}
+
+void vxc_config_free(struct vxc_config *config)
+{
+    if (config != NULL) {
+        vxc_config_release(config);
+        vxc_free(config);
+    }
+}
+
+/* Applies the given values and those of the file at given->path: all of them or none. Frees *given. */
+static int apply(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err)
+{
+    struct vxc_buffer text = {0}; /* of the file */
+    struct vxc_config next = *config;
     int rv = 0;
 
-    vxc_given_choose_cluster(given);
-    for (size_t i = 0; rv == 0 && i < VXC_OPTION_COUNT; i++) {
-        rv = vxc_given_apply(given, &vxc_option_table[i], &place, err);
+    if (given->path != NULL) {
+        rv = vxc_settings_read(given->path, &text, on_setting, given, err);
+        next.file_is_empty = text.size == 1 && /* only its end */
+                             strcmp(given->path, "/dev/null") != 0;
     }
-    if (rv != 0) {
-        return rv;
-    }
-    keep_texts(config);
-    if (vxc_given_rank_of(given, "heartbeat") == NOWHERE) {
-        vxc_config_fit_heartbeat(&config->node);
-    }
-    for (size_t i = 0; rv == 0 && i < VXC_OPTION_COUNT; i++) {
-        rv = vxc_option_judge(&vxc_option_table[i], config, err);
-    }
-    rv = rv != 0 ? rv : vxc_given_check_acceptance(given, &config->node, err);
-    rv = rv != 0 ? rv : vxc_config_check_together(&config->node, config->more.tls, &spec, err);
-    if (rv == 0 && config->more.advertise[0] == '\0') {
-        rv = vxc_config_check_own_address(&config->node, &spec, err);
-    }
+    rv = rv != 0 ? rv : vxc_given_apply_all(given, &next, err);
+    rv = rv != 0 ? rv : vxc_config_assign(config, &next, err);
+    vxc_buffer_free(&text);
+    vxc_given_free(given);
     return rv;
 }
 
-int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc_error *err)
+static int find(const char *operation, const char *name, const struct vxc_option **o,
+                struct vxc_error *err)
 {
-    struct vxc_buffer text = {0}; /* of the file */
-    struct vxc_given given = {0};
-    int rv;
+    name = name == NULL ? "" : name;
+    *o = vxc_option_find_written(name);
+    if (*o == NULL) {
+        (void)vxc_option_unknown(operation, name, err);
+        return VXC_EINVAL;
+    }
+    return 0;
+}
 
-    memset(config, 0, sizeof *config);
-    config->node.struct_size = sizeof config->node;
-    vxc_option_defaults(&(struct vxc_option_place){&config->node, &config->more});
-    config->more.admin_name = ""; /* the node knows it */
-    rv = vxc_given_note_flags(&given, argc, argv, config, err);
+int vxc_config_set(struct vxc_config *config, const char *name, const char *value,
+                   struct vxc_error *err)
+{
+    struct vxc_given given = {0};
+    const struct vxc_option *o;
+
+    if (find("vxc_config_set", name, &o, err) != 0) {
+        return VXC_EINVAL;
+    }
+    if (value == NULL && o->kind == KIND_ADDRESS) {
+        config->host = NULL;
+        config->given_by[o - vxc_option_table] = BY_PROGRAM;
+        return 0;
+    }
+    if (value == NULL) {
+        return vxc_error_set(err, VXC_EINVAL, "option %s: the value is NULL", o->name);
+    }
+    vxc_given_note(&given, o, BY_PROGRAM, value);
+    return apply(&given, config, err);
+}
+
+int vxc_config_get(const struct vxc_config *config, const char *name, char *value, size_t size,
+                   struct vxc_error *err)
+{
+    const struct vxc_option *o;
+    const char *text;
+    char buffer[64];
+
+    if (find("vxc_config_get", name, &o, err) != 0) {
+        return VXC_EINVAL;
+    }
+    text = vxc_option_text(config, o, buffer);
+    if (strlen(text) >= size) {
+        return vxc_error_set(err, VXC_ELIMIT,
+                             "option %s: the value needs a buffer of %zu bytes, not %zu", o->name,
+                             strlen(text) + 1, size);
+    }
+    memcpy(value, text, strlen(text) + 1);
+    return 0;
+}
+
+void vxc_config_set_log(struct vxc_config *config, void *data,
+                        void (*on_log)(void *data, enum vxc_log_level level, const char *line))
+{
+    config->data_of_log = data;
+    config->on_log = on_log;
+}
+
+int vxc_config_read_file(struct vxc_config *config, const char *path, struct vxc_error *err)
+{
+    struct vxc_given given = {.path = path};
+
+    return path == NULL ? vxc_error_set(err, VXC_EINVAL, "vxc_config_read_file: the path is NULL")
+                        : apply(&given, config, err);
+}
+
+int vxc_config_read_environment(struct vxc_config *config, struct vxc_error *err)
+{
+    struct vxc_given given = {0};
+
+    vxc_given_note_environment(&given, false);
+    return apply(&given, config, err);
+}
+
+int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
+                              struct vxc_error *err)
+{
+    struct vxc_given given = {0};
+    const int rv = vxc_given_note_flags(&given, argc, argv, config, err);
+
     if (rv != 0 || config->help || config->version) {
         return rv;
     }
     vxc_given_note_environment(&given, false);
-    rv = given.path == NULL ? 0 : vxc_settings_read(given.path, &text, on_setting, &given, err);
-    config->file_is_empty = rv == 0 && given.path != NULL && text.size == 1 && /* only its end */
-                            strcmp(given.path, "/dev/null") != 0;
-    rv = rv != 0 ? rv : fill(&given, config, err);
-    vxc_buffer_free(&text);
-    vxc_given_free(&given);
-    return rv;
+    return apply(&given, config, err);
+}
+
+/* ---- vxcd ---- */
+
+int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc_error *err)
+{
+    struct vxc_cluster_spec spec;
+    int rv;
+
+    vxc_config_release(config);
+    *config = vxc_config_defaults();
+    config->is_vxcd = true;
+    rv = vxc_config_read_arguments(config, argc, argv, err);
+    if (rv != 0 || config->help || config->version) {
+        return rv;
+    }
+    rv = vxc_config_check(config, &spec, err);
+    return rv != 0 ? rv : vxc_config_check_own_address(config, &spec, err);
 }
 
 void vxc_config_help(FILE *out)
@@ -150,7 +230,7 @@ void vxc_config_help(FILE *out)
             "Runs one durable node in the foreground. Flags beat environment variables, which\n"
             "beat the file given with --config (INI, the same names), which beats defaults.\n"
             "Times are in ms, or have a unit, such as 1m30s.\n\n");
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
+    for (size_t i = 0; i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
         char flag[80];
         char name[64];

@@ -44,7 +44,7 @@ int vxc_option_unknown(const char *where, const char *name, struct vxc_error *er
     static const char *const others[] = {"config", "help", "version"};
     struct guess guess = begin_guess(name);
 
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
+    for (size_t i = 0; i < vxc_option_count; i++) {
         consider(&guess, vxc_option_table[i].name);
     }
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
@@ -104,7 +104,7 @@ static bool is_of_service(const char *name, const char *value)
 static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TEXT_MAX])
 {
     const struct vxc_option *o = vxc_option_find_written(name);
-    char names[VXC_OPTION_COUNT][64];
+    char names[VXC_OPTIONS_MAX][64];
     struct guess guess = begin_guess(name);
 
     if (o != NULL && o->origin == NO_VARIABLE) {
@@ -117,7 +117,7 @@ static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TE
     for (size_t i = 0; i < sizeof of_clients / sizeof of_clients[0]; i++) {
         consider(&guess, of_clients[i]);
     }
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
+    for (size_t i = 0; i < vxc_option_count; i++) {
         if (vxc_option_table[i].origin != NO_VARIABLE) {
             vxc_option_variable(&vxc_option_table[i], names[i]);
             consider(&guess, names[i] + sizeof PREFIX - 1);

@@ -1,7 +1,6 @@
 #include "node/config_view.h"
 
 #include "base/endpoint.h"
-#include "base/memory.h"
 #include "base/settings.h"
 #include "cluster/cluster.h"
 #include "cluster/secret.h"
@@ -50,11 +49,11 @@ static void write_number(const struct vxc_option *o, uint64_t number, char *text
 }
 
 /* The value of an option; `room` is for one that is no text. */
-static struct vxc_config_value value_of(const struct vxc_option_place *place,
-                                        const struct vxc_option *o, char room[64])
+static struct vxc_config_value value_of(const struct vxc_config *config, const struct vxc_option *o,
+                                        char room[64])
 {
     static const char *const levels[] = {"error", "warn", "info", "debug"};
-    const void *at = vxc_option_field(place, o);
+    const void *at = vxc_option_field(config, o);
     struct vxc_config_value value = {.name = o->name, .text = room};
 
     switch (o->kind) {
@@ -79,14 +78,21 @@ static struct vxc_config_value value_of(const struct vxc_option_place *place,
     return value;
 }
 
+const char *vxc_option_text(const struct vxc_config *config, const struct vxc_option *o,
+                            char buffer[64])
+{
+    const char *text = value_of(config, o, buffer).text;
+
+    return text == NULL ? "" : text;
+}
+
 bool vxc_config_describe(size_t at, struct vxc_config_description *d)
 {
     const struct vxc_option *o = &vxc_option_table[at];
-    struct vxc_node_options node = {0};
-    struct vxc_config_more more = {0};
+    const struct vxc_config defaults = vxc_config_defaults();
     char room[64];
 
-    if (at >= VXC_OPTION_COUNT) {
+    if (at >= vxc_option_count) {
         return false;
     }
     *d = (struct vxc_config_description){
@@ -94,9 +100,7 @@ bool vxc_config_describe(size_t at, struct vxc_config_description *d)
     if (o->origin == ANYWHERE) {
         vxc_option_variable(o, d->variable);
     }
-    vxc_option_defaults(&(struct vxc_option_place){&node, &more});
-    (void)snprintf(d->initial, sizeof d->initial, "%s",
-                   value_of(&(struct vxc_option_place){&node, &more}, o, room).text);
+    (void)snprintf(d->initial, sizeof d->initial, "%s", value_of(&defaults, o, room).text);
     if (o->kind == KIND_NUMBER || o->kind == KIND_SIZE) {
         char low[24];
         char high[24];
@@ -118,7 +122,7 @@ struct view {
     const struct vxc_config_viewer *viewer;
     struct vxc_config *config;
     struct vxc_given given;
-    unsigned lines[VXC_OPTION_COUNT]; /* where the file has each option last; 0 = nowhere */
+    unsigned lines[VXC_OPTIONS_MAX]; /* where the file has each option last; 0 = nowhere */
     bool good;
 };
 
@@ -143,8 +147,7 @@ static int on_line(void *data, unsigned line, const char *name, const char *valu
 {
     struct view *v = data;
     const struct vxc_option *o = name == NULL ? NULL : vxc_option_find_written(name);
-    struct vxc_node_options node = {0};
-    struct vxc_config_more more = {0};
+    struct vxc_config scratch = {0};
     char where[VXC_ERROR_TEXT_MAX];
 
     (void)snprintf(where, sizeof where, "%s:%u", v->given.path, line);
@@ -163,7 +166,7 @@ static int on_line(void *data, unsigned line, const char *name, const char *valu
     }
     v->lines[o - vxc_option_table] = line;
     (void)snprintf(where, sizeof where, "%s:%u: %s", v->given.path, line, o->name);
-    if (vxc_option_set(&(struct vxc_option_place){&node, &more}, o, where, value, err) != 0) {
+    if (vxc_option_set(&scratch, o, where, value, err) != 0) {
         tell(v, true, "%s", err->text);
         return 0;
     }
@@ -196,19 +199,20 @@ static void read_all(struct view *v, int argc, char **argv, struct vxc_buffer *t
 }
 
 /* A value that is wrong leaves the default. */
-static void apply_all(struct view *v, const struct vxc_option_place *place)
+static void apply_all(struct view *v)
 {
     vxc_given_choose_cluster(&v->given);
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
+    for (size_t i = 0; i < vxc_option_count; i++) {
         struct vxc_error err = {0};
 
-        if (vxc_given_apply(&v->given, &vxc_option_table[i], place, &err) != 0) {
+        if (vxc_given_apply(&v->given, &vxc_option_table[i], v->config, &err) != 0) {
             tell(v, true, "%s", err.text);
             v->given.of[i].rank = NOWHERE;
+            v->config->given_by[i] = NOWHERE;
         }
     }
     if (vxc_given_rank_of(&v->given, "heartbeat") == NOWHERE) {
-        vxc_config_fit_heartbeat(place->node);
+        vxc_config_fit_heartbeat(v->config);
     }
 }
 
@@ -237,28 +241,25 @@ static void check_together(struct view *v)
         [VXC_CONFIG_CLUSTER] = {"initial-cluster", "join"},
     };
     static const char *const own[3] = {"port", "host", "initial-cluster"};
-    const struct vxc_node_options *node = &v->config->node;
-    const char *tls = v->config->more.tls;
     struct vxc_cluster_spec spec = {0};
     struct vxc_error err = {0};
     int rv = 0;
 
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
+    for (size_t i = 0; i < vxc_option_count; i++) {
         if (vxc_option_judge(&vxc_option_table[i], v->config, &err) != 0) {
             tell_of(v, (const char *const[3]){vxc_option_table[i].name}, err.text);
         }
     }
-    if (vxc_given_check_acceptance(&v->given, node, &err) != 0) {
+    if (vxc_given_check_acceptance(&v->given, v->config, &err) != 0) {
         tell(v, true, "%s", err.text);
     }
     for (int part = 0; part < VXC_CONFIG_PARTS; part++) {
-        rv = vxc_config_check_part((enum vxc_config_part)part, node, tls, &spec, &err);
+        rv = vxc_config_check_part((enum vxc_config_part)part, v->config, &spec, &err);
         if (rv != 0) {
             tell_of(v, named[part], err.text);
         }
     }
-    if (rv == 0 && v->config->more.advertise[0] == '\0' &&
-        vxc_config_check_own_address(node, &spec, &err) != 0) {
+    if (rv == 0 && vxc_config_check_own_address(v->config, &spec, &err) != 0) {
         tell_of(v, own, err.text);
     }
 }
@@ -266,8 +267,8 @@ static void check_together(struct view *v)
 /* Of files that options name only what this user on this machine sees can be said. */
 static void look_at_files(struct view *v)
 {
-    const char *secret_file = v->config->node.secret_file;
-    const char *tls = v->config->more.tls;
+    const char *secret_file = v->config->secret_file;
+    const char *tls = v->config->tls;
     struct vxc_tls_context *context = NULL;
     struct vxc_buffer secret = {0};
     struct vxc_error err = {0};
@@ -284,13 +285,13 @@ static void look_at_files(struct view *v)
 
 /* ---- all of it ---- */
 
-static void show_all(struct view *v, const struct vxc_option_place *place)
+static void show_all(struct view *v)
 {
-    for (size_t i = 0; i < VXC_OPTION_COUNT; i++) {
+    for (size_t i = 0; i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
         char origin[VXC_ERROR_TEXT_MAX];
         char room[64];
-        struct vxc_config_value value = value_of(place, o, room);
+        struct vxc_config_value value = value_of(v->config, o, room);
 
         vxc_given_origin(&v->given, o, origin);
         if (v->given.of[i].rank == NOWHERE && strcmp(o->name, "heartbeat") == 0 &&
@@ -304,25 +305,17 @@ static void show_all(struct view *v, const struct vxc_option_place *place)
 
 bool vxc_config_view(int argc, char **argv, const struct vxc_config_viewer *viewer)
 {
-    struct vxc_config *config = vxc_calloc(1, sizeof *config);
-    struct view v = {.viewer = viewer, .config = config, .good = true};
+    struct vxc_config config = vxc_config_defaults();
+    struct view v = {.viewer = viewer, .config = &config, .good = true};
     struct vxc_buffer text = {0}; /* of the file; values point into it */
-    struct vxc_option_place place;
 
-    if (config == NULL) {
-        tell(&v, true, "out of memory");
-        return false;
-    }
-    place = (struct vxc_option_place){&config->node, &config->more};
-    config->node.struct_size = sizeof config->node;
-    vxc_option_defaults(&place);
+    config.is_vxcd = true;
     read_all(&v, argc, argv, &text);
-    apply_all(&v, &place);
+    apply_all(&v);
     check_together(&v);
     look_at_files(&v);
-    show_all(&v, &place);
+    show_all(&v);
     vxc_buffer_free(&text);
     vxc_given_free(&v.given);
-    vxc_free(config);
     return v.good;
 }

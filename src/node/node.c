@@ -38,49 +38,20 @@ static void give_status(void *data, struct vxc_buffer *out)
 
 /* ---- birth ---- */
 
-/* A copy of its own; absent stays absent. */
-static bool own(const char **text)
-{
-    if (*text != NULL) {
-        *text = vxc_strdup(*text);
-        return *text != NULL;
-    }
-    return true;
-}
-
-static void disown(const char *text)
-{
-    vxc_free((void *)(uintptr_t)text); /* made by own() */
-}
-
 static void free_parts(struct vxc_node *n)
 {
     vxc_mailbox_release(n->mailbox);
-    disown(n->options.data);
-    disown(n->options.host);
-    disown(n->options.accept_plaintext_on);
-    disown(n->options.initial_cluster);
-    disown(n->options.join);
-    disown(n->options.secret_file);
+    vxc_config_release(&n->options);
     vxc_node_close_tls(n);
     vxc_free(n);
 }
 
-static int make_parts(struct vxc_node *n, const char *tls, struct vxc_error *err)
+static int make_parts(struct vxc_node *n, const struct vxc_config *config, struct vxc_error *err)
 {
-    /* all are copied, or absent, before one failure counts */
-    bool owned = own(&n->options.data);
+    int rv = vxc_config_check(config, &n->spec, err);
 
-    owned = own(&n->options.host) && owned;
-    owned = own(&n->options.accept_plaintext_on) && owned;
-    owned = own(&n->options.initial_cluster) && owned;
-    owned = own(&n->options.join) && owned;
-    owned = own(&n->options.secret_file) && owned;
-    if (!owned) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    }
-    int rv = vxc_config_cluster(&n->options, tls, &n->spec, err);
-    rv = rv != 0 ? rv : vxc_node_open_tls(n, tls, err);
+    rv = rv != 0 ? rv : vxc_config_assign(&n->options, config, err);
+    rv = rv != 0 ? rv : vxc_node_open_tls(n, err);
     rv = rv != 0 ? rv : vxc_loop_create(&n->loop, err);
     if (rv == 0 && (n->mailbox = vxc_mailbox_create(n->loop)) == NULL) {
         vxc_loop_free(n->loop);
@@ -89,38 +60,30 @@ static int make_parts(struct vxc_node *n, const char *tls, struct vxc_error *err
     return rv;
 }
 
-int vxc_node_create(const struct vxc_node_options *options, struct vxc_node **node,
-                    struct vxc_error *err)
+int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node **out,
+                                struct vxc_error *err)
 {
-    return vxc_node_create_tls(options, NULL, node, err);
-}
-
-int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,
-                        struct vxc_node **out, struct vxc_error *err)
-{
-    struct vxc_node_options checked;
     struct vxc_node *n;
-    int rv = vxc_config_take(options, &checked, err);
+    int rv;
 
-    rv = rv != 0 ? rv : vxc_config_check(&checked, tls, err);
-    if (rv != 0) {
-        return rv;
+    if (config == NULL) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "the configuration is NULL: call vxc_config_create()");
     }
     n = vxc_calloc(1, sizeof *n);
     if (n == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    n->options = checked;
-    vxc_logger_init(&n->logger, checked.log_level);
-    n->logger.node_id = checked.node_id;
-    if (checked.on_log != NULL) {
-        n->logger.data = checked.data_of_log;
-        n->logger.sink = checked.on_log;
+    vxc_logger_init(&n->logger, config->log_level);
+    n->logger.node_id = config->node_id;
+    n->logger.json = !config->is_vxcd && strcmp(config->log_format, "json") == 0;
+    if (config->on_log != NULL) {
+        n->logger.data = config->data_of_log;
+        n->logger.sink = config->on_log;
     }
     n->clock = vxc_clock_system();
     n->identity.lock_descriptor = -1;
-    (void)snprintf(n->admin_name, sizeof n->admin_name, "admin.vxc.internal");
-    rv = make_parts(n, tls, err);
+    rv = make_parts(n, config, err);
     if (rv != 0) {
         free_parts(n);
         return rv;
@@ -421,11 +384,12 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
         .on_peer = on_peer,
         .members_speak = members_speak,
         .certificate_of = certificate_of,
-        .admin_name = n->admin_name,
+        .admin_name = n->options.admin_name,
+        .slow_request_ms = n->options.slow_request_ms,
         .client_name = "client.vxc.internal",
         .node_name = "node.vxc.internal",
-        .refuses_strangers = n->tls.dir != NULL && !vxc_host_is_loopback(n->options.host) &&
-                             !vxc_config_is_plaintext(&n->options, n->tls.dir),
+        .refuses_strangers = vxc_node_is_secure(n) && !vxc_host_is_loopback(n->options.host) &&
+                             !vxc_config_is_plaintext(&n->options),
         .budget = &n->budget,
     };
 
@@ -618,11 +582,10 @@ int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
     n->begun = true;
     vxc_node_share_memory(n);
     n->started_ns = n->clock->monotonic_ns(n->clock->data);
-    if (n->advertised.host[0] == '\0' &&
-        vxc_config_check_own_address(&n->options, &n->spec, err) != 0) {
+    if (vxc_config_check_own_address(&n->options, &n->spec, err) != 0) {
         return VXC_EINVAL;
     }
-    rv = n->options.secret_file == NULL || n->options.secret_file[0] == '\0'
+    rv = n->options.secret_file[0] == '\0'
              ? 0
              : vxc_secret_read(n->options.secret_file, &n->secret, err);
     rv = rv != 0 ? rv : open_disk(n, &vote, err);

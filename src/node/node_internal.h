@@ -24,6 +24,7 @@
 #include "gateway/gateway.h"
 #include "net/listener.h"
 #include "net/loop.h"
+#include "node/config.h"
 #include "node/identity.h"
 #include "node/mailbox.h"
 #include "vxc/node.h"
@@ -51,7 +52,7 @@ struct vxc_repair {
 };
 
 struct vxc_node {
-    struct vxc_node_options options; /* its texts are ours */
+    struct vxc_config options; /* the complete configuration; it owns its texts */
     struct vxc_logger logger;
     const struct vxc_clock *clock;
     struct vxc_identity identity;
@@ -67,15 +68,9 @@ struct vxc_node {
     struct vxc_gateway *gateway;
     struct vxc_listener *listener;
     struct vxc_cluster_spec spec; /* --initial-cluster or --join; count 0 = neither */
+    struct vxc_budget budget;     /* from the start on */
     struct {
-        char host[VXC_ADDRESS_TEXT_MAX];         /* "" = not given */
-        uint16_t port;                           /* 0 = the one it listens on */
-    } advertised;                                /* by vxc_node_advertise() */
-    uint64_t memory_mib;                         /* by vxc_node_limit_memory(); 0 = not limited */
-    struct vxc_budget budget;                    /* from the start on */
-    char admin_name[VXC_USER_NAME_SIZE_MAX + 1]; /* in a certificate: may do everything */
-    struct {
-        char *dir; /* NULL = no TLS */
+        bool enabled;
         struct vxc_tls_context *server;
         struct vxc_tls_context *client;  /* for calls to other members */
         uint64_t looked_ms;              /* at the files */
@@ -156,8 +151,8 @@ void vxc_node_begin_alone(struct vxc_node *node, bool was_empty);
 
 /* ---- secure.c ---- */
 
-/* Reads the files; NULL or "" = no TLS. */
-int vxc_node_open_tls(struct vxc_node *node, const char *dir, struct vxc_error *err);
+/* Reads the files, if the tls option is set. */
+int vxc_node_open_tls(struct vxc_node *node, struct vxc_error *err);
 void vxc_node_close_tls(struct vxc_node *node);
 bool vxc_node_is_secure(const struct vxc_node *node);
 /* The end of the certificate, as 2036-12-21T21:12:00Z. */

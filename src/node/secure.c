@@ -1,8 +1,6 @@
 /* TLS of a node: its files, looked at again each minute and when somebody asks. */
 #include "base/endpoint.h"
 #include "base/limits.h"
-#include "base/memory.h"
-#include "fsm/user.h"
 #include "node/node_internal.h"
 #include "tls/context.h"
 
@@ -34,45 +32,25 @@ static int read_contexts(const char *dir, struct contexts *c, struct vxc_error *
 
 bool vxc_node_is_secure(const struct vxc_node *n)
 {
-    return n->tls.dir != NULL;
+    return n->tls.enabled;
 }
 
-int vxc_node_open_tls(struct vxc_node *n, const char *dir, struct vxc_error *err)
+int vxc_node_open_tls(struct vxc_node *n, struct vxc_error *err)
 {
     struct contexts c = {0};
     int rv;
 
-    if (dir == NULL || dir[0] == '\0') {
+    if (n->options.tls[0] == '\0') {
         return 0;
     }
-    rv = read_contexts(dir, &c, err);
-    if (rv == 0 && (n->tls.dir = vxc_strdup(dir)) == NULL) {
-        rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    }
+    rv = read_contexts(n->options.tls, &c, err);
     if (rv != 0) {
         free_contexts(&c);
         return rv;
     }
     n->tls.server = c.server;
     n->tls.client = c.client;
-    return 0;
-}
-
-int vxc_node_name_admin(struct vxc_node *n, const char *name, struct vxc_error *err)
-{
-    const struct vxc_slice given = vxc_slice_of_string(name == NULL ? "" : name);
-
-    if (n->begun) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "the node was started already: name the administrator before that");
-    }
-    if (!vxc_user_name_is_valid(given)) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "\"%.100s\" is no name of an administrator: 1 to 253 letters, digits "
-                             "and -_.@:/, as in its certificate",
-                             name == NULL ? "" : name);
-    }
-    memcpy(n->admin_name, given.data, given.size + 1);
+    n->tls.enabled = true;
     return 0;
 }
 
@@ -81,7 +59,6 @@ void vxc_node_close_tls(struct vxc_node *n)
     struct contexts c = {n->tls.server, n->tls.client};
 
     free_contexts(&c);
-    vxc_free(n->tls.dir);
 }
 
 void vxc_node_certificate_until(const struct vxc_node *n, char text[VXC_UTC_TEXT])
@@ -98,12 +75,12 @@ static void tell_worries(struct vxc_node *n)
     if (left_s < WARN_S) {
         vxc_logger_event(&n->logger, VXC_LOGGED_CERTIFICATE_ENDS,
                          "days=%" PRId64 " file=%s/tls.crt do=\"vxc cert issue makes another one\"",
-                         left_s / DAY_S, n->tls.dir);
+                         left_s / DAY_S, n->options.tls);
     }
     if (!vxc_tls_context_is_private(n->tls.server)) {
         vxc_logger_event(&n->logger, VXC_LOGGED_KEY_NOT_PRIVATE,
                          "file=%s/tls.key why=\"everybody on this machine may read it\"",
-                         n->tls.dir);
+                         n->options.tls);
     }
 }
 
@@ -113,8 +90,7 @@ int vxc_node_secure_listener(struct vxc_node *n, struct vxc_error *err)
     const struct vxc_listener_tls tls = {
         .server = n->tls.server,
         .client = n->tls.client,
-        .takes_clear =
-            n->options.host != NULL && clear != NULL && strcmp(n->options.host, clear) == 0,
+        .takes_clear = n->options.host != NULL && strcmp(n->options.host, clear) == 0,
     };
 
     if (!vxc_node_is_secure(n)) {
@@ -141,7 +117,7 @@ static void renew(struct vxc_node *n)
     struct contexts c = {0};
     struct vxc_error err = {0};
 
-    if (read_contexts(n->tls.dir, &c, &err) != 0) {
+    if (read_contexts(n->options.tls, &c, &err) != 0) {
         tell_misfit(n, &err);
         free_contexts(&c);
         return;
@@ -151,7 +127,7 @@ static void renew(struct vxc_node *n)
     (void)vxc_node_secure_listener(n, &err); /* there is a thread already: it cannot fail */
     n->tls.misfit[0] = '\0';
     free_contexts(&old);
-    vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_READ, "folder=%s", n->tls.dir);
+    vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_READ, "folder=%s", n->options.tls);
 }
 
 void vxc_node_turn_tls(struct vxc_node *n)

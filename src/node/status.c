@@ -113,9 +113,9 @@ static void put_identity(struct writer *w, const struct vxc_node *n, const struc
     number(w, "clock_ms", n->clock->wall_us(n->clock->data) / 1000);
     text(w, "apply", n->options.apply_each ? "each" : "fast");
     key(w, "plaintext_on");
-    put(w, vxc_config_is_plaintext(&n->options, n->tls.dir) ? "\"%s\"" : "null", n->options.host);
+    put(w, vxc_config_is_plaintext(&n->options) ? "\"%s\"" : "null", n->options.host);
     put_tls(w, n);
-    truth(w, "secret", n->options.secret_file != NULL && n->options.secret_file[0] != '\0');
+    truth(w, "secret", n->options.secret_file[0] != '\0');
 }
 
 static void put_replica(struct writer *w, const struct vxc_node_stats *s)

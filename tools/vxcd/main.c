@@ -91,7 +91,7 @@ static const char *const beginnings[] = {
 /* The same as describe(), for who collects objects. */
 static void log_ready(struct vxc_node *node, const struct vxc_config *config)
 {
-    const char *host = config->node.host;
+    const char *host = config->host;
     struct vxc_node_stats stats;
     struct vxc_logger logger;
 
@@ -102,11 +102,10 @@ static void log_ready(struct vxc_node *node, const struct vxc_config *config)
                      "version=%s data=\"%s\" beginning=\"%s\" entries=%" PRIu64
                      " role=%s members=%" PRIu64 " address=%s admin=%s plaintext_on=%s "
                      "ready_ms=%" PRIu64,
-                     vxc_version(), config->node.data, beginnings[stats.beginning],
+                     vxc_version(), config->data, beginnings[stats.beginning],
                      stats.recovered_index, stats.role, stats.members, vxc_node_address(node),
-                     config->more.admin[0] != '\0' ? config->more.admin : "-",
-                     vxc_config_is_plaintext(&config->node, config->more.tls) ? host : "-",
-                     stats.ready_ms);
+                     config->admin[0] != '\0' ? config->admin : "-",
+                     vxc_config_is_plaintext(config) ? host : "-", stats.ready_ms);
 }
 
 /* A name that is misspelt in the environment is no error: it may be somebody else's. */
@@ -120,14 +119,13 @@ static void tell_strays(const struct vxc_config *config)
     struct vxc_logger logger;
 
     vxc_logger_init(&logger, VXC_LOG_WARN);
-    logger.node_id = config->node.node_id;
+    logger.node_id = config->node_id;
     vxc_config_stray_variables(&logger, on_stray);
 }
 
 /* At most eight lines, the last of which says that it is ready. */
 static void describe(struct vxc_node *node, const struct vxc_config *config)
 {
-    const struct vxc_node_options *options = &config->node;
     enum {
         ORDER_MS = 100
     }; /* lines of both streams come in their order, unless nobody reads them */
@@ -140,7 +138,7 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
     (void)vxc_node_stats(node, &stats, sizeof stats); /* fails only before a start */
     (void)vxc_say_rest(STDERR_FILENO, ORDER_MS);
     say(STDOUT_FILENO, "vxcd %s  node %" PRIu64 "  data %s (%s)", vxc_version(), stats.node_id,
-        options->data, beginnings[stats.beginning]);
+        config->data, beginnings[stats.beginning]);
     say(STDOUT_FILENO, "state: %" PRIu64 " entries recovered%s, role %s", stats.recovered_index,
         stats.verified_rows > 0 ? ", every row verified" : "", stats.role);
     if (stats.members != 1) {
@@ -151,14 +149,14 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
         say(STDOUT_FILENO, "warning: the file given by --config is empty: options that are given "
                            "nowhere else have their defaults");
     }
-    if (vxc_config_is_plaintext(options, config->more.tls)) {
+    if (vxc_config_is_plaintext(config)) {
         say(STDOUT_FILENO,
             "warning: plaintext on %s: everybody on that network can read and change everything",
-            options->host);
+            config->host);
     }
-    if (config->more.admin[0] != '\0') {
+    if (config->admin[0] != '\0') {
         say(STDOUT_FILENO, "admin: http%s://%s/readyz?verbose",
-            listen_is_local(config->more.admin) ? "" : "s", config->more.admin);
+            listen_is_local(config->admin) ? "" : "s", config->admin);
     }
     say(STDOUT_FILENO, "listening on %s, ready in %" PRIu64 " ms", vxc_node_address(node),
         stats.ready_ms);
@@ -171,23 +169,15 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
     struct backup *backup = NULL;
     struct notify *notify = NULL;
     struct admin *admin = NULL;
-    int rv = vxc_node_create_tls(&config->node, config->more.tls, &node, err);
+    int rv = vxc_node_create_from_config(config, &node, err);
 
-    if (rv == 0 && config->more.admin_name[0] != '\0' &&
-        (rv = vxc_node_name_admin(node, config->more.admin_name, err)) != 0) {
-        (void)vxc_error_prefix(err, "--admin-name");
-    }
-    if (rv == 0 && (rv = vxc_node_advertise(node, config->more.advertise, err)) != 0) {
-        (void)vxc_error_prefix(err, "--advertise");
-    }
-    rv = rv != 0 ? rv : vxc_node_limit_memory(node, config->more.memory_mib, err);
-    page_begin(config->more.tls);
+    page_begin(config->tls);
     rv = rv != 0 ? rv : vxc_node_start(node, err);
-    if (rv == 0 && config->more.backup[0] != '\0') {
+    if (rv == 0 && config->backup[0] != '\0') {
         rv = backup_start(node, config, &backup, err);
-        backup_status_begin(node, backup, config->more.backup_every_ms);
+        backup_status_begin(node, backup, config->backup_every_ms);
     }
-    if (rv == 0 && config->more.admin[0] != '\0') {
+    if (rv == 0 && config->admin[0] != '\0') {
         rv = admin_start(node, config, backup, &admin, err);
     }
     if (rv == 0) {
@@ -246,7 +236,7 @@ int main(int argc, char **argv)
     }
     reload_begin(argc, argv, &config);
     tell_strays(&config);
-    signals_log_as(&config.node);
+    signals_log_as(&config);
     raise_descriptor_limit();
     bound_the_heap();
     rv = run(&config, &err);

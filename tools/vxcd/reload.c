@@ -10,7 +10,7 @@
 static int count;
 static char **words;
 static const struct vxc_config *started_with;
-static struct vxc_config newest; /* too large for a stack */
+static struct vxc_config newest;
 static struct {
     enum vxc_log_level level;
     bool json;
@@ -20,9 +20,9 @@ static bool debugs;
 
 static void use(const struct vxc_config *config)
 {
-    used.level = config->node.log_level;
-    used.json = strcmp(config->more.log_format, "json") == 0;
-    used.slow_ms = config->more.slow_request_ms;
+    used.level = config->log_level;
+    used.json = strcmp(config->log_format, "json") == 0;
+    used.slow_ms = config->slow_request_ms;
     vxc_logger_form(used.json ? VXC_LOG_FORM_JSON : VXC_LOG_FORM_TEXT);
     vxc_logger_set_level(debugs ? VXC_LOG_DEBUG : used.level);
     vxc_slow_request_bound(used.slow_ms);

@@ -8,6 +8,7 @@
 #include "base/logger.h"
 #include "base/say.h"
 #include "base/thread.h"
+#include "node/config.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -123,7 +124,7 @@ int signals_wait(void)
     return 0;
 }
 
-void signals_log_as(const struct vxc_node_options *options)
+void signals_log_as(const struct vxc_config *options)
 {
     (void)pthread_mutex_lock(&lock);
     logger.level = options->log_level;

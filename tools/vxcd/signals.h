@@ -20,7 +20,7 @@ void signals_hold(void);
 int signals_wait(void);
 
 /* Whose log tells of them. */
-void signals_log_as(const struct vxc_node_options *options);
+void signals_log_as(const struct vxc_config *options);
 
 /* Sets the node that signals stop. NULL: none, because it is ending already. */
 void signals_stop(struct vxc_node *node);

@@ -69,12 +69,12 @@ static void defaults_are_loopback_and_a_random_port(void **state)
 {
     (void)state;
     assert_int_equal(LOAD("--node-id", "1"), 0);
-    assert_string_equal(config.node.host, "127.0.0.1");
-    assert_int_equal(config.node.port, 0);
-    assert_int_equal(config.node.timeout_ms, 20000);
-    assert_int_equal(config.node.ping_interval_ms, 20000);
-    assert_string_equal(config.node.data, "./vxc-data");
-    assert_false(vxc_config_is_plaintext(&config.node, NULL));
+    assert_string_equal(config.host, "127.0.0.1");
+    assert_int_equal(config.port, 0);
+    assert_int_equal(config.timeout_ms, 20000);
+    assert_int_equal(config.ping_interval_ms, 20000);
+    assert_string_equal(config.data, "./vxc-data");
+    assert_false(vxc_config_is_plaintext(&config));
 }
 
 static void a_flag_beats_environment_beats_file_beats_default(void **state)
@@ -83,14 +83,14 @@ static void a_flag_beats_environment_beats_file_beats_default(void **state)
     (void)state;
     file_with("[listen]\nport = 1001\ntimeout = 1500\n", path);
     assert_int_equal(LOAD("--config", path), 0);
-    assert_int_equal(config.node.port, 1001);
-    assert_int_equal(config.node.timeout_ms, 1500);
+    assert_int_equal(config.port, 1001);
+    assert_int_equal(config.timeout_ms, 1500);
     setenv("VERTX_CLUSTER_PORT", "1002", 1);
     assert_int_equal(LOAD("--config", path), 0);
-    assert_int_equal(config.node.port, 1002);
+    assert_int_equal(config.port, 1002);
     assert_int_equal(LOAD("--config", path, "--port=1003"), 0);
-    assert_int_equal(config.node.port, 1003);
-    assert_int_equal(config.node.timeout_ms, 1500);
+    assert_int_equal(config.port, 1003);
+    assert_int_equal(config.timeout_ms, 1500);
     unlink(path);
 }
 
@@ -139,8 +139,8 @@ static void times_may_have_units(void **state)
 {
     (void)state;
     assert_int_equal(LOAD("--timeout", "1m30s", "--ping-interval", "500ms"), 0);
-    assert_int_equal(config.node.timeout_ms, 90000);
-    assert_int_equal(config.node.ping_interval_ms, 500);
+    assert_int_equal(config.timeout_ms, 90000);
+    assert_int_equal(config.ping_interval_ms, 500);
     expect_refusal(LOAD("--timeout", "2h"), "\"2h\" is not a number from 100 to 3600000");
     expect_refusal(LOAD("--timeout", "20 s"), "\"20 s\"");
     expect_refusal(LOAD("--port", "7s"), "\"7s\"");
@@ -156,9 +156,9 @@ static void what_is_overruled_may_be_wrong(void **state)
     setenv("VERTX_CLUSTER_PORT", "seven", 1);
     setenv("VERTX_CLUSTER_TIMEOUT", "1500", 1);
     assert_int_equal(LOAD("--config", path, "--port", "7400", "--host", "::1"), 0);
-    assert_int_equal(config.node.port, 7400);
-    assert_int_equal(config.node.timeout_ms, 1500);
-    assert_string_equal(config.node.host, "::1");
+    assert_int_equal(config.port, 7400);
+    assert_int_equal(config.timeout_ms, 1500);
+    assert_string_equal(config.host, "::1");
     expect_refusal(LOAD("--config", path, "--host", "::1"), "VERTX_CLUSTER_PORT: \"seven\"");
     expect_refusal(LOAD("--config", path, "--port", "7400"), ":3: host: \"example\"");
     unlink(path);
@@ -171,9 +171,9 @@ static void the_variable_of_a_kubernetes_service_is_nobodys_choice(void **state)
     file_with("port = 1001\n", path);
     setenv("VERTX_CLUSTER_PORT", "tcp://10.0.0.1:7400", 1);
     assert_int_equal(LOAD("--port", "7400"), 0);
-    assert_int_equal(config.node.port, 7400);
+    assert_int_equal(config.port, 7400);
     assert_int_equal(LOAD("--config", path), 0);
-    assert_int_equal(config.node.port, 1001);
+    assert_int_equal(config.port, 1001);
     unlink(path);
     expect_refusal(LOAD("--node-id", "1"), "VERTX_CLUSTER_PORT: \"tcp://10.0.0.1:7400\"");
     expect_refusal(LOAD("--node-id", "1"), "Kubernetes sets it");
@@ -187,9 +187,9 @@ static void a_newline_behind_a_variable_is_none_of_it(void **state)
     setenv("VERTX_CLUSTER_HOST", "::1\r\n", 1);
     setenv("VERTX_CLUSTER_ADVERTISE", "node-a.example\n", 1);
     assert_int_equal(LOAD("--node-id", "1"), 0);
-    assert_int_equal(config.node.port, 7400);
-    assert_string_equal(config.node.host, "::1");
-    assert_string_equal(config.more.advertise, "node-a.example");
+    assert_int_equal(config.port, 7400);
+    assert_string_equal(config.host, "::1");
+    assert_string_equal(config.advertise, "node-a.example");
 }
 
 static void memory_has_a_unit(void **state)
@@ -200,10 +200,10 @@ static void memory_has_a_unit(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
         assert_int_equal(LOAD("--memory", sizes[i]), 0);
-        assert_int_equal(config.more.memory_mib, mib[i]);
+        assert_int_equal(config.memory_mib, mib[i]);
     }
     assert_int_equal(LOAD("--node-id", "1"), 0);
-    assert_int_equal(config.more.memory_mib, 0);
+    assert_int_equal(config.memory_mib, 0);
     expect_refusal(LOAD("--memory", "lots"), "--memory: \"lots\" is not a size");
     expect_refusal(LOAD("--memory", "4 G"), "is not a size");
     expect_refusal(LOAD("--memory", "-4G"), "is not a size");
@@ -233,12 +233,12 @@ static void a_file_is_read_as_people_write_it(void **state)
     memcpy(text + sizeof head - 1 + 5000, settings, sizeof settings);
     file_with(text, path);
     assert_int_equal(LOAD("--config", path), 0);
-    assert_string_equal(config.node.data, "/srv/d #1; x");
-    assert_int_equal(config.node.port, 7400);
-    assert_int_equal(config.node.timeout_ms, 1500);
-    assert_int_equal(config.node.ping_interval_ms, 777);
-    assert_string_equal(config.node.secret_file, "a#b;c d");
-    assert_int_equal(config.node.node_id, 7);
+    assert_string_equal(config.data, "/srv/d #1; x");
+    assert_int_equal(config.port, 7400);
+    assert_int_equal(config.timeout_ms, 1500);
+    assert_int_equal(config.ping_interval_ms, 777);
+    assert_string_equal(config.secret_file, "a#b;c d");
+    assert_int_equal(config.node_id, 7);
     unlink(path);
 }
 
@@ -248,9 +248,9 @@ static void settings_may_have_the_names_of_variables(void **state)
     (void)state;
     file_with("export VERTX_CLUSTER_PORT=7400\nnode_id = 7\nTimeout = 1500\n", path);
     assert_int_equal(LOAD("--config", path), 0);
-    assert_int_equal(config.node.port, 7400);
-    assert_int_equal(config.node.node_id, 7);
-    assert_int_equal(config.node.timeout_ms, 1500);
+    assert_int_equal(config.port, 7400);
+    assert_int_equal(config.node_id, 7);
+    assert_int_equal(config.timeout_ms, 1500);
     unlink(path);
 }
 
@@ -316,8 +316,8 @@ static void text_in_utf16_is_read(void **state)
                        from, path);
         assert_int_equal(system(command), 0);
         assert_int_equal(LOAD("--config", path), 0);
-        assert_string_equal(config.node.data, "\xc3\xa9\xe2\x82\xac");
-        assert_int_equal(config.node.port, 7400);
+        assert_string_equal(config.data, "\xc3\xa9\xe2\x82\xac");
+        assert_int_equal(config.port, 7400);
         unlink(from);
         unlink(path);
     }
@@ -335,9 +335,9 @@ static void a_heartbeat_has_to_fit_the_election_timeout(void **state)
     expect_refusal(LOAD("--heartbeat", "100", "--election-timeout", "100"), "does not fit");
     assert_int_equal(LOAD("--heartbeat", "250"), 0);
     assert_int_equal(LOAD("--election-timeout", "100"), 0); /* the other one was nobody's choice */
-    assert_int_equal(config.node.heartbeat_ms, 20);
+    assert_int_equal(config.heartbeat_ms, 20);
     assert_int_equal(LOAD("--election-timeout", "2000"), 0);
-    assert_int_equal(config.node.heartbeat_ms, 100);
+    assert_int_equal(config.heartbeat_ms, 100);
 }
 
 static void plaintext_off_loopback_needs_its_flag_with_the_same_address(void **state)
@@ -347,12 +347,12 @@ static void plaintext_off_loopback_needs_its_flag_with_the_same_address(void **s
     assert_non_null(strstr(err.text, "--i-accept-plaintext-on 0.0.0.0"));
     assert_int_equal(LOAD("--host", "10.1.2.3", "--i-accept-plaintext-on", "10.1.2.4"), VXC_EINVAL);
     assert_int_equal(LOAD("--host", "10.1.2.3", "--i-accept-plaintext-on", "10.1.2.3"), 0);
-    assert_true(vxc_config_is_plaintext(&config.node, NULL));
+    assert_true(vxc_config_is_plaintext(&config));
     assert_int_equal(LOAD("--host", "127.9.9.9"), 0);
     assert_int_equal(LOAD("--host", "::1"), 0);
-    assert_false(vxc_config_is_plaintext(&config.node, NULL));
+    assert_false(vxc_config_is_plaintext(&config));
     assert_int_equal(LOAD("--host", "localhost"), 0);
-    assert_string_equal(config.node.host, "127.0.0.1");
+    assert_string_equal(config.host, "127.0.0.1");
     assert_int_equal(LOAD("--host", "example.org"), VXC_EINVAL);
 }
 
@@ -364,7 +364,7 @@ static void a_file_describes_a_node_off_loopback_and_no_variable_does(void **sta
     (void)state;
     file_with("host = 10.1.2.3\ni-accept-plaintext-on = 10.1.2.3\n", path);
     assert_int_equal(LOAD("--config", path), 0);
-    assert_true(vxc_config_is_plaintext(&config.node, NULL));
+    assert_true(vxc_config_is_plaintext(&config));
     setenv("VERTX_CLUSTER_HOST", "10.1.2.4", 1);
     expect_refusal(LOAD("--config", path), "refusing to listen on 10.1.2.4");
     unlink(path);
@@ -373,7 +373,7 @@ static void a_file_describes_a_node_off_loopback_and_no_variable_does(void **sta
     assert_int_equal(LOAD("--config", path, "--host", "10.1.2.4"), 0);
     setenv("VERTX_CLUSTER_HOST", "127.0.0.1", 1);
     assert_int_equal(LOAD("--config", path), 0);
-    assert_false(vxc_config_is_plaintext(&config.node, NULL));
+    assert_false(vxc_config_is_plaintext(&config));
     unsetenv("VERTX_CLUSTER_HOST");
     unlink(path);
     setenv("VERTX_CLUSTER_I_ACCEPT_PLAINTEXT_ON", "10.1.2.4", 1);
@@ -441,23 +441,23 @@ static void the_cluster_is_read_from_wherever_options_come(void **state)
     char path[32];
     (void)state;
     assert_int_equal(LOAD("--initial-cluster", LIST), 0);
-    assert_int_equal(vxc_config_cluster(&config.node, NULL, &spec, &err), 0);
+    assert_int_equal(vxc_config_cluster(&config, &spec, &err), 0);
     assert_int_equal(spec.count, 3);
     assert_string_equal(vxc_cluster_spec_address(&spec, 3), "localhost:7403");
     assert_null(vxc_cluster_spec_address(&spec, 4));
     file_with("initial-cluster = " LIST "\nsecret-file = /there\n", path);
     assert_int_equal(LOAD("--config", path), 0);
-    assert_string_equal(config.node.initial_cluster, LIST);
-    assert_string_equal(config.node.secret_file, "/there");
+    assert_string_equal(config.initial_cluster, LIST);
+    assert_string_equal(config.secret_file, "/there");
     unlink(path);
     setenv("VERTX_CLUSTER_JOIN", "127.0.0.1:7401,[::1]:7402", 1);
     assert_int_equal(LOAD("--node-id", "4"), 0);
-    assert_int_equal(vxc_config_cluster(&config.node, NULL, &spec, &err), 0);
+    assert_int_equal(vxc_config_cluster(&config, &spec, &err), 0);
     assert_int_equal(spec.count, 2);
     assert_int_equal(spec.members[1].id, 0);
     unsetenv("VERTX_CLUSTER_JOIN");
     assert_int_equal(LOAD("--node-id", "4"), 0);
-    assert_int_equal(vxc_config_cluster(&config.node, NULL, &spec, &err), 0);
+    assert_int_equal(vxc_config_cluster(&config, &spec, &err), 0);
     assert_int_equal(spec.count, 0);
 }
 
@@ -479,9 +479,9 @@ static void the_higher_rank_decides_between_a_new_cluster_and_a_running_one(void
     (void)state;
     setenv("VERTX_CLUSTER_JOIN", "127.0.0.1:7409", 1);
     assert_int_equal(LOAD("--initial-cluster", LIST), 0);
-    assert_string_equal(config.node.join, "");
+    assert_string_equal(config.join, "");
     assert_int_equal(LOAD("--initial-cluster", ""), 0);
-    assert_string_equal(config.node.join, "127.0.0.1:7409");
+    assert_string_equal(config.join, "127.0.0.1:7409");
     setenv("VERTX_CLUSTER_INITIAL_CLUSTER", LIST, 1);
     expect_refusal(LOAD("--node-id", "1"), "give one of them");
     unsetenv("VERTX_CLUSTER_INITIAL_CLUSTER");
@@ -492,13 +492,13 @@ static void who_is_reached_elsewhere_may_listen_elsewhere(void **state)
 {
     (void)state;
     assert_int_equal(LOAD("--port", "1"), 0);
-    assert_string_equal(config.more.advertise, "");
+    assert_string_equal(config.advertise, "");
     assert_int_equal(
         LOAD("--initial-cluster", LIST, "--port", "7999", "--advertise", "127.0.0.1:7401"), 0);
-    assert_string_equal(config.more.advertise, "127.0.0.1:7401");
+    assert_string_equal(config.advertise, "127.0.0.1:7401");
     setenv("VERTX_CLUSTER_ADVERTISE", "node-a.example", 1);
     assert_int_equal(LOAD("--port", "1"), 0);
-    assert_string_equal(config.more.advertise, "node-a.example");
+    assert_string_equal(config.advertise, "node-a.example");
 }
 
 static void peers_off_loopback_need_a_secret_and_the_plaintext_flag(void **state)

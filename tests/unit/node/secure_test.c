@@ -132,6 +132,32 @@ static void a_folder_that_does_not_fit_is_refused(void **state)
     vxc_node_free(node);
 }
 
+static void tls_from_the_environment_is_never_dropped(void **state)
+{
+    struct vxc_node_options options = vxc_node_options();
+    struct vxc_client *client = NULL;
+    struct vxc_node *node = NULL;
+    struct vxc_error err = {0};
+
+    (void)state;
+    setenv("VERTX_CLUSTER_TLS", world.data, 1);
+    assert_int_equal(vxc_node_options_environment(&options, &err), 0);
+    options.data = world.data;
+    options.on_log = drop_line;
+    assert_int_equal(vxc_node_create_tls(&options, NULL, &node, &err), VXC_EINVAL);
+    assert_non_null(strstr(err.text, "data/ca.crt: No such file"));
+
+    setenv("VERTX_CLUSTER_TLS", world.certificates, 1);
+    assert_int_equal(vxc_node_create(&options, &node, &err), 0);
+    unsetenv("VERTX_CLUSTER_TLS");
+    assert_int_equal(vxc_node_start(node, &err), 0);
+    assert_int_equal(vxc_node_spawn(node, &err), 0);
+    assert_int_equal(connect_to(node, world.own, NULL, TEST_HANG_MS, &client), 0);
+    assert_int_equal(put_and_get(client), 0);
+    vxc_client_free(client);
+    vxc_node_free(node);
+}
+
 static int live(void *data)
 {
     struct vxc_client *client = NULL;
@@ -176,6 +202,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_program_has_both),
         TEST(a_folder_that_does_not_fit_is_refused),
+        TEST(tls_from_the_environment_is_never_dropped),
         TEST(memory_runs_out),
     };
 #undef TEST

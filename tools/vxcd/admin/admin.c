@@ -333,10 +333,10 @@ static struct MHD_Daemon *start_daemon(struct admin *a, int fd)
 int admin_start(struct vxc_node *node, const struct vxc_config *config, struct backup *backup,
                 struct admin **out, struct vxc_error *err)
 {
-    const char *address = config->more.admin;
+    const char *address = config->admin;
     struct admin *a;
     int fd = -1;
-    int rv = listen_on(address, config->more.tls[0] != '\0', VISITORS_MAX, &fd, err);
+    int rv = listen_on(address, config->tls[0] != '\0', VISITORS_MAX, &fd, err);
 
     if (rv != 0) {
         return rv;
@@ -348,7 +348,7 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct b
         a->asker = asker_create(node);
     }
     if (a != NULL && !listen_is_local(address)) {
-        rv = guard_create(node, config->more.tls, &a->guard, err);
+        rv = guard_create(node, config->tls, &a->guard, err);
     }
     if (rv == 0 && a != NULL && a->asker != NULL) {
         a->daemon = start_daemon(a, fd);

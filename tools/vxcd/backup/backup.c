@@ -249,14 +249,14 @@ static struct backup *new_backup(struct vxc_node *node, const struct vxc_config 
 
     if (b != NULL) {
         b->node = node;
-        b->data = config->node.data;
-        b->keep = config->more.backup_keep;
-        b->folder = (struct folder){.path = config->more.backup, .lock = -1};
+        b->data = config->data;
+        b->keep = config->backup_keep;
+        b->folder = (struct folder){.path = config->backup, .lock = -1};
         b->sight = (struct sight){.node = node,
                                   .stops = &b->stops,
                                   .report = &b->report,
                                   .folder = &b->folder,
-                                  .every_ms = config->more.backup_every_ms,
+                                  .every_ms = config->backup_every_ms,
                                   .watched_ms = vxc_clock_now_ms()};
         /* None of these can fail on Linux for a valid argument. */
         (void)pthread_condattr_init(&attributes);
