@@ -13,6 +13,7 @@
 #include "cluster/cluster.h"
 #include "consensus/configuration.h"
 #include "node/identity.h"
+#include "node/restore_preview.h"
 #include "storage/image/image.h"
 #include "storage/state/row.h"
 #include "vxc/node.h"
@@ -241,6 +242,20 @@ static void describe(const struct life *life, struct vxc_restore_report *report)
     };
     memcpy(report->cluster_id, life->options.cluster_id, sizeof report->cluster_id);
     memcpy(report->from_cluster_id, r->cluster_id, sizeof report->from_cluster_id);
+}
+
+int vxc_restore_preview(const struct vxc_restore_options *options,
+                        const struct vxc_image_info *info,
+                        uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE], struct vxc_error *err)
+{
+    struct life life = {.node_id = options->node_id};
+    int rv = read_spec(&life, options->initial_cluster, err);
+
+    if (rv == 0 && life.spec.count > 0) {
+        rv = begin_together(&life, info, err);
+    }
+    memcpy(cluster_id, life.options.cluster_id, VXC_IMAGE_CLUSTER_ID_SIZE);
+    return rv;
 }
 
 int vxc_node_restore(const struct vxc_restore_options *options, struct vxc_restore_report *report,
