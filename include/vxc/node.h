@@ -408,8 +408,8 @@ struct vxc_restore_report {
 /* Makes the data directory of a new cluster from a snapshot file. VXC_EEXISTS: the folder is not
  * empty; VXC_ECRC, VXC_ECORRUPT: the file is damaged, and the text says at which byte;
  * VXC_EVERSION: a newer version wrote it; VXC_ENOTFOUND, VXC_ENOSPC, VXC_EREADONLY, VXC_EIO,
- * VXC_ECANCELED, VXC_EINVAL. After a failure the folder is as it was. report may be NULL. Any
- * thread. */
+ * VXC_ECANCELED, VXC_EINVAL. After a failure the folder is as it was. If root restores into the
+ * directory of another user, that user owns the files. report may be NULL. Any thread. */
 int vxc_node_restore(const struct vxc_restore_options *options, struct vxc_restore_report *report,
                      struct vxc_error *err);
 

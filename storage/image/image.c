@@ -4,12 +4,15 @@
 #include "storage/disk/disk.h"
 #include "storage/image/image_folder.h"
 #include "storage/image/image_read.h"
+#include "storage/image/owner.h"
 #include "storage/state/verify.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -100,9 +103,7 @@ int vxc_image_unpack_state(struct vxc_image_reader *reader, int folder, const ch
     return rv;
 }
 
-/* What file systems keep in the topmost folder of a volume counts as nothing: an empty volume is as
- * good as an empty folder, and vxcd begins there, too. */
-static bool is_of_volume(const char *name)
+bool vxc_image_is_volume_entry(const char *name)
 {
     static const char *const names[] = {".",          "..",   "lost+found",  ".snapshot",
                                         ".snapshots", ".zfs", "aquota.user", "aquota.group"};
@@ -132,7 +133,7 @@ static int check_empty(int folder, const char *path, struct vxc_error *err)
     }
     rewinddir(dir);
     while (rv == 0 && (entry = readdir(dir)) != NULL) {
-        if (!is_of_volume(entry->d_name)) {
+        if (!vxc_image_is_volume_entry(entry->d_name)) {
             rv = vxc_error_set(err, VXC_EEXISTS,
                                "%s: the folder is not empty (%s is in it); name an empty or a new "
                                "one",
@@ -146,7 +147,7 @@ static int check_empty(int folder, const char *path, struct vxc_error *err)
 int vxc_image_take_folder(const char *path, int *folder, bool *made, struct vxc_error *err)
 {
     struct stat status;
-    bool absent = stat(path, &status) != 0 && errno == ENOENT;
+    const bool absent = stat(path, &status) != 0; /* or unreachable, which the open reports */
     int rv;
 
     if (!absent && !S_ISDIR(status.st_mode)) {
@@ -161,6 +162,30 @@ int vxc_image_take_folder(const char *path, int *folder, bool *made, struct vxc_
         (void)close(*folder); /* only read from */
     }
     return rv;
+}
+
+int vxc_image_check_target(const char *path, struct vxc_error *err)
+{
+    char parent[PATH_MAX];
+    struct stat status;
+    int rv;
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd >= 0) {
+        rv = check_empty(fd, path, err);
+        (void)close(fd); /* read-only */
+        return rv == 0 && eaccess(path, W_OK | X_OK) != 0 ? failed(err, "write", path) : rv;
+    }
+    if (errno != ENOENT && errno != ENOTDIR) {
+        return failed(err, "open", path);
+    }
+    if (lstat(path, &status) == 0) {
+        return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a folder", path);
+    }
+    (void)snprintf(parent, sizeof parent, "%s", path);
+    return errno == ENOENT && eaccess(dirname(parent), W_OK | X_OK) == 0
+               ? 0
+               : failed(err, "create", path);
 }
 
 int vxc_image_extract(const char *path, const char *folder,
@@ -179,6 +204,9 @@ int vxc_image_extract(const char *path, const char *folder,
     rv = vxc_image_take_folder(folder, &fd, &made, err);
     if (rv == 0) {
         rv = vxc_image_unpack_state(&reader, fd, folder, progress, err);
+        if (rv == 0 && (rv = vxc_owner_inherit(folder, err)) != 0) {
+            (void)unlinkat(fd, "data.mdb", 0);
+        }
         (void)close(fd); /* only read from */
         if (rv != 0 && made) {
             (void)rmdir(folder); /* empty again */

@@ -155,6 +155,10 @@ int vxc_image_extract(const char *path, const char *folder,
                       const struct vxc_image_progress *progress, struct vxc_image_info *info,
                       struct vxc_error *err);
 
+/* Checks, without changing anything, that an extract or a restore could use `folder`. VXC_EEXISTS:
+ * it is not empty; VXC_ENOTFOUND: its parent is missing; VXC_EREADONLY. */
+int vxc_image_check_target(const char *folder, struct vxc_error *err);
+
 /* An image unpacked in a scratch folder, its rows verified and open for reading. */
 struct vxc_image_view {
     struct vxc_image_info info;
@@ -208,7 +212,7 @@ struct vxc_image_restore_hooks {
 
 /* Makes the data directory of a new node: state, log and vote, and last the file `node`, without
  * which no vxcd starts there. `folder` must be absent or empty: VXC_EEXISTS. On failure what was
- * made is removed. */
+ * made is removed. If root restores into the directory of another user, that user owns the files. */
 int vxc_image_restore(const char *path, const char *folder, uint64_t node_id,
                       const struct vxc_image_restore_hooks *hooks,
                       const struct vxc_image_progress *progress, struct vxc_image_info *info,

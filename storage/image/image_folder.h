@@ -4,6 +4,10 @@
 
 #include "storage/image/image_read.h"
 
+/* True for "." and "..", and for what file systems keep in the root directory of a volume: an empty
+ * volume counts as an empty directory, as it does for vxcd. */
+bool vxc_image_is_volume_entry(const char *name);
+
 /* Opens the folder `path`, made when absent (*made). VXC_EEXISTS unless it is empty. */
 int vxc_image_take_folder(const char *path, int *folder, bool *made, struct vxc_error *err);
 

@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "storage/disk/disk.h"
 #include "storage/image/image_folder.h"
+#include "storage/image/owner.h"
 #include "storage/log/log.h"
 #include "storage/log/vote.h"
 
@@ -155,6 +156,7 @@ static int make_node(struct restore *r, const char *path, struct vxc_error *err)
         return failed(err, "make the folder", path);
     }
     rv = r->hooks->identify(r->hooks->data, path, err);
+    rv = rv != 0 ? rv : vxc_owner_inherit(r->folder, err);
     if (rv != 0) {
         return rv;
     }

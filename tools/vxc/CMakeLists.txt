@@ -19,6 +19,7 @@ vxc_layer(cli
         context/context.c context/context_commands.c context/context_file.c
         load/bench.c load/census.c load/load.c load/load_conn.c load/load_ops.c load/load_tls.c
         lock/descendants.c lock/lock.c lock/lock_keeper.c lock/lock_run.c lock/lock_wait.c
+        snapshot/restore_owner.c snapshot/restore_target.c
         snapshot/snapshot.c snapshot/snapshot_input.c snapshot/snapshot_offline.c
         snapshot/snapshot_pipe.c snapshot/snapshot_restore.c snapshot/snapshot_save.c
         snapshot/snapshot_show.c

@@ -101,6 +101,8 @@ enum vxc_exit {
     X(KEEP_GOING, "keep-going", 0, NULL, false, "go on behind a command that fails")               \
     X(EXCLUDE, "exclude", 0, "NAME", false, "leave this check out; may be given several times")    \
     X(CONFIG, "config", 0, "FILE", false, "configuration file of a node, as of vxcd --config")     \
+    X(DRY_RUN, "dry-run", 0, NULL, false, "verify and print the plan, but change nothing")         \
+    X(OWNER, "owner", 0, "USER[:GROUP]", false, "owner of the restored files; default: inferred")  \
     X(ORIGIN, "origin", 0, NULL, false, "say where each value comes from")                         \
     X(CHECKPOINT, "checkpoint", 0, NULL, false,                                                    \
       "let all write their state first, and compare the digests: exit 6 when they differ")         \

@@ -1,50 +1,86 @@
 /* snapshot restore: a data directory for a new cluster, of one node or of several. */
+#include "base/clock.h"
+#include "node/restore_preview.h"
+#include "storage/image/owner.h"
 #include "tools/vxc/cli.h"
+#include "tools/vxc/snapshot/restore_target.h"
 #include "tools/vxc/snapshot/snapshot.h"
 #include "tools/vxc/text/start_line.h"
-#include "tools/vxc/text/text.h"
 #include "vxc/node.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
-/* As vxcd does: --node-id, else VERTX_CLUSTER_NODE_ID, else 1. */
-static int node_id(struct vxc_cli *cli, uint64_t *id)
+enum { ID_TEXT_SIZE = 2 * VXC_IMAGE_CLUSTER_ID_SIZE + 1 };
+
+struct restore {
+    struct vxc_cli *cli;
+    struct vxc_restore_target target;
+    struct vxc_restore_options options;
+    struct vxc_snapshot_input input;
+    struct vxc_progress_bar bar;
+    struct vxc_error err;
+};
+
+/* ---- output ---- */
+
+static const char *id_text(const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE], char text[ID_TEXT_SIZE])
 {
-    const char *text = getenv("VERTX_CLUSTER_NODE_ID");
-
-    if (vxc_cli_has(cli, VXC_OPTION_NODE_ID)) {
-        return vxc_cli_count(cli, VXC_OPTION_NODE_ID, 1, UINT32_MAX, 1, id);
-    }
-    *id = 1;
-    if (text != NULL && *text != '\0' &&
-        (vxc_text_u64(text, id) != VXC_OK || *id == 0 || *id > UINT32_MAX)) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "VERTX_CLUSTER_NODE_ID \"%s\": expected a number from 1 to %" PRIu32,
-                            text, UINT32_MAX);
-    }
-    return 0;
-}
-
-static void show_hex(struct vxc_cli *cli, const uint8_t id[16])
-{
-    char text[33];
-
-    for (size_t i = 0; i < 16; i++) {
+    for (size_t i = 0; i < VXC_IMAGE_CLUSTER_ID_SIZE; i++) {
         (void)snprintf(text + 2 * i, 3, "%02x", id[i]);
     }
-    vxc_out_text(&cli->out, text);
+    return text;
+}
+
+static void show_id(struct vxc_cli *cli, const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE])
+{
+    char text[ID_TEXT_SIZE];
+
+    vxc_out_text(&cli->out, id_text(id, text));
+}
+
+static void say_owner(const struct restore *r, const char *verb)
+{
+    const struct vxc_restore_target *t = &r->target;
+
+    if (t->owner_source != NULL) {
+        vxc_cli_say(r->cli, "the files %s to %s (%s)", verb, t->owner, t->owner_source);
+    } else if (t->user == 0) {
+        vxc_cli_say(r->cli,
+                    "the files %s to root; if vxcd runs as another user, pass --owner USER or "
+                    "run: chown -R USER: %s",
+                    verb, t->data);
+    }
+}
+
+/* vxcd with the arguments that this command read the configuration with. */
+static int put_configured_start(const struct vxc_cli *cli, struct vxc_buffer *line)
+{
+    static const enum vxc_option_id ids[] = {VXC_OPTION_CONFIG, VXC_OPTION_DATA, VXC_OPTION_NODE_ID,
+                                             VXC_OPTION_INITIAL_CLUSTER};
+    int rv = vxc_start_put_word(line, "vxcd");
+
+    for (size_t i = 0; rv == 0 && i < sizeof ids / sizeof ids[0]; i++) {
+        if (vxc_cli_has(cli, ids[i])) {
+            rv = vxc_buffer_append(line, " --", 3);
+            rv = rv != 0 ? rv : vxc_start_put_word(line, vxc_options[ids[i]].name);
+            rv = rv != 0 ? rv : vxc_buffer_put_u8(line, ' ');
+            rv = rv != 0 ? rv : vxc_start_put_word(line, cli->value[ids[i]]);
+        }
+    }
+    return rv != 0 ? rv : vxc_buffer_put_u8(line, 0);
 }
 
 /* The line that starts the node, and what is to be done on the others. */
-static void say_what_next(struct vxc_cli *cli, uint64_t node_id)
+static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *t)
 {
-    const char *list = cli->value[VXC_OPTION_INITIAL_CLUSTER];
+    const char *list = t->members;
     struct vxc_buffer line = {0};
-    bool secret_is_new;
+    bool secret_is_new = false;
 
-    if (vxc_start_line(&line, cli->value[VXC_OPTION_DATA], node_id, list, &secret_is_new) == 0) {
+    if ((vxc_cli_has(cli, VXC_OPTION_CONFIG)
+             ? put_configured_start(cli, &line)
+             : vxc_start_line(&line, t->data, t->node_id, list, &secret_is_new)) == 0) {
         if (secret_is_new) {
             vxc_cli_say(cli, "nodes off loopback prove to each other who they are: make a secret "
                              "once, and copy it to all: (umask 077; openssl rand -hex 32 >secret)");
@@ -57,7 +93,8 @@ static void say_what_next(struct vxc_cli *cli, uint64_t node_id)
     }
 }
 
-static void show(struct vxc_cli *cli, uint64_t node_id, const struct vxc_restore_report *r)
+static void show(struct vxc_cli *cli, const struct vxc_restore_target *t,
+                 const struct vxc_restore_report *r)
 {
     static const char *const columns[] = {"data",
                                           "node",
@@ -72,13 +109,14 @@ static void show(struct vxc_cli *cli, uint64_t node_id, const struct vxc_restore
                                           "nodes_left",
                                           "registrations_removed",
                                           "watches_removed",
+                                          "owner",
                                           NULL};
 
     vxc_out_begin_single(&cli->out, columns);
-    vxc_out_text(&cli->out, cli->value[VXC_OPTION_DATA]);
-    vxc_out_u64(&cli->out, node_id);
-    show_hex(cli, r->cluster_id);
-    show_hex(cli, r->from_cluster_id);
+    vxc_out_text(&cli->out, t->data);
+    vxc_out_u64(&cli->out, t->node_id);
+    show_id(cli, r->cluster_id);
+    show_id(cli, r->from_cluster_id);
     vxc_out_u64(&cli->out, r->from_index);
     vxc_out_u64(&cli->out, r->index);
     vxc_out_u64(&cli->out, r->next_token);
@@ -88,10 +126,47 @@ static void show(struct vxc_cli *cli, uint64_t node_id, const struct vxc_restore
     vxc_out_u64(&cli->out, r->nodes);
     vxc_out_u64(&cli->out, r->registrations);
     vxc_out_u64(&cli->out, r->watches);
+    vxc_out_text(&cli->out, t->owner);
     vxc_out_end_row(&cli->out);
     vxc_out_end(&cli->out);
-    say_what_next(cli, node_id);
 }
+
+static void show_plan(const struct restore *r, const struct vxc_image_info *info,
+                      const uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE])
+{
+    static const char *const columns[] = {"data",       "node",     "cluster_id", "from_cluster_id",
+                                          "from_index", "saved_at", "members",    "owner",
+                                          NULL};
+    const struct vxc_restore_target *t = &r->target;
+    struct vxc_cli *cli = r->cli;
+    char saved_at[80];
+
+    vxc_utc_text((int64_t)(info->saved_at_us / 1000000), saved_at);
+    vxc_out_begin_single(&cli->out, columns);
+    vxc_out_text(&cli->out, t->data);
+    vxc_out_u64(&cli->out, t->node_id);
+    if (t->members != NULL) {
+        show_id(cli, cluster_id);
+    } else {
+        vxc_out_null(&cli->out); /* it will be random */
+    }
+    show_id(cli, info->cluster_id);
+    vxc_out_u64(&cli->out, info->applied_index);
+    vxc_out_text(&cli->out, saved_at);
+    vxc_out_text(&cli->out, t->members != NULL ? t->members : "");
+    vxc_out_text(&cli->out, t->owner);
+    vxc_out_end_row(&cli->out);
+    vxc_out_end(&cli->out);
+    vxc_cli_say(cli, "%s is intact: index %" PRIu64 ", saved at %s", r->input.name,
+                info->applied_index, saved_at);
+    vxc_cli_say(cli, "would create %s for node %" PRIu64 " of a new %s%s", t->data, t->node_id,
+                t->members != NULL ? "cluster with the members " : "single-node cluster",
+                t->members != NULL ? t->members : "");
+    say_owner(r, "would belong");
+    vxc_cli_say(cli, "dry run: nothing was changed");
+}
+
+/* ---- the restore ---- */
 
 static bool on_progress(void *data, int step, uint64_t done, uint64_t total)
 {
@@ -100,35 +175,72 @@ static bool on_progress(void *data, int step, uint64_t done, uint64_t total)
     return bar->on_progress(bar->data, (enum vxc_image_step)step, done, total);
 }
 
+static int fail(struct restore *r, int code)
+{
+    const int status = vxc_snapshot_fail(r->cli, &r->bar, code, &r->err);
+
+    if (code == VXC_EEXISTS && vxc_cli_has(r->cli, VXC_OPTION_CONFIG)) {
+        vxc_cli_say(r->cli, "stop the node and move the contents of %s elsewhere first",
+                    r->target.data);
+    }
+    return status;
+}
+
+/* Exits with the status that the restore would have, as far as that is known without writing. */
+static int dry_run(struct restore *r)
+{
+    uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
+    struct vxc_image_info info;
+    int rv = vxc_image_verify(r->input.path, NULL, &r->bar.hooks, &info, &r->err);
+
+    vxc_progress_end(&r->bar);
+    vxc_snapshot_name_input(&r->input, &r->err);
+    rv = rv != 0 ? rv : vxc_restore_preview(&r->options, &info, cluster_id, &r->err);
+    if (rv == 0) {
+        show_plan(r, &info, cluster_id);
+        rv = vxc_image_check_target(r->target.data, &r->err);
+    }
+    return rv != 0 ? fail(r, rv) : 0;
+}
+
+static int restore(struct restore *r)
+{
+    const struct vxc_restore_target *t = &r->target;
+    struct vxc_restore_report report;
+    int rv = vxc_node_restore(&r->options, &report, &r->err);
+
+    vxc_progress_end(&r->bar);
+    vxc_snapshot_name_input(&r->input, &r->err);
+    if (rv != VXC_OK) {
+        return fail(r, rv);
+    }
+    if (t->owner_source != NULL && vxc_owner_set(t->data, t->user, t->group, &r->err) != 0) {
+        return vxc_cli_fail(r->cli, VXC_EXIT_REFUSED,
+                            "%s; the restore is otherwise complete: run chown -R %s %s",
+                            r->err.text, t->owner, t->data);
+    }
+    show(r->cli, t, &report);
+    say_owner(r, "belong");
+    say_what_next(r->cli, t);
+    return 0;
+}
+
 int vxc_run_snapshot_restore(struct vxc_cli *cli)
 {
-    struct vxc_restore_options options = vxc_restore_options();
-    struct vxc_restore_report report;
-    struct vxc_snapshot_input input;
-    struct vxc_progress_bar bar;
-    struct vxc_error err = {0};
-    int rv;
+    struct restore r = {.cli = cli, .options = vxc_restore_options()};
+    int rv = vxc_restore_target_read(cli, &r.target);
 
-    if (!vxc_cli_has(cli, VXC_OPTION_DATA)) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "name the new data directory with --data DIR");
+    rv = rv != 0 ? rv : vxc_snapshot_input(cli, cli->argv[0], &r.input);
+    rv = rv != 0 ? rv : vxc_progress_begin(cli, &r.bar);
+    if (rv == 0) {
+        r.options.path = r.input.path;
+        r.options.data = r.target.data;
+        r.options.node_id = r.target.node_id;
+        r.options.initial_cluster = r.target.members;
+        r.options.data_of_progress = &r.bar.hooks;
+        r.options.on_progress = on_progress;
+        rv = vxc_cli_has(cli, VXC_OPTION_DRY_RUN) ? dry_run(&r) : restore(&r);
     }
-    options.data = cli->value[VXC_OPTION_DATA];
-    options.initial_cluster = cli->value[VXC_OPTION_INITIAL_CLUSTER];
-    options.data_of_progress = &bar.hooks;
-    options.on_progress = on_progress;
-    rv = node_id(cli, &options.node_id);
-    rv = rv != 0 ? rv : vxc_snapshot_input(cli, cli->argv[0], &input);
-    rv = rv != 0 ? rv : vxc_progress_begin(cli, &bar);
-    if (rv != 0) {
-        return rv;
-    }
-    options.path = input.path;
-    rv = vxc_node_restore(&options, &report, &err);
-    vxc_progress_end(&bar);
-    vxc_snapshot_name_input(&input, &err);
-    if (rv != VXC_OK) {
-        return vxc_snapshot_fail(cli, &bar, rv, &err);
-    }
-    show(cli, options.node_id, &report);
-    return 0;
+    vxc_restore_target_free(&r.target);
+    return rv;
 }
