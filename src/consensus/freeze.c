@@ -6,8 +6,9 @@
 
 #include <inttypes.h>
 #include <poll.h>
+#include <string.h>
 
-enum { FROZEN, COMMITTED, SYNCING, SYNCED }; /* places in configurations[] */
+enum { COMMITTED, SYNCING, SYNCED, FROZEN }; /* places in configurations[] and logged_at[] */
 
 enum {
     WAIT_STEP_MS = 20,        /* between looks while waiting for a commit */
@@ -26,6 +27,20 @@ static void keep_base(struct vxc_freeze *freeze, int place, struct vxc_log_base 
                     "a configuration");
     *to = *from;
     to->configuration = vxc_buffer_slice(buffer);
+}
+
+/* The store's last commit becomes the committed base. */
+static void note_committed(struct vxc_freeze *freeze)
+{
+    const struct vxc_store_meta *meta = vxc_store_meta(freeze->store);
+
+    keep_base(freeze, COMMITTED, &freeze->committed,
+              &(struct vxc_log_base){
+                  .index = meta->applied_index,
+                  .term = meta->applied_term,
+                  .configuration_index = meta->configuration_index,
+                  .configuration = meta->configuration,
+              });
 }
 
 int vxc_freeze_init(struct vxc_freeze *freeze, struct vxc_table *table, struct vxc_store *store,
@@ -53,13 +68,7 @@ int vxc_freeze_init(struct vxc_freeze *freeze, struct vxc_table *table, struct v
     }
     freeze->configuration_index = meta->configuration_index;
     freeze->replaying = true;
-    keep_base(freeze, COMMITTED, &freeze->committed,
-              &(struct vxc_log_base){
-                  .index = meta->applied_index,
-                  .term = meta->applied_term,
-                  .configuration_index = meta->configuration_index,
-                  .configuration = meta->configuration,
-              });
+    note_committed(freeze);
     /* How much log a former life wrote since its last sync is not known: the first one is due. */
     freeze->logged_bytes = freeze->sync_log_bytes;
     freeze->logged_at[FROZEN] = freeze->logged_at[COMMITTED] = freeze->logged_bytes;
@@ -105,39 +114,39 @@ void vxc_freeze_want(struct vxc_freeze *freeze, uint64_t index)
 
 /* ---- commits ---- */
 
-static void start_commit(struct vxc_freeze *freeze)
+static void freeze_applied(struct vxc_freeze *freeze, bool is_checkpoint)
 {
+    const unsigned place = vxc_table_frozen_batches(freeze->table);
     struct vxc_store_meta meta = {0};
 
-    vxc_check(!vxc_table_freezing(freeze->table));
+    vxc_check(place < VXC_TABLE_FROZEN_MAX);
     vxc_fsm_flush(freeze->fsm, &meta); /* index, term, position and time are its own */
     meta.configuration_index = freeze->configuration_index;
     meta.configuration = vxc_buffer_slice(&freeze->configuration);
-    keep_base(freeze, FROZEN, &freeze->frozen,
-              &(struct vxc_log_base){
-                  .index = meta.applied_index,
-                  .term = meta.applied_term,
-                  .configuration_index = meta.configuration_index,
-                  .configuration = meta.configuration,
-              });
+    freeze->batches[place] = (struct vxc_freeze_batch){
+        .logged_bytes = freeze->logged_bytes,
+        .released_bytes = vxc_fsm_released_bytes(freeze->fsm),
+        .is_checkpoint = is_checkpoint,
+    };
     freeze->logged_at[FROZEN] = freeze->logged_bytes;
-    freeze->released_committed = freeze->released_at_freeze;
-    freeze->released_at_freeze = vxc_fsm_released_bytes(freeze->fsm);
     freeze->applied_ms = 0;
     freeze->wanted = freeze->wanted <= meta.applied_index ? 0 : freeze->wanted;
     vxc_table_freeze(freeze->table, &meta);
     vxc_freeze_collect(freeze); /* a synchronous store is done already */
 }
 
-bool vxc_freeze_checkpoint(struct vxc_freeze *freeze)
+static void start_commit(struct vxc_freeze *freeze)
+{
+    vxc_check(!vxc_table_freezing(freeze->table));
+    freeze_applied(freeze, false);
+}
+
+void vxc_freeze_checkpoint(struct vxc_freeze *freeze)
 {
     vxc_freeze_collect(freeze);
-    if (vxc_table_freezing(freeze->table)) {
-        return false;
+    if (!freeze->no_space && vxc_table_frozen_batches(freeze->table) < VXC_TABLE_FROZEN_MAX) {
+        freeze_applied(freeze, true);
     }
-    freeze->checkpoint_asked = vxc_fsm_applied_index(freeze->fsm);
-    start_commit(freeze);
-    return true;
 }
 
 static void look_at_store(struct vxc_freeze *freeze, struct vxc_store_stats *stats)
@@ -152,19 +161,29 @@ static void look_at_store(struct vxc_freeze *freeze, struct vxc_store_stats *sta
     }
 }
 
+/* The oldest frozen batch is in the store. */
+static void finish_commit(struct vxc_freeze *freeze)
+{
+    const struct vxc_freeze_batch batch = freeze->batches[0];
+
+    memmove(&freeze->batches[0], &freeze->batches[1], sizeof freeze->batches - sizeof batch);
+    note_committed(freeze);
+    freeze->logged_at[COMMITTED] = batch.logged_bytes;
+    freeze->released_committed = batch.released_bytes;
+    freeze->no_space = false;
+    if (batch.is_checkpoint) {
+        freeze->checkpoint_index = freeze->committed.index;
+        freeze->checkpoint_digest = vxc_store_digest(freeze->store);
+    }
+    vxc_table_thaw(freeze->table);
+}
+
 void vxc_freeze_collect(struct vxc_freeze *freeze)
 {
     struct vxc_store_stats stats;
 
     if (vxc_store_collect(freeze->store)) {
-        vxc_table_thaw(freeze->table);
-        keep_base(freeze, COMMITTED, &freeze->committed, &freeze->frozen);
-        freeze->logged_at[COMMITTED] = freeze->logged_at[FROZEN];
-        freeze->no_space = false;
-        if (freeze->checkpoint_asked != 0 && freeze->checkpoint_asked == freeze->committed.index) {
-            freeze->checkpoint_index = freeze->committed.index;
-            freeze->checkpoint_digest = vxc_store_digest(freeze->store);
-        }
+        finish_commit(freeze);
     }
     if (freeze->syncing.index != 0) {
         look_at_store(freeze, &stats);

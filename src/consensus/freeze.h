@@ -1,6 +1,7 @@
 /* Write-behind: when changed rows are frozen and handed to the store, and what follows from that.
  *
- * A freeze happens at an entry boundary, and one commit runs at a time:
+ * A freeze happens at an entry boundary, and one commit runs at a time. Only a checkpoint freezes
+ * while a commit runs. Otherwise:
  *
  *   by size  at VXC_FREEZE_ROWS, or VXC_FREEZE_ROWS_PER_PAGE of a large state, because large
  *            commits drain five times as fast; at a quarter of the budget for changed rows, and
@@ -44,6 +45,13 @@ enum {
     VXC_SYNC_LOG_BYTES = 32 * 1024 * 1024, /* bytes of log between syncs: half the trailing part */
 };
 
+/* What is remembered of a frozen batch until its commit is collected. */
+struct vxc_freeze_batch {
+    uint64_t logged_bytes;   /* when it was frozen */
+    uint64_t released_bytes; /* vxc_fsm_released_bytes(), likewise */
+    bool is_checkpoint;
+};
+
 struct vxc_freeze {
     struct vxc_table *table; /* borrowed, as all of these */
     struct vxc_store *store;
@@ -61,21 +69,19 @@ struct vxc_freeze {
     uint64_t wanted;      /* somebody waits for a commit of this entry; 0 = nobody does */
 
     /* what the store has */
-    struct vxc_log_base frozen;          /* in the running commit */
-    struct vxc_log_base committed;       /* in the last commit */
+    struct vxc_freeze_batch batches[VXC_TABLE_FROZEN_MAX]; /* as in the table: oldest first */
+    struct vxc_log_base committed;                         /* in the last commit */
     struct vxc_log_base syncing;         /* of the sync under way; index 0 = none */
     struct vxc_log_base synced;          /* safe against a power cut; index 0 = none in this life */
-    struct vxc_buffer configurations[4]; /* owned bytes of the four above */
+    struct vxc_buffer configurations[3]; /* owned bytes of the three above */
     uint64_t logged_bytes;               /* log written in this life … */
-    uint64_t logged_at[4];               /* … when each of the four was the newest state */
-    uint64_t released_at_freeze;         /* vxc_fsm_released_bytes() at the last freeze … */
-    uint64_t released_committed;         /* … and at the one before */
+    uint64_t logged_at[4];               /* … at each of those, and at the last freeze */
+    uint64_t released_committed;         /* vxc_fsm_released_bytes() of the last commit */
     uint64_t looked_ms;                  /* at the statistics below */
     /* the node is not ready: what it replays is in the log, and commits only delay */
     bool replaying;
     bool no_space; /* the store keeps its frozen rows and tries again */
 
-    uint64_t checkpoint_asked; /* the running commit is of this checkpoint */
     uint64_t checkpoint_index; /* of the last one that was committed; 0 = none in this life */
     uint64_t checkpoint_digest;
 };
@@ -100,9 +106,10 @@ void vxc_freeze_logged(struct vxc_freeze *freeze, uint64_t bytes);
 
 /* Makes a commit of this entry, which is applied, due with the next turn that no commit runs in. */
 void vxc_freeze_want(struct vxc_freeze *freeze, uint64_t index);
-/* The last applied entry is a checkpoint: begins a commit of exactly that. False while an earlier
- * one runs. Its digest is there once it is collected. */
-bool vxc_freeze_checkpoint(struct vxc_freeze *freeze);
+/* The last applied entry is a checkpoint: freezes exactly that state and queues its commit. The
+ * digest is there once that is collected. Never waits: with a full queue, or a store without space,
+ * this checkpoint gets no digest here. */
+void vxc_freeze_checkpoint(struct vxc_freeze *freeze);
 /* Starts what is due; returns ms until it wants to be called again. */
 uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms);
 /* Starts a commit if there is as much as the size rule wants (between entries of a long replay). */

@@ -54,9 +54,6 @@ static void count_applied(struct vxc_replica *replica)
     }
     replica->applied_within = 0;
     replica->applied_index = index;
-    if (vxc_fsm_checkpoint_index(replica->options.fsm) == index) {
-        replica->checkpoint_due = index;
-    }
 }
 
 static void apply_command_entry(struct vxc_replica *replica, const struct vxc_log_entry *entry)
@@ -103,21 +100,6 @@ static size_t apply_next(struct vxc_replica *replica)
     return entry.payload.size;
 }
 
-/* At a checkpoint every node commits the state of the same entry, so nothing is applied until that
- * commit has begun, which an earlier one may hold up for a moment. A store without space commits
- * nothing: then this checkpoint has no digest here. */
-static bool is_held_by_checkpoint(struct vxc_replica *replica)
-{
-    if (replica->checkpoint_due == 0) {
-        return false;
-    }
-    if (!replica->freeze.no_space && !vxc_freeze_checkpoint(&replica->freeze)) {
-        return true;
-    }
-    replica->checkpoint_due = 0;
-    return false;
-}
-
 static uint64_t apply_limit(const struct vxc_replica *replica)
 {
     uint64_t commit = vxc_engine_commit_index(replica->engine);
@@ -142,8 +124,8 @@ static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
     }
     count_applied(replica);
     vxc_freeze_applied(&replica->freeze, time_ms);
-    if (is_held_by_checkpoint(replica)) {
-        return false; /* the commit that is under way wakes us */
+    if (vxc_fsm_checkpoint_index(replica->options.fsm) == replica->applied_index) {
+        vxc_freeze_checkpoint(&replica->freeze);
     }
     if (replica->options.apply_each) {
         vxc_freeze_each(&replica->freeze);
@@ -183,8 +165,7 @@ bool vxc_replica_advance(struct vxc_replica *replica)
     size_t bytes = 0;
 
     vxc_check(!replica->applying);
-    if (!vxc_fsm_is_paused(fsm) &&
-        (is_held_by_checkpoint(replica) || replica->applied_index >= limit)) {
+    if (!vxc_fsm_is_paused(fsm) && replica->applied_index >= limit) {
         return false;
     }
     replica->applying = true;
@@ -200,8 +181,7 @@ bool vxc_replica_advance(struct vxc_replica *replica)
     vxc_log_release(replica->options.log, replica->applied_index);
     replica->applying = false;
     vxc_latency_add(&replica->applies, (vxc_replica_now_ns(replica) - begun_ns) / 1000);
-    return vxc_fsm_is_paused(fsm) ||
-           (replica->checkpoint_due == 0 && replica->applied_index < limit);
+    return vxc_fsm_is_paused(fsm) || replica->applied_index < limit;
 }
 
 /* ---- checkpoints ---- */

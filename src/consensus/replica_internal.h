@@ -108,7 +108,6 @@ struct vxc_replica {
     struct vxc_buffer install_configuration;
 
     /* checkpoints */
-    uint64_t checkpoint_due;  /* this entry was applied: a commit has to begin before the next */
     uint64_t checkpoint_told; /* digest of this one was sent */
     uint64_t checkpoint_ms;   /* when the primary proposes the next */
     uint64_t checkpoint_seen; /* what was applied when it proposed the last */

@@ -49,7 +49,7 @@ void vxc_table_free(struct vxc_table *table)
         return;
     }
     vxc_check(table->open_scans == 0);
-    if (table->frozen != NULL) {
+    if (table->frozen_count > 0) {
         vxc_store_abandon(table->store); /* the storage thread reads the frozen rows */
     }
     while (table->thawing != NULL) { /* oldest first, see settle_row */
@@ -59,7 +59,9 @@ void vxc_table_free(struct vxc_table *table)
         table->thawing = next;
         table->thawing_next = 0;
     }
-    free_detached(table->frozen, 0);
+    for (unsigned i = 0; i < table->frozen_count; i++) {
+        free_detached(table->frozen[i], 0);
+    }
     vxc_batch_free(table->dirty);
     vxc_row_hash_deinit(&table->hash);
     vxc_table_scans_free(table);
@@ -87,7 +89,7 @@ int vxc_table_error(const struct vxc_table *table, struct vxc_error *err)
 
 static bool is_frozen(const struct vxc_table *table, const struct vxc_row *row)
 {
-    return table->frozen != NULL && row->epoch == table->frozen->epoch;
+    return table->frozen_count > 0 && row->epoch - table->frozen[0]->epoch < table->frozen_count;
 }
 
 /* Settles one row of a batch that is in the store. A row that was changed again belongs to a later
@@ -462,38 +464,70 @@ static bool same_meta(const struct vxc_store_meta *a, const struct vxc_store_met
            vxc_slice_equal(a->configuration, b->configuration);
 }
 
+static void commit_oldest(struct vxc_table *table)
+{
+    struct vxc_batch *batch = table->frozen[0];
+
+    vxc_store_commit_filled(table->store, batch->count, batch, &batch->meta, fill_changes);
+}
+
 void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta)
 {
-    vxc_check(table->frozen == NULL);
+    struct vxc_batch *batch = table->dirty;
+    const struct vxc_store_meta *previous = table->frozen_count == 0
+                                                ? vxc_store_meta(table->store)
+                                                : &table->frozen[table->frozen_count - 1]->meta;
+
+    vxc_check(table->frozen_count < VXC_TABLE_FROZEN_MAX);
     vxc_check(table->open_scans == 0);
     vxc_check(table->error.code == 0); /* a state built on a failed read must not become durable */
-    if (table->dirty->count == 0 && same_meta(meta, vxc_store_meta(table->store))) {
+    if (batch->count == 0 && same_meta(meta, previous)) {
         return;
     }
-    table->frozen = table->dirty;
-    table->dirty = vxc_batch_create(table->frozen->epoch + 1);
-    vxc_store_commit_filled(table->store, table->frozen->count, table->frozen, meta, fill_changes);
+    if (vxc_buffer_append(&batch->configuration, meta->configuration.data,
+                          meta->configuration.size) != 0) {
+        vxc_fatal("out of memory for a commit");
+    }
+    batch->meta = *meta;
+    batch->meta.configuration = vxc_buffer_slice(&batch->configuration);
+    table->frozen[table->frozen_count++] = batch;
+    table->dirty = vxc_batch_create(batch->epoch + 1);
+    if (table->frozen_count == 1) {
+        commit_oldest(table);
+    }
 }
 
 bool vxc_table_freezing(const struct vxc_table *table)
 {
-    return table->frozen != NULL;
+    return table->frozen_count > 0;
+}
+
+unsigned vxc_table_frozen_batches(const struct vxc_table *table)
+{
+    return table->frozen_count;
 }
 
 void vxc_table_thaw(struct vxc_table *table)
 {
     struct vxc_batch **last = &table->thawing;
+    struct vxc_batch *batch = table->frozen[0];
 
-    vxc_check(table->frozen != NULL);
+    vxc_check(table->frozen_count > 0);
     vxc_check(table->open_scans == 0);
-    vxc_batch_drop_views(table->frozen);
+    vxc_batch_drop_views(batch);
     while (*last != NULL) {
         last = &(*last)->next;
     }
-    *last = table->frozen;
-    table->thawing_rows += table->frozen->count;
-    table->thawing_bytes += table->frozen->bytes;
-    table->frozen = NULL;
+    *last = batch;
+    table->thawing_rows += batch->count;
+    table->thawing_bytes += batch->bytes;
+    table->frozen_count--;
+    for (unsigned i = 0; i < table->frozen_count; i++) {
+        table->frozen[i] = table->frozen[i + 1];
+    }
+    if (table->frozen_count > 0) {
+        commit_oldest(table);
+    }
 }
 
 /* ---- the end of a turn ---- */
@@ -557,8 +591,8 @@ void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stat
         .hits_total = table->hits_total,
         .misses_total = table->misses_total,
     };
-    if (table->frozen != NULL) {
-        stats->frozen_rows = table->frozen->count;
-        stats->frozen_bytes = table->frozen->bytes;
+    for (unsigned i = 0; i < table->frozen_count; i++) {
+        stats->frozen_rows += table->frozen[i]->count;
+        stats->frozen_bytes += table->frozen[i]->bytes;
     }
 }

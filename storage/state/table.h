@@ -64,12 +64,19 @@ void vxc_table_scan_close(struct vxc_table_scan *scan);
 /* First damage or failed read met: 0 or the code, with text. The replica stops the node on it. */
 int vxc_table_error(const struct vxc_table *table, struct vxc_error *err);
 
-/* Hands all dirty rows to the store as one commit under `meta`. Precondition: no commit is running
- * (vxc_table_freezing() is false). With nothing dirty it still commits meta when that moved. */
+/* Frozen batches: one in the running commit, the others queued behind it. Each is one more source
+ * that a scan has to merge. */
+enum { VXC_TABLE_FROZEN_MAX = 4 };
+
+/* Hands all dirty rows to the store as one commit under `meta`, which is queued if another one is
+ * running. With nothing dirty it still commits meta when that moved. Precondition: fewer than
+ * VXC_TABLE_FROZEN_MAX batches are frozen. */
 void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta);
 bool vxc_table_freezing(const struct vxc_table *table);
+unsigned vxc_table_frozen_batches(const struct vxc_table *table);
 
-/* To be called when vxc_store_collect() returned true for a commit: frozen rows become clean. */
+/* To be called when vxc_store_collect() returned true for a commit: its rows become clean, and the
+ * next queued commit starts. */
 void vxc_table_thaw(struct vxc_table *table);
 
 /* End of a loop turn: ends the store's reads, evicts clean rows over the bound. */
@@ -82,7 +89,7 @@ uint64_t vxc_table_work(const struct vxc_table *table);
 
 struct vxc_table_stats {
     uint64_t dirty_rows, dirty_bytes;   /* not yet frozen */
-    uint64_t frozen_rows, frozen_bytes; /* in the running commit */
+    uint64_t frozen_rows, frozen_bytes; /* in the running commit and those queued */
     uint64_t clean_rows, clean_bytes;
     uint64_t hits_total, misses_total;
 };

@@ -103,6 +103,7 @@ void vxc_batch_free(struct vxc_batch *batch)
 {
     if (batch != NULL) {
         vxc_batch_drop_views(batch);
+        vxc_buffer_free(&batch->configuration);
         vxc_free(batch->rows);
         vxc_free(batch);
     }

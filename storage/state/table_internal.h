@@ -155,7 +155,9 @@ struct vxc_batch {
     size_t group_count;
     struct vxc_view_group *group_last; /* of the row before: most rows share it */
     struct vxc_view_chunk *chunks;
-    uint64_t random; /* state of the heights of nodes */
+    uint64_t random;            /* state of the heights of nodes */
+    struct vxc_store_meta meta; /* once frozen; its configuration is in the buffer */
+    struct vxc_buffer configuration;
 };
 
 struct vxc_batch *vxc_batch_create(uint32_t epoch);
@@ -195,7 +197,9 @@ struct vxc_table {
     uint32_t expected[VXC_TABLE_EXPECTED]; /* ring of hashes, the newest at expected_count - 1 */
     unsigned expected_count;               /* wraps around */
     struct vxc_batch *dirty;               /* never NULL */
-    struct vxc_batch *frozen;              /* in the running commit, or NULL */
+    /* Oldest first, with consecutive epochs. The first is in the running commit. */
+    struct vxc_batch *frozen[VXC_TABLE_FROZEN_MAX];
+    unsigned frozen_count;
     struct vxc_batch *thawing; /* queue: in the store, rows still to be settled; oldest first */
     size_t thawing_next;       /* first unsettled row of the oldest */
     uint64_t thawing_rows;     /* unsettled ones that have not been changed again */

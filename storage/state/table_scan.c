@@ -4,7 +4,7 @@
 
 enum { OPEN_WORK = 4 }; /* units of work for positioning a scan */
 
-/* A scan merges three ordered sources: the dirty rows, the frozen rows, the store. On equal keys
+/* A scan merges ordered sources: the dirty rows, each frozen batch, the store. On equal keys
  * the newest wins, in that order. A source is moved on only when the next row is asked for, so that
  * "first row" costs one step of each. */
 struct vxc_table_scan {
@@ -13,9 +13,9 @@ struct vxc_table_scan {
     enum vxc_database db;
     struct vxc_row_key prefix;
     struct vxc_row_key from;
-    bool after; /* a row equal to `from` is left out */
-    struct vxc_view_node *dirty;
-    struct vxc_view_node *frozen;
+    bool after;                                              /* a row equal to `from` is left out */
+    struct vxc_view_node *batches[1 + VXC_TABLE_FROZEN_MAX]; /* the newest first */
+    unsigned batch_count;
     struct vxc_store_cursor *stored;
     bool stored_loaded; /* the two below hold the store's next row */
     bool stored_ended;
@@ -206,9 +206,10 @@ static void open_sources(struct vxc_table_scan *scan)
     struct vxc_slice prefix = vxc_row_key_slice(&scan->prefix);
     struct vxc_slice from = vxc_row_key_slice(&scan->from);
 
-    scan->dirty = vxc_batch_seek(table->dirty, scan->db, prefix, from);
-    if (table->frozen != NULL) {
-        scan->frozen = vxc_batch_seek(table->frozen, scan->db, prefix, from);
+    scan->batches[scan->batch_count++] = vxc_batch_seek(table->dirty, scan->db, prefix, from);
+    for (unsigned i = table->frozen_count; i-- > 0;) {
+        scan->batches[scan->batch_count++] =
+            vxc_batch_seek(table->frozen[i], scan->db, prefix, from);
     }
     if (vxc_store_cursor_open(table->store, scan->db, prefix, from, &scan->stored, &scan->err) !=
         0) {
@@ -229,8 +230,7 @@ struct vxc_table_scan *vxc_table_scan_open(struct vxc_table *table, enum vxc_dat
     copy_key(&scan->prefix, prefix);
     scan->after = after && vxc_slice_compare(from, prefix) >= 0;
     copy_key(&scan->from, vxc_slice_compare(from, prefix) < 0 ? prefix : from);
-    scan->dirty = NULL;
-    scan->frozen = NULL;
+    scan->batch_count = 0;
     scan->stored = NULL;
     scan->stored_loaded = false;
     scan->stored_ended = false;
@@ -302,28 +302,43 @@ static void take_row(struct candidate *out, struct vxc_row *row)
     out->from_store = false;
 }
 
+/* The newest row with the least key in the batches, or NULL. *holders gets a bit for each batch
+ * that has this key. */
+static struct vxc_row *least_in_batches(const struct vxc_table_scan *scan, unsigned *holders)
+{
+    struct vxc_row *least = NULL;
+
+    *holders = 0;
+    for (unsigned i = 0; i < scan->batch_count; i++) {
+        struct vxc_row *row = head_of(scan, scan->batches[i]);
+        int order;
+
+        if (row == NULL) {
+            continue;
+        }
+        order = least == NULL ? -1 : vxc_slice_compare(vxc_row_key_of(row), vxc_row_key_of(least));
+        if (order < 0) {
+            least = row;
+            *holders = 1u << i;
+        } else if (order == 0) {
+            *holders |= 1u << i;
+        }
+    }
+    return least;
+}
+
 /* Takes the least key off all sources that have it; the newest says what it holds. False at the
  * end. */
 static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
 {
-    struct vxc_row *dirty = head_of(scan, scan->dirty);
-    struct vxc_row *frozen = head_of(scan, scan->frozen);
+    unsigned holders;
+    struct vxc_row *newest = least_in_batches(scan, &holders);
     int order;
 
     load_stored(scan);
-    if (dirty == NULL && frozen == NULL && !scan->stored_loaded) {
+    if (newest == NULL && !scan->stored_loaded) {
         return false;
     }
-    if (dirty != NULL && frozen != NULL) {
-        order = vxc_slice_compare(vxc_row_key_of(dirty), vxc_row_key_of(frozen));
-        if (order > 0) {
-            dirty = NULL; /* comes later */
-        } else if (order < 0) {
-            frozen = NULL;
-        }
-    }
-    /* What is left of the two holds the same key. */
-    struct vxc_row *newest = dirty != NULL ? dirty : frozen;
     order = newest == NULL         ? 1
             : !scan->stored_loaded ? -1
                                    : vxc_slice_compare(vxc_row_key_of(newest), scan->stored_key);
@@ -333,11 +348,10 @@ static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
         return true;
     }
     take_row(out, newest);
-    if (dirty != NULL) {
-        scan->dirty = scan->dirty->next[0];
-    }
-    if (frozen != NULL) {
-        scan->frozen = scan->frozen->next[0];
+    for (unsigned i = 0; i < scan->batch_count; i++) {
+        if ((holders & 1u << i) != 0) {
+            scan->batches[i] = scan->batches[i]->next[0];
+        }
     }
     if (order == 0) {
         scan->stored_loaded = false;

@@ -557,7 +557,7 @@ static void log_written_during_a_commit_counts_for_the_next_sync(void **state)
         assert_int_equal(world_put(&world, &write, "k", text("v")), 0);
         world_wait(&world, &write);
         if (i == 0) {
-            while (world.replica->freeze.frozen.index < write.index) {
+            while (world.replica->freeze.applied_ms != 0) { /* until it is frozen */
                 world_turn(&world, 50);
             }
             vxc_freeze_logged(&world.replica->freeze, 100 * VXC_MIB);

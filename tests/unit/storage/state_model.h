@@ -221,11 +221,11 @@ struct driver {
     struct vxc_store *store;
     struct vxc_table *table;
     struct model model;
-    struct model frozen;                  /* the model as it was when frozen last */
-    struct model committed;               /* and as it is in the store */
-    uint64_t index;                       /* next generation and applied index */
-    uint64_t generations[DRIVER_OBJECTS]; /* 0 = the object does not exist */
-    uint64_t generations_frozen[DRIVER_OBJECTS];
+    struct model frozen[VXC_TABLE_FROZEN_MAX]; /* the model as of each frozen batch */
+    struct model committed;                    /* and as it is in the store */
+    uint64_t index;                            /* next generation and applied index */
+    uint64_t generations[DRIVER_OBJECTS];      /* 0 = the object does not exist */
+    uint64_t generations_frozen[VXC_TABLE_FROZEN_MAX][DRIVER_OBJECTS];
     uint64_t generations_committed[DRIVER_OBJECTS];
 };
 
@@ -273,7 +273,9 @@ static inline void driver_deinit(struct driver *d)
         driver_close(d);
     }
     model_clear(&d->model);
-    model_clear(&d->frozen);
+    for (size_t i = 0; i < VXC_TABLE_FROZEN_MAX; i++) {
+        model_clear(&d->frozen[i]);
+    }
     model_clear(&d->committed);
     remove_folder_of_test(d->folder);
 }
@@ -392,9 +394,10 @@ static inline void driver_freeze(struct driver *d)
                                   .cluster_time_ms = d->index * 10,
                                   .configuration_index = 1,
                                   .configuration = vxc_slice_of_string("configuration")};
+    const unsigned place = vxc_table_frozen_batches(d->table);
 
-    model_copy(&d->frozen, &d->model);
-    memcpy(d->generations_frozen, d->generations, sizeof d->generations);
+    model_copy(&d->frozen[place], &d->model);
+    memcpy(d->generations_frozen[place], d->generations, sizeof d->generations);
     vxc_table_freeze(d->table, &meta);
 }
 
@@ -402,14 +405,18 @@ static inline void driver_freeze(struct driver *d)
 static inline void driver_thaw(struct driver *d)
 {
     vxc_table_thaw(d->table);
-    model_copy(&d->committed, &d->frozen);
-    memcpy(d->generations_committed, d->generations_frozen, sizeof d->generations);
+    model_copy(&d->committed, &d->frozen[0]);
+    memcpy(d->generations_committed, d->generations_frozen[0], sizeof d->generations);
+    for (unsigned i = 0; i < vxc_table_frozen_batches(d->table); i++) {
+        model_copy(&d->frozen[i], &d->frozen[i + 1]);
+        memcpy(d->generations_frozen[i], d->generations_frozen[i + 1], sizeof d->generations);
+    }
     assert_int_equal(vxc_store_digest(d->store), model_digest(&d->committed));
 }
 
 static inline void driver_finish_commit(struct driver *d)
 {
-    if (vxc_table_freezing(d->table)) {
+    while (vxc_table_freezing(d->table)) {
         vxc_store_wait(d->store);
         assert_true(vxc_store_collect(d->store));
         driver_thaw(d);

@@ -230,7 +230,7 @@ static void step(struct driver *d)
         check_scan(d);
     } else if (dice < 915) {
         reap_front(d);
-    } else if (dice < 940 && !vxc_table_freezing(d->table)) {
+    } else if (dice < 935 && vxc_table_frozen_batches(d->table) < VXC_TABLE_FROZEN_MAX) {
         driver_freeze(d);
     } else if (dice < 970 && vxc_store_collect(d->store)) {
         driver_thaw(d);
