@@ -66,6 +66,7 @@ uint64_t vxc_node_on_turn(void *data)
     vxc_node_turn_tls(n);
     if (must_end(n) || vxc_node_stop_turn(n, &wait_ms)) {
         atomic_store(&n->stopped, true);
+        vxc_backups_cancel(n->backups);
         vxc_loop_stop(n->loop);
     }
     return wait_ms;

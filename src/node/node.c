@@ -589,6 +589,7 @@ int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
              ? 0
              : vxc_secret_read(n->options.secret_file, &n->secret, err);
     rv = rv != 0 ? rv : open_disk(n, &vote, err);
+    rv = rv != 0 ? rv : vxc_backups_start(n, err);
     rv = rv != 0 ? rv : create_gateway(n, err);
     if (rv == 0) {
         rv = n->repair.active ? begin_without_state(n, err) : begin(n, &vote, err);
@@ -658,6 +659,7 @@ void vxc_node_free(struct vxc_node *n)
     }
     vxc_pipe_guard_begin(&guard);
     vxc_mailbox_close(n->mailbox); /* what was posted until now is still done */
+    vxc_backups_free(n->backups);
     vxc_snapshots_cancel(n->snapshots);
     vxc_node_close_images(n); /* a supply holds the log of the replica */
     if (n->replica != NULL) {

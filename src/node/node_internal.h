@@ -24,6 +24,7 @@
 #include "gateway/gateway.h"
 #include "net/listener.h"
 #include "net/loop.h"
+#include "node/backup/backup.h"
 #include "node/config.h"
 #include "node/identity.h"
 #include "node/mailbox.h"
@@ -107,11 +108,8 @@ struct vxc_node {
     bool started;
     bool vote_bound; /* the vote knows of which cluster it is */
     struct vxc_stop stop;
-    struct vxc_error ended; /* code 0 = it runs, or was stopped; else why it could not go on */
-    struct {
-        void (*write)(void *data, struct vxc_buffer *out); /* NULL = nothing */
-        void *data;
-    } more_status; /* node/status.h */
+    struct vxc_error ended;      /* code 0 = it runs, or was stopped; else why it could not go on */
+    struct vxc_backups *backups; /* NULL = it makes none */
     bool dispatching;
     atomic_bool stopped;
     atomic_uint stops_asked; /* from any thread */

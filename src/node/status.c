@@ -11,7 +11,6 @@
 #include "base/limits.h"
 #include "node/config.h"
 #include "node/health.h"
-#include "node/status.h"
 
 /* A JSON object under construction; keys and formats are ours, texts are escaped. */
 struct writer {
@@ -406,11 +405,22 @@ static void put_bounds(struct writer *w, const struct vxc_node *n, const struct 
     close_object(w);
 }
 
-void vxc_node_add_status(struct vxc_node *n, void (*write)(void *data, struct vxc_buffer *out),
-                         void *data)
+static void put_backup(struct writer *w, const struct vxc_node *n)
 {
-    n->more_status.write = write;
-    n->more_status.data = data;
+    struct vxc_backup_status backup;
+
+    vxc_node_backup_status(n, &backup);
+    if (backup.every_ms == 0) {
+        return;
+    }
+    open_object(w, "backup");
+    number(w, "every_ms", backup.every_ms);
+    number(w, "last_unix_ms", backup.last_unix_ms);
+    number(w, "last_bytes", backup.last_bytes);
+    number(w, "made_total", backup.made_total);
+    number(w, "failed_total", backup.failed_total);
+    text(w, "trouble", backup.trouble);
+    close_object(w);
 }
 
 void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
@@ -433,9 +443,6 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_storage(&w, n, &stats);
     put_bounds(&w, n, &stats);
     put_latencies(&w, n);
-    if (n->more_status.write != NULL) {
-        put(&w, ",");
-        n->more_status.write(n->more_status.data, out);
-    }
+    put_backup(&w, n);
     put(&w, "}");
 }

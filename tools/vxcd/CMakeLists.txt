@@ -1,25 +1,20 @@
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls) # what libmicrohttpd speaks TLS by
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
-vxc_layer(talk SOURCES talk.c LINK vxc_node vxc_client)
 # What makes a node well or unwell; vxc judges by the same.
 vxc_layer(checks SOURCES admin/checks.c LINK vxc_base PkgConfig::JANSSON)
 vxc_layer(admin
-    SOURCES admin/admin.c admin/ask.c admin/backup_status.c admin/guard.c
+    SOURCES admin/admin.c admin/ask.c admin/guard.c
         admin/listen.c admin/metrics.c admin/metrics_process.c admin/metrics_text.c admin/page.c admin/visitors.c
-    LINK vxc_checks vxc_talk vxc_backup PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::JANSSON)
-vxc_layer(backup
-    SOURCES backup/backup.c backup/folder.c backup/make.c backup/record.c backup/report.c
-        backup/schedule.c backup/sight.c
-    LINK vxc_talk)
+    LINK vxc_checks vxc_node PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::JANSSON)
 vxc_program(vxcd SOURCES main.c notify.c reload.c signals.c surroundings.c
-    LINK vxc_node vxc_admin vxc_backup)
+    LINK vxc_node vxc_admin)
 
 # What the page shows, and its files, which become part of the program by the assembler: it knows nothing of -flto.
 vxc_layer(page
     SOURCES admin/page_figures.c admin/page_files.c admin/page_lists.c admin/page_lock.c
         admin/page_others.c admin/page_search.c admin/page_sessions.c admin/page_text.c
-    LINK vxc_talk PkgConfig::JANSSON)
+    LINK vxc_node PkgConfig::JANSSON)
 target_link_libraries(vxc_admin PUBLIC vxc_page)
 file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/admin/page/*)
 set_source_files_properties(admin/page_files.c PROPERTIES COMPILE_OPTIONS -fno-lto

@@ -1,13 +1,11 @@
 /* vxcd: one durable node in the foreground. */
 #include "admin/admin.h"
-#include "admin/backup_status.h"
 #include "admin/listen.h"
 #include "notify.h"
 #include "reload.h"
 #include "signals.h"
 #include "surroundings.h"
 #include "tools/vxcd/admin/page.h"
-#include "tools/vxcd/backup/backup.h"
 
 #include "base/descriptor.h"
 #include "base/error.h"
@@ -166,19 +164,14 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
 static int run(const struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_node *node = NULL;
-    struct backup *backup = NULL;
     struct notify *notify = NULL;
     struct admin *admin = NULL;
     int rv = vxc_node_create_from_config(config, &node, err);
 
     page_begin(config->tls);
     rv = rv != 0 ? rv : vxc_node_start(node, err);
-    if (rv == 0 && config->backup[0] != '\0') {
-        rv = backup_start(node, config, &backup, err);
-        backup_status_begin(node, backup, config->backup_every_ms);
-    }
     if (rv == 0 && config->admin[0] != '\0') {
-        rv = admin_start(node, config, backup, &admin, err);
+        rv = admin_start(node, config, &admin, err);
     }
     if (rv == 0) {
         signals_stop(node);
@@ -190,8 +183,6 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
     signals_stop(NULL);
     notify_stop(notify);
     admin_stop(admin);
-    backup_status_end(node);
-    backup_stop(backup);
     vxc_node_free(node);
     page_end();
     return rv;

@@ -185,8 +185,11 @@ mkdir -p "$work/shared"
 mount -t tmpfs -o size=200m none "$small"
 node_start "$small/data" --backup "$work/shared" --backup-every 1s
 wait_until "$hang_seconds" has_backups "$work/shared" 1 || give_up 'a backup is made'
-free_kib=$(df --output=avail -k "$small" | tail -n 1)
-fallocate -l "$((free_kib - 12 * 1024))K" "$small/balloon"
+leave_12_mib() { # fails if the log preallocates a segment in between
+    rm -f "$small/balloon"
+    fallocate -l "$(($(df --output=avail -k "$small" | tail -n 1) - 12 * 1024))K" "$small/balloon"
+}
+wait_until "$hang_seconds" leave_12_mib || give_up 'the disk is filled'
 check 'the disk of the data is left alone when it is nearly full' \
     wait_until "$hang_seconds" said "$node_log" 'no room for the image of a backup beside the data'
 count=$(backups "$work/shared" | wc -l)

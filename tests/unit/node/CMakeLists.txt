@@ -13,6 +13,9 @@ foreach(story config options driving connection call snapshot)
     vxc_test(node embedded_${story} SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 endforeach()
 vxc_test(node restore_cluster SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
+vxc_test(node backup_directory LINK vxc_node)
+vxc_test(node backup_schedule LINK vxc_node)
+vxc_test(node local_client SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 vxc_test(node mailbox LINK vxc_node Threads::Threads)
 
 # The public header alone, in strict C99: nothing else of ours is in reach.

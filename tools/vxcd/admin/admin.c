@@ -18,7 +18,6 @@
 
 struct admin {
     struct vxc_node *node; /* borrowed */
-    struct backup *backup; /* borrowed; NULL = it makes none */
     struct MHD_Daemon *daemon;
     struct asker *asker;
     struct guard *guard; /* NULL: only this machine gets here, in clear text */
@@ -184,7 +183,7 @@ static unsigned write_page_data(struct admin *a, struct MHD_Connection *connecti
     if (!ask(a)) {
         return say_silent(a);
     }
-    page_write_data(a->node, a->backup, a->look.status, &a->out);
+    page_write_data(a->node, a->look.status, &a->out);
     return MHD_HTTP_OK;
 }
 
@@ -330,8 +329,8 @@ static struct MHD_Daemon *start_daemon(struct admin *a, int fd)
         MHD_OPTION_ARRAY, a->guard != NULL ? guard_options(a->guard) : none, MHD_OPTION_END);
 }
 
-int admin_start(struct vxc_node *node, const struct vxc_config *config, struct backup *backup,
-                struct admin **out, struct vxc_error *err)
+int admin_start(struct vxc_node *node, const struct vxc_config *config, struct admin **out,
+                struct vxc_error *err)
 {
     const char *address = config->admin;
     struct admin *a;
@@ -344,7 +343,6 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct b
     a = vxc_calloc(1, sizeof *a);
     if (a != NULL) {
         a->node = node;
-        a->backup = backup;
         a->asker = asker_create(node);
     }
     if (a != NULL && !listen_is_local(address)) {

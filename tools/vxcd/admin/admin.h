@@ -12,7 +12,7 @@
 #ifndef VXC_TOOLS_VXCD_ADMIN_H
 #define VXC_TOOLS_VXCD_ADMIN_H
 
-#include "tools/vxcd/backup/backup.h"
+#include "node/config.h"
 #include "vxc/error.h"
 #include "vxc/node.h"
 
@@ -26,8 +26,8 @@ struct admin;
 /* Serves where --admin says: clear text on loopback, elsewhere TLS with the files of --tls, for
  * operators alone (guard.h). VXC_EINVAL: it is no such address, or has no TLS; VXC_EADDRINUSE,
  * VXC_EADDRESS, VXC_ENOMEM. */
-int admin_start(struct vxc_node *node, const struct vxc_config *config, struct backup *backup,
-                struct admin **admin, struct vxc_error *err);
+int admin_start(struct vxc_node *node, const struct vxc_config *config, struct admin **admin,
+                struct vxc_error *err);
 void admin_stop(struct admin *admin); /* before the node is freed; NULL is fine */
 
 #endif

@@ -3,13 +3,13 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "client/payload.h"
-#include "tools/vxcd/talk.h"
+#include "node/local_client.h"
 
 #include <stdio.h>
 
 struct asker {
-    struct vxc_node *node; /* borrowed */
-    struct talk *talk;     /* of the last question; NULL = there was none */
+    struct vxc_node *node;         /* borrowed */
+    struct vxc_local_client *talk; /* of the last question; NULL = there was none */
     uint64_t asked_ns;
     uint64_t told_ns; /* when it was answered; 0 = it is not yet */
     json_t *status;   /* the last one; NULL = it was a refusal */
@@ -29,18 +29,18 @@ static void ask(struct asker *a)
     const struct vxc_connection_who who = {.takes_no_place = true};
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
 
-    talk_close(a->talk);
+    vxc_local_client_close(a->talk);
     a->asked_ns = now_ns();
     a->told_ns = 0;
-    a->talk = talk_open(a->node, &who, NULL);
+    a->talk = vxc_local_client_open(a->node, &who, NULL);
     if (a->talk != NULL) {
-        (void)talk_ask(a->talk, &request);
+        (void)vxc_local_client_request(a->talk, &request);
     }
 }
 
 static void take(struct asker *a)
 {
-    const struct vxc_reply *reply = talk_reply(a->talk, 0);
+    const struct vxc_reply *reply = vxc_local_client_reply(a->talk, 0);
 
     json_decref(a->status);
     a->status = reply->code != 0
@@ -54,7 +54,7 @@ static void take(struct asker *a)
 static void hear(struct asker *a)
 {
     if (a->talk != NULL && a->told_ns == 0) {
-        a->told_ns = talk_wait(a->talk, a->asked_ns / 1000000u + ASK_PATIENCE_MS);
+        a->told_ns = vxc_local_client_wait(a->talk, a->asked_ns / 1000000u + ASK_PATIENCE_MS);
         if (a->told_ns != 0) {
             take(a);
         }
@@ -80,7 +80,7 @@ void asker_look(struct asker *a, struct ask_look *look)
         return;
     }
     look->status = a->status;
-    look->text = vxc_slice_of(talk_reply(a->talk, 0)->value);
+    look->text = vxc_slice_of(vxc_local_client_reply(a->talk, 0)->value);
     look->delay_s = (double)(a->told_ns - a->asked_ns) * 1e-9;
 }
 
@@ -97,7 +97,7 @@ struct asker *asker_create(struct vxc_node *node)
 void asker_free(struct asker *a)
 {
     if (a != NULL) {
-        talk_close(a->talk);
+        vxc_local_client_close(a->talk);
         json_decref(a->status);
         vxc_free(a);
     }

@@ -4,8 +4,8 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "gateway/gateway.h"
+#include "node/local_client.h"
 #include "tls/shown.h"
-#include "tools/vxcd/talk.h"
 
 #include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
@@ -179,7 +179,7 @@ static unsigned ask(struct guard *g, const struct vxc_connection_who *who, struc
                     struct vxc_buffer *out)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_LIST);
-    struct talk *talk = talk_open(g->node, who, NULL);
+    struct vxc_local_client *talk = vxc_local_client_open(g->node, who, NULL);
     const struct vxc_reply *reply;
     unsigned status = 0;
     int number;
@@ -188,16 +188,16 @@ static unsigned ask(struct guard *g, const struct vxc_connection_who *who, struc
         return say(out, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
     }
     request.limit_rows = 1;
-    (void)talk_hello(talk, token, vxc_text(""));
-    number = talk_ask(talk, &request);
-    (void)talk_wait(talk, vxc_clock_now_ms() + ASK_PATIENCE_MS);
-    reply = talk_reply(talk, number);
+    (void)vxc_local_client_hello(talk, token, vxc_text(""));
+    number = vxc_local_client_request(talk, &request);
+    (void)vxc_local_client_wait(talk, vxc_clock_now_ms() + ASK_PATIENCE_MS);
+    reply = vxc_local_client_reply(talk, number);
     if (reply->code != 0) {
         status =
             say(out, reply->code == VXC_EDENIED ? MHD_HTTP_FORBIDDEN : MHD_HTTP_SERVICE_UNAVAILABLE,
                 reply->message);
     }
-    talk_close(talk);
+    vxc_local_client_close(talk);
     return status;
 }
 

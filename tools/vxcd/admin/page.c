@@ -1,6 +1,7 @@
 #include "page.h"
 
 #include "base/recent.h"
+#include "node/backup/backup.h"
 #include "page_figures.h"
 #include "page_files.h"
 #include "page_lists.h"
@@ -57,14 +58,14 @@ static json_t *members_json(const json_t *status)
 }
 
 /* As in the status of members that tell of their backups there. */
-static json_t *backup_json(struct backup *backup)
+static json_t *backup_json(const struct vxc_node *node)
 {
-    struct backup_look look = {0};
+    struct vxc_backup_status look;
 
-    if (backup == NULL) {
+    vxc_node_backup_status(node, &look);
+    if (look.every_ms == 0) {
         return json_null();
     }
-    backup_look(backup, &look);
     return json_pack("{s:I,s:I,s:o}", "last_unix_ms", (json_int_t)look.last_unix_ms, "last_bytes",
                      (json_int_t)look.last_bytes, "trouble", page_line(look.trouble));
 }
@@ -92,8 +93,7 @@ static int append(const char *text, size_t size, void *data)
     return vxc_buffer_append(data, text, size);
 }
 
-void page_write_data(struct vxc_node *node, struct backup *backup, const json_t *status,
-                     struct vxc_buffer *out)
+void page_write_data(struct vxc_node *node, const json_t *status, struct vxc_buffer *out)
 {
     static const char *const numbers[][2] = {
         {"node_id", "node_id"},   {"primary_id", "primary_id"}, {"total_sessions", "sessions"},
@@ -105,7 +105,7 @@ void page_write_data(struct vxc_node *node, struct backup *backup, const json_t 
     }
     (void)json_object_set_new(data, "now_ms", json_integer((json_int_t)time(NULL) * 1000));
     (void)json_object_set_new(data, "members", members_json(status));
-    (void)json_object_set_new(data, "backup", backup_json(backup));
+    (void)json_object_set_new(data, "backup", backup_json(node));
     (void)json_object_set_new(data, "events", events_json());
     page_lists_add(node, status, data);
     (void)json_dump_callback(data, append, out, JSON_COMPACT);

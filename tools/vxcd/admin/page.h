@@ -4,7 +4,6 @@
 #define VXC_TOOLS_VXCD_PAGE_H
 
 #include "base/bytes.h"
-#include "tools/vxcd/backup/backup.h"
 #include "vxc/node.h"
 
 #include <jansson.h>
@@ -24,7 +23,6 @@ void page_write_style(struct vxc_buffer *out);
 void page_write_script(struct vxc_buffer *out);
 
 /* Appends what the page shows as JSON. `status`: of the node, of now. From one thread at a time. */
-void page_write_data(struct vxc_node *node, struct backup *backup, const json_t *status,
-                     struct vxc_buffer *out);
+void page_write_data(struct vxc_node *node, const json_t *status, struct vxc_buffer *out);
 
 #endif

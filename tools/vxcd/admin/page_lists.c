@@ -1,10 +1,10 @@
 #include "page_lists.h"
 
 #include "base/clock.h"
+#include "node/local_client.h"
 #include "page_lock.h"
 #include "page_search.h"
 #include "page_sessions.h"
-#include "tools/vxcd/talk.h"
 
 /* ---- locks ---- */
 
@@ -16,19 +16,19 @@ struct asked {
 };
 
 struct locks {
-    struct talk *talk;
+    struct vxc_local_client *talk;
     uint64_t until_ms;
     json_t *list;
     struct asked queues[PAGE_QUEUES_MAX];
     int queues_count;
 };
 
-static int ask_locks(struct talk *talk)
+static int ask_locks(struct vxc_local_client *talk)
 {
     struct vxc_request request = vxc_request(VXC_CALL_LOCK_LIST);
 
     request.limit_rows = PAGE_LOCKS_MAX;
-    return talk_ask(talk, &request);
+    return vxc_local_client_request(talk, &request);
 }
 
 /* The connection has to be in the lock's namespace. */
@@ -38,10 +38,11 @@ static void ask_queue(struct locks *l, struct vxc_bytes namespace_name, struct v
 
     request.name = name;
     if (l->queues_count < PAGE_QUEUES_MAX) {
-        l->queues[l->queues_count++] = (struct asked){.place = json_array_size(l->list),
-                                                      .question = talk_ask(l->talk, &request),
-                                                      .namespace_name = namespace_name,
-                                                      .name = name};
+        l->queues[l->queues_count++] =
+            (struct asked){.place = json_array_size(l->list),
+                           .question = vxc_local_client_request(l->talk, &request),
+                           .namespace_name = namespace_name,
+                           .name = name};
     }
 }
 
@@ -60,7 +61,7 @@ static void take_locks(struct locks *l, struct vxc_bytes namespace_name,
         }
         if (lock.waiting > 0) {
             if (!entered) {
-                (void)talk_hello(l->talk, vxc_text(""), namespace_name);
+                (void)vxc_local_client_hello(l->talk, vxc_text(""), namespace_name);
                 entered = true;
             }
             ask_queue(l, namespace_name, name);
@@ -79,14 +80,14 @@ static void take_other_namespaces(struct locks *l, const struct vxc_reply *names
 
     while (count < PAGE_NAMESPACES_MAX && vxc_rows_next(&rows, &name, &none)) {
         if (name.size > 0) {
-            (void)talk_hello(l->talk, vxc_text(""), name);
+            (void)vxc_local_client_hello(l->talk, vxc_text(""), name);
             names[count] = name;
             questions[count++] = ask_locks(l->talk);
         }
     }
-    (void)talk_wait(l->talk, l->until_ms);
+    (void)vxc_local_client_wait(l->talk, l->until_ms);
     for (int i = 0; i < count; i++) {
-        const struct vxc_reply *reply = talk_reply(l->talk, questions[i]);
+        const struct vxc_reply *reply = vxc_local_client_reply(l->talk, questions[i]);
         if (reply->code == 0) {
             take_locks(l, names[i], reply);
         }
@@ -97,11 +98,11 @@ static void take_other_namespaces(struct locks *l, const struct vxc_reply *names
 static void take_queues(struct locks *l)
 {
     if (l->queues_count > 0) {
-        (void)talk_wait(l->talk, l->until_ms);
+        (void)vxc_local_client_wait(l->talk, l->until_ms);
     }
     for (int i = 0; i < l->queues_count; i++) {
         const struct asked *q = &l->queues[i];
-        const struct vxc_reply *reply = talk_reply(l->talk, q->question);
+        const struct vxc_reply *reply = vxc_local_client_reply(l->talk, q->question);
         struct vxc_lock_record lock;
 
         if (reply->found && vxc_lock_record_read(reply->value, &lock) == 0) {
@@ -140,24 +141,24 @@ void page_lists_add(struct vxc_node *node, const json_t *status, json_t *out)
     const struct vxc_reply *reply;
     int first, second, third;
 
-    l.talk = talk_open(node, &who, NULL);
+    l.talk = vxc_local_client_open(node, &who, NULL);
     if (l.talk == NULL) {
         return;
     }
     namespaces.limit_rows = PAGE_NAMESPACES_MAX + 1; /* the default one is among them */
-    first = talk_ask(l.talk, &sessions);
+    first = vxc_local_client_request(l.talk, &sessions);
     second = ask_locks(l.talk);
-    third = talk_ask(l.talk, &namespaces);
+    third = vxc_local_client_request(l.talk, &namespaces);
     page_search_ask(l.talk);
-    (void)talk_wait(l.talk, l.until_ms);
-    reply = talk_reply(l.talk, first);
+    (void)vxc_local_client_wait(l.talk, l.until_ms);
+    reply = vxc_local_client_reply(l.talk, first);
     if (reply->code == 0) {
         (void)json_object_set_new(out, "sessions", page_sessions(reply));
     }
-    reply = talk_reply(l.talk, second);
+    reply = vxc_local_client_reply(l.talk, second);
     if (reply->code == 0) {
-        (void)json_object_set_new(out, "locks",
-                                  locks_json(&l, status, reply, talk_reply(l.talk, third)));
+        (void)json_object_set_new(
+            out, "locks", locks_json(&l, status, reply, vxc_local_client_reply(l.talk, third)));
     }
-    talk_close(l.talk);
+    vxc_local_client_close(l.talk);
 }

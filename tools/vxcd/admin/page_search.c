@@ -44,30 +44,30 @@ static void remember(struct vxc_bytes name)
     }
 }
 
-void page_search_ask(struct talk *talk)
+void page_search_ask(struct vxc_local_client *talk)
 {
     struct vxc_request request = vxc_request(VXC_CALL_LOCK_GET);
 
     for (int i = 0; i < search.count; i++) {
         request.name = search.names[i];
-        search.questions[i] = talk_ask(talk, &request);
+        search.questions[i] = vxc_local_client_request(talk, &request);
     }
     search.page = -1;
     if (search.cursor.data != NULL) {
         request = vxc_request(VXC_CALL_LOCK_LIST);
         request.cursor = search.cursor;
         request.limit_rows = PAGE_SEARCH_ROWS;
-        search.page = talk_ask(talk, &request);
+        search.page = vxc_local_client_request(talk, &request);
     }
 }
 
 /* Shows the locks that still have a queue, and forgets the others. */
-static void take_remembered(struct talk *talk, json_t *list)
+static void take_remembered(struct vxc_local_client *talk, json_t *list)
 {
     int kept = 0;
 
     for (int i = 0; i < search.count; i++) {
-        const struct vxc_reply *reply = talk_reply(talk, search.questions[i]);
+        const struct vxc_reply *reply = vxc_local_client_reply(talk, search.questions[i]);
         struct vxc_lock_record lock = {0};
 
         if (reply->found) {
@@ -111,10 +111,10 @@ static uint64_t waiting_in(const json_t *list)
     return sum;
 }
 
-void page_search_take(struct talk *talk, const struct vxc_reply *first, uint64_t waiting,
-                      json_t *list)
+void page_search_take(struct vxc_local_client *talk, const struct vxc_reply *first,
+                      uint64_t waiting, json_t *list)
 {
-    const struct vxc_reply *page = talk_reply(talk, search.page);
+    const struct vxc_reply *page = vxc_local_client_reply(talk, search.page);
     struct vxc_bytes next = first->next;
 
     take_remembered(talk, list);

@@ -7,7 +7,7 @@
 #ifndef VXC_TOOLS_VXCD_PAGE_SEARCH_H
 #define VXC_TOOLS_VXCD_PAGE_SEARCH_H
 
-#include "tools/vxcd/talk.h"
+#include "node/local_client.h"
 
 #include <jansson.h>
 
@@ -17,12 +17,12 @@ enum {
 };
 
 /* Asks for the locks that are remembered, on a connection in the default namespace. */
-void page_search_ask(struct talk *talk);
+void page_search_ask(struct vxc_local_client *talk);
 
 /* Adds them to `list`, which has the locks that are shown already. `first`: the reply that has the
  * first page of locks; `waiting`: waiters of all locks. */
-void page_search_take(struct talk *talk, const struct vxc_reply *first, uint64_t waiting,
-                      json_t *list);
+void page_search_take(struct vxc_local_client *talk, const struct vxc_reply *first,
+                      uint64_t waiting, json_t *list);
 
 void page_search_end(void); /* gives the memory back */
 

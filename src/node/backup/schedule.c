@@ -1,10 +1,10 @@
-#include "schedule.h"
+#include "node/backup/schedule.h"
 
 /* How much longer each place waits than the one before: long enough for a backup of some gigabytes,
  * short beside the time between two. */
 enum { PATIENCE_MS_MIN = 2000, PATIENCE_MS_MAX = 10 * 60 * 1000, PATIENCE_PART = 10 };
 
-static uint64_t patience_ms(const struct schedule_view *v)
+static uint64_t patience_ms(const struct vxc_backup_schedule *v)
 {
     const uint64_t part = v->every_ms / PATIENCE_PART;
 
@@ -15,7 +15,7 @@ static uint64_t patience_ms(const struct schedule_view *v)
 
 /* The age of the newest backup. One that is of tomorrow, because a clock was wrong, must not hold
  * up all others until then: what this process remembers counts in its place. */
-static uint64_t age_ms(const struct schedule_view *v)
+static uint64_t age_ms(const struct vxc_backup_schedule *v)
 {
     if (v->newest_unix_ms <= v->now_unix_ms) {
         return v->now_unix_ms - v->newest_unix_ms;
@@ -23,14 +23,14 @@ static uint64_t age_ms(const struct schedule_view *v)
     return v->newest_unix_ms - v->now_unix_ms <= v->every_ms ? 0 : v->watched_ms;
 }
 
-uint64_t schedule_wait_ms(const struct schedule_view *v)
+uint64_t vxc_backup_schedule_wait_ms(const struct vxc_backup_schedule *v)
 {
     const uint64_t turn_ms = v->is_own ? 0 : v->place * patience_ms(v);
     const uint64_t due_ms = v->newest_unix_ms == 0 ? turn_ms : v->every_ms + turn_ms;
     const uint64_t passed_ms = v->newest_unix_ms == 0 ? v->watched_ms : age_ms(v);
 
     if (!v->can_serve || v->is_busy) {
-        return SCHEDULE_NEVER;
+        return VXC_BACKUP_NEVER;
     }
     return passed_ms >= due_ms ? 0 : due_ms - passed_ms;
 }

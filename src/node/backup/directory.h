@@ -7,24 +7,24 @@
  *
  * Nothing else in the folder is looked at or removed. All of this may take as long as the folder
  * takes to answer, which may be for ever. Messages name the folder or the file, and what to do. */
-#ifndef VXC_TOOLS_VXCD_BACKUP_FOLDER_H
-#define VXC_TOOLS_VXCD_BACKUP_FOLDER_H
+#ifndef VXC_NODE_BACKUP_DIRECTORY_H
+#define VXC_NODE_BACKUP_DIRECTORY_H
 
 #include "vxc/error.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { FOLDER_NAME_MAX = 96 }; /* bytes of a name of ours, with its end */
+enum { VXC_BACKUP_NAME_MAX = 96 }; /* bytes of a name of ours, with its end */
 
-struct folder {
+struct vxc_backup_dir {
     const char *path; /* borrowed */
     uint8_t cluster_id[16];
     int lock; /* -1 = not taken */
 };
 
-struct folder_file {
-    char name[FOLDER_NAME_MAX];
+struct vxc_backup_file {
+    char name[VXC_BACKUP_NAME_MAX];
     uint64_t unix_ms; /* when it was made; 0 = there is none */
     uint64_t index;
     uint64_t bytes;
@@ -32,30 +32,31 @@ struct folder_file {
 };
 
 /* Says of which backup the name is; false: it is none of this cluster. */
-bool folder_read_name(const struct folder *folder, const char *name, struct folder_file *file);
-void folder_write_name(const struct folder *folder, uint64_t unix_ms, uint64_t index,
-                       char name[FOLDER_NAME_MAX]);
+bool vxc_backup_dir_read_name(const struct vxc_backup_dir *folder, const char *name,
+                              struct vxc_backup_file *file);
+void vxc_backup_dir_write_name(const struct vxc_backup_dir *folder, uint64_t unix_ms,
+                               uint64_t index, char name[VXC_BACKUP_NAME_MAX]);
 
 /* The newest whole one that was made until now_ms; unix_ms 0 when there is none. VXC_ENOTFOUND,
  * VXC_EINVAL: it is no folder; VXC_EREADONLY, VXC_EIO. */
-int folder_newest(const struct folder *folder, uint64_t now_ms, struct folder_file *newest,
-                  struct vxc_error *err);
+int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
+                          struct vxc_backup_file *newest, struct vxc_error *err);
 
 /* One member of a cluster writes there at a time, and removes what killed ones have left.
  * VXC_ELOCKED: another one does. */
-int folder_take(struct folder *folder, struct vxc_error *err);
-void folder_leave(struct folder *folder);
+int vxc_backup_dir_take(struct vxc_backup_dir *folder, struct vxc_error *err);
+void vxc_backup_dir_leave(struct vxc_backup_dir *folder);
 
 /* Removes all but the newest `keep` whole ones. */
-int folder_prune(const struct folder *folder, uint64_t keep, struct vxc_error *err);
+int vxc_backup_dir_prune(const struct vxc_backup_dir *folder, uint64_t keep, struct vxc_error *err);
 
 /* Is there room for so many bytes and so many more that have to stay free? VXC_ENOSPC says how much
  * is lacking of what. */
-int folder_check_room(const char *path, uint64_t bytes, uint64_t stay_free, const char *what,
-                      struct vxc_error *err);
+int vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_free,
+                              const char *what, struct vxc_error *err);
 /* What has to stay free on the disk of a node's data: a twentieth of it, within bounds. */
-uint64_t folder_reserve(const char *data);
+uint64_t vxc_backup_dir_reserve(const char *data);
 /* Do they lie on one file system? */
-bool folder_is_beside(const char *path, const char *data);
+bool vxc_backup_dir_is_beside(const char *path, const char *data);
 
 #endif

@@ -1,4 +1,4 @@
-#include "make.h"
+#include "node/backup/make.h"
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -7,28 +7,20 @@
 #include "storage/image/image.h"
 
 #include <string.h>
-#include <time.h>
 
 enum {
     LOOK_MS = 50,          /* between questions whether the image is ready */
     READ_SIZE = 64 * 1024, /* bytes at a time: a turn of the node stays short for its clients */
-    RENEW_MS = RECORD_BUSY_MS / 3,
+    RENEW_MS = VXC_BACKUP_BUSY_MS / 3,
 };
 
 struct work {
-    struct make *make;
-    struct talk *talk;
+    struct vxc_backup_job *make;
+    struct vxc_local_client *client;
     uint64_t renewed_ms;              /* when the others were last told */
     struct vxc_snapshot_record image; /* its sha256 is the next: */
     uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
 };
-
-static void nap(void)
-{
-    const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000};
-
-    (void)nanosleep(&pause, NULL); /* interrupted or not: a look does no harm */
-}
 
 /* That others do not know of it costs a backup too many at the most. */
 static void tell_others(struct work *w)
@@ -37,7 +29,7 @@ static void tell_others(struct work *w)
 
     if (w->make->is_primary && (w->renewed_ms == 0 || now_ms - w->renewed_ms >= RENEW_MS)) {
         w->renewed_ms = now_ms;
-        (void)record_set_busy(w->talk, true, NULL);
+        (void)vxc_backup_record_set_busy(w->client, true, NULL);
     }
 }
 
@@ -46,7 +38,8 @@ static void tell_others(struct work *w)
 static int ask_image(struct work *w, const struct vxc_request *request, struct vxc_error *err)
 {
     const struct vxc_reply *reply;
-    int rv = talk_hear(w->talk, talk_ask(w->talk, request), &reply, err);
+    int rv = vxc_local_client_await(w->client, vxc_local_client_request(w->client, request), &reply,
+                                    err);
 
     if (rv != 0) {
         return rv;
@@ -63,8 +56,8 @@ static int ask_image(struct work *w, const struct vxc_request *request, struct v
 /* The image lies on the disk of the data until the folder has it; that disk must not get full. */
 static int check_data(const struct work *w, uint64_t bytes, struct vxc_error *err)
 {
-    return folder_check_room(w->make->data, bytes, folder_reserve(w->make->data),
-                             "the image of a backup beside the data", err);
+    return vxc_backup_dir_check_room(w->make->data, bytes, vxc_backup_dir_reserve(w->make->data),
+                                     "the image of a backup beside the data", err);
 }
 
 static int wait_for_image(struct work *w, struct vxc_error *err)
@@ -76,7 +69,7 @@ static int wait_for_image(struct work *w, struct vxc_error *err)
     rv = rv != 0 ? rv : ask_image(w, &request, err);
     request = vxc_request(VXC_CALL_SNAPSHOT_GET);
     while (rv == 0 && !w->image.ready) {
-        nap();
+        vxc_backup_link_sleep(w->make->link, LOOK_MS);
         tell_others(w);
         request.id = w->image.id;
         rv = ask_image(w, &request, err);
@@ -97,7 +90,8 @@ static int read_piece(struct work *w, uint64_t at, const struct vxc_reply **repl
     request.id = w->image.id;
     request.number = (int64_t)at;
     request.limit_bytes = left < READ_SIZE ? (uint32_t)left : READ_SIZE;
-    rv = talk_hear(w->talk, talk_ask(w->talk, &request), reply, err);
+    rv = vxc_local_client_await(w->client, vxc_local_client_request(w->client, &request), reply,
+                                err);
     if (rv == 0 && (*reply)->value.size != request.limit_bytes) {
         rv = vxc_error_set(err, VXC_EPROTO, "the node gave %zu bytes instead of %u",
                            (*reply)->value.size, request.limit_bytes);
@@ -107,7 +101,7 @@ static int read_piece(struct work *w, uint64_t at, const struct vxc_reply **repl
 
 static int copy(struct work *w, struct vxc_aside *aside, struct vxc_error *err)
 {
-    const struct make *m = w->make;
+    const struct vxc_backup_job *m = w->make;
     int rv = 0;
 
     for (uint64_t at = 0; rv == 0 && at < w->image.file_bytes;) {
@@ -127,14 +121,14 @@ static int copy(struct work *w, struct vxc_aside *aside, struct vxc_error *err)
 
 static bool goes_on(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
 {
-    const struct make *m = data;
+    const struct vxc_backup_job *m = data;
 
     (void)step;
     (void)done;
     (void)total;
     m->on_answer(m->watcher); /* it reads on … */
     m->on_ask(m->watcher);
-    return !atomic_load(m->stops);
+    return !atomic_load(&m->link->canceled);
 }
 
 /* All of it is on the disk, is whole, and is what the node has. */
@@ -155,14 +149,15 @@ static int check(const struct work *w, struct vxc_aside *aside, struct vxc_error
 
 static int write_file(struct work *w, const char *path, struct vxc_error *err)
 {
-    const struct make *m = w->make;
+    const struct vxc_backup_job *m = w->make;
     const uint64_t stay_free =
-        folder_is_beside(m->folder->path, m->data) ? folder_reserve(m->data) : 0;
+        vxc_backup_dir_is_beside(m->folder->path, m->data) ? vxc_backup_dir_reserve(m->data) : 0;
     struct vxc_aside aside = {.fd = -1};
     int rv;
 
     m->on_ask(m->watcher);
-    rv = folder_check_room(m->folder->path, w->image.file_bytes, stay_free, "a backup", err);
+    rv =
+        vxc_backup_dir_check_room(m->folder->path, w->image.file_bytes, stay_free, "a backup", err);
     rv = rv != 0 ? rv : vxc_aside_open(&aside, path, false, err);
     m->on_answer(m->watcher);
     rv = rv != 0 ? rv : copy(w, &aside, err);
@@ -176,10 +171,10 @@ static int write_file(struct work *w, const char *path, struct vxc_error *err)
 
 /* ---- all of it ---- */
 
-static int make_file(struct work *w, struct record *made, struct vxc_error *err)
+static int make_file(struct work *w, struct vxc_backup_record *made, struct vxc_error *err)
 {
     const struct vxc_clock *clock = vxc_clock_system();
-    char name[FOLDER_NAME_MAX];
+    char name[VXC_BACKUP_NAME_MAX];
     char *path;
     int rv;
 
@@ -192,33 +187,35 @@ static int make_file(struct work *w, struct record *made, struct vxc_error *err)
     made->bytes = w->make->needed_bytes = w->image.file_bytes;
     made->index = w->image.index;
     made->node_id = w->make->node_id;
-    folder_write_name(w->make->folder, made->unix_ms, made->index, name);
+    vxc_backup_dir_write_name(w->make->folder, made->unix_ms, made->index, name);
     path = vxc_format("%s/%s", w->make->folder->path, name);
     rv = path == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : write_file(w, path, err);
     vxc_free(path);
     return rv;
 }
 
-int make_backup(struct make *make, struct record *made, struct vxc_error *err)
+int vxc_backup_make(struct vxc_backup_job *make, struct vxc_backup_record *made,
+                    struct vxc_error *err)
 {
     struct work w = {.make = make};
     int rv;
 
     /* what is sure to fail is not begun */
     make->on_ask(make->watcher);
-    rv = folder_check_room(make->folder->path, make->needed_bytes, 0, "a backup", err);
+    rv = vxc_backup_dir_check_room(make->folder->path, make->needed_bytes, 0, "a backup", err);
     make->on_answer(make->watcher);
-    rv = rv != 0 ? rv : record_open(make->node, make->stops, &w.talk, err);
+    rv = rv != 0 ? rv : vxc_backup_record_open(make->link, &w.client, err);
     if (rv != 0) {
         return rv;
     }
     rv = make_file(&w, made, err);
-    if (make->is_primary && !atomic_load(make->stops)) {
+    if (make->is_primary && !atomic_load(&make->link->canceled)) {
         if (rv == 0) {
-            (void)record_write(w.talk, make->folder->cluster_id, made, NULL); /* the file says it */
+            (void)vxc_backup_record_write(w.client, make->folder->cluster_id, made,
+                                          NULL); /* the file says it */
         }
-        (void)record_set_busy(w.talk, false, NULL); /* else it is over by itself */
+        (void)vxc_backup_record_set_busy(w.client, false, NULL); /* else it is over by itself */
     }
-    talk_close(w.talk);
+    vxc_local_client_close(w.client);
     return rv;
 }

@@ -1,4 +1,4 @@
-#include "folder.h"
+#include "node/backup/directory.h"
 
 #include "base/error.h"
 #include "base/limits.h"
@@ -42,8 +42,8 @@ static int refuse(struct vxc_error *err, const char *path)
         return vxc_error_set(err, VXC_EINVAL, "%s: it is no folder", path);
     case EACCES:
     case EPERM:
-        return vxc_error_set(err, VXC_EREADONLY, "%s: the user of vxcd (%u) may not use it", path,
-                             (unsigned)geteuid());
+        return vxc_error_set(err, VXC_EREADONLY, "%s: the user of this process (%u) may not use it",
+                             path, (unsigned)geteuid());
     default:
         return failed(err, "open", path);
     }
@@ -51,15 +51,15 @@ static int refuse(struct vxc_error *err, const char *path)
 
 /* ---- names ---- */
 
-static void tag_of(const struct folder *folder, char tag[9])
+static void tag_of(const struct vxc_backup_dir *folder, char tag[9])
 {
     for (size_t i = 0; i < 4; i++) {
         (void)snprintf(tag + 2 * i, 3, "%02x", folder->cluster_id[i]);
     }
 }
 
-void folder_write_name(const struct folder *folder, uint64_t unix_ms, uint64_t index,
-                       char name[FOLDER_NAME_MAX])
+void vxc_backup_dir_write_name(const struct vxc_backup_dir *folder, uint64_t unix_ms,
+                               uint64_t index, char name[VXC_BACKUP_NAME_MAX])
 {
     const time_t seconds = (time_t)(unix_ms / 1000);
     struct tm parts = {0};
@@ -69,50 +69,51 @@ void folder_write_name(const struct folder *folder, uint64_t unix_ms, uint64_t i
     tag_of(folder, tag);
     (void)gmtime_r(&seconds, &parts); /* a year that no calendar has is the year 1900 */
     (void)strftime(time, sizeof time, "%Y-%m-%dT%H-%M-%SZ", &parts);
-    (void)snprintf(name, FOLDER_NAME_MAX, "vxc-%s-cluster-%s-index-%" PRIu64 ".snap", time, tag,
+    (void)snprintf(name, VXC_BACKUP_NAME_MAX, "vxc-%s-cluster-%s-index-%" PRIu64 ".snap", time, tag,
                    index);
 }
 
-bool folder_read_name(const struct folder *folder, const char *name, struct folder_file *file)
+bool vxc_backup_dir_read_name(const struct vxc_backup_dir *folder, const char *name,
+                              struct vxc_backup_file *file)
 {
     static const char before_index[] = "-cluster-########-index-";
     struct tm parts = {0};
-    char again[FOLDER_NAME_MAX];
+    char again[VXC_BACKUP_NAME_MAX];
     const char *at =
         strlen(name) < sizeof again ? strptime(name, "vxc-%Y-%m-%dT%H-%M-%SZ", &parts) : NULL;
 
     if (at == NULL || strlen(at) <= strlen(before_index)) {
         return false;
     }
-    *file = (struct folder_file){.unix_ms = (uint64_t)timegm(&parts) * 1000,
-                                 .index = strtoull(at + strlen(before_index), NULL, 10)};
+    *file = (struct vxc_backup_file){.unix_ms = (uint64_t)timegm(&parts) * 1000,
+                                     .index = strtoull(at + strlen(before_index), NULL, 10)};
     (void)snprintf(file->name, sizeof file->name, "%s", name);
-    folder_write_name(folder, file->unix_ms, file->index, again);
+    vxc_backup_dir_write_name(folder, file->unix_ms, file->index, again);
     return strcmp(name, again) == 0; /* exactly as we write it, and of this cluster */
 }
 
 /* ---- what is there ---- */
 
 struct list {
-    struct folder_file *files; /* the newest first */
+    struct vxc_backup_file *files; /* the newest first */
     size_t count;
     size_t capacity;
 };
 
 static int by_time(const void *a, const void *b)
 {
-    const struct folder_file *left = a;
-    const struct folder_file *right = b;
+    const struct vxc_backup_file *left = a;
+    const struct vxc_backup_file *right = b;
 
     return left->unix_ms != right->unix_ms ? (left->unix_ms < right->unix_ms ? 1 : -1)
                                            : strcmp(right->name, left->name);
 }
 
-static int add(struct list *list, const struct folder_file *file, struct vxc_error *err)
+static int add(struct list *list, const struct vxc_backup_file *file, struct vxc_error *err)
 {
     if (list->count == list->capacity) {
         const size_t capacity = list->capacity == 0 ? 32 : 2 * list->capacity;
-        struct folder_file *files = vxc_realloc(list->files, capacity * sizeof *files);
+        struct vxc_backup_file *files = vxc_realloc(list->files, capacity * sizeof *files);
 
         if (files == NULL) {
             return vxc_error_set(err, VXC_ENOMEM, "out of memory");
@@ -125,7 +126,8 @@ static int add(struct list *list, const struct folder_file *file, struct vxc_err
 }
 
 /* Free list->files in any case. */
-static int read_folder(const struct folder *folder, struct list *list, struct vxc_error *err)
+static int read_folder(const struct vxc_backup_dir *folder, struct list *list,
+                       struct vxc_error *err)
 {
     DIR *dir = opendir(folder->path);
     const struct dirent *entry;
@@ -137,10 +139,10 @@ static int read_folder(const struct folder *folder, struct list *list, struct vx
     }
     errno = 0;
     while (rv == 0 && (entry = readdir(dir)) != NULL) {
-        struct folder_file file;
+        struct vxc_backup_file file;
         struct stat status;
 
-        if (folder_read_name(folder, entry->d_name, &file) &&
+        if (vxc_backup_dir_read_name(folder, entry->d_name, &file) &&
             fstatat(dirfd(dir), entry->d_name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
             S_ISREG(status.st_mode)) {
             file.bytes = (uint64_t)status.st_size;
@@ -159,7 +161,7 @@ static int read_folder(const struct folder *folder, struct list *list, struct vx
 }
 
 /* Nothing of it was cut off, and it is what its name says. */
-static bool is_whole(const struct folder *folder, struct folder_file *file)
+static bool is_whole(const struct vxc_backup_dir *folder, struct vxc_backup_file *file)
 {
     char *path = vxc_format("%s/%s", folder->path, file->name);
     struct vxc_image_info *info = vxc_malloc(sizeof *info); /* too large for a stack of ours */
@@ -173,13 +175,13 @@ static bool is_whole(const struct folder *folder, struct folder_file *file)
     return is;
 }
 
-int folder_newest(const struct folder *folder, uint64_t now_ms, struct folder_file *newest,
-                  struct vxc_error *err)
+int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
+                          struct vxc_backup_file *newest, struct vxc_error *err)
 {
     struct list list;
     int rv = read_folder(folder, &list, err);
 
-    *newest = (struct folder_file){.unix_ms = 0};
+    *newest = (struct vxc_backup_file){.unix_ms = 0};
     for (size_t i = 0; rv == 0 && newest->unix_ms == 0 && i < list.count; i++) {
         if (list.files[i].unix_ms <= now_ms && is_whole(folder, &list.files[i])) {
             *newest = list.files[i];
@@ -189,7 +191,7 @@ int folder_newest(const struct folder *folder, uint64_t now_ms, struct folder_fi
     return rv;
 }
 
-int folder_prune(const struct folder *folder, uint64_t keep, struct vxc_error *err)
+int vxc_backup_dir_prune(const struct vxc_backup_dir *folder, uint64_t keep, struct vxc_error *err)
 {
     struct list list;
     uint64_t whole = 0;
@@ -217,12 +219,12 @@ int folder_prune(const struct folder *folder, uint64_t keep, struct vxc_error *e
 /* ---- one at a time ---- */
 
 /* A part that nobody has locked is of a member that was killed. */
-static void remove_dead_part(const struct folder *folder, int dir, const char *name)
+static void remove_dead_part(const struct vxc_backup_dir *folder, int dir, const char *name)
 {
-    char whole[FOLDER_NAME_MAX + sizeof VXC_ASIDE_SUFFIX];
+    char whole[VXC_BACKUP_NAME_MAX + sizeof VXC_ASIDE_SUFFIX];
     const size_t size = strlen(name);
     const size_t suffix = sizeof VXC_ASIDE_SUFFIX - 1;
-    struct folder_file file;
+    struct vxc_backup_file file;
     int fd;
 
     if (size <= suffix || size >= sizeof whole ||
@@ -230,7 +232,7 @@ static void remove_dead_part(const struct folder *folder, int dir, const char *n
         return;
     }
     (void)snprintf(whole, sizeof whole, "%.*s", (int)(size - suffix), name);
-    if (!folder_read_name(folder, whole, &file)) {
+    if (!vxc_backup_dir_read_name(folder, whole, &file)) {
         return;
     }
     fd = openat(dir, name, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -242,7 +244,7 @@ static void remove_dead_part(const struct folder *folder, int dir, const char *n
     }
 }
 
-static void remove_dead_parts(const struct folder *folder)
+static void remove_dead_parts(const struct vxc_backup_dir *folder)
 {
     DIR *dir = opendir(folder->path);
     const struct dirent *entry;
@@ -255,7 +257,7 @@ static void remove_dead_parts(const struct folder *folder)
     }
 }
 
-int folder_take(struct folder *folder, struct vxc_error *err)
+int vxc_backup_dir_take(struct vxc_backup_dir *folder, struct vxc_error *err)
 {
     char tag[9];
     char *path;
@@ -277,14 +279,14 @@ int folder_take(struct folder *folder, struct vxc_error *err)
     }
     vxc_free(path);
     if (rv != 0) {
-        folder_leave(folder);
+        vxc_backup_dir_leave(folder);
         return rv;
     }
     remove_dead_parts(folder);
     return 0;
 }
 
-void folder_leave(struct folder *folder)
+void vxc_backup_dir_leave(struct vxc_backup_dir *folder)
 {
     if (folder->lock >= 0) {
         (void)close(folder->lock); /* gives it back */
@@ -307,8 +309,8 @@ static void size_text(uint64_t bytes, char text[32])
     (void)snprintf(text, 32, unit == 0 ? "%.0f %s" : "%.1f %s", size, units[unit]);
 }
 
-int folder_check_room(const char *path, uint64_t bytes, uint64_t stay_free, const char *what,
-                      struct vxc_error *err)
+int vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_free,
+                              const char *what, struct vxc_error *err)
 {
     struct statvfs fs;
     char texts[3][32];
@@ -329,7 +331,7 @@ int folder_check_room(const char *path, uint64_t bytes, uint64_t stay_free, cons
                          what, texts[0], texts[1], texts[2]);
 }
 
-uint64_t folder_reserve(const char *data)
+uint64_t vxc_backup_dir_reserve(const char *data)
 {
     struct statvfs fs;
     uint64_t part;
@@ -341,7 +343,7 @@ uint64_t folder_reserve(const char *data)
     return part < RESERVE_MIN ? RESERVE_MIN : part > RESERVE_MAX ? RESERVE_MAX : part;
 }
 
-bool folder_is_beside(const char *path, const char *data)
+bool vxc_backup_dir_is_beside(const char *path, const char *data)
 {
     struct stat a;
     struct stat b;

@@ -1,5 +1,5 @@
 /* When a member makes the next backup. */
-#include "tools/vxcd/backup/schedule.h"
+#include "node/backup/schedule.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,76 +9,76 @@
 
 enum { HOUR = 3600 * 1000, NOW = 500 * HOUR };
 
-static struct schedule_view view_of(uint64_t newest_unix_ms)
+static struct vxc_backup_schedule view_of(uint64_t newest_unix_ms)
 {
-    return (struct schedule_view){.every_ms = HOUR,
-                                  .now_unix_ms = NOW,
-                                  .newest_unix_ms = newest_unix_ms,
-                                  .watched_ms = 0,
-                                  .can_serve = true};
+    return (struct vxc_backup_schedule){.every_ms = HOUR,
+                                        .now_unix_ms = NOW,
+                                        .newest_unix_ms = newest_unix_ms,
+                                        .watched_ms = 0,
+                                        .can_serve = true};
 }
 
 static void the_first_one_is_due_at_once(void **state)
 {
-    struct schedule_view view = view_of(0);
+    struct vxc_backup_schedule view = view_of(0);
 
     (void)state;
-    assert_int_equal(schedule_wait_ms(&view), 0);
+    assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
 }
 
 static void the_age_of_the_newest_counts_after_a_restart(void **state)
 {
-    struct schedule_view view = view_of(NOW - 10 * 60 * 1000);
+    struct vxc_backup_schedule view = view_of(NOW - 10 * 60 * 1000);
 
     (void)state;
-    assert_int_equal(schedule_wait_ms(&view), 50 * 60 * 1000);
+    assert_int_equal(vxc_backup_schedule_wait_ms(&view), 50 * 60 * 1000);
     view = view_of(NOW - 5 * HOUR); /* those that were missed are one */
-    assert_int_equal(schedule_wait_ms(&view), 0);
+    assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
 }
 
 static void others_follow_one_after_the_other(void **state)
 {
-    struct schedule_view view = view_of(NOW - HOUR);
+    struct vxc_backup_schedule view = view_of(NOW - HOUR);
     uint64_t before = 0;
 
     (void)state;
     for (view.place = 1; view.place < 5; view.place++) {
-        const uint64_t wait = schedule_wait_ms(&view);
+        const uint64_t wait = vxc_backup_schedule_wait_ms(&view);
 
         assert_true(wait >= before + 5 * 60 * 1000);
         before = wait;
     }
     view.is_own = true; /* it has taken over */
-    assert_int_equal(schedule_wait_ms(&view), 0);
+    assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
     view = view_of(0);
     view.place = 1;
-    assert_true(schedule_wait_ms(&view) > 0);
+    assert_true(vxc_backup_schedule_wait_ms(&view) > 0);
     view.watched_ms = HOUR;
-    assert_int_equal(schedule_wait_ms(&view), 0);
+    assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
 }
 
 static void a_backup_of_tomorrow_holds_up_nothing(void **state)
 {
-    struct schedule_view view = view_of(NOW + 24 * (uint64_t)HOUR);
+    struct vxc_backup_schedule view = view_of(NOW + 24 * (uint64_t)HOUR);
 
     (void)state;
-    assert_int_equal(schedule_wait_ms(&view), HOUR); /* no storm either */
+    assert_int_equal(vxc_backup_schedule_wait_ms(&view), HOUR); /* no storm either */
     view.watched_ms = HOUR;
-    assert_int_equal(schedule_wait_ms(&view), 0);
+    assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
     view = view_of(NOW + 1000); /* clocks differ a little */
-    assert_int_equal(schedule_wait_ms(&view), HOUR);
+    assert_int_equal(vxc_backup_schedule_wait_ms(&view), HOUR);
 }
 
 static void nobody_begins_while_another_one_is_at_it_or_without_a_primary(void **state)
 {
-    struct schedule_view view = view_of(0);
+    struct vxc_backup_schedule view = view_of(0);
 
     (void)state;
     view.is_busy = true;
-    assert_true(schedule_wait_ms(&view) == SCHEDULE_NEVER);
+    assert_true(vxc_backup_schedule_wait_ms(&view) == VXC_BACKUP_NEVER);
     view = view_of(0);
     view.can_serve = false;
-    assert_true(schedule_wait_ms(&view) == SCHEDULE_NEVER);
+    assert_true(vxc_backup_schedule_wait_ms(&view) == VXC_BACKUP_NEVER);
 }
 
 int main(void)

@@ -1,4 +1,4 @@
-#include "record.h"
+#include "node/backup/record.h"
 
 #include "base/error.h"
 
@@ -46,12 +46,13 @@ static bool take_number(const char **at, const char *name, uint64_t *number)
 }
 
 /* What somebody else has put there says nothing. */
-static void read_last(struct vxc_bytes value, const uint8_t cluster_id[16], struct record *last)
+static void read_last(struct vxc_bytes value, const uint8_t cluster_id[16],
+                      struct vxc_backup_record *last)
 {
     char text[256];
     char head[64];
     const char *at = text;
-    struct record r;
+    struct vxc_backup_record r;
 
     write_head(cluster_id, head);
     if (value.size >= sizeof text) {
@@ -69,31 +70,31 @@ static void read_last(struct vxc_bytes value, const uint8_t cluster_id[16], stru
     }
 }
 
-int record_open(struct vxc_node *node, const atomic_bool *stops, struct talk **talk,
-                struct vxc_error *err)
+int vxc_backup_record_open(struct vxc_backup_link *link, struct vxc_local_client **client,
+                           struct vxc_error *err)
 {
-    const struct vxc_connection_who who = {.user = NULL};
-    int rv;
+    int rv = vxc_backup_link_connect(link, client, err);
 
-    *talk = talk_open(node, &who, stops);
-    if (*talk == NULL) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    }
-    rv = talk_hear(*talk, talk_hello(*talk, vxc_text(""), vxc_text("vxc.backups")), NULL, err);
     if (rv != 0) {
-        talk_close(*talk);
+        return rv;
+    }
+    rv = vxc_local_client_await(
+        *client, vxc_local_client_hello(*client, vxc_text(""), vxc_text("vxc.backups")), NULL, err);
+    if (rv != 0) {
+        vxc_local_client_close(*client);
     }
     return rv;
 }
 
-int record_read(struct talk *talk, const uint8_t cluster_id[16], struct record *last, bool *is_busy,
-                struct vxc_error *err)
+int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluster_id[16],
+                           struct vxc_backup_record *last, bool *is_busy, struct vxc_error *err)
 {
     struct vxc_request request = request_of(VXC_CALL_MAP_GET, "last");
     const struct vxc_reply *reply;
-    int rv = talk_hear(talk, talk_ask(talk, &request), &reply, err);
+    int rv =
+        vxc_local_client_await(client, vxc_local_client_request(client, &request), &reply, err);
 
-    *last = (struct record){.unix_ms = 0};
+    *last = (struct vxc_backup_record){.unix_ms = 0};
     *is_busy = false;
     if (rv != 0) {
         return rv;
@@ -102,15 +103,15 @@ int record_read(struct talk *talk, const uint8_t cluster_id[16], struct record *
         read_last(reply->value, cluster_id, last);
     }
     request = request_of(VXC_CALL_MAP_GET, "busy");
-    rv = talk_hear(talk, talk_ask(talk, &request), &reply, err);
+    rv = vxc_local_client_await(client, vxc_local_client_request(client, &request), &reply, err);
     if (rv == 0) {
         *is_busy = reply->found;
     }
     return rv;
 }
 
-int record_write(struct talk *talk, const uint8_t cluster_id[16], const struct record *last,
-                 struct vxc_error *err)
+int vxc_backup_record_write(struct vxc_local_client *client, const uint8_t cluster_id[16],
+                            const struct vxc_backup_record *last, struct vxc_error *err)
 {
     struct vxc_request request = request_of(VXC_CALL_MAP_PUT, "last");
     char text[256];
@@ -122,17 +123,17 @@ int record_write(struct talk *talk, const uint8_t cluster_id[16], const struct r
                    ",\"node\":%" PRIu64 "}",
                    head, last->unix_ms, last->bytes, last->index, last->node_id);
     request.value = vxc_text(text);
-    return talk_hear(talk, talk_ask(talk, &request), NULL, err);
+    return vxc_local_client_await(client, vxc_local_client_request(client, &request), NULL, err);
 }
 
-int record_set_busy(struct talk *talk, bool is_busy, struct vxc_error *err)
+int vxc_backup_record_set_busy(struct vxc_local_client *client, bool is_busy, struct vxc_error *err)
 {
     struct vxc_request request =
         request_of(is_busy ? VXC_CALL_MAP_PUT : VXC_CALL_MAP_REMOVE, "busy");
 
     if (is_busy) {
         request.value = vxc_text("1");
-        request.ttl_ms = RECORD_BUSY_MS;
+        request.ttl_ms = VXC_BACKUP_BUSY_MS;
     }
-    return talk_hear(talk, talk_ask(talk, &request), NULL, err);
+    return vxc_local_client_await(client, vxc_local_client_request(client, &request), NULL, err);
 }

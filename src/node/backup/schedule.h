@@ -4,15 +4,15 @@
  * that there is a new one. Another member does it when the primary has missed its time, because it
  * has no --backup or cannot write to its folder. Each of the others waits longer than the one
  * before it, so that the second sees what the first has made. */
-#ifndef VXC_TOOLS_VXCD_BACKUP_SCHEDULE_H
-#define VXC_TOOLS_VXCD_BACKUP_SCHEDULE_H
+#ifndef VXC_NODE_BACKUP_SCHEDULE_H
+#define VXC_NODE_BACKUP_SCHEDULE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SCHEDULE_NEVER UINT64_MAX
+#define VXC_BACKUP_NEVER UINT64_MAX
 
-struct schedule_view {
+struct vxc_backup_schedule {
     uint64_t every_ms;
     uint64_t now_unix_ms;
     uint64_t newest_unix_ms; /* the newest backup that this member knows of; 0 = none */
@@ -24,8 +24,8 @@ struct schedule_view {
     uint32_t place;          /* 0 = the primary; then the others, by their ids */
 };
 
-/* How long until it is this member's turn, if nothing changes; 0 = now, SCHEDULE_NEVER = not as
+/* How long until it is this member's turn, if nothing changes; 0 = now, VXC_BACKUP_NEVER = not as
  * things are. */
-uint64_t schedule_wait_ms(const struct schedule_view *view);
+uint64_t vxc_backup_schedule_wait_ms(const struct vxc_backup_schedule *view);
 
 #endif

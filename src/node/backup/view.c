@@ -1,6 +1,6 @@
-#include "sight.h"
+#include "node/backup/view.h"
 
-#include "schedule.h"
+#include "node/backup/schedule.h"
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -16,14 +16,14 @@ static uint64_t unix_ms(void)
     return clock->wall_us(clock->data) / 1000;
 }
 
-static const struct record *newest_of(const struct sight *s)
+static const struct vxc_backup_record *newest_of(const struct vxc_backup_view *s)
 {
     return s->told.unix_ms > s->found.unix_ms ? &s->told : &s->found;
 }
 
 /* ---- the members ---- */
 
-static uint32_t read_place(const struct sight *s, struct vxc_rows rows)
+static uint32_t read_place(const struct vxc_backup_view *s, struct vxc_rows rows)
 {
     struct vxc_bytes id;
     struct vxc_bytes value;
@@ -39,7 +39,8 @@ static uint32_t read_place(const struct sight *s, struct vxc_rows rows)
     return place;
 }
 
-static int ask_place(struct sight *s, struct talk *talk, struct vxc_error *err)
+static int ask_place(struct vxc_backup_view *s, struct vxc_local_client *client,
+                     struct vxc_error *err)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_MEMBER_LIST);
     const struct vxc_reply *reply;
@@ -49,7 +50,7 @@ static int ask_place(struct sight *s, struct talk *talk, struct vxc_error *err)
     if (s->stats.primary_id == s->stats.node_id) {
         return 0;
     }
-    rv = talk_hear(talk, talk_ask(talk, &request), &reply, err);
+    rv = vxc_local_client_await(client, vxc_local_client_request(client, &request), &reply, err);
     if (rv == 0) {
         s->place = read_place(s, reply->rows);
     }
@@ -64,64 +65,65 @@ static bool has_cluster_id(const struct vxc_node_stats *stats)
     return memcmp(stats->cluster_id, none, sizeof none) != 0;
 }
 
-int sight_ask_members(struct sight *s, struct vxc_error *err)
+int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err)
 {
-    struct talk *talk;
-    int rv = vxc_node_stats(s->node, &s->stats, sizeof s->stats);
+    struct vxc_local_client *client;
+    int rv = vxc_backup_link_stats(s->link, &s->stats, err);
 
     if (rv != 0) {
-        return vxc_error_set(err, rv, "%s", vxc_strerror(rv));
+        return rv;
     }
     memcpy(s->folder->cluster_id, s->stats.cluster_id, sizeof s->folder->cluster_id);
     s->can_serve = s->stats.primary_id != 0 && has_cluster_id(&s->stats) &&
                    strcmp(s->stats.role, "repairing") != 0 &&
                    s->stats.commit_index - s->stats.applied_index <= BEHIND_ENTRIES_MAX;
-    rv = s->can_serve ? record_open(s->node, s->stops, &talk, err) : 0;
+    rv = s->can_serve ? vxc_backup_record_open(s->link, &client, err) : 0;
     if (rv != 0 || !s->can_serve) {
         return rv;
     }
-    rv = record_read(talk, s->stats.cluster_id, &s->told, &s->is_busy, err);
+    rv = vxc_backup_record_read(client, s->stats.cluster_id, &s->told, &s->is_busy, err);
     if (s->told.node_id == s->stats.node_id) {
-        s->told = (struct record){.unix_ms = 0}; /* what became of our own, the folder says */
+        s->told =
+            (struct vxc_backup_record){.unix_ms = 0}; /* what became of our own, the folder says */
     }
-    rv = rv != 0 ? rv : ask_place(s, talk, err);
-    talk_close(talk);
-    report_newest(s->report, newest_of(s));
+    rv = rv != 0 ? rv : ask_place(s, client, err);
+    vxc_local_client_close(client);
+    vxc_backup_report_newest(s->report, newest_of(s));
     return rv;
 }
 
 /* ---- the folder ---- */
 
-int sight_scan(struct sight *s, struct vxc_error *err)
+int vxc_backup_view_scan(struct vxc_backup_view *s, struct vxc_error *err)
 {
-    struct folder_file file;
+    struct vxc_backup_file file;
     int rv;
 
-    report_ask(s->report);
-    rv = folder_newest(s->folder, unix_ms(), &file, err);
-    report_answer(s->report);
+    vxc_backup_report_ask(s->report);
+    rv = vxc_backup_dir_newest(s->folder, unix_ms(), &file, err);
+    vxc_backup_report_answer(s->report);
     if (rv == 0) {
         s->scanned_ms = vxc_clock_now_ms();
-        s->found = (struct record){.unix_ms = file.unix_ms,
-                                   .bytes = file.bytes,
-                                   .index = file.index,
-                                   .node_id = file.node_id};
-        report_newest(s->report, newest_of(s));
+        s->found = (struct vxc_backup_record){.unix_ms = file.unix_ms,
+                                              .bytes = file.bytes,
+                                              .index = file.index,
+                                              .node_id = file.node_id};
+        vxc_backup_report_newest(s->report, newest_of(s));
     }
     return rv;
 }
 
-void sight_made(struct sight *s, const struct record *made)
+void vxc_backup_view_made(struct vxc_backup_view *s, const struct vxc_backup_record *made)
 {
     s->watched_ms = vxc_clock_now_ms();
     s->found = *made;
-    report_newest(s->report, newest_of(s));
+    vxc_backup_report_newest(s->report, newest_of(s));
 }
 
-uint64_t sight_wait_ms(const struct sight *s)
+uint64_t vxc_backup_view_wait_ms(const struct vxc_backup_view *s)
 {
-    const struct record *newest = newest_of(s);
-    const struct schedule_view view = {
+    const struct vxc_backup_record *newest = newest_of(s);
+    const struct vxc_backup_schedule view = {
         .every_ms = s->every_ms,
         .now_unix_ms = unix_ms(),
         .newest_unix_ms = newest->unix_ms,
@@ -132,5 +134,5 @@ uint64_t sight_wait_ms(const struct sight *s)
         .place = s->place,
     };
 
-    return schedule_wait_ms(&view);
+    return vxc_backup_schedule_wait_ms(&view);
 }

@@ -1,4 +1,4 @@
-#include "talk.h"
+#include "node/local_client.h"
 
 #include "base/clock.h"
 #include "base/memory.h"
@@ -9,12 +9,12 @@
 #include <time.h>
 
 enum {
-    PATIENCE_MS = 15000, /* of talk_hear(): a cluster elects a primary in less */
+    PATIENCE_MS = 15000, /* of vxc_local_client_await(): a cluster elects a primary in less */
     SLICE_MS = 100,      /* between looks whether the node stops */
 };
 
 /* Two have it, its owner and the connection; the last of them frees it. */
-struct talk {
+struct vxc_local_client {
     struct vxc_connection *connection; /* NULL = there is none */
     const atomic_bool *stops;
     struct vxc_buffer out; /* questions that were not sent yet */
@@ -27,8 +27,9 @@ struct talk {
     uint32_t first_id; /* of this round; what answers an earlier one is late */
     int answered;
     uint64_t heard_ns;
-    struct vxc_reply end;               /* why no more answers come; code 0 = they do */
-    struct vxc_reply replies[TALK_MAX]; /* without a message: not there; else it stays as it is */
+    struct vxc_reply end; /* why no more answers come; code 0 = they do */
+    struct vxc_reply replies
+        [VXC_LOCAL_CLIENT_REQUESTS_MAX]; /* without a message: not there; else it stays as it is */
 };
 
 static uint64_t now_ns(void)
@@ -38,16 +39,16 @@ static uint64_t now_ns(void)
     return clock->monotonic_ns(clock->data);
 }
 
-static void forget(struct talk *t)
+static void forget(struct vxc_local_client *t)
 {
-    for (int i = 0; i < TALK_MAX; i++) {
+    for (int i = 0; i < VXC_LOCAL_CLIENT_REQUESTS_MAX; i++) {
         vxc_reply_free(&t->replies[i]);
         t->replies[i].message = NULL;
     }
 }
 
 /* With the lock, which is gone afterwards. */
-static void let_go(struct talk *t)
+static void let_go(struct vxc_local_client *t)
 {
     const bool is_last = --t->users == 0;
 
@@ -62,10 +63,11 @@ static void let_go(struct talk *t)
     }
 }
 
-static void take_answer(struct talk *t, uint32_t id, const struct vxc_reply *reply)
+static void take_answer(struct vxc_local_client *t, uint32_t id, const struct vxc_reply *reply)
 {
     (void)pthread_mutex_lock(&t->lock);
-    if (id - t->first_id < TALK_MAX && t->replies[id - t->first_id].message == NULL) {
+    if (id - t->first_id < VXC_LOCAL_CLIENT_REQUESTS_MAX &&
+        t->replies[id - t->first_id].message == NULL) {
         vxc_reply_copy(&t->replies[id - t->first_id], reply);
         t->answered++;
         t->heard_ns = now_ns();
@@ -75,7 +77,7 @@ static void take_answer(struct talk *t, uint32_t id, const struct vxc_reply *rep
 }
 
 /* With the lock. */
-static void end(struct talk *t, int code, const char *why)
+static void end(struct vxc_local_client *t, int code, const char *why)
 {
     if (t->end.code == 0) {
         vxc_reply_fail(&t->end, code, why);
@@ -105,7 +107,7 @@ static void on_frame(void *data, const void *bytes, size_t size)
 
 static void on_close(void *data, int code, const char *reason)
 {
-    struct talk *t = data;
+    struct vxc_local_client *t = data;
 
     (void)pthread_mutex_lock(&t->lock);
     end(t, code, reason);
@@ -114,11 +116,12 @@ static void on_close(void *data, int code, const char *reason)
 
 /* ---- on the owner's ---- */
 
-struct talk *talk_open(struct vxc_node *node, const struct vxc_connection_who *who,
-                       const atomic_bool *stops)
+struct vxc_local_client *vxc_local_client_open(struct vxc_node *node,
+                                               const struct vxc_connection_who *who,
+                                               const atomic_bool *stops)
 {
     struct vxc_connection_options options = vxc_connection_options();
-    struct talk *t = vxc_calloc(1, sizeof *t);
+    struct vxc_local_client *t = vxc_calloc(1, sizeof *t);
     pthread_condattr_t attributes;
     struct vxc_error err;
     int rv;
@@ -147,7 +150,7 @@ struct talk *talk_open(struct vxc_node *node, const struct vxc_connection_who *w
     return t;
 }
 
-void talk_close(struct talk *t)
+void vxc_local_client_close(struct vxc_local_client *t)
 {
     if (t != NULL) {
         vxc_node_disconnect(t->connection);
@@ -157,7 +160,7 @@ void talk_close(struct talk *t)
 }
 
 /* The id of the next question; 0: there is no room. */
-static uint32_t next_id(struct talk *t)
+static uint32_t next_id(struct vxc_local_client *t)
 {
     if (t->is_over) {
         (void)pthread_mutex_lock(&t->lock);
@@ -167,11 +170,11 @@ static uint32_t next_id(struct talk *t)
         (void)pthread_mutex_unlock(&t->lock);
         t->is_over = false;
     }
-    return t->asked < TALK_MAX ? t->first_id + (uint32_t)t->asked : 0;
+    return t->asked < VXC_LOCAL_CLIENT_REQUESTS_MAX ? t->first_id + (uint32_t)t->asked : 0;
 }
 
 /* One that cannot be sent is answered already. */
-static int count(struct talk *t, uint32_t id, int rv, const char *why)
+static int count(struct vxc_local_client *t, uint32_t id, int rv, const char *why)
 {
     if (rv != 0) {
         take_answer(t, id, &(struct vxc_reply){.code = rv, .message = why});
@@ -179,7 +182,7 @@ static int count(struct talk *t, uint32_t id, int rv, const char *why)
     return t->asked++;
 }
 
-int talk_ask(struct talk *t, const struct vxc_request *request)
+int vxc_local_client_request(struct vxc_local_client *t, const struct vxc_request *request)
 {
     const uint8_t stale = vxc_operation_is_read(request->operation) ? VXC_FRAME_STALE : 0;
     const uint32_t id = next_id(t);
@@ -200,12 +203,13 @@ int talk_ask(struct talk *t, const struct vxc_request *request)
     return count(t, id, rv, err.text);
 }
 
-int talk_hello(struct talk *t, struct vxc_bytes token, struct vxc_bytes namespace_name)
+int vxc_local_client_hello(struct vxc_local_client *t, struct vxc_bytes token,
+                           struct vxc_bytes namespace_name)
 {
     const struct vxc_message hello = {.kind = VXC_KIND_HELLO,
                                       .hello = {.version_min = VXC_PROTOCOL_VERSION,
                                                 .version_max = VXC_PROTOCOL_VERSION,
-                                                .client_name = vxc_slice_of_string("vxcd"),
+                                                .client_name = vxc_slice_of_string("node"),
                                                 .token = vxc_slice_of(token),
                                                 .namespace_name = vxc_slice_of(namespace_name)}};
     const uint32_t id = next_id(t);
@@ -214,12 +218,12 @@ int talk_hello(struct talk *t, struct vxc_bytes token, struct vxc_bytes namespac
                    : count(t, id, vxc_message_frame(&hello, VXC_FRAME_REQUEST, id, &t->out), "");
 }
 
-static bool has_stopped(const struct talk *t)
+static bool has_stopped(const struct vxc_local_client *t)
 {
     return t->stops != NULL && atomic_load(t->stops);
 }
 
-uint64_t talk_wait(struct talk *t, uint64_t until_ms)
+uint64_t vxc_local_client_wait(struct vxc_local_client *t, uint64_t until_ms)
 {
     int rv = t->out.size == 0 || t->connection == NULL
                  ? 0
@@ -245,7 +249,7 @@ uint64_t talk_wait(struct talk *t, uint64_t until_ms)
     return heard_ns;
 }
 
-const struct vxc_reply *talk_reply(struct talk *t, int number)
+const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *t, int number)
 {
     static const struct vxc_reply stopped = {.code = VXC_ECLOSED, .message = "the node stops"};
     static const struct vxc_reply silent = {.code = VXC_ETIMEOUT,
@@ -262,13 +266,14 @@ const struct vxc_reply *talk_reply(struct talk *t, int number)
     return reply;
 }
 
-int talk_hear(struct talk *t, int number, const struct vxc_reply **out, struct vxc_error *err)
+int vxc_local_client_await(struct vxc_local_client *t, int number, const struct vxc_reply **out,
+                           struct vxc_error *err)
 {
     const struct vxc_reply *reply;
 
-    (void)talk_wait(t, vxc_clock_now_ms() + PATIENCE_MS);
+    (void)vxc_local_client_wait(t, vxc_clock_now_ms() + PATIENCE_MS);
     t->is_over = true;
-    reply = talk_reply(t, number);
+    reply = vxc_local_client_reply(t, number);
     if (out != NULL) {
         *out = reply;
     }

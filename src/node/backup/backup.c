@@ -1,0 +1,365 @@
+/* A thread looks whether a backup is due, makes it, and waits for the folder, for ever perhaps. The
+ * node does no more for it than for a client that saves a snapshot. */
+#include "node/backup/backup.h"
+
+#include "node/backup/make.h"
+#include "node/backup/report.h"
+#include "node/backup/view.h"
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/order.h"
+#include "base/thread.h"
+#include "node/node_internal.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+
+enum {
+    TICK_MS_MIN = 50,        /* between looks at what the others do: a twentieth of the time … */
+    TICK_MS_MAX = 30 * 1000, /* … between two backups, within these … */
+    UNREADY_MS = 1000,       /* … or less, while the node has no primary */
+    SCAN_MS = 60 * 1000,     /* between looks at the folder, where others may write */
+    RETRY_MS = 60 * 1000,    /* after a failure, or earlier where backups are more frequent */
+    FIRST_LOOK_MS = 2000,    /* a start waits no longer for the folder */
+    LAST_WAIT_MS = 3000,     /* nor does an end */
+};
+
+struct vxc_backups {
+    struct vxc_backup_link link;
+    char *path; /* of the backup directory */
+    char *data; /* directory of the node */
+    uint64_t keep;
+    struct vxc_backup_report report;
+    pthread_t worker;
+    /* the worker's: */
+    struct vxc_backup_dir folder;
+    struct vxc_backup_view view;
+    uint64_t retry_ms;     /* not before */
+    uint64_t needed_bytes; /* of the next one, perhaps */
+    /* under the lock: */
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    bool has_looked;        /* the worker, for the first time … */
+    struct vxc_error first; /* … with this result */
+    bool has_ended;
+    bool is_abandoned; /* the node is gone: the worker frees this */
+};
+
+static void ask(void *data)
+{
+    vxc_backup_report_ask(data);
+}
+
+static void answer(void *data)
+{
+    vxc_backup_report_answer(data);
+}
+
+/* ---- one backup ---- */
+
+/* With the folder. */
+static int make(struct vxc_backups *b, struct vxc_error *err)
+{
+    const uint64_t began_ms = vxc_clock_now_ms();
+    struct vxc_backup_job wish = {.link = &b->link,
+                                  .data = b->data,
+                                  .node_id = b->view.stats.node_id,
+                                  .folder = &b->folder,
+                                  .is_primary = b->view.place == 0,
+                                  .needed_bytes =
+                                      b->needed_bytes != 0 ? b->needed_bytes : b->view.found.bytes,
+                                  .watcher = &b->report,
+                                  .on_ask = ask,
+                                  .on_answer = answer};
+    char name[VXC_BACKUP_NAME_MAX];
+    struct vxc_backup_record made;
+    int rv = vxc_backup_make(&wish, &made, err);
+
+    b->needed_bytes = wish.needed_bytes;
+    if (rv != 0) {
+        return rv;
+    }
+    vxc_backup_view_made(&b->view, &made);
+    vxc_backup_dir_write_name(&b->folder, made.unix_ms, made.index, name);
+    vxc_backup_report_made(&b->report, name, &made, vxc_clock_now_ms() - began_ms);
+    vxc_backup_report_ask(&b->report);
+    rv = vxc_backup_dir_prune(&b->folder, b->keep, err);
+    vxc_backup_report_answer(&b->report);
+    return rv;
+}
+
+static int take_turn(struct vxc_backups *b, struct vxc_error *err)
+{
+    int rv;
+
+    vxc_backup_report_ask(&b->report);
+    rv = vxc_backup_dir_take(&b->folder, err);
+    vxc_backup_report_answer(&b->report);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_backup_view_scan(&b->view, err); /* another member may just have made one */
+    if (rv == 0 && vxc_backup_view_wait_ms(&b->view) == 0) {
+        rv = make(b, err);
+        if (rv == 0) {
+            vxc_backup_report_success(&b->report, VXC_BACKUP_TROUBLE_MAKING);
+        }
+    }
+    vxc_backup_report_ask(&b->report);
+    vxc_backup_dir_leave(&b->folder);
+    vxc_backup_report_answer(&b->report);
+    return rv;
+}
+
+/* Others are at it, or the node has no time for it: no trouble of the backups. */
+static bool is_passing(int code)
+{
+    return code == VXC_ELOCKED || code == VXC_EBUSY || code == VXC_ECLOSED ||
+           code == VXC_ENOTPRIMARY || code == VXC_ENOQUORUM;
+}
+
+static void settle(struct vxc_backups *b, int rv, enum vxc_backup_trouble trouble,
+                   const struct vxc_error *err)
+{
+    if (rv != 0 && !is_passing(rv) && !atomic_load(&b->link.canceled)) {
+        b->retry_ms =
+            vxc_clock_now_ms() + (b->view.every_ms < RETRY_MS ? b->view.every_ms : RETRY_MS);
+        vxc_backup_report_failure(&b->report, trouble, err);
+    }
+}
+
+/* Returns how long nothing will happen. */
+static uint64_t turn(struct vxc_backups *b)
+{
+    struct vxc_backup_view *view = &b->view;
+    struct vxc_error err = {0};
+    uint64_t now_ms;
+    int rv = vxc_backup_view_ask_members(view, &err);
+
+    if (rv != 0 || !view->can_serve) {
+        return UNREADY_MS;
+    }
+    now_ms = vxc_clock_now_ms();
+    if (now_ms < b->retry_ms) {
+        return b->retry_ms - now_ms;
+    }
+    if (view->scanned_ms == 0 || now_ms - view->scanned_ms >= SCAN_MS) {
+        rv = vxc_backup_view_scan(view, &err);
+        settle(b, rv, VXC_BACKUP_TROUBLE_DIRECTORY, &err);
+        if (rv == 0) {
+            vxc_backup_report_success(&b->report, VXC_BACKUP_TROUBLE_DIRECTORY);
+        }
+    }
+    if (rv == 0 && vxc_backup_view_wait_ms(view) == 0) {
+        settle(b, take_turn(b, &err), VXC_BACKUP_TROUBLE_MAKING, &err);
+    }
+    return vxc_backup_view_wait_ms(view);
+}
+
+/* ---- the worker ---- */
+
+static bool is_within(const char *path, const char *folder)
+{
+    const size_t size = strlen(folder);
+
+    return strncmp(path, folder, size) == 0 && (path[size] == '/' || path[size] == '\0');
+}
+
+/* What no time will mend. */
+static void check_place(const struct vxc_backups *b, struct vxc_error *err)
+{
+    struct stat status;
+    char *path = realpath(b->folder.path, NULL);
+    char *data = realpath(b->data, NULL);
+
+    if (stat(b->folder.path, &status) == 0 && !S_ISDIR(status.st_mode)) {
+        (void)vxc_error_set(err, VXC_EINVAL, "--backup: %s is no folder", b->folder.path);
+    } else if (path != NULL && data != NULL && is_within(path, data)) {
+        (void)vxc_error_set(err, VXC_EINVAL,
+                            "--backup: %s lies in the data directory, and would be lost with it: "
+                            "name a folder elsewhere, best on another disk",
+                            b->folder.path);
+    }
+    free(path);
+    free(data);
+}
+
+/* With the lock. Until it is signaled, or so long. */
+static void wait_for(struct vxc_backups *b, uint64_t ms)
+{
+    const uint64_t until_ms = vxc_clock_now_ms() + ms;
+    const struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
+                                   .tv_nsec = (long)(until_ms % 1000) * 1000000};
+
+    (void)pthread_cond_timedwait(&b->changed, &b->lock, &until);
+}
+
+static void free_backups(struct vxc_backups *b)
+{
+    vxc_backup_report_free(&b->report);
+    vxc_backup_link_destroy(&b->link);
+    (void)pthread_cond_destroy(&b->changed); /* nobody waits */
+    (void)pthread_mutex_destroy(&b->lock);
+    vxc_free(b->path);
+    vxc_free(b->data);
+    vxc_free(b);
+}
+
+static void work_once(struct vxc_backups *b)
+{
+    uint64_t pause_ms = vxc_min_u64(turn(b), vxc_min_u64(b->view.every_ms / 20, TICK_MS_MAX));
+
+    vxc_backup_link_sleep(&b->link, vxc_max_u64(pause_ms, TICK_MS_MIN));
+}
+
+static void *work(void *data)
+{
+    struct vxc_backups *b = data;
+    struct vxc_error err = {0};
+    bool is_abandoned;
+
+    (void)pthread_setname_np(pthread_self(), "vxc-backup");
+    vxc_thread_stand_back(); /* clients come first */
+    vxc_backup_report_ask(&b->report);
+    check_place(b, &err);
+    vxc_backup_report_answer(&b->report);
+    (void)pthread_mutex_lock(&b->lock);
+    b->first = err;
+    b->has_looked = true;
+    (void)pthread_cond_broadcast(&b->changed);
+    (void)pthread_mutex_unlock(&b->lock);
+    while (!atomic_load(&b->link.canceled)) {
+        work_once(b);
+    }
+    (void)pthread_mutex_lock(&b->lock);
+    b->has_ended = true;
+    is_abandoned = b->is_abandoned;
+    (void)pthread_cond_broadcast(&b->changed);
+    (void)pthread_mutex_unlock(&b->lock);
+    if (is_abandoned) {
+        free_backups(b);
+    }
+    return NULL;
+}
+
+/* ---- life ---- */
+
+static struct vxc_backups *new_backups(struct vxc_node *node)
+{
+    const struct vxc_config *options = &node->options;
+    struct vxc_backups *b = vxc_calloc(1, sizeof *b);
+    pthread_condattr_t attributes;
+
+    if (b == NULL) {
+        return NULL;
+    }
+    b->path = vxc_strdup(options->backup);
+    b->data = vxc_strdup(options->data);
+    b->keep = options->backup_keep;
+    b->folder = (struct vxc_backup_dir){.path = b->path, .lock = -1};
+    b->view = (struct vxc_backup_view){.link = &b->link,
+                                       .report = &b->report,
+                                       .folder = &b->folder,
+                                       .every_ms = options->backup_every_ms,
+                                       .watched_ms = vxc_clock_now_ms()};
+    vxc_backup_link_init(&b->link, node);
+    vxc_backup_report_init(&b->report, &b->link, b->path, options->backup_every_ms);
+    /* None of these can fail on Linux for a valid argument. */
+    (void)pthread_condattr_init(&attributes);
+    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    (void)pthread_cond_init(&b->changed, &attributes);
+    (void)pthread_condattr_destroy(&attributes);
+    (void)pthread_mutex_init(&b->lock, NULL);
+    if (b->path == NULL || b->data == NULL) {
+        free_backups(b);
+        return NULL;
+    }
+    return b;
+}
+
+/* The result of the worker's first look, if the folder answers. */
+static int await_first_look(struct vxc_backups *b, struct vxc_error *err)
+{
+    const uint64_t give_up_ms = vxc_clock_now_ms() + FIRST_LOOK_MS;
+    struct vxc_error first;
+
+    (void)pthread_mutex_lock(&b->lock);
+    while (!b->has_looked && vxc_clock_now_ms() < give_up_ms) {
+        wait_for(b, FIRST_LOOK_MS);
+    }
+    first = b->first;
+    (void)pthread_mutex_unlock(&b->lock);
+    return first.code == 0 ? 0 : vxc_error_set(err, first.code, "%s", first.text);
+}
+
+int vxc_backups_start(struct vxc_node *node, struct vxc_error *err)
+{
+    struct vxc_backups *b;
+    int rc;
+
+    if (node->options.backup[0] == '\0') {
+        return 0;
+    }
+    b = new_backups(node);
+    if (b == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    rc = vxc_backup_report_watch(&b->report);
+    rc = rc != 0 ? rc : vxc_thread_create(&b->worker, work, b);
+    if (rc != 0) {
+        vxc_backups_cancel(b);
+        vxc_backup_report_stop_watching(&b->report);
+        free_backups(b);
+        return vxc_error_set(err, vxc_error_from_errno(rc), "no thread for the backups");
+    }
+    node->backups = b;
+    return await_first_look(b, err);
+}
+
+void vxc_backups_cancel(struct vxc_backups *b)
+{
+    if (b != NULL) {
+        vxc_backup_link_cancel(&b->link);
+    }
+}
+
+void vxc_backups_free(struct vxc_backups *b)
+{
+    const uint64_t give_up_ms = vxc_clock_now_ms() + LAST_WAIT_MS;
+    pthread_t worker;
+    bool has_ended;
+
+    if (b == NULL) {
+        return;
+    }
+    worker = b->worker;
+    vxc_backups_cancel(b);
+    vxc_backup_report_stop_watching(&b->report);
+    (void)pthread_mutex_lock(&b->lock);
+    while (!b->has_ended && vxc_clock_now_ms() < give_up_ms) {
+        wait_for(b, LAST_WAIT_MS);
+    }
+    has_ended = b->has_ended;
+    b->is_abandoned = !has_ended;
+    (void)pthread_mutex_unlock(&b->lock);
+    if (has_ended) {
+        (void)pthread_join(worker, NULL);
+        free_backups(b);
+    } else {
+        (void)pthread_detach(worker);
+    }
+}
+
+void vxc_node_backup_status(const struct vxc_node *node, struct vxc_backup_status *status)
+{
+    *status = (struct vxc_backup_status){0};
+    if (node->backups != NULL) {
+        vxc_backup_report_look(&node->backups->report, status);
+    }
+}

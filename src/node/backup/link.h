@@ -1,0 +1,43 @@
+/* The backup threads' access to their node.
+ *
+ * Everything goes through the node's mailbox, so it works however the node is driven. A thread that
+ * is blocked in a hung directory can outlive the node: once the link is canceled, no call touches
+ * the node. Any thread. */
+#ifndef VXC_NODE_BACKUP_LINK_H
+#define VXC_NODE_BACKUP_LINK_H
+
+#include "base/logger.h"
+#include "node/local_client.h"
+#include "node/mailbox.h"
+
+#include <pthread.h>
+
+struct vxc_backup_link {
+    struct vxc_letter letter; /* first: asks the driver for the statistics */
+    struct vxc_node *node;    /* borrowed until `canceled` */
+    atomic_bool canceled;     /* set under the lock */
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    /* under the lock: */
+    bool is_answered;
+    struct vxc_node_stats stats;
+};
+
+void vxc_backup_link_init(struct vxc_backup_link *link, struct vxc_node *node);
+/* Wakes all waiters and disconnects from the node. Does not wait. */
+void vxc_backup_link_cancel(struct vxc_backup_link *link);
+/* Only after the node's mailbox is closed. */
+void vxc_backup_link_destroy(struct vxc_backup_link *link);
+
+/* Waits until the node is driven and answers. VXC_ECLOSED: the link is canceled. One thread. */
+int vxc_backup_link_stats(struct vxc_backup_link *link, struct vxc_node_stats *stats,
+                          struct vxc_error *err);
+/* Opens a local client with all permissions. VXC_ECLOSED, VXC_ENOMEM. */
+int vxc_backup_link_connect(struct vxc_backup_link *link, struct vxc_local_client **client,
+                            struct vxc_error *err);
+/* Has the driver log an event; `text` is a list of key=value. Does not wait. */
+void vxc_backup_link_log(struct vxc_backup_link *link, enum vxc_logged event, const char *text);
+/* Sleeps for `ms`, or until the link is canceled. */
+void vxc_backup_link_sleep(struct vxc_backup_link *link, uint64_t ms);
+
+#endif
