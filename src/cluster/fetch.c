@@ -320,6 +320,9 @@ static void refuse(struct vxc_fetch *f, int code)
     vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_PIECE_REFUSED,
                      "peer=%" PRIu64 " offset=%" PRIu64 " why=\"%s\"", f->peer, f->arrival.good,
                      f->err.text);
+    if (code == VXC_ECORRUPT && f->options.on_corrupt != NULL) {
+        f->options.on_corrupt(f->options.data);
+    }
     if (code != VXC_ECORRUPT || f->refusals >= VXC_PEER_IMAGE_REFUSALS_MAX) {
         fail(f);
         return;

@@ -53,6 +53,7 @@ struct vxc_fetch_options {
     void *data;
     /* VXC_ECLOSED: no connection; VXC_EBUSY: it is full. Neither is a failure here. */
     int (*send)(void *data, uint64_t peer, const struct vxc_message *message);
+    void (*on_corrupt)(void *data); /* a piece failed its checks; may be NULL */
 };
 
 /* VXC_ENOMEM. */

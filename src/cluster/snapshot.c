@@ -280,6 +280,9 @@ static void collect(struct vxc_snapshots *s)
         return;
     }
     (void)pthread_join(s->thread, NULL); /* fails for no thread of ours */
+    if (s->code == VXC_ECORRUPT && s->options.on_corrupt != NULL) {
+        s->options.on_corrupt(s->options.data);
+    }
     if (s->target != NULL) {
         end_save(s);
         return;

@@ -38,6 +38,8 @@ struct vxc_snapshots_options {
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     uint64_t node_id;
+    void *data;
+    void (*on_corrupt)(void *data); /* a snapshot failed with VXC_ECORRUPT; may be NULL */
 };
 
 /* Empties the folder. VXC_ENOMEM, VXC_EIO. */

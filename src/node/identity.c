@@ -305,9 +305,8 @@ void vxc_identity_remove_endpoint(const struct vxc_identity *identity)
     (void)unlink(path); /* absent is as good */
 }
 
-/* The first line of a small file of ours; "" = it has none. */
-static void read_line(const struct vxc_identity *identity, const char *name, char *line,
-                      size_t size)
+void vxc_identity_read_line(const struct vxc_identity *identity, const char *name, char *line,
+                            size_t size)
 {
     char path[1200];
     ssize_t got = 0;
@@ -323,7 +322,8 @@ static void read_line(const struct vxc_identity *identity, const char *name, cha
     line[strcspn(line, "\n")] = '\0';
 }
 
-static void write_line(const struct vxc_identity *identity, const char *name, const char *line)
+void vxc_identity_write_line(const struct vxc_identity *identity, const char *name,
+                             const char *line)
 {
     struct vxc_buffer bytes = {0};
 
@@ -339,7 +339,7 @@ uint16_t vxc_identity_read_port(const struct vxc_identity *identity)
     char line[16];
     unsigned long port;
 
-    read_line(identity, "port", line, sizeof line);
+    vxc_identity_read_line(identity, "port", line, sizeof line);
     port = strtoul(line, NULL, 10); /* 0 when it is none */
     return port <= UINT16_MAX ? (uint16_t)port : 0;
 }
@@ -350,18 +350,18 @@ void vxc_identity_write_port(const struct vxc_identity *identity, uint16_t port)
 
     (void)snprintf(line, sizeof line, "%u", port);
     if (vxc_identity_read_port(identity) != port) {
-        write_line(identity, "port", line);
+        vxc_identity_write_line(identity, "port", line);
     }
 }
 
 void vxc_identity_write_peers(const struct vxc_identity *identity, const char *peers)
 {
-    write_line(identity, "peers", peers);
+    vxc_identity_write_line(identity, "peers", peers);
 }
 
 void vxc_identity_read_peers(const struct vxc_identity *identity, char *peers, size_t size)
 {
-    read_line(identity, "peers", peers, size);
+    vxc_identity_read_line(identity, "peers", peers, size);
 }
 
 void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t began_s)
@@ -371,7 +371,7 @@ void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t bega
 
     if (began_s != 0) {
         (void)snprintf(line, sizeof line, "%llu", (unsigned long long)began_s);
-        write_line(identity, "alone", line);
+        vxc_identity_write_line(identity, "alone", line);
         return;
     }
     vxc_identity_path(identity, "alone", path);
@@ -382,6 +382,6 @@ uint64_t vxc_identity_read_alone(const struct vxc_identity *identity)
 {
     char line[24];
 
-    read_line(identity, "alone", line, sizeof line);
+    vxc_identity_read_line(identity, "alone", line, sizeof line);
     return strtoull(line, NULL, 10); /* 0 when it is none */
 }

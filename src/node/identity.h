@@ -54,6 +54,12 @@ void vxc_identity_read_peers(const struct vxc_identity *identity, char *peers, s
 void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t began_s);
 uint64_t vxc_identity_read_alone(const struct vxc_identity *identity);
 
+/* One-line files whose loss is harmless: not flushed, errors ignored. "" = there is no line. */
+void vxc_identity_read_line(const struct vxc_identity *identity, const char *name, char *line,
+                            size_t size);
+void vxc_identity_write_line(const struct vxc_identity *identity, const char *name,
+                             const char *line);
+
 /* Joins a name to the path; out holds 1200 bytes. */
 void vxc_identity_path(const struct vxc_identity *identity, const char *name, char out[1200]);
 

@@ -520,11 +520,16 @@ static int open_disk(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error
 {
     int rv = vxc_identity_open(n->options.data, n->options.node_id, &n->identity, err);
 
-    rv = rv != 0 ? rv : finish_install(n, err);
+    if (rv != 0) {
+        return rv;
+    }
+    vxc_node_load_corruption(n);
+    rv = finish_install(n, err);
     rv = rv != 0 ? rv : vxc_node_open_storage(n, true, vote, err);
     if (rv != 0 && n->repair.damaged) {
         rv = vxc_node_begin_repair(n, err);
     }
+    vxc_node_record_repaired_copies(n);
     rv = rv != 0 ? rv : vxc_node_open_snapshots(n, err);
     return rv != 0 ? rv : vxc_node_open_images(n, err);
 }
@@ -596,6 +601,9 @@ int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
     }
     if (rv == VXC_ECORRUPT) {
         vxc_node_explain_loss(n, err);
+    }
+    if (rv == VXC_ECORRUPT && n->identity.lock_descriptor >= 0 && !n->repair.damaged) {
+        vxc_node_record_corruption(n, VXC_CORRUPTION_LOG); /* the repair counts the state */
     }
     if (rv != 0) {
         return rv;

@@ -26,6 +26,7 @@
 #include "net/loop.h"
 #include "node/backup/backup.h"
 #include "node/config.h"
+#include "node/corruption.h"
 #include "node/identity.h"
 #include "node/mailbox.h"
 #include "vxc/node.h"
@@ -91,6 +92,7 @@ struct vxc_node {
             theirs; /* the majority has another state there; 0 = it has not */
     } install;
     struct vxc_repair repair;
+    struct vxc_corruption corruption;
     char address[160];                  /* "" = listens nowhere */
     char reached[VXC_ADDRESS_TEXT_MAX]; /* where others find it; "" = that is not known */
     bool reached_is_guess;

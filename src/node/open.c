@@ -136,8 +136,12 @@ int vxc_node_open_storage(struct vxc_node *n, bool verify, struct vxc_vote *vote
 
 int vxc_node_open_snapshots(struct vxc_node *n, struct vxc_error *err)
 {
-    struct vxc_snapshots_options options = {
-        .store = n->store, .clock = n->clock, .logger = &n->logger, .node_id = n->options.node_id};
+    struct vxc_snapshots_options options = {.store = n->store,
+                                            .clock = n->clock,
+                                            .logger = &n->logger,
+                                            .node_id = n->options.node_id,
+                                            .data = n,
+                                            .on_corrupt = vxc_node_on_corrupt_snapshot};
     char path[1200];
 
     vxc_identity_path(&n->identity, "snapshots", path);

@@ -75,8 +75,12 @@ int vxc_node_open_images(struct vxc_node *n, struct vxc_error *err)
                                         .node_id = n->options.node_id,
                                         .data = n,
                                         .send = send_to_peer};
-    struct vxc_fetch_options fetch = {
-        .folder = path, .clock = n->clock, .logger = &n->logger, .data = n, .send = send_to_peer};
+    struct vxc_fetch_options fetch = {.folder = path,
+                                      .clock = n->clock,
+                                      .logger = &n->logger,
+                                      .data = n,
+                                      .send = send_to_peer,
+                                      .on_corrupt = vxc_node_on_corrupt_snapshot};
     int rv;
 
     vxc_identity_path(&n->identity, "outgoing", path);

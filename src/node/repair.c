@@ -149,6 +149,7 @@ int vxc_node_begin_repair(struct vxc_node *n, struct vxc_error *err)
     struct vxc_error ignored = {0};
     struct vxc_vote vote;
 
+    vxc_node_record_corruption(n, VXC_CORRUPTION_STATE);
     if (vxc_node_open_log(n, &vote, &ignored) != 0 ||
         read_configuration(n->log, &n->repair.configuration, &ignored) != 0 ||
         !has_peers(&n->repair.configuration, n->options.node_id)) {

@@ -236,6 +236,16 @@ static void put_disk(struct writer *w, const struct vxc_node *n)
     text(w, "trouble", trouble);
 }
 
+static void put_corruption(struct writer *w, const struct vxc_corruption *c)
+{
+    open_object(w, "corruption");
+    number(w, "state_total", c->totals[VXC_CORRUPTION_STATE]);
+    number(w, "log_total", c->totals[VXC_CORRUPTION_LOG]);
+    number(w, "snapshot_total", c->totals[VXC_CORRUPTION_SNAPSHOT]);
+    number(w, "last_unix_ms", c->last_unix_ms);
+    close_object(w);
+}
+
 static void put_checkpoint(struct writer *w, struct vxc_node *n)
 {
     struct vxc_replica_status status = {0};
@@ -435,6 +445,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     text(&w, "primary_address", vxc_cluster_address(n->cluster, stats.primary_id));
     put_checkpoint(&w, n);
     put_disk(&w, n);
+    put_corruption(&w, &n->corruption);
     put_members(&w, n, &stats);
     put_image(&w, n);
     put_clients(&w, &stats);

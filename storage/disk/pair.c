@@ -245,6 +245,7 @@ int vxc_pair_open(struct vxc_pair *pair, int folder, const char *name, void *byt
     }
     if (rv == 0 && !read_only) {
         rv = pair_heal(pair, folder, copies, chosen, err);
+        pair->repaired = copies[1 - chosen].rv == VXC_ECORRUPT;
     }
     if (rv == 0) {
         memcpy(bytes, copies[chosen].bytes, size);

@@ -31,7 +31,8 @@ struct vxc_pair {
     int fd[2];                       /* of a and b; -1 when read-only and missing */
     char name[2][VXC_PAIR_NAME_MAX]; /* "vote-a", "vote-b" */
     size_t size;                     /* bytes of each file */
-    int torn; /* the copy to write first: its last store may have found no space */
+    int torn;      /* the copy to write first: its last store may have found no space */
+    bool repaired; /* open found one copy corrupt and rewrote it */
 };
 
 /* Opens NAME-a and NAME-b in the open folder, each of `size` bytes, and copies the winner to

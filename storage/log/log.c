@@ -456,6 +456,11 @@ void vxc_log_release(struct vxc_log *log, uint64_t index)
     }
 }
 
+bool vxc_log_base_was_repaired(const struct vxc_log *log)
+{
+    return log->base_pair.repaired;
+}
+
 void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
 {
     const uint64_t now_us = log_now_us();

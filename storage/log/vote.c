@@ -197,6 +197,11 @@ int vxc_vote_bind(struct vxc_vote_file *file, uint64_t cluster_id_lo, uint64_t c
                                vxc_strerror(rv));
 }
 
+bool vxc_vote_was_repaired(const struct vxc_vote_file *file)
+{
+    return file->pair.repaired;
+}
+
 void vxc_vote_cluster_id(const struct vxc_vote_file *file, uint64_t *cluster_id_lo,
                          uint64_t *cluster_id_hi)
 {

@@ -41,6 +41,9 @@ int vxc_vote_bind(struct vxc_vote_file *file, uint64_t cluster_id_lo, uint64_t c
 void vxc_vote_cluster_id(const struct vxc_vote_file *file, uint64_t *cluster_id_lo,
                          uint64_t *cluster_id_hi);
 
+/* Whether open found one copy corrupt and rewrote it. */
+bool vxc_vote_was_repaired(const struct vxc_vote_file *file);
+
 void vxc_vote_close(struct vxc_vote_file *file); /* NULL is fine */
 
 /* Decodes one file's bytes; for fuzzing and offline tools. */

@@ -122,6 +122,8 @@ member_stop "$backup"
 member_start "$backup"
 check 'a start finds the repaired state whole' eventually members_agree
 if member_said state_damaged "$backup"; then not_ok 'and says nothing of damage'; else ok 'and says nothing of damage'; fi
+check 'the corruption is still counted after the restart' member_reports "$backup" corruption.state_total 1
+check 'and vxc check reports it' grep 'damaged data was detected' <(vxc check -v)
 members_elect
 differs 'a primary' "$primary"
 

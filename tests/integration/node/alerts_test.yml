@@ -2,6 +2,46 @@
 rule_files: [../../../tools/packaging/monitoring/alerts.yml]
 evaluation_interval: 1m
 tests:
+  # One node fails, then the other.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="vertx-cluster",instance="a"}', values: '1x5 0x30'}
+      - {series: 'vxc_up{job="vertx-cluster",instance="a"}', values: '1x5 stale'}
+      - {series: 'up{job="vertx-cluster",instance="b"}', values: '1x15 0x20'}
+      - {series: 'vxc_up{job="vertx-cluster",instance="b"}', values: '1x15 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterDown",alertstate="firing"})', eval_time: 14m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterDown",alertstate="firing"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
+  # Service discovery drops all targets.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="vertx-cluster",instance="a"}', values: '1x5 stale'}
+      - {series: 'vxc_up{job="vertx-cluster",instance="a"}', values: '1x5 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterDown",alertstate="firing"})', eval_time: 5m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterDown",alertstate="firing"})', eval_time: 8m, exp_samples: [{labels: '{}', value: 1}]}
+  # The target answers, but it is not a node.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="vertx-cluster",instance="a"}', values: '1x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterDown",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
+  # Corruption before the first scrape; the alert resolves after a day.
+  - interval: 4m
+    input_series:
+      - {series: 'vxc_corruption_last_timestamp_seconds{job="vertx-cluster",instance="a"}', values: '1x400'}
+      - {series: 'vxc_corruption_last_timestamp_seconds{job="vertx-cluster",instance="b"}', values: '0x400'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterCorruption",alertstate="firing"})', eval_time: 4m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterCorruption",alertstate="firing"})', eval_time: 23h, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterCorruption",alertstate="firing"})', eval_time: 25h, exp_samples: []}
+  # Corruption on a node whose clock is wrong.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_corruption_last_timestamp_seconds{job="vertx-cluster",instance="a"}', values: '0x5 999999x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterCorruption",alertstate="firing"})', eval_time: 4m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterCorruption",alertstate="firing"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 1}]}
   - interval: 1m
     input_series:
       - {series: 'vxc_is_primary{job="vertx-cluster",instance="a"}', values: '0+0x30 1+0x30'}

@@ -169,6 +169,10 @@ static void what_is_wrong_is_found(void **state)
     judged_at("certificate", certificate, 40 * 86400, CHECK_OK);
     judged_at("certificate", certificate, 20 * 86400, CHECK_WARNING);
     judged_at("certificate", certificate, -1, CHECK_CRITICAL);
+    judged("corruption", "{\"clock_ms\":5}", CHECK_OK);
+    judged("corruption", "{\"clock_ms\":86400000,\"corruption\":{\"last_unix_ms\":1}}",
+           CHECK_WARNING);
+    judged("corruption", "{\"clock_ms\":86400001,\"corruption\":{\"last_unix_ms\":1}}", CHECK_OK);
     judged("backup", "{}", CHECK_OK);
     judged("backup", "{\"backup\":{\"trouble\":\"no room\"}}", CHECK_WARNING);
     judged_at("backup", backup, -2 * 3600, CHECK_OK);

@@ -5,6 +5,14 @@
 groups:
   - name: vertx-cluster
     rules:
+      # The rules on vxc_ series cannot fire in a total outage, because those series disappear.
+      - alert: VertxClusterDown
+        expr: max by (job) (up{job="vertx-cluster"}) == 0 or absent({__name__=~"vxc_.+", job="vertx-cluster"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No node of the cluster reports metrics.
+          description: 'All nodes are down or unreachable, or Prometheus has lost its targets: vxc status, vxc check'
       - alert: VertxClusterNoPrimary
         expr: max by (job) (vxc_is_primary) == 0
         for: 30s
@@ -102,6 +110,17 @@ groups:
         annotations:
           summary: '{{ $labels.bound }}: {{ $value | humanizePercentage }} of the limit is taken on {{ $labels.instance }}.'
           description: 'Beyond it clients are refused. Who has them: vxc session list, vxc namespace list'
+      # A timestamp, because increase() misses corruption that was found before the first scrape. changes() covers
+      # a node whose clock is wrong.
+      - alert: VertxClusterCorruption
+        expr: >
+          vxc_corruption_last_timestamp_seconds > 0 and (
+            abs(time() - vxc_corruption_last_timestamp_seconds) < 86400
+            or changes(vxc_corruption_last_timestamp_seconds[1d]) > 0)
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} detected corrupt data in the last 24 hours.'
+          description: 'Check its disk and memory, even if it has repaired itself: vxc check, docs/recovery.md'
       - alert: VertxClusterStatePinned
         expr: vxc_state_pinned_bytes > 1e9
         for: 15m

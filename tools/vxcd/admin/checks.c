@@ -9,6 +9,7 @@
 enum {
     DAY_S = 24 * 3600,
     CERTIFICATE_WARN_S = 30 * DAY_S, /* time enough for a person who is away */
+    CORRUPTION_WARN_S = DAY_S,       /* a repair at night is still reported the next day */
     DISK_WARN_PERCENT = 10,          /* of the volume that is free; below that it fills up soon */
     ROUNDS_LATE = 2                  /* so many backups may be missing: one fails now and then */
 };
@@ -126,6 +127,22 @@ static enum check_level judge_backup(const json_t *status, char why[CHECK_WHY_SI
                      age_ms / 60000);
 }
 
+static enum check_level judge_corruption(const json_t *status, char why[CHECK_WHY_SIZE])
+{
+    const json_t *corruption = json_object_get(status, "corruption");
+    const int64_t last_ms = checks_number(corruption, "last_unix_ms");
+    const int64_t age_s = (checks_number(status, "clock_ms") - last_ms) / 1000;
+
+    return last_ms == 0 || age_s >= CORRUPTION_WARN_S || age_s <= -CORRUPTION_WARN_S
+               ? CHECK_OK
+               : say(why, CHECK_WARNING,
+                     "damaged data was detected %" PRId64 " min ago (state %" PRId64
+                     ", log %" PRId64 ", snapshot %" PRId64 " times): check the disk",
+                     age_s < 0 ? 0 : age_s / 60, checks_number(corruption, "state_total"),
+                     checks_number(corruption, "log_total"),
+                     checks_number(corruption, "snapshot_total"));
+}
+
 const struct check checks[] = {
     {"primary", "a primary is known", true, judge_primary},
     {"caught_up", "what is decided is applied", true, judge_caught_up},
@@ -133,6 +150,7 @@ const struct check checks[] = {
     {"disk_flushes", "flushes of the log end soon", true, judge_disk_flushes},
     {"certificate", "the certificate is good for 30 days", false, judge_certificate},
     {"backup", "backups succeed, and the newest is not old", false, judge_backup},
+    {"corruption", "no corruption was detected for a day", false, judge_corruption},
     {0},
 };
 
