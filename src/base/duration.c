@@ -1,65 +1,55 @@
 #include "base/duration.h"
 
+#include "base/decimal.h"
 #include "base/error.h"
+#include "base/order.h"
 
 #include <stddef.h>
 #include <string.h>
 
-/* One number of a duration, and what follows it. */
-static int take_part(const char **text, uint64_t *number)
+/* Reads a unit and advances *text past it. Returns its milliseconds; 0 = unknown. */
+static uint64_t read_unit(const char **text)
 {
-    const char *at = *text;
-    uint64_t n = 0;
+    enum { NAMES_MAX = 4 };
+    static const struct {
+        uint64_t ms;
+        const char *names[NAMES_MAX];
+    } units[] = {
+        {604800000, {"w", "week", "weeks"}},       {86400000, {"d", "day", "days"}},
+        {3600000, {"h", "hr", "hour", "hours"}},   {60000, {"m", "min", "minute", "minutes"}},
+        {1000, {"s", "sec", "second", "seconds"}}, {1, {"ms", "msec"}},
+    };
+    const size_t size = strcspn(*text, "0123456789");
 
-    if (*at < '0' || *at > '9') {
-        return VXC_EINVAL;
-    }
-    for (; *at >= '0' && *at <= '9'; at++) {
-        const unsigned digit = (unsigned)(*at - '0');
-        if (n > (UINT64_MAX - digit) / 10) {
-            return VXC_EINVAL;
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        for (size_t j = 0; j < NAMES_MAX && units[i].names[j] != NULL; j++) {
+            if (strlen(units[i].names[j]) == size && memcmp(*text, units[i].names[j], size) == 0) {
+                *text += size;
+                return units[i].ms;
+            }
         }
-        n = n * 10 + digit;
     }
-    *text = at;
-    *number = n;
     return 0;
 }
 
 int vxc_duration_read(const char *text, uint64_t *ms)
 {
-    /* The longest unit first; "ms" before "m", which begins it. */
-    static const struct {
-        const char *unit;
-        uint64_t ms;
-    } units[] = {{"w", 604800000}, {"d", 86400000}, {"h", 3600000},
-                 {"ms", 1},        {"m", 60000},    {"s", 1000}};
     uint64_t total = 0;
-    uint64_t smallest =
-        UINT64_MAX; /* of the units that were there: each is smaller than the last */
+    uint64_t previous_unit = UINT64_MAX;
 
     do {
-        uint64_t n;
-        size_t i = 0;
-        if (take_part(&text, &n) != 0) {
+        struct vxc_decimal number;
+        const uint64_t unit = vxc_decimal_read(&text, &number) ? read_unit(&text) : 0;
+
+        if (unit == 0 || unit >= previous_unit) {
             return VXC_EINVAL;
         }
-        while (i < sizeof units / sizeof units[0] &&
-               strncmp(text, units[i].unit, strlen(units[i].unit)) != 0) {
-            i++;
-        }
-        if (i == sizeof units / sizeof units[0] || units[i].ms >= smallest) {
-            return VXC_EINVAL;
-        }
-        smallest = units[i].ms;
-        text += strlen(units[i].unit);
-        total =
-            n > VXC_DURATION_MS_MAX / units[i].ms ? VXC_DURATION_MS_MAX : total + n * units[i].ms;
-        total = total > VXC_DURATION_MS_MAX ? VXC_DURATION_MS_MAX : total;
+        previous_unit = unit;
+        total += vxc_min_u64(vxc_decimal_scale(number, unit), VXC_DURATION_MS_MAX);
     } while (*text != '\0');
     if (total == 0) {
         return VXC_EINVAL;
     }
-    *ms = total;
+    *ms = vxc_min_u64(total, VXC_DURATION_MS_MAX);
     return 0;
 }

@@ -1,4 +1,4 @@
-/* Durations as people write them: "500ms", "2s", "1m", "1h30m", "1d", "2w". Pure. */
+/* Durations as people write them: "500ms", "1.5s", "30min", "1h30m", "1d", "2w". Pure. */
 #ifndef VXC_BASE_DURATION_H
 #define VXC_BASE_DURATION_H
 

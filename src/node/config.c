@@ -4,13 +4,13 @@
 #include "base/limits.h"
 #include "base/logger.h"
 #include "base/memory.h"
+#include "base/size.h"
 #include "node/config_internal.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define AT(field) offsetof(struct vxc_config, field)
 #define IN(name)  .section = #name
@@ -106,6 +106,19 @@ const struct vxc_option *vxc_option_find(const char *name, size_t size)
     return NULL;
 }
 
+/* Rounds down to MiB, but not to 0, which selects a default. */
+static bool read_mib(const struct vxc_option *o, const char *value, uint64_t *out)
+{
+    uint64_t bytes;
+
+    if (vxc_size_read(value, VXC_MIB, &bytes) != 0 || (bytes > 0 && bytes < VXC_MIB) ||
+        bytes / VXC_MIB < o->low || bytes / VXC_MIB > o->high) {
+        return false;
+    }
+    *out = bytes / VXC_MIB;
+    return true;
+}
+
 static int set_number(uint64_t *out, const struct vxc_option *o, const char *where,
                       const char *value, struct vxc_error *err)
 {
@@ -116,6 +129,9 @@ static int set_number(uint64_t *out, const struct vxc_option *o, const char *whe
     if (strcmp(o->value, "MS") == 0 && vxc_duration_read(value, &ms) == 0 && ms >= o->low &&
         ms <= o->high) {
         *out = ms; /* with its unit, such as 20s */
+        return 0;
+    }
+    if (strcmp(o->value, "MIB") == 0 && read_mib(o, value, out)) {
         return 0;
     }
     errno = 0;
@@ -130,27 +146,11 @@ static int set_number(uint64_t *out, const struct vxc_option *o, const char *whe
     return 0;
 }
 
-/* "512M", "4G", "4GiB"; without a unit it is MiB. */
 static int set_size(uint64_t *out, const struct vxc_option *o, const char *where, const char *value,
                     struct vxc_error *err)
 {
-    static const struct {
-        const char *unit;
-        uint64_t mib;
-    } units[] = {{"", 1},      {"m", 1},      {"mb", 1},          {"mib", 1},         {"g", 1024},
-                 {"gb", 1024}, {"gib", 1024}, {"t", 1024 * 1024}, {"tb", 1024 * 1024}};
-    unsigned long long number;
-    char *end;
-
-    errno = 0;
-    number = strtoull(value, &end, 10);
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (value[0] >= '0' && value[0] <= '9' && errno == 0 &&
-            strcasecmp(end, units[i].unit) == 0 && number <= o->high / units[i].mib &&
-            number * units[i].mib >= o->low) {
-            *out = number * units[i].mib;
-            return 0;
-        }
+    if (read_mib(o, value, out)) {
+        return 0;
     }
     return vxc_error_set(err, VXC_EINVAL, "%s: \"%s\" is not a size from %llu to %llu MiB; %s",
                          where, value, (unsigned long long)o->low, (unsigned long long)o->high,

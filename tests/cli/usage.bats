@@ -125,7 +125,7 @@ load helper
     exits 0 vxc bench --op ping --seconds 1s -o json
     exits 2 vxc bench --op ping --seconds 500ms
     says 'whole seconds'
-    for time in 5 1h30 30m1h 1.5h '1h 30m' 0s ''; do
+    for time in 5 1h30 30m1h 1,5h '1h 30m' 0s ''; do
         exits 2 vxc map put usage time v --ttl "$time"
         says 'expected a time'
     done

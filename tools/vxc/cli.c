@@ -1,5 +1,6 @@
 #include "base/error.h"
 #include "base/limits.h"
+#include "base/size.h"
 
 #include "tools/vxc/cli.h"
 #include "tools/vxc/context/context.h"
@@ -141,7 +142,9 @@ int vxc_cli_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min
     if (text == NULL) {
         return 0;
     }
-    if (vxc_text_u64(text, count) != VXC_OK || *count < min || *count > max) {
+    const int rv = strcmp(vxc_options[id].argument, "BYTES") == 0 ? vxc_size_read(text, 1, count)
+                                                                  : vxc_text_u64(text, count);
+    if (rv != VXC_OK || *count < min || *count > max) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "--%s \"%s\": expected a number from %llu to %llu",
                             vxc_options[id].name, text, (unsigned long long)min,
                             (unsigned long long)max);

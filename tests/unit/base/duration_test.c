@@ -11,10 +11,10 @@
 
 static void times_have_a_unit(void **state)
 {
-    static const char *const wrong[] = {"",      "5",    "ms",     "-1s", "1.5s",
-                                        "1 s",   "1S",   "0s",     "1h0", "99999999999999999999s",
-                                        "30m1h", "1s1s", "1h 30m", "1y",  "0h0m",
-                                        "1h-5m"};
+    static const char *const wrong[] = {
+        "",      "5",      "ms",     "-1s", "1.s",  ".5s",  "0.5ms",
+        "1mi",   "1min1m", "1 s",    "1S",  "0s",   "1h0",  "99999999999999999999s",
+        "30m1h", "1s1s",   "1h 30m", "1y",  "0h0m", "1h-5m"};
     uint64_t ms;
 
     (void)state;
@@ -32,6 +32,10 @@ static void times_have_a_unit(void **state)
     assert_int_equal(ms, 86400000);
     assert_int_equal(vxc_duration_read("2w1d1h1m1s1ms", &ms), 0);
     assert_true(ms == 15 * 86400000ull + 3661001);
+    assert_int_equal(vxc_duration_read("30min", &ms), 0);
+    assert_int_equal(ms, 1800000);
+    assert_int_equal(vxc_duration_read("1day2hours1.5sec", &ms), 0);
+    assert_int_equal(ms, 93601500);
     assert_int_equal(vxc_duration_read("1h0m5s", &ms), 0);
     assert_int_equal(ms, 3605000);
     assert_int_equal(vxc_duration_read("800d", &ms), 0); /* longer than a year, and no less */

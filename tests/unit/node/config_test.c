@@ -204,6 +204,10 @@ static void memory_has_a_unit(void **state)
     }
     assert_int_equal(LOAD("--node-id", "1"), 0);
     assert_int_equal(config.memory_mib, 0);
+    assert_int_equal(LOAD("--memory", "1.5G", "--clean-cache-mib", "1Gi"), 0);
+    assert_int_equal(config.memory_mib, 1536);
+    assert_int_equal(config.clean_cache_mib, 1024);
+    expect_refusal(LOAD("--memory", "512K"), "is not a size");
     expect_refusal(LOAD("--memory", "lots"), "--memory: \"lots\" is not a size");
     expect_refusal(LOAD("--memory", "4 G"), "is not a size");
     expect_refusal(LOAD("--memory", "-4G"), "is not a size");
