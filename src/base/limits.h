@@ -178,6 +178,10 @@
 #define VXC_EVENT_HISTORY_BYTES         (64u * VXC_MIB) /* events kept for sessions that resume */
 #define VXC_REAP_ROWS_PER_ENTRY         1000u /* due rows reaped at the head of one entry */
 #define VXC_STAMP_STEP_MS_MAX           1000u /* most that one look at the clock counts */
+/* ms between the empty entries of an idle primary while a deadline is pending. The maximum is the
+ * running time that a crash can forget; each entry costs a flush of the log and of the state. */
+#define VXC_TICK_MS_MAX 2000u
+#define VXC_TICK_MS_MIN 250u /* the first interval of a term */
 
 /* ---- the cluster's members ---- */
 /* rows of members that are not forgotten: twice a configuration (VXC_CONFIGURATION_MEMBERS_MAX),

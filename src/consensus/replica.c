@@ -298,7 +298,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
 
     vxc_check(!replica->applying);
     stop_on_damage(replica);
-    vxc_stamp_look(&replica->stamp, vxc_replica_now_ns(replica));
+    vxc_replica_count_time(replica);
     if (vxc_log_durable_index(log) < vxc_log_last_index(log)) {
         (void)vxc_log_poll(log);
     }
@@ -442,6 +442,7 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
         return rv;
     }
     vxc_replica_hook_fsm(started);
+    vxc_replica_follow_time(started);
     *replica = started;
     return 0;
 }
@@ -476,6 +477,7 @@ void vxc_replica_stop(struct vxc_replica *replica)
     if (replica == NULL) {
         return;
     }
+    vxc_replica_save_time(replica);
     replica->stopping = true;
     vxc_log_sync(replica->options.log);
     while (progress(replica)) {
@@ -509,13 +511,6 @@ int vxc_replica_admission_percent(const struct vxc_replica *replica)
         return 0;
     }
     return vxc_freeze_admission_percent(&replica->freeze);
-}
-
-uint64_t vxc_replica_time_ms(const struct vxc_replica *replica)
-{
-    return vxc_replica_is_primary(replica)
-               ? vxc_stamp_estimate(&replica->stamp, vxc_replica_now_ns(replica))
-               : vxc_fsm_stamp_ms(replica->options.fsm);
 }
 
 static const char *role_name(const struct vxc_replica *replica)

@@ -4,6 +4,7 @@
  *   replica_primary.c  what only a primary does: proposals, reads, members
  *   replica_apply.c    committed entries become state
  *   replica_peers.c    messages to and from the other members
+ *   replica_time.c     cluster time
  *   replica_disk.c     a disk that hangs
  */
 #ifndef VXC_CONSENSUS_REPLICA_INTERNAL_H
@@ -56,6 +57,7 @@ struct vxc_replica {
     /* of our own term as primary; zero when it begins */
     uint64_t noop_index;      /* our first entry; 0 = not written yet */
     uint64_t bootstrap_index; /* 0 = not proposed */
+    uint64_t term_began_ms;   /* cluster time */
     bool ready;               /* no-op applied and the state bootstrapped */
 
     /* applying */
@@ -158,8 +160,8 @@ void vxc_replica_observe(struct vxc_replica *replica);
 void vxc_replica_get_ready(struct vxc_replica *replica);
 /* Closes and submits what was proposed since the last turn. */
 void vxc_replica_submit_proposed(struct vxc_replica *replica);
-/* An idle primary moves cluster time when something falls due; ms until it wants to, at most. */
-uint64_t vxc_replica_tick(struct vxc_replica *replica);
+/* Submits an empty entry, unless other entries are open or in flight. */
+void vxc_replica_submit_tick(struct vxc_replica *replica);
 /* Proposes a checkpoint when one is due. */
 void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms);
 /* Asks for terms and tells which reads may be answered; ms until it wants to be called again. */
@@ -172,6 +174,19 @@ void vxc_replica_fail_all(struct vxc_replica *replica, int open_code);
 
 /* The voter that is up and has most of the log; 0 = none is up. */
 uint64_t vxc_replica_best_heir(struct vxc_replica *replica);
+
+/* ---- replica_time.c ---- */
+
+/* Once per turn. */
+void vxc_replica_count_time(struct vxc_replica *replica);
+/* A follower counts from the applied stamp again. Call after each command entry. */
+void vxc_replica_follow_time(struct vxc_replica *replica);
+/* This node has become the primary. */
+void vxc_replica_take_over_time(struct vxc_replica *replica);
+/* An idle primary logs cluster time while a deadline is pending. Returns ms until the next tick. */
+uint64_t vxc_replica_tick(struct vxc_replica *replica);
+/* Before a clean stop: a single node logs the time since its last entry. */
+void vxc_replica_save_time(struct vxc_replica *replica);
 
 /* ---- replica_disk.c ---- */
 

@@ -192,6 +192,16 @@ void vxc_replica_submit_proposed(struct vxc_replica *replica)
     }
 }
 
+void vxc_replica_submit_tick(struct vxc_replica *replica)
+{
+    struct vxc_engine_next next;
+
+    if (replica->proposals.open_count == 0 && vxc_proposals_in_flight(&replica->proposals) == 0 &&
+        can_submit(replica, &next)) {
+        (void)submit_open(replica, &next); /* without space it is tried again */
+    }
+}
+
 /* ---- reads ---- */
 
 int vxc_replica_read(struct vxc_replica *replica, uint64_t *round)
@@ -461,36 +471,9 @@ void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms)
 
 /* ---- becoming and ceasing to be primary ---- */
 
-/* The highest stamp that the log may carry: of its last command entry, applied or not. */
-static uint64_t last_stamp(struct vxc_replica *replica)
-{
-    struct vxc_log *log = replica->options.log;
-    uint64_t stamp_ms = vxc_fsm_stamp_ms(replica->options.fsm);
-
-    for (uint64_t i = vxc_log_last_index(log); i > replica->applied_index; i--) {
-        struct vxc_error err = {0};
-        struct vxc_log_entry entry;
-        struct vxc_entry_head head;
-        struct vxc_slice rest;
-
-        if (vxc_log_type(log, i) != VXC_LOG_COMMAND) {
-            continue;
-        }
-        if (vxc_log_get(log, i, &entry, &err) != 0) {
-            (void)vxc_error_prefix(&err, "entry %" PRIu64, i);
-            vxc_replica_end_unread(&err, "reading");
-        }
-        if (vxc_entry_read_head(entry.payload, &head, &rest) == 0 && head.stamp_ms > stamp_ms) {
-            stamp_ms = head.stamp_ms; /* an unreadable one stops the node when it is applied */
-        }
-        break;
-    }
-    return stamp_ms;
-}
-
 static void begin_term(struct vxc_replica *replica)
 {
-    vxc_stamp_restart(&replica->stamp, last_stamp(replica), vxc_replica_now_ns(replica));
+    vxc_replica_take_over_time(replica);
     replica->noop_index = 0;
     replica->bootstrap_index = 0;
     replica->ready = false;
@@ -580,24 +563,4 @@ void vxc_replica_get_ready(struct vxc_replica *replica)
     if (replica->options.on_role != NULL) {
         replica->options.on_role(replica->options.data);
     }
-}
-
-uint64_t vxc_replica_tick(struct vxc_replica *replica)
-{
-    struct vxc_engine_next next;
-    uint64_t due_ms, estimate_ms;
-
-    if (!replica->ready) {
-        return UINT64_MAX;
-    }
-    due_ms = vxc_fsm_next_deadline_ms(replica->options.fsm);
-    estimate_ms = vxc_stamp_estimate(&replica->stamp, vxc_replica_now_ns(replica));
-    if (due_ms > estimate_ms) {
-        return due_ms == UINT64_MAX ? UINT64_MAX : due_ms - estimate_ms;
-    }
-    if (replica->proposals.open_count == 0 && vxc_proposals_in_flight(&replica->proposals) == 0 &&
-        can_submit(replica, &next)) {
-        (void)submit_open(replica, &next); /* without space it is tried again */
-    }
-    return UINT64_MAX; /* whatever is in flight wakes us when it is applied */
 }

@@ -20,7 +20,17 @@ void vxc_stamp_restart(struct vxc_stamp *stamp, uint64_t stamped_ms, uint64_t no
 void vxc_stamp_look(struct vxc_stamp *stamp, uint64_t now_ns)
 {
     stamp->credit_ns += step_ns(stamp, now_ns);
+    vxc_stamp_skip(stamp, now_ns);
+}
+
+void vxc_stamp_skip(struct vxc_stamp *stamp, uint64_t now_ns)
+{
     stamp->seen_ns = now_ns > stamp->seen_ns ? now_ns : stamp->seen_ns;
+}
+
+uint64_t vxc_stamp_counted(const struct vxc_stamp *stamp)
+{
+    return stamp->stamped_ms + stamp->credit_ns / NS_PER_MS;
 }
 
 uint64_t vxc_stamp_estimate(const struct vxc_stamp *stamp, uint64_t now_ns)

@@ -3,8 +3,8 @@
  * The primary adds the monotonic time that it saw pass to the last stamped time. Each look at the
  * clock adds at most VXC_STAMP_STEP_MS_MAX, so a process that was stopped, swapped out or moved to
  * another machine does not bring a jump that would expire what nobody could have renewed. An idle
- * primary looks at least twice a second (its election timer), so idle time is counted in full and a
- * distant deadline needs no entries to reach it. Late is possible, early is not.
+ * primary looks at least twice a second (its election timer), so idle time is counted in full.
+ * Late is possible, early is not.
  *
  * Fractions of a millisecond are carried over: many short turns lose nothing.
  */
@@ -24,6 +24,12 @@ void vxc_stamp_restart(struct vxc_stamp *stamp, uint64_t stamped_ms, uint64_t no
 
 /* Looks at the clock; once per turn. */
 void vxc_stamp_look(struct vxc_stamp *stamp, uint64_t now_ns);
+
+/* Looks at the clock without counting the time since the last look. */
+void vxc_stamp_skip(struct vxc_stamp *stamp, uint64_t now_ns);
+
+/* Cluster time as of the last look. */
+uint64_t vxc_stamp_counted(const struct vxc_stamp *stamp);
 
 /* What vxc_stamp_take() would give at now_ns, without taking it. */
 uint64_t vxc_stamp_estimate(const struct vxc_stamp *stamp, uint64_t now_ns);

@@ -401,18 +401,15 @@ static void idle_primary_reaps_what_falls_due(void **state)
     struct world world;
     struct write write;
     struct vxc_slice value;
-    uint64_t last;
 
     (void)state;
     begin(&world, &(struct world_options){.seed = 6, .lockstep = true});
     assert_int_equal(world_put_ttl(&world, &write, "k", "v", 5000), 0);
     world_wait(&world, &write);
-    last = vxc_log_last_index(world.log);
     for (int i = 0; i < 48; i++) {
         world_turn(&world, 100);
     }
-    assert_true(world_get(&world, "k", &value));           /* never early */
-    assert_int_equal(vxc_log_last_index(world.log), last); /* and no entries while nothing is due */
+    assert_true(world_get(&world, "k", &value)); /* never early */
     for (int i = 0; i < 10; i++) {
         world_turn(&world, 100);
     }
