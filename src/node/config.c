@@ -37,6 +37,9 @@ const struct vxc_option vxc_option_table[] = {
      "port for clients and peers; 0 = that of this member, else any free one, printed and "
      "written to DIR/endpoint",
      IN(listen)},
+    {"address-wait", "MS", KIND_NUMBER, ANYWHERE, AT(address_wait_ms), 0, 86400000, "0",
+     "how long startup waits for the addresses of host and admin to be assigned; 0 = fail at once",
+     IN(listen)},
     {"advertise", "HOST[:PORT]", KIND_TEXT, ANYWHERE, AT(advertise), 0, 0, "",
      "where others reach this node, if it listens on all addresses or behind address translation",
      IN(listen)},

@@ -33,6 +33,7 @@ struct vxc_config {
 
     const char *host; /* NULL = the node does not listen */
     uint64_t port;
+    uint64_t address_wait_ms;
     const char *advertise;
     const char *accept_plaintext_on;
     const char *admin; /* where vxcd serves HTTP */

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "cluster/secret.h"
+#include "node/address_wait.h"
 #include "node/config.h"
 #include "node/connection.h"
 #include "node/node_internal.h"
@@ -593,6 +594,9 @@ int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
     rv = n->options.secret_file[0] == '\0'
              ? 0
              : vxc_secret_read(n->options.secret_file, &n->secret, err);
+    if (rv == 0 && n->options.address_wait_ms > 0) {
+        rv = vxc_await_addresses(&n->options, &n->logger, err);
+    }
     rv = rv != 0 ? rv : open_disk(n, &vote, err);
     rv = rv != 0 ? rv : vxc_backups_start(n, err);
     rv = rv != 0 ? rv : create_gateway(n, err);

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "base/logger.h"
 #include "base/say.h"
+#include "node/address_wait.h"
 #include "node/config.h"
 #include "vxc/node.h"
 
@@ -161,6 +162,17 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
     (void)vxc_say_rest(STDOUT_FILENO, ORDER_MS);
 }
 
+/* A missing address may still be assigned, so it is not reported as a configuration error, after
+ * which a service manager would give up. */
+static int await_addresses(const struct vxc_config *config, struct vxc_error *err)
+{
+    struct vxc_logger logger;
+
+    vxc_logger_init(&logger, config->log_level);
+    logger.node_id = config->node_id;
+    return vxc_await_addresses(config, &logger, err) == 0 ? 0 : VXC_EIO;
+}
+
 static int run(const struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_node *node = NULL;
@@ -169,6 +181,7 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
     int rv = vxc_node_create_from_config(config, &node, err);
 
     page_begin(config->tls);
+    rv = rv != 0 ? rv : await_addresses(config, err);
     rv = rv != 0 ? rv : vxc_node_start(node, err);
     if (rv == 0 && config->admin[0] != '\0') {
         rv = admin_start(node, config, &admin, err);

@@ -22,7 +22,7 @@ done
 refused 2 'plaintext off loopback' '--i-accept-plaintext-on' vxcd --data "$work/a" --host 0.0.0.0
 refused 2 'plaintext off loopback by the environment' '--i-accept-plaintext-on' \
     env VERTX_CLUSTER_HOST=0.0.0.0 vxcd --data "$work/a"
-refused 2 'an address that this machine does not have' '192\.0\.2\.1' \
+refused 1 'an address that this machine does not have' '192\.0\.2\.1' \
     vxcd --data "$work/a" --host 192.0.2.1 --i-accept-plaintext-on 192.0.2.1
 refused 2 'a port in use' "$port" vxcd --data "$work/b" --port "$port"
 
