@@ -58,8 +58,9 @@
  * The library starts these threads and no others: the one of vxc_client_start(), the one that keeps
  * sessions, and one for each host name that is being looked up, which all clients share and which
  * may outlast them. They take no signals. The library installs no signal handler, never prints, and
- * never raises SIGPIPE. After fork() the child may only call vxc_client_abandon(), and make clients
- * of its own.
+ * never raises SIGPIPE. The child of a fork() does not inherit the connection. It may only call
+ * vxc_client_abandon() or vxc_client_free(), which then does the same, and create its own clients.
+ * Relative paths of certificates and tokens are resolved when they are set, so chdir() is safe.
  *
  * Ownership: functions copy what they are given before they return, but for a value lent by
  * VXC_REQUEST_BORROW. What a callback is given is valid until it returns. What vxc_client_call()

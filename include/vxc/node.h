@@ -27,8 +27,11 @@
  * Threads: the driver is the thread that runs or dispatches the node. All callbacks come from it,
  * one at a time. "Any thread" means from a successful create until free begins, also from a
  * callback. "Any thread, driven" means any thread while the node is spawned or run; otherwise only
- * the one thread that has the node. All other functions are for that one thread. After a fork the
- * child may not use the nodes of its parent.
+ * the one thread that has the node. All other functions are for that one thread.
+ *
+ * Fork: a child does not inherit the directory lock, the port or the connections of a started
+ * node, and may not use it; stop, join and free do nothing there. Relative paths are resolved by
+ * start ("tls": by create), so the program may change its working directory afterwards.
  *
  * Ownership: create copies the options and all that they point to. What a callback is given is
  * valid until it returns.

@@ -303,6 +303,10 @@ void vxc_client_free(struct vxc_client *client)
     if (client == NULL) {
         return;
     }
+    if (client->pid != getpid()) { /* in a child, such as from an exit handler */
+        vxc_client_abandon(client);
+        return;
+    }
     vxc_check(vxc_client_stop(client) == 0); /* not within a callback */
     lock(client);
     vxc_keeper_end(client);
@@ -318,6 +322,7 @@ void vxc_client_free(struct vxc_client *client)
     vxc_socket_close(client);
     vxc_tunnel_free(client);
     vxc_free(client->token_file);
+    vxc_free(client->token_path);
     vxc_driver_deinit(client);
     vxc_free(client->read_buffer);
     vxc_free(client);
@@ -330,6 +335,7 @@ void vxc_client_abandon(struct vxc_client *client)
     (void)close(client->wake_fd);
     vxc_tunnel_free(client);
     vxc_free(client->token_file);
+    vxc_free(client->token_path);
     vxc_free(client->read_buffer);
     vxc_free(client);
 }

@@ -54,6 +54,8 @@ struct vxc_client {
 
     pthread_mutex_t lock;
 
+    pid_t pid; /* of the process that created it or last connected it */
+
     /* the driver's role */
     bool driving; /* `driver` has it */
     pthread_t driver;
@@ -105,6 +107,7 @@ struct vxc_client {
     } tls;
 
     char *token_file; /* NULL: it says nothing of who it is */
+    char *token_path; /* the same, absolute */
 
     struct vxc_error error; /* what last went wrong */
 };

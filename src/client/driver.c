@@ -29,6 +29,7 @@ void vxc_driver_init_condition(pthread_cond_t *condition)
 
 int vxc_driver_init(struct vxc_client *client)
 {
+    client->pid = getpid();
     client->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (client->wake_fd < 0) {
         return vxc_error_set(&client->error, VXC_EIO, "eventfd: %s", strerror(errno));

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* SOCK_CLOEXEC, SOCK_NONBLOCK */
 #include "client/endpoint.h"
 
+#include "base/fork.h"
 #include "base/limits.h"
 
 #include <errno.h>
@@ -47,7 +48,7 @@ int vxc_address_connect(const union vxc_address *address, const char *port)
     union vxc_address to = *address;
     const socklen_t size = vxc_address_complete(&to, port);
     const int one = 1;
-    const int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    const int fd = vxc_fork_safe_socket(to.any.sa_family);
 
     if (fd < 0) {
         return -1;

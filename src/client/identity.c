@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/path.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -21,12 +22,17 @@ enum { TOKEN_SIZE_MAX = VXC_USER_NAME_SIZE_MAX + 1 + VXC_TOKEN_SECRET_SIZE + 2 }
 int vxc_identity_set(struct vxc_client *client, const char *file)
 {
     char *copy = NULL;
+    char *absolute = NULL;
 
-    if (file != NULL && file[0] != '\0' && (copy = vxc_strdup(file)) == NULL) {
+    if (file != NULL && file[0] != '\0' &&
+        ((copy = vxc_strdup(file)) == NULL || (absolute = vxc_path_absolute(file)) == NULL)) {
+        vxc_free(copy);
         return vxc_error_set(&client->error, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
     vxc_free(client->token_file);
+    vxc_free(client->token_path);
     client->token_file = copy;
+    client->token_path = absolute;
     return 0;
 }
 
@@ -65,7 +71,7 @@ int vxc_identity_look(struct vxc_client *client)
         return vxc_error_set(&client->error, VXC_EDENIED,
                              "the token does not leave this machine in the clear: speak TLS");
     }
-    file = fopen(client->token_file, "re");
+    file = fopen(client->token_path, "re");
     if (file == NULL) {
         return vxc_error_set(&client->error, VXC_EINVAL, "%s: %s", client->token_file,
                              strerror(errno));

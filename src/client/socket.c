@@ -242,6 +242,7 @@ static void begin_connect(struct vxc_client *client)
     const struct vxc_endpoint *place = vxc_router_place(&client->router);
     int error = 0;
 
+    client->pid = getpid();
     while (client->fd < 0 && client->addresses_left > 0) {
         client->fd = vxc_address_connect(&client->addresses.list[client->address_at], place->port);
         error = errno;

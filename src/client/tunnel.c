@@ -6,6 +6,7 @@
 #include "client/client_internal.h"
 
 #include "base/memory.h"
+#include "base/path.h"
 #include "tls/stream.h"
 
 #include <errno.h>
@@ -55,7 +56,7 @@ int vxc_tunnel_set(struct vxc_client *client, const char *dir, const char *name)
     }
     forget_folder(client);
     client->tls.context = context;
-    client->tls.dir = vxc_strdup(dir);
+    client->tls.dir = vxc_path_absolute(dir);
     client->tls.name = vxc_strdup(name == NULL || name[0] == '\0' ? VXC_TLS_NODE_NAME : name);
     if (client->tls.read_buffer == NULL) {
         client->tls.read_buffer = vxc_malloc(VXC_CLIENT_READ_SIZE);

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/fork.h"
 #include "base/memory.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
@@ -115,6 +116,15 @@ static void unlink_from(struct vxc_conn **list, struct vxc_conn *conn, size_t li
     }
 }
 
+void vxc_tcp_shut_down(uv_tcp_t *tcp)
+{
+    uv_os_fd_t fd;
+
+    if (uv_fileno((uv_handle_t *)tcp, &fd) == 0) {
+        (void)shutdown(fd, SHUT_RDWR); /* fails if it has ended already */
+    }
+}
+
 void vxc_conn_close(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
@@ -145,6 +155,9 @@ void vxc_conn_close(struct vxc_conn *conn)
     vxc_secure_leave(conn);
     vxc_buffer_free(&conn->out); /* it may be large, and nobody will read it */
     vxc_conn_count_held(conn);
+    if (conn->maybe_inherited) {
+        vxc_tcp_shut_down(&conn->tcp);
+    }
     if (conn->dial == NULL || !vxc_dial_stop(conn)) {
         uv_close((uv_handle_t *)&conn->tcp, vxc_conn_on_closed);
     }
@@ -246,6 +259,18 @@ static int open_up(struct vxc_conn *conn)
     return 0;
 }
 
+/* libuv accepts a socket before it can be marked, so the first one after a fork may have been
+ * inherited. */
+static void close_on_fork(struct vxc_conn *conn)
+{
+    const unsigned forks_before = conn->listener->forks;
+    uv_os_fd_t fd = -1;
+
+    (void)uv_fileno((uv_handle_t *)&conn->tcp, &fd); /* it was just accepted */
+    conn->listener->forks = vxc_close_on_fork(fd);
+    conn->maybe_inherited = conn->listener->forks != forks_before;
+}
+
 int vxc_conn_start(struct vxc_listener *l)
 {
     struct vxc_conn *conn = vxc_conn_add(l);
@@ -259,6 +284,7 @@ int vxc_conn_start(struct vxc_listener *l)
         vxc_conn_close(conn);
         return rv;
     }
+    close_on_fork(conn);
     if (vxc_listener_count(l) > l->connections_max && !vxc_guests_receive(conn)) {
         return 0;
     }

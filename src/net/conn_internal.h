@@ -82,6 +82,7 @@ struct vxc_conn {
     struct vxc_conn *next_dirty;      /* has something to flush */
     struct vxc_conn *next_resumed;    /* has frames to hand out */
     bool dirty, resumed;
+    bool maybe_inherited; /* a child process may have its socket */
 };
 
 struct vxc_listener {
@@ -108,6 +109,7 @@ struct vxc_listener {
     bool refusing;      /* `refused` is closing */
     bool another_waits; /* a further one is to be accepted when that is done */
     bool accept_paused;
+    unsigned forks; /* vxc_fork_count() at the last accept */
     bool stopped;
     bool closing;
     uint16_t port;
@@ -142,6 +144,8 @@ int vxc_conn_start(struct vxc_listener *listener);
 struct vxc_conn *vxc_conn_add(struct vxc_listener *listener);
 /* The socket is connected: its options, and reading. */
 void vxc_conn_tune(struct vxc_conn *conn);
+/* Ends the socket for all processes that have it; close() ends only one reference. */
+void vxc_tcp_shut_down(uv_tcp_t *tcp);
 void vxc_conn_free(struct vxc_conn *conn);
 /* The handle is closed: the owner hears of it, the connection is freed. */
 void vxc_conn_on_closed(uv_handle_t *handle);

@@ -13,6 +13,7 @@
 #include "net/dial.h"
 
 #include "base/endpoint.h"
+#include "base/fork.h"
 #include "base/lookup.h"
 #include "base/memory.h"
 #include "net/conn_internal.h"
@@ -136,7 +137,7 @@ static uint32_t patience_to_connect(const struct vxc_dial *dial)
 /* A socket of our own making, for the patience counts from the first packet on. */
 static int make_socket(struct vxc_conn *conn, int family)
 {
-    int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int fd = vxc_fork_safe_socket(family);
     int rv;
 
     if (fd < 0) {

@@ -1,11 +1,14 @@
 #include "net/listener.h"
 
 #include "base/check.h"
+#include "base/fork.h"
 #include "base/memory.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { BACKLOG = 1024, SWEEP_MS = 1000 };
 
@@ -100,6 +103,19 @@ static int parse_address(const char *host, uint16_t port, struct sockaddr_storag
     return uv_ip6_addr(host, port, (struct sockaddr_in6 *)address) == 0 ? 0 : VXC_EADDRESS;
 }
 
+/* 0 or an error of libuv. */
+static int open_socket(struct vxc_listener *l, int family)
+{
+    const int fd = vxc_fork_safe_socket(family);
+    const int rv = fd < 0 ? uv_translate_sys_error(errno) : uv_tcp_open(&l->tcp, fd);
+
+    if (fd >= 0 && rv != 0) {
+        (void)close(fd); /* never used */
+    }
+    l->forks = vxc_fork_count();
+    return rv;
+}
+
 static int bind_and_listen(struct vxc_listener *l, const struct vxc_listener_options *options,
                            struct vxc_error *err)
 {
@@ -112,7 +128,8 @@ static int bind_and_listen(struct vxc_listener *l, const struct vxc_listener_opt
                              "cannot listen on \"%s\": not a numeric IPv4 or IPv6 address",
                              options->host);
     }
-    rv = uv_tcp_bind(&l->tcp, (struct sockaddr *)&address, 0);
+    rv = open_socket(l, address.ss_family);
+    rv = rv != 0 ? rv : uv_tcp_bind(&l->tcp, (struct sockaddr *)&address, 0);
     if (rv == 0) {
         rv = uv_listen((uv_stream_t *)&l->tcp, BACKLOG, on_connection);
     }
@@ -153,7 +170,7 @@ int vxc_listener_open(struct vxc_loop *loop, const struct vxc_listener_options *
     TAILQ_INIT(&l->guests);
     l->percent = 100;
     rv = uv_tcp_init(uv, &l->tcp);
-    vxc_check(rv == 0); /* only allocates the handle; the socket comes with bind */
+    vxc_check(rv == 0); /* only allocates the handle; the socket comes later */
     (void)uv_timer_init(uv, &l->sweep);
     (void)uv_idle_init(uv, &l->idle);
     l->handles = 3;
@@ -269,6 +286,7 @@ void vxc_listener_stop(struct vxc_listener *l)
 {
     if (!l->stopped) {
         l->stopped = true;
+        vxc_tcp_shut_down(&l->tcp); /* frees the port even if a new child has not run yet */
         uv_close((uv_handle_t *)&l->tcp, on_handle_closed);
     }
 }

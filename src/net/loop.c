@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/descriptor.h"
+#include "base/fork.h"
 #include "base/memory.h"
 
 #include <stdbool.h>
@@ -259,9 +260,14 @@ int vxc_loop_signal(struct vxc_loop *loop, int signal_number, void (*cb)(void *d
         return VXC_ENOMEM;
     }
     rv = keep_source(loop, s, uv_signal_init(&loop->uv, &s->uv.signal));
-    return rv != 0                                                         ? rv
-           : uv_signal_start(&s->uv.signal, on_signal, signal_number) == 0 ? 0
-                                                                           : VXC_EIO;
+    if (rv == 0 && uv_signal_start(&s->uv.signal, on_signal, signal_number) != 0) {
+        rv = VXC_EIO;
+    }
+    if (rv == 0) {
+        /* In a child, the handler of libuv would forward the signal to this process. */
+        vxc_fork_reset_signal(signal_number);
+    }
+    return rv;
 }
 
 static void on_interval(uv_timer_t *timer)

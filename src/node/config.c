@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/logger.h"
 #include "base/memory.h"
+#include "base/path.h"
 #include "base/size.h"
 #include "node/config_internal.h"
 
@@ -311,4 +312,35 @@ void vxc_config_release(struct vxc_config *config)
 {
     vxc_free(config->texts);
     config->texts = NULL;
+}
+
+int vxc_config_resolve_path(struct vxc_config *config, const char *name, struct vxc_error *err)
+{
+    struct vxc_config next = *config;
+    const char **text = text_field(&next, vxc_option_find(name, strlen(name)));
+    char *absolute;
+    int rv;
+
+    if (config->is_vxcd || text == NULL || (*text)[0] == '\0' || (*text)[0] == '/') {
+        return 0;
+    }
+    *text = absolute = vxc_path_absolute(*text);
+    rv = absolute == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+                          : vxc_config_assign(config, &next, err);
+    vxc_free(absolute);
+    return rv;
+}
+
+int vxc_config_resolve_paths(struct vxc_config *config, struct vxc_error *err)
+{
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
+        const struct vxc_option *o = &vxc_option_table[i];
+
+        if (strcmp(o->value, "DIR") == 0 || strcmp(o->value, "FILE") == 0) {
+            rv = vxc_config_resolve_path(config, o->name, err);
+        }
+    }
+    return rv;
 }

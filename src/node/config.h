@@ -81,6 +81,11 @@ int vxc_config_assign(struct vxc_config *to, const struct vxc_config *from, stru
 /* Frees the texts. */
 void vxc_config_release(struct vxc_config *config);
 
+/* Makes one path option absolute, or all of them, so that the host program may change its working
+ * directory. vxcd keeps its paths as they were given. VXC_ENOMEM. */
+int vxc_config_resolve_path(struct vxc_config *config, const char *name, struct vxc_error *err);
+int vxc_config_resolve_paths(struct vxc_config *config, struct vxc_error *err);
+
 /* Replaces *config, which is zeroed or was loaded before, with the validated configuration of vxcd.
  * VXC_EINVAL with what and where on bad input. */
 int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);

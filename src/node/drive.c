@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <time.h>
+#include <unistd.h>
 
 /* ---- one turn of the loop ---- */
 
@@ -74,6 +75,11 @@ uint64_t vxc_node_on_turn(void *data)
 
 /* ---- on a thread ---- */
 
+bool vxc_node_is_inherited(const struct vxc_node *n)
+{
+    return n->pid != 0 && n->pid != getpid();
+}
+
 void vxc_pipe_guard_begin(struct vxc_pipe_guard *guard)
 {
     sigset_t pending;
@@ -116,7 +122,8 @@ static void drive(struct vxc_node *n)
 
 int vxc_node_run(struct vxc_node *n)
 {
-    if (!n->started || n->dispatching || !vxc_mailbox_begin_run(n->mailbox)) {
+    if (!n->started || vxc_node_is_inherited(n) || n->dispatching ||
+        !vxc_mailbox_begin_run(n->mailbox)) {
         return VXC_EINVAL;
     }
     drive(n);
@@ -136,6 +143,10 @@ int vxc_node_spawn(struct vxc_node *n, struct vxc_error *err)
 {
     int rv;
 
+    if (vxc_node_is_inherited(n)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "the node belongs to the parent process; start it after the fork");
+    }
     if (!n->started || n->dispatching || n->spawned || !vxc_mailbox_begin_run(n->mailbox)) {
         return vxc_error_set(err, VXC_EINVAL,
                              n->started ? "a thread drives the node already"
@@ -152,7 +163,7 @@ int vxc_node_spawn(struct vxc_node *n, struct vxc_error *err)
 
 void vxc_node_join(struct vxc_node *n)
 {
-    if (n->spawned) {
+    if (n->spawned && !vxc_node_is_inherited(n)) {
         (void)pthread_join(n->thread, NULL); /* fails for no thread of ours */
         n->spawned = false;
     }
@@ -174,6 +185,9 @@ bool vxc_node_dispatch(struct vxc_node *n)
 {
     struct vxc_pipe_guard guard;
 
+    if (vxc_node_is_inherited(n)) {
+        return false;
+    }
     vxc_check(!n->dispatching); /* not from a callback */
     if (!n->started || atomic_load(&n->stopped)) {
         return false;

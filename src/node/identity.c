@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/crc.h"
+#include "base/fork.h"
 #include "storage/disk/disk.h"
 
 #include <errno.h>
@@ -114,7 +115,7 @@ static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
     int size;
 
     vxc_identity_path(identity, "lock", path);
-    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    fd = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT);
     if (fd < 0) {
         return failed(err, "cannot open the lock", path);
     }
@@ -283,7 +284,7 @@ void vxc_identity_close(struct vxc_identity *identity, bool clean)
         /* without it the state is walked */
         (void)write_whole(identity, "clean", "clean\n", 6, true, NULL);
     }
-    (void)close(identity->lock_descriptor); /* gives the lock back */
+    vxc_fork_safe_unlock(identity->lock_descriptor);
     identity->lock_descriptor = -1;
 }
 

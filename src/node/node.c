@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 enum { START_FULL_MS = 1000 }; /* a full disk is believed to be full after so long */
 
@@ -53,6 +54,7 @@ static int make_parts(struct vxc_node *n, const struct vxc_config *config, struc
 
     rv = rv != 0 ? rv : vxc_config_assign(&n->options, config, err);
     rv = rv != 0 ? rv : vxc_node_open_tls(n, err);
+    rv = rv != 0 ? rv : vxc_config_resolve_path(&n->options, "tls", err);
     rv = rv != 0 ? rv : vxc_loop_create(&n->loop, err);
     if (rv == 0 && (n->mailbox = vxc_mailbox_create(n->loop)) == NULL) {
         vxc_loop_free(n->loop);
@@ -577,6 +579,17 @@ static int begin_without_state(struct vxc_node *n, struct vxc_error *err)
     return rv;
 }
 
+static int check_data_path(const struct vxc_node *n, struct vxc_error *err)
+{
+    if (strlen(n->options.data) < sizeof n->identity.path) {
+        return 0;
+    }
+    return vxc_error_set(
+        err, VXC_EINVAL,
+        "option data: the path %.100s... is longer than %zu bytes; choose a shorter one",
+        n->options.data, sizeof n->identity.path - 1);
+}
+
 int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
 {
     struct vxc_vote vote = {0};
@@ -586,13 +599,16 @@ int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
         return vxc_error_set(err, VXC_EEXISTS, "the node was started before; create another one");
     }
     n->begun = true;
+    n->pid = getpid();
     vxc_node_share_memory(n);
     n->started_ns = n->clock->monotonic_ns(n->clock->data);
     if (vxc_config_check_own_address(&n->options, &n->spec, err) != 0) {
         return VXC_EINVAL;
     }
-    rv = n->options.secret_file[0] == '\0'
-             ? 0
+    rv = vxc_config_resolve_paths(&n->options, err);
+    rv = rv != 0 ? rv : check_data_path(n, err);
+    rv = rv != 0 || n->options.secret_file[0] == '\0'
+             ? rv
              : vxc_secret_read(n->options.secret_file, &n->secret, err);
     if (rv == 0 && n->options.address_wait_ms > 0) {
         rv = vxc_await_addresses(&n->options, &n->logger, err);
@@ -662,7 +678,7 @@ void vxc_node_free(struct vxc_node *n)
     struct vxc_pipe_guard guard;
     bool clean;
 
-    if (n == NULL) {
+    if (n == NULL || vxc_node_is_inherited(n)) { /* an exit handler may run in a child */
         return;
     }
     if (n->spawned) {

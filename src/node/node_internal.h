@@ -108,6 +108,7 @@ struct vxc_node {
     } told;     /* by the last line about roles in the log */
     bool begun; /* start() was called */
     bool started;
+    pid_t pid;       /* of the process that called start; 0 before that */
     bool vote_bound; /* the vote knows of which cluster it is */
     struct vxc_stop stop;
     struct vxc_error ended;      /* code 0 = it runs, or was stopped; else why it could not go on */
@@ -178,6 +179,8 @@ int vxc_node_open_snapshots(struct vxc_node *node, struct vxc_error *err);
 /* ---- drive.c ---- */
 
 uint64_t vxc_node_on_turn(void *node);
+/* True in a forked child of the process that started the node. */
+bool vxc_node_is_inherited(const struct vxc_node *node);
 
 /* Blocks SIGPIPE on this thread between begin and end, and takes back one that came: a write to a
  * closed socket raises it, which is not the embedding program's concern. */

@@ -1,5 +1,6 @@
 /* Snapshots that the embedding program asks for. */
 #include "base/memory.h"
+#include "base/path.h"
 #include "node/node_internal.h"
 
 #include <poll.h>
@@ -41,11 +42,11 @@ static int order(struct vxc_node *n, const char *path, int compression, void *da
                  vxc_snapshots_done_cb on_done, struct vxc_error *err)
 {
     struct order o = {.node = n,
-                      .path = path,
                       .compression = (uint8_t)compression,
                       .data = data,
                       .on_done = on_done,
                       .err = err};
+    char *absolute;
 
     if (!n->started || path == NULL || path[0] == '\0') {
         return vxc_error_set(err, VXC_EINVAL,
@@ -54,7 +55,12 @@ static int order(struct vxc_node *n, const char *path, int compression, void *da
     if (compression < 0 || compression >= VXC_IMAGE_COMPRESSIONS) {
         return vxc_error_set(err, VXC_EINVAL, "there is no compression %d", compression);
     }
+    o.path = absolute = vxc_path_absolute(path); /* the save outlasts this call */
+    if (absolute == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
     vxc_mailbox_call(n->mailbox, begin, &o);
+    vxc_free(absolute);
     return o.code;
 }
 

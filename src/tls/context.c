@@ -1,6 +1,7 @@
 #include "tls/tls_internal.h"
 
 #include "base/memory.h"
+#include "base/path.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -165,8 +166,9 @@ int vxc_tls_context_create(const char *dir, enum vxc_tls_side side, struct vxc_t
     struct contents contents = {0};
     int rv;
 
-    if (context == NULL || (context->dir = vxc_strdup(dir)) == NULL) {
-        vxc_free(context);
+    if (context == NULL || (context->dir = vxc_strdup(dir)) == NULL ||
+        (context->absolute_dir = vxc_path_absolute(dir)) == NULL) {
+        vxc_tls_context_free(context);
         return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
     }
     ERR_clear_error();
@@ -191,6 +193,7 @@ void vxc_tls_context_free(struct vxc_tls_context *context)
     if (context != NULL) {
         SSL_CTX_free(context->ssl);
         vxc_free(context->dir);
+        vxc_free(context->absolute_dir);
         vxc_free(context);
     }
 }
@@ -202,7 +205,7 @@ bool vxc_tls_context_is_current(const struct vxc_tls_context *context)
         struct stat now = {0};
         char path[4096];
 
-        (void)snprintf(path, sizeof path, "%s/%s", context->dir, names[i]);
+        (void)snprintf(path, sizeof path, "%s/%s", context->absolute_dir, names[i]);
         if (stat(path, &now) != 0) {
             now = (struct stat){0};
         }

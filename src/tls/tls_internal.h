@@ -18,7 +18,8 @@ enum { VXC_TLS_FILES = 3 };
 struct vxc_tls_context {
     SSL_CTX *ssl;
     enum vxc_tls_side side;
-    char *dir;
+    char *dir;                       /* as given, for messages */
+    char *absolute_dir;              /* for later checks of the files */
     struct stat seen[VXC_TLS_FILES]; /* the files as they were read; st_ino 0 = not there */
     int64_t until_s;                 /* of its own certificate, since 1970; 0 = it has none */
 };

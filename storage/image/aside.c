@@ -1,5 +1,6 @@
 #include "storage/image/aside.h"
 
+#include "base/fork.h"
 #include "base/memory.h"
 
 #include <errno.h>
@@ -40,7 +41,7 @@ int vxc_aside_open(struct vxc_aside *a, const char *path, bool passing, struct v
     if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
         return vxc_error_set(err, VXC_EINVAL, "%s: it is there, and not a regular file", path);
     }
-    a->fd = open(a->part, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    a->fd = vxc_fork_safe_open(AT_FDCWD, a->part, O_RDWR | O_CREAT);
     if (a->fd < 0) {
         return failed(err, "create", a->part);
     }

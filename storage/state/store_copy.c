@@ -1,5 +1,6 @@
 #include "storage/state/store_copy.h"
 
+#include "base/fork.h"
 #include "base/thread.h"
 #include "storage/state/store_internal.h"
 
@@ -32,7 +33,7 @@ static int start(struct vxc_store_copy *copy, struct vxc_error *err)
     int ends[2];
     int rc;
 
-    if (pipe2(ends, O_CLOEXEC) != 0) {
+    if (vxc_fork_safe_pipe(ends) != 0) {
         return failed(copy, errno, err);
     }
     (void)fcntl(ends[0], F_SETPIPE_SZ, PIPE_SIZE); /* without, it works too, slower */

@@ -12,6 +12,8 @@ vxc_test(node restore ${sweep} SOURCES embedded_fixture.c ${FAILING_HEAP} LINK v
 foreach(story config options driving connection call snapshot)
     vxc_test(node embedded_${story} SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 endforeach()
+# Not under TSan, which does not support a fork in a process with threads.
+vxc_test(node embedded_host NO_TSAN SOURCES embedded_fixture.c LINK vxc_node vxc_tls Threads::Threads)
 vxc_test(node restore_cluster SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 vxc_test(node backup_directory LINK vxc_node)
 vxc_test(node backup_schedule LINK vxc_node)

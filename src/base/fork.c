@@ -1,0 +1,190 @@
+#include "fork.h"
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* The mark is stored in the open file itself, as its F_SETSIG signal. It therefore disappears with
+ * the file, whichever code closes it, and a reused descriptor number is never mistaken for ours.
+ * The signal is never sent, because O_ASYNC is not set, and no host program uses it, because the C
+ * library reserves it. */
+enum { MARK = 32 };
+
+enum { OPEN_TRIES_MAX = 100 }; /* ends the retries beside a host that forks in a tight loop */
+
+static pthread_once_t once = PTHREAD_ONCE_INIT;
+/* Held during a fork, and while a descriptor is created and marked. It guards all below. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static int highest_marked = -1;
+static unsigned forks;
+static sigset_t mask_before_fork;
+static void (*handlers_to_reset[NSIG])(int);
+
+/* ---- the fork handlers ---- */
+
+/* Signals stay blocked until the child has reset its handlers. */
+static void before_fork(void)
+{
+    sigset_t all;
+
+    (void)pthread_mutex_lock(&lock); /* none of these can fail */
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_BLOCK, &all, &mask_before_fork);
+    forks++;
+}
+
+static void after_fork(void)
+{
+    const sigset_t mask = mask_before_fork;
+
+    (void)pthread_mutex_unlock(&lock);
+    (void)pthread_sigmask(SIG_SETMASK, &mask, NULL);
+}
+
+static void replace_marked_descriptors(void)
+{
+    int placeholder = -1;
+
+    for (int fd = 0; fd <= highest_marked; fd++) {
+        if (fcntl(fd, F_GETSIG) != MARK) {
+            continue;
+        }
+        (void)close(fd); /* first, so that socket() finds a free number */
+        if (placeholder >= 0) {
+            (void)dup3(placeholder, fd, O_CLOEXEC);
+            continue;
+        }
+        placeholder = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+        if (placeholder >= 0 && placeholder != fd) {
+            const int first = placeholder;
+
+            placeholder = dup3(first, fd, O_CLOEXEC);
+            (void)close(first);
+        }
+    }
+    highest_marked = -1;
+}
+
+static void reset_signals(void)
+{
+    for (int number = 1; number < NSIG; number++) {
+        struct sigaction action;
+
+        if (handlers_to_reset[number] != NULL && sigaction(number, NULL, &action) == 0 &&
+            action.sa_handler == handlers_to_reset[number]) {
+            (void)signal(number, SIG_DFL);
+        }
+        handlers_to_reset[number] = NULL;
+    }
+}
+
+static void after_fork_in_child(void)
+{
+    replace_marked_descriptors();
+    reset_signals();
+    after_fork();
+}
+
+static void install_handlers(void)
+{
+    /* Fails only without memory; children then inherit the descriptors. */
+    (void)pthread_atfork(before_fork, after_fork, after_fork_in_child);
+}
+
+/* ---- descriptors ---- */
+
+static void hold_forks(void)
+{
+    (void)pthread_once(&once, install_handlers);
+    (void)pthread_mutex_lock(&lock);
+}
+
+static void allow_forks(void)
+{
+    (void)pthread_mutex_unlock(&lock); /* leaves errno unchanged */
+}
+
+static int mark(int fd)
+{
+    if (fd >= 0 && fcntl(fd, F_SETSIG, MARK) == 0 && fd > highest_marked) {
+        highest_marked = fd;
+    }
+    return fd;
+}
+
+int vxc_fork_safe_socket(int family)
+{
+    int fd;
+
+    hold_forks();
+    fd = mark(socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    allow_forks();
+    return fd;
+}
+
+int vxc_fork_safe_pipe(int ends[2])
+{
+    int rv;
+
+    hold_forks();
+    rv = pipe2(ends, O_CLOEXEC);
+    if (rv == 0) {
+        (void)mark(ends[0]);
+        (void)mark(ends[1]);
+    }
+    allow_forks();
+    return rv;
+}
+
+/* A file system can hang, so forks are not held up here. If one came in between, the child may
+ * share the open file, and with it a later flock(): the file is opened again. */
+int vxc_fork_safe_open(int directory, const char *path, int flags)
+{
+    for (int tries = 1;; tries++) {
+        const unsigned before = vxc_fork_count();
+        const int fd = openat(directory, path, flags | O_CLOEXEC, 0600);
+
+        if (fd < 0 || vxc_close_on_fork(fd) == before || tries == OPEN_TRIES_MAX) {
+            return fd;
+        }
+        (void)close(fd); /* never used */
+    }
+}
+
+void vxc_fork_safe_unlock(int fd)
+{
+    (void)flock(fd, LOCK_UN); /* close() would leave it locked while a child has the file open */
+    (void)close(fd);
+}
+
+unsigned vxc_close_on_fork(int fd)
+{
+    unsigned count;
+
+    hold_forks();
+    (void)mark(fd);
+    count = forks;
+    allow_forks();
+    return count;
+}
+
+unsigned vxc_fork_count(void)
+{
+    return vxc_close_on_fork(-1);
+}
+
+/* ---- signals ---- */
+
+void vxc_fork_reset_signal(int number)
+{
+    struct sigaction action;
+
+    hold_forks();
+    if (sigaction(number, NULL, &action) == 0) {
+        handlers_to_reset[number] = action.sa_handler;
+    }
+    allow_forks();
+}
