@@ -1,6 +1,7 @@
 #include "node/backup/directory.h"
 
 #include "base/error.h"
+#include "base/fork.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "storage/image/aside.h"
@@ -268,7 +269,7 @@ int vxc_backup_dir_take(struct vxc_backup_dir *folder, struct vxc_error *err)
     if (path == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    folder->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    folder->lock = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT | O_NOFOLLOW);
     if (folder->lock < 0) {
         rv = errno == ENOSPC || errno == EDQUOT || errno == EROFS ? failed(err, "create", path)
                                                                   : refuse(err, folder->path);
@@ -289,7 +290,7 @@ int vxc_backup_dir_take(struct vxc_backup_dir *folder, struct vxc_error *err)
 void vxc_backup_dir_leave(struct vxc_backup_dir *folder)
 {
     if (folder->lock >= 0) {
-        (void)close(folder->lock); /* gives it back */
+        vxc_fork_safe_unlock(folder->lock);
         folder->lock = -1;
     }
 }
