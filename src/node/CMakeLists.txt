@@ -1,7 +1,8 @@
 # The node: one data directory and one port, made of all layers, and who drives it.
 vxc_layer(node
     SOURCES address.c address_wait.c alone.c call.c config.c config_changes.c config_check.c config_given.c config_load.c
-        config_names.c config_struct.c config_view.c connection.c corruption.c drive.c greeting.c health.c health_bounds.c health_look.c
+        config_names.c config_paths.c config_struct.c config_view.c config_warnings.c
+        connection.c corruption.c drive.c greeting.c health.c health_bounds.c health_look.c
         health_members.c identity.c local_client.c mailbox.c memory.c node.c open.c reopen.c repair.c restore.c
         save.c secure.c stats.c status.c stop.c
         backup/backup.c backup/directory.c backup/link.c backup/make.c backup/record.c backup/report.c

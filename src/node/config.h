@@ -62,6 +62,7 @@ struct vxc_config {
     /* Not options. */
     char *texts;                       /* owned: one allocation with all text values */
     uint8_t given_by[VXC_OPTIONS_MAX]; /* enum vxc_given_rank of each row of the table */
+    bool lacks_unit[VXC_OPTIONS_MAX];  /* the row was given as digits only */
     /* Set by vxcd, which serves `admin`, handles --help and --version, owns the format of stderr
      * and never changes its working directory. */
     bool is_vxcd;
@@ -96,6 +97,13 @@ struct vxc_cluster_spec;
 int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_spec *spec,
                      struct vxc_error *err);
 
+/* Calls back for each setting that is valid but probably a mistake. */
+void vxc_config_warnings(const struct vxc_config *config, void *data,
+                         void (*on_warning)(void *data, const char *option, const char *text));
+
+/* VXC_EINVAL if `backup` exists and is not a directory, or is inside `data`. May block. */
+int vxc_config_check_backup_directory(const char *backup, const char *data, struct vxc_error *err);
+
 /* Calls back for each variable of the environment that looks like one of ours and is none, with a
  * line about it. */
 void vxc_config_stray_variables(void *data, void (*on_stray)(void *data, const char *text));
@@ -115,16 +123,6 @@ int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec 
  * address. VXC_EINVAL. */
 int vxc_config_check_own_address(const struct vxc_config *config,
                                  const struct vxc_cluster_spec *spec, struct vxc_error *err);
-
-/* One of the other dependencies between options. VXC_CONFIG_CLUSTER fills in *spec. VXC_EINVAL. */
-enum vxc_config_part {
-    VXC_CONFIG_ADDRESS, /* clear text off loopback */
-    VXC_CONFIG_PACE,    /* of elections */
-    VXC_CONFIG_CLUSTER,
-    VXC_CONFIG_PARTS
-};
-int vxc_config_check_part(enum vxc_config_part part, const struct vxc_config *config,
-                          struct vxc_cluster_spec *spec, struct vxc_error *err);
 
 /* Is this "HOST:PORT" one for --admin, in clear text on loopback alone? VXC_EINVAL. */
 int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *err);

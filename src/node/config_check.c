@@ -149,8 +149,9 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
     return 0;
 }
 
-int vxc_option_judge(const struct vxc_option *o, const struct vxc_config *config,
-                     struct vxc_error *err)
+/* Judges a value of which others make something: "" is fine. VXC_EINVAL. */
+static int judge_option(const struct vxc_option *o, const struct vxc_config *config,
+                        struct vxc_error *err)
 {
     char host[VXC_ADDRESS_TEXT_MAX];
     uint16_t port;
@@ -207,19 +208,6 @@ static int check_heartbeat(const struct vxc_config *config, struct vxc_error *er
                          good_heartbeat_ms(config->election_timeout_ms));
 }
 
-int vxc_config_check_part(enum vxc_config_part part, const struct vxc_config *config,
-                          struct vxc_cluster_spec *spec, struct vxc_error *err)
-{
-    switch (part) {
-    case VXC_CONFIG_ADDRESS:
-        return check_address(config, err);
-    case VXC_CONFIG_PACE:
-        return check_heartbeat(config, err);
-    default:
-        return vxc_config_cluster(config, spec, err);
-    }
-}
-
 int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err)
 {
     if (is_given(config->admin) && !config->is_vxcd) {
@@ -232,18 +220,59 @@ int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error
     return 0;
 }
 
+/* ---- all checks ---- */
+
+int vxc_config_collect(const struct vxc_config_collector *collector, const char *const *options,
+                       int rv, const struct vxc_error *err)
+{
+    if (rv == 0 || collector == NULL) {
+        return rv;
+    }
+    collector->on_error(collector->data, options, err->text);
+    return 0;
+}
+
+#define OPTIONS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static int check(const struct vxc_config *config, const struct vxc_config_collector *collector,
+                 struct vxc_cluster_spec *spec, struct vxc_error *err)
+{
+    int rv = vxc_config_collect(collector, NULL, vxc_config_check_supported(config, err), err);
+
+    for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
+        const struct vxc_option *o = &vxc_option_table[i];
+
+        rv = vxc_config_collect(collector, OPTIONS(o->name), judge_option(o, config, err), err);
+    }
+    if (rv == 0) {
+        rv = vxc_config_collect(collector, OPTIONS("host"), check_address(config, err), err);
+    }
+    if (rv == 0) {
+        rv = vxc_config_collect(collector, OPTIONS("heartbeat", "election-timeout"),
+                                check_heartbeat(config, err), err);
+    }
+    if (rv == 0 && (rv = vxc_config_cluster(config, spec, err)) != 0) {
+        spec->count = 0;
+        rv = vxc_config_collect(collector, OPTIONS("initial-cluster", "join"), rv, err);
+    }
+    return rv;
+}
+
 int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_spec *spec,
                      struct vxc_error *err)
 {
-    int rv = vxc_config_check_supported(config, err);
+    return check(config, NULL, spec, err);
+}
 
-    for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
-        rv = vxc_option_judge(&vxc_option_table[i], config, err);
-    }
-    for (int part = 0; rv == 0 && part < VXC_CONFIG_PARTS; part++) {
-        rv = vxc_config_check_part((enum vxc_config_part)part, config, spec, err);
-    }
-    return rv;
+int vxc_config_check_all(const struct vxc_config *config,
+                         const struct vxc_config_collector *collector, struct vxc_error *err)
+{
+    struct vxc_cluster_spec spec;
+    const int rv = check(config, collector, &spec, err);
+
+    return rv != 0 ? rv
+                   : vxc_config_collect(collector, OPTIONS("port", "host", "initial-cluster"),
+                                        vxc_config_check_own_address(config, &spec, err), err);
 }
 
 bool vxc_config_is_plaintext(const struct vxc_config *config)

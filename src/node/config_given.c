@@ -149,6 +149,7 @@ int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
             where, value, o->low, o->high, o->name);
     }
     config->given_by[at] = (uint8_t)given->of[at].rank;
+    config->lacks_unit[at] = value[strspn(value, "0123456789")] == '\0';
     return vxc_option_set(config, o, where, value, err);
 }
 
@@ -166,7 +167,8 @@ enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char 
     return given->of[vxc_option_find(name, strlen(name)) - vxc_option_table].rank;
 }
 
-void vxc_given_choose_cluster(struct vxc_given *given)
+/* A cluster is either begun or joined: the one of higher rank says which. */
+static void choose_cluster(struct vxc_given *given)
 {
     const size_t initial =
         (size_t)(vxc_option_find("initial-cluster", sizeof "initial-cluster" - 1) -
@@ -188,8 +190,10 @@ static enum vxc_given_rank source_of(const struct vxc_config *config, const char
     return config->given_by[vxc_option_find(name, strlen(name)) - vxc_option_table];
 }
 
-int vxc_given_check_acceptance(const struct vxc_given *given, const struct vxc_config *config,
-                               struct vxc_error *err)
+/* A file may accept clear text on an address off loopback, for a host that somebody has chosen:
+ * there or by a flag. VXC_EINVAL: a variable of the environment has chosen it. */
+static int check_acceptance(const struct vxc_given *given, const struct vxc_config *config,
+                            struct vxc_error *err)
 {
     if (source_of(config, "i-accept-plaintext-on") != BY_FILE ||
         source_of(config, "host") != BY_ENVIRONMENT || vxc_host_is_loopback(config->host) ||
@@ -208,9 +212,14 @@ int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, stru
 {
     int rv = 0;
 
-    vxc_given_choose_cluster(given);
+    choose_cluster(given);
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
         rv = vxc_given_apply(given, &vxc_option_table[i], config, err);
+        if (rv != 0) { /* a collector continues with the default */
+            given->of[i].rank = NOWHERE;
+            config->given_by[i] = NOWHERE;
+        }
+        rv = vxc_config_collect(given->collector, NULL, rv, err);
     }
     if (rv != 0) {
         return rv;
@@ -219,5 +228,5 @@ int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, stru
         config->heartbeat_ms = VXC_HEARTBEAT_MS_DEFAULT;
         vxc_config_fit_heartbeat(config);
     }
-    return vxc_given_check_acceptance(given, config, err);
+    return vxc_config_collect(given->collector, NULL, check_acceptance(given, config, err), err);
 }

@@ -54,14 +54,34 @@ bool vxc_option_is_text(const struct vxc_option *o);
  * `where`, the value and its range. */
 int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const char *where,
                    const char *value, struct vxc_error *err);
-/* Judges a value of which others make something: "" is fine. VXC_EINVAL. */
-int vxc_option_judge(const struct vxc_option *o, const struct vxc_config *config,
-                     struct vxc_error *err);
 /* VXC_EINVAL if an option is set that only vxcd implements, and this is not vxcd. */
 int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err);
 /* Its value in a form that the option accepts; `buffer` is used unless the value is a text. */
 const char *vxc_option_text(const struct vxc_config *config, const struct vxc_option *o,
                             char buffer[64]);
+
+/* ---- config_check.c: validation ---- */
+
+/* vxcd stops at the first error. `vxc config check` runs the same code with a collector, which
+ * receives every error and lets the code continue. */
+struct vxc_config_collector {
+    void *data;
+    /* `options`: those that may be the cause, ending with NULL. NULL if the text names its source. */
+    void (*on_error)(void *data, const char *const *options, const char *text);
+};
+
+/* Returns rv; or, if there is a collector, passes the error to it and returns 0. */
+int vxc_config_collect(const struct vxc_config_collector *collector, const char *const *options,
+                       int rv, const struct vxc_error *err);
+
+/* All that vxcd validates before it creates a node. The collector may be NULL. VXC_EINVAL. */
+int vxc_config_check_all(const struct vxc_config *config,
+                         const struct vxc_config_collector *collector, struct vxc_error *err);
+
+/* ---- config_paths.c ---- */
+
+/* Whether `path` is `directory` or below it, by their spelling alone. */
+bool vxc_config_path_is_within(const char *path, const char *directory);
 
 /* ---- config_given.c: what is given, and by whom ---- */
 
@@ -76,7 +96,8 @@ struct vxc_given {
         unsigned line;        /* of the file */
         char *copy;           /* the value, when the environment has it in another form; owned */
     } of[VXC_OPTIONS_MAX];
-    const char *path; /* of the file */
+    const char *path;                             /* of the file */
+    const struct vxc_config_collector *collector; /* may be NULL */
 };
 
 void vxc_given_note(struct vxc_given *given, const struct vxc_option *o, enum vxc_given_rank rank,
@@ -100,11 +121,5 @@ int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, stru
 void vxc_given_free(struct vxc_given *given);
 
 enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char *name);
-/* A cluster is either begun or joined: the one of higher rank says which. */
-void vxc_given_choose_cluster(struct vxc_given *given);
-/* A file may accept clear text on an address off loopback, for a host that somebody has chosen:
- * there or by a flag. VXC_EINVAL: a variable of the environment has chosen it. */
-int vxc_given_check_acceptance(const struct vxc_given *given, const struct vxc_config *node,
-                               struct vxc_error *err);
 
 #endif

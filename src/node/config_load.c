@@ -2,7 +2,6 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/settings.h"
-#include "cluster/cluster.h"
 #include "node/config_internal.h"
 
 #include <string.h>
@@ -209,7 +208,6 @@ int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
 
 int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc_error *err)
 {
-    struct vxc_cluster_spec spec;
     int rv;
 
     vxc_config_release(config);
@@ -219,8 +217,7 @@ int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc
     if (rv != 0 || config->help || config->version) {
         return rv;
     }
-    rv = vxc_config_check(config, &spec, err);
-    return rv != 0 ? rv : vxc_config_check_own_address(config, &spec, err);
+    return vxc_config_check_all(config, NULL, err);
 }
 
 void vxc_config_help(FILE *out)

@@ -7,9 +7,14 @@
 #include "node/config_internal.h"
 #include "tls/context.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 /* ---- values as texts ---- */
 
@@ -141,13 +146,26 @@ static void tell(struct view *v, bool is_fatal, const char *format, ...)
     v->viewer->on_trouble(v->viewer->data, is_fatal, text);
 }
 
-/* Each line is judged, also one that a flag or a variable overrules today. */
+/* vxcd does not parse a line that is overridden, but will as soon as the override is removed. */
+static void warn_if_invalid(struct view *v, const struct vxc_option *o, unsigned line,
+                            const char *value)
+{
+    struct vxc_config scratch = {0};
+    struct vxc_error err = {0};
+    char where[VXC_ERROR_TEXT_MAX];
+
+    (void)snprintf(where, sizeof where, "%s:%u: %s", v->given.path, line, o->name);
+    if (vxc_option_set(&scratch, o, where, value, &err) != 0) {
+        tell(v, false, "%s (this line is overridden)", err.text);
+    }
+}
+
 static int on_line(void *data, unsigned line, const char *name, const char *value,
                    struct vxc_error *err)
 {
     struct view *v = data;
     const struct vxc_option *o = name == NULL ? NULL : vxc_option_find_written(name);
-    struct vxc_config scratch = {0};
+    size_t at;
     char where[VXC_ERROR_TEXT_MAX];
 
     (void)snprintf(where, sizeof where, "%s:%u", v->given.path, line);
@@ -160,15 +178,16 @@ static int on_line(void *data, unsigned line, const char *name, const char *valu
         tell(v, true, "%s", err->text);
         return 0;
     }
-    if (v->lines[o - vxc_option_table] != 0) {
+    at = (size_t)(o - vxc_option_table);
+    if (v->lines[at] != 0) {
         tell(v, false, "%s: %s: stands in line %u, too; this one counts", where, o->name,
-             v->lines[o - vxc_option_table]);
+             v->lines[at]);
     }
-    v->lines[o - vxc_option_table] = line;
-    (void)snprintf(where, sizeof where, "%s:%u: %s", v->given.path, line, o->name);
-    if (vxc_option_set(&scratch, o, where, value, err) != 0) {
-        tell(v, true, "%s", err->text);
-        return 0;
+    v->lines[at] = line;
+    if (v->given.of[at].rank == BY_FILE) {
+        warn_if_invalid(v, o, v->given.of[at].line, v->given.of[at].value);
+    } else if (v->given.of[at].rank > BY_FILE) {
+        warn_if_invalid(v, o, line, value);
     }
     vxc_given_note_line(&v->given, o, line, value);
     return 0;
@@ -198,74 +217,50 @@ static void read_all(struct view *v, int argc, char **argv, struct vxc_buffer *t
     }
 }
 
-/* A value that is wrong leaves the default. */
-static void apply_all(struct view *v)
-{
-    vxc_given_choose_cluster(&v->given);
-    for (size_t i = 0; i < vxc_option_count; i++) {
-        struct vxc_error err = {0};
-
-        if (vxc_given_apply(&v->given, &vxc_option_table[i], v->config, &err) != 0) {
-            tell(v, true, "%s", err.text);
-            v->given.of[i].rank = NOWHERE;
-            v->config->given_by[i] = NOWHERE;
-        }
-    }
-    if (vxc_given_rank_of(&v->given, "heartbeat") == NOWHERE) {
-        vxc_config_fit_heartbeat(v->config);
-    }
-}
-
-/* ---- what has to fit together ---- */
-
-/* In front of what is wrong stands the first of these that somebody has given. */
-static void tell_of(struct view *v, const char *const names[3], const char *text)
+/* Prefixes the text with the origin of the first of these options that was given. */
+static void tell_of(struct view *v, bool is_fatal, const char *const *names, const char *text)
 {
     char origin[VXC_ERROR_TEXT_MAX];
 
-    for (size_t i = 0; i < 3 && names[i] != NULL; i++) {
-        if (vxc_given_rank_of(&v->given, names[i]) != NOWHERE) {
-            vxc_given_origin(&v->given, vxc_option_find(names[i], strlen(names[i])), origin);
-            tell(v, true, "%s: %s", origin, text);
+    for (; names != NULL && *names != NULL; names++) {
+        if (vxc_given_rank_of(&v->given, *names) != NOWHERE) {
+            vxc_given_origin(&v->given, vxc_option_find(*names, strlen(*names)), origin);
+            tell(v, is_fatal, "%s: %s", origin, text);
             return;
         }
     }
-    tell(v, true, "%s", text);
+    tell(v, is_fatal, "%s", text);
 }
 
-static void check_together(struct view *v)
+static void on_error(void *data, const char *const *options, const char *text)
 {
-    static const char *const named[VXC_CONFIG_PARTS][3] = {
-        [VXC_CONFIG_ADDRESS] = {"host"},
-        [VXC_CONFIG_PACE] = {"heartbeat", "election-timeout"},
-        [VXC_CONFIG_CLUSTER] = {"initial-cluster", "join"},
-    };
-    static const char *const own[3] = {"port", "host", "initial-cluster"};
-    struct vxc_cluster_spec spec = {0};
-    struct vxc_error err = {0};
-    int rv = 0;
-
-    for (size_t i = 0; i < vxc_option_count; i++) {
-        if (vxc_option_judge(&vxc_option_table[i], v->config, &err) != 0) {
-            tell_of(v, (const char *const[3]){vxc_option_table[i].name}, err.text);
-        }
-    }
-    if (vxc_given_check_acceptance(&v->given, v->config, &err) != 0) {
-        tell(v, true, "%s", err.text);
-    }
-    for (int part = 0; part < VXC_CONFIG_PARTS; part++) {
-        rv = vxc_config_check_part((enum vxc_config_part)part, v->config, &spec, &err);
-        if (rv != 0) {
-            tell_of(v, named[part], err.text);
-        }
-    }
-    if (rv == 0 && vxc_config_check_own_address(v->config, &spec, &err) != 0) {
-        tell_of(v, own, err.text);
-    }
+    tell_of(data, true, options, text);
 }
 
-/* Of files that options name only what this user on this machine sees can be said. */
-static void look_at_files(struct view *v)
+static void on_warning(void *data, const char *option, const char *text)
+{
+    tell_of(data, false, (const char *const[]){option, NULL}, text);
+}
+
+/* ---- the files that options name ---- */
+
+/* A file that is readable and invalid is an error. One that is missing or unreadable is a warning,
+ * because the node may run as another user or on another machine. */
+static void tell_of_file(struct view *v, const char *option, bool is_readable, const char *text)
+{
+    tell(v, is_readable, "%s: %s%s", option, text,
+         is_readable ? "" : " (vxcd does not start unless it can access this)");
+}
+
+static bool can_read(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+
+    return snprintf(path, sizeof path, "%s/%s", directory, name) < PATH_MAX &&
+           access(path, R_OK) == 0;
+}
+
+static void look_at_credentials(struct view *v)
 {
     const char *secret_file = v->config->secret_file;
     const char *tls = v->config->tls;
@@ -274,13 +269,38 @@ static void look_at_files(struct view *v)
     struct vxc_error err = {0};
 
     if (secret_file[0] != '\0' && vxc_secret_read(secret_file, &secret, &err) != 0) {
-        tell(v, false, "secret-file: %s", err.text);
+        tell_of_file(v, "secret-file", access(secret_file, R_OK) == 0, err.text);
     }
     vxc_secret_free(&secret);
     if (tls[0] != '\0' && vxc_tls_context_create(tls, VXC_TLS_SERVER, &context, &err) != 0) {
-        tell(v, false, "tls: %s", err.text);
+        tell_of_file(v, "tls",
+                     can_read(tls, "ca.crt") && can_read(tls, "tls.crt") &&
+                         can_read(tls, "tls.key"),
+                     err.text);
     }
     vxc_tls_context_free(context);
+}
+
+static void look_at_directories(struct view *v)
+{
+    const char *data = v->config->data;
+    char parent[VXC_CONFIG_TEXT_MAX];
+    struct vxc_error err = {0};
+    struct stat status;
+
+    (void)snprintf(parent, sizeof parent, "%s", data);
+    if (stat(data, &status) == 0 ? !S_ISDIR(status.st_mode)
+                                 : errno == ENOTDIR || errno == ENAMETOOLONG) {
+        tell(v, true, "data: %.200s is not a directory and cannot become one", data);
+    } else if (access(dirname(parent), F_OK) != 0 && errno == ENOENT) {
+        (void)vxc_error_set(&err, VXC_EINVAL, "the parent directory of %.200s does not exist",
+                            data);
+        tell_of_file(v, "data", false, err.text);
+    }
+    if (v->config->backup[0] != '\0' &&
+        vxc_config_check_backup_directory(v->config->backup, data, &err) != 0) {
+        on_error(v, (const char *const[]){"backup", NULL}, err.text);
+    }
 }
 
 /* ---- all of it ---- */
@@ -307,13 +327,18 @@ bool vxc_config_view(int argc, char **argv, const struct vxc_config_viewer *view
 {
     struct vxc_config config = vxc_config_defaults();
     struct view v = {.viewer = viewer, .config = &config, .good = true};
+    const struct vxc_config_collector collector = {&v, on_error};
     struct vxc_buffer text = {0}; /* of the file; values point into it */
+    struct vxc_error err = {0};
 
     config.is_vxcd = true;
+    v.given.collector = &collector;
     read_all(&v, argc, argv, &text);
-    apply_all(&v);
-    check_together(&v);
-    look_at_files(&v);
+    (void)vxc_given_apply_all(&v.given, &config, &err); /* errors go to the collector */
+    (void)vxc_config_check_all(&config, &collector, &err);
+    vxc_config_warnings(&config, &v, on_warning);
+    look_at_credentials(&v);
+    look_at_directories(&v);
     show_all(&v);
     vxc_buffer_free(&text);
     vxc_given_free(&v.given);

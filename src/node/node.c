@@ -63,6 +63,11 @@ static int make_parts(struct vxc_node *n, const struct vxc_config *config, struc
     return rv;
 }
 
+static void log_config_warning(void *data, const char *option, const char *text)
+{
+    vxc_logger_event(data, VXC_LOGGED_CONFIG_WARNING, "option=%s warning=\"%s\"", option, text);
+}
+
 int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node **out,
                                 struct vxc_error *err)
 {
@@ -86,6 +91,7 @@ int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node
     }
     n->clock = vxc_clock_system();
     n->identity.lock_descriptor = -1;
+    vxc_config_warnings(config, &n->logger, log_config_warning);
     rv = make_parts(n, config, err);
     if (rv != 0) {
         free_parts(n);

@@ -68,10 +68,70 @@ END
     says_nothing
     [ "$(jq -r '[.[] | .kind] | group_by(.) | map("\(.[0]) \(length)") | join(" ")' <<<"$output")" = \
         'error 9 warning 1' ]
-    # What a flag overrules today is wrong all the same; vxcd itself would not look at it.
+    # vxcd does not parse a line that a flag overrides.
     printf 'port = none\n' >bad.conf
-    exits 2 vxc config check bad.conf -- --port 7400
-    says 'bad.conf:1: port: "none"'
+    exits 0 vxc config check bad.conf -- --port 7400
+    says 'warning: bad.conf:1: port: "none"'
+}
+
+has_started_or_exited() {
+    grep -qs 'listening on' node.log || ! kill -0 "$1" 2>/dev/null
+}
+
+# verdicts LINES [FLAG…]: prints the exit status of config check and that of vxcd, which is stopped if it starts.
+# Their output is in check.log and node.log.
+verdicts() {
+    local checked=0 started=0 pid
+    printf 'data = data\n%b\n' "$1" >case.conf
+    rm -f node.log
+    vxc config check case.conf -- "${@:2}" >check.log 2>&1 || checked=$?
+    vxcd --config case.conf "${@:2}" >node.log 2>&1 3>&- &
+    pid=$!
+    cli_wait_until has_started_or_exited "$pid"
+    kill "$pid" 2>/dev/null || true
+    wait "$pid" || started=$?
+    echo "$checked $started"
+}
+
+both_exit() { # STATUS LINES [FLAG…]
+    local statuses
+    statuses=$(verdicts "${@:2}")
+    echo "${*:2}: $statuses"
+    [ "$statuses" = "$1 $1" ]
+}
+
+@test "check and vxcd accept and reject the same configurations" {
+    cd "$BATS_TEST_TMPDIR"
+    both_exit 0 'memory = 4Gi\ntimeout = 30min\nclean-cache-mib = 1G'
+    both_exit 0 'memory = 1.5G\nelection-timeout = 0.1s'
+    both_exit 0 'port = none\nport = 0\ntimeout = never' --timeout 1s
+    VERTX_CLUSTER_MEMORY=1Gi both_exit 0 'memory = lots'
+    mkdir data/backups certs
+    touch file certs/{ca.crt,tls.crt,tls.key}
+    (umask 077 && echo short >secret)
+    for lines in 'memory = 4Gx' 'memory = 1K' 'timeout = 2hours' 'port = 0\nport = none' 'prt = 1' '[node' \
+        'heartbeat = 0.4s' 'host = 0.0.0.0' 'admin = nowhere' 'initial-cluster = 2=127.0.0.1:1' \
+        'port = 2\ninitial-cluster = 1=127.0.0.1:1' 'data = file' 'data = file/below' 'backup = file' \
+        'backup = data/backups' 'secret-file = secret' 'tls = certs'; do
+        both_exit 2 "$lines"
+    done
+}
+
+@test "check and vxcd print the same warnings" {
+    cd "$BATS_TEST_TMPDIR"
+    warnings() { # LINES: the options that both warn of
+        verdicts "$1" >/dev/null
+        sed -n '/stands in line/d;s/^warning: case.conf:[0-9]*: //p' check.log >checked
+        sed -n 's/.*config_warning.* warning="\(.*\)"$/\1/p' node.log | diff - checked && cut -d: -f1 checked | xargs
+    }
+    [ "$(warnings 'backup = s3://bucket/vxc\nbackup-every = 3600')" = 'backup backup-every' ]
+    grep -q 'every 3.6 s' checked
+    # shellcheck disable=SC2016 # the file has no variables
+    [ "$(warnings 'data = ~/data\ntls = https://vault/tls\nsecret-file = $HOME/secret')" = 'data tls secret-file' ]
+    [ "$(warnings 'backup = data/backups\nbackup-every = 86400')" = 'backup backup-every' ]
+    [ "$(warnings 'backup = data-backups\nbackup-every = 59000')" = backup-every ]
+    [ "$(warnings 'backup = ./~\nbackup-every = 60000')" = '' ]
+    [ "$(warnings 'backup-every = 3600ms')" = '' ]
 }
 
 @test "check passes what vxcd takes, and warns of files that are not here" {

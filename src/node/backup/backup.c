@@ -164,32 +164,6 @@ static uint64_t turn(struct vxc_backups *b)
 
 /* ---- the worker ---- */
 
-static bool is_within(const char *path, const char *folder)
-{
-    const size_t size = strlen(folder);
-
-    return strncmp(path, folder, size) == 0 && (path[size] == '/' || path[size] == '\0');
-}
-
-/* What no time will mend. */
-static void check_place(const struct vxc_backups *b, struct vxc_error *err)
-{
-    struct stat status;
-    char *path = realpath(b->folder.path, NULL);
-    char *data = realpath(b->data, NULL);
-
-    if (stat(b->folder.path, &status) == 0 && !S_ISDIR(status.st_mode)) {
-        (void)vxc_error_set(err, VXC_EINVAL, "--backup: %s is no folder", b->folder.path);
-    } else if (path != NULL && data != NULL && is_within(path, data)) {
-        (void)vxc_error_set(err, VXC_EINVAL,
-                            "--backup: %s lies in the data directory, and would be lost with it: "
-                            "name a folder elsewhere, best on another disk",
-                            b->folder.path);
-    }
-    free(path);
-    free(data);
-}
-
 /* With the lock. Until it is signaled, or so long. */
 static void wait_for(struct vxc_backups *b, uint64_t ms)
 {
@@ -227,7 +201,7 @@ static void *work(void *data)
     (void)pthread_setname_np(pthread_self(), "vxc-backup");
     vxc_thread_stand_back(); /* clients come first */
     vxc_backup_report_ask(&b->report);
-    check_place(b, &err);
+    (void)vxc_config_check_backup_directory(b->folder.path, b->data, &err);
     vxc_backup_report_answer(&b->report);
     (void)pthread_mutex_lock(&b->lock);
     b->first = err;

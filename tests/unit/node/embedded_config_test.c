@@ -179,6 +179,18 @@ static void a_node_outlives_its_configuration_and_logs_json(void **state)
     assert_non_null(strstr(line, "\"node\":1,\"term\":7}"));
 }
 
+static void an_embedded_node_logs_configuration_warnings(void **state)
+{
+    static char line[512];
+
+    (void)state;
+    set("backup", "s3://bucket");
+    vxc_config_set_log(config, line, keep_line);
+    assert_int_equal(vxc_node_create_from_config(config, &place.node, &err), 0);
+    assert_non_null(strstr(line, "config_warning"));
+    assert_non_null(strstr(line, "URLs are not supported"));
+}
+
 static void only_vxcd_has_an_admin_port(void **state)
 {
     (void)state;
@@ -232,6 +244,7 @@ int main(void)
         TEST(the_heartbeat_follows_the_election_timeout_unless_it_is_set),
         TEST(a_variable_cannot_open_the_node_to_a_network),
         TEST(a_node_outlives_its_configuration_and_logs_json),
+        TEST(an_embedded_node_logs_configuration_warnings),
         TEST(only_vxcd_has_an_admin_port),
         TEST(variables_without_a_field_reach_a_node_created_from_the_struct),
     };
