@@ -8,7 +8,8 @@
 enum {
     NICENESS = 10,
     /* linux/ioprio.h, which older systems do not install: */
-    IO_CLASS_IDLE = 3,
+    IO_CLASS_BEST_EFFORT = 2,
+    IO_LEVEL_LOWEST = 7,
     IO_CLASS_SHIFT = 13,
     IO_WHO_THREAD = 1,
 };
@@ -29,5 +30,6 @@ int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data)
 void vxc_thread_stand_back(void)
 {
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS); /* of this thread only, on Linux */
-    (void)syscall(SYS_ioprio_set, IO_WHO_THREAD, 0, IO_CLASS_IDLE << IO_CLASS_SHIFT);
+    (void)syscall(SYS_ioprio_set, IO_WHO_THREAD, 0,
+                  IO_CLASS_BEST_EFFORT << IO_CLASS_SHIFT | IO_LEVEL_LOWEST);
 }

@@ -10,7 +10,11 @@ int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data);
 
 /* The calling thread's work, and that of all threads it starts, can wait: processor and disk are
  * others' first. Where the system refuses or its disk scheduler knows no classes, nothing is lost
- * but speed. */
+ * but speed.
+ *
+ * The thread gets the lowest best-effort I/O priority, not the idle class. Idle requests starve for
+ * as long as any program uses the disk, and so does everything that waits for them: a loop that
+ * needs the same page, a commit behind a snapshot, clients under back-pressure. */
 void vxc_thread_stand_back(void);
 
 #endif
