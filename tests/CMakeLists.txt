@@ -56,5 +56,9 @@ add_library(slow_flush MODULE lib/slow_flush.c)
 target_include_directories(slow_flush PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 set_target_properties(slow_flush PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY
     ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+# Likewise: a state file that hangs.
+add_library(stall_state MODULE integration/disk/stall_state.c)
+set_target_properties(stall_state PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY
+    ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 add_subdirectory(history)
 add_subdirectory(cluster)

@@ -6,6 +6,9 @@
  * time a majority had stored what this log had not: only then is anybody better off with another
  * primary. Disks that are all slow in the same way are slow with every primary.
  *
+ * A second watch applies the same rule to commits to the state file. Its durable index is the
+ * store's progress counter.
+ *
  * Time in which this process itself stood still counts as one step of VXC_DISK_WATCH_STEP_MS_MAX at
  * most.
  */

@@ -632,6 +632,16 @@ void vxc_engine_step_down(struct vxc_engine *engine, uint64_t now_ms)
     vxc_check(raft->state == RAFT_FOLLOWER);
 }
 
+bool vxc_engine_abstain(struct vxc_engine *engine, uint64_t now_ms)
+{
+    if (engine->raft.state != RAFT_FOLLOWER || engine->installing) {
+        return false;
+    }
+    forget_leader(&engine->raft);
+    vxc_engine_wait_anew(engine, now_ms);
+    return true;
+}
+
 void vxc_engine_wait_anew(struct vxc_engine *engine, uint64_t now_ms)
 {
     engine->now_ms = now_ms > engine->now_ms ? now_ms : engine->now_ms;

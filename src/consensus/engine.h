@@ -180,6 +180,10 @@ bool vxc_engine_has_handed_over(const struct vxc_engine *engine);
  * another one when they miss it. Nothing happens to a node that is no leader, or the only voter. */
 void vxc_engine_step_down(struct vxc_engine *engine, uint64_t now_ms);
 
+/* In place of vxc_engine_timeout(): a follower forgets its leader, so that it grants votes, but
+ * does not stand for election until its next timeout. False, and no effect, in any other role. */
+bool vxc_engine_abstain(struct vxc_engine *engine, uint64_t now_ms);
+
 /* A follower's election timer begins anew. */
 void vxc_engine_wait_anew(struct vxc_engine *engine, uint64_t now_ms);
 

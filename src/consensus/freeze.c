@@ -357,6 +357,11 @@ void vxc_freeze_each(struct vxc_freeze *freeze)
 
 /* ---- inspection ---- */
 
+bool vxc_freeze_awaits_disk(const struct vxc_freeze *freeze)
+{
+    return (vxc_table_freezing(freeze->table) || freeze->syncing.index != 0) && !freeze->no_space;
+}
+
 uint64_t vxc_freeze_unsynced_log_bytes(const struct vxc_freeze *freeze)
 {
     return freeze->logged_bytes - freeze->logged_at[SYNCED];

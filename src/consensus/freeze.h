@@ -127,6 +127,9 @@ void vxc_freeze_each(struct vxc_freeze *freeze);
 
 /* ---- inspection ---- */
 
+/* A commit or a sync is running, and is not waiting for disk space. */
+bool vxc_freeze_awaits_disk(const struct vxc_freeze *freeze);
+
 /* Log that the state on disk lacks. */
 uint64_t vxc_freeze_unsynced_log_bytes(const struct vxc_freeze *freeze);
 

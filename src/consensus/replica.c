@@ -309,6 +309,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         replica->growth_until_ms = 0;
     }
     vxc_replica_watch_disk(replica, time_ms);
+    vxc_replica_watch_state(replica, time_ms);
     vxc_replica_keep_checkpoints(replica, time_ms);
     vxc_replica_submit_proposed(replica); /* the disk works while what it had before is applied */
     flush_log(replica);
@@ -316,7 +317,9 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         wait_ms = 0;
     }
     if (time_ms >= vxc_engine_timeout_ms(replica->engine)) {
-        vxc_engine_timeout(replica->engine, time_ms);
+        if (!vxc_replica_abstains(replica, time_ms)) {
+            vxc_engine_timeout(replica->engine, time_ms);
+        }
         wait_ms = progress(replica) ? 0 : wait_ms;
     }
     vxc_replica_submit_proposed(replica); /* what being applied brought about */
@@ -425,6 +428,7 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
     started->vote = options->initial_vote;
     started->held_index = UINT64_MAX;
     vxc_replica_begin_disk_watch(started);
+    vxc_replica_begin_state_watch(started);
     vxc_read_index_init(&started->reads);
     rv = vxc_proposals_init(&started->proposals);
     if (rv == 0) {
@@ -506,6 +510,9 @@ bool vxc_replica_is_ready(const struct vxc_replica *replica)
 
 int vxc_replica_admission_percent(const struct vxc_replica *replica)
 {
+    if (!vxc_replica_is_primary(replica)) {
+        return 100; /* it takes no writes, and its clients have to learn who the primary is */
+    }
     if (vxc_proposals_bytes(&replica->proposals) >=
         VXC_LOG_UNCOMMITTED_MAX - VXC_ENTRY_SIZE_TARGET) {
         return 0;
@@ -553,6 +560,7 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .commands_total = replica->commands_total,
         .applies = replica->applies,
         .lacks_total = replica->lacks_total,
+        .state_stalled_ms = replica->state.watch.hangs ? replica->state.watch.waiting_ms : 0,
         .no_space =
             replica->no_space_until_ms != 0 || replica->growth_until_ms != 0 || store.no_space,
     };

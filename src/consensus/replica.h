@@ -209,6 +209,7 @@ struct vxc_replica_status {
     uint64_t entries_total, commands_total;
     struct vxc_latency applies; /* of entries to the state, those of a turn together */
     uint64_t lacks_total;       /* votes, entries and images that found no room */
+    uint64_t state_stalled_ms;  /* how long the state file has hung; 0 = it does not */
     bool no_space;
 };
 void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status);

@@ -61,7 +61,7 @@ static void step_down(struct vxc_replica *replica)
 static void give_up(struct vxc_replica *replica, uint64_t time_ms)
 {
     if (replica->give_up_ms == 0) {
-        const uint64_t heir = vxc_replica_best_heir(replica);
+        const uint64_t heir = vxc_replica_best_heir(replica, 0);
 
         replica->give_up_ms = time_ms + replica->options.election_timeout_ms;
         if (heir != 0) {
@@ -106,6 +106,10 @@ bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_m
 {
     const uint64_t term = vxc_engine_term(replica->engine);
 
+    if (replica->state.watch.hangs && message->type == VXC_PEER_ENGINE &&
+        message->engine.type == VXC_ENGINE_TIMEOUT_NOW) {
+        return true;
+    }
     if (!replica->disk.hangs && vxc_replica_now_ms(replica) >= replica->vote_retry_ms) {
         return false;
     }

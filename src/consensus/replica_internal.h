@@ -6,6 +6,7 @@
  *   replica_peers.c    messages to and from the other members
  *   replica_time.c     cluster time
  *   replica_disk.c     a disk that hangs
+ *   replica_stall.c    a state file that hangs
  */
 #ifndef VXC_CONSENSUS_REPLICA_INTERNAL_H
 #define VXC_CONSENSUS_REPLICA_INTERNAL_H
@@ -91,6 +92,14 @@ struct vxc_replica {
     uint64_t vote_retry_ms; /* until then no vote is tried to be stored; 0 = the last one was */
     bool restart_engine;    /* the disk could not take what the engine believes to be there */
 
+    /* the state file */
+    struct {
+        struct vxc_disk_watch watch;
+        uint64_t probe_index; /* a voter with a digest of this entry can take over; 0 = none */
+        uint64_t next_probe_ms;
+        unsigned abstentions; /* election timeouts let pass since a primary was last known */
+    } state;
+
     /* members */
     struct vxc_configuration committed; /* the newest that is applied */
     struct vxc_replica_peer *peers[VXC_REPLICA_PEERS_MAX];
@@ -172,8 +181,13 @@ void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int co
 /* Fails all proposals whose outcome this node will not learn any more. */
 void vxc_replica_fail_all(struct vxc_replica *replica, int open_code);
 
-/* The voter that is up and has most of the log; 0 = none is up. */
-uint64_t vxc_replica_best_heir(struct vxc_replica *replica);
+/* Submits a checkpoint as an entry of its own, even if this primary is not ready or has no room for
+ * proposals. Returns its index, or 0 if the log or the engine take no entry now. */
+uint64_t vxc_replica_submit_probe(struct vxc_replica *replica);
+
+/* Of the voters that are up and have committed a checkpoint at or after `checkpoint_index` (0: no
+ * matter), the one with most of the log; 0 = there is none. */
+uint64_t vxc_replica_best_heir(struct vxc_replica *replica, uint64_t checkpoint_index);
 
 /* ---- replica_time.c ---- */
 
@@ -197,8 +211,18 @@ void vxc_replica_stood_still(const struct vxc_replica *replica, uint64_t duratio
 void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms);
 /* The primary as far as this node has heard, even if it cannot follow; 0 = unknown. */
 uint64_t vxc_replica_leader(const struct vxc_replica *replica);
-/* True for a message that needs a term or a vote stored, while the disk does not take any. */
+/* True for a message that needs a term or a vote stored, while the disk does not take any, and for
+ * a hand-over to a node whose state file hangs. */
 bool vxc_replica_needs_disk(struct vxc_replica *replica, const struct vxc_peer_message *message);
+
+/* ---- replica_stall.c ---- */
+
+/* After vxc_replica_begin_disk_watch(). */
+void vxc_replica_begin_state_watch(struct vxc_replica *replica);
+/* Once per turn: checks that commits advance, and hands over if they do not. */
+void vxc_replica_watch_state(struct vxc_replica *replica, uint64_t time_ms);
+/* At the engine's timeout. True: this node leaves the election to the others. */
+bool vxc_replica_abstains(struct vxc_replica *replica, uint64_t time_ms);
 
 /* ---- replica_peers.c ---- */
 

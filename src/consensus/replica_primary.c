@@ -371,7 +371,7 @@ void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry
 /* The engine would take the last one in the configuration when nobody has all of the log, which
  * under load is always: one that is down, or has just begun to catch up, and nothing is written
  * until that attempt is given up. */
-uint64_t vxc_replica_best_heir(struct vxc_replica *replica)
+uint64_t vxc_replica_best_heir(struct vxc_replica *replica, uint64_t checkpoint_index)
 {
     struct vxc_configuration newest;
     uint64_t best = 0;
@@ -381,7 +381,7 @@ uint64_t vxc_replica_best_heir(struct vxc_replica *replica)
         const uint64_t id = newest.members[i].id;
 
         if (newest.members[i].role == VXC_MEMBER_VOTER && id != replica->options.node_id &&
-            is_up(replica, id) &&
+            is_up(replica, id) && vxc_replica_peer(replica, id)->digest_index >= checkpoint_index &&
             (best == 0 || match_index(replica, id) > match_index(replica, best))) {
             best = id;
         }
@@ -422,7 +422,7 @@ int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_er
         return rv;
     }
     rv = vxc_engine_transfer(replica->engine, vxc_replica_now_ms(replica),
-                             id != 0 ? id : vxc_replica_best_heir(replica));
+                             id != 0 ? id : vxc_replica_best_heir(replica, 0));
     return rv == 0 ? 0 : vxc_error_set(err, rv, "there is no other voter to hand over to");
 }
 
@@ -452,6 +452,23 @@ int vxc_replica_checkpoint(struct vxc_replica *replica, struct vxc_proposal *pro
     struct vxc_command command = {.op = VXC_OP_CHECKPOINT};
 
     return vxc_replica_propose(replica, &command, proposal);
+}
+
+uint64_t vxc_replica_submit_probe(struct vxc_replica *replica)
+{
+    const struct vxc_command command = {.op = VXC_OP_CHECKPOINT};
+    struct vxc_engine_next next;
+    struct vxc_buffer entry = {0};
+    int rv = replica->no_space_until_ms != 0 ? VXC_ENOSPC : vxc_engine_next(replica->engine, &next);
+
+    rv = rv != 0 ? rv : vxc_entry_begin(&entry);
+    rv = rv != 0 ? rv : vxc_entry_add(&entry, &command);
+    if (rv == 0) {
+        vxc_entry_finish(&entry, vxc_stamp_take(&replica->stamp, vxc_replica_now_ns(replica)), 1);
+        rv = submit_entry(replica, &next, VXC_LOG_COMMAND, vxc_buffer_slice(&entry));
+    }
+    vxc_buffer_free(&entry);
+    return rv == 0 ? next.index : 0;
 }
 
 void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms)

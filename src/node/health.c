@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/order.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -87,6 +88,7 @@ static void judge_flushes(struct vxc_health *h, const struct vxc_health_sight *s
         break;
     }
     h->flush_us = s->flush_us;
+    h->state_stalled_ms = s->state_stalled_ms; /* the replica logs it */
 }
 
 /* ---- readers of the state ---- */
@@ -145,7 +147,7 @@ uint64_t vxc_health_full_ms(const struct vxc_health *h, uint64_t now_ms)
 
 uint64_t vxc_health_slow_ms(const struct vxc_health *h, uint64_t now_ms)
 {
-    return h->slow.told ? vxc_episode_ms(&h->slow, now_ms) : 0;
+    return vxc_max_u64(h->slow.told ? vxc_episode_ms(&h->slow, now_ms) : 0, h->state_stalled_ms);
 }
 
 bool vxc_health_is_silent(const struct vxc_health *h, uint64_t member_id)
@@ -163,7 +165,10 @@ void vxc_health_describe(const struct vxc_health *h, char *text, size_t size)
     const char *room = h->full.told ? "no space" : h->low.told ? "little room" : "";
     char slow[64] = "";
 
-    if (h->slow.told) {
+    if (h->state_stalled_ms != 0) {
+        (void)snprintf(slow, sizeof slow, "state file hangs for %" PRIu64 " s",
+                       h->state_stalled_ms / 1000);
+    } else if (h->slow.told) {
         (void)snprintf(slow, sizeof slow, "slow disk: %" PRIu64 ".%" PRIu64 " s a flush",
                        h->flush_us / 1000000, h->flush_us / 100000 % 10);
     }

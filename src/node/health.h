@@ -48,15 +48,16 @@ struct vxc_health_bound {
 
 /* What there is to see at one moment. */
 struct vxc_health_sight {
-    const char *data;        /* the data directory */
-    bool no_space;           /* at this moment */
-    uint64_t lacks_total;    /* tries to get room that found none, also between two looks */
-    uint64_t free_bytes;     /* of the volume, for this user */
-    uint64_t volume_bytes;   /* 0 = not known */
-    int lack;                /* VXC_ENOSPC; VXC_ENOMEM when it is memory that is missing */
-    uint64_t flush_us;       /* the longest flush of late, one that is under way included */
-    int reader_pid;          /* who reads the oldest state; 0 = nobody */
-    uint64_t reader_state;   /* which state that is */
+    const char *data;          /* the data directory */
+    bool no_space;             /* at this moment */
+    uint64_t lacks_total;      /* tries to get room that found none, also between two looks */
+    uint64_t free_bytes;       /* of the volume, for this user */
+    uint64_t volume_bytes;     /* 0 = not known */
+    int lack;                  /* VXC_ENOSPC; VXC_ENOMEM when it is memory that is missing */
+    uint64_t flush_us;         /* the longest flush of late, one that is under way included */
+    uint64_t state_stalled_ms; /* how long the state file has hung; 0 = it does not */
+    int reader_pid;            /* who reads the oldest state; 0 = nobody */
+    uint64_t reader_state;     /* which state that is */
     uint64_t pinned_bytes;   /* what the reader pins; asked for when it has stood still for long */
     int reader_process;      /* which process that is here; 0 = one of another container */
     const char *reader_name; /* its program; "" = not known */
@@ -82,6 +83,7 @@ void vxc_health_judge(struct vxc_health *health, const struct vxc_health_sight *
 
 /* For how long, in ms; 0 = it is not so. */
 uint64_t vxc_health_full_ms(const struct vxc_health *health, uint64_t now_ms);
+/* Slow flushes of the log, or a state file that hangs. */
 uint64_t vxc_health_slow_ms(const struct vxc_health *health, uint64_t now_ms);
 bool vxc_health_is_silent(const struct vxc_health *health, uint64_t member_id);
 /* All that is wrong with the disk, in a few words for a table; "" = nothing. */

@@ -31,7 +31,8 @@ struct vxc_health {
     const struct vxc_logger *logger;
     bool looked; /* before that, totals say nothing */
     uint64_t lacks_total;
-    uint64_t flush_us; /* as last seen */
+    uint64_t flush_us;         /* as last seen */
+    uint64_t state_stalled_ms; /* likewise */
     struct vxc_episode full, slow, low;
     struct vxc_episode leaderless;
     struct vxc_episode bounds[VXC_HEALTH_BOUNDS_MAX];

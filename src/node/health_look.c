@@ -205,6 +205,7 @@ static void look(void *data)
         look_at_members(n, &sight);
         look_at_bounds(n, &replica, &sight);
         sight.lacks_total += replica.lacks_total;
+        sight.state_stalled_ms = replica.state_stalled_ms;
         sight.primary_id = replica.primary_id;
         sight.leaderless = sight.member_count > 0 && replica.primary_id == 0;
         sight.commit_index = vxc_replica_is_primary(n->replica) ? replica.commit_index : 0;

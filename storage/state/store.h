@@ -127,6 +127,12 @@ void vxc_store_wait(struct vxc_store *store);
  * (its rows are in the log) instead of tried again. The store is no longer busy then. */
 void vxc_store_abandon(struct vxc_store *store);
 
+/* A number that changes whenever a commit or a sync finishes or is retried. */
+uint64_t vxc_store_progress(struct vxc_store *store);
+/* Until no commit or sync is pending, that number also changes while one of them advances, however
+ * slowly. This takes a thread, so it is for those that have already run for a while. */
+void vxc_store_watch(struct vxc_store *store);
+
 /* mdb_env_sync(force): on return everything committed survives a power cut. Runs as a job of the
  * storage thread; the index it covers is in stats.synced_index after collect. */
 void vxc_store_sync(struct vxc_store *store);

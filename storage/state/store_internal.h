@@ -6,6 +6,7 @@
 
 #include <lmdb.h>
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "storage/state/store.h"
 
@@ -59,6 +60,15 @@ struct vxc_store_writer {
 /* A smaller copy of the file waits for the loop thread to put it in its place. */
 enum vxc_store_swap { VXC_SWAP_NONE, VXC_SWAP_DUE, VXC_SWAP_DONE, VXC_SWAP_FAILED };
 
+/* The thread that observes a long commit (store_watch.c). */
+struct vxc_store_watch {
+    pthread_t thread;
+    bool joinable; /* loop thread only */
+    atomic_bool running, stopping;
+    atomic_int tid;              /* of the storage thread */
+    atomic_uint_least64_t steps; /* times that it saw progress */
+};
+
 struct vxc_store {
     struct vxc_store_options options;
     char *path;
@@ -81,6 +91,7 @@ struct vxc_store {
     pthread_t thread;
 
     struct vxc_store_writer writer;
+    struct vxc_store_watch watch;
 
     pthread_mutex_t gate; /* held by a commit; whoever holds it knows that none comes in between */
 
@@ -194,6 +205,10 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job);
 int vxc_store_commit_reclaim(struct vxc_store *store);
 /* The rows of an empty state. */
 int vxc_store_commit_birth(struct vxc_store *store);
+
+/* ---- observing a long commit (store_watch.c) ---- */
+
+void vxc_store_watch_stop(struct vxc_store *store);
 
 /* ---- the storage thread (store_writer.c) ---- */
 

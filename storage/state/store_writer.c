@@ -252,7 +252,8 @@ static void *storage_thread(void *data)
     struct vxc_store *store = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-store"); /* for people who look at threads */
-    vxc_thread_stand_back(); /* nobody waits for a commit, everybody waits for the log */
+    vxc_thread_stand_back();                               /* the log comes first */
+    atomic_store(&store->watch.tid, gettid());
     (void)pthread_mutex_lock(&store->mutex);
     for (;;) {
         if (store->commit_pending) {
@@ -298,6 +299,7 @@ int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err)
 void vxc_store_writer_stop(struct vxc_store *store)
 {
     if (store->thread_started) {
+        vxc_store_watch_stop(store);
         (void)pthread_mutex_lock(&store->mutex);
         store->closing = true;
         (void)pthread_cond_signal(&store->work);

@@ -1,5 +1,6 @@
 /* Commits to the state file that are slow or never finish, while the log works. */
 #include "cluster.h"
+#include "consensus/replica_internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,16 +13,18 @@ enum { TURNS_S = 200 }; /* a turn is 5 ms */
 
 /* By node id: the store whose commit does not finish. */
 static const struct vxc_store *stalled[NODES_MAX + 1];
+static bool one_commit_passes;
 
 __typeof__(vxc_store_collect) __real_vxc_store_collect, __wrap_vxc_store_collect;
 
 bool __wrap_vxc_store_collect(struct vxc_store *store)
 {
     for (int id = 1; id <= NODES_MAX; id++) {
-        if (stalled[id] == store) {
+        if (stalled[id] == store && !one_commit_passes) {
             return false;
         }
     }
+    one_commit_passes = false;
     return __real_vxc_store_collect(store);
 }
 
@@ -33,6 +36,12 @@ static void stall(const struct cluster *c, uint64_t id)
 static void resume(uint64_t id)
 {
     stalled[id] = NULL;
+}
+
+static void finish_one_commit(struct cluster *c, uint64_t id)
+{
+    one_commit_passes = true;
+    vxc_replica_on_store(c->worlds[id].replica);
 }
 
 static struct vxc_replica_status status_of(struct cluster *c, uint64_t id)
@@ -139,11 +148,137 @@ static void a_checkpoint_is_skipped_when_the_queue_is_full(void **state)
     finish(&c);
 }
 
+/* ---- failover ---- */
+
+enum { STALL_TURNS = VXC_STATE_STALL_MS_MIN / 5 };
+
+static void a_primary_whose_state_hangs_hands_over_to_a_healthy_follower(void **state)
+{
+    struct cluster c;
+    const uint64_t id = start_stalled(&c, 3, PRIMARY | FOLLOWER);
+    const uint64_t healthy = another(&c, another(&c, id));
+    uint64_t term;
+
+    (void)state;
+    turns(&c, STALL_TURNS - TURNS_S);
+    assert_int_equal(status_of(&c, id).state_stalled_ms, 0);
+    assert_int_equal(primary(&c), id);
+    turns(&c, TURNS_S);
+    assert_true(status_of(&c, id).state_stalled_ms >= VXC_STATE_STALL_MS_MIN);
+    assert_int_equal(primary(&c), healthy);
+    put(&c, healthy, "b", "1");
+
+    term = status_of(&c, healthy).term;
+    assert_int_equal(vxc_replica_transfer(c.worlds[healthy].replica, id, NULL), 0);
+    turns(&c, 2 * TURNS_S);
+    assert_int_equal(status_of(&c, healthy).term, term); /* it was refused */
+
+    resume(id);
+    turns(&c, TURNS_S);
+    assert_int_equal(status_of(&c, id).state_stalled_ms, 0);
+    assert_int_equal(vxc_replica_transfer(c.worlds[healthy].replica, id, NULL), 0);
+    turns(&c, TURNS_S);
+    assert_int_equal(primary(&c), id);
+    finish(&c);
+}
+
+static void a_primary_under_back_pressure_hands_over(void **state)
+{
+    struct cluster c;
+    struct write write;
+    const uint64_t id = start_stalled(&c, 3, PRIMARY);
+    struct vxc_replica *replica = c.worlds[id].replica;
+
+    (void)state;
+    vxc_freeze_logged(&replica->freeze, replica->options.budget->log);
+    assert_int_equal(world_put(&c.worlds[id], &write, "b", vxc_slice_of_string("1")), VXC_EBUSY);
+    turns(&c, STALL_TURNS);
+    assert_int_not_equal(primary(&c), id);
+    assert_int_equal(vxc_replica_admission_percent(replica), 100); /* clients are redirected */
+    finish(&c);
+}
+
+static void a_follower_whose_state_hangs_votes_but_is_not_elected(void **state)
+{
+    (void)state;
+    for (unsigned mask = FOLLOWER; mask <= 2 * FOLLOWER; mask *= 2) { /* either may stand first */
+        struct cluster c;
+        const uint64_t id = start_stalled(&c, 3, mask);
+
+        turns(&c, STALL_TURNS);
+        crash(&c, id);
+        assert_null(stalled[primary(&c)]);
+        put(&c, primary(&c), "b", "1");
+        finish(&c);
+    }
+}
+
+static void a_node_whose_state_hangs_is_elected_if_only_it_can_be(void **state)
+{
+    struct cluster c;
+    const uint64_t id = start_stalled(&c, 3, FOLLOWER);
+    const uint64_t hung = another(&c, id);
+    const uint64_t healthy = another(&c, hung);
+
+    (void)state;
+    turns(&c, STALL_TURNS);
+    c.cut[id][healthy] = true;
+    put(&c, id, "b", "1"); /* the healthy one lacks an entry, so it gets no vote */
+    crash(&c, id);
+    while (!vxc_replica_is_primary(c.worlds[healthy].replica)) {
+        assert_true(c.worlds[healthy].now_ns < 60 * 1000000000ull);
+        cluster_turn(&c);
+    }
+    has(&c, primary(&c), "b", "1");
+    finish(&c);
+}
+
+/* Each commit takes 15 s, out of step on the three nodes. */
+static void state_files_that_are_all_slow_cause_no_election(void **state)
+{
+    enum { COMMIT_TURNS = 15 * TURNS_S };
+    struct cluster c;
+    const uint64_t id = start_stalled(&c, 3, ALL);
+    const uint64_t term = status_of(&c, id).term;
+
+    (void)state;
+    for (int i = 0; i < 3 * 4; i++) {
+        const uint64_t node = (uint64_t)i % 3 + 1;
+
+        put(&c, id, "a", i % 2 == 0 ? "even" : "odd");
+        turns(&c, COMMIT_TURNS / 3);
+        finish_one_commit(&c, node);
+    }
+    assert_int_equal(status_of(&c, id).term, term);
+    finish(&c);
+}
+
+static void a_single_node_whose_state_hangs_keeps_serving(void **state)
+{
+    struct cluster c;
+    const uint64_t id = start_stalled(&c, 1, PRIMARY);
+    const struct vxc_replica_status before = status_of(&c, id);
+
+    (void)state;
+    turns(&c, 2 * STALL_TURNS);
+    assert_true(status_of(&c, id).state_stalled_ms > 0);
+    assert_int_equal(status_of(&c, id).last_index, before.last_index);
+    put(&c, id, "b", "1");
+    assert_int_equal(status_of(&c, id).term, before.term);
+    finish(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(writes_do_not_wait_for_the_commit_of_a_checkpoint),
         cmocka_unit_test(a_checkpoint_is_skipped_when_the_queue_is_full),
+        cmocka_unit_test(a_primary_whose_state_hangs_hands_over_to_a_healthy_follower),
+        cmocka_unit_test(a_primary_under_back_pressure_hands_over),
+        cmocka_unit_test(a_follower_whose_state_hangs_votes_but_is_not_elected),
+        cmocka_unit_test(a_node_whose_state_hangs_is_elected_if_only_it_can_be),
+        cmocka_unit_test(state_files_that_are_all_slow_cause_no_election),
+        cmocka_unit_test(a_single_node_whose_state_hangs_keeps_serving),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
