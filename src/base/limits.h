@@ -320,6 +320,7 @@
 #define VXC_PEER_REDIAL_MS_MIN   20u    /* first pause before a member is dialed again … */
 #define VXC_PEER_REDIAL_MS_MAX   250u   /* … which doubles up to this */
 #define VXC_PEER_REFUSAL_LOG_MS  10000u /* the same refusal is logged at most so often */
+#define VXC_PEER_CONFLICT_MS     10000u /* outlasts a round of dials to all addresses of a peer */
 #define VXC_ALONE_WAIT_MS        1000u  /* a new node with a secret waits for those who miss it */
 #define VXC_ALONE_S              3600u  /* its cluster is new: whoever misses the node ends it */
 #define VXC_PEER_SECRET_SIZE_MIN 16u    /* bytes; a shorter secret can be guessed */

@@ -17,12 +17,12 @@ uint64_t vxc_cluster_now_ms(const struct vxc_cluster *c)
 struct vxc_slice vxc_cluster_id(const struct vxc_cluster *c)
 {
     if (c->stands_in && c->stand_in.has_cluster_id) {
-        return vxc_slice(c->stand_in.cluster_id, CLUSTER_ID_SIZE);
+        return vxc_slice(c->stand_in.cluster_id, VXC_CLUSTER_ID_SIZE);
     }
     if (c->fsm == NULL || !vxc_fsm_bootstrapped(c->fsm)) {
-        return vxc_slice(NULL, 0);
+        return c->has_stored_id ? vxc_slice(c->stored_id, VXC_CLUSTER_ID_SIZE) : vxc_slice(NULL, 0);
     }
-    return vxc_slice(vxc_fsm_cluster_id(c->fsm), CLUSTER_ID_SIZE);
+    return vxc_slice(vxc_fsm_cluster_id(c->fsm), VXC_CLUSTER_ID_SIZE);
 }
 
 bool vxc_cluster_has_member(const struct vxc_cluster *c, uint64_t id)
@@ -41,7 +41,7 @@ static void look_at_self(struct vxc_cluster *c)
 
     if (c->fsm != NULL && vxc_fsm_member(c->fsm, c->node_id, &member) == 0 && member.gone) {
         vxc_cluster_take_refusal(
-            c, "the cluster",
+            c, VXC_EFOREIGN, "the cluster",
             "this node was removed, and its id never comes back: start it with an empty --data, a "
             "new --node-id and --join, and add that with vxc member add");
     }
@@ -111,8 +111,10 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *c)
     if (c->replica == NULL && !c->stands_in) {
         return LOOK_MS;
     }
+    vxc_cluster_share_id(c);
     if (now_ms >= c->look_ms) {
         c->look_ms = now_ms + LOOK_MS;
+        vxc_cluster_clear_conflicts(c, 0);
         vxc_cluster_refresh_peers(c);
         look_at_self(c);
         vxc_cluster_refresh_addresses(c);
@@ -210,9 +212,9 @@ uint8_t vxc_cluster_version(const struct vxc_cluster *c)
     return lowest;
 }
 
-const char *vxc_cluster_refused(const struct vxc_cluster *c)
+const struct vxc_error *vxc_cluster_refused(const struct vxc_cluster *c)
 {
-    return c->refused[0] != '\0' ? c->refused : NULL;
+    return c->refused.code != 0 ? &c->refused : NULL;
 }
 
 /* ---- life ---- */
@@ -257,6 +259,15 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
     c->data = options->data;
     c->on_image_message = options->on_image_message;
     c->on_places = options->on_places;
+    c->read_founders = options->read_founders;
+    c->has_stored_id = options->cluster_id != NULL;
+    if (c->has_stored_id) {
+        memcpy(c->stored_id, options->cluster_id, sizeof c->stored_id);
+    }
+    c->is_pinned = options->pinned_id != NULL;
+    if (c->is_pinned) {
+        memcpy(c->pinned_id, options->pinned_id, sizeof c->pinned_id);
+    }
     if (options->kept != NULL) {
         c->kept = *options->kept;
     }

@@ -8,7 +8,7 @@
  *   dialer                                acceptor
  *   peer_hello (who I am, whom I mean) →
  *                                      ←  peer_challenge (who I am, proof of the secret)
- *   peer_proof                         →
+ *   peer_proof (and my founders)       →
  *                                      ←  peer_welcome
  *   peer_append, peer_vote, …          →
  *
@@ -23,7 +23,8 @@
  * it. Any node that knows the secret may connect to a node that joins. A member with another
  * incarnation has lost its disk. A member with an earlier life, with another life of the same
  * number, or with a shorter log than it has acknowledged runs on an old copy of its disk. Both are
- * refused and told why and what to do, and the log says so.
+ * refused and told why and what to do, and the log says so. Until a cluster has an id, its founders
+ * must agree on who they are (cluster_identity.c).
  *
  * A peer says in its hello where it is. Until it has, options, other members and the replicated
  * table do (cluster_address.c).
@@ -56,6 +57,23 @@ struct vxc_message;
 
 /* "ID=host:port," of all members, with its NUL */
 enum { VXC_PLACES_TEXT_MAX = VXC_CONFIGURATION_MEMBERS_MAX * (VXC_ADDRESS_TEXT_MAX + 12) };
+
+enum {
+    VXC_CLUSTER_ID_SIZE = 16,
+    VXC_CLUSTER_ID_TEXT_SIZE = 2 * VXC_CLUSTER_ID_SIZE + 1,
+    VXC_MEMBER_IDS_TEXT_SIZE = 21 * VXC_CONFIGURATION_MEMBERS_MAX, /* 20 digits and a separator */
+};
+
+/* In hexadecimal, as vxc status shows it. */
+void vxc_cluster_id_text(const uint8_t id[VXC_CLUSTER_ID_SIZE],
+                         char text[VXC_CLUSTER_ID_TEXT_SIZE]);
+/* The reverse. VXC_EINVAL, also for all zeros, which a node shows before it has an id. */
+int vxc_cluster_parse_id(const char *text, uint8_t id[VXC_CLUSTER_ID_SIZE], struct vxc_error *err);
+/* "1,2,3" */
+void vxc_member_ids_text(const struct vxc_configuration *members,
+                         char text[VXC_MEMBER_IDS_TEXT_SIZE]);
+/* Ignores order and roles. */
+bool vxc_member_ids_equal(const struct vxc_configuration *a, const struct vxc_configuration *b);
 
 /* --initial-cluster or --join, parsed. */
 struct vxc_cluster_spec {
@@ -93,6 +111,8 @@ struct vxc_cluster_options {
     bool address_is_guess; /* what others say of it counts more */
     const struct vxc_cluster_spec *spec; /* NULL = none; copied */
     const struct vxc_cluster_spec *kept; /* of an earlier life, by on_places; NULL = none; copied */
+    const uint8_t *cluster_id;           /* of the data directory; NULL = none yet; copied */
+    const uint8_t *pinned_id;            /* --cluster-id; NULL = none; copied */
     struct vxc_slice secret;             /* size 0 = none; copied, wiped at the end */
     const char *secret_file;       /* where it is looked for again; NULL = nowhere; borrowed */
     struct vxc_listener *listener; /* borrowed; dials go through it too */
@@ -107,6 +127,8 @@ struct vxc_cluster_options {
      * the next life, which may begin without having any of it from the log. Borrowed during the
      * call. */
     void (*on_places)(void *data, const char *places);
+    /* May be NULL. Reads the configuration of entry 1; leaves it empty if that is not known. */
+    void (*read_founders)(void *data, struct vxc_configuration *founders);
 };
 
 int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_cluster **cluster,
@@ -163,6 +185,10 @@ void vxc_cluster_count(const struct vxc_cluster *cluster, uint64_t *members, uin
 uint8_t vxc_cluster_version(const struct vxc_cluster *cluster);
 
 /* This node was told by a member that it may not take part: why; NULL = it was not. */
-const char *vxc_cluster_refused(const struct vxc_cluster *cluster);
+const struct vxc_error *vxc_cluster_refused(const struct vxc_cluster *cluster);
+
+/* The number of peers that belong to another cluster or list other founders. *reason describes one
+ * of them, or is ""; it is valid until the next turn. */
+uint32_t vxc_cluster_conflicts(const struct vxc_cluster *cluster, const char **reason);
 
 #endif

@@ -288,8 +288,9 @@ void vxc_cluster_keep_places(struct vxc_cluster *c)
 
 /* ---- what this node is told, and tells ---- */
 
-void vxc_cluster_take_members(struct vxc_cluster *c, struct peer *by, struct vxc_slice payload)
+void vxc_link_take_members(struct link *link, struct vxc_slice payload)
 {
+    struct vxc_cluster *c = link->cluster;
     struct vxc_message m;
     struct vxc_slice id;
     struct vxc_slice address;
@@ -297,7 +298,8 @@ void vxc_cluster_take_members(struct vxc_cluster *c, struct peer *by, struct vxc
     if (vxc_message_decode(VXC_KIND_PEER_MEMBERS, payload, &m) != 0) {
         return;
     }
-    while (vxc_list_next_pair(&m.peer_members.members, &id, &address)) {
+    vxc_link_take_cluster_id(link, m.peer_members.cluster_id);
+    while (link->state == LINK_OPEN && vxc_list_next_pair(&m.peer_members.members, &id, &address)) {
         char text[VXC_ADDRESS_TEXT_MAX];
         struct vxc_endpoint endpoint;
         struct peer *peer;
@@ -307,7 +309,7 @@ void vxc_cluster_take_members(struct vxc_cluster *c, struct peer *by, struct vxc
             continue;
         }
         if (vxc_load_u64(id.data) == c->node_id) {
-            memcpy(by->reaches_us, text, sizeof text);
+            memcpy(link->peer->reaches_us, text, sizeof text);
             continue;
         }
         peer = vxc_cluster_add_peer(c, vxc_load_u64(id.data));
@@ -347,6 +349,7 @@ void vxc_link_tell_members(struct link *link)
         }
     }
     m.peer_members.members.raw = vxc_buffer_slice(&raw);
+    m.peer_members.cluster_id = vxc_cluster_id(c);
     if (rv == 0 && m.peer_members.members.count > 0) {
         (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* it hears of them by the log as well */
     }

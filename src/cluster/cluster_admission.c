@@ -142,10 +142,10 @@ int vxc_cluster_admit(struct vxc_cluster *c, const struct introduction *who, boo
 
 /* ---- refusals ---- */
 
-void vxc_cluster_take_refusal(struct vxc_cluster *c, const char *by, const char *text)
+void vxc_cluster_take_refusal(struct vxc_cluster *c, int code, const char *by, const char *text)
 {
-    if (c->refused[0] == '\0') {
-        (void)snprintf(c->refused, sizeof c->refused, "refused by %s: %s", by, text);
+    if (c->refused.code == 0) {
+        (void)vxc_error_set(&c->refused, code, "refused by %s: %s", by, text);
     }
 }
 

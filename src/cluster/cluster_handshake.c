@@ -136,7 +136,13 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
                             vxc_conn_address(link->conn), text);
     /* it proved that it is of our cluster, and judged who we are */
     if (code == VXC_EFOREIGN && link->proved) {
-        vxc_cluster_take_refusal(c, vxc_conn_address(link->conn), text);
+        vxc_cluster_take_refusal(c, code, vxc_conn_address(link->conn), text);
+    } else if (link->proved) {
+        vxc_cluster_take_founding_refusal(c, &link->other, code, text);
+    } else if (code == VXC_EFOREIGN && link->state == LINK_HELLO && link->peer->id != 0 &&
+               vxc_cluster_id(c).size != 0) {
+        /* older releases refuse another cluster at its hello */
+        vxc_cluster_report_conflict(c, link->peer->id, text);
     }
     vxc_link_end(link, code, text, false);
 }
@@ -170,6 +176,7 @@ void vxc_link_greet(struct link *link)
     m.peer_hello.version_min = lowest_version(link);
     m.peer_hello.version_max = VXC_PEER_VERSION_MAX;
     m.peer_hello.cluster_id = vxc_cluster_id(c);
+    link->sent_id = m.peer_hello.cluster_id.size != 0;
     m.peer_hello.node_id = c->node_id;
     m.peer_hello.target_id = link->peer->id;
     m.peer_hello.incarnation = c->incarnation;
@@ -211,13 +218,14 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
 
     if (m->node_id == 0 || m->incarnation == 0 || m->life == 0 || m->nonce.size != NONCE_SIZE ||
         m->address.size >= sizeof who->address ||
-        (m->cluster_id.size != 0 && m->cluster_id.size != CLUSTER_ID_SIZE)) {
+        (m->cluster_id.size != 0 && m->cluster_id.size != VXC_CLUSTER_ID_SIZE)) {
         return vxc_error_set(err, VXC_EPROTO, "not a hello between nodes");
     }
     who->id = m->node_id;
     who->incarnation = m->incarnation;
     who->life = m->life;
     who->last_index = m->last_index;
+    vxc_introduce_cluster(who, m->cluster_id);
     who->of_cluster = m->cluster_id.size != 0 && same_cluster(c, m->cluster_id);
     take_address(m->address, vxc_conn_address(link->conn), who->address);
     if (m->version_min > VXC_PEER_VERSION_MAX || m->version_max < lowest_version(link) ||
@@ -244,13 +252,9 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
     }
     link->expects_us = m->target_id == c->node_id && m->cluster_id.size != 0 &&
                        !vxc_slice_equal(m->cluster_id, vxc_cluster_id(c));
-    if (!same_cluster(c, m->cluster_id) && !(link->expects_us && vxc_cluster_is_alone(c))) {
-        return vxc_error_set(err, VXC_EFOREIGN,
-                             "node %llu belongs to another cluster: an address leads to the wrong "
-                             "node, or its --data is another cluster's",
-                             (unsigned long long)m->node_id);
-    }
-    return 0;
+    /* a cluster that expects this node here is a conflict, which only its proof can confirm */
+    return link->expects_us || same_cluster(c, m->cluster_id) ? 0
+                                                              : vxc_cluster_check_id(c, who, err);
 }
 
 void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
@@ -272,6 +276,7 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
     c->clock->random(c->clock->data, nonce, sizeof nonce);
     answer.peer_challenge.version = link->other.version;
     answer.peer_challenge.cluster_id = vxc_cluster_id(c);
+    link->sent_id = answer.peer_challenge.cluster_id.size != 0;
     answer.peer_challenge.node_id = c->node_id;
     answer.peer_challenge.incarnation = c->incarnation;
     answer.peer_challenge.life = c->life;
@@ -294,7 +299,7 @@ static int take_challenge(struct link *link, const struct vxc_msg_peer_challenge
     struct vxc_cluster *c = link->cluster;
 
     if (m->node_id == 0 || m->incarnation == 0 || m->nonce.size != NONCE_SIZE ||
-        (m->cluster_id.size != 0 && m->cluster_id.size != CLUSTER_ID_SIZE)) {
+        (m->cluster_id.size != 0 && m->cluster_id.size != VXC_CLUSTER_ID_SIZE)) {
         return vxc_error_set(err, VXC_EPROTO, "not a challenge between nodes");
     }
     if (m->version < lowest_version(link) || m->version > VXC_PEER_VERSION_MAX) {
@@ -310,6 +315,7 @@ static int take_challenge(struct link *link, const struct vxc_msg_peer_challenge
     link->other.incarnation = m->incarnation;
     link->other.life = m->life;
     link->other.version = m->version;
+    vxc_introduce_cluster(&link->other, m->cluster_id);
     link->transcript.version = m->version;
     return 0;
 }
@@ -335,51 +341,67 @@ static bool name_peer(struct link *link)
     return false;
 }
 
+/* VXC_ENOMEM. */
+static int send_proof(struct link *link)
+{
+    const struct vxc_configuration *founders = vxc_cluster_founders(link->cluster);
+    struct vxc_message m = {.kind = VXC_KIND_PEER_PROOF};
+    struct vxc_buffer encoded = {0};
+    uint8_t proof[VXC_PROOF_SIZE];
+    int rv = founders->count == 0 ? 0 : vxc_configuration_encode(founders, &encoded);
+
+    m.peer_proof.founders = vxc_buffer_slice(&encoded);
+    rv = rv != 0 ? rv : prove(link, VXC_PROVER_DIALER, &m, &m.peer_proof.proof, proof);
+    rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
+    vxc_buffer_free(&encoded);
+    return rv;
+}
+
 /* The node that was meant is there, but on another disk, and it may not know that anybody misses
  * it: the proof alone tells it that (end_alone). */
 static void warn_off(struct link *link, const char *text)
 {
-    struct vxc_message m = {.kind = VXC_KIND_PEER_PROOF};
-    uint8_t proof[VXC_PROOF_SIZE];
-
     vxc_cluster_log_refusal(link->cluster, link->peer, VXC_LOGGED_PEER_CONNECTION_ENDED,
                             VXC_EFOREIGN, vxc_conn_address(link->conn), text);
-    if (prove(link, VXC_PROVER_DIALER, &m, &m.peer_proof.proof, proof) == 0) {
-        (void)vxc_link_send(link, &m, VXC_FRAME_REQUEST); /* else with the next attempt */
-    }
+    (void)send_proof(link); /* else with the next attempt */
     vxc_link_end(link, VXC_EFOREIGN, text, true);
+}
+
+/* The acceptor has proved the secret, and belongs to another cluster. If both have an id, our proof
+ * lets it report the conflict too. The link is not `proved`, so its refusal stops nothing. */
+static void on_other_cluster(struct link *link, const char *text)
+{
+    vxc_cluster_report_conflict(link->cluster, link->other.id, text);
+    if (link->sent_id && send_proof(link) == 0) {
+        link->state = LINK_PROOF;
+    } else {
+        give_up(link, VXC_EFOREIGN, text);
+    }
 }
 
 static void on_challenge(struct link *link, const struct vxc_frame *frame)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_message m;
-    struct vxc_message answer = {.kind = VXC_KIND_PEER_PROOF};
     struct vxc_error err = {0};
-    uint8_t proof[VXC_PROOF_SIZE];
-    bool strange = false; /* of another cluster, or of none */
     int rv = vxc_message_decode(VXC_KIND_PEER_CHALLENGE, frame->payload, &m);
 
     rv = rv != 0 ? vxc_error_set(&err, VXC_EPROTO, "not a challenge between nodes")
                  : take_challenge(link, &m.peer_challenge, &err);
-    if (rv == 0 && !same_cluster(c, m.peer_challenge.cluster_id) &&
-        !vxc_cluster_has_lost_disk(c, &link->other)) {
-        rv = vxc_error_set(
-            &err, VXC_EFOREIGN,
-            "node %llu belongs to another cluster: its address leads to the wrong node",
-            (unsigned long long)link->other.id);
+    rv = rv != 0 ? rv : check_proof(link, VXC_PROVER_ACCEPTOR, frame, m.peer_challenge.proof);
+    if (rv == 0 && vxc_cluster_check_id(c, &link->other, &err) != 0) {
+        on_other_cluster(link, err.text);
+        return;
     }
-    if (rv == 0) {
-        strange = !vxc_slice_equal(m.peer_challenge.cluster_id, vxc_cluster_id(c));
-        rv = check_proof(link, VXC_PROVER_ACCEPTOR, frame, m.peer_challenge.proof);
-    }
-    if (rv == VXC_ESECRET) {
+    if (rv == VXC_ESECRET && vxc_cluster_check_id(c, &link->other, &err) != 0) {
+        rv = VXC_EFOREIGN; /* sharing the secret with it would not help */
+    } else if (rv == VXC_ESECRET) {
         (void)vxc_error_set(&err, rv,
                             "node %llu has a different secret than this one (--secret-file)",
                             (unsigned long long)link->other.id);
     }
-    rv = rv != 0 ? rv : vxc_cluster_admit(c, &link->other, false, &err);
-    if (rv == VXC_EFOREIGN && strange && vxc_cluster_has_lost_disk(c, &link->other)) {
+    if (rv == 0 && (rv = vxc_cluster_admit(c, &link->other, false, &err)) == VXC_EFOREIGN &&
+        !link->other.has_cluster_id && vxc_cluster_has_lost_disk(c, &link->other)) {
         warn_off(link, err.text);
         return;
     }
@@ -392,8 +414,7 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
         return;
     }
     link->proved = true;
-    rv = prove(link, VXC_PROVER_DIALER, &answer, &answer.peer_proof.proof, proof);
-    rv = rv != 0 ? rv : vxc_link_send(link, &answer, VXC_FRAME_REQUEST);
+    rv = send_proof(link);
     if (rv != 0) {
         vxc_link_end(link, rv, "out of memory", false);
         return;
@@ -427,8 +448,28 @@ static void end_alone(struct link *link)
         link->other.address[0] != '\0' ? link->other.address : "HOST:PORT");
     (void)snprintf(by, sizeof by, "node %llu at %s", (unsigned long long)link->other.id,
                    vxc_conn_address(link->conn));
-    vxc_cluster_take_refusal(c, by, text);
+    vxc_cluster_take_refusal(c, VXC_EFOREIGN, by, text);
     vxc_link_end(link, VXC_EBUSY, "this node ends", false);
+}
+
+/* The dialer has proved the secret. */
+static int admit_dialer(struct link *link, struct vxc_slice founders, struct vxc_error *err)
+{
+    struct vxc_cluster *c = link->cluster;
+    int rv;
+
+    if (vxc_cluster_check_id(c, &link->other, err) != 0) {
+        vxc_cluster_report_conflict(c, link->other.id, err->text);
+        /* a dialer that saw no other id in the challenge would stop for VXC_EFOREIGN */
+        return link->sent_id ? VXC_EFOREIGN : VXC_EADDRESS;
+    }
+    rv = vxc_cluster_admit(c, &link->other, true, err);
+    if (rv == 0 || rv == VXC_ENOTFOUND) {
+        const int mismatch = vxc_cluster_check_founders(c, &link->other, founders, err);
+
+        rv = mismatch != 0 ? mismatch : rv;
+    }
+    return rv;
 }
 
 static void on_proof(struct link *link, const struct vxc_frame *frame)
@@ -450,7 +491,7 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
         end_alone(link);
         return;
     }
-    rv = rv != 0 ? rv : vxc_cluster_admit(c, &link->other, true, &err);
+    rv = rv != 0 ? rv : admit_dialer(link, m.peer_proof.founders, &err);
     if (rv == 0 && vxc_cluster_add_peer(c, link->other.id) == NULL) {
         rv = VXC_ELIMIT;
     }
@@ -476,7 +517,7 @@ void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame)
         on_refused(link, &m.error_reply);
     } else if (link->state == LINK_HELLO && frame->kind == VXC_KIND_PEER_CHALLENGE) {
         on_challenge(link, frame);
-    } else if (link->state == LINK_PROOF && link->outgoing &&
+    } else if (link->state == LINK_PROOF && link->outgoing && link->proved &&
                frame->kind == VXC_KIND_PEER_WELCOME) {
         vxc_link_opened(link);
     } else if (link->state == LINK_PROOF && !link->outgoing && frame->kind == VXC_KIND_PEER_PROOF) {

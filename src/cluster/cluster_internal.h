@@ -6,6 +6,7 @@
  *   link_traffic.c       what an open connection carries
  *   cluster_handshake.c  how both sides of a connection prove who they are (by proof.h, secret.h)
  *   cluster_admission.c  who may take part, and what the primary writes into the table of members
+ *   cluster_identity.c   whether a peer is of the same cluster: ids, founders, conflicts
  *   cluster_address.c    where each member is
  *   cluster_message.c    messages of the replicas as frames
  *   cluster_spec.c       --initial-cluster, --join and --advertise as addresses */
@@ -29,7 +30,6 @@
 
 enum {
     NONCE_SIZE = 16,
-    CLUSTER_ID_SIZE = 16,
     /* members, and as many addresses of --join behind which a member may be */
     PEERS_MAX = 2 * VXC_CONFIGURATION_MEMBERS_MAX,
 };
@@ -46,8 +46,10 @@ enum link_state { LINK_DIALING, LINK_HELLO, LINK_PROOF, LINK_OPEN, LINK_CLOSING 
 /* What a node says of itself in its hello or challenge. */
 struct introduction {
     uint64_t id, incarnation, life;
-    uint8_t version;                    /* of the protocol, spoken with it */
-    bool of_cluster;                    /* it has an id of a cluster, which is not another one */
+    uint8_t version; /* of the protocol, spoken with it */
+    bool of_cluster; /* it has an id of a cluster, which is not another one */
+    bool has_cluster_id;
+    uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
     uint64_t last_index;                /* of a hello */
     char address[VXC_ADDRESS_TEXT_MAX]; /* of a hello; "" = it does not say */
 };
@@ -65,6 +67,7 @@ struct link {
     struct vxc_transcript transcript;
     enum vxc_secret_of secret; /* the one that both sides know */
     bool expects_us;      /* incoming: it means this node, and has a cluster that is not ours */
+    bool sent_id;         /* our hello or challenge had a cluster id */
     uint64_t deadline_ms; /* of the handshake */
     uint64_t taken_bytes; /* by the other side's system, as last seen … */
     uint64_t taken_ms;    /* … to grow */
@@ -117,6 +120,13 @@ struct peer {
     struct refusal refusals[REFUSALS];
 };
 
+/* A peer that belongs to another cluster or lists other founders. */
+struct conflict {
+    uint64_t peer;
+    uint64_t seen_ms;
+    char text[VXC_ERROR_TEXT_MAX];
+};
+
 struct vxc_cluster {
     uint64_t node_id, incarnation, life;
     uint32_t patience_ms;               /* with a machine that does not answer */
@@ -133,6 +143,15 @@ struct vxc_cluster {
     void *data;
     void (*on_image_message)(void *data, uint64_t peer, const struct vxc_message *message);
     void (*on_places)(void *data, const char *places);
+    void (*read_founders)(void *data, struct vxc_configuration *founders);
+
+    bool has_stored_id, is_pinned;
+    uint8_t stored_id[VXC_CLUSTER_ID_SIZE]; /* the state may lack it until the log is replayed */
+    uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
+    bool id_shared;                    /* with the peers that connected before there was one */
+    struct vxc_configuration founders; /* count 0 = not known */
+    struct conflict conflicts[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t conflict_count;
 
     struct vxc_replica *replica; /* NULL: there is none at present */
     struct vxc_fsm *fsm;
@@ -148,7 +167,7 @@ struct vxc_cluster {
     struct link *links;
     struct vxc_engine_entry entries[VXC_PEER_ENTRIES_MAX]; /* of the frame that is looked at */
     struct refusal strangers[REFUSALS]; /* as of a peer, for those who are nobody's */
-    char refused[VXC_ERROR_TEXT_MAX];   /* "" = we were not */
+    struct vxc_error refused;           /* code 0 = we were not */
 };
 
 /* ---- cluster.c ---- */
@@ -227,8 +246,8 @@ bool vxc_peer_is_elsewhere(const struct peer *peer);
 void vxc_cluster_find_self(struct vxc_cluster *c);
 /* Tells on_places when there is something to tell. */
 void vxc_cluster_keep_places(struct vxc_cluster *c);
-/* PEER_MEMBERS, of a peer and to one. */
-void vxc_cluster_take_members(struct vxc_cluster *c, struct peer *by, struct vxc_slice payload);
+/* PEER_MEMBERS, of a peer and to one. May end the link. */
+void vxc_link_take_members(struct link *link, struct vxc_slice payload);
 void vxc_link_tell_members(struct link *link);
 
 /* ---- cluster_handshake.c ---- */
@@ -253,10 +272,40 @@ bool vxc_cluster_has_lost_disk(struct vxc_cluster *c, const struct introduction 
 /* May another cluster end this one, which is hardly there yet? */
 bool vxc_cluster_is_alone(const struct vxc_cluster *c);
 /* We are told, or read, that we may not take part. */
-void vxc_cluster_take_refusal(struct vxc_cluster *c, const char *by, const char *text);
+void vxc_cluster_take_refusal(struct vxc_cluster *c, int code, const char *by, const char *text);
 /* One line per peer, code and VXC_PEER_REFUSAL_LOG_MS at most; peer NULL: nobody we know. */
 void vxc_cluster_log_refusal(struct vxc_cluster *c, struct peer *peer, enum vxc_logged event,
                              int code, const char *address, const char *text);
+
+/* ---- cluster_identity.c ---- */
+
+/* Notes the cluster id that a peer has sent; an empty one means that it has none yet. */
+void vxc_introduce_cluster(struct introduction *who, struct vxc_slice id);
+/* VXC_EFOREIGN: the peer's cluster is not the one that this node has, is pinned to, or is already
+ * connected to. */
+int vxc_cluster_check_id(const struct vxc_cluster *c, const struct introduction *who,
+                         struct vxc_error *err);
+/* The peer of an open link has sent its cluster id. Ends the link if that is another cluster's. */
+void vxc_link_take_cluster_id(struct link *link, struct vxc_slice id);
+/* Once this node has a cluster id, sends it on the open links and checks these against it. */
+void vxc_cluster_share_id(struct vxc_cluster *c);
+
+/* The configuration of entry 1; count 0 = not known. */
+const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c);
+/* Compares the founders of an authenticated peer with ours. VXC_EINVAL: they differ, and the
+ * conflict is reported; VXC_EPROTO. */
+int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction *who,
+                               struct vxc_slice founders, struct vxc_error *err);
+/* An authenticated peer has refused this node; reports a conflict if that is over the founders. */
+void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct introduction *who,
+                                       int code, const char *text);
+/* Whether a message of this kind must be dropped because it could found a second cluster. */
+bool vxc_link_blocks_election(const struct link *link, uint16_t kind);
+
+/* Begins a conflict with the peer, or extends it for VXC_PEER_CONFLICT_MS. */
+void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text);
+/* Clears the expired conflicts, and that with a peer that has just been accepted (0 = none). */
+void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer);
 
 /* ---- cluster_message.c ---- */
 

@@ -252,6 +252,7 @@ void vxc_link_opened(struct link *link)
         follow(c, peer);
     }
     memset(peer->refusals, 0, sizeof peer->refusals);
+    vxc_cluster_clear_conflicts(c, peer->id);
     vxc_logger_event(c->logger, VXC_LOGGED_PEER_CONNECTED,
                      "peer=%" PRIu64 " direction=%s address=%s life=%" PRIu64 " version=%u",
                      peer->id, link->outgoing ? "out" : "in", vxc_conn_address(link->conn),

@@ -71,7 +71,7 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
 
     note_heard(link);
     if (frame->kind == VXC_KIND_PEER_MEMBERS) {
-        vxc_cluster_take_members(c, link->peer, frame->payload);
+        vxc_link_take_members(link, frame->payload);
         return;
     }
     if (take_image_message(link, frame) || link->state != LINK_OPEN) {
@@ -82,7 +82,7 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
         frame->kind <= VXC_KIND_PEER_LAST) {
         return; /* of a later release; and whatever it is, it might have been lost */
     }
-    if (rv == 0 && c->replica != NULL) {
+    if (rv == 0 && c->replica != NULL && !vxc_link_blocks_election(link, frame->kind)) {
         rv = vxc_replica_receive(c->replica, &message);
     }
     if (rv != 0 && link->state == LINK_OPEN) {

@@ -115,6 +115,12 @@ void vxc_cluster_refresh_peers(struct vxc_cluster *c)
             drop(peer, "no longer a member");
         }
     }
+    /* an empty node with a pinned cluster id has no entry 1, and only its list to go by */
+    for (uint32_t i = 0; c->member_count == 0 && i < c->spec.count; i++) {
+        if (c->spec.members[i].id != 0 && c->spec.members[i].id != c->node_id) {
+            (void)vxc_cluster_add_peer(c, c->spec.members[i].id); /* as below */
+        }
+    }
     for (uint32_t i = 0; i < c->member_count; i++) {
         if (c->members[i].id != c->node_id) {
             (void)vxc_cluster_add_peer(c,

@@ -4,7 +4,7 @@ vxc_layer(node
         config_names.c config_paths.c config_struct.c config_view.c config_warnings.c
         connection.c corruption.c drive.c greeting.c health.c health_bounds.c health_look.c
         health_members.c identity.c local_client.c mailbox.c memory.c node.c open.c reopen.c repair.c restore.c
-        save.c secure.c stats.c status.c stop.c
+        founding.c save.c secure.c stats.c status.c stop.c
         backup/backup.c backup/directory.c backup/link.c backup/make.c backup/record.c backup/report.c
         backup/schedule.c backup/view.c
     LINK vxc_gateway vxc_cluster vxc_client vxc_net vxc_wire vxc_consensus vxc_fsm vxc_image vxc_base)

@@ -77,7 +77,7 @@ static uint64_t on_turn(void *data)
 int vxc_node_await_the_others(struct vxc_node *n, struct vxc_error *err)
 {
     struct vxc_pipe_guard guard;
-    const char *refused;
+    const struct vxc_error *refused;
 
     vxc_gateway_set_replica(n->gateway, NULL, NULL);
     vxc_node_stand_in(n);
@@ -88,8 +88,9 @@ int vxc_node_await_the_others(struct vxc_node *n, struct vxc_error *err)
     vxc_loop_run(n->loop);
     vxc_pipe_guard_end(&guard);
     refused = vxc_cluster_refused(n->cluster);
-    return refused == NULL ? 0
-                           : vxc_error_set(err, VXC_EFOREIGN, "%s: %s", n->options.data, refused);
+    return refused == NULL
+               ? 0
+               : vxc_error_set(err, refused->code, "%s: %s", n->options.data, refused->text);
 }
 
 void vxc_node_begin_alone(struct vxc_node *n, bool was_empty)

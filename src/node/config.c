@@ -61,6 +61,10 @@ const struct vxc_option vxc_option_table[] = {
      IN(cluster)},
     {"join", "ADDRESS,...", KIND_TEXT, ANYWHERE, AT(join), 0, 0, "",
      "nodes of a running cluster that this one joins (see vxc member add)", IN(cluster)},
+    {"cluster-id", "ID", KIND_TEXT, ANYWHERE, AT(cluster_id), 0, 0, "",
+     "cluster_id of vxc status: the node never founds a new cluster, and refuses the data and the "
+     "nodes of any other",
+     IN(cluster)},
     {"secret-file", "FILE", KIND_TEXT, ANYWHERE, AT(secret_file), 0, 0, "",
      "file with the secret that all nodes of a cluster share; 16 to 4096 bytes, mode 0600",
      IN(cluster)},

@@ -43,6 +43,7 @@ struct vxc_config {
 
     const char *initial_cluster;
     const char *join;
+    const char *cluster_id;
     const char *secret_file;
     uint64_t election_timeout_ms;
     uint64_t heartbeat_ms;

@@ -154,8 +154,13 @@ static int judge_option(const struct vxc_option *o, const struct vxc_config *con
                         struct vxc_error *err)
 {
     char host[VXC_ADDRESS_TEXT_MAX];
+    uint8_t id[VXC_CLUSTER_ID_SIZE];
     uint16_t port;
 
+    if (strcmp(o->name, "cluster-id") == 0 && is_given(config->cluster_id) &&
+        vxc_cluster_parse_id(config->cluster_id, id, err) != 0) {
+        return vxc_error_prefix(err, "--cluster-id");
+    }
     if (strcmp(o->name, "admin") == 0 && is_given(config->admin)) {
         return vxc_config_check_admin(config->admin, is_given(config->tls), err);
     }

@@ -24,11 +24,11 @@ static void end_because(struct vxc_node *n, int code, const char *text)
  * forgotten a vote, so it ends before it could vote again. */
 static bool must_end(struct vxc_node *n)
 {
-    const char *refused = vxc_cluster_refused(n->cluster);
+    const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
     struct vxc_error err = {0};
 
     if (refused != NULL) {
-        end_because(n, VXC_EFOREIGN, refused);
+        end_because(n, refused->code, refused->text);
     } else if (!n->vote_bound && n->fsm != NULL && vxc_fsm_bootstrapped(n->fsm)) {
         int rv = vxc_node_bind_vote(n, &err);
 

@@ -44,7 +44,7 @@ static int failed(struct vxc_error *err, const char *what, const char *path)
     return vxc_error_set(err, code, "%s %s: %s%s", what, path, strerror(errno), advice);
 }
 
-static int flush_folder(const struct vxc_identity *identity, struct vxc_error *err)
+int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *err)
 {
     int dir = open(identity->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = 0;
@@ -80,7 +80,7 @@ static int write_whole(const struct vxc_identity *identity, const char *name, co
         (void)unlink(part); /* the error that matters is already told */
         return rv;
     }
-    return durable ? flush_folder(identity, err) : 0;
+    return durable ? vxc_identity_flush(identity, err) : 0;
 }
 
 /* The process that holds the lock, from the file's text; 0 when it cannot be read. */

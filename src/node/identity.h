@@ -60,6 +60,9 @@ void vxc_identity_read_line(const struct vxc_identity *identity, const char *nam
 void vxc_identity_write_line(const struct vxc_identity *identity, const char *name,
                              const char *line);
 
+/* Makes the names in the directory durable. */
+int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *err);
+
 /* Joins a name to the path; out holds 1200 bytes. */
 void vxc_identity_path(const struct vxc_identity *identity, const char *name, char out[1200]);
 

@@ -135,87 +135,6 @@ static int get_ready(struct vxc_node *n, struct vxc_error *err)
 
 /* ---- the cluster ---- */
 
-static bool is_initial(const struct vxc_node *n)
-{
-    return n->spec.count > 0 && n->spec.members[0].id != 0;
-}
-
-/* Every node of a new cluster begins with the same entry 1: in the order of ids. */
-static void make_initial(const struct vxc_node *n, struct vxc_configuration *initial)
-{
-    memset(initial, 0, sizeof *initial);
-    for (uint32_t i = 0; i < n->spec.count; i++) {
-        uint32_t at = initial->count++;
-
-        for (; at > 0 && initial->members[at - 1].id > n->spec.members[i].id; at--) {
-            initial->members[at] = initial->members[at - 1];
-        }
-        initial->members[at].id = n->spec.members[i].id;
-        initial->members[at].role = VXC_MEMBER_VOTER;
-    }
-}
-
-/* Has this directory never seen another configuration than that of entry 1? */
-static bool is_first_configuration(const struct vxc_node *n)
-{
-    if (vxc_store_meta(n->store)->configuration_index > 1 ||
-        vxc_log_base(n->log)->configuration_index > 1) {
-        return false;
-    }
-    for (uint64_t i = vxc_log_first_index(n->log); i <= vxc_log_last_index(n->log); i++) {
-        if (i > 1 && vxc_log_type(n->log, i) == VXC_LOG_CHANGE) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool same_members(const struct vxc_node *n, const struct vxc_replica_member *members,
-                         uint32_t count)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (vxc_cluster_spec_address(&n->spec, members[i].id) == NULL) {
-            return false;
-        }
-    }
-    return count == n->spec.count;
-}
-
-/* What the options say of the cluster against what the data directory knows. */
-static int check_spec(const struct vxc_node *n, struct vxc_error *err)
-{
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    uint32_t count = vxc_replica_members(n->replica, members);
-
-    if (n->spec.count == 0 || count == 0 || (is_initial(n) && same_members(n, members, count))) {
-        return 0;
-    }
-    if (!is_initial(n) && count == 1 && members[0].id == n->options.node_id) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "%s holds a cluster of its own, whose only member is node %llu: --join "
-            "needs an empty --data (and takes all data from the cluster it joins)",
-            n->options.data, (unsigned long long)n->options.node_id);
-    }
-    if (is_initial(n) && is_first_configuration(n)) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "--initial-cluster names other members than %s was made with: give the "
-            "same as then, or none; members change by vxc member",
-            n->options.data);
-    }
-    if (is_initial(n)) {
-        vxc_logger_event(&n->logger, VXC_LOGGED_INITIAL_CLUSTER_IGNORED,
-                         "reason=\"the data directory knows the members\" members=%u; its "
-                         "addresses are looked at",
-                         count);
-    } else {
-        vxc_logger_event(&n->logger, VXC_LOGGED_JOIN_IGNORED,
-                         "reason=\"the data directory knows the members\" members=%u", count);
-    }
-    return 0;
-}
-
 /* Alone it elects itself, which a start waits for; with others that takes them. */
 static bool is_sole_voter(const struct vxc_node *n)
 {
@@ -261,11 +180,13 @@ static void read_places(const struct vxc_node *n, struct vxc_cluster_spec *kept)
 static int create_cluster(struct vxc_node *n, struct vxc_error *err)
 {
     struct vxc_cluster_spec kept;
+    uint8_t stored_id[VXC_CLUSTER_ID_SIZE];
+    uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
     struct vxc_cluster_options options = {
         .election_timeout_ms = (uint32_t)n->options.election_timeout_ms,
         .node_id = n->options.node_id,
         .incarnation = n->identity.incarnation,
-        .life = name_life(n),
+        .life = n->life,
         .address = n->reached,
         .address_is_guess = n->reached_is_guess,
         .spec = &n->spec,
@@ -277,7 +198,10 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .data = n,
         .on_image_message = vxc_node_on_image_message,
         .on_places = keep_places,
+        .read_founders = vxc_node_read_founders,
         .kept = &kept,
+        .cluster_id = vxc_node_stored_id(n, stored_id) ? stored_id : NULL,
+        .pinned_id = vxc_node_pinned_id(n, pinned_id) ? pinned_id : NULL,
     };
     int rv;
 
@@ -291,8 +215,9 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
 int vxc_node_bind_vote(struct vxc_node *n, struct vxc_error *err)
 {
     const uint8_t *id = vxc_fsm_cluster_id(n->fsm);
-    int rv = vxc_vote_bind(n->vote, vxc_load_u64(id), vxc_load_u64(id + 8), err);
+    int rv = vxc_node_check_pin(n, err);
 
+    rv = rv != 0 ? rv : vxc_vote_bind(n->vote, vxc_load_u64(id), vxc_load_u64(id + 8), err);
     n->vote_bound = rv == 0;
     return rv;
 }
@@ -410,7 +335,7 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
 int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, struct vxc_error *err)
 {
     struct vxc_configuration initial;
-    const struct vxc_replica_options options = {
+    struct vxc_replica_options options = {
         .node_id = n->options.node_id,
         .log = n->log,
         .vote = n->vote,
@@ -432,20 +357,17 @@ int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, stru
         .on_install = vxc_node_on_install,
         .on_damaged = vxc_node_on_damaged,
         .budget = &n->budget,
-        .initial = is_initial(n) ? &initial : NULL,
-        .joins = n->spec.count > 0 && !is_initial(n),
     };
     int rv;
 
-    make_initial(n, &initial);
+    vxc_node_plan_founding(n, &initial, &options);
     rv = vxc_replica_start(&options, &n->replica, err);
     if (rv != 0) {
         return rv;
     }
     vxc_gateway_set_replica(n->gateway, n->replica, n->fsm);
     n->recovered_index = vxc_log_last_index(n->log);
-    rv = check_spec(n, err);
-    if (rv == 0 && is_sole_voter(n)) {
+    if (is_sole_voter(n)) {
         rv = get_ready(n, err);
         n->recovered_index = vxc_fsm_applied_index(n->fsm);
     }
@@ -533,12 +455,14 @@ static int open_disk(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error
         return rv;
     }
     vxc_node_load_corruption(n);
+    n->life = name_life(n);
     rv = finish_install(n, err);
     rv = rv != 0 ? rv : vxc_node_open_storage(n, true, vote, err);
     if (rv != 0 && n->repair.damaged) {
         rv = vxc_node_begin_repair(n, err);
     }
     vxc_node_record_repaired_copies(n);
+    rv = rv != 0 ? rv : vxc_node_check_directory(n, vote, err);
     rv = rv != 0 ? rv : vxc_node_open_snapshots(n, err);
     return rv != 0 ? rv : vxc_node_open_images(n, err);
 }

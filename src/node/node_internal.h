@@ -6,6 +6,7 @@
  *   stop.c     how it stops                    stats.c     its numbers
  *   address.c  where it is                     status.c    the same as JSON
  *   alone.c    a node that begins by itself
+ *   founding.c the data directory against the configured cluster
  */
 #ifndef VXC_NODE_NODE_INTERNAL_H
 #define VXC_NODE_NODE_INTERNAL_H
@@ -58,6 +59,7 @@ struct vxc_node {
     struct vxc_logger logger;
     const struct vxc_clock *clock;
     struct vxc_identity identity;
+    uint64_t life; /* identifies this start, also among copies of the directory */
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox;
     struct vxc_log *log;
@@ -149,6 +151,22 @@ bool vxc_node_may_be_missed(const struct vxc_node *node);
 int vxc_node_await_the_others(struct vxc_node *node, struct vxc_error *err);
 /* Notes when the node began a cluster of its own, and how long it may still be ended for that. */
 void vxc_node_begin_alone(struct vxc_node *node, bool was_empty);
+
+/* ---- founding.c ---- */
+
+/* Part of a start, with the storage open. VXC_EINVAL: the directory contradicts --initial-cluster or
+ * --join; VXC_EFOREIGN: --cluster-id. May reopen the storage, and then updates *vote. */
+int vxc_node_check_directory(struct vxc_node *node, struct vxc_vote *vote, struct vxc_error *err);
+/* VXC_EFOREIGN: the directory has another cluster id than --cluster-id. */
+int vxc_node_check_pin(const struct vxc_node *node, struct vxc_error *err);
+/* Sets what the replica does with an empty directory. *options borrows *initial. */
+void vxc_node_plan_founding(const struct vxc_node *node, struct vxc_configuration *initial,
+                            struct vxc_replica_options *options);
+/* The id of --cluster-id, and that of the data directory; false = there is none. */
+bool vxc_node_pinned_id(const struct vxc_node *node, uint8_t id[VXC_CLUSTER_ID_SIZE]);
+bool vxc_node_stored_id(const struct vxc_node *node, uint8_t id[VXC_CLUSTER_ID_SIZE]);
+/* Hook of the cluster. */
+void vxc_node_read_founders(void *node, struct vxc_configuration *founders);
 
 /* ---- secure.c ---- */
 

@@ -141,6 +141,20 @@ int vxc_node_attach(struct vxc_node *n, struct vxc_error *err)
     return rv;
 }
 
+void vxc_node_close_storage(struct vxc_node *n)
+{
+    vxc_fsm_free(n->fsm);
+    vxc_table_free(n->table);
+    vxc_store_close(n->store);
+    vxc_log_close(n->log);
+    vxc_vote_close(n->vote);
+    n->fsm = NULL;
+    n->table = NULL;
+    n->store = NULL;
+    n->log = NULL;
+    n->vote = NULL;
+}
+
 /* Who reads the state ends first; then the replica, which still tells the gateway what has become
  * of its proposals; then what it stood on. */
 static void close_all(struct vxc_node *n)
@@ -155,16 +169,7 @@ static void close_all(struct vxc_node *n)
     if (n->store != NULL) {
         vxc_loop_unwatch(n->loop, vxc_store_fd(n->store));
     }
-    vxc_fsm_free(n->fsm);
-    vxc_table_free(n->table);
-    vxc_store_close(n->store);
-    vxc_log_close(n->log);
-    vxc_vote_close(n->vote);
-    n->fsm = NULL;
-    n->table = NULL;
-    n->store = NULL;
-    n->log = NULL;
-    n->vote = NULL;
+    vxc_node_close_storage(n);
 }
 
 static int open_all(struct vxc_node *n, bool *installed, struct vxc_error *err)
@@ -245,23 +250,12 @@ static void install(struct vxc_node *n)
 
 /* ---- turns ---- */
 
-/* NULL: this node belongs to no cluster yet. */
-static const uint8_t *known_cluster(struct vxc_node *n, uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE])
-{
-    uint64_t lo;
-    uint64_t hi;
-
-    vxc_vote_cluster_id(n->vote, &lo, &hi);
-    vxc_store_u64(id, lo);
-    vxc_store_u64(id + 8, hi);
-    return lo == 0 && hi == 0 ? NULL : id;
-}
-
 static void begin_to_fetch(struct vxc_node *n, uint64_t peer, uint64_t index)
 {
-    uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE];
+    uint8_t id[VXC_CLUSTER_ID_SIZE];
+    const bool is_known = vxc_node_stored_id(n, id) || vxc_node_pinned_id(n, id);
 
-    vxc_fetch_begin(n->fetch, peer, index, known_cluster(n, id));
+    vxc_fetch_begin(n->fetch, peer, index, is_known ? id : NULL);
 }
 
 /* A damaged state: one peer after the other is asked until one can help. */

@@ -36,6 +36,9 @@ uint64_t vxc_node_turn_images(struct vxc_node *node);
 /* Gives cluster, supply and snapshots what is open now, and watches log and store. */
 int vxc_node_attach(struct vxc_node *node, struct vxc_error *err);
 
+/* Closes what vxc_node_open_storage() has opened; nothing may use it any more. */
+void vxc_node_close_storage(struct vxc_node *node);
+
 /* Hooks of the replica and of the cluster; data is the node. */
 void vxc_node_on_image_wanted(void *node, uint64_t peer);
 void vxc_node_on_install(void *node, uint64_t peer, const struct vxc_log_base *base);

@@ -97,16 +97,27 @@ static void put_tls(struct writer *w, const struct vxc_node *n)
     }
 }
 
+/* Whether all peers agree on which cluster this is. */
+static void put_conflicts(struct writer *w, const struct vxc_node *n)
+{
+    const char *reason;
+
+    truth(w, "cluster_id_pinned", n->options.cluster_id[0] != '\0');
+    number(w, "cluster_conflicts", vxc_cluster_conflicts(n->cluster, &reason));
+    text(w, "cluster_conflict", reason);
+}
+
 static void put_identity(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s)
 {
-    char hex[33];
+    char hex[VXC_CLUSTER_ID_TEXT_SIZE];
 
-    for (int i = 0; i < 16; i++) {
-        (void)snprintf(hex + (size_t)i * 2, 3, "%02x", s->cluster_id[i]);
-    }
+    vxc_cluster_id_text(s->cluster_id, hex);
     text(w, "version", vxc_version());
     number(w, "node_id", s->node_id);
     text(w, "cluster_id", hex);
+    put_conflicts(w, n);
+    key(w, "start_id");
+    put(w, "\"%016" PRIx64 "\"", n->life);
     text(w, "address", n->address);
     text(w, "data", n->options.data);
     number(w, "clock_ms", n->clock->wall_us(n->clock->data) / 1000);

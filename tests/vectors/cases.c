@@ -312,7 +312,7 @@ static const struct vector all_vectors[] = {
     /* ---- between the nodes of a cluster ---- */
     REQUEST("peer_hello", PEER_HELLO, peer_hello, .version_min = 1, .version_max = 1, .cluster_id = S(ID_16), .node_id = 1, .target_id = 2, .incarnation = 77, .life = 3, .last_index = 1000, .address = S("10.0.0.1:7400"), .nonce = S(ID_16)),
     REPLY("peer_challenge", PEER_CHALLENGE, peer_challenge, .version = 1, .cluster_id = S(ID_16), .node_id = 2, .incarnation = 78, .life = 1, .nonce = S(ID_16), .proof = S(ID_16 ID_16)),
-    REQUEST("peer_proof", PEER_PROOF, peer_proof, .proof = S(ID_16 ID_16)),
+    REQUEST("peer_proof", PEER_PROOF, peer_proof, .proof = S(ID_16 ID_16), .founders = S("\1\1\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0001\0\1\0\0\0\0")),
     REPLY("peer_welcome", PEER_WELCOME, peer_welcome),
     REQUEST("peer_hello_of_two_versions", PEER_HELLO, peer_hello, .version_min = 1, .version_max = 2, .cluster_id = S(ID_16), .node_id = 1, .target_id = 2, .incarnation = 77, .life = 3, .last_index = 1000, .address = S("10.0.0.1:7400"), .nonce = S(ID_16)),
     REPLY("peer_challenge_of_version_2", PEER_CHALLENGE, peer_challenge, .version = 2, .cluster_id = S(ID_16), .node_id = 2, .incarnation = 78, .life = 1, .nonce = S(ID_16), .proof = S(ID_16 ID_16)),
@@ -324,7 +324,7 @@ static const struct vector all_vectors[] = {
     EVENT("peer_probe", PEER_PROBE, peer_probe, .round = 5, .term = 3),
     EVENT("peer_probe_result", PEER_PROBE_RESULT, peer_probe_result, .round = 5, .term = 3),
     EVENT("peer_digest", PEER_DIGEST, peer_digest, .index = 1000, .digest = 12345),
-    EVENT("peer_members", PEER_MEMBERS, peer_members, .members = {1, S("\10\0\0\0\2\0\0\0\0\0\0\0\15\0\0\00010.0.0.2:7400")}),
+    EVENT("peer_members", PEER_MEMBERS, peer_members, .members = {1, S("\10\0\0\0\2\0\0\0\0\0\0\0\15\0\0\00010.0.0.2:7400")}, .cluster_id = S(ID_16)),
     EVENT("peer_lack", PEER_LACK, peer_lack, .code = -4),
     EVENT("peer_image", PEER_IMAGE, peer_image, .term = 3, .image = 1, .file_bytes = 4500, .index = 1000, .index_term = 2, .configuration_index = 1, .configuration = S("\1")),
     EVENT("peer_image_want", PEER_IMAGE_WANT, peer_image_want, .index = 1000),

@@ -322,7 +322,8 @@ static void transcribe(const struct vxc_message *hello, const struct vxc_message
 /* What a node of version 2 proves. As the one that dialed it does so by a peer_proof behind which
  * `later` stands, as if a later release had more to say there. */
 static void hmac_2(const char *secret, bool dialed, const struct vxc_message *hello,
-                   const struct vxc_message *challenge, const char *later, uint8_t proof[32])
+                   const struct vxc_message *challenge, struct vxc_slice founders,
+                   const char *later, uint8_t proof[32])
 {
     static const uint8_t blank[32];
     struct vxc_message messages[] = {*hello, *challenge, caller_message(VXC_KIND_PEER_PROOF)};
@@ -331,6 +332,7 @@ static void hmac_2(const char *secret, bool dialed, const struct vxc_message *he
 
     messages[1].peer_challenge.proof = vxc_slice(blank, sizeof blank);
     messages[2].peer_proof.proof = vxc_slice(blank, sizeof blank);
+    messages[2].peer_proof.founders = founders;
     assert_int_equal(vxc_buffer_append(&head, blank, sizeof blank), 0); /* it is in the clear */
     for (int i = 0; i < 3; i++) {
         const size_t before = body.size;
@@ -451,9 +453,9 @@ static int enter_2(struct person *p, const char *proved, const char *sent)
     assert_true(caller_post(&c, hello_of(p), false) > 0);
     assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &m, p), 0);
     assert_int_equal(m.peer_challenge.version, p->hello.peer_hello.version_max == 2 ? 2 : 3);
-    hmac_2(SECRET, false, &p->hello, &m, "", expected);
+    hmac_2(SECRET, false, &p->hello, &m, vxc_slice(NULL, 0), "", expected);
     assert_true(vxc_slice_equal(m.peer_challenge.proof, vxc_slice(expected, 32)));
-    hmac_2(SECRET, true, &p->hello, &m, proved, expected);
+    hmac_2(SECRET, true, &p->hello, &m, vxc_slice(NULL, 0), proved, expected);
     proof.peer_proof.proof = vxc_slice(expected, 32);
     vxc_buffer_clear(&c.out);
     at = vxc_frame_begin(&c.out, VXC_FRAME_REQUEST, VXC_KIND_PEER_PROOF, 1);
@@ -1099,6 +1101,9 @@ static void nobody_makes_two_nodes_fall_back(void **state)
 
 static void a_node_that_dials_speaks_version_2(void **state)
 {
+    const struct vxc_configuration three = {
+        3, {{1, VXC_MEMBER_VOTER}, {2, VXC_MEMBER_VOTER}, {3, VXC_MEMBER_VOTER}}};
+    struct vxc_buffer founders = {0};
     struct person p = third_person(0);
     struct vxc_message hello, m;
     struct vxc_message challenge = caller_message(VXC_KIND_PEER_CHALLENGE);
@@ -1115,12 +1120,15 @@ static void a_node_that_dials_speaks_version_2(void **state)
     challenge.peer_challenge.incarnation = INCARNATION;
     challenge.peer_challenge.life = LIFE;
     challenge.peer_challenge.nonce = vxc_slice(p.nonce, sizeof p.nonce);
-    hmac_2(SECRET, false, &hello, &challenge, "", proof);
-    hmac_2(SECRET, true, &hello, &challenge, "", expected);
+    hmac_2(SECRET, false, &hello, &challenge, vxc_slice(NULL, 0), "", proof);
+    assert_int_equal(vxc_configuration_encode(&three, &founders), 0);
+    hmac_2(SECRET, true, &hello, &challenge, vxc_buffer_slice(&founders), "", expected);
     challenge.peer_challenge.proof = vxc_slice(proof, sizeof proof);
     send_message(&c, &challenge);
     assert_true(caller_next(&c, &m, &id));
     assert_int_equal(m.kind, VXC_KIND_PEER_PROOF);
+    assert_true(vxc_slice_equal(m.peer_proof.founders, vxc_buffer_slice(&founders)));
+    vxc_buffer_free(&founders);
     assert_true(vxc_slice_equal(m.peer_proof.proof, vxc_slice(expected, 32)));
     caller_hang_up(&c);
     vxc_buffer_free(&transcript);
@@ -1211,7 +1219,9 @@ static void options_that_contradict_the_data_are_refused(void **state)
     struct vxc_error err = {0};
     char other[200];
     (void)state;
-    make_world(NULL, 1);
+    make_world(NULL, NODES);
+    until(is_calm); /* before a cluster is founded, the list may still be corrected */
+    test_clock_resume();
     vxc_node_free(m->node);
 
     (void)snprintf(other, sizeof other, "1=127.0.0.1:%u,2=127.0.0.1:%u", world.ports[0],

@@ -208,6 +208,7 @@ static void variables_without_a_field_reach_a_node_created_from_the_struct(void 
         {"VERTX_CLUSTER_MEMORY", "memory", "256M"},
         {"VERTX_CLUSTER_ADVERTISE", "advertise", "localhost:7400"},
         {"VERTX_CLUSTER_ADMIN_NAME", "admin-name", "root"},
+        {"VERTX_CLUSTER_CLUSTER_ID", "cluster-id", "000102030405060708090a0b0c0d0e0f"},
         {"VERTX_CLUSTER_LOG_FORMAT", "log-format", "json"},
         {"VERTX_CLUSTER_SLOW_REQUEST", "slow-request", "5ms"},
         {"VERTX_CLUSTER_BACKUP", "backup", "/backups"},

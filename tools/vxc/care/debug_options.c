@@ -27,6 +27,7 @@ static const char *const harmless[] = {
     "join",          "admin",        "admin-name",
     "backup",        "backup-every", "backup-keep",
     "config",        "endpoints",    "i-accept-plaintext-on",
+    "cluster-id",
 };
 
 enum { HARMLESS = sizeof harmless / sizeof harmless[0] };

@@ -238,7 +238,7 @@ public enum Kind {
     PEER_CHALLENGE(301, REPLY, null,
             "version:U8 cluster_id:BYTES node_id:U64 incarnation:U64 life:U64 nonce:BYTES "
             + "proof:BYTES"),
-    PEER_PROOF(302, WRITE, "peer_welcome", "proof:BYTES"),
+    PEER_PROOF(302, WRITE, "peer_welcome", "proof:BYTES founders:BYTES"),
     PEER_WELCOME(303, REPLY, null, ""),
     PEER_APPEND(310, EVENT, null,
             "term:U64 prev_index:U64 prev_term:U64 commit_index:U64 count:U32 entries:BYTES"),
@@ -250,7 +250,7 @@ public enum Kind {
     PEER_PROBE(315, EVENT, null, "round:U64 term:U64"),
     PEER_PROBE_RESULT(316, EVENT, null, "round:U64 term:U64"),
     PEER_DIGEST(317, EVENT, null, "index:U64 digest:U64"),
-    PEER_MEMBERS(318, EVENT, null, "members:PAIRS"),
+    PEER_MEMBERS(318, EVENT, null, "members:PAIRS cluster_id:BYTES"),
     PEER_LACK(319, EVENT, null, "code:I64"),
     PEER_IMAGE(320, EVENT, null,
             "term:U64 image:U64 file_bytes:U64 index:U64 index_term:U64 configuration_index:U64 "

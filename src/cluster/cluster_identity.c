@@ -1,0 +1,317 @@
+/* One cluster, one history: decides whether a peer belongs to the same cluster as this node.
+ *
+ * A cluster has an id once its first primary has committed a bootstrap entry, and from then on the
+ * id alone decides. Before that, a founder has only entry 1, which it wrote itself. Raft assumes
+ * that entries with the same index and term are equal, so founders compare entry 1 in the
+ * handshake. Addresses are not part of it.
+ *
+ * An authenticated peer that disagrees is a conflict. Both sides refuse the connection and report
+ * it. A founder that conflicts with an existing cluster stops. Founders that conflict with each
+ * other hold no election, because each group could be a majority of its own list. */
+#include "cluster/cluster_internal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void vxc_cluster_id_text(const uint8_t id[VXC_CLUSTER_ID_SIZE], char text[VXC_CLUSTER_ID_TEXT_SIZE])
+{
+    for (size_t i = 0; i < VXC_CLUSTER_ID_SIZE; i++) {
+        (void)snprintf(text + 2 * i, 3, "%02x", id[i]);
+    }
+}
+
+int vxc_cluster_parse_id(const char *text, uint8_t id[VXC_CLUSTER_ID_SIZE], struct vxc_error *err)
+{
+    const size_t digits = VXC_CLUSTER_ID_TEXT_SIZE - 1;
+
+    if (strspn(text, "0123456789abcdefABCDEF") != digits || text[digits] != '\0') {
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "\"%.100s\": expected 32 hexadecimal digits, as cluster_id in vxc status", text);
+    }
+    if (strspn(text, "0") == digits) {
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "all zeros is no cluster id: run vxc status again once the cluster has "
+            "a primary");
+    }
+    for (size_t i = 0; i < VXC_CLUSTER_ID_SIZE; i++) {
+        const char pair[] = {text[2 * i], text[2 * i + 1], '\0'};
+
+        id[i] = (uint8_t)strtoul(pair, NULL, 16);
+    }
+    return 0;
+}
+
+void vxc_member_ids_text(const struct vxc_configuration *members,
+                         char text[VXC_MEMBER_IDS_TEXT_SIZE])
+{
+    size_t size = 0;
+
+    text[0] = '\0';
+    for (uint32_t i = 0; i < members->count; i++) {
+        size += (size_t)snprintf(text + size, VXC_MEMBER_IDS_TEXT_SIZE - size, "%s%" PRIu64,
+                                 i > 0 ? "," : "", members->members[i].id);
+    }
+}
+
+bool vxc_member_ids_equal(const struct vxc_configuration *a, const struct vxc_configuration *b)
+{
+    for (uint32_t i = 0; i < a->count; i++) {
+        if (vxc_configuration_find(b, a->members[i].id) < 0) {
+            return false;
+        }
+    }
+    return a->count == b->count;
+}
+
+/* ---- conflicts ---- */
+
+void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text)
+{
+    const uint64_t now_ms = vxc_cluster_now_ms(c);
+    struct conflict *conflict = c->conflicts;
+
+    while (conflict < c->conflicts + c->conflict_count && conflict->peer != peer) {
+        conflict++;
+    }
+    if (conflict == c->conflicts + VXC_CONFIGURATION_MEMBERS_MAX) {
+        return; /* the others already raise the alarm */
+    }
+    if (conflict == c->conflicts + c->conflict_count) {
+        c->conflict_count++;
+        conflict->peer = peer;
+        (void)snprintf(conflict->text, sizeof conflict->text, "%s", text);
+        vxc_logger_event(c->logger, VXC_LOGGED_CLUSTER_CONFLICT, "peer=%" PRIu64 " reason=\"%s\"",
+                         peer, text);
+    }
+    conflict->seen_ms = now_ms;
+}
+
+void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer)
+{
+    for (uint32_t i = c->conflict_count; i > 0; i--) {
+        struct conflict *conflict = &c->conflicts[i - 1];
+
+        if (conflict->peer == accepted_peer ||
+            vxc_cluster_now_ms(c) - conflict->seen_ms >= VXC_PEER_CONFLICT_MS) {
+            vxc_logger_event(c->logger, VXC_LOGGED_CLUSTER_CONFLICT_CLEARED, "peer=%" PRIu64,
+                             conflict->peer);
+            c->conflict_count--;
+            memmove(conflict, &c->conflicts[c->conflict_count], sizeof *conflict);
+        }
+    }
+}
+
+uint32_t vxc_cluster_conflicts(const struct vxc_cluster *c, const char **reason)
+{
+    *reason = c->conflict_count > 0 ? c->conflicts[0].text : "";
+    return c->conflict_count;
+}
+
+/* ---- cluster ids ---- */
+
+static bool has_id(const struct vxc_cluster *c)
+{
+    return vxc_cluster_id(c).size != 0;
+}
+
+/* The cluster id of a connected peer; NULL if none has one. */
+static const uint8_t *id_of_peers(const struct vxc_cluster *c)
+{
+    for (const struct link *link = c->links; link != NULL; link = link->next) {
+        if (link->state == LINK_OPEN && link->other.has_cluster_id) {
+            return link->other.cluster_id;
+        }
+    }
+    return NULL;
+}
+
+void vxc_introduce_cluster(struct introduction *who, struct vxc_slice id)
+{
+    who->has_cluster_id = id.size == VXC_CLUSTER_ID_SIZE;
+    if (who->has_cluster_id) {
+        memcpy(who->cluster_id, id.data, VXC_CLUSTER_ID_SIZE);
+    }
+}
+
+int vxc_cluster_check_id(const struct vxc_cluster *c, const struct introduction *who,
+                         struct vxc_error *err)
+{
+    /* a node without an id must not take the logs of two clusters at once */
+    const uint8_t *expected = has_id(c)      ? vxc_cluster_id(c).data
+                              : c->is_pinned ? c->pinned_id
+                                             : id_of_peers(c);
+    char ours[VXC_CLUSTER_ID_TEXT_SIZE];
+    char theirs[VXC_CLUSTER_ID_TEXT_SIZE];
+
+    if (!who->has_cluster_id || expected == NULL ||
+        memcmp(expected, who->cluster_id, VXC_CLUSTER_ID_SIZE) == 0) {
+        return 0;
+    }
+    vxc_cluster_id_text(expected, ours);
+    vxc_cluster_id_text(who->cluster_id, theirs);
+    return vxc_error_set(err, VXC_EFOREIGN,
+                         "node %" PRIu64 " belongs to another cluster (%s) than node %" PRIu64
+                         " (%s%s): check the addresses and data directories, and stop the nodes of "
+                         "the wrong cluster (docs/recovery.md, Two clusters)",
+                         who->id, theirs, c->node_id,
+                         !has_id(c) && c->is_pinned ? "--cluster-id " : "", ours);
+}
+
+void vxc_link_take_cluster_id(struct link *link, struct vxc_slice id)
+{
+    struct introduction who = link->other;
+    struct vxc_error err = {0};
+
+    if (id.size == 0) {
+        return;
+    }
+    vxc_introduce_cluster(&who, id);
+    if (vxc_cluster_check_id(link->cluster, &who, &err) == 0) {
+        link->other = who;
+        return;
+    }
+    vxc_cluster_report_conflict(link->cluster, who.id, err.text);
+    vxc_link_end(link, VXC_EFOREIGN, err.text, false);
+}
+
+void vxc_cluster_share_id(struct vxc_cluster *c)
+{
+    if (c->id_shared || !has_id(c)) {
+        return;
+    }
+    c->id_shared = true;
+    c->moves++; /* peer_members carries the id */
+    for (struct link *link = c->links; link != NULL; link = link->next) {
+        if (link->state == LINK_OPEN && link->other.has_cluster_id) {
+            vxc_link_take_cluster_id(link, vxc_slice(link->other.cluster_id, VXC_CLUSTER_ID_SIZE));
+        }
+    }
+}
+
+/* ---- founders ---- */
+
+const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c)
+{
+    if (c->founders.count == 0 && c->read_founders != NULL) {
+        c->read_founders(c->data, &c->founders);
+    }
+    return &c->founders;
+}
+
+/* Whether this node wrote entry 1 itself and has not seen its cluster begin. */
+static bool is_founding(struct vxc_cluster *c)
+{
+    return !has_id(c) && vxc_configuration_find(vxc_cluster_founders(c), c->node_id) >= 0;
+}
+
+static void take_founding_conflict(struct vxc_cluster *c, const struct introduction *who,
+                                   const char *text)
+{
+    char by[32];
+
+    vxc_cluster_report_conflict(c, who->id, text);
+    if (is_founding(c) && who->has_cluster_id) {
+        (void)snprintf(by, sizeof by, "node %" PRIu64, who->id);
+        vxc_cluster_take_refusal(c, VXC_EINVAL, by, text);
+    }
+}
+
+static void describe_mismatch(const struct vxc_cluster *c, const struct introduction *who,
+                              const struct vxc_configuration *theirs,
+                              const struct vxc_configuration *ours, struct vxc_error *err)
+{
+    char their_ids[VXC_MEMBER_IDS_TEXT_SIZE];
+    char our_ids[VXC_MEMBER_IDS_TEXT_SIZE];
+
+    vxc_member_ids_text(theirs, their_ids);
+    vxc_member_ids_text(ours, our_ids);
+    if (!has_id(c) && !who->has_cluster_id) {
+        (void)vxc_error_set(err, VXC_EINVAL,
+                            "--initial-cluster differs: node %" PRIu64 " lists the members %s and "
+                            "node %" PRIu64 " lists %s; no primary is elected until they agree: "
+                            "restart the node whose list is wrong with the correct one",
+                            who->id, their_ids, c->node_id, our_ids);
+        return;
+    }
+    (void)vxc_error_set(err, VXC_EINVAL,
+                        "--initial-cluster differs: node %" PRIu64 " lists the members %s, but the "
+                        "cluster of node %" PRIu64
+                        " already exists with %s; restart a founder with "
+                        "the cluster's list, and a new member with --join and vxc member add",
+                        has_id(c) ? who->id : c->node_id, has_id(c) ? their_ids : our_ids,
+                        has_id(c) ? c->node_id : who->id, has_id(c) ? our_ids : their_ids);
+}
+
+int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction *who,
+                               struct vxc_slice founders, struct vxc_error *err)
+{
+    struct vxc_configuration ours = *vxc_cluster_founders(c);
+    struct vxc_configuration theirs;
+    bool peer_is_founding;
+
+    if (founders.size == 0) {
+        return 0; /* it joins, no longer has entry 1, or runs a release that does not send it */
+    }
+    if (vxc_configuration_decode(founders, &theirs) != 0) {
+        return vxc_error_set(err, VXC_EPROTO, "node %" PRIu64 " sent an invalid list of founders",
+                             who->id);
+    }
+    peer_is_founding = !who->has_cluster_id && vxc_configuration_find(&theirs, who->id) >= 0;
+    /* Without entry 1 this node can only send an image, which replaces the peer's log. So a member
+     * is safe whatever it lists, and any other founder is about to begin a second cluster. */
+    if (ours.count == 0 && peer_is_founding && vxc_cluster_knows_members(c) &&
+        !vxc_cluster_has_member(c, who->id)) {
+        for (; ours.count < c->member_count; ours.count++) {
+            ours.members[ours.count].id = c->members[ours.count].id;
+        }
+    }
+    if (ours.count == 0 || vxc_member_ids_equal(&ours, &theirs) ||
+        !(peer_is_founding || is_founding(c))) {
+        return 0;
+    }
+    describe_mismatch(c, who, &theirs, &ours, err);
+    take_founding_conflict(c, who, err->text);
+    return VXC_EINVAL;
+}
+
+void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct introduction *who,
+                                       int code, const char *text)
+{
+    struct vxc_error err = {0};
+    char ids[VXC_MEMBER_IDS_TEXT_SIZE];
+
+    if (code == VXC_EINVAL) {
+        take_founding_conflict(c, who, text);
+    } else if (code == VXC_ENOTFOUND && is_founding(c)) { /* older releases compare no lists */
+        vxc_member_ids_text(&c->founders, ids);
+        (void)vxc_error_set(&err, VXC_EINVAL,
+                            "--initial-cluster differs: node %" PRIu64 " lists the members %s, but "
+                            "is not a member for node %" PRIu64 "; restart founders with the same "
+                            "list, and a new member with --join and vxc member add",
+                            c->node_id, ids, who->id);
+        take_founding_conflict(c, who, err.text);
+    }
+}
+
+/* ---- elections ---- */
+
+bool vxc_link_blocks_election(const struct link *link, uint16_t kind)
+{
+    const struct vxc_cluster *c = link->cluster;
+    const bool must_not_found = c->is_pinned || c->conflict_count > 0;
+    struct vxc_replica_status status;
+
+    if ((kind != VXC_KIND_PEER_VOTE && kind != VXC_KIND_PEER_VOTE_RESULT) || has_id(c)) {
+        return false;
+    }
+    if (kind == VXC_KIND_PEER_VOTE) {
+        return must_not_found && !link->other.has_cluster_id;
+    }
+    /* Empty nodes must not outvote a member that has the data, such as the only restored one. */
+    vxc_replica_status(c->replica, &status);
+    return must_not_found || (status.last_index <= 1 && id_of_peers(c) != NULL);
+}
