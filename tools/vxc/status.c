@@ -349,6 +349,24 @@ static int show(struct vxc_cli *cli, const struct vxc_census *census, json_t *st
     return VXC_EXIT_DONE;
 }
 
+/* Prints the conflicts that nodes report, and fails if the endpoints are not one cluster. */
+static int judge_identity(struct vxc_cli *cli, const struct vxc_census *census)
+{
+    char split[VXC_ERROR_TEXT_MAX];
+
+    for (size_t i = 0; i < census->count; i++) {
+        const char *conflict =
+            json_string_value(json_object_get(census->rows[i].status, "cluster_conflict"));
+
+        if (conflict != NULL && conflict[0] != '\0') {
+            vxc_cli_say(cli, "%s reports a conflict: %s", census->rows[i].address, conflict);
+        }
+    }
+    return vxc_census_find_split(census, split, sizeof split)
+               ? vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "%s (docs/recovery.md, Two clusters)", split)
+               : VXC_EXIT_DONE;
+}
+
 static int run_status(struct vxc_cli *cli)
 {
     const bool checkpoint = vxc_cli_has(cli, VXC_OPTION_CHECKPOINT);
@@ -375,6 +393,9 @@ static int run_status(struct vxc_cli *cli)
     if (rv == 0) {
         rv = show(cli, &census, status);
     }
+    if (rv == 0) {
+        rv = judge_identity(cli, &census);
+    }
     if (rv == 0 && checkpoint) {
         rv = judge_checkpoint(cli, &census, &c);
     }
@@ -393,7 +414,7 @@ const struct vxc_cli_command vxc_status_commands[] = {
      .arguments = "",
      .help =
          "every member's role and indexes, one node's bounds and their fill; JSON: -o json; exit 3 "
-         "without a primary",
+         "without a primary, 6 if the endpoints belong to different clusters",
      .options = VXC_OPTION_BIT(CHECKPOINT),
      .run = run_status},
     {0},

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 
 const struct check_name check_cluster_names[] = {
+    {"one_cluster", "all endpoints and their peers belong to the same cluster"},
     {"members", "every member is heard, and one more may be lost"},
     {"behind", "every member has what the primary has"},
     {"versions", "all members run the same release"},
@@ -174,6 +175,21 @@ static void judge_versions(struct work *w, const struct vxc_census *census)
     }
 }
 
+static void judge_identity(struct work *w, const struct vxc_census *census)
+{
+    char split[CHECK_WHY_SIZE];
+
+    if (vxc_census_find_split(census, split, sizeof split)) {
+        add(w, "one_cluster", 0, CHECK_CRITICAL, "%s", split);
+    }
+    for (size_t i = 0; i < census->count; i++) {
+        if (vxc_census_number(census->rows[i].status, "cluster_conflicts") > 0) {
+            add(w, "one_cluster", census->rows[i].id, CHECK_CRITICAL,
+                "a peer belongs to another cluster or lists other founders (see vxc status)");
+        }
+    }
+}
+
 /* ---- each member by itself ---- */
 
 enum scope {
@@ -243,6 +259,7 @@ void check_cluster(const struct vxc_census *census, const struct vxc_members *me
             report->primary_id = census->rows[i].id;
         }
     }
+    judge_identity(&w, census);
     w.has_primary = vxc_trouble_has_primary(census, members);
     if (!w.has_primary) {
         add(&w, "primary", 0, CHECK_CRITICAL, "there is no primary: nothing can be written");

@@ -7,11 +7,11 @@
 #include <poll.h>
 #include <stdlib.h>
 
-/* What is said of each member, in this order: numbers but for the last two. */
+/* What is said of each member, in this order: numbers, then texts. */
 static const char *const fields[] = {
     "term",         "commit_index",     "applied_index", "last_index",   "lmdb_applied_index",
     "digest_index", "checkpoint_index", "uptime_ms",     "state_digest", "checkpoint_digest",
-    "version"};
+    "version",      "cluster_id"};
 
 #define FIELDS_COUNT (sizeof fields / sizeof fields[0])
 
@@ -146,6 +146,54 @@ static bool wait_for_answers(struct question *questions, size_t count)
     return open > 0;
 }
 
+/* False if either status lacks the field, or has zeros in it: a node without a cluster id yet. */
+static bool differ_in(const json_t *a, const json_t *b, const char *name)
+{
+    const char *x = json_string_value(json_object_get(a, name));
+    const char *y = json_string_value(json_object_get(b, name));
+
+    return x != NULL && y != NULL && x[strspn(x, "0")] != '\0' && y[strspn(y, "0")] != '\0' &&
+           strcmp(x, y) != 0;
+}
+
+/* Copies of one data directory have the same cluster id and node id, but not the same start. */
+static bool are_split(const struct vxc_census_row *a, const struct vxc_census_row *b)
+{
+    return differ_in(a->status, b->status, "cluster_id") ||
+           (a->id == b->id && differ_in(a->status, b->status, "start_id"));
+}
+
+bool vxc_census_find_split(const struct vxc_census *census, char *text, size_t size)
+{
+    for (const struct vxc_census_row *b = census->rows; b < census->rows + census->count; b++) {
+        if (b->is_other_cluster) {
+            (void)snprintf(text, size,
+                           "%.100s, the address of member %llu, leads to a different cluster",
+                           b->address, (unsigned long long)b->id);
+            return true;
+        }
+        for (const struct vxc_census_row *a = census->rows; a < b; a++) {
+            if (differ_in(a->status, b->status, "cluster_id")) {
+                (void)snprintf(
+                    text, size,
+                    "the endpoints belong to different clusters: %.60s to %.32s, %.60s to %.32s",
+                    a->address, json_string_value(json_object_get(a->status, "cluster_id")),
+                    b->address, json_string_value(json_object_get(b->status, "cluster_id")));
+                return true;
+            }
+            if (are_split(a, b)) {
+                (void)snprintf(
+                    text, size,
+                    "%.60s and %.60s are different nodes with the id %llu: a data directory "
+                    "was copied or restored twice",
+                    a->address, b->address, (unsigned long long)b->id);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* What one node is known by twice becomes one row; its own name for itself counts. */
 static void settle(struct vxc_census *census)
 {
@@ -159,12 +207,13 @@ static void settle(struct vxc_census *census)
         }
         for (size_t k = 0; row->id != 0 && k < kept; k++) {
             struct vxc_census_row *other = &census->rows[k];
-            if (other->id == row->id) {
+            if (other->id == row->id && !are_split(other, row)) {
                 known = true;
                 if (other->status == NULL) { /* it answers under the other name only */
                     other->status = row->status;
                     row->status = NULL;
                 }
+                break;
             }
         }
         if (known) {
@@ -211,6 +260,7 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
     }
     for (size_t i = 0; i < asked; i++) {
         if (questions[i].client != NULL && vxc_client_found_other_cluster(questions[i].client)) {
+            census->rows[i].is_other_cluster = true;
             vxc_cli_say(cli, "%s, the address of member %llu, leads to a different cluster",
                         census->rows[i].address, (unsigned long long)census->rows[i].id);
         }

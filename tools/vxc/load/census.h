@@ -14,7 +14,8 @@
 struct vxc_census_row {
     uint64_t id; /* 0 = not known: an endpoint without an answer, in no list of members */
     char address[VXC_MEMBER_ADDRESS_SIZE];
-    json_t *status; /* owned; NULL = no answer */
+    json_t *status;        /* owned; NULL = no answer */
+    bool is_other_cluster; /* the address of a member leads to a node of another cluster */
 };
 
 struct vxc_census {
@@ -28,6 +29,9 @@ struct vxc_census {
 int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
                     struct vxc_census *census);
 void vxc_census_free(struct vxc_census *census);
+
+/* Whether the nodes that answered are not all of one cluster. If so, `text` names two of them. */
+bool vxc_census_find_split(const struct vxc_census *census, char *text, size_t size);
 
 /* Whether the user named this address. Any other must lead to the cluster it was learned from. */
 bool vxc_census_is_endpoint(const char *endpoints, const char *address);

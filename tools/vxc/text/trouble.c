@@ -61,6 +61,9 @@ void vxc_trouble_text(const struct vxc_census *census, const struct vxc_census_r
     } else if (row->status == NULL) {
         add(text, "no answer");
     }
+    if (vxc_census_number(row->status, "cluster_conflicts") > 0) {
+        add(text, "cluster conflict");
+    }
     if (own != NULL) {
         add(text, json_string_value(own));
     } else if (json_is_true(json_object_get(row->status, "no_space"))) {
