@@ -1,5 +1,7 @@
 #include "base/machine.h"
 
+#include "base/order.h"
+
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,7 +64,9 @@ static uint64_t limit_of_line(char *line, const char *cgroups)
     group[strcspn(group, "\n")] = '\0';
     group += strcmp(group, "/") == 0; /* the root */
     if (controllers[0] == '\0') {
-        return limit_of_group(cgroups, group, "memory.max");
+        /* above memory.high the kernel throttles the process, which is as bad as the OOM killer */
+        return vxc_min_u64(limit_of_group(cgroups, group, "memory.max"),
+                           limit_of_group(cgroups, group, "memory.high"));
     }
     if (strcmp(controllers, "memory") != 0) {
         return UINT64_MAX;
