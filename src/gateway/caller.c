@@ -25,11 +25,28 @@
 
 /* ---- flow control ---- */
 
+/* Once a quarter of the node's budget is in use, the connections with requests in flight share half
+ * of it equally, and each may have one request. So clients that pipeline cannot use up the budget,
+ * and pings and status requests are still read. */
+static bool is_crowded(const struct vxc_caller *caller)
+{
+    const struct vxc_gateway *g = caller->gateway;
+    const uint64_t budget = g->options.budget->inflight;
+
+    return g->stats.inflight_bytes - g->deferred_bytes > budget / 4 && caller->requests > 0 &&
+           caller->bytes * g->busy_callers > budget / 2;
+}
+
+static bool is_over(const struct vxc_caller *caller)
+{
+    return caller->requests >= VXC_CONN_INFLIGHT_REQUESTS_MAX ||
+           caller->bytes >= VXC_CONN_INFLIGHT_BYTES_MAX || is_crowded(caller);
+}
+
 /* Not while blocked, and with hysteresis around the in-flight bounds. */
 void vxc_caller_update_pause(struct vxc_caller *caller)
 {
-    bool over = caller->requests >= VXC_CONN_INFLIGHT_REQUESTS_MAX ||
-                caller->bytes >= VXC_CONN_INFLIGHT_BYTES_MAX;
+    bool over = is_over(caller);
     bool under = caller->requests <= VXC_CONN_INFLIGHT_REQUESTS_MAX / 2 &&
                  caller->bytes <= VXC_CONN_INFLIGHT_BYTES_MAX / 2;
 
@@ -80,12 +97,12 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
         caller->head = r;
     }
     caller->tail = r;
+    g->busy_callers += caller->requests == 0;
     caller->requests++;
     caller->bytes += r->cost;
     g->stats.inflight_requests++;
     g->stats.inflight_bytes += r->cost;
-    if (caller->requests >= VXC_CONN_INFLIGHT_REQUESTS_MAX ||
-        caller->bytes >= VXC_CONN_INFLIGHT_BYTES_MAX) {
+    if (is_over(caller)) {
         vxc_caller_update_pause(caller);
     }
     return r;
@@ -125,6 +142,7 @@ static void recycle(struct vxc_pending *r)
     }
     vxc_slow_judge(r);
     caller->requests--;
+    g->busy_callers -= caller->requests == 0;
     caller->bytes -= r->cost;
     g->stats.inflight_requests--;
     g->stats.inflight_bytes -= r->cost;

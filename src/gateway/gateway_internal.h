@@ -201,6 +201,7 @@ struct vxc_gateway {
     LIST_HEAD(, vxc_caller) with_certificate;
     uint64_t user_changes;   /* as last looked at */
     uint64_t deferred_bytes; /* of all callers */
+    uint64_t busy_callers;   /* that have requests in flight */
     struct {
         LIST_HEAD(, vxc_caller) subscribers;
         uint64_t work;                  /* done in this turn */

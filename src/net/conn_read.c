@@ -1,6 +1,7 @@
 /* What a connection receives: frames handed out in place, the rest kept. */
 #include "base/check.h"
 #include "base/error.h"
+#include "base/order.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
 
@@ -102,10 +103,13 @@ static int percent(const struct vxc_conn *conn)
     return conn->hooks == &conn->listener->hooks ? conn->listener->percent : 100;
 }
 
-/* Bytes asked of the socket at a time. */
+/* Bytes asked of the socket at a time. A connection that is paused keeps the rest of what was read,
+ * so all connections together read at most an eighth of what they may hold. */
 static size_t read_size(const struct vxc_conn *conn)
 {
-    const size_t size = (size_t)VXC_CONN_READ_SIZE * (size_t)percent(conn) / 100;
+    const struct vxc_listener *l = conn->listener;
+    const uint64_t share = conn->hooks == &l->hooks ? l->held_bytes_max / 8 / l->count : UINT64_MAX;
+    const size_t size = vxc_min_u64(VXC_CONN_READ_SIZE, share) * (size_t)percent(conn) / 100;
 
     return size < VXC_LOG_BLOCK_SIZE ? VXC_LOG_BLOCK_SIZE : size;
 }

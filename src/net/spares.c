@@ -1,6 +1,8 @@
 /* Large buffers of a listener that wait for the next large reply. */
 #include "net/conn_internal.h"
 
+#include "base/order.h"
+
 /* Bytes of an emptied buffer that stays with its connection. Connections share KEEP_TOTAL_MAX, so
  * that a burst of events to thousands of them leaves no memory behind. */
 enum { KEEP_BUFFER_MIN = 512, KEEP_BUFFER_MAX = 64 * 1024, KEEP_TOTAL_MAX = 8 * VXC_MIB };
@@ -19,7 +21,8 @@ void vxc_spares_give_back(struct vxc_conn *conn, struct vxc_buffer *buffer)
         return;
     }
     if (l->spare_count == VXC_NODE_SPARE_BUFFERS_MAX ||
-        buffer->capacity > VXC_NODE_SPARE_BYTES_MAX - l->spare_bytes) {
+        l->spare_bytes + buffer->capacity >
+            vxc_min_u64(VXC_NODE_SPARE_BYTES_MAX, l->held_bytes_max / 8)) {
         vxc_buffer_free(buffer);
         return;
     }
