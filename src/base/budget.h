@@ -5,8 +5,9 @@
 #include <stdint.h>
 
 struct vxc_budget {
-    uint64_t commit_rows; /* that one commit has at most: each may change a page of LMDB */
     /* bytes: */
+    uint64_t all;      /* that the node may use */
+    uint64_t commit;   /* that one LMDB commit needs: its rows and the pages they change */
     uint64_t clean;    /* rows as LMDB has them */
     uint64_t dirty;    /* rows that LMDB has yet to get */
     uint64_t log;      /* on the disk, that the state there lacks */

@@ -90,9 +90,12 @@
 /* ---- the log ---- */
 #define VXC_ENTRY_SIZE_TARGET  (1u * VXC_MIB) /* bytes; an entry is closed at this size … */
 #define VXC_ENTRY_SIZE_MAX     (VXC_FRAME_SIZE_MAX + 4u * VXC_KIB) /* … or one larger message */
-#define VXC_ENTRY_COMMANDS_MAX 65535u          /* position within an entry fits 16 bits */
-#define VXC_LOG_BLOCK_SIZE     4096u           /* bytes; write units are padded to it */
-#define VXC_LOG_SEGMENT_SIZE   (64u * VXC_MIB) /* bytes; preallocated and zero-filled */
+#define VXC_ENTRY_COMMANDS_MAX 65535u /* position within an entry fits 16 bits */
+/* operations at which an entry is closed: a commit takes whole entries, and each operation may
+ * change an LMDB page, so an entry exceeds the budget of a commit by about 8 MiB at most */
+#define VXC_ENTRY_OPS_TARGET 2048u
+#define VXC_LOG_BLOCK_SIZE   4096u           /* bytes; write units are padded to it */
+#define VXC_LOG_SEGMENT_SIZE (64u * VXC_MIB) /* bytes; preallocated and zero-filled */
 /* bytes of the last segment that are kept for removals and releases: some thousand of them */
 #define VXC_LOG_RESERVE      (256u * VXC_KIB)
 #define VXC_LOG_INFLIGHT_MAX 4u /* write units in flight: 2–4 give 2.4x the flushes */
@@ -131,7 +134,7 @@
  * lost and sent again … */
 #define VXC_PEER_INFLIGHT_ENTRIES 8192u
 /* … and their bytes, which the peer keeps in memory until its disk has taken them: as much as a
- * primary itself has under way */
+ * primary itself has in flight, and less with little memory */
 #define VXC_PEER_INFLIGHT_BYTES VXC_LOG_UNCOMMITTED_MAX
 #define VXC_CHECKPOINT_MS       60000u /* between comparisons of the members' digests */
 
@@ -144,6 +147,11 @@
 #define VXC_DIRTY_BYTES_MAX (1024ull * VXC_MIB)
 /* bytes of changed pages that LMDB keeps in memory until a commit; it writes more of them before */
 #define VXC_COMMIT_PAGES_BYTES_MAX (512ull * VXC_MIB)
+/* bytes that one commit may need for those pages, its rows and their copies in LMDB; apply waits
+ * for the running commit rather than collect more */
+#define VXC_COMMIT_BYTES_MAX (2048ull * VXC_MIB)
+/* bytes of --memory that the row cache leaves to commits, requests, the log and snapshots */
+#define VXC_WORKING_BYTES_MIN (64ull * VXC_MIB)
 /* a longer replay reads a state that fits memory as a whole before */
 #define VXC_PRELOAD_LOG_BYTES    (16ull * VXC_MIB)
 #define VXC_FREEZE_ROWS          250000u /* dirty rows that start a commit under load … */

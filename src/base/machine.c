@@ -2,6 +2,7 @@
 
 #include "base/order.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -103,4 +104,25 @@ uint64_t vxc_machine_memory(void)
     const uint64_t limit = vxc_machine_memory_limit("/proc/self", "/sys/fs/cgroup");
 
     return limit < all ? limit : all;
+}
+
+/* statm counts pages: all, resident, and those of the resident ones that belong to files. */
+uint64_t vxc_machine_memory_used(void)
+{
+    const int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+    char text[128] = "";
+    char *at = text;
+    uint64_t resident;
+
+    if (fd < 0) {
+        return 0;
+    }
+    if (read(fd, text, sizeof text - 1) < 0) {
+        text[0] = '\0';
+    }
+    (void)close(fd); /* opened for reading */
+    (void)strtoull(at, &at, 10);
+    resident = strtoull(at, &at, 10);
+    return (resident - vxc_min_u64(resident, strtoull(at, NULL, 10))) *
+           (uint64_t)sysconf(_SC_PAGESIZE);
 }

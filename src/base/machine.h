@@ -12,4 +12,7 @@ uint64_t vxc_machine_memory(void);
  * /sys/fs/cgroup. */
 uint64_t vxc_machine_memory_limit(const char *proc, const char *cgroups);
 
+/* Bytes of anonymous memory that this process has resident; 0 = unknown. */
+uint64_t vxc_machine_memory_used(void);
+
 #endif

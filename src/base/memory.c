@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "vxc.h"
 
+#include <malloc.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -138,6 +139,13 @@ void vxc_need_memory(bool there, const char *what)
     if (!there) {
         vxc_fatal("out of memory for %s; give the node more memory and start it again", what);
     }
+}
+
+void vxc_memory_trim(void)
+{
+#ifdef __GLIBC__
+    (void)malloc_trim(0); /* says only whether there was anything to give back */
+#endif
 }
 
 void vxc_set_allocator(const struct vxc_allocator *allocator)

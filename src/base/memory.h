@@ -36,4 +36,7 @@ char *vxc_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
  * WHAT" unless the memory is there. */
 void vxc_need_memory(bool there, const char *what);
 
+/* Returns the free pages of the C library's heap to the system. */
+void vxc_memory_trim(void);
+
 #endif

@@ -12,6 +12,7 @@ enum { COMMITTED, SYNCING, SYNCED, FROZEN }; /* places in configurations[] and l
 
 enum {
     WAIT_STEP_MS = 20,        /* between looks while waiting for a commit */
+    SORT_BYTES_PER_ROW = 96,  /* the lists in which a commit sorts its rows */
     EACH_WAIT_MS_MAX = 30000, /* the reference mode has no place to keep rows meanwhile */
 };
 
@@ -34,6 +35,7 @@ static void note_committed(struct vxc_freeze *freeze)
 {
     const struct vxc_store_meta *meta = vxc_store_meta(freeze->store);
 
+    freeze->state_bytes = vxc_store_size(freeze->store);
     keep_base(freeze, COMMITTED, &freeze->committed,
               &(struct vxc_log_base){
                   .index = meta->applied_index,
@@ -153,7 +155,6 @@ static void look_at_store(struct vxc_freeze *freeze, struct vxc_store_stats *sta
 {
     vxc_store_stats(freeze->store, stats);
     freeze->no_space = stats->no_space;
-    freeze->state_bytes = stats->file_bytes;
     if (freeze->syncing.index != 0 && stats->synced_index >= freeze->syncing.index) {
         keep_base(freeze, SYNCED, &freeze->synced, &freeze->syncing);
         freeze->logged_at[SYNCED] = freeze->logged_at[SYNCING];
@@ -196,12 +197,25 @@ static uint64_t commit_rows(const struct vxc_freeze *freeze)
 {
     const uint64_t rows = freeze->state_bytes / VXC_LOG_BLOCK_SIZE * VXC_FREEZE_ROWS_PER_PAGE;
 
-    return vxc_min_u64(freeze->budget->commit_rows,
-                       rows > VXC_FREEZE_ROWS ? rows : VXC_FREEZE_ROWS);
+    return vxc_max_u64(rows, VXC_FREEZE_ROWS);
+}
+
+/* Memory that a commit of the dirty rows needs at most. LMDB copies each page that a row changes,
+ * and builds new pages for the values, which may stay half empty. */
+static uint64_t commit_bytes(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
+{
+    const uint64_t changed = vxc_min_u64(stats->dirty_rows * VXC_LOG_BLOCK_SIZE,
+                                         freeze->state_bytes + 2 * stats->frozen_bytes);
+
+    return vxc_min_u64(changed, VXC_COMMIT_PAGES_BYTES_MAX) + 3 * stats->dirty_bytes +
+           stats->dirty_rows * SORT_BYTES_PER_ROW;
 }
 
 static bool is_large(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
 {
+    if (commit_bytes(freeze, stats) >= freeze->budget->commit) {
+        return true;
+    }
     if (freeze->replaying) {
         return stats->dirty_bytes >= freeze->budget->dirty / 2;
     }
@@ -221,6 +235,17 @@ void vxc_freeze_by_size(struct vxc_freeze *freeze)
     if (is_large(freeze, &stats)) {
         start_commit(freeze);
     }
+}
+
+bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze)
+{
+    struct vxc_table_stats stats;
+
+    if (!vxc_table_freezing(freeze->table) || freeze->no_space) {
+        return false;
+    }
+    vxc_table_stats(freeze->table, &stats);
+    return commit_bytes(freeze, &stats) >= freeze->budget->commit;
 }
 
 static void start_sync(struct vxc_freeze *freeze)

@@ -6,7 +6,8 @@
  *   by size  at VXC_FREEZE_ROWS, or VXC_FREEZE_ROWS_PER_PAGE of a large state, because large
  *            commits drain five times as fast; at a quarter of the budget for changed rows, and
  *            while the log is replayed only at half of it, so that the node is ready sooner;
- *            at an eighth of the budget for the log
+ *            at an eighth of the budget for the log; and when the commit would need all the
+ *            memory of its budget. Apply then waits until the commit can begin
  *   by age   VXC_FREEZE_IDLE_MS after the newest change: the node is idle. Each commit is flushed,
  *            and a flush of the log waits for the pages that it writes; so while changes go on, one
  *            comes when the oldest change is VXC_FREEZE_TRICKLE_MS old, and with many changed rows
@@ -65,7 +66,7 @@ struct vxc_freeze {
     uint64_t configuration_index;
     uint64_t applied_ms;  /* when the oldest entry not yet frozen was applied; 0 = none */
     uint64_t newest_ms;   /* when the newest one was */
-    uint64_t state_bytes; /* of LMDB's file, as seen last */
+    uint64_t state_bytes; /* of the pages in use after the last commit */
     uint64_t wanted;      /* somebody waits for a commit of this entry; 0 = nobody does */
 
     /* what the store has */
@@ -114,6 +115,9 @@ void vxc_freeze_checkpoint(struct vxc_freeze *freeze);
 uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms);
 /* Starts a commit if there is as much as the size rule wants (between entries of a long replay). */
 void vxc_freeze_by_size(struct vxc_freeze *freeze);
+/* The dirty rows fill a commit and the previous one still runs: no further entry may be applied.
+ * Never without disk space, when the entries that free some must be applied. */
+bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze);
 /* Collects what the store has finished. */
 void vxc_freeze_collect(struct vxc_freeze *freeze);
 

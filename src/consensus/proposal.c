@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/order.h"
 
 enum {
     COMMAND_HEAD_MOST = 128,                    /* bytes of a command that are not its fields */
@@ -44,6 +45,22 @@ static uint64_t size_most(const struct vxc_command *command)
            command->value.size + command->expect.size;
 }
 
+static uint32_t list_count(struct vxc_slice list)
+{
+    struct vxc_slice rest;
+    uint32_t count;
+
+    return vxc_list_read_head(list, &count, &rest) == 0 ? count : 0;
+}
+
+/* A transaction runs one of its two branches. */
+static uint64_t ops_of(const struct vxc_command *command)
+{
+    return command->op != VXC_OP_TRANSACTION
+               ? 1
+               : 1 + vxc_max_u64(list_count(command->value), list_count(command->expect));
+}
+
 static uint64_t open_bytes(const struct vxc_proposals *proposals)
 {
     return proposals->open.size + (uint64_t)proposals->open_count * VXC_PROPOSAL_OVERHEAD;
@@ -58,7 +75,7 @@ bool vxc_proposals_overflow(const struct vxc_proposals *proposals,
                             const struct vxc_command *command)
 {
     return proposals->open_count > 0 &&
-           (proposals->open_count >= VXC_ENTRY_COMMANDS_MAX ||
+           (proposals->open_ops + ops_of(command) > VXC_ENTRY_OPS_TARGET ||
             proposals->open.size + size_most(command) > VXC_ENTRY_SIZE_TARGET);
 }
 
@@ -83,6 +100,7 @@ int vxc_proposals_add(struct vxc_proposals *proposals, const struct vxc_command 
     proposals->waiting[proposals->waiting_tail & WAITING_MASK] = proposal;
     proposals->waiting_tail++;
     proposals->open_count++;
+    proposals->open_ops += ops_of(command);
     return 0;
 }
 
@@ -105,6 +123,7 @@ static void begin_open(struct vxc_proposals *proposals)
     }
     vxc_need_memory(vxc_entry_begin(&proposals->open) == 0, "the next entry"); /* 14 bytes */
     proposals->open_count = 0;
+    proposals->open_ops = 0;
 }
 
 void vxc_proposals_submitted(struct vxc_proposals *proposals, uint64_t index, uint64_t term)

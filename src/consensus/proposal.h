@@ -10,7 +10,7 @@
  * All of that is first in, first out.
  *
  * Bounds: an entry closes at VXC_ENTRY_SIZE_TARGET or holds one larger command, and at
- * VXC_ENTRY_COMMANDS_MAX. What is not yet applied takes at most VXC_LOG_UNCOMMITTED_MAX bytes. Each
+ * VXC_ENTRY_OPS_TARGET. What is not yet applied takes at most VXC_LOG_UNCOMMITTED_MAX bytes. Each
  * command counts with VXC_PROPOSAL_OVERHEAD beside its own size, which bounds their number too.
  * Beyond that the answer is VXC_EBUSY.
  *
@@ -43,6 +43,7 @@ enum {
 struct vxc_proposals {
     struct vxc_buffer open; /* the open entry */
     uint32_t open_count;    /* its commands */
+    uint64_t open_ops;      /* the same with the operations inside transactions */
 
     /* ring of VXC_PROPOSALS_MAX, one per command, NULL: nobody waits */
     struct vxc_proposal **waiting;

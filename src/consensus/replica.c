@@ -397,7 +397,7 @@ static int recover(struct vxc_replica *replica, struct vxc_error *err)
             vxc_log_last_index(options->log) > state->applied_index + 1) {
             rv = vxc_log_truncate(options->log, vxc_log_last_index(options->log), err);
         }
-        replica->recovered_index = vxc_log_last_index(options->log);
+        replica->disk_only_index = vxc_log_last_index(options->log);
         if (state->configuration.size > 0 &&
             vxc_configuration_decode(state->configuration, &replica->committed) != 0) {
             return vxc_error_set(err, VXC_ECORRUPT,

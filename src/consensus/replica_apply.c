@@ -1,6 +1,7 @@
 #include "consensus/replica_internal.h"
 
 #include "base/check.h"
+#include "base/order.h"
 #include "base/planted.h"
 
 #include <inttypes.h>
@@ -101,6 +102,13 @@ static size_t apply_next(struct vxc_replica *replica)
     return entry.payload.size;
 }
 
+/* Between entries: starts the commit that is due by size. True while that has to wait. */
+static bool is_held_by_commit(struct vxc_replica *replica)
+{
+    vxc_freeze_by_size(&replica->freeze);
+    return vxc_freeze_holds_apply(&replica->freeze);
+}
+
 static uint64_t apply_limit(const struct vxc_replica *replica)
 {
     uint64_t commit = vxc_engine_commit_index(replica->engine);
@@ -130,10 +138,9 @@ static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
     }
     if (replica->options.apply_each) {
         vxc_freeze_each(&replica->freeze);
-    } else {
-        vxc_freeze_by_size(&replica->freeze);
+        return true;
     }
-    return true;
+    return !is_held_by_commit(replica);
 }
 
 /* Reads that waited for the entry must see the state before any later one. */
@@ -157,6 +164,19 @@ void vxc_replica_finish_entry(struct vxc_replica *replica)
     }
 }
 
+/* Entries wait for apply in memory within the budget for requests, and on disk beyond it. */
+static void release_log(struct vxc_replica *replica)
+{
+    struct vxc_log *log = replica->options.log;
+
+    vxc_log_release(log, replica->applied_index);
+    if (vxc_log_memory_bytes(log) > replica->options.budget->inflight) {
+        replica->disk_only_index =
+            vxc_max_u64(replica->disk_only_index, vxc_log_durable_index(log));
+        vxc_log_release(log, vxc_log_durable_index(log));
+    }
+}
+
 bool vxc_replica_advance(struct vxc_replica *replica)
 {
     struct vxc_fsm *fsm = replica->options.fsm;
@@ -166,7 +186,9 @@ bool vxc_replica_advance(struct vxc_replica *replica)
     size_t bytes = 0;
 
     vxc_check(!replica->applying);
-    if (!vxc_fsm_is_paused(fsm) && replica->applied_index >= limit) {
+    if (!vxc_fsm_is_paused(fsm) &&
+        (replica->applied_index >= limit || is_held_by_commit(replica))) {
+        release_log(replica);
         return false;
     }
     replica->applying = true;
@@ -179,7 +201,7 @@ bool vxc_replica_advance(struct vxc_replica *replica)
         } while (after_apply(replica, begun_ns / 1000000) && replica->applied_index < limit &&
                  bytes < APPLY_BYTES_PER_TURN && vxc_fsm_work(fsm) < work_end);
     }
-    vxc_log_release(replica->options.log, replica->applied_index);
+    release_log(replica);
     replica->applying = false;
     vxc_latency_add(&replica->applies, (vxc_replica_now_ns(replica) - begun_ns) / 1000);
     return vxc_fsm_is_paused(fsm) || replica->applied_index < limit;

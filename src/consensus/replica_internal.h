@@ -63,8 +63,8 @@ struct vxc_replica {
 
     /* applying */
     uint64_t applied_index; /* whole entries */
-    /* end of the log when this life began: up to here it is on disk only */
-    uint64_t recovered_index;
+    /* entries up to here may be on disk only: they were recovered, or released to save memory */
+    uint64_t disk_only_index;
     uint32_t applied_within; /* commands of the next one that a reference-mode commit has already */
     bool applying;
     bool applying_ours; /* the entry being applied is the oldest of our proposals */

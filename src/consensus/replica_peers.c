@@ -59,7 +59,8 @@ static struct vxc_replica_peer *need_peer(struct vxc_replica *replica, uint64_t 
     peer->id = id;
     vxc_flow_init(&peer->flow, replica->options.inflight_bytes != 0
                                    ? replica->options.inflight_bytes
-                                   : VXC_PEER_INFLIGHT_BYTES);
+                                   : vxc_min_u64(VXC_PEER_INFLIGHT_BYTES,
+                                                 replica->options.budget->inflight / 2));
     replica->peers[replica->peers_count++] = peer;
     return peer;
 }
@@ -199,7 +200,7 @@ static uint32_t collect_entries(struct vxc_replica *replica,
             break; /* the next message begins with it */
         }
         if (index <= replica->applied_index ||
-            (!VXC_PLANTED(sent_without_copy) && index <= replica->recovered_index)) {
+            (!VXC_PLANTED(sent_without_copy) && index <= replica->disk_only_index)) {
             vxc_need_memory(
                 vxc_buffer_append(&replica->outgoing, entry.payload.data, entry.payload.size) == 0,
                 "entries for another node");
@@ -381,6 +382,10 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
         replica->no_space_until_ms != 0) {
         engine.append.count = 0; /* there is no room: it still is a heartbeat, and comes again */
         vxc_replica_tell_lack(replica, message->peer, replica->lack);
+    }
+    if (engine.type == VXC_ENGINE_APPEND &&
+        vxc_log_memory_bytes(replica->options.log) > 2 * replica->options.budget->inflight) {
+        engine.append.count = 0; /* the same for a primary with more memory than this node */
     }
     replica->receiving_from = message->peer;
     rv = vxc_engine_receive(replica->engine, vxc_replica_now_ms(replica), &engine);

@@ -237,10 +237,13 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
         probe.probe.term = vxc_engine_term(replica->engine);
         vxc_replica_push_all(replica, &probe, true);
     }
-    /* Reads do not await a paused entry. A ready primary has applied all acknowledged ones. */
+    /* Reads await neither a paused entry nor one that waits for an LMDB commit. A ready primary has
+     * applied all acknowledged ones. */
     round = vxc_read_index_collect(
         &replica->reads, replica->options.node_id, &replica->committed, &newest,
-        vxc_fsm_is_paused(replica->options.fsm) ? UINT64_MAX : replica->applied_index);
+        vxc_fsm_is_paused(replica->options.fsm) || vxc_freeze_holds_apply(&replica->freeze)
+            ? UINT64_MAX
+            : replica->applied_index);
     if (round != 0) {
         replica->options.on_reads(replica->options.data, round, 0);
     }

@@ -56,6 +56,7 @@ uint64_t vxc_node_on_turn(void *data)
     vxc_mailbox_open(n->mailbox);
     wait_ms = vxc_gateway_turn(n->gateway);
     wait_ms = vxc_min_u64(wait_ms, turn_replica(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_images(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_cluster_turn(n->cluster));
     vxc_listener_admit(n->listener, !vxc_node_takes_requests(n) || vxc_gateway_full(n->gateway) ? 0

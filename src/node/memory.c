@@ -1,10 +1,76 @@
-/* How much memory the node takes. */
+/* How much memory the node uses.
+ *
+ * The budget limits what is allocated. The heap can still grow beyond it: the cache evicts rows in
+ * no order of addresses, so when values become larger they fit none of the gaps. So vxcd, whose
+ * process is the node's alone, watches the process. Near the limit it halves the cache and
+ * returns free pages to the system, and it lets the cache grow back while there is room. */
+#include "base/memory.h"
+#include "base/machine.h"
+#include "base/order.h"
 #include "node/node_internal.h"
+
+enum {
+    LOOK_MS = 5,         /* between two measurements, each of about 10 µs */
+    SHRINK_PERCENT = 90, /* of the limit; the rest is for what arrives until the cache has shrunk */
+    GROW_PERCENT = 85,
+    GROW_STEPS = 256,     /* measurements in which an empty cache regains its size */
+    TRIM_PAUSE_TIMES = 4, /* its own duration, so that trimming takes a fifth of the time at most */
+};
 
 void vxc_node_share_memory(struct vxc_node *n)
 {
     n->budget = vxc_budget_of(n->options.memory_mib << 20);
     if (n->options.clean_cache_mib != 0) {
-        n->budget.clean = n->options.clean_cache_mib << 20;
+        const uint64_t clean = n->options.clean_cache_mib << 20;
+
+        n->budget.all = vxc_max_u64(n->budget.all, n->budget.all - n->budget.clean + clean);
+        n->budget.clean = clean;
     }
+    n->memory.cache_bytes = n->budget.clean;
+}
+
+static void trim(struct vxc_node *n, uint64_t now_ms)
+{
+    vxc_memory_trim();
+    n->memory.trim_ms = now_ms + (vxc_clock_ms(n->clock) - now_ms) * (1 + TRIM_PAUSE_TIMES);
+}
+
+static void shrink_cache(struct vxc_node *n)
+{
+    struct vxc_table_stats stats;
+
+    vxc_table_stats(n->table, &stats);
+    n->memory.cache_bytes =
+        vxc_max_u64(vxc_min_u64(n->memory.cache_bytes, stats.clean_bytes) / 2, VXC_MIB);
+    n->memory.evicts = true;
+}
+
+uint64_t vxc_node_turn_memory(struct vxc_node *n)
+{
+    const uint64_t percent = n->budget.all / 100;
+    uint64_t now_ms;
+    uint64_t used;
+
+    if (!n->options.is_vxcd || n->table == NULL || n->replica == NULL) {
+        return UINT64_MAX;
+    }
+    n->memory.evicts = n->memory.evicts && vxc_table_is_evicting(n->table);
+    now_ms = vxc_clock_ms(n->clock);
+    if (n->memory.evicts || now_ms - n->memory.looked_ms < LOOK_MS) {
+        return n->memory.evicts ? 0 : UINT64_MAX;
+    }
+    n->memory.looked_ms = now_ms;
+    used = vxc_machine_memory_used();
+    if (used > SHRINK_PERCENT * percent && now_ms >= n->memory.trim_ms) {
+        trim(n, now_ms);
+        used = vxc_machine_memory_used();
+    }
+    if (used > SHRINK_PERCENT * percent) {
+        shrink_cache(n);
+    } else if (used < GROW_PERCENT * percent) {
+        n->memory.cache_bytes =
+            vxc_min_u64(n->memory.cache_bytes + n->budget.clean / GROW_STEPS, n->budget.clean);
+    }
+    vxc_table_limit_cache(n->table, n->memory.cache_bytes);
+    return n->memory.evicts ? 0 : UINT64_MAX;
 }

@@ -74,6 +74,12 @@ struct vxc_node {
     struct vxc_cluster_spec spec; /* --initial-cluster or --join; count 0 = neither */
     struct vxc_budget budget;     /* from the start on */
     struct {
+        bool evicts;          /* the cache has yet to shrink to cache_bytes */
+        uint64_t cache_bytes; /* its present limit, at most that of the budget */
+        uint64_t looked_ms;
+        uint64_t trim_ms; /* no trim before */
+    } memory;
+    struct {
         bool enabled;
         struct vxc_tls_context *server;
         struct vxc_tls_context *client;  /* for calls to other members */
@@ -184,6 +190,8 @@ void vxc_node_turn_tls(struct vxc_node *node);
 
 /* Shares out the memory that the node may take. */
 void vxc_node_share_memory(struct vxc_node *node);
+/* Adapts the row cache to what the process uses. Returns ms until it needs the next turn. */
+uint64_t vxc_node_turn_memory(struct vxc_node *node);
 
 /* ---- open.c ---- */
 

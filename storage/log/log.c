@@ -461,6 +461,11 @@ bool vxc_log_base_was_repaired(const struct vxc_log *log)
     return log->base_pair.repaired;
 }
 
+uint64_t vxc_log_memory_bytes(const struct vxc_log *log)
+{
+    return log->stats.bytes_in_memory;
+}
+
 void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
 {
     const uint64_t now_us = log_now_us();

@@ -113,8 +113,10 @@ uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms);
 int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry,
                 struct vxc_error *err);
 
-/* Payloads up to `index` are no longer needed in memory (they are applied). */
+/* Payloads up to `index` need not stay in memory once they are durable. */
 void vxc_log_release(struct vxc_log *log, uint64_t index);
+/* Memory taken by the payloads that stay. */
+uint64_t vxc_log_memory_bytes(const struct vxc_log *log);
 
 /* Removes entries ≥ index (a follower's conflicting tail): drains what is in flight first.
  * VXC_EINVAL at or below the base; VXC_ENOSPC leaves the log unchanged. */

@@ -439,6 +439,16 @@ uint64_t vxc_store_digest(const struct vxc_store *store)
     return store->digest;
 }
 
+uint64_t vxc_store_size(struct vxc_store *store)
+{
+    uint64_t bytes;
+
+    (void)pthread_mutex_lock(&store->mutex);
+    bytes = store->stats.live_bytes;
+    (void)pthread_mutex_unlock(&store->mutex);
+    return bytes;
+}
+
 struct reader_search {
     long own_pid;
     struct vxc_store_reader oldest;

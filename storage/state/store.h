@@ -161,6 +161,8 @@ struct vxc_store_stats {
     bool garbage_left;          /* rows of cleared objects still wait for deletion */
 };
 void vxc_store_stats(struct vxc_store *store, struct vxc_store_stats *stats);
+/* live_bytes alone. */
+uint64_t vxc_store_size(struct vxc_store *store);
 
 /* What has to be looked at often: cheaper than all stats. */
 struct vxc_store_condition {

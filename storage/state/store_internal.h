@@ -150,7 +150,6 @@ bool vxc_store_wants_renewal(const struct vxc_store *store);
  * with the mutex held. */
 void vxc_store_renew(struct vxc_store *store);
 bool vxc_store_keeps_much(const struct vxc_store *store);
-void vxc_store_trim(void);
 
 /* The reader of another process that holds back most; pid 0 = there is none. */
 struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);

@@ -12,7 +12,6 @@
 #include "base/clock.h"
 #include "base/order.h"
 
-#include <malloc.h>
 #include <stdlib.h>
 
 #define PAGE_SIZE_USUAL 4096u /* bytes; a guess at how much is kept need not be better */
@@ -103,13 +102,4 @@ void vxc_store_renew(struct vxc_store *store)
         (void)pthread_cond_signal(&store->work);
     }
     (void)pthread_mutex_unlock(&store->gate);
-}
-
-/* ---- on the storage thread ---- */
-
-void vxc_store_trim(void)
-{
-#ifdef __GLIBC__
-    (void)malloc_trim(0); /* says only whether there was anything to give back */
-#endif
 }

@@ -208,7 +208,7 @@ static void give_back_memory(struct vxc_store *store)
     if (store->trim_due) {
         store->trim_due = false;
         (void)pthread_mutex_unlock(&store->mutex);
-        vxc_store_trim();
+        vxc_memory_trim();
         (void)pthread_mutex_lock(&store->mutex);
     } else if (vxc_store_wants_renewal(store)) {
         store->renewal_due = true;

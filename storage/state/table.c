@@ -6,11 +6,10 @@ enum {
     MISS_WORK = 4,          /* units of work for a read from LMDB */
     SETTLE_PER_TURN = 2048, /* thawing rows settled at the end of a turn */
     SETTLE_PER_CHANGE = 2,  /* and before each put or del, to be done before the next freeze */
-    EVICT_BUCKETS_PER_TURN =
-        8192, /* looked at in one turn, and so many more per row loaded in it: */
-    EVICT_BUCKETS_PER_LOAD = 4,
-    PREFETCH = 16,             /* rows fetched ahead of their turn */
-    CACHED_VALUE_MAX = VXC_MIB /* bytes; larger values are read from the store each time */
+    EVICT_BUCKETS_PER_TURN = 8192, /* looked at in one turn … */
+    EVICT_BYTES_PER_BUCKET = 16,   /* … and one more for so many bytes that it has cached */
+    PREFETCH = 16,                 /* rows fetched ahead of their turn */
+    CACHED_VALUE_MAX = VXC_MIB     /* bytes; larger values are read from the store each time */
 };
 
 /* ---- birth and death ---- */
@@ -92,6 +91,12 @@ static bool is_frozen(const struct vxc_table *table, const struct vxc_row *row)
     return table->frozen_count > 0 && row->epoch - table->frozen[0]->epoch < table->frozen_count;
 }
 
+/* Large values need their share of a small cache again on their way to the disk. */
+static bool crowds_cache(const struct vxc_table *table, const struct vxc_row *row)
+{
+    return row->value_size > CACHED_VALUE_MAX && row->value_size > table->clean_bytes_max / 64;
+}
+
 /* Settles one row of a batch that is in the store. A row that was changed again belongs to a later
  * batch, and only that one may free it: batches are settled in order. */
 static void settle_row(struct vxc_table *table, uint32_t epoch, struct vxc_row *row)
@@ -106,12 +111,13 @@ static void settle_row(struct vxc_table *table, uint32_t epoch, struct vxc_row *
         return;
     }
     row->epoch = 0;
-    if (row->deleted) {
+    if (row->deleted || crowds_cache(table, row)) {
         vxc_row_hash_remove(&table->hash, row);
         vxc_row_free(row);
     } else {
         table->clean_rows++;
         table->clean_bytes += vxc_row_bytes(row);
+        table->cached_in_turn += vxc_row_bytes(row);
     }
 }
 
@@ -245,7 +251,7 @@ static int load(struct vxc_table *table, enum vxc_database db, struct vxc_slice 
     row = copy_stored(db, key, hash, stored);
     keep(table, row);
     row->marks |= VXC_ROW_REFERENCED;
-    table->loaded_in_turn++;
+    table->cached_in_turn += vxc_row_bytes(row);
     *body = vxc_row_value_of(row);
     return 0;
 }
@@ -532,6 +538,17 @@ void vxc_table_thaw(struct vxc_table *table)
 
 /* ---- the end of a turn ---- */
 
+void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max)
+{
+    table->clean_bytes_max = clean_bytes_max;
+}
+
+bool vxc_table_is_evicting(const struct vxc_table *table)
+{
+    return table->clean_rows > 0 &&
+           table->clean_bytes + table->thawing_bytes > table->clean_bytes_max;
+}
+
 static void evict_from(struct vxc_table *table, struct vxc_row **link)
 {
     while (*link != NULL) {
@@ -555,9 +572,9 @@ static void evict_from(struct vxc_table *table, struct vxc_row **link)
  */
 static void evict(struct vxc_table *table)
 {
-    size_t budget = EVICT_BUCKETS_PER_TURN + EVICT_BUCKETS_PER_LOAD * table->loaded_in_turn;
+    size_t budget = EVICT_BUCKETS_PER_TURN + table->cached_in_turn / EVICT_BYTES_PER_BUCKET;
 
-    while (table->clean_bytes > table->clean_bytes_max && budget-- > 0) {
+    while (vxc_table_is_evicting(table) && budget-- > 0) {
         if (table->clock_hand >= table->hash.bucket_count) {
             table->clock_hand = 0;
         }
@@ -570,7 +587,7 @@ void vxc_table_end_turn(struct vxc_table *table)
     vxc_check(table->open_scans == 0);
     settle(table, SETTLE_PER_TURN);
     evict(table);
-    table->loaded_in_turn = 0;
+    table->cached_in_turn = 0;
     vxc_store_end_reads(table->store);
 }
 

@@ -82,6 +82,10 @@ void vxc_table_thaw(struct vxc_table *table);
 /* End of a loop turn: ends the store's reads, evicts clean rows over the bound. */
 void vxc_table_end_turn(struct vxc_table *table);
 
+/* Changes clean_bytes_max. A smaller one takes effect over the next turns. */
+void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max);
+bool vxc_table_is_evicting(const struct vxc_table *table);
+
 /* Work done so far. One unit is about the cost of one row operation in memory. It depends only on
  * the calls and on what was cached, so the simulator reproduces it. */
 enum { VXC_WORK_UNIT_BYTES = 512 }; /* copying this many bytes counts as one more unit */

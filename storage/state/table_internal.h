@@ -205,7 +205,7 @@ struct vxc_table {
     uint64_t thawing_rows;     /* unsettled ones that have not been changed again */
     uint64_t thawing_bytes;
     size_t clock_hand;     /* bucket that eviction looks at next */
-    size_t loaded_in_turn; /* rows */
+    size_t cached_in_turn; /* bytes of rows that were loaded or settled */
     struct vxc_table_gaps gaps[VXC_DB_COUNT];
     struct vxc_table_scan *idle_scans;
     size_t open_scans;

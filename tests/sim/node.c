@@ -389,6 +389,17 @@ static uint32_t work_limit(const struct node *node, unsigned which)
     return limits[(node->world->options.seed / (1 + 2 * which) + node->id) % 3];
 }
 
+/* Some nodes keep so little of the log in memory that they read unapplied entries back from disk,
+ * and drop entries that arrive faster than they are written. */
+static const struct vxc_budget *budget_of(const struct node *node)
+{
+    static struct vxc_budget tight;
+
+    tight = vxc_budget_usual;
+    tight.inflight = 24 * VXC_KIB;
+    return (node->world->options.seed / 7 + node->id) % 4 == 0 ? &tight : NULL;
+}
+
 static void give_status(void *data, struct vxc_buffer *out)
 {
     (void)data;
@@ -441,6 +452,7 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .sync_log_bytes = node->sync_log_bytes,
         .trailing_bytes = node->trailing_bytes,
         .inflight_bytes = node->trailing_bytes / 64, /* a few entries: the bound is often met */
+        .budget = budget_of(node),
         .apply_work = work_limit(node, 1),
         .data = node,
         .on_result = on_result,

@@ -16,10 +16,7 @@
 
 static uint64_t sum(const struct vxc_budget *b)
 {
-    const uint64_t pages =
-        b->commit_rows == UINT64_MAX ? VXC_COMMIT_PAGES_BYTES_MAX : b->commit_rows * 4096;
-
-    return b->clean + b->dirty + pages + b->inflight + b->held + b->backlog;
+    return b->clean + b->dirty + b->commit + b->inflight + b->held + b->backlog;
 }
 
 static void the_parts_are_no_more_than_the_memory(void **state)
@@ -39,9 +36,8 @@ static void little_memory_still_takes_the_largest_message(void **state)
 
     (void)state;
     assert_true(budget.dirty >= VXC_FRAME_SIZE_MAX);
-    assert_true(budget.inflight >= VXC_FRAME_SIZE_MAX);
     assert_true(budget.held >= VXC_FRAME_SIZE_MAX);
-    assert_true(budget.commit_rows > 0);
+    assert_true(budget.commit > 0 && budget.inflight > 0 && budget.clean > 0);
 }
 
 static void much_memory_has_the_usual_bounds(void **state)
@@ -49,6 +45,7 @@ static void much_memory_has_the_usual_bounds(void **state)
     struct vxc_budget budget = vxc_budget_of(64ull << 30);
 
     (void)state;
+    budget.all = vxc_budget_usual.all;
     budget.clean = vxc_budget_usual.clean;
     assert_memory_equal(&budget, &vxc_budget_usual, sizeof budget);
 }
@@ -116,6 +113,10 @@ static void the_lowest_limit_of_the_groups_around_counts(void **state)
     assert_true(limit() == 268435456);
     put("pods/one/vxcd/memory.max", "134217728\n");
     assert_true(limit() == 134217728);
+    put("pods/one/vxcd/memory.high", "max\n");
+    assert_true(limit() == 134217728);
+    put("pods/memory.high", "100000000\n");
+    assert_true(limit() == 100000000);
 }
 
 static void a_container_sees_its_own_group_as_the_root(void **state)

@@ -179,12 +179,12 @@ static void entry_holds_no_more_commands_than_a_position_counts(void **state)
 
     (void)state;
     assert_int_equal(vxc_proposals_init(&proposals), 0);
-    for (uint32_t i = 0; i < VXC_ENTRY_COMMANDS_MAX; i++) {
+    for (uint32_t i = 0; i < VXC_ENTRY_OPS_TARGET; i++) {
         assert_false(vxc_proposals_overflow(&proposals, &command));
         assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
     }
     assert_true(vxc_proposals_overflow(&proposals, &command));
-    assert_int_equal(commands_in(vxc_proposals_close(&proposals, 1)), VXC_ENTRY_COMMANDS_MAX);
+    assert_int_equal(commands_in(vxc_proposals_close(&proposals, 1)), VXC_ENTRY_OPS_TARGET);
     vxc_proposals_deinit(&proposals);
 }
 

@@ -568,6 +568,42 @@ static void log_written_during_a_commit_counts_for_the_next_sync(void **state)
     world_destroy(&world);
 }
 
+static void apply_waits_for_the_commit_and_keeps_its_backlog_on_disk(void **state)
+{
+    enum { WRITES = 12 };
+    static struct vxc_budget budget;
+    static struct write writes[WRITES];
+    static const uint8_t value[100000];
+    struct world world;
+
+    (void)state;
+    begin(&world, &(struct world_options){.seed = 8, .synchronous = true});
+    vxc_replica_settle(world.replica);
+    budget = vxc_budget_usual;
+    budget.commit = sizeof value;
+    budget.inflight = sizeof value;
+    world.replica->options.budget = world.replica->freeze.budget = &budget;
+    commit_is_running = true;
+    for (int i = 0; i < WRITES; i++) {
+        const char key[] = {(char)('a' + i), '\0'};
+
+        assert_int_equal(world_put(&world, &writes[i], key, vxc_slice(value, sizeof value)), 0);
+        do {
+            world_turn(&world, 0);
+        } while (vxc_log_durable_index(world.log) < vxc_log_last_index(world.log));
+    }
+    world_turn(&world, 0);
+    assert_true(writes[0].done);
+    assert_false(writes[1].done);
+    assert_true(vxc_log_memory_bytes(world.log) <= budget.inflight);
+    commit_is_running = false;
+    for (int i = 0; i < WRITES; i++) {
+        world_wait(&world, &writes[i]);
+        assert_int_equal(writes[i].code, 0);
+    }
+    world_destroy(&world);
+}
+
 /* The admission while a commit of the rows that are dirty now is running. */
 static int admission_during_commit(struct world *world)
 {
@@ -1115,6 +1151,7 @@ int main(void)
         cmocka_unit_test(much_at_once_is_frozen_by_size_without_waiting_for_age),
         cmocka_unit_test(much_log_is_committed_though_few_rows_changed),
         cmocka_unit_test(log_written_during_a_commit_counts_for_the_next_sync),
+        cmocka_unit_test(apply_waits_for_the_commit_and_keeps_its_backlog_on_disk),
         cmocka_unit_test(closing_a_large_session_does_not_stop_the_reading_of_requests),
         cmocka_unit_test(settled_state_is_in_the_store),
         cmocka_unit_test(clean_stop_leaves_nothing_to_replay),

@@ -199,8 +199,10 @@ static void close_parts(struct world *world)
 int world_start(struct world *world)
 {
     /* a quarter of the changed rows starts a commit: 64 MiB, which a test can write */
-    static const struct vxc_budget budget = {
-        .commit_rows = UINT64_MAX, .dirty = 256 * VXC_MIB, .log = 512 * VXC_MIB};
+    static const struct vxc_budget budget = {.commit = VXC_COMMIT_BYTES_MAX,
+                                             .inflight = VXC_NODE_INFLIGHT_BYTES_MAX,
+                                             .dirty = 256 * VXC_MIB,
+                                             .log = 512 * VXC_MIB};
     struct vxc_replica_options options = {
         .budget = &budget,
         .node_id = node_id(world),
