@@ -147,6 +147,9 @@ static void recycle(struct vxc_pending *r)
     g->stats.inflight_requests--;
     g->stats.inflight_bytes -= r->cost;
     forget_payload(r);
+    if (r->audit != NULL) {
+        vxc_audit_free(r->audit);
+    }
     r->next = g->free_requests;
     g->free_requests = r;
 }
@@ -476,8 +479,11 @@ static void note_name(struct vxc_pending *r, struct vxc_slice name)
 
 void vxc_pending_propose(struct vxc_pending *r, const struct vxc_command *command)
 {
-    int rv = vxc_replica_propose(r->caller->gateway->options.replica, command, &r->proposal);
+    int rv = vxc_audit_prepare(r, command);
 
+    if (rv == 0) {
+        rv = vxc_replica_propose(r->caller->gateway->options.replica, command, &r->proposal);
+    }
     if (rv == 0) {
         note_name(r, command->name);
         vxc_pending_proposed(r);
@@ -517,6 +523,9 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
     struct vxc_buffer early = {0};
     bool front = caller->head == r;
 
+    if (r->audit != NULL) {
+        vxc_audit_result(r, result);
+    }
     if (result->code == VXC_EUNKNOWN && (r->flags & VXC_FRAME_SEQUENCED) != 0) {
         /* the next primary knows the answer: the client asks there again, under this sequence */
         vxc_caller_leave(caller);

@@ -74,6 +74,7 @@ struct vxc_pending {
     uint32_t cost;           /* bytes counted against the in-flight bounds */
     uint32_t close_grace_ms; /* of session_open and session_resume */
     uint8_t *payload;        /* owned, or `small`; WAITING, READY, or what a later stage needs */
+    struct vxc_audit_record *audit; /* owned; NULL unless it clears or destroys something */
     uint32_t payload_size;
     uint32_t name_size;                    /* PROPOSED: of the object, for the log */
     uint8_t small[VXC_PENDING_SMALL_SIZE]; /* most payloads that are kept, without an allocation */
@@ -282,6 +283,9 @@ void vxc_gateway_log_rest(struct vxc_gateway *gateway, uint64_t now_ms);
 int vxc_gateway_serves(const struct vxc_gateway *gateway);
 /* The applied index of the state; 0 while there is no state. */
 uint64_t vxc_gateway_applied_index(const struct vxc_gateway *gateway);
+/* The name of a namespace, valid until the next query of the state. False: it is unknown. */
+bool vxc_gateway_namespace_name(const struct vxc_gateway *gateway, uint64_t id,
+                                struct vxc_slice *name);
 /* Proposes the latest state format, once all members support it. */
 void vxc_gateway_upgrade(struct vxc_gateway *gateway);
 /* The namespace in which names of this caller's requests are looked up. */
@@ -333,6 +337,11 @@ bool vxc_rights_show_session(const struct vxc_caller *caller, uint64_t namespace
 /* `name`: whom or what it was done to; size 0 = nobody. */
 void vxc_audit(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice name, int code);
 void vxc_audit_denied(struct vxc_caller *caller, uint16_t kind);
+/* Sets request->audit if the command clears or destroys objects. VXC_ENOMEM. */
+int vxc_audit_prepare(struct vxc_pending *request, const struct vxc_command *command);
+/* Logs one line per object; request->audit is not NULL. */
+void vxc_audit_result(const struct vxc_pending *request, const struct vxc_result *result);
+void vxc_audit_free(struct vxc_audit_record *record);
 
 /* ---- guest.c ---- */
 

@@ -133,29 +133,15 @@ static void copy_text(char *out, size_t size, struct vxc_slice text)
     out[count] = '\0';
 }
 
-/* Only the names lead to the ids. There are few, and it is looked for once a second at the most. */
 static void name_namespace(const struct vxc_gateway *g, uint64_t id, char *name, size_t size)
 {
-    struct vxc_command query = {.op = VXC_OP_NAMESPACE_LIST};
-    struct vxc_result result;
-    struct vxc_list list;
-    struct vxc_slice first;
-    struct vxc_slice second;
+    struct vxc_slice found;
 
-    name[0] = '\0';
-    if (id == 0 || g->options.fsm == NULL) {
-        return;
+    if (vxc_gateway_namespace_name(g, id, &found)) {
+        copy_text(name, size, found);
+    } else {
+        (void)snprintf(name, size, "#%" PRIu64, id);
     }
-    vxc_fsm_query(g->options.fsm, &query, &result);
-    if (result.code == 0 && vxc_state_pairs(result.value, &list) == 0) {
-        while (vxc_list_next_pair(&list, &first, &second)) {
-            if (second.size == 8 && vxc_load_u64(second.data) == id) {
-                copy_text(name, size, first);
-                return;
-            }
-        }
-    }
-    (void)snprintf(name, size, "#%" PRIu64, id); /* beyond the first page */
 }
 
 static void tell(struct vxc_gateway *g)

@@ -348,6 +348,7 @@ int world_setup(void **state)
                                       .transferred = UINT64_MAX};
     options = (struct vxc_gateway_options){.clock = &w->clock,
                                            .budget = &w->budget,
+                                           .logger = &w->logger,
                                            .node_id = 1,
                                            .address = "10.0.0.1:7400",
                                            .timeout_ms = 20000,

@@ -5,6 +5,7 @@
 #ifndef TESTS_UNIT_NODE_GATEWAY_FIXTURE_H
 #define TESTS_UNIT_NODE_GATEWAY_FIXTURE_H
 
+#include "base/logger.h"
 #include "consensus/replica.h"
 #include "gateway/gateway.h"
 #include "net/listener.h"
@@ -40,6 +41,7 @@ struct world {
     struct vxc_gateway *gateway;
     struct vxc_clock clock;
     struct vxc_budget budget;
+    struct vxc_logger logger; /* silent until a test sets its sink */
     uint64_t now_ms;
     struct vxc_conn *peer; /* the last one that was handed over */
     unsigned peer_hellos;

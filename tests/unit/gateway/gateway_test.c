@@ -1272,6 +1272,44 @@ static void a_state_sync_is_one_entry_applied_once(void **state)
     client_close(&c);
 }
 
+static void collect_line(void *data, enum vxc_log_level level, const char *line)
+{
+    (void)level;
+    assert_int_equal(vxc_buffer_append(data, line, strlen(line)), 0);
+}
+
+static bool has_logged(const struct vxc_buffer *log, const char *part)
+{
+    return log->size > 0 && memmem(log->data, log->size, part, strlen(part)) != NULL;
+}
+
+static void legacy_removals_are_audited_after_the_client_has_left(void **state)
+{
+    struct world *w = *state;
+    const struct vxc_sync_operation operations[] = {
+        {.tag = VXC_SYNC_COUNTER_UPDATED, .counter_updated = {text("updated"), 5}},
+        {.tag = VXC_SYNC_MAP_DELETED, .map_deleted = {text("m")}},
+    };
+    struct vxc_message clear = message_of(VXC_KIND_LEGACY_CLEAR);
+    struct vxc_buffer log = {0};
+    struct client c;
+
+    w->logger = (struct vxc_logger){.data = &log, .level = VXC_LOG_INFO, .sink = collect_line};
+    client_open(w, &c);
+    clear.legacy_clear.multimap_name = text("mm");
+    (void)client_send(&c, &clear);
+    (void)send_sync(&c, 9, operations, 2);
+    client_expect_nothing(&c);
+    client_close(&c);
+    assert_false(has_logged(&log, "audit"));
+    world_commit(w);
+    assert_true(has_logged(&log, "what=multimap_clear name=mm result=ok"));
+    assert_true(has_logged(&log, "what=map_destroy name=m result=ok"));
+    assert_false(has_logged(&log, "name=updated"));
+    w->logger.sink = NULL;
+    vxc_buffer_free(&log);
+}
+
 static bool exists(struct world *w, uint16_t list_op, const char *name)
 {
     const struct vxc_result *r = fixture_ask(&w->state, &(struct vxc_command){.op = list_op});
@@ -1423,6 +1461,7 @@ int main(void)
         TEST(a_change_whose_client_left_ends_all_the_same),
         TEST(a_checkpoint_says_where_it_is),
         TEST(a_state_sync_is_one_entry_applied_once),
+        TEST(legacy_removals_are_audited_after_the_client_has_left),
         TEST(every_operation_of_a_state_sync_means_something),
         TEST(a_sync_of_nothing_is_acknowledged),
     };
