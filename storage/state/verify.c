@@ -311,8 +311,8 @@ static int judge(pid_t child, int in, const char *path, struct vxc_verify_report
     return 0;
 }
 
-static int verify_in_child(int fd, const char *path, struct vxc_verify_report *report,
-                           struct vxc_error *err)
+int vxc_verify_descriptor(int fd, const char *path, struct vxc_verify_report *report,
+                          struct vxc_error *err)
 {
     pid_t parent = getpid();
     int ends[2];
@@ -354,7 +354,7 @@ int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct 
     if (fd < 0) {
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", file, strerror(errno));
     } else {
-        rv = verify_in_child(fd, file, report, err);
+        rv = vxc_verify_descriptor(fd, file, report, err);
         (void)close(fd);
     }
     vxc_free(file);

@@ -19,6 +19,10 @@ struct vxc_verify_report {
  * VXC_EFOREIGN, VXC_EVERSION, VXC_EIO. The environment must not be open in this process. */
 int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct vxc_error *err);
 
+/* The same for an open state file. `path` is for messages. */
+int vxc_verify_descriptor(int fd, const char *path, struct vxc_verify_report *report,
+                          struct vxc_error *err);
+
 /* The same for a file that this process has just written, and without a child: what it reads comes
  * from memory. `path` is for messages. */
 int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
