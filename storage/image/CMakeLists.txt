@@ -2,5 +2,6 @@
 vxc_layer(image
     SOURCES aside.c image.c image_arrival.c image_diff.c image_format.c image_glance.c image_read.c
         image_restore.c image_source.c image_write.c install.c owner.c
+        destination.c scratch.c unnamed.c
     LINK vxc_log vxc_state vxc_disk vxc_base PkgConfig::CRYPTO PkgConfig::LZ4 PkgConfig::ZLIB
         Threads::Threads)

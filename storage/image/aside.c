@@ -2,12 +2,16 @@
 
 #include "base/fork.h"
 #include "base/memory.h"
+#include "storage/image/destination.h"
+#include "storage/image/unnamed.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -29,74 +33,208 @@ static bool is_named(int fd, const char *path)
            mine.st_dev == named.st_dev;
 }
 
-int vxc_aside_open(struct vxc_aside *a, const char *path, bool passing, struct vxc_error *err)
+/* What messages call the part. */
+static const char *name_of(const struct vxc_aside *a)
 {
-    struct stat status;
+    return a->named ? a->part : a->in_place ? vxc_temporary_directory() : a->path;
+}
 
-    *a = (struct vxc_aside){.path = path, .fd = -1, .passing = passing};
-    a->part = vxc_format("%s" VXC_ASIDE_SUFFIX, path);
-    if (a->part == NULL) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    }
-    if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
-        return vxc_error_set(err, VXC_EINVAL, "%s: it is there, and not a regular file", path);
-    }
-    a->fd = vxc_fork_safe_open(AT_FDCWD, a->part, O_RDWR | O_CREAT);
+static const char *parent_of(const struct vxc_aside *a, char copy[PATH_MAX])
+{
+    (void)snprintf(copy, PATH_MAX, "%s", a->target);
+    return dirname(copy);
+}
+
+/* ---- opening ---- */
+
+static int set_names(struct vxc_aside *a, const char *target, struct vxc_error *err)
+{
+    a->target = vxc_strdup(target);
+    a->part = vxc_format("%s" VXC_ASIDE_SUFFIX, target);
+    return a->target == NULL || a->part == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+                                                : 0;
+}
+
+static int fail_locked(const struct vxc_aside *a, struct vxc_error *err)
+{
+    return vxc_error_set(err, VXC_ELOCKED, "%s: another save is writing it", a->part);
+}
+
+static int open_named(struct vxc_aside *a, struct vxc_error *err)
+{
+    a->fd = vxc_fork_safe_open(AT_FDCWD, a->part, O_RDWR | O_CREAT | O_NOFOLLOW);
     if (a->fd < 0) {
         return failed(err, "create", a->part);
     }
     if (flock(a->fd, LOCK_EX | LOCK_NB) != 0 || !is_named(a->fd, a->part)) {
         (void)close(a->fd); /* another's: not ours to empty or remove */
         a->fd = -1;
-        return vxc_error_set(err, VXC_ELOCKED, "%s: another save is writing it", a->part);
+        return fail_locked(a, err);
     }
     a->named = true;
     return vxc_disk_empty(a->fd) == 0 ? 0 : failed(err, "empty", a->part);
 }
 
+int vxc_aside_open(struct vxc_aside *a, const char *path, bool passing, struct vxc_error *err)
+{
+    struct stat status;
+
+    *a = (struct vxc_aside){.path = path, .fd = -1, .passing = passing};
+    if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
+        return vxc_error_set(err, VXC_EINVAL, "%s: it is there, and not a regular file", path);
+    }
+    return set_names(a, path, err) != 0 ? VXC_ENOMEM : open_named(a, err);
+}
+
+/* Frees the name of the part, unless another save holds its lock. */
+static int remove_stale_part(const struct vxc_aside *a, struct vxc_error *err)
+{
+    const int fd = open(a->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    int rv;
+
+    if (fd < 0) {
+        return errno == ENOENT ? 0 : failed(err, "open", a->part);
+    }
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0 || !is_named(fd, a->part)) {
+        rv = fail_locked(a, err);
+    } else {
+        rv = unlink(a->part) == 0 ? 0 : failed(err, "remove", a->part);
+    }
+    (void)close(fd); /* read-only */
+    return rv;
+}
+
+static int open_in_temporary_directory(struct vxc_aside *a, struct vxc_error *err)
+{
+    a->in_place = true;
+    a->fd = vxc_unnamed_open_temporary();
+    return a->fd < 0 ? failed(err, "create a temporary file", name_of(a)) : 0;
+}
+
+int vxc_aside_open_destination(struct vxc_aside *a, const char *path, struct vxc_error *err)
+{
+    struct vxc_destination destination;
+    char parent[PATH_MAX];
+    int rv = vxc_destination_find(path, &destination, err);
+
+    *a = (struct vxc_aside){.path = path, .fd = -1};
+    rv = rv != 0 ? rv : set_names(a, destination.path, err);
+    if (rv != 0) {
+        return rv;
+    }
+    if (destination.kind == VXC_DESTINATION_MOUNT) {
+        return eaccess(a->target, W_OK) != 0 ? failed(err, "write", path)
+                                             : open_in_temporary_directory(a, err);
+    }
+    if (destination.kind != VXC_DESTINATION_FILE) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%s: is a pipe, a device or an open descriptor; name a regular file",
+                             path);
+    }
+    a->fd = vxc_unnamed_open(parent_of(a, parent));
+    if (a->fd < 0) {
+        return errno == EOPNOTSUPP ? open_named(a, err) : failed(err, "create", a->target);
+    }
+    (void)vxc_close_on_fork(a->fd);
+    (void)flock(a->fd, LOCK_EX | LOCK_NB); /* for the moment in which it has the part's name */
+    return remove_stale_part(a, err);
+}
+
+int vxc_aside_open_temporary(struct vxc_aside *a, struct vxc_error *err)
+{
+    *a = (struct vxc_aside){.path = vxc_temporary_directory(), .passing = true};
+    return open_in_temporary_directory(a, err);
+}
+
+/* ---- writing ---- */
+
 int vxc_aside_write(struct vxc_aside *a, uint64_t end, const void *bytes, size_t size,
                     struct vxc_error *err)
 {
     if (vxc_disk_write(a->fd, end, bytes, size) != 0) {
-        return failed(err, "write", a->part);
+        return failed(err, "write", name_of(a));
     }
     if (!a->passing && vxc_disk_trickle(&a->trickle, a->fd, end + size) != 0) {
-        return failed(err, "write out", a->part);
+        return failed(err, "write out", name_of(a));
     }
     return 0;
 }
 
 int vxc_aside_flush(struct vxc_aside *a, struct vxc_error *err)
 {
-    return a->passing || fsync(a->fd) == 0 ? 0 : failed(err, "flush", a->part);
+    return a->passing || fsync(a->fd) == 0 ? 0 : failed(err, "flush", name_of(a));
+}
+
+/* ---- publishing ---- */
+
+/* Space is reserved first, so that a full disk leaves the old contents intact. */
+static bool overwrite(int from, int to)
+{
+    struct stat status;
+    off_t at = 0;
+
+    if (fstat(from, &status) != 0 || flock(to, LOCK_EX | LOCK_NB) != 0 ||
+        (fallocate(to, FALLOC_FL_KEEP_SIZE, 0, status.st_size) != 0 && errno != EOPNOTSUPP)) {
+        return false;
+    }
+    while (at < status.st_size) {
+        errno = EIO; /* if the part ends early */
+        if (sendfile(to, from, &at, (size_t)(status.st_size - at)) <= 0 && errno != EINTR) {
+            return false;
+        }
+    }
+    return ftruncate(to, at) == 0 && fsync(to) == 0;
+}
+
+static int publish_in_place(struct vxc_aside *a, struct vxc_error *err)
+{
+    const int fd = vxc_fork_safe_open(AT_FDCWD, a->target, O_WRONLY);
+    int rv = fd >= 0 && overwrite(a->fd, fd) ? 0 : failed(err, "overwrite", a->path);
+
+    if (fd >= 0 && close(fd) != 0 && rv == 0) {
+        rv = failed(err, "overwrite", a->path);
+    }
+    return rv;
+}
+
+/* A link cannot replace a file, so the part gets its own name first. */
+static int name_part(struct vxc_aside *a, struct vxc_error *err)
+{
+    if (vxc_unnamed_link(a->fd, AT_FDCWD, a->part) != 0) {
+        return errno == EEXIST ? fail_locked(a, err) : failed(err, "create", a->part);
+    }
+    a->named = true;
+    return 0;
+}
+
+static int rename_part(struct vxc_aside *a, int folder, const char *parent, struct vxc_error *err)
+{
+    if (rename(a->part, a->target) != 0) {
+        return errno == EBUSY ? publish_in_place(a, err) : failed(err, "rename", a->part);
+    }
+    a->named = false;
+    if (!a->passing && vxc_disk_sync_folder(folder) != 0) {
+        return failed(err, "flush", parent);
+    }
+    return vxc_aside_flush(a, err); /* the link count of a part that had no name */
 }
 
 int vxc_aside_publish(struct vxc_aside *a, struct vxc_error *err)
 {
-    const char *slash = strrchr(a->path, '/');
-    char *parent = slash == NULL      ? vxc_strdup(".")
-                   : slash == a->path ? vxc_strdup("/")
-                                      : vxc_strndup(a->path, (size_t)(slash - a->path));
-    int folder = -1;
-    int rv = 0;
+    char copy[PATH_MAX];
+    const char *parent = parent_of(a, copy);
+    int folder;
+    int rv;
 
-    if (parent == NULL) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    if (a->in_place) {
+        return publish_in_place(a, err);
     }
     if (vxc_disk_open_folder(parent, false, &folder) != 0) {
-        rv = failed(err, "open", parent);
-    } else if (rename(a->part, a->path) != 0) {
-        rv = failed(err, "rename", a->part);
-    } else {
-        a->named = false;
-        if (!a->passing && vxc_disk_sync_folder(folder) != 0) {
-            rv = failed(err, "flush", parent);
-        }
+        return failed(err, "open", parent);
     }
-    if (folder >= 0) {
-        (void)close(folder); /* only read from */
-    }
-    vxc_free(parent);
+    rv = a->named ? 0 : name_part(a, err);
+    rv = rv != 0 ? rv : rename_part(a, folder, parent, err);
+    (void)close(folder); /* only read from */
     return rv;
 }
 
@@ -109,5 +247,6 @@ void vxc_aside_close(struct vxc_aside *a)
         (void)close(a->fd); /* flushed, or of no use */
     }
     vxc_free(a->part);
+    vxc_free(a->target);
     *a = (struct vxc_aside){.fd = -1};
 }

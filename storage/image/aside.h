@@ -2,6 +2,9 @@
  * its folder flushed. So a file of the final name is always whole, and an older one stays as it was
  * for as long. Whatever fails before, nothing is left of the new one.
  *
+ * For a destination that a user has named the part has no name until it is complete, so that even
+ * SIGKILL leaves nothing behind.
+ *
  * Everything here may wait for the disk. Messages name the file. Errors: VXC_EIO, VXC_ENOMEM,
  * VXC_ENOSPC, VXC_EREADONLY, and those that are named. */
 #ifndef VXC_STORAGE_IMAGE_ASIDE_H
@@ -19,16 +22,24 @@
 
 struct vxc_aside {
     const char *path; /* borrowed */
-    char *part;       /* PATH.part; owned */
+    char *target;     /* PATH with its links followed; owned */
+    char *part;       /* TARGET.part; owned */
     int fd;           /* of the part, for reading too; -1 = it is not open */
     bool passing;     /* nobody needs the file after a crash: nothing is flushed */
     bool named;       /* the part has its name, which is ours to remove */
+    bool in_place;    /* the part is in the temporary directory, and is copied over the target */
     struct vxc_disk_trickle trickle;
 };
 
 /* Makes the part and locks it; one that was left there is emptied. Close it also after a failure.
  * VXC_EINVAL: PATH is there and no regular file; VXC_ELOCKED: another process writes the part. */
 int vxc_aside_open(struct vxc_aside *aside, const char *path, bool passing, struct vxc_error *err);
+/* The same for any regular file (destination.h). A symbolic link stays, and its target is replaced.
+ * A bind-mounted file is overwritten when the part is published, which is not atomic. Read the part
+ * through `fd`, not by its name. VXC_EINVAL: a stream, or no file at all. */
+int vxc_aside_open_destination(struct vxc_aside *aside, const char *path, struct vxc_error *err);
+/* A part in the temporary directory that is never published. */
+int vxc_aside_open_temporary(struct vxc_aside *aside, struct vxc_error *err);
 /* Adds bytes where the part ends, and writes it out in small steps. */
 int vxc_aside_write(struct vxc_aside *aside, uint64_t end, const void *bytes, size_t size,
                     struct vxc_error *err);

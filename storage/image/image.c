@@ -5,6 +5,8 @@
 #include "storage/image/image_folder.h"
 #include "storage/image/image_read.h"
 #include "storage/image/owner.h"
+#include "storage/image/scratch.h"
+#include "storage/image/unnamed.h"
 #include "storage/state/verify.h"
 
 #include <dirent.h>
@@ -54,43 +56,76 @@ static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
     return rv == VXC_ENOTFOUND ? vxc_image_tell(progress, step, r->offset, r->offset, err) : rv;
 }
 
+/* Closes the reader. */
+static int inspect(struct vxc_image_reader *reader, const struct vxc_image_progress *progress,
+                   struct vxc_image_info *info, struct vxc_error *err)
+{
+    const int rv = read_all(reader, -1, NULL, progress, err);
+
+    if (rv == 0) {
+        *info = reader->info;
+    }
+    vxc_image_reader_close(reader);
+    return rv;
+}
+
 int vxc_image_inspect(const char *path, const struct vxc_image_progress *progress,
                       struct vxc_image_info *info, struct vxc_error *err)
 {
     struct vxc_image_reader reader;
-    int rv = vxc_image_reader_open(path, &reader, err);
+    const int rv = vxc_image_reader_open(path, &reader, err);
 
-    if (rv != 0) {
-        return rv;
+    return rv != 0 ? rv : inspect(&reader, progress, info, err);
+}
+
+int vxc_image_inspect_aside(const struct vxc_aside *aside,
+                            const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                            struct vxc_error *err)
+{
+    struct vxc_image_reader reader;
+    const int fd = fcntl(aside->fd, F_DUPFD_CLOEXEC, 0);
+    int rv;
+
+    if (fd < 0) {
+        return failed(err, "read back", aside->path);
     }
-    rv = read_all(&reader, -1, NULL, progress, err);
-    if (rv == 0) {
-        *info = reader.info;
-    }
-    vxc_image_reader_close(&reader);
-    return rv;
+    rv = vxc_image_reader_begin(fd, aside->path, &reader, err);
+    return rv != 0 ? rv : inspect(&reader, progress, info, err);
 }
 
 /* ---- unpacking ---- */
 
+/* Creates the file that becomes data.mdb: without a name if that is wanted and possible. */
+static int create_state_file(int folder, const char *path, const char *part, bool *unnamed)
+{
+    const int fd = *unnamed ? vxc_unnamed_open(path) : -1;
+
+    *unnamed = *unnamed && (fd >= 0 || errno != EOPNOTSUPP);
+    return *unnamed ? fd : openat(folder, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+}
+
 int vxc_image_unpack_state(struct vxc_image_reader *reader, int folder, const char *path,
-                           const struct vxc_image_progress *progress, struct vxc_error *err)
+                           bool unnamed, const struct vxc_image_progress *progress,
+                           struct vxc_error *err)
 {
     static const char part[] = "data.mdb.part";
-    int fd = openat(folder, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    const int fd = create_state_file(folder, path, part, &unnamed);
     int rv;
 
     if (fd < 0) {
-        return failed(err, "create data.mdb.part", path);
+        return failed(err, "create data.mdb", path);
     }
     rv = read_all(reader, fd, path, progress, err);
     if (rv == 0 && fsync(fd) != 0) {
         rv = failed(err, "flush data.mdb", path);
     }
+    if (rv == 0 && unnamed && (vxc_unnamed_link(fd, folder, "data.mdb") != 0 || fsync(fd) != 0)) {
+        rv = failed(err, "create data.mdb", path);
+    }
     if (close(fd) != 0 && rv == 0) {
         rv = failed(err, "write data.mdb", path);
     }
-    if (rv == 0 && renameat(folder, part, folder, "data.mdb") != 0) {
+    if (rv == 0 && !unnamed && renameat(folder, part, folder, "data.mdb") != 0) {
         rv = failed(err, "rename data.mdb.part", path);
     }
     if (rv == 0 && vxc_disk_sync_folder(folder) != 0) {
@@ -193,6 +228,7 @@ int vxc_image_extract(const char *path, const char *folder,
                       struct vxc_error *err)
 {
     struct vxc_image_reader reader;
+    const bool grows = progress != NULL && progress->await != NULL; /* within a data directory */
     bool made;
     int fd;
     int rv = vxc_image_reader_open(path, &reader, err);
@@ -203,7 +239,7 @@ int vxc_image_extract(const char *path, const char *folder,
     reader.grows = progress; /* what was read of it so far is its header */
     rv = vxc_image_take_folder(folder, &fd, &made, err);
     if (rv == 0) {
-        rv = vxc_image_unpack_state(&reader, fd, folder, progress, err);
+        rv = vxc_image_unpack_state(&reader, fd, folder, !grows, progress, err);
         if (rv == 0 && (rv = vxc_owner_inherit(folder, err)) != 0) {
             (void)unlinkat(fd, "data.mdb", 0);
         }
@@ -221,13 +257,17 @@ int vxc_image_extract(const char *path, const char *folder,
 
 /* ---- checking what was unpacked ---- */
 
-int vxc_image_check_state(const char *path, const struct vxc_image_info *info,
-                          const struct vxc_image_progress *progress, struct vxc_error *err)
+/* `fd` is the state file, or -1 if `path` is its directory. */
+static int check_state(int fd, const char *path, const struct vxc_image_info *info,
+                       const struct vxc_image_progress *progress, struct vxc_error *err)
 {
     struct vxc_verify_report report;
     int rv = vxc_image_tell(progress, VXC_IMAGE_WALKING, 0, info->raw_bytes, err);
 
-    rv = rv != 0 ? rv : vxc_verify_state(path, &report, err);
+    if (rv == 0) {
+        rv = fd >= 0 ? vxc_verify_descriptor(fd, path, &report, err)
+                     : vxc_verify_state(path, &report, err);
+    }
     if (rv != 0) {
         return rv;
     }
@@ -240,6 +280,12 @@ int vxc_image_check_state(const char *path, const struct vxc_image_info *info,
                              vxc_image_rows(info));
     }
     return vxc_image_tell(progress, VXC_IMAGE_WALKING, info->raw_bytes, info->raw_bytes, err);
+}
+
+int vxc_image_check_state(const char *path, const struct vxc_image_info *info,
+                          const struct vxc_image_progress *progress, struct vxc_error *err)
+{
+    return check_state(-1, path, info, progress, err);
 }
 
 void vxc_image_remove_folder(const char *path)
@@ -262,40 +308,31 @@ void vxc_image_remove_folder(const char *path)
     (void)rmdir(path);
 }
 
-static int make_scratch(struct vxc_image_view *view, const char *scratch, struct vxc_error *err)
-{
-    const char *parent = scratch != NULL ? scratch : getenv("TMPDIR");
-    int size = snprintf(view->folder, sizeof view->folder, "%s/vxc-image.XXXXXX",
-                        parent == NULL || *parent == '\0' ? "/tmp" : parent);
-
-    if (size < 0 || (size_t)size >= sizeof view->folder) {
-        view->folder[0] = '\0';
-        return vxc_error_set(err, VXC_EINVAL, "the name of the scratch folder is too long");
-    }
-    if (mkdtemp(view->folder) == NULL) {
-        int rv = failed(err, "make a scratch folder", view->folder);
-        view->folder[0] = '\0';
-        return rv;
-    }
-    return 0;
-}
-
-/* Unpacks into a fresh scratch folder, checks the state, and leaves it there. */
-static int unpack_scratch(const char *path, const char *scratch,
-                          const struct vxc_image_progress *progress, struct vxc_image_view *view,
+/* Unpacks into the scratch file and checks the state. */
+static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
+                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
                           struct vxc_error *err)
 {
-    int rv;
+    struct vxc_image_reader reader;
+    int rv = vxc_image_reader_open(path, &reader, err);
 
-    *view = (struct vxc_image_view){0};
-    rv = make_scratch(view, scratch, err);
-    rv = rv != 0 ? rv : vxc_image_extract(path, view->folder, progress, &view->info, err);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = read_all(&reader, scratch->fd, scratch->parent, progress, err);
+    if (rv == VXC_ENOSPC && err != NULL) {
+        (void)vxc_error_prefix(err, "TMPDIR needs space for the unpacked state");
+    }
     if (rv == 0) {
-        rv = vxc_image_check_state(view->folder, &view->info, progress, err);
+        rv = check_state(scratch->fd, "data.mdb", &reader.info, progress, err);
         if (rv != 0 && rv != VXC_ECANCELED) {
             (void)vxc_error_prefix(err, "%s, unpacked", path);
         }
     }
+    if (rv == 0) {
+        *info = reader.info;
+    }
+    vxc_image_reader_close(&reader);
     return rv;
 }
 
@@ -303,13 +340,11 @@ int vxc_image_verify(const char *path, const char *scratch,
                      const struct vxc_image_progress *progress, struct vxc_image_info *info,
                      struct vxc_error *err)
 {
-    struct vxc_image_view view;
-    int rv = unpack_scratch(path, scratch, progress, &view, err);
+    struct vxc_scratch file;
+    int rv = vxc_scratch_open(&file, scratch, err);
 
-    if (rv == 0) {
-        *info = view.info;
-    }
-    vxc_image_view_close(&view);
+    rv = rv != 0 ? rv : unpack_scratch(path, &file, progress, info, err);
+    vxc_scratch_close(&file);
     return rv;
 }
 
@@ -320,21 +355,19 @@ int vxc_image_view_open(const char *path, const char *scratch,
                         struct vxc_error *err)
 {
     const struct vxc_store_options options = {.read_only = true};
-    int rv = unpack_scratch(path, scratch, progress, view, err);
+    struct vxc_scratch file;
+    int rv = vxc_scratch_open(&file, scratch, err);
 
-    rv = rv != 0 ? rv : vxc_store_open(view->folder, &options, &view->store, err);
-    if (rv != 0) {
-        vxc_image_view_close(view);
-    }
+    *view = (struct vxc_image_view){0};
+    rv = rv != 0 ? rv : unpack_scratch(path, &file, progress, &view->info, err);
+    rv = rv != 0 ? rv : vxc_scratch_open_store(&file, &options, &view->store, err);
+    vxc_scratch_close(&file);
     return rv;
 }
 
 void vxc_image_view_close(struct vxc_image_view *view)
 {
     vxc_store_close(view->store);
-    if (view->folder[0] != '\0') {
-        vxc_image_remove_folder(view->folder);
-    }
     *view = (struct vxc_image_view){0};
 }
 

@@ -8,7 +8,7 @@
  * a sound header of a newer version is VXC_EVERSION.
  *
  * Writing: LMDB copies itself into a pipe while the node goes on writing, and what comes out is
- * compressed into TARGET.part. That file is flushed, read back, checked and renamed to TARGET, and
+ * compressed into a part (aside.h). That is flushed, read back, checked and renamed to TARGET, and
  * the folder is flushed. So a file of the final name is always whole, whatever fails. It takes the
  * memory of a few chunks.
  *
@@ -108,8 +108,8 @@ struct vxc_image_write_options {
     uint64_t node_id;
     uint64_t saved_at_us;
     uint32_t chunk_size; /* 0 = VXC_IMAGE_CHUNK_SIZE; small in tests */
-    /* NULL, or how many bytes of the file are final by now: they may be read from its
-     * VXC_IMAGE_PART_SUFFIX while the rest is written */
+    /* NULL, or how many bytes of the file are final by now: if it is `passing`, they may be read
+     * from its VXC_IMAGE_PART_SUFFIX while the rest is written */
     _Atomic uint64_t *stored;
     /* nobody needs the file after a crash: it is not flushed, which would only hold up the flushes
      * of a log on the same disk */
@@ -125,6 +125,12 @@ int vxc_image_write(struct vxc_store *store, const char *path,
                     const struct vxc_image_progress *progress, struct vxc_image_info *info,
                     struct vxc_error *err);
 
+/* The same into an open part, which the caller publishes or reads. */
+int vxc_image_write_aside(struct vxc_store *store, struct vxc_aside *aside,
+                          const struct vxc_image_write_options *options,
+                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                          struct vxc_error *err);
+
 /* The same of a state folder (DATA/state), of a stopped or a running node, after checking it:
  * VXC_ENOTFOUND, VXC_ECORRUPT as of vxc_verify_state(). What only the log holds is not in it. */
 int vxc_image_write_folder(const char *state_path, const char *path,
@@ -137,6 +143,11 @@ int vxc_image_write_folder(const char *state_path, const char *path,
 /* Reads all of the file and checks every checksum, sizes and the end. VXC_ENOTFOUND for no file. */
 int vxc_image_inspect(const char *path, const struct vxc_image_progress *progress,
                       struct vxc_image_info *info, struct vxc_error *err);
+
+/* The same for a part that is still open. */
+int vxc_image_inspect_aside(const struct vxc_aside *aside,
+                            const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                            struct vxc_error *err);
 
 /* Reads the two ends of the file alone: what it says of itself, and that nothing was cut off. As
  * cheap for a large file as for a small one. VXC_ENOTFOUND, VXC_ECORRUPT, VXC_EVERSION. */
@@ -159,11 +170,10 @@ int vxc_image_extract(const char *path, const char *folder,
  * it is not empty; VXC_ENOTFOUND: its parent is missing; VXC_EREADONLY. */
 int vxc_image_check_target(const char *folder, struct vxc_error *err);
 
-/* An image unpacked in a scratch folder, its rows verified and open for reading. */
+/* An image unpacked into a temporary file (scratch.h), its rows verified and open for reading. */
 struct vxc_image_view {
     struct vxc_image_info info;
     struct vxc_store *store; /* read-only; owned by the view */
-    char folder[1024];       /* private: removed by close */
 };
 int vxc_image_view_open(const char *path, const char *scratch,
                         const struct vxc_image_progress *progress, struct vxc_image_view *view,

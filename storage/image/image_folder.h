@@ -12,9 +12,10 @@ bool vxc_image_is_volume_entry(const char *name);
 int vxc_image_take_folder(const char *path, int *folder, bool *made, struct vxc_error *err);
 
 /* Reads the rest of the image into data.mdb in the open folder: there whole and flushed, or not at
- * all. `path` is for messages. */
+ * all. `path` names the folder. Until it is complete the file is data.mdb.part, or `unnamed`. */
 int vxc_image_unpack_state(struct vxc_image_reader *reader, int folder, const char *path,
-                           const struct vxc_image_progress *progress, struct vxc_error *err);
+                           bool unnamed, const struct vxc_image_progress *progress,
+                           struct vxc_error *err);
 
 /* Walks all rows of an unpacked state folder and holds it against what the image says. */
 int vxc_image_check_state(const char *path, const struct vxc_image_info *info,

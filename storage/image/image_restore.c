@@ -62,7 +62,7 @@ static int unpack(struct restore *r, const char *state, struct vxc_error *err)
     if (vxc_disk_open_folder(state, true, &fd) != 0) {
         return failed(err, "make the folder", state);
     }
-    rv = vxc_image_unpack_state(&r->reader, fd, state, r->progress, err);
+    rv = vxc_image_unpack_state(&r->reader, fd, state, false, r->progress, err);
     (void)close(fd); /* only read from */
     return rv != 0 ? rv : vxc_image_check_state(state, &r->reader.info, r->progress, err);
 }

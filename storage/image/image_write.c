@@ -1,5 +1,5 @@
-/* Saving. In order: TARGET.part made and locked (aside.h) → the state is described and its copy
- * begun (image_source.h) → header, chunks as they come out of the copy, trailer into TARGET.part →
+/* Saving. In order: the part is opened (aside.h) → the state is described and its copy
+ * begun (image_source.h) → header, chunks as they come out of the copy, trailer into the part →
  * flush → read back → rename → flush of the folder. */
 #include "storage/image/image.h"
 
@@ -15,9 +15,8 @@
 
 struct writer {
     struct vxc_store *store; /* borrowed */
-    const char *path;        /* borrowed */
     const struct vxc_image_progress *progress;
-    struct vxc_aside aside;
+    struct vxc_aside *aside;        /* borrowed */
     _Atomic uint64_t *stored_bytes; /* borrowed; NULL = nobody reads along */
     struct vxc_image_source source;
     struct vxc_image_info info; /* what goes into the file */
@@ -36,7 +35,7 @@ static int put(struct writer *w, const void *bytes, size_t size, struct vxc_erro
     if (EVP_DigestUpdate(w->sha, bytes, size) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
     }
-    rv = vxc_aside_write(&w->aside, w->info.file_bytes, bytes, size, err);
+    rv = vxc_aside_write(w->aside, w->info.file_bytes, bytes, size, err);
     if (rv != 0) {
         return rv;
     }
@@ -89,7 +88,7 @@ static int put_chunks(struct writer *w, struct vxc_error *err)
 
     while (rv == 0 && size == w->info.chunk_size) {
         if (w->info.chunks > UINT32_MAX) {
-            return vxc_error_set(err, VXC_ETOOBIG, "%s: too large for an image", w->path);
+            return vxc_error_set(err, VXC_ETOOBIG, "%s: too large for an image", w->aside->path);
         }
         rv = vxc_image_source_read(&w->source, w->raw, w->info.chunk_size, &size, err);
         if (rv == 0 && size > 0) {
@@ -114,7 +113,7 @@ static int put_trailer(struct writer *w, struct vxc_error *err)
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "out of memory");
     } else {
-        rv = vxc_aside_write(&w->aside, at, bytes.data, bytes.size, err);
+        rv = vxc_aside_write(w->aside, at, bytes.data, bytes.size, err);
         w->info.file_bytes = at + bytes.size;
     }
     vxc_buffer_free(&bytes);
@@ -140,7 +139,7 @@ static int write_part(struct writer *w, struct vxc_error *err)
     rv = rv != 0 ? rv : put_chunks(w, err);
     vxc_image_source_close(&w->source);
     rv = rv != 0 ? rv : put_trailer(w, err);
-    return rv != 0 ? rv : vxc_aside_flush(&w->aside, err);
+    return rv != 0 ? rv : vxc_aside_flush(w->aside, err);
 }
 
 /* Reads the flushed file from its beginning, before it gets its name. One that only passes through
@@ -149,39 +148,28 @@ static int check_part(struct writer *w, struct vxc_image_info *info, struct vxc_
 {
     int rv;
 
-    if (w->aside.passing) {
+    if (w->aside->passing) {
         *info = w->info;
         return 0;
     }
-    rv = vxc_image_inspect(w->aside.part, w->progress, info, err);
+    rv = vxc_image_inspect_aside(w->aside, w->progress, info, err);
 
     if (rv == 0 && (info->file_bytes != w->info.file_bytes || info->chunks != w->info.chunks ||
                     memcmp(info->sha256, w->info.sha256, sizeof info->sha256) != 0)) {
         rv = vxc_error_set(err, VXC_ECORRUPT, "%s: reads differently from what was written",
-                           w->aside.part);
+                           w->aside->path);
     }
     return rv;
 }
 
 /* ---- all of it ---- */
 
-static int save(struct writer *w, bool passing, struct vxc_image_info *info, struct vxc_error *err)
+int vxc_image_write_aside(struct vxc_store *store, struct vxc_aside *aside,
+                          const struct vxc_image_write_options *options,
+                          const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                          struct vxc_error *err)
 {
-    int rv = vxc_aside_open(&w->aside, w->path, passing, err);
-
-    rv = rv != 0 ? rv : write_part(w, err);
-    rv = rv != 0 ? rv : check_part(w, info, err);
-    rv = rv != 0 ? rv : vxc_aside_publish(&w->aside, err);
-    vxc_aside_close(&w->aside);
-    return rv;
-}
-
-int vxc_image_write(struct vxc_store *store, const char *path,
-                    const struct vxc_image_write_options *options,
-                    const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                    struct vxc_error *err)
-{
-    struct writer w = {.store = store, .path = path, .progress = progress};
+    struct writer w = {.store = store, .aside = aside, .progress = progress};
     struct vxc_image_info written;
     int rv;
 
@@ -195,13 +183,29 @@ int vxc_image_write(struct vxc_store *store, const char *path,
     memcpy(w.info.cluster_id, options->cluster_id, sizeof w.info.cluster_id);
     w.info.node_id = options->node_id;
     w.info.saved_at_us = options->saved_at_us;
-    rv = save(&w, options->passing, &written, err);
+    rv = write_part(&w, err);
+    rv = rv != 0 ? rv : check_part(&w, &written, err);
     if (rv == 0 && info != NULL) {
         *info = written;
     }
     EVP_MD_CTX_free(w.sha);
     vxc_free(w.stored);
     vxc_free(w.raw);
+    return rv;
+}
+
+int vxc_image_write(struct vxc_store *store, const char *path,
+                    const struct vxc_image_write_options *options,
+                    const struct vxc_image_progress *progress, struct vxc_image_info *info,
+                    struct vxc_error *err)
+{
+    struct vxc_aside aside;
+    int rv = options->passing ? vxc_aside_open(&aside, path, true, err)
+                              : vxc_aside_open_destination(&aside, path, err);
+
+    rv = rv != 0 ? rv : vxc_image_write_aside(store, &aside, options, progress, info, err);
+    rv = rv != 0 ? rv : vxc_aside_publish(&aside, err);
+    vxc_aside_close(&aside);
     return rv;
 }
 

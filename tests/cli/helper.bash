@@ -97,6 +97,10 @@ has_exited() {
     [[ $state == *$'State:\tZ'*$'Threads:\t1\n'* ]]
 }
 
+has_open_file() { # PID DIRECTORY: also a file without a name
+    [ -n "$(find "/proc/$1/fd" -lname "$(realpath "$2")/*" 2>/dev/null)" ]
+}
+
 first_child() { # PID
     cut -d ' ' -f 1 "/proc/$1/task/$1/children"
 }

@@ -195,7 +195,7 @@ started_as_printed() {
     random_bytes 300000 | base64 -w 0 >value
     exits 0 vxc map put large key --file value
     exits 5 bash -c 'ulimit -f 64; exec vxc snapshot save s.snap'
-    says 's.snap.part: write'
+    says ': write: File too large'
     nothing_is_left s.snap
     echo old >s.snap
     exits 5 bash -c 'ulimit -f 64; exec vxc snapshot save s.snap'
@@ -211,9 +211,9 @@ started_as_printed() {
     random_bytes 6000000 | base64 -w 0 >value
     for i in 1 2 3 4; do exits 0 vxc map put large "$i" --file value; done
     kill -STOP "$(cli_node)"
-    timeout "$hang_seconds" vxc snapshot save s.snap --compression none 2>errors 3>&- &
+    vxc snapshot save s.snap --compression none 3>&- &
     load_pid=$!
-    cli_wait_until test -e s.snap.part
+    cli_wait_until has_open_file "$load_pid" .
     cli_kill_node
     cli_start_node # it went on trying: from the new node, it is a save like any other
     wait "$load_pid"
@@ -237,16 +237,16 @@ started_as_printed() {
 @test "an interrupted save leaves nothing" {
     local status=0
     kill -STOP "$(cli_node)"
-    vxc snapshot save s.snap --timeout 1h 2>errors 3>&- &
+    vxc snapshot save s.snap --timeout 1h 2>"$BATS_FILE_TMPDIR/errors" 3>&- &
     load_pid=$!
-    cli_wait_until test -e s.snap.part
+    cli_wait_until has_open_file "$load_pid" .
     kill -INT "$load_pid"
     cli_wait_until has_exited "$load_pid"
     wait "$load_pid" || status=$? # without a word from the node
     load_pid=''
     kill -CONT "$(cli_node)"
     [ "$status" -eq 130 ]
-    grep -q interrupted errors
+    grep -q interrupted "$BATS_FILE_TMPDIR/errors"
     nothing_is_left s.snap
     cli_wait_until node_has_no_image
 }

@@ -53,3 +53,32 @@ owners() { # DIRECTORY
         find /var/lib/vertx-cluster -printf "%U:%G\n" | sort -u'
     prints 4007:4008
 }
+
+@test "a dump by root leaves no lock file that the node cannot open" {
+    exits 0 vxc snapshot restore "$SNAPSHOT" --data d --owner 4001:4001
+    rm d/state/lock.mdb
+    exits 0 vxc dump --data d
+    exits 0 vxc snapshot save again.snap --data d
+    [ "$(owners d)" = 4001:4001 ]
+}
+
+@test "a bind-mounted file is overwritten, even in a read-only directory" {
+    head -c 1000000 /dev/zero >host.snap
+    mkdir container
+    touch container/s.snap
+    exits 0 unshare --mount sh -ec 'mount --bind -o ro container container
+        mount --bind host.snap container/s.snap; vxc snapshot save container/s.snap'
+    exits 0 vxc snapshot verify host.snap
+}
+
+@test "without unnamed files, temporary files are still removed" {
+    mkdir scratch out
+    export TMPDIR=$PWD/scratch
+    # Unnamed files need /proc/self/fd. The sanitizers need the rest of /proc.
+    # shellcheck disable=SC2016 # the inner shell expands it
+    without_fd() { exits 0 unshare --mount sh -ec 'mount -t tmpfs none /proc/$$/fd; exec vxc snapshot "$@"' sh "$@"; }
+    without_fd save out/s.snap
+    without_fd inspect out/s.snap
+    without_fd extract out/s.snap out/x
+    [ "$(find out scratch -mindepth 1 | sort | xargs)" = 'out/s.snap out/x out/x/data.mdb' ]
+}

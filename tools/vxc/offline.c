@@ -5,11 +5,13 @@
  * Beside a running node all rows are of one moment: the reads stay within one transaction of LMDB.
  * Should the node drop log segments between the two openings, all is opened once more.
  */
-#define _GNU_SOURCE /* mkdtemp, nftw */
 #include "base/error.h"
 
 #include "fsm/command.h"
 #include "fsm/fsm.h"
+#include "storage/image/owner.h"
+#include "storage/image/scratch.h"
+#include "storage/image/unnamed.h"
 #include "storage/log/beginning.h"
 #include "storage/log/log.h"
 #include "storage/state/store.h"
@@ -18,7 +20,6 @@
 #include "tools/vxc/cli.h"
 #include "wire/message.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -34,7 +35,6 @@ struct offline {
     char log_path[1024];
     /* a restored directory that no node has begun with: the last entry is no one's yet */
     bool waits;
-    char spare_path[64]; /* an empty store, when the node never made a commit; "" = none */
     struct vxc_log *log;
     struct vxc_store *store;
     struct vxc_table *table;
@@ -74,15 +74,9 @@ static int open_log(struct offline *o)
 static int open_nothing(struct offline *o)
 {
     const struct vxc_store_options options = {.synchronous = true};
-    const char *folder = getenv("TMPDIR");
+    struct vxc_scratch scratch = {.parent = vxc_temporary_directory(), .fd = -1};
 
-    (void)snprintf(o->spare_path, sizeof o->spare_path, "%.40s/vxc-dump.XXXXXX",
-                   folder == NULL || *folder == '\0' ? "/tmp" : folder);
-    if (mkdtemp(o->spare_path) == NULL) {
-        o->spare_path[0] = '\0';
-        return vxc_error_set(&o->err, VXC_EIO, "a temporary folder: %s", strerror(errno));
-    }
-    return vxc_store_open(o->spare_path, &options, &o->store, &o->err);
+    return vxc_scratch_open_store(&scratch, &options, &o->store, &o->err);
 }
 
 static int open_state(struct offline *o)
@@ -95,32 +89,12 @@ static int open_state(struct offline *o)
         rv = open_nothing(o);
     } else if (rv == VXC_OK) {
         rv = vxc_store_open(o->state_path, &options, &o->store, &o->err);
+        (void)vxc_owner_inherit(o->state_path, NULL); /* LMDB may have created lock.mdb as root */
     }
     if (rv == VXC_OK && vxc_table_create(o->store, VXC_CLEAN_BYTES_USUAL, &o->table) != VXC_OK) {
         rv = vxc_error_set(&o->err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
     return rv != VXC_OK ? rv : vxc_fsm_create(o->table, &o->fsm, &o->err);
-}
-
-static void remove_spare(struct offline *o)
-{
-    char path[400];
-    DIR *folder;
-    const struct dirent *entry;
-
-    if (o->spare_path[0] == '\0') {
-        return;
-    }
-    folder = opendir(o->spare_path);
-    while (folder != NULL && (entry = readdir(folder)) != NULL) {
-        (void)snprintf(path, sizeof path, "%s/%s", o->spare_path, entry->d_name);
-        (void)unlink(path); /* "." and ".." refuse, and are meant to */
-    }
-    if (folder != NULL) {
-        (void)closedir(folder);
-    }
-    (void)rmdir(o->spare_path);
-    o->spare_path[0] = '\0';
 }
 
 static void close_all(struct offline *o)
@@ -133,7 +107,6 @@ static void close_all(struct offline *o)
     o->table = NULL;
     o->store = NULL;
     o->log = NULL;
-    remove_spare(o);
 }
 
 /* ---- the state ---- */

@@ -9,6 +9,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <locale.h>
+#include <signal.h>
 #include <stdlib.h>
 
 const struct vxc_option vxc_options[VXC_OPTIONS_COUNT] = {
@@ -461,9 +462,24 @@ int vxc_cli_run(struct vxc_keep *keep, int argc, char **argv)
     return status;
 }
 
+static void on_file_size_limit(int number)
+{
+    (void)number;
+}
+
+/* A write beyond `ulimit -f` then fails with EFBIG and is cleaned up like any other error. Unlike
+ * SIG_IGN, a handler is not inherited by the commands that vxc runs. */
+static void survive_file_size_limit(void)
+{
+    if (!vxc_cli_ignores(SIGXFSZ)) {
+        (void)signal(SIGXFSZ, on_file_size_limit);
+    }
+}
+
 int vxc_cli_main(int argc, char **argv)
 {
     (void)setlocale(LC_CTYPE, "C.UTF-8"); /* for the width of what tables show */
     vxc_terminal_begin();
+    survive_file_size_limit();
     return vxc_cli_run(NULL, argc, argv);
 }

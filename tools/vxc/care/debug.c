@@ -4,12 +4,14 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "storage/image/aside.h"
 #include "tools/vxc/text/terminal.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -134,10 +136,21 @@ static int gather(struct debug *g)
 
 /* ---- writing ---- */
 
-static int open_archive(const struct debug *g, int *fd)
+static int open_archive(const struct debug *g, struct vxc_aside *file, int *fd)
 {
+    struct vxc_error err = {0};
+    struct stat status;
+
     if (strcmp(g->path, "-") != 0) {
-        *fd = open(g->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+        if (lstat(g->path, &status) == 0) {
+            return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED,
+                                "%s: %s; name another file, or remove that", g->path,
+                                strerror(EEXIST));
+        }
+        if (vxc_aside_open_destination(file, g->path, &err) != 0) {
+            return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s", err.text);
+        }
+        *fd = fcntl(file->fd, F_DUPFD_CLOEXEC, 0);
     } else if (vxc_terminal_is(stdout)) {
         return vxc_cli_fail(
             g->cli, VXC_EXIT_USAGE,
@@ -146,8 +159,7 @@ static int open_archive(const struct debug *g, int *fd)
         *fd = dup(STDOUT_FILENO);
     }
     if (*fd < 0) {
-        return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s: %s%s", g->path, strerror(errno),
-                            errno == EEXIST ? "; name another file, or remove that" : "");
+        return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s: %s", g->path, strerror(errno));
     }
     return 0;
 }
@@ -204,6 +216,8 @@ static void name_files(struct debug *g)
 static int run(struct vxc_cli *cli)
 {
     struct debug *g = vxc_calloc(1, sizeof *g);
+    struct vxc_aside file = {.fd = -1};
+    struct vxc_error err = {0};
     int fd = -1;
     int rv;
 
@@ -212,7 +226,7 @@ static int run(struct vxc_cli *cli)
     }
     g->cli = cli;
     name_files(g);
-    rv = open_archive(g, &fd); /* a file that cannot be made is told at once */
+    rv = open_archive(g, &file, &fd); /* a file that cannot be made is told at once */
     if (rv == 0) {
         rv = gather(g);
         if (rv == 0) {
@@ -220,10 +234,12 @@ static int run(struct vxc_cli *cli)
         } else {
             (void)close(fd); /* nothing was written */
         }
-        if (rv != 0 && strcmp(g->path, "-") != 0) {
-            (void)unlink(g->path); /* ours, and not whole */
-        }
     }
+    if (rv == 0 && file.fd >= 0 &&
+        (vxc_aside_flush(&file, &err) != 0 || vxc_aside_publish(&file, &err) != 0)) {
+        rv = vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", err.text);
+    }
+    vxc_aside_close(&file);
     if (rv == 0) {
         describe(g);
         if (strcmp(g->path, "-") != 0) {

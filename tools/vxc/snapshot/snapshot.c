@@ -176,6 +176,7 @@ static int run_diff(struct vxc_cli *cli)
         rv = vxc_image_view_open(inputs[1].path, NULL, &bar.hooks, &after, &err);
     }
     vxc_progress_end(&bar);
+    vxc_progress_unblock_signals(&bar);
     vxc_snapshot_name_input(&inputs[0], &err);
     vxc_snapshot_name_input(&inputs[1], &err);
     if (rv == VXC_OK) {
@@ -216,7 +217,8 @@ static int export_database(struct vxc_cli *cli, struct vxc_store *store, enum vx
     if (rv != VXC_OK) {
         return rv;
     }
-    while (*left > 0 && (rv = vxc_store_cursor_next(cursor, &key, &body, err)) == VXC_OK) {
+    while (*left > 0 && !ferror(cli->out.file) &&
+           (rv = vxc_store_cursor_next(cursor, &key, &body, err)) == VXC_OK) {
         vxc_buffer_clear(&line);
         rv = vxc_row_describe(db, key, body, &resolver, &line);
         if (rv == VXC_OK) {
@@ -254,6 +256,7 @@ static int run_export(struct vxc_cli *cli)
     if (rv != VXC_OK) {
         return vxc_snapshot_fail(cli, &bar, rv, &err);
     }
+    vxc_progress_unblock_signals(&bar);
     vxc_out_begin(&cli->out, columns);
     for (int db = 0; rv == VXC_OK && db < VXC_DB_COUNT; db++) {
         rv = export_database(cli, view.store, (enum vxc_database)db, &left, &err);

@@ -1,39 +1,21 @@
-/* "-" in place of a snapshot file: what a store gives comes through a pipe, and is checked or
- * restored from there. Snapshots are read from both ends, so it is kept in a file without a name,
+/* "-" or a pipe in place of a snapshot file: what a store gives is checked or restored from
+ * there. Snapshots are read from both ends, so it is kept in a file without a name,
  * which is gone with this run. */
 #include "base/error.h"
 #include "base/memory.h"
 
 #include "storage/disk/disk.h"
+#include "storage/image/unnamed.h"
 #include "tools/vxc/snapshot/snapshot.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { COPY_SIZE = 1024 * 1024 }; /* bytes at a time */
 
-static const char name[] = "standard input";
-
-static int open_nameless(struct vxc_cli *cli, int *fd)
-{
-    const char *parent = getenv("TMPDIR");
-    char path[512];
-    int size;
-
-    parent = parent == NULL || *parent == '\0' ? "/tmp" : parent;
-    size = snprintf(path, sizeof path, "%s/vxc-input.XXXXXX", parent);
-    *fd = size < 0 || (size_t)size >= sizeof path ? -1 : mkostemp(path, O_CLOEXEC);
-    if (*fd < 0) {
-        return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s: make a file for what comes: %s", parent,
-                            strerror(errno));
-    }
-    (void)unlink(path); /* a name that stays harms nobody */
-    return 0;
-}
-
-static int copy(struct vxc_cli *cli, int to)
+static int copy(struct vxc_cli *cli, const char *name, int from, int to)
 {
     void *piece = vxc_malloc(COPY_SIZE);
     uint64_t at = 0;
@@ -44,7 +26,7 @@ static int copy(struct vxc_cli *cli, int to)
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
     while (size > 0) {
-        size = read(STDIN_FILENO, piece, COPY_SIZE);
+        size = read(from, piece, COPY_SIZE);
         if (size < 0 && errno == EINTR) {
             size = 1;
             continue;
@@ -65,29 +47,47 @@ static int copy(struct vxc_cli *cli, int to)
                                    name, strerror(error));
 }
 
-int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_snapshot_input *input)
+static int spool(struct vxc_cli *cli, int from, struct vxc_snapshot_input *input)
 {
     int fd;
-    int rv;
 
-    *input = (struct vxc_snapshot_input){.path = argument, .name = argument};
-    if (strcmp(argument, "-") != 0) {
-        return 0;
-    }
-    if (isatty(STDIN_FILENO) == 1) {
+    if (isatty(from) == 1) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "%s is a terminal: write \"< FILE\" behind it, or a command that gives "
                             "the snapshot and \"|\" before it",
-                            name);
+                            input->name);
     }
-    rv = open_nameless(cli, &fd);
-    if (rv != 0) {
-        return rv;
+    fd = vxc_unnamed_open_temporary();
+    if (fd < 0) {
+        return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s: make a file for what comes: %s",
+                            vxc_temporary_directory(), strerror(errno));
     }
     (void)snprintf(input->own, sizeof input->own, "/proc/self/fd/%d", fd); /* open until the end */
     input->path = input->own;
-    input->name = name;
-    return copy(cli, fd);
+    return copy(cli, input->name, from, fd);
+}
+
+int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_snapshot_input *input)
+{
+    struct stat status;
+    int from;
+    int rv;
+
+    *input = (struct vxc_snapshot_input){.path = argument, .name = argument};
+    if (strcmp(argument, "-") == 0) {
+        input->name = "standard input";
+        return spool(cli, STDIN_FILENO, input);
+    }
+    if (stat(argument, &status) != 0 || !S_ISFIFO(status.st_mode)) {
+        return 0;
+    }
+    from = open(argument, O_RDONLY | O_CLOEXEC);
+    if (from < 0) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s: %s", argument, strerror(errno));
+    }
+    rv = spool(cli, from, input);
+    (void)close(from); /* read-only */
+    return rv;
 }
 
 void vxc_snapshot_name_input(const struct vxc_snapshot_input *input, struct vxc_error *err)

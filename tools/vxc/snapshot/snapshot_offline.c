@@ -1,8 +1,8 @@
 /* snapshot save --data: of a node that is stopped, for good perhaps: its cluster has no majority
  * any more, or its machine is gone and the disk is left.
  *
- * The data directory is only read: it may be a read-only copy. Its state is copied into a scratch
- * folder, brought up to the end of the log there, and saved. The lock of the directory is shared
+ * The data directory is only read: it may be a read-only copy. Its state is copied into a temporary
+ * file, brought up to the end of the log there, and saved. The lock of the directory is shared
  * meanwhile, so that no node runs there and none begins to. */
 #include "base/clock.h"
 #include "base/crc.h"
@@ -12,7 +12,7 @@
 #include "consensus/configuration.h"
 #include "fsm/catch_up.h"
 #include "storage/disk/disk.h"
-#include "storage/image/image_folder.h"
+#include "storage/image/scratch.h"
 #include "storage/log/log.h"
 #include "storage/state/store.h"
 #include "storage/state/verify.h"
@@ -41,15 +41,14 @@ struct work {
     struct vxc_cli *cli;
     struct vxc_progress_bar bar;
     const char *data;
-    int folder;        /* of the data directory */
-    int lock;          /* -1 = it has none */
-    uint64_t node_id;  /* 0 = nobody knows */
-    char scratch[512]; /* "" = none */
+    int folder;       /* of the data directory */
+    int lock;         /* -1 = it has none */
+    uint64_t node_id; /* 0 = nobody knows */
+    struct vxc_scratch scratch;
     struct vxc_store *store;
     struct vxc_log *log; /* NULL: there is none */
     struct vxc_fsm_catch_up_report report;
     struct vxc_image_info info;
-    bool to_output; /* "-" */
     struct vxc_snapshot_pipe pipe;
     struct vxc_error err;
 };
@@ -148,21 +147,6 @@ static int open_data(struct work *w)
 
 /* ---- the state ---- */
 
-static int make_scratch(struct work *w)
-{
-    const char *parent = getenv("TMPDIR");
-    int size = snprintf(w->scratch, sizeof w->scratch, "%s/vxc-save.XXXXXX",
-                        parent == NULL || *parent == '\0' ? "/tmp" : parent);
-
-    if (size < 0 || (size_t)size >= sizeof w->scratch || mkdtemp(w->scratch) == NULL) {
-        int rv = vxc_error_set(&w->err, vxc_error_from_errno(errno),
-                               "%s: make a scratch folder: %s", w->scratch, strerror(errno));
-        w->scratch[0] = '\0';
-        return rv;
-    }
-    return 0;
-}
-
 static int copy_bytes(struct work *w, int from, int to, uint64_t size)
 {
     void *piece = vxc_malloc(COPY_SIZE);
@@ -176,7 +160,7 @@ static int copy_bytes(struct work *w, int from, int to, uint64_t size)
         } else if (vxc_disk_write(to, at, piece, count) != 0) {
             rv = vxc_error_set(&w->err, vxc_error_from_errno(errno),
                                "%s: a copy of the state: %s; TMPDIR names a folder with more room",
-                               w->scratch, strerror(errno));
+                               w->scratch.parent, strerror(errno));
         }
         at += count;
         if (rv == 0 &&
@@ -188,34 +172,19 @@ static int copy_bytes(struct work *w, int from, int to, uint64_t size)
     return rv;
 }
 
-/* A node that was killed before its first commit has no state: its log has all. */
+/* VXC_ENOTFOUND: a node that was killed before its first commit has no state; its log has all. */
 static int copy_state(struct work *w)
 {
-    int from = openat(w->folder, "state/data.mdb", O_RDONLY | O_CLOEXEC);
-    char *path = vxc_format("%s/data.mdb", w->scratch);
+    const int from = openat(w->folder, "state/data.mdb", O_RDONLY | O_CLOEXEC);
     struct stat status;
-    int to = -1;
-    int rv = 0;
+    int rv;
 
     if (from < 0) {
-        rv = errno == ENOENT ? 0 : failed(w, "open", "state/data.mdb");
-    } else if (path == NULL) {
-        rv = vxc_error_set(&w->err, VXC_ENOMEM, "out of memory");
-    } else if (fstat(from, &status) != 0) {
-        rv = failed(w, "look at", "state/data.mdb");
-    } else if ((to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)) < 0) {
-        rv = vxc_error_set(&w->err, vxc_error_from_errno(errno), "%s: create: %s", path,
-                           strerror(errno));
-    } else {
-        rv = copy_bytes(w, from, to, (uint64_t)status.st_size);
+        return failed(w, "open", "state/data.mdb");
     }
-    if (to >= 0 && close(to) != 0 && rv == 0) {
-        rv = vxc_error_set(&w->err, VXC_EIO, "%s: write: %s", path, strerror(errno));
-    }
-    if (from >= 0) {
-        (void)close(from); /* only read from */
-    }
-    vxc_free(path);
+    rv = fstat(from, &status) != 0 ? failed(w, "look at", "state/data.mdb")
+                                   : copy_bytes(w, from, w->scratch.fd, (uint64_t)status.st_size);
+    (void)close(from); /* only read from */
     return rv;
 }
 
@@ -240,41 +209,34 @@ static int open_log(struct work *w)
 /* A log that begins with the first entry of all makes good for a state that is damaged. */
 static int do_without_state(struct work *w, int rv)
 {
-    char *path;
-
     if (rv != VXC_ECORRUPT || w->log == NULL || vxc_log_last_index(w->log) == 0 ||
         vxc_log_first_index(w->log) != 1) {
         return vxc_error_prefix(&w->err, "%s/state, copied", w->data);
     }
     vxc_cli_say(w->cli, "%s/state is damaged; the log has all of it", w->data);
-    path = vxc_format("%s/data.mdb", w->scratch);
-    if (path == NULL) {
-        return vxc_error_set(&w->err, VXC_ENOMEM, "out of memory");
-    }
-    (void)unlink(path); /* what is left of it would be found below */
-    vxc_free(path);
-    w->err = (struct vxc_error){0};
-    return 0;
+    return VXC_ENOTFOUND;
 }
 
 static int open_state(struct work *w)
 {
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_verify_report report;
-    int rv = make_scratch(w);
+    int rv = vxc_scratch_open(&w->scratch, NULL, &w->err);
 
-    rv = rv != 0 ? rv : copy_state(w);
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_verify_state(w->scratch, &report, &w->err);
-    if (rv != 0 && rv != VXC_ENOTFOUND) {
-        rv = do_without_state(w, rv);
-        if (rv != 0) {
-            return rv;
-        }
+    rv = copy_state(w);
+    if (rv == 0) {
+        rv = vxc_verify_descriptor(w->scratch.fd, "data.mdb", &report, &w->err);
+        rv = rv == 0 ? 0 : do_without_state(w, rv);
     }
-    return vxc_store_open(w->scratch, &options, &w->store, &w->err);
+    if (rv == VXC_ENOTFOUND) {
+        w->err = (struct vxc_error){0};
+        vxc_scratch_close(&w->scratch); /* the log is replayed into an empty store */
+        rv = 0;
+    }
+    return rv != 0 ? rv : vxc_scratch_open_store(&w->scratch, &options, &w->store, &w->err);
 }
 
 static int catch_up(struct work *w)
@@ -299,21 +261,14 @@ static int catch_up(struct work *w)
  * first, beside the copy of the state. */
 static int write_to_output(struct work *w, const struct vxc_image_write_options *options)
 {
-    char *path = vxc_format("%s/image", w->scratch);
-    int fd = -1;
-    int rv = path == NULL
-                 ? vxc_error_set(&w->err, VXC_ENOMEM, "out of memory")
-                 : vxc_image_write(w->store, path, options, &w->bar.hooks, &w->info, &w->err);
+    struct vxc_aside file;
+    int rv = vxc_aside_open_temporary(&file, &w->err);
 
-    if (rv == 0 && (fd = open(path, O_RDONLY | O_CLOEXEC)) < 0) {
-        rv = vxc_error_set(&w->err, vxc_error_from_errno(errno), "%s: open: %s", path,
-                           strerror(errno));
+    if (rv == 0) {
+        rv = vxc_image_write_aside(w->store, &file, options, &w->bar.hooks, &w->info, &w->err);
     }
-    rv = rv != 0 ? rv : vxc_snapshot_pipe_copy(&w->pipe, fd, &w->info, &w->bar.hooks, &w->err);
-    if (fd >= 0) {
-        (void)close(fd); /* only read from */
-    }
-    vxc_free(path);
+    rv = rv != 0 ? rv : vxc_snapshot_pipe_copy(&w->pipe, file.fd, &w->info, &w->bar.hooks, &w->err);
+    vxc_aside_close(&file);
     return rv;
 }
 
@@ -325,9 +280,9 @@ static int write_image(struct work *w, enum vxc_image_compression compression)
                                               .saved_at_us = clock->wall_us(clock->data)};
 
     memcpy(options.cluster_id, w->report.cluster_id, sizeof options.cluster_id);
-    return w->to_output ? write_to_output(w, &options)
-                        : vxc_image_write(w->store, w->cli->argv[0], &options, &w->bar.hooks,
-                                          &w->info, &w->err);
+    return w->pipe.name != NULL ? write_to_output(w, &options)
+                                : vxc_image_write(w->store, w->cli->argv[0], &options,
+                                                  &w->bar.hooks, &w->info, &w->err);
 }
 
 /* What others would have to say about it, if there are any. */
@@ -336,7 +291,7 @@ static void say_what_it_has(const struct work *w)
     struct vxc_configuration members;
 
     vxc_cli_say(w->cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
-                w->to_output ? "standard output" : w->cli->argv[0], w->info.file_bytes,
+                w->pipe.name != NULL ? w->pipe.name : w->cli->argv[0], w->info.file_bytes,
                 w->info.applied_index);
     if (w->log == NULL) {
         vxc_cli_say(w->cli, "%s has no log: what that had behind entry %" PRIu64 " is missing",
@@ -365,9 +320,7 @@ static void close_all(struct work *w)
     vxc_snapshot_pipe_close(&w->pipe);
     vxc_store_close(w->store);
     vxc_log_close(w->log);
-    if (w->scratch[0] != '\0') {
-        vxc_image_remove_folder(w->scratch);
-    }
+    vxc_scratch_close(&w->scratch);
     if (w->lock >= 0) {
         (void)close(w->lock); /* gives it back */
     }
@@ -378,19 +331,18 @@ static void close_all(struct work *w)
 
 int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_image_compression compression)
 {
-    struct work w = {.cli = cli, .data = cli->value[VXC_OPTION_DATA], .folder = -1, .lock = -1};
-    int rv = 0;
+    struct work w = {.cli = cli,
+                     .data = cli->value[VXC_OPTION_DATA],
+                     .folder = -1,
+                     .lock = -1,
+                     .scratch = {.fd = -1}};
+    int rv = vxc_snapshot_pipe_open(cli, cli->argv[0], &w.pipe);
 
-    if (strcmp(cli->argv[0], "-") == 0) {
-        w.to_output = true;
-        rv = vxc_snapshot_pipe_open(cli, &w.pipe);
-    }
     rv = rv != 0 ? rv : vxc_progress_begin(cli, &w.bar);
     if (rv != 0) {
         vxc_snapshot_pipe_close(&w.pipe);
         return rv;
     }
-    (void)signal(SIGXFSZ, SIG_IGN); /* a file size limit is an error like any other */
     rv = open_data(&w);
     rv = rv != 0 ? rv : open_log(&w);
     rv = rv != 0 ? rv : open_state(&w);
@@ -399,7 +351,7 @@ int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_image_compressio
     vxc_progress_end(&w.bar);
     if (rv == 0) {
         say_what_it_has(&w);
-    } else if (w.to_output && rv == VXC_ECLOSED) {
+    } else if (w.pipe.name != NULL && rv == VXC_ECLOSED) {
         rv = vxc_cli_fail(cli, VXC_EXIT_SIGNAL + SIGPIPE, "%s", w.err.text);
     } else {
         rv = vxc_snapshot_fail(cli, &w.bar, rv, &w.err);

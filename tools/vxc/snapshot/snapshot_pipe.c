@@ -4,34 +4,72 @@
 #include "base/memory.h"
 
 #include "storage/disk/disk.h"
+#include "storage/image/destination.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 enum {
     SIGNAL_MS = 50,          /* between looks for a signal, while a reader takes nothing */
+    DRAIN_MS = 5,            /* between checks whether a pipe is empty */
     COPY_SIZE = 1024 * 1024, /* bytes at a time */
 };
 
-int vxc_snapshot_pipe_open(struct vxc_cli *cli, struct vxc_snapshot_pipe *p)
+static int open_stream(struct vxc_cli *cli, const char *path, struct vxc_snapshot_pipe *p)
+{
+    struct vxc_destination destination = {.kind = VXC_DESTINATION_DESCRIPTOR, .fd = STDOUT_FILENO};
+    const bool is_dash = strcmp(path, "-") == 0;
+    struct vxc_error err = {0};
+
+    if (!is_dash && vxc_destination_find(path, &destination, &err) != 0) {
+        return vxc_cli_fail(cli, err.code == VXC_EIO ? VXC_EXIT_REFUSED : VXC_EXIT_USAGE, "%s",
+                            err.text);
+    }
+    if (destination.kind == VXC_DESTINATION_STREAM) {
+        p->name = path;
+        p->fd = open(path, O_WRONLY | O_TRUNC | O_NOCTTY | O_CLOEXEC);
+        p->owns_fd = p->fd >= 0;
+        return p->fd >= 0 ? 0 : vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s: %s", path, strerror(errno));
+    }
+    if (destination.kind == VXC_DESTINATION_DESCRIPTOR) {
+        p->name = is_dash ? "standard output" : path;
+        p->fd = destination.fd;
+        /* A descriptor with FD_CLOEXEC was not inherited: it is one of this program's own. */
+        if (fcntl(p->fd, F_GETFD) != 0 || (fcntl(p->fd, F_GETFL) & O_ACCMODE) == O_RDONLY) {
+            return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s is not open for writing", p->name);
+        }
+    }
+    return 0;
+}
+
+int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_snapshot_pipe *p)
 {
     struct stat status;
+    int rv;
 
-    *p = (struct vxc_snapshot_pipe){.step = PIPE_BUF};
-    if (isatty(STDOUT_FILENO) == 1) {
+    *p = (struct vxc_snapshot_pipe){.fd = -1, .step = PIPE_BUF};
+    rv = open_stream(cli, path, p);
+    if (rv != 0 || p->name == NULL) {
+        return rv;
+    }
+    if (isatty(p->fd) == 1) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "standard output is a terminal, and a snapshot is no text: write \"> "
-                            "FILE\" or \"| COMMAND\" behind it, or name a file in place of \"-\"");
+                            "%s is a terminal, and a snapshot is no text: write \"> "
+                            "FILE\" or \"| COMMAND\" behind it, or name a file in place of \"%s\"",
+                            p->name, path);
     }
-    if (fstat(STDOUT_FILENO, &status) != 0) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "standard output: %s", strerror(errno));
+    if (fstat(p->fd, &status) != 0) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s: %s", p->name, strerror(errno));
     }
+    p->is_fifo = S_ISFIFO(status.st_mode);
     if (S_ISREG(status.st_mode)) {
         p->step = INT_MAX; /* a file never makes anybody wait for a reader */
     }
@@ -48,6 +86,10 @@ void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *p)
     vxc_buffer_free(&p->waiting);
     EVP_MD_CTX_free(p->sha);
     p->sha = NULL;
+    if (p->owns_fd) {
+        (void)close(p->fd); /* flushed, or of no use */
+        p->owns_fd = false;
+    }
 }
 
 /* An image ends with its SHA-256 and a checksum, which the SHA-256 cannot cover, and nobody knows
@@ -91,21 +133,19 @@ static int failed(const struct vxc_snapshot_pipe *p, struct vxc_error *err)
 {
     if (errno == EPIPE || errno == ECONNRESET) {
         return vxc_error_set(err, VXC_ECLOSED,
-                             "standard output: its reader ended after %" PRIu64
+                             "%s: its reader ended after %" PRIu64
                              " bytes; what it got is no whole snapshot",
-                             p->written);
+                             p->name, p->written);
     }
     return vxc_error_set(err, errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno),
-                         "standard output: %s after %" PRIu64
-                         " bytes; what is there is no whole snapshot",
-                         strerror(errno), p->written);
+                         "%s: %s after %" PRIu64 " bytes; what is there is no whole snapshot",
+                         p->name, strerror(errno), p->written);
 }
 
 static int write_some(struct vxc_snapshot_pipe *p, struct vxc_error *err)
 {
     const size_t left = vxc_snapshot_pipe_left(p);
-    const ssize_t size =
-        write(STDOUT_FILENO, p->waiting.data + p->taken, left < p->step ? left : p->step);
+    const ssize_t size = write(p->fd, p->waiting.data + p->taken, left < p->step ? left : p->step);
 
     if (size < 0) {
         return errno == EINTR || errno == EAGAIN ? 0 : failed(p, err);
@@ -128,7 +168,7 @@ static int prepare(struct vxc_client *client, struct pollfd *fd, int timeout_ms)
 int vxc_snapshot_pipe_wait(struct vxc_snapshot_pipe *p, struct vxc_client *client, int timeout_ms,
                            struct vxc_error *err)
 {
-    struct pollfd fds[2] = {{.fd = STDOUT_FILENO, .events = POLLOUT}, {.fd = -1}};
+    struct pollfd fds[2] = {{.fd = p->fd, .events = POLLOUT}, {.fd = -1}};
 
     if (vxc_snapshot_pipe_left(p) == 0) {
         fds[0].events = 0; /* that its reader has ended is told even so */
@@ -155,13 +195,36 @@ int vxc_snapshot_pipe_wait(struct vxc_snapshot_pipe *p, struct vxc_client *clien
     return 0;
 }
 
+/* Bytes in the pipe's buffer have not arrived yet: the reader may exit without reading them. */
+static int drain(struct vxc_snapshot_pipe *p, const struct vxc_image_progress *progress,
+                 struct vxc_error *err)
+{
+    struct pollfd fd = {.fd = p->fd};
+    int unread;
+
+    while (p->is_fifo && ioctl(p->fd, FIONREAD, &unread) == 0 && unread > 0) {
+        const uint64_t arrived = p->written > (uint64_t)unread ? p->written - (uint64_t)unread : 0;
+
+        if (fd.revents != 0) {
+            p->written = arrived;
+            errno = EPIPE;
+            return failed(p, err);
+        }
+        if (!progress->on_progress(progress->data, VXC_IMAGE_FETCHING, arrived, p->written)) {
+            return vxc_error_set(err, VXC_ECANCELED, "interrupted");
+        }
+        (void)poll(&fd, 1, DRAIN_MS); /* POLLERR: no reader is left */
+    }
+    return 0;
+}
+
 int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *p, const uint8_t sha256[VXC_IMAGE_SHA256_SIZE],
-                          struct vxc_error *err)
+                          const struct vxc_image_progress *progress, struct vxc_error *err)
 {
     uint8_t seen[VXC_IMAGE_SHA256_SIZE];
 
     /* a pipe has nothing to flush */
-    if (fsync(STDOUT_FILENO) != 0 && errno != EINVAL && errno != EROFS) {
+    if (fsync(p->fd) != 0 && errno != EINVAL && errno != EROFS) {
         return failed(p, err);
     }
     if (EVP_DigestFinal_ex(p->sha, seen, NULL) != 1) {
@@ -171,7 +234,7 @@ int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *p, const uint8_t sha256[VXC_
         return vxc_error_set(err, VXC_ECORRUPT,
                              "what was written differs from what the node has: do not keep it");
     }
-    return 0;
+    return drain(p, progress, err);
 }
 
 static int put_piece(struct vxc_snapshot_pipe *p, int fd, uint64_t at, size_t size,
@@ -210,5 +273,5 @@ int vxc_snapshot_pipe_copy(struct vxc_snapshot_pipe *p, int fd, const struct vxc
             rv = vxc_error_set(err, VXC_ECANCELED, "interrupted");
         }
     }
-    return rv != 0 ? rv : vxc_snapshot_pipe_end(p, info->sha256, err);
+    return rv != 0 ? rv : vxc_snapshot_pipe_end(p, info->sha256, progress, err);
 }

@@ -1,4 +1,4 @@
-/* Standard output that takes a snapshot: a pipe, a socket or a file. Whoever reads it may be slow,
+/* A stream that takes a snapshot: an inherited descriptor, a FIFO or a device. Whoever reads it may be slow,
  * as an upload is, so the connection to the node goes on meanwhile; or gone, which is told.
  *
  *     open → (put …, wait) until all was put and nothing is left → end */
@@ -14,6 +14,10 @@
 enum { VXC_SNAPSHOT_HASHED_NOT = VXC_IMAGE_SHA256_SIZE + 4 }; /* bytes at the end of an image */
 
 struct vxc_snapshot_pipe {
+    const char *name; /* for messages; NULL = the destination is a file, not a stream */
+    int fd;
+    bool owns_fd;
+    bool is_fifo;
     struct vxc_buffer waiting; /* bytes that were put … */
     size_t taken;              /* … and so many of them written */
     uint64_t written;          /* of all */
@@ -23,8 +27,9 @@ struct vxc_snapshot_pipe {
     size_t last_size;
 };
 
-/* 0, or an exit status after a message: a terminal is refused. Close it in any case. */
-int vxc_snapshot_pipe_open(struct vxc_cli *cli, struct vxc_snapshot_pipe *pipe);
+/* Opens `path` if it is a stream; "-" is standard output. Opening a FIFO waits for its reader.
+ * Returns 0, or an exit status after a message: a terminal is refused. Close it in any case. */
+int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_snapshot_pipe *pipe);
 /* Takes the next bytes of the image. VXC_ENOMEM. */
 int vxc_snapshot_pipe_put(struct vxc_snapshot_pipe *pipe, const void *bytes, size_t size,
                           struct vxc_error *err);
@@ -34,10 +39,12 @@ size_t vxc_snapshot_pipe_left(const struct vxc_snapshot_pipe *pipe);
  * handled something; at most so long. VXC_ECLOSED: nobody reads any more; VXC_ENOSPC, VXC_EIO. */
 int vxc_snapshot_pipe_wait(struct vxc_snapshot_pipe *pipe, struct vxc_client *client,
                            int timeout_ms, struct vxc_error *err);
-/* All is written: a file is flushed, and what went through is held against the node's SHA-256.
- * VXC_ECORRUPT, VXC_EIO, VXC_ENOSPC. */
+/* Call when all is written. Flushes a file, waits until the reader has emptied a pipe, and compares
+ * what was written with the node's SHA-256. VXC_ECORRUPT, VXC_ECLOSED, VXC_ECANCELED, VXC_EIO,
+ * VXC_ENOSPC. */
 int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *pipe,
-                          const uint8_t sha256[VXC_IMAGE_SHA256_SIZE], struct vxc_error *err);
+                          const uint8_t sha256[VXC_IMAGE_SHA256_SIZE],
+                          const struct vxc_image_progress *progress, struct vxc_error *err);
 /* Puts, writes and ends the whole image that this file has. VXC_ECANCELED, VXC_ENOMEM, and as
  * above. */
 int vxc_snapshot_pipe_copy(struct vxc_snapshot_pipe *pipe, int fd,

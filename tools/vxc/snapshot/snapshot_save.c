@@ -1,6 +1,6 @@
 /* snapshot save: the node makes an image of its state and this run fetches it. Into a file: written
- * aside → flush → read back and compared with what the node says → rename (aside.h). To standard
- * output: as it comes, and whoever reads it has to look at the exit status (snapshot_pipe.h). */
+ * aside → flush → read back and compared with what the node says → rename (aside.h). To a
+ * stream: as it comes, and whoever reads it has to look at the exit status (snapshot_pipe.h). */
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/thread.h"
@@ -35,7 +35,7 @@ struct piece {
 struct save {
     struct vxc_cli *cli;
     struct vxc_progress_bar bar;
-    const char *path; /* NULL: to standard output */
+    const char *path; /* NULL: to a stream */
     struct vxc_aside aside;
     struct vxc_snapshot_pipe pipe;
     bool answered;                    /* the question about the image under way */
@@ -81,11 +81,10 @@ static int check_part(struct save *s)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_image_inspect(s->aside.part, &s->bar.hooks, &info, &s->err);
+    rv = vxc_image_inspect_aside(&s->aside, &s->bar.hooks, &info, &s->err);
     if (rv == 0 && (info.file_bytes != s->image.file_bytes ||
                     memcmp(info.sha256, s->sha256, sizeof info.sha256) != 0)) {
-        rv = vxc_error_set(&s->err, VXC_ECORRUPT, "%s: differs from what the node has",
-                           s->aside.part);
+        rv = vxc_error_set(&s->err, VXC_ECORRUPT, "%s: differs from what the node has", s->path);
     }
     return s->code = rv;
 }
@@ -93,7 +92,7 @@ static int check_part(struct save *s)
 static int finish(struct save *s)
 {
     if (s->path == NULL) {
-        return settle(s, vxc_snapshot_pipe_end(&s->pipe, s->sha256, &s->err));
+        return settle(s, vxc_snapshot_pipe_end(&s->pipe, s->sha256, &s->bar.hooks, &s->err));
     }
     return check_part(s) != 0 ? s->code : settle(s, vxc_aside_publish(&s->aside, &s->err));
 }
@@ -273,7 +272,7 @@ static int fail(struct save *s)
         return vxc_cli_fail(s->cli, VXC_EXIT_SIGNAL + SIGPIPE, "%s", s->err.text);
     }
     if (s->path == NULL && !s->local && s->taken > 0) {
-        (void)vxc_error_prefix(&s->err, "standard output has no whole snapshot");
+        (void)vxc_error_prefix(&s->err, "%s has no whole snapshot", s->pipe.name);
     }
     if (s->local || s->code == VXC_ECANCELED) {
         return vxc_snapshot_fail(s->cli, &s->bar, s->code, &s->err);
@@ -297,10 +296,9 @@ static int save(struct save *s, enum vxc_image_compression compression)
 {
     int rv;
 
-    vxc_thread_stand_back();        /* on the machine of a node, its clients come first */
-    (void)signal(SIGXFSZ, SIG_IGN); /* a file size limit is an error like any other */
+    vxc_thread_stand_back(); /* on the machine of a node, its clients come first */
     if (s->path != NULL) {
-        (void)settle(s, vxc_aside_open(&s->aside, s->path, false, &s->err));
+        (void)settle(s, vxc_aside_open_destination(&s->aside, s->path, &s->err));
     }
     if (s->code == 0 && fetch(s, compression) == 0) {
         (void)finish(s);
@@ -310,8 +308,7 @@ static int save(struct save *s, enum vxc_image_compression compression)
     if (s->code == 0) {
         give_back(s);
         vxc_cli_say(s->cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
-                    s->path == NULL ? "standard output" : s->path, s->image.file_bytes,
-                    s->image.index);
+                    s->path == NULL ? s->pipe.name : s->path, s->image.file_bytes, s->image.index);
         return VXC_EXIT_DONE;
     }
     rv = fail(s);
@@ -334,12 +331,8 @@ int vxc_run_snapshot_save(struct vxc_cli *cli)
     if (vxc_cli_has(cli, VXC_OPTION_DATA)) {
         return vxc_run_snapshot_save_offline(cli, compression);
     }
-    if (strcmp(s.path, "-") == 0) {
-        s.path = NULL;
-        rv = vxc_snapshot_pipe_open(cli, &s.pipe);
-    } else {
-        rv = 0;
-    }
+    rv = vxc_snapshot_pipe_open(cli, s.path, &s.pipe);
+    s.path = s.pipe.name != NULL ? NULL : s.path;
     rv = rv != 0 ? rv : vxc_cli_client(cli);
     rv = rv != 0 ? rv : vxc_progress_begin(cli, &s.bar);
     if (rv == 0) {

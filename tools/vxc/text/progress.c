@@ -95,6 +95,7 @@ int vxc_progress_begin(struct vxc_cli *cli, struct vxc_progress_bar *bar)
     *bar = (struct vxc_progress_bar){.signal_seen = 0};
     vxc_bar_init(&bar->bar, cli);
     bar->hooks = (struct vxc_image_progress){.data = bar, .on_progress = on_progress};
+    (void)sigprocmask(SIG_BLOCK, NULL, &bar->mask_before);
     return vxc_cli_signals(cli, 0, &bar->signal_fd);
 }
 
@@ -102,4 +103,9 @@ void vxc_progress_end(struct vxc_progress_bar *bar)
 {
     vxc_bar_clear(&bar->bar);
     (void)close(bar->signal_fd); /* the signals stay blocked: the run ends soon */
+}
+
+void vxc_progress_unblock_signals(const struct vxc_progress_bar *bar)
+{
+    (void)sigprocmask(SIG_SETMASK, &bar->mask_before, NULL);
 }

@@ -7,6 +7,8 @@
 #include "storage/image/image.h"
 #include "tools/vxc/cli.h"
 
+#include <signal.h>
+
 /* A bar on stderr; does nothing where nobody sees it. */
 struct vxc_bar {
     bool shown; /* is stderr a terminal that wants it? */
@@ -21,6 +23,7 @@ void vxc_bar_clear(struct vxc_bar *bar);
 
 struct vxc_progress_bar {
     struct vxc_image_progress hooks; /* to be given to vxc_image_… */
+    sigset_t mask_before;
     int signal_fd;
     int signal_seen; /* 0 = none */
     struct vxc_bar bar;
@@ -34,5 +37,7 @@ struct vxc_progress_bar {
 int vxc_progress_begin(struct vxc_cli *cli, struct vxc_progress_bar *bar);
 /* Takes the bar from the line; messages may follow. */
 void vxc_progress_end(struct vxc_progress_bar *bar);
+/* After vxc_progress_end(), for a command that continues and has nothing left to clean up. */
+void vxc_progress_unblock_signals(const struct vxc_progress_bar *bar);
 
 #endif
