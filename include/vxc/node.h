@@ -349,6 +349,36 @@ struct vxc_node_stats {
  * VXC_EINVAL: not started. Any thread, driven. */
 int vxc_node_stats(struct vxc_node *node, struct vxc_node_stats *stats, size_t size);
 
+/* ---- readiness and metrics ---- */
+
+/* These are /readyz and /metrics of vxcd (docs/monitoring.md), for the program's own HTTP server.
+ * Any thread, however the node is driven. Other threads than the driver wait for at most 1 s, also
+ * when the loop hangs or is not dispatched, and may get values that are 200 ms old. */
+
+/* 0: the node should receive clients. Otherwise the text gives the reason. VXC_EBUSY: a readiness
+ * check fails; VXC_ETIMEOUT: the loop does not answer, so the node is not live either; VXC_ECLOSED:
+ * it was stopped or has ended; VXC_EINVAL: not started; VXC_ENOMEM. */
+int vxc_node_ready(struct vxc_node *node, struct vxc_error *err);
+
+enum vxc_readiness_format {
+    VXC_READINESS_BRIEF,   /* a line for each failed check, then "ready" or "not ready" */
+    VXC_READINESS_VERBOSE, /* also the checks that pass */
+    VXC_READINESS_JSON
+};
+
+/* The same with a report. `format` is an enum vxc_readiness_format. `exclude` lists checks to skip,
+ * as in "disk_room,caught_up", or is NULL; an unknown name is VXC_EINVAL. With 0 and VXC_EBUSY,
+ * *report goes to vxc_node_free_text(); otherwise it is NULL. */
+int vxc_node_readiness(struct vxc_node *node, int format, const char *exclude, char **report,
+                       struct vxc_error *err);
+
+/* All metrics in the Prometheus text format 0.0.4; *text goes to vxc_node_free_text(). If the node
+ * does not answer, they are vxc_up 0 and those of the process. VXC_ENOMEM. */
+int vxc_node_metrics(struct vxc_node *node, char **text, struct vxc_error *err);
+
+/* NULL is fine. */
+void vxc_node_free_text(char *text);
+
 /* ---- snapshots ---- */
 
 /* What a snapshot file holds: all that was acknowledged before it was asked for, at one index. */

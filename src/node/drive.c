@@ -112,6 +112,7 @@ static void drive(struct vxc_node *n)
 
     vxc_pipe_guard_begin(&guard);
     vxc_mailbox_drive(n->mailbox);
+    vxc_probe_set_driver(&n->probe);
     if (!atomic_load(&n->stopped)) {
         vxc_loop_run(n->loop);
     }
@@ -193,6 +194,7 @@ bool vxc_node_dispatch(struct vxc_node *n)
     if (!n->started || atomic_load(&n->stopped)) {
         return false;
     }
+    vxc_probe_set_driver(&n->probe);
     n->dispatching = true;
     vxc_pipe_guard_begin(&guard);
     vxc_loop_dispatch(n->loop);

@@ -43,6 +43,7 @@ static void give_status(void *data, struct vxc_buffer *out)
 static void free_parts(struct vxc_node *n)
 {
     vxc_mailbox_release(n->mailbox);
+    vxc_probe_deinit(&n->probe);
     vxc_config_release(&n->options);
     vxc_node_close_tls(n);
     vxc_free(n);
@@ -92,6 +93,7 @@ int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node
     n->clock = vxc_clock_system();
     n->identity.lock_descriptor = -1;
     vxc_config_warnings(config, &n->logger, log_config_warning);
+    vxc_probe_init(&n->probe, n);
     rv = make_parts(n, config, err);
     if (rv != 0) {
         free_parts(n);
@@ -561,6 +563,7 @@ int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
     n->ready_ms = (n->clock->monotonic_ns(n->clock->data) - n->started_ns) / 1000000;
     n->started = true;
     vxc_loop_on_turn(n->loop, vxc_node_on_turn, n);
+    vxc_probe_set_driver(&n->probe);
     return 0;
 }
 

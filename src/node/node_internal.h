@@ -30,6 +30,7 @@
 #include "node/corruption.h"
 #include "node/identity.h"
 #include "node/mailbox.h"
+#include "node/monitor/probe.h"
 #include "vxc/node.h"
 
 /* How far a node is that is asked to stop; see node/stop.c. */
@@ -62,6 +63,7 @@ struct vxc_node {
     uint64_t life; /* identifies this start, also among copies of the directory */
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox;
+    struct vxc_probe probe;
     struct vxc_log *log;
     struct vxc_vote_file *vote;
     struct vxc_store *store;

@@ -27,7 +27,7 @@ vxc_layer(cli
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/trouble.c
         text/txn_text.c
         user/grant.c user/token.c user/user.c
-    LINK vxc_checks vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::SMARTCOLS
+    LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::SMARTCOLS
         PkgConfig::ZLIB PkgConfig::EDIT)
 vxc_program(vxc SOURCES main.c LINK vxc_cli)
 # Of the node only the identity of a data directory is used: libuv need not be loaded.

@@ -1,12 +1,9 @@
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls) # what libmicrohttpd speaks TLS by
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
-# What makes a node well or unwell; vxc judges by the same.
-vxc_layer(checks SOURCES admin/checks.c LINK vxc_base PkgConfig::JANSSON)
 vxc_layer(admin
-    SOURCES admin/admin.c admin/ask.c admin/guard.c
-        admin/listen.c admin/metrics.c admin/metrics_process.c admin/metrics_text.c admin/page.c admin/visitors.c
-    LINK vxc_checks vxc_node PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::JANSSON)
+    SOURCES admin/admin.c admin/guard.c admin/listen.c admin/page.c admin/visitors.c
+    LINK vxc_node PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::JANSSON)
 vxc_program(vxcd SOURCES main.c notify.c reload.c signals.c surroundings.c
     LINK vxc_node vxc_admin)
 

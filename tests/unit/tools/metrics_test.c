@@ -1,13 +1,14 @@
 /* The metrics of a node that has everything stand in docs/monitoring.md, word by word, and no
  * others do. What makes a node unwell is found in its status. */
-#include "tools/vxcd/admin/checks.h"
-#include "tools/vxcd/admin/metrics.h"
+#include "node/monitor/checks.h"
+#include "node/monitor/metrics.h"
 
 #include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include <cmocka.h>
@@ -25,16 +26,13 @@ static const char everything[] =
 
 static char *metrics_of(const char *text)
 {
-    json_t *status = json_loads(text, 0, NULL);
     struct vxc_buffer out = {0};
     char *copy;
 
-    assert_non_null(status);
-    metrics_write(status, 0.25, &out);
+    vxc_metrics_write(vxc_slice_of_string(text), 0.25, &out);
     copy = strndup((const char *)out.data, out.size);
     assert_non_null(copy);
     vxc_buffer_free(&out);
-    json_decref(status);
     return copy;
 }
 
@@ -110,20 +108,17 @@ static void numbers_have_the_units_of_their_names(void **state)
 
 static void judged(const char *name, const char *text, enum check_level expected)
 {
-    json_t *status = json_loads(text, 0, NULL);
-    const struct check *c = checks;
+    const struct check *c = vxc_checks;
     char why[CHECK_WHY_SIZE] = "";
 
-    assert_non_null(status);
     while (c->name != NULL && strcmp(c->name, name) != 0) {
         c++;
     }
     assert_non_null(c->name);
-    if (c->judge(status, why) != expected) {
+    if (c->judge(vxc_slice_of_string(text), why) != expected) {
         fail_msg("%s of %s is not %d: \"%s\"", name, text, (int)expected, why);
     }
     assert_int_equal(why[0] == '\0', expected == CHECK_OK);
-    json_decref(status);
 }
 
 /* `format` has a place for a number of ms or a date. */

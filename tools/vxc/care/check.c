@@ -36,7 +36,7 @@ static bool excludes(const void *data, const char *name)
 /* The names in the order in which they are shown; NULL ends them. */
 static const char *name_at(size_t at, const char **help)
 {
-    const struct check *c = checks;
+    const struct check *c = vxc_checks;
     const struct check_name *more = check_cluster_names;
 
     for (; c->name != NULL; c++) {

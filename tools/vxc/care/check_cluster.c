@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdlib.h>
 
 const struct check_name check_cluster_names[] = {
     {"one_cluster", "all endpoints and their peers belong to the same cluster"},
@@ -138,14 +139,14 @@ static void judge_members(struct work *w, const struct vxc_census *census,
 static void judge_behind(struct work *w, const json_t *primary)
 {
     const json_t *members = json_object_get(primary, "members");
-    const int64_t last = checks_number(primary, "last_index");
+    const int64_t last = (int64_t)vxc_census_number(primary, "last_index");
     const json_t *m;
     size_t i;
 
     w->report->behind = primary == NULL ? -1 : 0;
     json_array_foreach(members, i, m)
     {
-        const int64_t behind = last - checks_number(m, "match_index");
+        const int64_t behind = last - (int64_t)vxc_census_number(m, "match_index");
         const char *role = json_string_value(json_object_get(m, "role"));
 
         if (role == NULL || strcmp(role, "primary") == 0 || strcmp(role, "unreachable") == 0) {
@@ -200,14 +201,20 @@ enum scope {
 
 static void judge_one(struct work *w, const json_t *status, uint64_t id, enum scope scope)
 {
-    for (const struct check *c = checks; c->name != NULL; c++) {
+    char *text = json_dumps(status, JSON_COMPACT);
+
+    if (text == NULL) {
+        add(w, vxc_checks[0].name, id, CHECK_CRITICAL, "out of memory");
+        return;
+    }
+    for (const struct check *c = vxc_checks; c->name != NULL; c++) {
         char why[CHECK_WHY_SIZE] = "";
         enum check_level level;
 
         if (scope == OF_READINESS && !c->is_of_readiness) {
             continue;
         }
-        level = c->judge(status, why);
+        level = c->judge(vxc_slice_of_string(text), why);
         if (scope == OF_READINESS && level != CHECK_CRITICAL) {
             continue; /* a warning sends nobody elsewhere */
         }
@@ -219,12 +226,13 @@ static void judge_one(struct work *w, const json_t *status, uint64_t id, enum sc
         }
         add(w, c->name, id, level, "%s", why);
     }
+    free(text);
 }
 
 static void measure(struct check_report *r, const json_t *status)
 {
-    const int64_t free_bytes = checks_number(status, "disk_free_bytes");
-    const int64_t total_bytes = checks_number(status, "disk_total_bytes");
+    const int64_t free_bytes = (int64_t)vxc_census_number(status, "disk_free_bytes");
+    const int64_t total_bytes = (int64_t)vxc_census_number(status, "disk_total_bytes");
 
     if (total_bytes > 0) {
         const int64_t percent = (int64_t)((double)free_bytes / (double)total_bytes * 100);
@@ -234,7 +242,7 @@ static void measure(struct check_report *r, const json_t *status)
                                    : r->disk_free_percent;
     }
     if (r->sessions < 0 || is_primary(status)) {
-        r->sessions = checks_number(status, "sessions");
+        r->sessions = (int64_t)vxc_census_number(status, "sessions");
     }
 }
 

@@ -2,8 +2,8 @@
 #ifndef VXC_TOOLS_CARE_CHECK_CLUSTER_H
 #define VXC_TOOLS_CARE_CHECK_CLUSTER_H
 
+#include "node/monitor/checks.h"
 #include "tools/vxc/load/census.h"
-#include "tools/vxcd/admin/checks.h"
 
 enum { CHECK_FINDINGS_MAX = 64 }; /* more are not told */
 

@@ -1,14 +1,13 @@
 #include "admin.h"
 
-#include "ask.h"
 #include "base/bytes.h"
 #include "base/endpoint.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "checks.h"
 #include "guard.h"
 #include "listen.h"
-#include "metrics.h"
+#include "node/monitor/checks.h"
+#include "node/monitor/probe.h"
 #include "page.h"
 #include "visitors.h"
 
@@ -19,12 +18,12 @@
 struct admin {
     struct vxc_node *node; /* borrowed */
     struct MHD_Daemon *daemon;
-    struct asker *asker;
     struct guard *guard; /* NULL: only this machine gets here, in clear text */
     /* of its thread: */
     struct visitors visitors;
-    struct ask_look look; /* what the node said last */
-    bool has_started;     /* it had all that was decided, once since the start */
+    struct vxc_buffer status; /* of the node, as JSON */
+    struct vxc_error why;     /* there is none */
+    bool has_started;         /* it had all that was decided, once since the start */
     struct vxc_buffer out;
     const char *type; /* of what is in `out` */
 };
@@ -48,24 +47,30 @@ static void say(struct admin *a, const char *text)
 /* False: the node does not answer. */
 static bool ask(struct admin *a)
 {
-    asker_look(a->asker, &a->look);
-    return a->look.status != NULL;
+    double delay_s;
+
+    return vxc_node_probe(a->node, &a->status, &delay_s, &a->why) == 0;
 }
 
 static unsigned say_silent(struct admin *a)
 {
     a->type = plain;
     say(a, "the node does not answer: ");
-    say(a, a->look.why);
+    say(a, a->why.text);
     say(a, "\n");
     return MHD_HTTP_SERVICE_UNAVAILABLE;
 }
 
 static unsigned write_metrics(struct admin *a, struct MHD_Connection *connection)
 {
+    char *text;
+
     (void)connection;
-    (void)ask(a); /* that it is silent is a metric, too */
-    metrics_write(a->look.status, a->look.delay_s, &a->out);
+    if (vxc_node_metrics(a->node, &text, &a->why) != 0) {
+        return say_silent(a);
+    }
+    say(a, text);
+    vxc_node_free_text(text);
     return MHD_HTTP_OK;
 }
 
@@ -95,12 +100,20 @@ static enum MHD_Result look_at_argument(void *data, enum MHD_ValueKind kind, con
     return MHD_YES;
 }
 
-static bool excludes(void *data, const char *name)
+/* The readiness checks that the request excludes, as "primary,caught_up,". */
+static void list_excluded(struct MHD_Connection *connection, char *list, size_t size)
 {
-    struct excluded e = {.name = name};
+    size_t used = 0;
 
-    (void)MHD_get_connection_values(data, MHD_GET_ARGUMENT_KIND, look_at_argument, &e);
-    return e.found;
+    list[0] = '\0';
+    for (const struct check *c = vxc_checks; c->name != NULL && used < size; c++) {
+        struct excluded e = {.name = c->name};
+
+        (void)MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, look_at_argument, &e);
+        if (e.found && c->is_of_readiness) {
+            used += (size_t)snprintf(list + used, size - used, "%s,", c->name);
+        }
+    }
 }
 
 static bool wants_json(struct MHD_Connection *connection)
@@ -112,20 +125,25 @@ static bool wants_json(struct MHD_Connection *connection)
 
 static unsigned write_ready(struct admin *a, struct MHD_Connection *connection)
 {
-    const struct checks_wish wish = {
-        .is_json = wants_json(connection),
-        .is_verbose = MHD_lookup_connection_value_n(connection, MHD_GET_ARGUMENT_KIND, "verbose",
-                                                    strlen("verbose"), NULL, NULL) == MHD_YES,
-        .excludes = excludes,
-        .data = connection,
-    };
+    const bool is_verbose =
+        MHD_lookup_connection_value_n(connection, MHD_GET_ARGUMENT_KIND, "verbose",
+                                      strlen("verbose"), NULL, NULL) == MHD_YES;
+    const int format = wants_json(connection) ? VXC_READINESS_JSON
+                       : is_verbose           ? VXC_READINESS_VERBOSE
+                                              : VXC_READINESS_BRIEF;
+    char excluded[256];
+    char *report;
+    int rv;
 
-    if (!ask(a)) {
+    list_excluded(connection, excluded, sizeof excluded);
+    rv = vxc_node_readiness(a->node, format, excluded, &report, &a->why);
+    if (report == NULL) {
         return say_silent(a);
     }
-    a->type = wish.is_json ? json : plain;
-    return checks_ready(a->look.status, &wish, &a->out) ? MHD_HTTP_OK
-                                                        : MHD_HTTP_SERVICE_UNAVAILABLE;
+    a->type = format == VXC_READINESS_JSON ? json : plain;
+    say(a, report);
+    vxc_node_free_text(report);
+    return rv == 0 ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
 }
 
 /* A node serves before it has caught up with its cluster. Later it may fall behind as it likes. */
@@ -137,7 +155,7 @@ static unsigned write_started(struct admin *a, struct MHD_Connection *connection
     if (!ask(a)) {
         return say_silent(a);
     }
-    a->has_started = a->has_started || checks_started(a->look.status, why);
+    a->has_started = a->has_started || vxc_checks_started(vxc_buffer_slice(&a->status), why);
     say(a, a->has_started ? "started" : "starting: ");
     say(a, why);
     say(a, "\n");
@@ -150,7 +168,7 @@ static unsigned write_status(struct admin *a, struct MHD_Connection *connection)
     if (!ask(a)) {
         return say_silent(a);
     }
-    (void)vxc_buffer_append(&a->out, a->look.text.data, a->look.text.size); /* see say() */
+    (void)vxc_buffer_append(&a->out, a->status.data, a->status.size); /* see say() */
     say(a, "\n");
     return MHD_HTTP_OK;
 }
@@ -179,11 +197,19 @@ static unsigned write_page_script(struct admin *a, struct MHD_Connection *connec
 /* What the page shows, once a second. */
 static unsigned write_page_data(struct admin *a, struct MHD_Connection *connection)
 {
+    json_t *status;
+
     (void)connection;
     if (!ask(a)) {
         return say_silent(a);
     }
-    page_write_data(a->node, a->look.status, &a->out);
+    status = json_loadb((const char *)a->status.data, a->status.size, 0, NULL);
+    if (status == NULL) {
+        (void)vxc_error_set(&a->why, VXC_ENOMEM, "out of memory");
+        return say_silent(a);
+    }
+    page_write_data(a->node, status, &a->out);
+    json_decref(status);
     return MHD_HTTP_OK;
 }
 
@@ -343,12 +369,11 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
     a = vxc_calloc(1, sizeof *a);
     if (a != NULL) {
         a->node = node;
-        a->asker = asker_create(node);
     }
     if (a != NULL && !listen_is_local(address)) {
         rv = guard_create(node, config->tls, &a->guard, err);
     }
-    if (rv == 0 && a != NULL && a->asker != NULL) {
+    if (rv == 0 && a != NULL) {
         a->daemon = start_daemon(a, fd);
     }
     if (a == NULL || a->daemon == NULL) {
@@ -369,7 +394,7 @@ void admin_stop(struct admin *a)
             MHD_stop_daemon(a->daemon); /* waits for its thread */
         }
         guard_free(a->guard);
-        asker_free(a->asker);
+        vxc_buffer_free(&a->status);
         vxc_buffer_free(&a->out);
         vxc_free(a);
     }

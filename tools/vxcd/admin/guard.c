@@ -1,10 +1,10 @@
 #include "guard.h"
 
-#include "ask.h"
 #include "base/clock.h"
 #include "base/memory.h"
 #include "gateway/gateway.h"
 #include "node/local_client.h"
+#include "node/monitor/probe.h"
 #include "tls/shown.h"
 
 #include <gnutls/abstract.h>
@@ -190,7 +190,7 @@ static unsigned ask(struct guard *g, const struct vxc_connection_who *who, struc
     request.limit_rows = 1;
     (void)vxc_local_client_hello(talk, token, vxc_text(""));
     number = vxc_local_client_request(talk, &request);
-    (void)vxc_local_client_wait(talk, vxc_clock_now_ms() + ASK_PATIENCE_MS);
+    (void)vxc_local_client_wait(talk, vxc_clock_now_ms() + VXC_PROBE_TIMEOUT_MS);
     reply = vxc_local_client_reply(talk, number);
     if (reply->code != 0) {
         status =

@@ -1,10 +1,11 @@
-#include "metrics.h"
+#include "node/monitor/metrics.h"
 
-#include "metrics_process.h"
-#include "metrics_text.h"
+#include "base/json_view.h"
+#include "node/monitor/metrics_process.h"
+#include "node/monitor/metrics_text.h"
 
 #include <inttypes.h>
-#include <string.h>
+#include <locale.h>
 #include <time.h>
 
 /* ---- single numbers ---- */
@@ -79,175 +80,177 @@ static const struct metric backups[] = {
 };
 
 static void put_metrics(struct vxc_buffer *out, const struct metric *list, size_t count,
-                        const json_t *status)
+                        struct vxc_slice status)
 {
     for (const struct metric *m = list; m < list + count; m++) {
-        const json_t *from = m->object == NULL ? status : json_object_get(status, m->object);
-        const json_t *value = json_object_get(from, m->member);
+        const struct vxc_slice from =
+            m->object == NULL ? status : vxc_json_member(status, m->object);
 
-        metrics_head(out, m->name, m->type, m->help);
-        metrics_put(out, "vxc_%s %.15g\n", m->name,
-                    json_is_boolean(value) ? json_boolean_value(value)
-                                           : json_number_value(value) * m->unit);
+        vxc_metrics_head(out, m->name, m->type, m->help);
+        vxc_metrics_put(out, "vxc_%s %.15g\n", m->name,
+                        (double)vxc_json_get_integer(from, m->member) * m->unit);
     }
 }
 
 /* ---- families ---- */
 
-static void put_role(struct vxc_buffer *out, const json_t *status)
+static bool is_primary(struct vxc_slice status)
 {
-    const char *version = json_string_value(json_object_get(status, "version"));
-    const char *role = json_string_value(json_object_get(status, "role"));
-
-    metrics_head(out, "build_info", "gauge", "Always 1; the label is the release.");
-    metrics_put(out, "vxc_build_info{version=\"%s\"} 1\n", version == NULL ? "" : version);
-    metrics_head(out, "is_primary", "gauge", "1 on the primary.");
-    metrics_put(out, "vxc_is_primary %d\n", role != NULL && strcmp(role, "primary") == 0);
-    metrics_head(out, "has_primary", "gauge", "1 while this node knows a primary.");
-    metrics_put(out, "vxc_has_primary %d\n",
-                json_integer_value(json_object_get(status, "primary_id")) != 0);
+    return vxc_json_member_is(status, "role", "\"primary\"");
 }
 
-static void put_certificate(struct vxc_buffer *out, const json_t *status)
+static bool is_reachable(struct vxc_slice member)
 {
-    const char *until = json_string_value(json_object_get(status, "certificate_until"));
+    return !vxc_json_member_is(member, "role", "\"unreachable\"");
+}
+
+static void put_role(struct vxc_buffer *out, struct vxc_slice status)
+{
+    char version[128];
+
+    vxc_metrics_head(out, "build_info", "gauge", "Always 1; the label is the release.");
+    vxc_metrics_put(out, "vxc_build_info{version=\"%s\"} 1\n",
+                    vxc_json_get_string(status, "version", version, sizeof version));
+    vxc_metrics_head(out, "is_primary", "gauge", "1 on the primary.");
+    vxc_metrics_put(out, "vxc_is_primary %d\n", is_primary(status));
+    vxc_metrics_head(out, "has_primary", "gauge", "1 while this node knows a primary.");
+    vxc_metrics_put(out, "vxc_has_primary %d\n", vxc_json_get_integer(status, "primary_id") != 0);
+}
+
+static void put_certificate(struct vxc_buffer *out, struct vxc_slice status)
+{
+    char until[32];
     struct tm parts = {0};
 
-    if (until != NULL && strptime(until, "%Y-%m-%dT%H:%M:%SZ", &parts) != NULL) {
-        metrics_head(out, "certificate_expiry_timestamp_seconds", "gauge",
-                     "When the node's certificate ends, since 1970.");
-        metrics_put(out, "vxc_certificate_expiry_timestamp_seconds %" PRId64 "\n",
-                    (int64_t)timegm(&parts));
+    (void)vxc_json_get_string(status, "certificate_until", until, sizeof until);
+    if (strptime(until, "%Y-%m-%dT%H:%M:%SZ", &parts) != NULL) {
+        vxc_metrics_head(out, "certificate_expiry_timestamp_seconds", "gauge",
+                         "When the node's certificate ends, since 1970.");
+        vxc_metrics_put(out, "vxc_certificate_expiry_timestamp_seconds %" PRId64 "\n",
+                        (int64_t)timegm(&parts));
     }
 }
 
 /* One family: a number of each other member that has it. */
-static void put_members(struct vxc_buffer *out, const json_t *status, const char *name,
-                        const char *help, bool (*read)(const json_t *, const json_t *, double *))
+static void put_members(struct vxc_buffer *out, struct vxc_slice status, const char *name,
+                        const char *help,
+                        bool (*read)(struct vxc_slice, struct vxc_slice, double *))
 {
-    const int64_t own = json_integer_value(json_object_get(status, "node_id"));
-    const json_t *members = json_object_get(status, "members");
-    const json_t *m;
-    size_t i;
+    const int64_t own = vxc_json_get_integer(status, "node_id");
+    struct vxc_slice members = vxc_json_member(status, "members");
+    struct vxc_slice m;
+    struct vxc_slice key;
 
-    metrics_head(out, name, "gauge", help);
-    json_array_foreach(members, i, m)
-    {
-        const int64_t id = json_integer_value(json_object_get(m, "id"));
+    vxc_metrics_head(out, name, "gauge", help);
+    while (vxc_json_next(&members, &key, &m)) {
+        const int64_t id = vxc_json_get_integer(m, "id");
         double value;
 
         if (id != own && read(status, m, &value)) {
-            metrics_put(out, "vxc_%s{member=\"%" PRId64 "\"} %.15g\n", name, id, value);
+            vxc_metrics_put(out, "vxc_%s{member=\"%" PRId64 "\"} %.15g\n", name, id, value);
         }
     }
 }
 
-static bool read_reachable(const json_t *status, const json_t *member, double *value)
+static bool read_reachable(struct vxc_slice status, struct vxc_slice member, double *value)
 {
-    const char *role = json_string_value(json_object_get(member, "role"));
-
     (void)status;
-    *value = role != NULL && strcmp(role, "unreachable") != 0;
+    *value = is_reachable(member);
     return true;
 }
 
-static bool read_silence(const json_t *status, const json_t *member, double *value)
+static bool read_silence(struct vxc_slice status, struct vxc_slice member, double *value)
 {
-    const json_t *silent = json_object_get(member, "silent_ms");
+    const struct vxc_slice silent = vxc_json_member(member, "silent_ms");
 
     (void)status;
-    *value = json_number_value(silent) * 1e-3;
-    return json_is_integer(silent);
+    *value = (double)vxc_json_integer(silent) * 1e-3;
+    return silent.size > 0 && !vxc_json_member_is(member, "silent_ms", "null");
 }
 
 /* The primary alone knows what the others have. */
-static bool read_lag(const json_t *status, const json_t *member, double *value)
+static bool read_lag(struct vxc_slice status, struct vxc_slice member, double *value)
 {
-    const char *role = json_string_value(json_object_get(status, "role"));
-    const int64_t last = json_integer_value(json_object_get(status, "last_index"));
-    const int64_t has = json_integer_value(json_object_get(member, "match_index"));
+    const int64_t last = vxc_json_get_integer(status, "last_index");
+    const int64_t has = vxc_json_get_integer(member, "match_index");
 
     *value = last > has ? (double)(last - has) : 0;
-    return role != NULL && strcmp(role, "primary") == 0;
+    return is_primary(status);
 }
 
 /* A voter that is silent is missing in a majority. */
-static void put_voters(struct vxc_buffer *out, const json_t *status)
+static void put_voters(struct vxc_buffer *out, struct vxc_slice status)
 {
-    const char *role = json_string_value(json_object_get(status, "role"));
-    const json_t *members = json_object_get(status, "members");
-    const json_t *m;
+    struct vxc_slice members = vxc_json_member(status, "members");
+    struct vxc_slice m;
     int voters = 0, heard = 0;
-    size_t i;
+    struct vxc_slice key;
 
-    metrics_head(
+    vxc_metrics_head(
         out, "voters_to_lose", "gauge",
         "Voters that may still fall silent until nothing can be written; the primary alone "
         "knows.");
-    if (role == NULL || strcmp(role, "primary") != 0) {
+    if (!is_primary(status)) {
         return;
     }
-    json_array_foreach(members, i, m)
-    {
-        const char *its = json_string_value(json_object_get(m, "role"));
-
-        if (json_is_true(json_object_get(m, "voter"))) {
+    while (vxc_json_next(&members, &key, &m)) {
+        if (vxc_json_member_is(m, "voter", "true")) {
             voters++;
-            heard += its != NULL && strcmp(its, "unreachable") != 0;
+            heard += is_reachable(m);
         }
     }
-    metrics_put(out, "vxc_voters_to_lose %d\n", heard - (voters / 2 + 1));
+    vxc_metrics_put(out, "vxc_voters_to_lose %d\n", heard - (voters / 2 + 1));
 }
 
-static void put_bounds(struct vxc_buffer *out, const json_t *status)
+static void put_bounds(struct vxc_buffer *out, struct vxc_slice status)
 {
     static const char *const kinds[][3] = {
         {"bound_used", "used", "How much of a bound is taken, in its unit."},
         {"bound_limit", "limit", "The bound itself, in its unit."},
     };
-    json_t *bounds = json_object_get(status, "bounds");
 
     for (int i = 0; i < 2; i++) {
-        const char *name;
-        json_t *bound;
+        struct vxc_slice bounds = vxc_json_member(status, "bounds");
+        struct vxc_slice name;
+        struct vxc_slice bound;
 
-        metrics_head(out, kinds[i][0], "gauge", kinds[i][2]);
-        json_object_foreach(bounds, name, bound)
-        {
-            metrics_put(out, "vxc_%s{bound=\"%s\"} %" JSON_INTEGER_FORMAT "\n", kinds[i][0], name,
-                        json_integer_value(json_object_get(bound, kinds[i][1])));
+        vxc_metrics_head(out, kinds[i][0], "gauge", kinds[i][2]);
+        while (vxc_json_next(&bounds, &name, &bound)) {
+            vxc_metrics_put(out, "vxc_%s{bound=\"%.*s\"} %" PRId64 "\n", kinds[i][0],
+                            (int)name.size, (const char *)name.data,
+                            vxc_json_get_integer(bound, kinds[i][1]));
         }
     }
 }
 
 /* ---- how long things took ---- */
 
-static void put_latency(struct vxc_buffer *out, const json_t *latency, const char *member,
+static void put_latency(struct vxc_buffer *out, struct vxc_slice latency, const char *member,
                         const char *name, const char *help)
 {
-    const json_t *steps = json_object_get(latency, "steps_us");
-    const json_t *one = json_object_get(latency, member);
-    const json_t *counts = json_object_get(one, "counts");
-    json_int_t sum = 0;
-    json_t *count;
-    size_t i;
+    struct vxc_slice steps = vxc_json_member(latency, "steps_us");
+    const struct vxc_slice one = vxc_json_member(latency, member);
+    struct vxc_slice counts = vxc_json_member(one, "counts");
+    int64_t sum = 0;
+    struct vxc_slice count;
+    struct vxc_slice step;
+    struct vxc_slice key;
 
-    metrics_head(out, name, "histogram", help);
-    json_array_foreach(counts, i, count)
-    {
-        sum += json_integer_value(count);
-        if (i < json_array_size(steps)) {
-            metrics_put(out, "vxc_%s_bucket{le=\"%g\"} %" JSON_INTEGER_FORMAT "\n", name,
-                        json_number_value(json_array_get(steps, i)) * 1e-6, sum);
+    vxc_metrics_head(out, name, "histogram", help);
+    while (vxc_json_next(&counts, &key, &count)) {
+        sum += vxc_json_integer(count);
+        if (vxc_json_next(&steps, &key, &step)) {
+            vxc_metrics_put(out, "vxc_%s_bucket{le=\"%g\"} %" PRId64 "\n", name,
+                            (double)vxc_json_integer(step) * 1e-6, sum);
         }
     }
-    metrics_put(out, "vxc_%s_bucket{le=\"+Inf\"} %" JSON_INTEGER_FORMAT "\n", name, sum);
-    metrics_put(out, "vxc_%s_sum %.15g\n", name,
-                json_number_value(json_object_get(one, "sum_us")) * 1e-6);
-    metrics_put(out, "vxc_%s_count %" JSON_INTEGER_FORMAT "\n", name, sum);
+    vxc_metrics_put(out, "vxc_%s_bucket{le=\"+Inf\"} %" PRId64 "\n", name, sum);
+    vxc_metrics_put(out, "vxc_%s_sum %.15g\n", name,
+                    (double)vxc_json_get_integer(one, "sum_us") * 1e-6);
+    vxc_metrics_put(out, "vxc_%s_count %" PRId64 "\n", name, sum);
 }
 
-static void put_latencies(struct vxc_buffer *out, const json_t *latency)
+static void put_latencies(struct vxc_buffer *out, struct vxc_slice latency)
 {
     put_latency(out, latency, "write", "write_duration_seconds",
                 "A write, from its request to its answer.");
@@ -259,21 +262,21 @@ static void put_latencies(struct vxc_buffer *out, const json_t *latency)
                 "Applying the entries of a turn to the state in memory.");
 }
 
-void metrics_write(const json_t *status, double delay_s, struct vxc_buffer *out)
+static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *out)
 {
-    metrics_head(out, "up", "gauge",
-                 "1 while the node answers; while it is 0 most others are gone.");
-    metrics_put(out, "vxc_up %d\n", status != NULL);
-    metrics_put_process(out);
-    if (status == NULL) {
+    vxc_metrics_head(out, "up", "gauge",
+                     "1 while the node answers; while it is 0 most others are gone.");
+    vxc_metrics_put(out, "vxc_up %d\n", status.size > 0);
+    vxc_metrics_put_process(out);
+    if (status.size == 0) {
         return;
     }
-    metrics_head(out, "loop_delay_seconds", "gauge",
-                 "From the question for these numbers to the node's answer.");
-    metrics_put(out, "vxc_loop_delay_seconds %.6f\n", delay_s);
+    vxc_metrics_head(out, "loop_delay_seconds", "gauge",
+                     "From the question for these numbers to the node's answer.");
+    vxc_metrics_put(out, "vxc_loop_delay_seconds %.6f\n", delay_s);
     put_role(out, status);
     put_metrics(out, metrics, sizeof metrics / sizeof metrics[0], status);
-    if (json_object_get(status, "backup") != NULL) {
+    if (vxc_json_member(status, "backup").size > 0) {
         put_metrics(out, backups, sizeof backups / sizeof backups[0], status);
     }
     put_certificate(out, status);
@@ -285,5 +288,18 @@ void metrics_write(const json_t *status, double delay_s, struct vxc_buffer *out)
                 "Entries that the member lacks; the primary alone knows.", read_lag);
     put_voters(out, status);
     put_bounds(out, status);
-    put_latencies(out, json_object_get(status, "latency"));
+    put_latencies(out, vxc_json_member(status, "latency"));
+}
+
+void vxc_metrics_write(struct vxc_slice status, double delay_s, struct vxc_buffer *out)
+{
+    /* The locale of a host program may have a decimal comma. glibc allocates nothing for "C". */
+    const locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
+    const locale_t before = uselocale(plain);
+
+    put_all(status, delay_s, out);
+    (void)uselocale(before);
+    if (plain != (locale_t)0) {
+        freelocale(plain);
+    }
 }

@@ -1,9 +1,9 @@
-#include "metrics_text.h"
+#include "node/monitor/metrics_text.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
-void metrics_put(struct vxc_buffer *out, const char *format, ...)
+void vxc_metrics_put(struct vxc_buffer *out, const char *format, ...)
 {
     char text[512];
     va_list args;
@@ -17,7 +17,7 @@ void metrics_put(struct vxc_buffer *out, const char *format, ...)
     }
 }
 
-void metrics_head(struct vxc_buffer *out, const char *name, const char *type, const char *help)
+void vxc_metrics_head(struct vxc_buffer *out, const char *name, const char *type, const char *help)
 {
-    metrics_put(out, "# HELP vxc_%s %s\n# TYPE vxc_%s %s\n", name, help, name, type);
+    vxc_metrics_put(out, "# HELP vxc_%s %s\n# TYPE vxc_%s %s\n", name, help, name, type);
 }

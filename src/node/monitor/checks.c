@@ -1,5 +1,8 @@
-#include "checks.h"
+#include "node/monitor/checks.h"
 
+#include "base/json_view.h"
+
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,18 +16,6 @@ enum {
     DISK_WARN_PERCENT = 10,          /* of the volume that is free; below that it fills up soon */
     ROUNDS_LATE = 2                  /* so many backups may be missing: one fails now and then */
 };
-
-int64_t checks_number(const json_t *status, const char *name)
-{
-    return json_integer_value(json_object_get(status, name));
-}
-
-static const char *word(const json_t *status, const char *name)
-{
-    const char *text = json_string_value(json_object_get(status, name));
-
-    return text == NULL ? "" : text;
-}
 
 static enum check_level say(char why[CHECK_WHY_SIZE], enum check_level level, const char *format,
                             ...) __attribute__((format(printf, 3, 4)));
@@ -41,19 +32,19 @@ static enum check_level say(char why[CHECK_WHY_SIZE], enum check_level level, co
 
 /* ---- the questions ---- */
 
-static enum check_level judge_primary(const json_t *status, char why[CHECK_WHY_SIZE])
+static enum check_level judge_primary(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
-    return checks_number(status, "primary_id") != 0
+    return vxc_json_get_integer(status, "primary_id") != 0
                ? CHECK_OK
                : say(why, CHECK_CRITICAL, "no primary is known, so no write is taken");
 }
 
-static enum check_level judge_caught_up(const json_t *status, char why[CHECK_WHY_SIZE])
+static enum check_level judge_caught_up(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
-    const int64_t behind =
-        checks_number(status, "commit_index") - checks_number(status, "applied_index");
+    const int64_t behind = vxc_json_get_integer(status, "commit_index") -
+                           vxc_json_get_integer(status, "applied_index");
 
-    if (strcmp(word(status, "role"), "repairing") == 0) {
+    if (vxc_json_member_is(status, "role", "\"repairing\"")) {
         return say(why, CHECK_CRITICAL, "the state is being fetched from another member");
     }
     return behind <= CHECK_BEHIND_MAX
@@ -62,12 +53,12 @@ static enum check_level judge_caught_up(const json_t *status, char why[CHECK_WHY
                      behind);
 }
 
-static enum check_level judge_disk_room(const json_t *status, char why[CHECK_WHY_SIZE])
+static enum check_level judge_disk_room(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
-    const int64_t free_mib = checks_number(status, "disk_free_bytes") >> 20;
-    const int64_t total_mib = checks_number(status, "disk_total_bytes") >> 20;
+    const int64_t free_mib = vxc_json_get_integer(status, "disk_free_bytes") >> 20;
+    const int64_t total_mib = vxc_json_get_integer(status, "disk_total_bytes") >> 20;
 
-    if (json_is_true(json_object_get(status, "no_space"))) {
+    if (vxc_json_member_is(status, "no_space", "true")) {
         return say(why, CHECK_CRITICAL, "the disk is full: writes that need room are refused");
     }
     return total_mib == 0 || free_mib * 100 >= total_mib * DISK_WARN_PERCENT
@@ -76,9 +67,9 @@ static enum check_level judge_disk_room(const json_t *status, char why[CHECK_WHY
                      total_mib);
 }
 
-static enum check_level judge_disk_flushes(const json_t *status, char why[CHECK_WHY_SIZE])
+static enum check_level judge_disk_flushes(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
-    const int64_t slow_ms = checks_number(status, "flush_slow_ms");
+    const int64_t slow_ms = vxc_json_get_integer(status, "flush_slow_ms");
 
     return slow_ms == 0 ? CHECK_OK
                         : say(why, CHECK_CRITICAL,
@@ -87,13 +78,14 @@ static enum check_level judge_disk_flushes(const json_t *status, char why[CHECK_
                               slow_ms / 1000);
 }
 
-static enum check_level judge_certificate(const json_t *status, char why[CHECK_WHY_SIZE])
+static enum check_level judge_certificate(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
-    const char *until = word(status, "certificate_until");
+    char until[32];
     struct tm parts = {0};
     int64_t left_s;
 
-    if (strptime(until, "%Y-%m-%dT%H:%M:%SZ", &parts) == NULL) {
+    if (strptime(vxc_json_get_string(status, "certificate_until", until, sizeof until),
+                 "%Y-%m-%dT%H:%M:%SZ", &parts) == NULL) {
         return CHECK_OK; /* it has none */
     }
     left_s = (int64_t)timegm(&parts) - (int64_t)time(NULL);
@@ -106,19 +98,20 @@ static enum check_level judge_certificate(const json_t *status, char why[CHECK_W
                      left_s / DAY_S);
 }
 
-static enum check_level judge_backup(const json_t *status, char why[CHECK_WHY_SIZE])
+static enum check_level judge_backup(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
-    const json_t *backup = json_object_get(status, "backup");
-    const int64_t last_ms = checks_number(backup, "last_unix_ms");
-    const int64_t every_ms = checks_number(backup, "every_ms");
-    const int64_t up_ms = checks_number(status, "uptime_ms");
+    const struct vxc_slice backup = vxc_json_member(status, "backup");
+    const int64_t last_ms = vxc_json_get_integer(backup, "last_unix_ms");
+    const int64_t every_ms = vxc_json_get_integer(backup, "every_ms");
+    const int64_t up_ms = vxc_json_get_integer(status, "uptime_ms");
     const int64_t age_ms = last_ms == 0 ? up_ms : (int64_t)time(NULL) * 1000 - last_ms;
+    char trouble[CHECK_WHY_SIZE];
 
-    if (backup == NULL) {
+    if (backup.size == 0) {
         return CHECK_OK; /* it makes none */
     }
-    if (word(backup, "trouble")[0] != '\0') {
-        return say(why, CHECK_WARNING, "the last backup failed: %s", word(backup, "trouble"));
+    if (vxc_json_get_string(backup, "trouble", trouble, sizeof trouble)[0] != '\0') {
+        return say(why, CHECK_WARNING, "the last backup failed: %s", trouble);
     }
     return every_ms == 0 || age_ms <= (1 + ROUNDS_LATE) * every_ms || up_ms < every_ms
                ? CHECK_OK
@@ -127,23 +120,23 @@ static enum check_level judge_backup(const json_t *status, char why[CHECK_WHY_SI
                      age_ms / 60000);
 }
 
-static enum check_level judge_corruption(const json_t *status, char why[CHECK_WHY_SIZE])
+static enum check_level judge_corruption(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
-    const json_t *corruption = json_object_get(status, "corruption");
-    const int64_t last_ms = checks_number(corruption, "last_unix_ms");
-    const int64_t age_s = (checks_number(status, "clock_ms") - last_ms) / 1000;
+    const struct vxc_slice corruption = vxc_json_member(status, "corruption");
+    const int64_t last_ms = vxc_json_get_integer(corruption, "last_unix_ms");
+    const int64_t age_s = (vxc_json_get_integer(status, "clock_ms") - last_ms) / 1000;
 
     return last_ms == 0 || age_s >= CORRUPTION_WARN_S || age_s <= -CORRUPTION_WARN_S
                ? CHECK_OK
                : say(why, CHECK_WARNING,
                      "damaged data was detected %" PRId64 " min ago (state %" PRId64
                      ", log %" PRId64 ", snapshot %" PRId64 " times): check the disk",
-                     age_s < 0 ? 0 : age_s / 60, checks_number(corruption, "state_total"),
-                     checks_number(corruption, "log_total"),
-                     checks_number(corruption, "snapshot_total"));
+                     age_s < 0 ? 0 : age_s / 60, vxc_json_get_integer(corruption, "state_total"),
+                     vxc_json_get_integer(corruption, "log_total"),
+                     vxc_json_get_integer(corruption, "snapshot_total"));
 }
 
-const struct check checks[] = {
+const struct check vxc_checks[] = {
     {"primary", "a primary is known", true, judge_primary},
     {"caught_up", "what is decided is applied", true, judge_caught_up},
     {"disk_room", "the disk has room", true, judge_disk_room},
@@ -154,6 +147,8 @@ const struct check checks[] = {
     {0},
 };
 
+static_assert(sizeof vxc_checks / sizeof vxc_checks[0] <= 32, "`excluded` has a bit for each");
+
 /* ---- the answer of /readyz ---- */
 
 static void put(struct vxc_buffer *out, const char *text)
@@ -161,48 +156,53 @@ static void put(struct vxc_buffer *out, const char *text)
     (void)vxc_buffer_append(out, text, strlen(text)); /* without memory the answer is shorter */
 }
 
-static void put_check(struct vxc_buffer *out, const struct checks_wish *wish, bool is_first,
+static void put_check(struct vxc_buffer *out, enum vxc_readiness_format format, bool is_first,
                       const char *name, const char *why)
 {
     char line[64 + CHECK_WHY_SIZE];
 
-    if (wish->is_json) { /* names and reasons of readiness are ours: nothing in them to escape */
+    if (format ==
+        VXC_READINESS_JSON) { /* names and reasons of readiness are ours: nothing in them to escape */
         (void)snprintf(line, sizeof line, "%s{\"name\":\"%s\",\"ok\":%s,\"why\":\"%s\"}",
                        is_first ? "" : ",", name, why[0] == '\0' ? "true" : "false", why);
         put(out, line);
-    } else if (wish->is_verbose || why[0] != '\0') {
+    } else if (format == VXC_READINESS_VERBOSE || why[0] != '\0') {
         (void)snprintf(line, sizeof line, "[%c] %s%s%s\n", why[0] == '\0' ? '+' : '-', name,
                        why[0] == '\0' ? " ok" : ": ", why);
         put(out, line);
     }
 }
 
-bool checks_started(const json_t *status, char why[CHECK_WHY_SIZE])
+bool vxc_checks_started(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
     return judge_primary(status, why) == CHECK_OK && judge_caught_up(status, why) == CHECK_OK;
 }
 
-bool checks_ready(const json_t *status, const struct checks_wish *wish, struct vxc_buffer *out)
+bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format, uint32_t excluded,
+                      struct vxc_buffer *out, char first[CHECK_WHY_SIZE])
 {
     bool is_ready = true;
     bool is_first = true;
 
-    put(out, wish->is_json ? "{\"checks\":[" : "");
-    for (const struct check *c = checks; c->name != NULL; c++) {
+    put(out, format == VXC_READINESS_JSON ? "{\"checks\":[" : "");
+    for (const struct check *c = vxc_checks; c->name != NULL; c++) {
         char why[CHECK_WHY_SIZE] = "";
 
-        if (!c->is_of_readiness || wish->excludes(wish->data, c->name)) {
+        if (!c->is_of_readiness || (excluded >> (c - vxc_checks) & 1) != 0) {
             continue;
         }
         if (c->judge(status, why) == CHECK_CRITICAL) {
+            if (is_ready) {
+                memcpy(first, why, sizeof why);
+            }
             is_ready = false;
         } else {
             why[0] = '\0'; /* a warning sends nobody elsewhere */
         }
-        put_check(out, wish, is_first, c->name, why);
+        put_check(out, format, is_first, c->name, why);
         is_first = false;
     }
-    if (wish->is_json) {
+    if (format == VXC_READINESS_JSON) {
         put(out, is_ready ? "],\"ok\":true}\n" : "],\"ok\":false}\n");
     } else {
         put(out, is_ready ? "ready\n" : "not ready\n");

@@ -1,8 +1,9 @@
-#include "metrics_process.h"
+#include "node/monitor/metrics_process.h"
 
-#include "metrics_text.h"
+#include "node/monitor/metrics_text.h"
 
 #include <dirent.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +14,8 @@
 static void put(struct vxc_buffer *out, const char *name, const char *type, const char *help,
                 double value)
 {
-    metrics_put(out, "# HELP process_%s %s\n# TYPE process_%s %s\nprocess_%s %.15g\n", name, help,
-                name, type, name, value);
+    vxc_metrics_put(out, "# HELP process_%s %s\n# TYPE process_%s %s\nprocess_%s %.15g\n", name,
+                    help, name, type, name, value);
 }
 
 /* The word at this place of a file of /proc, counted from 0, behind the last `after` if there is
@@ -64,21 +65,33 @@ static void put_descriptors(struct vxc_buffer *out)
         (double)limit.rlim_cur);
 }
 
+static double boot_s; /* since 1970 */
+
+/* Runs once: the two clocks are not read at the same instant and the wall clock can be set, but
+ * alerts count every change of the start time as a restart. */
+static void find_boot_time(void)
+{
+    struct timespec now, up;
+
+    (void)clock_gettime(CLOCK_REALTIME, &now); /* neither can fail */
+    (void)clock_gettime(CLOCK_BOOTTIME, &up);
+    boot_s = (double)(now.tv_sec - up.tv_sec) + (double)(now.tv_nsec - up.tv_nsec) * 1e-9;
+}
+
 /* In ticks since the machine was started. The name before it may hold anything, also blanks. */
 static void put_start(struct vxc_buffer *out)
 {
     enum { STARTED_BEHIND_NAME = 19 };
     const double ticks = read_word("/proc/self/stat", ')', STARTED_BEHIND_NAME);
-    struct timespec now, up;
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-    (void)clock_gettime(CLOCK_REALTIME, &now); /* neither can fail */
-    (void)clock_gettime(CLOCK_BOOTTIME, &up);
+    (void)pthread_once(&once, find_boot_time);
     put(out, "start_time_seconds", "gauge",
         "Start time of the process since unix epoch in seconds.",
-        (double)(now.tv_sec - up.tv_sec) + ticks / (double)sysconf(_SC_CLK_TCK));
+        boot_s + ticks / (double)sysconf(_SC_CLK_TCK));
 }
 
-void metrics_put_process(struct vxc_buffer *out)
+void vxc_metrics_put_process(struct vxc_buffer *out)
 {
     struct timespec cpu = {0};
 

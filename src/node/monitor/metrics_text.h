@@ -1,0 +1,12 @@
+/* Lines of Prometheus' text format. Without memory there is less. */
+#ifndef VXC_NODE_MONITOR_METRICS_TEXT_H
+#define VXC_NODE_MONITOR_METRICS_TEXT_H
+
+#include "base/bytes.h"
+
+void vxc_metrics_put(struct vxc_buffer *out, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* What vxc_NAME means; `type` is gauge, counter or histogram. */
+void vxc_metrics_head(struct vxc_buffer *out, const char *name, const char *type, const char *help);
+
+#endif

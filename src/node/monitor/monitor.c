@@ -1,0 +1,116 @@
+/* The public functions for readiness and metrics. */
+#include "base/memory.h"
+#include "node/monitor/checks.h"
+#include "node/monitor/metrics.h"
+#include "node/node_internal.h"
+
+#include <string.h>
+
+/* Bytes; more than the usual text. Reserved first, because the writers drop what they have no memory for. */
+enum { REPORT_RESERVE = 4 * 1024, METRICS_RESERVE = 64 * 1024 };
+
+static int reserve(struct vxc_buffer *out, size_t size, struct vxc_error *err)
+{
+    return vxc_buffer_reserve(out, size) == 0 ? 0 : vxc_error_set(err, VXC_ENOMEM, "out of memory");
+}
+
+/* Gives the buffer to the caller as a string. */
+static int hand_over(struct vxc_buffer *out, char **text, struct vxc_error *err)
+{
+    if (vxc_buffer_put_u8(out, '\0') != 0) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    *text = (char *)out->data;
+    vxc_buffer_init(out);
+    return 0;
+}
+
+void vxc_node_free_text(char *text)
+{
+    vxc_free(text);
+}
+
+/* ---- readiness ---- */
+
+/* Turns a list of names into one bit per row of vxc_checks. */
+static int parse_excluded(const char *list, uint32_t *excluded, struct vxc_error *err)
+{
+    for (const char *at = list; at != NULL && *at != '\0'; at += *at == ',') {
+        const size_t size = strcspn(at, ",");
+        const struct check *c = vxc_checks;
+
+        while (c->name != NULL &&
+               (!c->is_of_readiness || strlen(c->name) != size || memcmp(c->name, at, size) != 0)) {
+            c++;
+        }
+        if (c->name == NULL) {
+            return vxc_error_set(err, VXC_EINVAL,
+                                 "cannot exclude \"%.*s\": it is not a readiness check; the "
+                                 "verbose report lists them",
+                                 (int)(size < 100 ? size : 100), at);
+        }
+        *excluded |= UINT32_C(1) << (c - vxc_checks);
+        at += size;
+    }
+    return 0;
+}
+
+int vxc_node_readiness(struct vxc_node *n, int format, const char *exclude, char **report,
+                       struct vxc_error *err)
+{
+    struct vxc_buffer status = {0};
+    struct vxc_buffer out = {0};
+    char why[CHECK_WHY_SIZE];
+    uint32_t excluded = 0;
+    double delay_s;
+    int rv = parse_excluded(exclude, &excluded, err);
+
+    *report = NULL;
+    if (format < VXC_READINESS_BRIEF || format > VXC_READINESS_JSON) {
+        return vxc_error_set(err, VXC_EINVAL, "%d is not an enum vxc_readiness_format", format);
+    }
+    if (rv == 0 && atomic_load(&n->stops_asked) > 0) {
+        return vxc_error_set(err, VXC_ECLOSED, "the node was stopped");
+    }
+    rv = rv != 0 ? rv : vxc_node_probe(n, &status, &delay_s, err);
+    rv = rv != 0 ? rv : reserve(&out, REPORT_RESERVE, err);
+    if (rv == 0) {
+        const bool ready = vxc_checks_ready(vxc_buffer_slice(&status),
+                                            (enum vxc_readiness_format)format, excluded, &out, why);
+
+        rv = hand_over(&out, report, err);
+        rv = rv != 0 || ready ? rv : vxc_error_set(err, VXC_EBUSY, "not ready: %s", why);
+    }
+    vxc_buffer_free(&out);
+    vxc_buffer_free(&status);
+    return rv;
+}
+
+int vxc_node_ready(struct vxc_node *n, struct vxc_error *err)
+{
+    char *report;
+    const int rv = vxc_node_readiness(n, VXC_READINESS_BRIEF, NULL, &report, err);
+
+    vxc_free(report);
+    return rv;
+}
+
+/* ---- metrics ---- */
+
+int vxc_node_metrics(struct vxc_node *n, char **text, struct vxc_error *err)
+{
+    struct vxc_buffer status = {0};
+    struct vxc_buffer out = {0};
+    double delay_s;
+    int rv = reserve(&out, METRICS_RESERVE, err);
+
+    *text = NULL;
+    if (rv == 0) {
+        (void)vxc_node_probe(n, &status, &delay_s, NULL); /* without a status vxc_up is 0 */
+        vxc_metrics_write(vxc_buffer_slice(&status), delay_s, &out);
+        rv = hand_over(&out, text, err);
+    }
+    vxc_buffer_free(&out);
+    vxc_buffer_free(&status);
+    return rv;
+}

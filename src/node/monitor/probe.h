@@ -1,0 +1,48 @@
+/* Fetches the status of a node from any thread, in bounded time even when its loop hangs.
+ *
+ * The thread that drives the node builds the status itself. Every other thread posts a request to
+ * the loop and waits for at most VXC_PROBE_TIMEOUT_MS. Once a request has timed out, later calls
+ * fail immediately until the loop has answered it. */
+#ifndef VXC_NODE_MONITOR_PROBE_H
+#define VXC_NODE_MONITOR_PROBE_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "node/mailbox.h"
+
+#include <pthread.h>
+#include <stdint.h>
+
+enum {
+    VXC_PROBE_FRESH_MS = 200,   /* age up to which a status is reused: at most 5 requests/s */
+    VXC_PROBE_TIMEOUT_MS = 1000 /* a healthy loop answers within milliseconds */
+};
+
+struct vxc_node;
+
+struct vxc_probe {
+    struct vxc_letter letter; /* first */
+    struct vxc_node *node;
+    pthread_mutex_t lock; /* guards all below; never held while the status is built */
+    pthread_cond_t changed;
+    bool has_driver;  /* the node has started */
+    pthread_t driver; /* the last thread that started, ran or dispatched the node */
+    bool building;    /* that thread is building a status for itself */
+    bool pending;     /* the letter is unanswered */
+    uint64_t asked_ns, answered_ns;
+    struct vxc_buffer status; /* of the last answer; empty = out of memory */
+};
+
+void vxc_probe_init(struct vxc_probe *probe, struct vxc_node *node);
+void vxc_probe_deinit(struct vxc_probe *probe);
+
+/* The calling thread drives the started node from now on. */
+void vxc_probe_set_driver(struct vxc_probe *probe);
+
+/* Replaces the contents of *status with the status as JSON. *delay_s is how long the loop took to
+ * answer. VXC_ETIMEOUT: the loop hangs; VXC_ECLOSED: the node has stopped; VXC_EINVAL: it was not
+ * started; VXC_ENOMEM. */
+int vxc_node_probe(struct vxc_node *node, struct vxc_buffer *status, double *delay_s,
+                   struct vxc_error *err);
+
+#endif
