@@ -112,6 +112,9 @@ void vxc_freeze_logged(struct vxc_freeze *freeze, uint64_t bytes)
 void vxc_freeze_want(struct vxc_freeze *freeze, uint64_t index)
 {
     freeze->wanted = freeze->committed.index >= index ? 0 : index;
+    if (freeze->wanted != 0) {
+        vxc_store_hurry(freeze->store);
+    }
 }
 
 /* ---- commits ---- */

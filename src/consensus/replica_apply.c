@@ -106,7 +106,11 @@ static size_t apply_next(struct vxc_replica *replica)
 static bool is_held_by_commit(struct vxc_replica *replica)
 {
     vxc_freeze_by_size(&replica->freeze);
-    return vxc_freeze_holds_apply(&replica->freeze);
+    if (!vxc_freeze_holds_apply(&replica->freeze)) {
+        return false;
+    }
+    vxc_store_hurry(replica->options.store);
+    return true;
 }
 
 static uint64_t apply_limit(const struct vxc_replica *replica)

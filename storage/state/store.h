@@ -133,6 +133,9 @@ uint64_t vxc_store_progress(struct vxc_store *store);
  * slowly. This takes a thread, so it is for those that have already run for a while. */
 void vxc_store_watch(struct vxc_store *store);
 
+/* Clients are waiting for the running commit: it should not wait for a compaction. */
+void vxc_store_hurry(struct vxc_store *store);
+
 /* mdb_env_sync(force): on return everything committed survives a power cut. Runs as a job of the
  * storage thread; the index it covers is in stats.synced_index after collect. */
 void vxc_store_sync(struct vxc_store *store);

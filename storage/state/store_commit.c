@@ -552,11 +552,8 @@ static void make_order(struct vxc_store_job *job)
     }
 }
 
-int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
+void vxc_store_prepare_job(struct vxc_store_job *job)
 {
-    struct commit c;
-    int rc;
-
     if (job->fill != NULL && job->changes == NULL) {
         job->changes = vxc_malloc((job->count + 1) * sizeof *job->changes);
         if (job->changes == NULL) {
@@ -567,6 +564,14 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
     if (job->order == NULL) {
         make_order(job);
     }
+}
+
+int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
+{
+    struct commit c;
+    int rc;
+
+    vxc_store_prepare_job(job);
     rc = begin(&c, store);
     if (rc != 0) {
         return rc;

@@ -310,7 +310,7 @@ static bool nobody_waits(struct vxc_store *store, uint64_t done)
 
     (void)done;
     (void)pthread_mutex_lock(&store->mutex);
-    if (!store->commit_pending && !store->sync_pending) {
+    if (writer->compacts_first ? !store->hurried : !store->commit_pending && !store->sync_pending) {
         writer->waits_since_ms = now_ms;
     }
     go_on = !store->closing && !store->abandoned && store->waiters == 0 &&
@@ -381,4 +381,18 @@ void vxc_store_compact(struct vxc_store *store)
     writer->compact_from_ms = vxc_clock_now_ms() + writer->compact_pause_ms;
     (void)pthread_mutex_lock(&store->mutex);
     store->stats.compactions_total += done;
+}
+
+void vxc_store_compact_first(struct vxc_store *store)
+{
+    struct vxc_store_writer *writer = &store->writer;
+    const uint64_t from_ms = writer->compact_from_ms;
+    const uint64_t pause_ms = writer->compact_pause_ms;
+
+    writer->compacts_first = true;
+    vxc_store_compact(store);
+    writer->compacts_first = false;
+    /* a failure must not delay the compactions that free disk space */
+    writer->compact_from_ms = from_ms;
+    writer->compact_pause_ms = pause_ms;
 }

@@ -41,6 +41,13 @@ struct vxc_store_job {
     struct vxc_key_sort_item *order; /* of the changes; made once, kept over retries */
 };
 
+/* What large values have cost since the last compaction (store_holes.c). */
+struct vxc_store_holes {
+    uint64_t steps;         /* free pages that LMDB has passed for them */
+    uint64_t values, pages; /* of those that are not yet in `steps` */
+    uint64_t from_ms;       /* nothing is counted before */
+};
+
 /* State of the storage thread; nobody else touches it while the thread runs. */
 struct vxc_store_writer {
     struct vxc_store_sums sums;  /* of the last LMDB commit */
@@ -55,6 +62,8 @@ struct vxc_store_writer {
     uint64_t waits_since_ms;
     uint64_t compact_from_ms; /* none before */
     uint64_t compact_pause_ms;
+    bool compacts_first; /* the pending commit has asked for this one */
+    struct vxc_store_holes holes;
 };
 
 /* A smaller copy of the file waits for the loop thread to put it in its place. */
@@ -103,6 +112,7 @@ struct vxc_store {
     bool abandoned;      /* a commit that meets no space is not tried again */
     bool commit_pending; /* given, not yet in LMDB */
     bool commit_done;    /* in LMDB, not yet collected */
+    bool hurried;        /* clients wait for the pending commit */
     bool sync_pending;
     bool reclaiming;  /* the storage thread deletes garbage outside of commits, or copies */
     unsigned waiters; /* threads that wait for a commit or a sync */
@@ -168,6 +178,10 @@ int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err);
 /* The same on the storage thread, with the mutex held, which it lets go while it copies. */
 bool vxc_store_wants_compaction(struct vxc_store *store, bool idle);
 void vxc_store_compact(struct vxc_store *store);
+/* The same in front of the pending commit, which waits for as long as no client does. */
+void vxc_store_compact_first(struct vxc_store *store);
+/* Calls that if the commit would search too long for free pages (store_holes.c). */
+void vxc_store_close_holes(struct vxc_store *store);
 /* Loop thread, while the environment is closed. False: the old file is still there. */
 bool vxc_store_swap_files(struct vxc_store *store);
 void vxc_store_tell_compact(const struct vxc_store *store, const struct vxc_store_compaction *news);
@@ -198,6 +212,8 @@ void vxc_store_free_cursors(struct vxc_store *store);
 
 /* ---- one commit (store_commit.c); return LMDB codes ---- */
 
+/* Lists and sorts the job's changes, unless that is done. */
+void vxc_store_prepare_job(struct vxc_store_job *job);
 /* Writes the job's rows and meta, and reclaims some garbage, in one LMDB transaction. */
 int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job);
 /* Only reclaims. */

@@ -257,6 +257,7 @@ static void *storage_thread(void *data)
     (void)pthread_mutex_lock(&store->mutex);
     for (;;) {
         if (store->commit_pending) {
+            vxc_store_close_holes(store);
             if (run_commit(store)) {
                 if (vxc_store_wants_compaction(store, false)) {
                     vxc_store_compact(store);
@@ -315,6 +316,7 @@ void vxc_store_writer_stop(struct vxc_store *store)
 static void submit(struct vxc_store *store)
 {
     store->commit_pending = true;
+    store->hurried = false;
     if (store->options.synchronous) {
         (void)run_commit(store); /* without space it stays pending: see collect */
     } else {
@@ -364,6 +366,13 @@ bool vxc_store_busy(const struct vxc_store *store)
     busy = store->commit_pending || store->commit_done;
     (void)pthread_mutex_unlock(mutex);
     return busy;
+}
+
+void vxc_store_hurry(struct vxc_store *store)
+{
+    (void)pthread_mutex_lock(&store->mutex);
+    store->hurried = true;
+    (void)pthread_mutex_unlock(&store->mutex);
 }
 
 int vxc_store_fd(const struct vxc_store *store)

@@ -17,10 +17,13 @@
 #define BEGIN_WITH_MADE "rm -rf $STATE && cp -r $MADE $STATE"
 
 enum {
-    MANY = 100000, /* entries that come and go */
-    FEW = 1000,    /* that stay */
-    BATCH = 10000, /* in one commit */
-    SIZE = 900,    /* of a value, in bytes: four fill a page */
+    MANY = 100000,   /* entries that come and go */
+    FEW = 1000,      /* that stay */
+    BATCH = 10000,   /* in one commit */
+    SIZE = 900,      /* of a value, in bytes: four fill a page */
+    SPARSE = 30000,  /* values of … */
+    ONE_PAGE = 2100, /* … so many bytes, each of which gets a page of its own */
+    LARGE = 9000,    /* bytes of a value of three pages */
 };
 
 struct fixture {
@@ -387,6 +390,56 @@ static void kill_at_each_step(bool at_open)
     deinit(&f);
 }
 
+/* Writes every step-th of `count` rows with keys from `from` on. Size 0 deletes them. */
+static void commit_sized(struct fixture *f, uint64_t from, size_t count, size_t step, size_t size)
+{
+    static uint8_t keys[SPARSE][8];
+    static struct vxc_store_change changes[SPARSE];
+    static const uint8_t text[LARGE];
+    const struct vxc_store_meta meta = {.applied_index = ++f->index, .applied_term = 1};
+    struct pollfd ready = {.fd = vxc_store_fd(f->store), .events = POLLIN};
+
+    for (size_t i = 0; i < count / step; i++) {
+        vxc_store_be64(keys[i], from + i * step);
+        changes[i] = (struct vxc_store_change){.db = VXC_DB_COUNTERS,
+                                               .key = vxc_slice(keys[i], 8),
+                                               .value = vxc_slice(text, size),
+                                               .deleted = size == 0};
+        changes[i].checksum = vxc_row_checksum(VXC_DB_COUNTERS, changes[i].key, changes[i].value);
+    }
+    vxc_store_commit(f->store, changes, count / step, &meta);
+    for (const time_t start_s = test_now_s(); !vxc_store_collect(f->store);
+         test_check_hang(start_s)) {
+        (void)poll(&ready, 1, 20);
+    }
+}
+
+/* The number of compactions when large values follow the removal of every step-th small one. */
+static unsigned compactions_after_removing(size_t count, size_t step)
+{
+    struct fixture f = {.folder = make_folder()};
+
+    (void)snprintf(f.path, sizeof f.path, "%s/state", f.folder);
+    open_store(&f);
+    commit_sized(&f, 0, SPARSE, 1, ONE_PAGE);
+    commit_sized(&f, 0, count, step, 0);
+    commit_sized(&f, SPARSE, 10, 1, LARGE);
+    assert_int_equal(f.told, 0); /* a few searches cost less than a copy */
+    commit_sized(&f, SPARSE, 3000, 1, LARGE);
+    f.digest = vxc_store_digest(f.store);
+    vxc_store_close(f.store);
+    expect_all(&f);
+    remove_folder_of_test(f.folder);
+    return f.told;
+}
+
+static void holes_too_small_for_large_values_are_compacted_away(void **state)
+{
+    (void)state;
+    assert_int_equal(compactions_after_removing(SPARSE, 3), 1);
+    assert_int_equal(compactions_after_removing(SPARSE / 3, 1), 0); /* as many pages, in one run */
+}
+
 static void a_kill_at_each_step_of_opening_loses_nothing(void **state)
 {
     (void)state;
@@ -404,6 +457,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(opening_makes_a_file_smaller_and_loses_nothing),
         cmocka_unit_test(an_idle_store_makes_its_file_smaller),
+        cmocka_unit_test(holes_too_small_for_large_values_are_compacted_away),
         cmocka_unit_test(a_file_that_somebody_reads_stays),
         cmocka_unit_test(a_lock_file_of_another_file_is_not_believed),
         cmocka_unit_test(a_kill_at_each_step_of_opening_loses_nothing),
