@@ -103,6 +103,8 @@ enum vxc_exit {
     X(CONFIG, "config", 0, "FILE", false, "configuration file of a node, as of vxcd --config")     \
     X(DRY_RUN, "dry-run", 0, NULL, false, "verify and print the plan, but change nothing")         \
     X(OWNER, "owner", 0, "USER[:GROUP]", false, "owner of the restored files; default: inferred")  \
+    X(SNAPSHOT, "snapshot", 0, "FILE", false, "read from this snapshot instead of the cluster")    \
+    X(REPLACE, "replace", 0, NULL, false, "remove the existing data first; needs --yes in a pipe") \
     X(ORIGIN, "origin", 0, NULL, false, "say where each value comes from")                         \
     X(CHECKPOINT, "checkpoint", 0, NULL, false,                                                    \
       "let all write their state first, and compare the digests: exit 6 when they differ")         \

@@ -8,6 +8,11 @@ static int run_import(struct vxc_cli *cli)
 }
 
 /* A counter that was never written counts as 0, as in the protocol. */
+static int run_export(struct vxc_cli *cli)
+{
+    return vxc_run_export(cli, VXC_ENTRY_OF_COUNTERS);
+}
+
 const struct vxc_cli_command vxc_counter_commands[] = {
     {"get", "COUNTER", "show the value; 0 when there is none", 1, 1, NAME64, VXC_CALL_COUNTER_GET,
      "n", VXC_SHOW_COUNTER, false, 0, NULL},
@@ -21,7 +26,8 @@ const struct vxc_cli_command vxc_counter_commands[] = {
      VXC_CALL_COUNTER_DESTROY, "n", VXC_SHOW_DONE, true, 0, NULL},
     {"import", "FILE|-", "set counters from JSON lines", 1, 1, VXC_OPTION_BIT(PIPELINE), 0, NULL,
      VXC_SHOW_NOTHING, false, 0, run_import},
-    {"export", "", "all counters of the namespace as JSON lines", 0, 0, VXC_OPTION_BIT(LIMIT),
-     VXC_CALL_COUNTER_LIST, "", VXC_SHOW_COUNTERS, false, 0, vxc_run_export_rows},
+    {"export", "", "all counters of the namespace as JSON lines", 0, 0,
+     VXC_OPTION_BIT(LIMIT) | VXC_OPTION_BIT(SNAPSHOT), 0, NULL, VXC_SHOW_NOTHING, false, 0,
+     run_export},
     {0},
 };

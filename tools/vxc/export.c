@@ -1,120 +1,123 @@
-/* map export: all entries of a map as JSON lines (entry_line.h), page by page.
- *
- * A page tells at which time of the cluster an entry expires; a line tells how much of its life is
- * left, for who imports it has another clock. The status of the node says what time it is. */
-#include "base/check.h"
-#include "base/clock.h"
-#include "base/error.h"
-#include "base/limits.h"
+/* export: a map, a set, a multimap, the counters or a whole namespace as JSON lines
+ * (entry_line.h), from the cluster or from a snapshot. */
+#include "tools/vxc/namespace.h"
+#include "tools/vxc/source.h"
+#include "tools/vxc/text/terminal.h"
+#include "tools/vxc/transfer.h"
 
-#include "tools/vxc/cli.h"
-#include "tools/vxc/text/entry_line.h"
+#include "client/payload.h"
 
-#include <stdlib.h>
-
-#define CURSOR_SIZE_MAX 4096u /* bytes */
-#define EXPIRY_SIZE     8u    /* of the time before a value of VXC_ROWS_TIMED_ENTRIES */
-
-struct export
-{
+struct exporter {
     struct vxc_cli *cli;
-    uint64_t cluster_ms; /* cluster time … */
-    uint64_t at_ms;      /* … when our clock stood here */
-    bool timed;          /* the server tells when entries expire */
+    struct vxc_source source;
+    enum vxc_entry_of of;
+    bool of_namespace;
+    struct vxc_slice name; /* of the map, set or multimap */
+    uint64_t left;         /* lines, by --limit */
+    struct vxc_buffer line;
 };
 
-/* Also the time of a server that cannot tell it: then no entry's is told either. */
-static int ask_time(struct export *export)
+static int print_line(struct exporter *e, int code)
 {
-    const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
-    struct vxc_reply reply;
-    const int rv = vxc_cli_call(export->cli, &request, &reply);
+    if (code != VXC_OK) {
+        return vxc_cli_fail_code(e->cli, code, "");
+    }
+    vxc_out_plain(&e->cli->out, vxc_buffer_slice(&e->line));
+    vxc_buffer_clear(&e->line);
+    /* The caller of every command reports a failed write. */
+    return --e->left == 0 || ferror(e->cli->out.file) ? VXC_SOURCE_STOP : 0;
+}
 
-    if (rv == 0) {
-        json_t *status = json_loadb(reply.value.data, reply.value.size, JSON_ALLOW_NUL, NULL);
-        export->cluster_ms =
-            (uint64_t)json_integer_value(json_object_get(status, "cluster_time_ms"));
-        export->at_ms = vxc_clock_now_ms();
-        json_decref(status);
+static int on_entry(void *data, const struct vxc_source_row *row)
+{
+    struct exporter *e = data;
+    const struct vxc_entry entry = {.of = e->of,
+                                    .in_namespace = e->of_namespace,
+                                    .name = e->name,
+                                    .key = row->key,
+                                    .value = row->value,
+                                    .ttl_ms = row->ttl_ms,
+                                    .number = row->number};
+
+    return print_line(e, vxc_entry_line_write(&e->line, &entry));
+}
+
+static int on_object(void *data, const struct vxc_source_row *row)
+{
+    struct exporter *e = data;
+    int rv;
+
+    if (vxc_transfer_skips(e->of, row->key)) {
+        vxc_cli_say(e->cli, "skipping " VXC_VERTX_HA_MAP ", which describes running Vert.x nodes");
+        return 0;
+    }
+    e->name = row->key;
+    rv = print_line(e, vxc_entry_line_write_object(&e->line, e->of, e->name));
+    return rv != 0 ? rv : vxc_source_scan(&e->source, e->of, e->name, e, on_entry);
+}
+
+static int export_namespace(struct exporter *e)
+{
+    int rv = 0;
+
+    for (int of = 0; rv == 0 && of < VXC_ENTRY_OF_NAMESPACE; of++) {
+        e->of = (enum vxc_entry_of)of;
+        rv = vxc_source_list(&e->source, e->of, e,
+                             e->of == VXC_ENTRY_OF_COUNTERS ? on_entry : on_object);
+    }
+    if (rv == 0 && !ferror(e->cli->out.file)) {
+        vxc_out_plain(&e->cli->out, vxc_slice_of_string(VXC_ENTRY_LINE_END "\n"));
     }
     return rv;
 }
 
-/* False when there is none: the entry is over. */
-static bool put_line(const struct export *export, struct vxc_bytes key, struct vxc_bytes value)
+static int export_object(struct exporter *e)
 {
-    struct vxc_buffer *line = &export->cli->out.line;
-    struct vxc_slice bytes = vxc_slice(value.data, value.size);
-    uint64_t ttl_ms = 0;
+    const int rv = vxc_source_require(&e->source, e->of, e->name);
 
-    if (export->timed && bytes.size >= EXPIRY_SIZE) {
-        const uint64_t expires_ms = vxc_load_u64(bytes.data);
-        const uint64_t cluster_ms = export->cluster_ms + (vxc_clock_now_ms() - export->at_ms);
-        bytes = vxc_slice(bytes.data + EXPIRY_SIZE, bytes.size - EXPIRY_SIZE);
-        if (expires_ms != 0 && expires_ms <= cluster_ms) {
-            return false; /* the server will come to it */
-        }
-        ttl_ms = expires_ms == 0 ? 0 : expires_ms - cluster_ms;
-    }
-    vxc_buffer_clear(line);
-    if (vxc_entry_line_write(line, vxc_slice(key.data, key.size), bytes, ttl_ms) != VXC_OK) {
-        vxc_fatal("out of memory for a line of the export");
-    }
-    vxc_out_plain(&export->cli->out, vxc_buffer_slice(line));
-    return true;
+    return rv != 0 ? rv : vxc_source_scan(&e->source, e->of, e->name, e, on_entry);
 }
 
-/* Asks for a page. A server of an older release, which may be met in the middle of an upgrade, has
- * no times to tell: then the page comes without them. */
-static int ask_page(struct export *export, struct vxc_request *request, struct vxc_reply *reply)
+/* The argument selects the namespace. One that does not exist is not created. */
+static int enter_namespace(struct vxc_cli *cli)
 {
-    struct vxc_cli *cli = export->cli;
-    int code;
+    bool nowhere = false;
+    int rv = vxc_namespace_take_argument(cli);
 
-    if (export->timed) {
-        vxc_reply_free(&cli->kept);
-        code = vxc_client_call(cli->client, request, &cli->kept);
-        *reply = cli->kept;
-        if (code != VXC_EINVAL) {
-            return code == VXC_OK ? 0 : vxc_cli_fail_code(cli, code, reply->message);
-        }
-        export->timed = false;
-        request->what = VXC_ROWS_ENTRIES;
-        vxc_cli_say(cli, "this server does not tell when entries expire: they are exported as if "
-                         "they lived for ever");
+    if (rv == 0 && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)) {
+        rv = vxc_namespace_look(cli, &nowhere);
     }
-    return vxc_cli_call(cli, request, reply);
+    return nowhere ? VXC_EXIT_FALSE : rv;
+}
+
+int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_of of)
+{
+    struct exporter e = {.cli = cli, .of = of, .of_namespace = of == VXC_ENTRY_OF_NAMESPACE};
+    struct vxc_bytes name = {0};
+    int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &e.left);
+
+    if (rv == 0 && e.of_namespace) {
+        rv = enter_namespace(cli);
+    } else if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {
+        rv = vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false, &name);
+    }
+    if (rv != 0 || e.left == 0) {
+        return rv;
+    }
+    vxc_terminal_expect_json();
+    e.name = vxc_slice_of(name);
+    rv = vxc_source_open(cli, &e.source);
+    if (rv == 0) {
+        rv = e.of_namespace                ? export_namespace(&e)
+             : of == VXC_ENTRY_OF_COUNTERS ? vxc_source_list(&e.source, of, &e, on_entry)
+                                           : export_object(&e);
+    }
+    vxc_source_close(&e.source);
+    vxc_buffer_free(&e.line);
+    return rv;
 }
 
 int vxc_run_map_export(struct vxc_cli *cli)
 {
-    struct vxc_request request = vxc_request(VXC_CALL_MAP_SCAN);
-    struct export export = {.cli = cli, .timed = true};
-    uint8_t cursor[CURSOR_SIZE_MAX];
-    struct vxc_reply reply;
-    uint64_t left;
-    int rv =
-        vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false, &request.name);
-
-    rv = rv != 0 ? rv : vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
-    rv = rv != 0 ? rv : ask_time(&export);
-    request.what = VXC_ROWS_TIMED_ENTRIES;
-    request.limit_bytes = VXC_SCAN_PAGE_BYTES_MAX;
-    while (rv == 0 && left > 0) {
-        struct vxc_bytes key, value;
-        request.limit_rows = left < VXC_SCAN_PAGE_ROWS_MAX ? (uint32_t)left : 0;
-        rv = ask_page(&export, &request, &reply);
-        while (rv == 0 && left > 0 && vxc_rows_next(&reply.rows, &key, &value)) {
-            left -= put_line(&export, key, value);
-        }
-        if (rv != 0 || reply.next.data == NULL) {
-            break;
-        }
-        if (reply.next.size > sizeof cursor) {
-            return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "a cursor of %zu bytes", reply.next.size);
-        }
-        memcpy(cursor, reply.next.data, reply.next.size);
-        request.cursor = vxc_bytes(cursor, reply.next.size);
-    }
-    return rv;
+    return vxc_run_export(cli, VXC_ENTRY_OF_MAP);
 }

@@ -11,6 +11,11 @@ static int run_import(struct vxc_cli *cli)
     return vxc_run_import(cli, VXC_ENTRY_OF_MULTIMAP);
 }
 
+static int run_export(struct vxc_cli *cli)
+{
+    return vxc_run_export(cli, VXC_ENTRY_OF_MULTIMAP);
+}
+
 const struct vxc_cli_command vxc_multimap_commands[] = {
     {"put", "MULTIMAP KEY VALUE|-", "add a value to a key; exit 1 when it is there already", 2, 3,
      NAME64 | KEY64 | VALUE64 | FILE_TOO, VXC_CALL_MULTIMAP_PUT, "nkv", VXC_SHOW_DONE, false, 0,
@@ -49,8 +54,9 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
     {"destroy", "MULTIMAP", "remove the multimap; exit 1 when there is none", 1, 1, NAME64,
      VXC_CALL_MULTIMAP_DESTROY, "n", VXC_SHOW_DONE, true, 0, NULL},
     {"import", "MULTIMAP FILE|-", "add entries from JSON lines", 2, 2,
-     NAME64 | VXC_OPTION_BIT(PIPELINE), 0, NULL, VXC_SHOW_NOTHING, false, 0, run_import},
-    {"export", "MULTIMAP", "all entries as JSON lines, in order", 1, 1, NAME64 | LIMIT,
-     VXC_CALL_MULTIMAP_SCAN, "n", VXC_SHOW_ENTRIES, false, 0, vxc_run_export_rows},
+     NAME64 | VXC_OPTION_BIT(PIPELINE) | VXC_OPTION_BIT(REPLACE), 0, NULL, VXC_SHOW_NOTHING, false,
+     0, run_import},
+    {"export", "MULTIMAP", "all entries as JSON lines, in order", 1, 1,
+     NAME64 | LIMIT | VXC_OPTION_BIT(SNAPSHOT), 0, NULL, VXC_SHOW_NOTHING, false, 0, run_export},
     {0},
 };

@@ -159,7 +159,22 @@ int vxc_namespace_enter(struct vxc_cli *cli, bool *nowhere)
     if (place == PLACE_NONE) {
         cli->value[VXC_OPTION_NAMESPACE] = NULL;
     }
-    return place == PLACE_LOOKED ? vxc_namespace_look(cli, nowhere) : 0;
+    return place == PLACE_LOOKED && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
+               ? vxc_namespace_look(cli, nowhere)
+               : 0;
+}
+
+int vxc_namespace_take_argument(struct vxc_cli *cli)
+{
+    for (int i = 0; i < cli->all_count; i++) {
+        if (cli->all[i].id == VXC_OPTION_NAMESPACE && cli->keep == NULL &&
+            strcmp(cli->all[i].value, cli->argv[0]) != 0) {
+            return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                                "--namespace names another namespace than the argument: omit it");
+        }
+    }
+    cli->value[VXC_OPTION_NAMESPACE] = cli->argv[0];
+    return 0;
 }
 
 /* ---- what is found there ---- */

@@ -20,4 +20,8 @@ int vxc_namespace_show_nothing(struct vxc_cli *cli);
 /* The same of a command that is one request (simple.c); its arguments are looked at as always. */
 int vxc_simple_show_nothing(struct vxc_cli *cli);
 
+/* Makes the first argument the namespace of the command; it overrides that of a context or a shell.
+ * Returns 0, or an exit status after a message. */
+int vxc_namespace_take_argument(struct vxc_cli *cli);
+
 #endif

@@ -5,6 +5,7 @@
 
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/text.h"
+#include "tools/vxc/transfer.h"
 
 /* ---- sessions ---- */
 
@@ -114,12 +115,36 @@ static int run_namespace_list(struct vxc_cli *cli)
     return rv;
 }
 
+static int run_namespace_export(struct vxc_cli *cli)
+{
+    return vxc_run_export(cli, VXC_ENTRY_OF_NAMESPACE);
+}
+
+static int run_namespace_import(struct vxc_cli *cli)
+{
+    return vxc_run_import(cli, VXC_ENTRY_OF_NAMESPACE);
+}
+
 const struct vxc_cli_command vxc_namespace_commands[] = {
     {.name = "list",
      .arguments = "",
      .help = "namespaces; the default one has the empty name",
      .options = VXC_OPTION_BIT(LIMIT),
      .run = run_namespace_list},
+    {.name = "export",
+     .arguments = "NAMESPACE",
+     .help = "all maps, sets, multimaps and counters as JSON lines",
+     .args_min = 1,
+     .args_max = 1,
+     .options = VXC_OPTION_BIT(SNAPSHOT),
+     .run = run_namespace_export},
+    {.name = "import",
+     .arguments = "NAMESPACE FILE|-",
+     .help = "write the output of namespace export into this namespace",
+     .args_min = 2,
+     .args_max = 2,
+     .options = VXC_OPTION_BIT(PIPELINE) | VXC_OPTION_BIT(REPLACE),
+     .run = run_namespace_import},
     {0},
 };
 

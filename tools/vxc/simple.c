@@ -7,7 +7,6 @@
 #include "tools/vxc/namespace.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
-#include "tools/vxc/transfer.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -408,10 +407,4 @@ int vxc_cli_run_simple(struct vxc_cli *cli)
 int vxc_simple_show_nothing(struct vxc_cli *cli)
 {
     return run(cli, true);
-}
-
-int vxc_run_export_rows(struct vxc_cli *cli)
-{
-    cli->out.mode = VXC_OUT_JSONL;
-    return vxc_cli_run_simple(cli);
 }

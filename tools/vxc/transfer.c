@@ -1,4 +1,4 @@
-/* map import, and of sets, multimaps and counters: entries as JSON lines (entry_line.h).
+/* map import, and of sets, multimaps, counters and namespaces: entries as JSON lines (entry_line.h).
  *
  * Hundreds of writes are under way within one session, so that each takes effect once, however
  * often the server restarts meanwhile. Where a later line may undo an earlier one, two of the same
@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "client/payload.h"
 
+#include "tools/vxc/namespace.h"
 #include "tools/vxc/text/lines.h"
 #include "tools/vxc/text/progress.h"
 #include "tools/vxc/text/remedy.h"
@@ -24,6 +25,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -33,9 +35,12 @@
 #define PIPELINE_DEFAULT   512u
 #define PIPELINE_MAX       4000u           /* below the client's own bound */
 #define INFLIGHT_BYTES_MAX (16u * VXC_MIB) /* or one larger entry */
-/* The largest key and value fit when each of their bytes is written as \uNNNN. */
-#define LINE_SIZE_MAX (6u * (VXC_KEY_SIZE_MAX + VXC_VALUE_SIZE_MAX) + 4u * VXC_KIB)
-#define PROGRESS_MS   100u
+/* The largest name, key and value fit when each of their bytes is written as \uNNNN. */
+#define LINE_SIZE_MAX                                                                              \
+    (6u * (VXC_NAME_SIZE_MAX + VXC_KEY_SIZE_MAX + VXC_VALUE_SIZE_MAX) + 4u * VXC_KIB)
+/* Bytes of an incomplete line that are examined, so that a huge array is refused unread. */
+#define PREVIEW_SIZE ((size_t)256 * VXC_KIB)
+#define PROGRESS_MS  100u
 
 /* ---- one entry under way ---- */
 
@@ -48,8 +53,10 @@ struct entry {
     struct vxc_buffer acked; /* its line of the acked file */
     UT_hash_handle hh;       /* by key */
     int64_t number;          /* that a counter is to have */
+    bool is_ordered;
+    bool is_object;
     size_t key_size;
-    uint8_t key[];
+    uint8_t key[]; /* see identify() */
 };
 
 struct import {
@@ -69,6 +76,10 @@ struct import {
     uint64_t shown_ms;
     uint64_t input_size; /* bytes of a regular file, else 0 */
     struct vxc_bar bar;
+    struct vxc_buffer identity; /* of the line that is submitted next */
+    bool has_begun;             /* a valid line was read */
+    bool has_ended;             /* the last one was the end of a namespace */
+    int signal_fd;
     int status; /* of the first failure */
 };
 
@@ -107,9 +118,30 @@ static int parse_line(struct import *import, struct vxc_slice line, struct vxc_e
 
 /* Does it matter which of two lines of a key comes first? Adding to sets and multimaps never undoes
  * what was added before. */
-static bool is_ordered(const struct import *import)
+static bool is_ordered(const struct vxc_entry_line *p)
 {
-    return import->of == VXC_ENTRY_OF_MAP || import->of == VXC_ENTRY_OF_COUNTERS;
+    return !p->is_object && (p->of == VXC_ENTRY_OF_MAP || p->of == VXC_ENTRY_OF_COUNTERS);
+}
+
+enum { IDENTITY_HEAD_SIZE = 4 };
+
+/* What two lines share if they write the same thing: u32 size of the map's name plus one (0 for a
+ * counter), that name, and the key. */
+static int identify(struct import *import, const struct vxc_entry_line *p)
+{
+    struct vxc_buffer *out = &import->identity;
+    int rv;
+
+    vxc_buffer_clear(out);
+    rv = vxc_buffer_put_u32(out, p->of == VXC_ENTRY_OF_COUNTERS ? 0 : (uint32_t)p->name.size + 1);
+    rv = rv != VXC_OK ? rv : vxc_buffer_append(out, p->name.data, p->name.size);
+    rv = rv != VXC_OK ? rv : vxc_buffer_append(out, p->key.data, p->key.size);
+    return rv != VXC_OK ? vxc_cli_fail_code(import->cli, rv, "") : 0;
+}
+
+static struct vxc_bytes counter_name(const struct entry *entry)
+{
+    return vxc_bytes(entry->key + IDENTITY_HEAD_SIZE, entry->key_size - IDENTITY_HEAD_SIZE);
 }
 
 /* ---- acknowledgements ---- */
@@ -137,13 +169,13 @@ static void on_put(void *data, const struct vxc_reply *reply)
     struct entry *entry = data;
     struct import *import = entry->import;
 
-    if (is_ordered(import)) {
+    if (entry->is_ordered) {
         HASH_DEL(import->under_way, entry);
     }
     import->bytes_under_way -= entry->size;
     import->progress_ms = vxc_clock_now_ms();
     if (reply->code == VXC_OK) {
-        import->done++;
+        import->done += !entry->is_object;
         if (import->acked_fd >= 0 &&
             vxc_buffer_append(&import->acked, entry->acked.data, entry->acked.size) != VXC_OK) {
             vxc_fatal("out of memory for the acknowledged keys");
@@ -180,11 +212,11 @@ static void write_acked(struct import *import)
     vxc_buffer_clear(&import->acked);
 }
 
-static bool is_under_way(struct import *import, struct vxc_bytes key)
+static bool is_under_way(struct import *import)
 {
     struct entry *found;
-    vxc_check(key.data != NULL); /* as parse_line() made sure */
-    HASH_FIND(hh, import->under_way, key.data, key.size, found);
+    vxc_check(import->identity.data != NULL); /* as identify() made sure */
+    HASH_FIND(hh, import->under_way, import->identity.data, import->identity.size, found);
     return found != NULL;
 }
 
@@ -199,7 +231,7 @@ static int set_counter(struct entry *entry, int64_t expected)
 {
     struct vxc_request cas = vxc_request(VXC_CALL_COUNTER_COMPARE_AND_SET);
 
-    cas.name = vxc_bytes(entry->key, entry->key_size);
+    cas.name = counter_name(entry);
     cas.expected_number = expected;
     cas.number = entry->number;
     cas.timeout_ms = -1;
@@ -238,7 +270,7 @@ static void on_counter(void *data, const struct vxc_reply *reply)
         on_put(entry, reply);
         return;
     }
-    get.name = vxc_bytes(entry->key, entry->key_size);
+    get.name = counter_name(entry);
     get.timeout_ms = -1;
     code = vxc_client_submit(entry->import->cli->client, &get, entry, on_counter_value);
     if (code != VXC_OK) {
@@ -253,15 +285,18 @@ static int submit_write(struct import *import, const struct vxc_entry_line *p, s
     static const int operations[] = {[VXC_ENTRY_OF_MAP] = VXC_CALL_MAP_PUT,
                                      [VXC_ENTRY_OF_SET] = VXC_CALL_SET_ADD,
                                      [VXC_ENTRY_OF_MULTIMAP] = VXC_CALL_MULTIMAP_PUT};
+    static const int creations[] = {[VXC_ENTRY_OF_MAP] = VXC_CALL_MAP_CREATE,
+                                    [VXC_ENTRY_OF_SET] = VXC_CALL_SET_CREATE,
+                                    [VXC_ENTRY_OF_MULTIMAP] = VXC_CALL_MULTIMAP_CREATE};
     struct vxc_request write;
 
-    if (import->of == VXC_ENTRY_OF_COUNTERS) {
+    if (p->of == VXC_ENTRY_OF_COUNTERS) {
         return set_counter(entry, 0);
     }
-    write = vxc_request(operations[import->of]);
-    write.name = import->name;
+    write = vxc_request(p->is_object ? creations[p->of] : operations[p->of]);
+    write.name = import->of == VXC_ENTRY_OF_NAMESPACE ? p->name : import->name;
     write.key = p->key;
-    write.value = import->of == VXC_ENTRY_OF_SET ? p->key : p->value;
+    write.value = p->of == VXC_ENTRY_OF_SET ? p->key : p->value;
     write.ttl_ms = p->ttl_ms;
     write.timeout_ms =
         -1; /* the import as a whole gives up when nothing is acknowledged any more */
@@ -270,19 +305,20 @@ static int submit_write(struct import *import, const struct vxc_entry_line *p, s
 
 static int submit(struct import *import, const struct vxc_entry_line *p)
 {
-    struct entry *entry = calloc(1, sizeof *entry + p->key.size);
+    struct entry *entry = calloc(1, sizeof *entry + import->identity.size);
     int rv;
 
-    vxc_check(p->key.data != NULL); /* as parse_line() made sure */
-    if (entry == NULL || make_acked_line(p, &entry->acked) != VXC_OK) {
+    if (entry == NULL || (import->acked_fd >= 0 && make_acked_line(p, &entry->acked) != VXC_OK)) {
         free(entry);
         return vxc_cli_fail_code(import->cli, VXC_ENOMEM, "");
     }
     entry->import = import;
     entry->line = import->lines.number;
-    entry->size = p->key.size + p->value.size;
-    entry->key_size = p->key.size;
-    memcpy(entry->key, p->key.data, p->key.size);
+    entry->size = import->identity.size + p->value.size;
+    entry->is_ordered = is_ordered(p);
+    entry->is_object = p->is_object;
+    entry->key_size = import->identity.size;
+    memcpy(entry->key, import->identity.data, import->identity.size);
     entry->number = p->number;
     rv = submit_write(import, p, entry);
     if (rv != VXC_OK) {
@@ -291,7 +327,7 @@ static int submit(struct import *import, const struct vxc_entry_line *p)
         return vxc_cli_fail(import->cli, vxc_cli_exit_of(import->cli, rv), "line %" PRIu64 ": %s",
                             import->lines.number, vxc_client_message(import->cli->client));
     }
-    if (is_ordered(import)) {
+    if (entry->is_ordered) {
         HASH_ADD_KEYPTR(hh, import->under_way, entry->key, entry->key_size, entry);
     }
     import->bytes_under_way += entry->size;
@@ -339,6 +375,38 @@ static int fail_reading(struct import *import, int code)
                                                 : "the line is too long for any key and value");
 }
 
+/* Existing data is removed only once the input has shown a valid line: the export in front of a
+ * pipe may have failed. */
+static int take_line(struct import *import, struct vxc_slice line, struct vxc_entry_line *p)
+{
+    int rv = parse_line(import, line, p);
+
+    if (rv == 0 && !import->has_begun) {
+        import->has_begun = true;
+        if (vxc_cli_has(import->cli, VXC_OPTION_REPLACE)) {
+            rv = vxc_transfer_remove_existing(import->cli, import->of, import->name);
+        }
+    }
+    import->has_ended = p->of == VXC_ENTRY_OF_NAMESPACE;
+    return rv != 0 ? rv : identify(import, p);
+}
+
+static int preview_line(struct import *import)
+{
+    struct vxc_slice line = vxc_lines_partial(&import->lines);
+    struct vxc_entry_line refused;
+    int rv;
+
+    if (line.size < PREVIEW_SIZE ||
+        !vxc_entry_line_is_too_complex(vxc_slice(line.data, PREVIEW_SIZE))) {
+        return 0;
+    }
+    import->lines.number++;
+    rv = parse_line(import, line, &refused);
+    vxc_entry_line_free(&refused);
+    return rv;
+}
+
 /* Submits what may go; *wants_input when more lines would be welcome. */
 static void submit_lines(struct import *import, struct vxc_entry_line *held, bool *wants_input)
 {
@@ -348,18 +416,30 @@ static void submit_lines(struct import *import, struct vxc_entry_line *held, boo
         if (held->object == NULL) {
             struct vxc_slice line;
             if (!vxc_lines_next(&import->lines, &line)) {
-                *wants_input = !import->lines.at_end;
+                import->status = preview_line(import);
+                *wants_input = import->status == 0 && !import->lines.at_end;
                 return;
             }
-            import->status = parse_line(import, line, held);
+            import->status = take_line(import, line, held);
         }
-        if (import->status == 0 && is_ordered(import) && is_under_way(import, held->key)) {
+        if (import->status == 0 && is_ordered(held) && is_under_way(import)) {
             return; /* the later line of a key waits for the earlier one */
         }
-        if (import->status == 0) {
+        if (import->status == 0 && !import->has_ended) {
             import->status = submit(import, held);
         }
         vxc_entry_line_free(held);
+    }
+}
+
+/* After a signal the writes in flight are awaited, so that the count is exact. */
+static void check_signal(struct import *import)
+{
+    struct signalfd_siginfo info;
+
+    if (import->status == 0 && read(import->signal_fd, &info, sizeof info) == sizeof info) {
+        import->status =
+            vxc_cli_fail(import->cli, VXC_EXIT_SIGNAL + (int)info.ssi_signo, "interrupted");
     }
 }
 
@@ -381,7 +461,8 @@ static void run_import(struct import *import)
         if (idle) {
             import->progress_ms = vxc_clock_now_ms(); /* waiting for input is no stall */
         }
-        if (vxc_client_pending(client) == 0 && !wants_input && held.object == NULL) {
+        if (vxc_client_pending(client) == 0 && !wants_input &&
+            (held.object == NULL || import->status != 0)) {
             break;
         }
         if (vxc_cli_poll(import->cli, wants_input ? import->lines.fd : -1, PROGRESS_MS)) {
@@ -391,6 +472,7 @@ static void run_import(struct import *import)
             }
         }
         write_acked(import);
+        check_signal(import);
         show_progress(import);
         if (has_stalled(import)) {
             import->status = vxc_cli_fail(
@@ -462,13 +544,70 @@ static uint32_t import_lease(const struct vxc_cli *cli)
     return lease_ms < VXC_SESSION_TIMEOUT_MS_MAX ? (uint32_t)lease_ms : VXC_SESSION_TIMEOUT_MS_MAX;
 }
 
+static int check_end_of_input(const struct import *import)
+{
+    if (!import->has_begun &&
+        (import->of == VXC_ENTRY_OF_NAMESPACE || vxc_cli_has(import->cli, VXC_OPTION_REPLACE))) {
+        return vxc_cli_fail(import->cli, VXC_EXIT_USAGE,
+                            "the input is empty, so nothing was changed; did the export fail?");
+    }
+    if (import->of == VXC_ENTRY_OF_NAMESPACE && !import->has_ended) {
+        return vxc_cli_fail(import->cli, VXC_EXIT_INTEGRITY,
+                            "the input is truncated: its last line is not " VXC_ENTRY_LINE_END);
+    }
+    return 0;
+}
+
+static void say_incomplete(const struct import *import)
+{
+    const bool replaces = vxc_cli_has(import->cli, VXC_OPTION_REPLACE);
+
+    if (import->done > 0 || (replaces && import->has_begun)) {
+        vxc_cli_say(import->cli,
+                    "%" PRIu64
+                    " entries were imported before%s; it is safe to run the import again",
+                    import->done, replaces ? ", and the previous data may be gone" : "");
+    }
+}
+
+static int import_all(struct import *import)
+{
+    sigset_t mask;
+    int rv;
+
+    (void)sigprocmask(SIG_BLOCK, NULL, &mask);
+    rv = vxc_cli_signals(import->cli, 0, &import->signal_fd);
+    if (rv != 0) {
+        return rv;
+    }
+    import->began_ms = import->progress_ms = vxc_clock_now_ms();
+    vxc_bar_init(&import->bar, import->cli);
+    run_import(import);
+    rv = import->status != 0 ? import->status : check_end_of_input(import);
+    if (rv != 0) {
+        say_incomplete(import);
+    }
+    (void)close(import->signal_fd);
+    (void)sigprocmask(SIG_SETMASK, &mask, NULL);
+    if (rv == 0) {
+        (void)vxc_client_session_close(import->cli->client); /* else its lease ends it */
+        show_summary(import);
+    }
+    return rv;
+}
+
 int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
 {
     struct import import = {.cli = cli, .of = of, .path = cli->argv[cli->argc - 1], .acked_fd = -1};
     int rv = vxc_cli_count(cli, VXC_OPTION_PIPELINE, 1, PIPELINE_MAX, PIPELINE_DEFAULT,
                            &import.pipeline);
 
-    if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {
+    if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_REPLACE)) {
+        rv = vxc_cli_confirm(cli);
+    }
+    if (rv == 0 && of == VXC_ENTRY_OF_NAMESPACE) {
+        rv = vxc_namespace_take_argument(cli);
+    } else if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {
         rv = vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
                            &import.name);
     }
@@ -482,16 +621,7 @@ int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
         rv = vxc_cli_session(cli, import_lease(cli));
     }
     if (rv == 0) {
-        import.began_ms = import.progress_ms = vxc_clock_now_ms();
-        vxc_bar_init(&import.bar, cli);
-        run_import(&import);
-        rv = import.status;
-        if (rv == 0) {
-            (void)vxc_client_session_close(cli->client); /* else its lease ends it */
-            show_summary(&import);
-        } else if (import.done > 0) {
-            vxc_cli_say(cli, "%" PRIu64 " entries were imported before", import.done);
-        }
+        rv = import_all(&import);
     }
     vxc_client_free(cli->client); /* ends what is under way, while it can still be told */
     cli->client = NULL;
@@ -501,6 +631,7 @@ int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
                           strerror(errno));
     }
     vxc_buffer_free(&import.acked);
+    vxc_buffer_free(&import.identity);
     vxc_lines_free(&import.lines);
     return rv;
 }

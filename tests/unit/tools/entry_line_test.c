@@ -30,8 +30,11 @@ static void what_is_written_is_read_back(void **state)
     for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++) {
         struct vxc_buffer line = {0};
         struct vxc_entry_line entry;
-        assert_int_equal(
-            vxc_entry_line_write(&line, entries[i].key, entries[i].value, entries[i].ttl_ms), 0);
+        const struct vxc_entry written = {.of = VXC_ENTRY_OF_MAP,
+                                          .key = entries[i].key,
+                                          .value = entries[i].value,
+                                          .ttl_ms = entries[i].ttl_ms};
+        assert_int_equal(vxc_entry_line_write(&line, &written), 0);
         assert_int_equal(line.data[line.size - 1], '\n');
         assert_int_equal(vxc_entry_line_read(VXC_ENTRY_OF_MAP, vxc_buffer_slice(&line), &entry), 0);
         assert_true(vxc_slice_equal(vxc_slice(entry.key.data, entry.key.size), entries[i].key));
@@ -110,6 +113,12 @@ static void each_kind_has_its_members(void **state)
         {VXC_ENTRY_OF_COUNTERS, "{\"name\":\"a\",\"value\":\"5\"}", "must be a whole number"},
         {VXC_ENTRY_OF_COUNTERS, "{\"name\":\"a\"}", "there is no value"},
         {VXC_ENTRY_OF_COUNTERS, "{\"value\":5}", "there is no name (name or name64)"},
+        {VXC_ENTRY_OF_NAMESPACE, "{\"set64\":\"/w==\"}", NULL},
+        {VXC_ENTRY_OF_NAMESPACE, VXC_ENTRY_LINE_END, NULL},
+        {VXC_ENTRY_OF_NAMESPACE, "{\"counter\":\"c\"}", "there is no value"},
+        {VXC_ENTRY_OF_NAMESPACE, "{\"map\":\"m\",\"key\":\"a\"}", "there is no value"},
+        {VXC_ENTRY_OF_NAMESPACE, "{\"map\":\"m\",\"set\":\"s\"}", "unknown member \"set\""},
+        {VXC_ENTRY_OF_NAMESPACE, "{\"key\":\"a\",\"value\":\"b\"}", "it names no map"},
     };
 
     (void)state;
@@ -124,6 +133,19 @@ static void each_kind_has_its_members(void **state)
     }
 }
 
+static void punctuation_is_limited_outside_strings_only(void **state)
+{
+    uint8_t line[VXC_ENTRY_LINE_PUNCTUATION_MAX + 4];
+
+    (void)state;
+    memset(line, ',', sizeof line);
+    assert_false(vxc_entry_line_is_too_complex(vxc_slice(line, VXC_ENTRY_LINE_PUNCTUATION_MAX)));
+    assert_true(vxc_entry_line_is_too_complex(vxc_slice(line, VXC_ENTRY_LINE_PUNCTUATION_MAX + 1)));
+    line[0] = line[2] = '"';
+    line[1] = '\\';
+    assert_false(vxc_entry_line_is_too_complex(vxc_slice(line, sizeof line)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -131,6 +153,7 @@ int main(void)
         cmocka_unit_test(a_time_to_live_may_come_out_of_a_table),
         cmocka_unit_test(what_is_wrong_is_named),
         cmocka_unit_test(each_kind_has_its_members),
+        cmocka_unit_test(punctuation_is_limited_outside_strings_only),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

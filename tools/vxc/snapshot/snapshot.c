@@ -194,6 +194,24 @@ static int run_diff(struct vxc_cli *cli)
 
 /* ---- export ---- */
 
+int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument, struct vxc_image_view *view)
+{
+    struct vxc_progress_bar bar;
+    struct vxc_snapshot_input input;
+    struct vxc_error err = {0};
+    int rv = vxc_snapshot_input(cli, argument, &input);
+
+    rv = rv != 0 ? rv : vxc_progress_begin(cli, &bar);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_image_view_open(input.path, NULL, &bar.hooks, view, &err);
+    vxc_progress_end(&bar);
+    vxc_progress_unblock_signals(&bar);
+    vxc_snapshot_name_input(&input, &err);
+    return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err) : 0;
+}
+
 static int resolve(void *data, enum vxc_database db, uint64_t object_id, struct vxc_slice *body)
 {
     struct vxc_row_key key;
@@ -238,25 +256,16 @@ static int export_database(struct vxc_cli *cli, struct vxc_store *store, enum vx
 static int run_export(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"database", "row", NULL};
-    struct vxc_progress_bar bar;
+    const struct vxc_progress_bar no_signal = {.signal_seen = 0};
     struct vxc_image_view view;
-    struct vxc_snapshot_input input;
     struct vxc_error err = {0};
     uint64_t left;
     int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
 
-    rv = rv != 0 ? rv : vxc_snapshot_input(cli, cli->argv[0], &input);
-    rv = rv != 0 ? rv : vxc_progress_begin(cli, &bar);
+    rv = rv != 0 ? rv : vxc_snapshot_open_view(cli, cli->argv[0], &view);
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_image_view_open(input.path, NULL, &bar.hooks, &view, &err);
-    vxc_progress_end(&bar);
-    vxc_snapshot_name_input(&input, &err);
-    if (rv != VXC_OK) {
-        return vxc_snapshot_fail(cli, &bar, rv, &err);
-    }
-    vxc_progress_unblock_signals(&bar);
     vxc_out_begin(&cli->out, columns);
     for (int db = 0; rv == VXC_OK && db < VXC_DB_COUNT; db++) {
         rv = export_database(cli, view.store, (enum vxc_database)db, &left, &err);
@@ -265,7 +274,7 @@ static int run_export(struct vxc_cli *cli)
         vxc_out_end(&cli->out);
     }
     vxc_image_view_close(&view);
-    return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err) : VXC_EXIT_DONE;
+    return rv != VXC_OK ? vxc_snapshot_fail(cli, &no_signal, rv, &err) : VXC_EXIT_DONE;
 }
 
 const struct vxc_cli_command vxc_snapshot_commands[] = {
@@ -313,7 +322,8 @@ const struct vxc_cli_command vxc_snapshot_commands[] = {
      .run = run_diff},
     {.name = "export",
      .arguments = "FILE",
-     .help = "all rows as JSON lines, as dump shows them",
+     .help = "all rows as JSON lines, as dump shows them; for lines that can be imported see map "
+             "export and namespace export with --snapshot",
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(LIMIT),

@@ -22,7 +22,17 @@ static const struct form {
     [VXC_ENTRY_OF_MULTIMAP] = {{"key", "key64", "value", "value64", NULL},
                                "{\"key\":\"a\",\"value\":\"b\"}"},
     [VXC_ENTRY_OF_COUNTERS] = {{"name", "name64", "value", NULL}, "{\"name\":\"a\",\"value\":5}"},
+    [VXC_ENTRY_OF_NAMESPACE] = {{NULL}, "{\"map\":\"m\",\"key\":\"a\",\"value\":\"b\"}"},
 };
+
+/* The member that names the object of a line in a namespace. */
+static const char *const types[VXC_ENTRY_OF_NAMESPACE][2] = {
+    {"map", "map64"}, {"set", "set64"}, {"multimap", "multimap64"}, {"counter", "counter64"}};
+
+const char *vxc_entry_type_name(enum vxc_entry_of of)
+{
+    return types[of][0];
+}
 
 static int complain(struct vxc_entry_line *entry, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -147,25 +157,64 @@ static int refuse_text(struct vxc_entry_line *entry, const json_error_t *error)
     return rv;
 }
 
-int vxc_entry_line_read(enum vxc_entry_of of, struct vxc_slice line, struct vxc_entry_line *entry)
+bool vxc_entry_line_is_too_complex(struct vxc_slice beginning)
 {
+    bool in_string = false;
+    size_t count = 0;
+
+    for (size_t i = 0; i < beginning.size && count <= VXC_ENTRY_LINE_PUNCTUATION_MAX; i++) {
+        const uint8_t byte = beginning.data[i];
+
+        if (byte == '"') {
+            in_string = !in_string;
+        } else if (in_string) {
+            i += byte == '\\';
+        } else {
+            count += byte == ',' || byte == '[' || byte == '{';
+        }
+    }
+    return count > VXC_ENTRY_LINE_PUNCTUATION_MAX;
+}
+
+/* Finds the member that names the object, and takes the name. */
+static int take_type(struct vxc_entry_line *entry, const char **type)
+{
+    for (int of = 0; of < VXC_ENTRY_OF_NAMESPACE; of++) {
+        for (size_t i = 0; i < 2; i++) {
+            const json_t *member = json_object_get(entry->object, types[of][i]);
+
+            if (member != NULL) {
+                *type = types[of][i];
+                entry->of = (enum vxc_entry_of)of;
+                entry->is_object =
+                    of != VXC_ENTRY_OF_COUNTERS && json_object_size(entry->object) == 1;
+                return take_bytes(entry, member, *type, &entry->decoded[2],
+                                  of == VXC_ENTRY_OF_COUNTERS ? &entry->key : &entry->name);
+            }
+        }
+    }
+    if (json_object_size(entry->object) == 1 &&
+        json_is_true(json_object_get(entry->object, "end"))) {
+        return VXC_OK;
+    }
+    return complain(entry,
+                    "it names no map, set, multimap or counter; expected a line of namespace "
+                    "export such as %s",
+                    forms[VXC_ENTRY_OF_NAMESPACE].example);
+}
+
+/* `type`: the member that is taken already. */
+static int take_members(struct vxc_entry_line *entry, const char *type)
+{
+    const enum vxc_entry_of of = entry->of;
     const char *const *members = forms[of].members;
-    json_error_t error;
     const char *name;
     json_t *member;
 
-    *entry = (struct vxc_entry_line){.object = json_loadb((const char *)line.data, line.size,
-                                                          JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES,
-                                                          &error)};
-    if (entry->object == NULL) {
-        return refuse_text(entry, &error);
-    }
-    if (!json_is_object(entry->object)) {
-        return complain(entry, "not an object such as %s", forms[of].example);
-    }
     json_object_foreach(entry->object, name, member)
     {
-        const int rv = take_member(of, entry, name, member);
+        const int rv =
+            type != NULL && strcmp(name, type) == 0 ? VXC_OK : take_member(of, entry, name, member);
         if (rv != VXC_OK) {
             return rv;
         }
@@ -180,26 +229,73 @@ int vxc_entry_line_read(enum vxc_entry_of of, struct vxc_slice line, struct vxc_
     return VXC_OK;
 }
 
+int vxc_entry_line_read(enum vxc_entry_of of, struct vxc_slice line, struct vxc_entry_line *entry)
+{
+    const char *type = NULL;
+    json_error_t error;
+
+    *entry = (struct vxc_entry_line){.of = of};
+    if (line.size > VXC_ENTRY_LINE_PUNCTUATION_MAX && vxc_entry_line_is_too_complex(line)) {
+        return complain(entry, "not an object such as %s", forms[of].example);
+    }
+    entry->object = json_loadb((const char *)line.data, line.size,
+                               JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
+    if (entry->object == NULL) {
+        return refuse_text(entry, &error);
+    }
+    if (!json_is_object(entry->object)) {
+        return complain(entry, "not an object such as %s", forms[of].example);
+    }
+    if (of == VXC_ENTRY_OF_NAMESPACE) {
+        const int rv = take_type(entry, &type);
+
+        if (rv != VXC_OK || entry->is_object || entry->of == VXC_ENTRY_OF_NAMESPACE) {
+            return rv;
+        }
+    }
+    return take_members(entry, type);
+}
+
 void vxc_entry_line_free(struct vxc_entry_line *entry)
 {
     json_decref(entry->object);
     vxc_buffer_free(&entry->decoded[0]);
     vxc_buffer_free(&entry->decoded[1]);
+    vxc_buffer_free(&entry->decoded[2]);
     *entry = (struct vxc_entry_line){0};
 }
 
-int vxc_entry_line_write(struct vxc_buffer *out, struct vxc_slice key, struct vxc_slice value,
-                         uint64_t ttl_ms)
+static int put_member(struct vxc_buffer *out, bool is_first, const char *name,
+                      struct vxc_slice bytes)
 {
-    char ttl[40] = "}\n";
-    int size = 2;
-    int rv = vxc_buffer_put_u8(out, '{');
+    const int rv = vxc_buffer_put_u8(out, is_first ? '{' : ',');
 
-    rv = rv != VXC_OK ? rv : vxc_text_json_member(out, "key", key);
-    rv = rv != VXC_OK ? rv : vxc_buffer_put_u8(out, ',');
-    rv = rv != VXC_OK ? rv : vxc_text_json_member(out, "value", value);
-    if (ttl_ms != 0) {
-        size = snprintf(ttl, sizeof ttl, ",\"ttl_ms\":%" PRIu64 "}\n", ttl_ms);
+    return rv != VXC_OK ? rv : vxc_text_json_member(out, name, bytes);
+}
+
+int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry *e)
+{
+    const bool is_counter = e->of == VXC_ENTRY_OF_COUNTERS;
+    const bool names_object = e->in_namespace && !is_counter;
+    const char *key = is_counter && e->in_namespace ? types[e->of][0] : forms[e->of].members[0];
+    char end[40] = "}\n";
+    int rv = names_object ? put_member(out, true, types[e->of][0], e->name) : VXC_OK;
+
+    rv = rv != VXC_OK ? rv : put_member(out, !names_object, key, e->key);
+    if (is_counter) {
+        (void)snprintf(end, sizeof end, ",\"value\":%" PRId64 "}\n", e->number);
+    } else if (rv == VXC_OK && e->of != VXC_ENTRY_OF_SET) {
+        rv = put_member(out, false, "value", e->value);
     }
-    return rv != VXC_OK ? rv : vxc_buffer_append(out, ttl, (size_t)size);
+    if (e->ttl_ms != 0) {
+        (void)snprintf(end, sizeof end, ",\"ttl_ms\":%" PRIu64 "}\n", e->ttl_ms);
+    }
+    return rv != VXC_OK ? rv : vxc_buffer_append(out, end, strlen(end));
+}
+
+int vxc_entry_line_write_object(struct vxc_buffer *out, enum vxc_entry_of of, struct vxc_slice name)
+{
+    const int rv = put_member(out, true, types[of][0], name);
+
+    return rv != VXC_OK ? rv : vxc_buffer_append(out, "}\n", 2);
 }

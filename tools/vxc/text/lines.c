@@ -116,3 +116,12 @@ bool vxc_lines_next(struct vxc_lines *lines, struct vxc_slice *line)
     }
     return false;
 }
+
+struct vxc_slice vxc_lines_partial(const struct vxc_lines *lines)
+{
+    const struct vxc_buffer *b = &lines->buffer;
+
+    return lines->begin == b->size
+               ? vxc_slice(NULL, 0)
+               : vxc_encoding_skip_mark(vxc_slice(b->data + lines->begin, b->size - lines->begin));
+}

@@ -32,4 +32,7 @@ int vxc_lines_read(struct vxc_lines *lines);
 /* The next line that is whole and not blank, without its end; borrowed until the next read. */
 bool vxc_lines_next(struct vxc_lines *lines, struct vxc_slice *line);
 
+/* After vxc_lines_next() has returned false: the beginning of the line that is still incomplete. */
+struct vxc_slice vxc_lines_partial(const struct vxc_lines *lines);
+
 #endif
