@@ -23,6 +23,7 @@ if(VXC_TESTS)
 
     vxc_example(node_stats LINK vxc_node)
     vxc_example(node_configured LINK vxc_node)
+    vxc_example(node_monitor LINK vxc_node)
     vxc_example(node_map LINK vxc_node vxc_client)
     vxc_example(node_lock LINK vxc_node vxc_client)
     vxc_example(node_join LINK vxc_node vxc_client)

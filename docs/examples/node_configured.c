@@ -1,4 +1,4 @@
-/* A node that is told how to be: by the program, then by the environment. node_configured DIR */
+/* A node configured by the program and then by the environment. node_configured DIR */
 #include <vxc/node.h>
 
 #include <stdio.h>
@@ -14,28 +14,29 @@ static void on_log(void *data, enum vxc_log_level level, const char *line)
     fprintf(out, "%s\n", line);
 }
 
+static int create(const char *data, struct vxc_node **node, struct vxc_error *err)
+{
+    struct vxc_config *config = NULL;
+    int rc = vxc_config_create(&config, err);
+
+    rc = rc != VXC_OK ? rc : vxc_config_set(config, "data", data, err);
+    rc = rc != VXC_OK ? rc : vxc_config_set(config, "memory", "256M", err);
+    rc = rc != VXC_OK ? rc : vxc_config_set(config, "timeout", "5s", err);
+    rc = rc != VXC_OK ? rc : vxc_config_read_environment(config, err); /* overrides the above */
+    if (rc == VXC_OK) {
+        vxc_config_set_log(config, stdout, on_log);
+        rc = vxc_node_create_from_config(config, node, err);
+    }
+    vxc_config_free(config); /* the node has its own copy */
+    return rc;
+}
+
 int main(int argc, char **argv)
 {
-    struct vxc_node_options options = vxc_node_options();
     struct vxc_node *node = NULL;
     struct vxc_error err;
-    int rc;
+    int rc = create(argc > 1 ? argv[1] : "./vxc-data", &node, &err);
 
-    options.data = argc > 1 ? argv[1] : "./vxc-data";
-    options.node_id = 7;
-    options.host = "127.0.0.1";
-    options.port = 0; /* any free one */
-    options.timeout_ms = 5000;
-    options.ping_interval_ms = 1000;
-    options.connections_max = 100;
-    options.log_level = VXC_LOG_DEBUG;
-    options.data_of_log = stdout;
-    options.on_log = on_log;
-    /* NODE_ID, CLUSTER_HOST, CLUSTER_PORT and VERTX_CLUSTER_… have the last word. */
-    rc = vxc_node_options_environment(&options, &err);
-    if (rc == VXC_OK) {
-        rc = vxc_node_create(&options, &node, &err);
-    }
     if (rc == VXC_OK) {
         rc = vxc_node_start(node, &err);
     }
@@ -44,7 +45,7 @@ int main(int argc, char **argv)
         vxc_node_free(node);
         return 1;
     }
-    printf("node %u listens on %s\n", (unsigned)options.node_id, vxc_node_address(node));
+    printf("listening on %s\n", vxc_node_address(node));
     vxc_node_stop(node);
     (void)vxc_node_run(node); /* drives it here, until it has stopped */
     vxc_node_free(node);
