@@ -341,6 +341,12 @@
 /* ---- snapshots ---- */
 #define VXC_SNAPSHOT_READ_SIZE_MAX (1u * VXC_MIB) /* bytes per request: a turn stays short */
 #define VXC_SNAPSHOT_IDLE_MS       60000u /* nobody asked for it so long: its room is given back */
+/* A finished snapshot delays the next for this long, so that the disk usually holds one image. */
+#define VXC_SNAPSHOT_EXCLUSIVE_MS 5000u
+/* Snapshots that are being read at once; each holds an image on the data disk. */
+#define VXC_SNAPSHOTS_MAX 4u
+/* A snapshot that was not read for this long is dropped if another needs its slot or disk space. */
+#define VXC_SNAPSHOT_STALLED_MS 10000u
 
 /* ---- images for peers ---- */
 #define VXC_PEER_IMAGE_READ_SIZE  (1u * VXC_MIB) /* bytes asked for at a time: a turn stays short */

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum {
@@ -31,18 +32,15 @@ enum state {
     FAILED, /* its owner has not been told yet */
 };
 
-struct vxc_snapshots {
-    struct vxc_snapshots_options options;
-    char *folder;
-    char *path; /* of the image until it is ready; not of a save */
-    uint64_t last_id;
-
-    /* the one that there is */
+struct snapshot {
+    struct vxc_snapshots *all;
+    uint64_t id;
     enum state state;
     const void *owner; /* NULL: given up, but the thread still runs */
     uint64_t index;    /* has to be in it */
     uint64_t asked_ms; /* when its owner last asked for it */
     uint64_t began_ms;
+    uint64_t ready_ms;
     struct vxc_image_write_options write;
     uint64_t read_to; /* the end of the last read */
     uint64_t advised; /* the system was asked to bring the file to memory up to here */
@@ -68,6 +66,14 @@ struct vxc_snapshots {
     bool closing; /* it was started and not joined */
     int closing_fd;
     atomic_bool closed;
+};
+
+struct vxc_snapshots {
+    struct vxc_snapshots_options options;
+    char *folder;
+    char *path; /* of the image until it is ready; not of a save */
+    uint64_t last_id;
+    struct snapshot slots[VXC_SNAPSHOTS_MAX]; /* at most one is COMMITTING or WRITING */
 };
 
 static uint64_t now_ms(const struct vxc_snapshots *s)
@@ -109,7 +115,10 @@ int vxc_snapshots_create(const struct vxc_snapshots_options *options, struct vxc
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     s->options = *options;
-    s->fd = -1;
+    for (size_t i = 0; i < VXC_SNAPSHOTS_MAX; i++) {
+        s->slots[i].all = s;
+        s->slots[i].fd = -1;
+    }
     s->folder = vxc_strdup(options->folder);
     s->path = s->folder == NULL ? NULL : vxc_format("%s/image", s->folder);
     rv = s->path == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : empty_folder(s, err);
@@ -125,7 +134,7 @@ int vxc_snapshots_create(const struct vxc_snapshots_options *options, struct vxc
 
 static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
 {
-    struct vxc_snapshots *s = data;
+    struct snapshot *s = data;
 
     atomic_store(&s->done, 0); /* so that a look in between sees no more than all of it */
     atomic_store(&s->total, total);
@@ -136,20 +145,20 @@ static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uin
 
 static void *write_image(void *data)
 {
-    struct vxc_snapshots *s = data;
+    struct snapshot *s = data;
     const struct vxc_image_progress progress = {.data = s, .on_progress = on_progress};
 
     (void)pthread_setname_np(pthread_self(), "vxc-snapshot"); /* for people who look at threads */
     vxc_thread_stand_back();                                  /* clients come first */
-    s->code = vxc_image_write(s->options.store, s->target != NULL ? s->target : s->path, &s->write,
-                              &progress, &s->info, &s->err);
+    s->code = vxc_image_write(s->all->options.store, s->target != NULL ? s->target : s->all->path,
+                              &s->write, &progress, &s->info, &s->err);
     atomic_store(&s->finished, true);
     return NULL;
 }
 
-static void end_save(struct vxc_snapshots *s);
+static void end_save(struct snapshot *s);
 
-static void fail(struct vxc_snapshots *s, int code, const char *text)
+static void fail(struct snapshot *s, int code, const char *text)
 {
     s->state = FAILED;
     s->code = vxc_error_set(&s->err, code, "%s", text);
@@ -158,20 +167,20 @@ static void fail(struct vxc_snapshots *s, int code, const char *text)
     }
 }
 
-static void start_writing(struct vxc_snapshots *s)
+static void start_writing(struct snapshot *s)
 {
     int rc;
 
-    if (s->target == NULL && mkdir(s->folder, 0700) != 0 && errno != EEXIST) {
+    if (s->target == NULL && mkdir(s->all->folder, 0700) != 0 && errno != EEXIST) {
         s->state = FAILED;
-        s->code = vxc_error_set(&s->err, vxc_error_from_errno(errno), "%s: create: %s", s->folder,
-                                strerror(errno));
+        s->code = vxc_error_set(&s->err, vxc_error_from_errno(errno), "%s: create: %s",
+                                s->all->folder, strerror(errno));
         return;
     }
     s->write.passing = s->target == NULL;
     s->write.stored = &s->stored;
-    s->write.node_id = s->options.node_id;
-    s->write.saved_at_us = s->options.clock->wall_us(s->options.clock->data);
+    s->write.node_id = s->all->options.node_id;
+    s->write.saved_at_us = s->all->options.clock->wall_us(s->all->options.clock->data);
     rc = vxc_thread_create(&s->thread, write_image, s);
     if (rc != 0) {
         fail(s, vxc_error_from_errno(rc), "no thread for the snapshot");
@@ -184,7 +193,7 @@ static void start_writing(struct vxc_snapshots *s)
 
 static void *close_file(void *data)
 {
-    struct vxc_snapshots *s = data;
+    struct snapshot *s = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-snapshot");
     vxc_thread_stand_back();
@@ -193,7 +202,7 @@ static void *close_file(void *data)
     return NULL;
 }
 
-static void join_closer(struct vxc_snapshots *s)
+static void join_closer(struct snapshot *s)
 {
     if (s->closing) {
         (void)pthread_join(s->closer, NULL); /* fails for no thread of ours */
@@ -203,7 +212,7 @@ static void join_closer(struct vxc_snapshots *s)
 
 /* The file has no name any more, so closing it frees its room; for a gigabyte that takes a third of
  * a second, which the loop cannot spare. */
-static void give_room_back(struct vxc_snapshots *s)
+static void give_room_back(struct snapshot *s)
 {
     if (s->fd < 0) {
         return;
@@ -218,45 +227,47 @@ static void give_room_back(struct vxc_snapshots *s)
     }
 }
 
-/* There is never the room of more than one image taken. */
-static bool is_room_back(struct vxc_snapshots *s)
+/* A new image is written only after the disk space of dropped ones has been released. */
+static bool is_room_back(struct vxc_snapshots *all)
 {
-    if (s->closing && !atomic_load(&s->closed)) {
-        return false;
+    for (struct snapshot *s = all->slots; s < all->slots + VXC_SNAPSHOTS_MAX; s++) {
+        if (s->closing && !atomic_load(&s->closed)) {
+            return false;
+        }
+        join_closer(s);
     }
-    join_closer(s);
     return true;
 }
 
 /* ---- its end ---- */
 
-static void tell(struct vxc_snapshots *s, enum vxc_logged what)
+static void tell(struct snapshot *s, enum vxc_logged what)
 {
-    vxc_logger_event(s->options.logger, what,
-                     "id=%" PRIu64 " index=%" PRIu64 " ms=%" PRIu64 " bytes=%" PRIu64, s->last_id,
-                     s->state == READY ? s->info.applied_index : s->index, now_ms(s) - s->began_ms,
-                     s->state == READY ? s->info.file_bytes : 0);
+    vxc_logger_event(s->all->options.logger, what,
+                     "id=%" PRIu64 " index=%" PRIu64 " ms=%" PRIu64 " bytes=%" PRIu64, s->id,
+                     s->state == READY ? s->info.applied_index : s->index,
+                     now_ms(s->all) - s->began_ms, s->state == READY ? s->info.file_bytes : 0);
 }
 
 /* The open file is all that is needed: without a name it cannot outlive the node. */
-static void take_file(struct vxc_snapshots *s)
+static void take_file(struct snapshot *s)
 {
     if (s->fd < 0) {
-        s->fd = open(s->path, O_RDONLY | O_CLOEXEC);
+        s->fd = open(s->all->path, O_RDONLY | O_CLOEXEC);
     }
     if (s->fd < 0) {
         s->state = FAILED;
-        s->code = vxc_error_set(&s->err, vxc_error_from_errno(errno), "%s: open: %s", s->path,
+        s->code = vxc_error_set(&s->err, vxc_error_from_errno(errno), "%s: open: %s", s->all->path,
                                 strerror(errno));
     } else {
         s->state = READY;
-        s->asked_ms = now_ms(s);
+        s->asked_ms = s->ready_ms = now_ms(s->all);
         tell(s, VXC_LOGGED_SNAPSHOT_READY);
     }
 }
 
 /* A save is over: its owner hears, and nothing is left of it but the file. */
-static void end_save(struct vxc_snapshots *s)
+static void end_save(struct snapshot *s)
 {
     char *target = s->target;
 
@@ -264,8 +275,8 @@ static void end_save(struct vxc_snapshots *s)
         s->state = READY;
         tell(s, VXC_LOGGED_SNAPSHOT_SAVED);
     } else {
-        vxc_logger_event(s->options.logger, VXC_LOGGED_SNAPSHOT_FAILED, "id=%" PRIu64 " why=\"%s\"",
-                         s->last_id, s->err.text);
+        vxc_logger_event(s->all->options.logger, VXC_LOGGED_SNAPSHOT_FAILED,
+                         "id=%" PRIu64 " why=\"%s\"", s->id, s->err.text);
     }
     s->state = NONE;
     s->owner = NULL;
@@ -274,14 +285,14 @@ static void end_save(struct vxc_snapshots *s)
     vxc_free(target);
 }
 
-static void collect(struct vxc_snapshots *s)
+static void collect(struct snapshot *s)
 {
     if (s->state != WRITING || !atomic_load(&s->finished)) {
         return;
     }
     (void)pthread_join(s->thread, NULL); /* fails for no thread of ours */
-    if (s->code == VXC_ECORRUPT && s->options.on_corrupt != NULL) {
-        s->options.on_corrupt(s->options.data);
+    if (s->code == VXC_ECORRUPT && s->all->options.on_corrupt != NULL) {
+        s->all->options.on_corrupt(s->all->options.data);
     }
     if (s->target != NULL) {
         end_save(s);
@@ -289,22 +300,22 @@ static void collect(struct vxc_snapshots *s)
     }
     if (s->owner == NULL) {
         s->state = NONE;
-        s->fd = open(s->path, O_RDONLY | O_CLOEXEC); /* absent unless it was finished */
+        s->fd = open(s->all->path, O_RDONLY | O_CLOEXEC); /* absent unless it was finished */
     } else if (s->code != 0) {
         s->state = FAILED;
-        vxc_logger_event(s->options.logger, VXC_LOGGED_SNAPSHOT_FAILED, "id=%" PRIu64 " why=\"%s\"",
-                         s->last_id, s->err.text);
+        vxc_logger_event(s->all->options.logger, VXC_LOGGED_SNAPSHOT_FAILED,
+                         "id=%" PRIu64 " why=\"%s\"", s->id, s->err.text);
     } else {
         take_file(s);
     }
-    (void)unlink(s->path); /* a name that stays is removed by the next start */
+    (void)unlink(s->all->path); /* a name that stays is removed by the next start */
     if (s->owner == NULL) {
         give_room_back(s);
     }
 }
 
 /* Nobody wants it any more. */
-static void drop(struct vxc_snapshots *s)
+static void drop(struct snapshot *s)
 {
     s->owner = NULL;
     give_room_back(s);
@@ -316,35 +327,52 @@ static void drop(struct vxc_snapshots *s)
     s->state = NONE;
 }
 
-void vxc_snapshots_set_store(struct vxc_snapshots *s, struct vxc_store *store)
+void vxc_snapshots_set_store(struct vxc_snapshots *all, struct vxc_store *store)
 {
-    vxc_snapshots_cancel(s);
-    drop(s);
-    if (s->state == WRITING) {
-        (void)pthread_join(s->thread, NULL); /* it was told */
-        (void)unlink(s->path);
-        s->state = NONE;
+    vxc_snapshots_cancel(all);
+    for (struct snapshot *s = all->slots; s < all->slots + VXC_SNAPSHOTS_MAX; s++) {
+        drop(s);
+        if (s->state == WRITING) {
+            (void)pthread_join(s->thread, NULL); /* it was told */
+            (void)unlink(all->path);
+            s->state = NONE;
+        }
     }
-    s->options.store = store;
+    all->options.store = store;
 }
 
-void vxc_snapshots_free(struct vxc_snapshots *s)
+void vxc_snapshots_free(struct vxc_snapshots *all)
 {
-    if (s == NULL) {
+    if (all == NULL) {
         return;
     }
-    vxc_snapshots_set_store(s, NULL);
-    join_closer(s);
-    if (s->folder != NULL) {
-        (void)rmdir(s->folder); /* absent, or not empty: the next start empties it */
+    vxc_snapshots_set_store(all, NULL);
+    for (size_t i = 0; i < VXC_SNAPSHOTS_MAX; i++) {
+        join_closer(&all->slots[i]);
     }
-    vxc_free(s->path);
-    vxc_free(s->folder);
-    vxc_free(s);
+    if (all->folder != NULL) {
+        (void)rmdir(all->folder); /* absent, or not empty: the next start empties it */
+    }
+    vxc_free(all->path);
+    vxc_free(all->folder);
+    vxc_free(all);
 }
 
-void vxc_snapshots_cancel(struct vxc_snapshots *s)
+/* The one that is being made, or NULL. */
+static struct snapshot *in_progress(struct vxc_snapshots *all)
 {
+    for (struct snapshot *s = all->slots; s < all->slots + VXC_SNAPSHOTS_MAX; s++) {
+        if (s->state == COMMITTING || s->state == WRITING) {
+            return s;
+        }
+    }
+    return NULL;
+}
+
+void vxc_snapshots_cancel(struct vxc_snapshots *all)
+{
+    struct snapshot *s = all == NULL ? NULL : in_progress(all);
+
     if (s == NULL || s->target == NULL) {
         return;
     }
@@ -358,24 +386,71 @@ void vxc_snapshots_cancel(struct vxc_snapshots *s)
     }
 }
 
+/* ---- admission ---- */
+
+/* Would another image of this size leave as much again free? */
+static bool has_space_beside(const struct snapshot *s)
+{
+    struct statvfs fs;
+
+    return s->state != READY || (fstatvfs(s->fd, &fs) == 0 &&
+                                 (uint64_t)fs.f_bavail * fs.f_frsize / 2 >= s->info.file_bytes);
+}
+
+/* A slot for a new snapshot of `owner`, or NULL if it has to wait. When slots or disk space have
+ * run out, a reader that has stalled loses its image. */
+static struct snapshot *admit(struct vxc_snapshots *all, const void *owner)
+{
+    const uint64_t now = now_ms(all);
+    struct snapshot *unused = NULL;
+    struct snapshot *idlest = NULL;
+    bool has_space = true;
+
+    for (struct snapshot *s = all->slots; s < all->slots + VXC_SNAPSHOTS_MAX; s++) {
+        collect(s);
+        if (s->state == NONE) {
+            unused = unused == NULL ? s : unused;
+            continue;
+        }
+        if (s->state == COMMITTING || s->state == WRITING || s->owner == owner ||
+            (s->state == READY && now - s->ready_ms < VXC_SNAPSHOT_EXCLUSIVE_MS)) {
+            return NULL;
+        }
+        has_space = has_space && has_space_beside(s);
+        idlest = idlest == NULL || s->asked_ms < idlest->asked_ms ? s : idlest;
+    }
+    if (unused != NULL && has_space) {
+        return unused;
+    }
+    if (idlest == NULL || now - idlest->asked_ms < VXC_SNAPSHOT_STALLED_MS) {
+        return NULL;
+    }
+    tell(idlest, VXC_LOGGED_SNAPSHOT_FORGOTTEN);
+    drop(idlest);
+    return idlest;
+}
+
 /* ---- what callers ask ---- */
 
-static int begin(struct vxc_snapshots *s, const void *owner, uint8_t compression,
+/* On success it is the one in progress. */
+static int begin(struct vxc_snapshots *all, const void *owner, uint8_t compression,
                  const uint8_t *cluster_id, struct vxc_error *err)
 {
+    struct snapshot *s;
+
     if (compression >= VXC_IMAGE_COMPRESSIONS) {
         return vxc_error_set(err, VXC_EINVAL, "there is no compression %u", compression);
     }
-    if (s->options.store == NULL) {
+    if (all->options.store == NULL) {
         return vxc_error_set(err, VXC_EBUSY, "this node has no state at present; try again");
     }
-    collect(s);
-    if (s->state != NONE) {
+    s = admit(all, owner);
+    if (s == NULL) {
         return vxc_error_set(err, VXC_EBUSY, "another snapshot is being saved; try again");
     }
     s->state = COMMITTING;
     s->owner = owner;
-    s->asked_ms = s->began_ms = now_ms(s);
+    s->asked_ms = s->began_ms = now_ms(s->all);
     s->write =
         (struct vxc_image_write_options){.compression = (enum vxc_image_compression)compression};
     memcpy(s->write.cluster_id, cluster_id, sizeof s->write.cluster_id);
@@ -389,89 +464,115 @@ static int begin(struct vxc_snapshots *s, const void *owner, uint8_t compression
     atomic_store(&s->done, 0);
     atomic_store(&s->total, 0);
     atomic_store(&s->stored, 0);
-    s->last_id++;
+    s->id = ++all->last_id;
     return 0;
 }
 
-int vxc_snapshots_begin(struct vxc_snapshots *s, const void *owner, uint8_t compression,
+int vxc_snapshots_begin(struct vxc_snapshots *all, const void *owner, uint8_t compression,
                         const uint8_t *cluster_id, uint64_t *id, struct vxc_error *err)
 {
-    int rv = s == NULL ? vxc_error_set(err, VXC_EUNSUPPORTED, "this node makes no snapshots")
-                       : begin(s, owner, compression, cluster_id, err);
+    int rv = all == NULL ? vxc_error_set(err, VXC_EUNSUPPORTED, "this node makes no snapshots")
+                         : begin(all, owner, compression, cluster_id, err);
 
     if (rv == 0) {
-        *id = s->last_id;
+        *id = all->last_id;
     }
     return rv;
 }
 
-int vxc_snapshots_save(struct vxc_snapshots *s, const char *path, uint8_t compression,
+int vxc_snapshots_save(struct vxc_snapshots *all, const char *path, uint8_t compression,
                        const uint8_t *cluster_id, void *data, vxc_snapshots_done_cb on_done,
                        struct vxc_error *err)
 {
     char *target = vxc_strdup(path);
     int rv = target == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
-                            : begin(s, s, compression, cluster_id, err);
+                            : begin(all, all, compression, cluster_id, err);
+    struct snapshot *s;
 
     if (rv != 0) {
         vxc_free(target);
         return rv;
     }
+    s = in_progress(all);
+    vxc_check(s != NULL);
     s->target = target;
     s->on_done = on_done;
     s->done_data = data;
     return 0;
 }
 
-void vxc_snapshots_await(struct vxc_snapshots *s, uint64_t index)
+void vxc_snapshots_await(struct vxc_snapshots *all, uint64_t index)
 {
-    vxc_check(s->state == COMMITTING);
+    struct snapshot *s = in_progress(all);
+
+    vxc_check(s != NULL && s->state == COMMITTING);
     s->index = index;
 }
 
-uint64_t vxc_snapshots_turn(struct vxc_snapshots *s, struct vxc_replica *replica)
+static void turn(struct snapshot *s, struct vxc_replica *replica)
 {
-    if (s->state == NONE) {
-        return UINT64_MAX;
-    }
     collect(s);
-    if (s->owner != NULL && s->target == NULL && now_ms(s) - s->asked_ms > VXC_SNAPSHOT_IDLE_MS) {
+    if (s->owner != NULL && s->target == NULL &&
+        now_ms(s->all) - s->asked_ms > VXC_SNAPSHOT_IDLE_MS) {
         tell(s, VXC_LOGGED_SNAPSHOT_FORGOTTEN);
         drop(s);
     }
     if (s->state == COMMITTING) {
         int rv = vxc_replica_asked_commit(replica, s->index);
 
-        if (rv == 0 && is_room_back(s)) {
+        if (rv == 0 && is_room_back(s->all)) {
             start_writing(s);
-        } else if (rv == VXC_ENOSPC && now_ms(s) - s->began_ms > SPACE_WAIT_MS) {
+        } else if (rv == VXC_ENOSPC && now_ms(s->all) - s->began_ms > SPACE_WAIT_MS) {
             fail(s, rv, "no space for the commit that the snapshot needs");
         }
     }
-    return LOOK_MS;
 }
 
-static bool is_of(const struct vxc_snapshots *s, const void *owner, uint64_t id)
+uint64_t vxc_snapshots_turn(struct vxc_snapshots *all, struct vxc_replica *replica)
 {
-    return s != NULL && s->state != NONE && s->owner == owner && s->last_id == id;
-}
+    uint64_t wait_ms = UINT64_MAX;
 
-static int find(struct vxc_snapshots *s, const void *owner, uint64_t id, struct vxc_error *err)
-{
-    if (!is_of(s, owner, id)) {
-        return vxc_error_set(
-            err, VXC_ENOTFOUND,
-            "this connection has no snapshot %" PRIu64
-            " : the connection that began it was closed, or the node was restarted; save again",
-            id);
+    for (struct snapshot *s = all->slots; s < all->slots + VXC_SNAPSHOTS_MAX; s++) {
+        if (s->state != NONE) {
+            turn(s, replica);
+            wait_ms = LOOK_MS;
+        }
     }
-    s->asked_ms = now_ms(s);
+    return wait_ms;
+}
+
+/* An owner has at most one. */
+static struct snapshot *of_owner(struct vxc_snapshots *all, const void *owner)
+{
+    for (size_t i = 0; all != NULL && i < VXC_SNAPSHOTS_MAX; i++) {
+        if (all->slots[i].state != NONE && all->slots[i].owner == owner) {
+            return &all->slots[i];
+        }
+    }
+    return NULL;
+}
+
+/* NULL: VXC_ENOTFOUND. */
+static struct snapshot *find(struct vxc_snapshots *all, const void *owner, uint64_t id,
+                             struct vxc_error *err)
+{
+    struct snapshot *s = of_owner(all, owner);
+
+    if (s == NULL || s->id != id) {
+        (void)vxc_error_set(err, VXC_ENOTFOUND,
+                            "this connection has no snapshot %" PRIu64
+                            ": it was not read for too long, the connection that began it was "
+                            "closed, or the node was restarted; save again",
+                            id);
+        return NULL;
+    }
+    s->asked_ms = now_ms(all);
     collect(s);
-    return 0;
+    return s;
 }
 
 /* Of the file, that can be read by now. */
-static uint64_t file_bytes(const struct vxc_snapshots *s)
+static uint64_t file_bytes(const struct snapshot *s)
 {
     return s->state == READY     ? s->info.file_bytes
            : s->state == WRITING ? atomic_load(&s->stored)
@@ -479,9 +580,9 @@ static uint64_t file_bytes(const struct vxc_snapshots *s)
 }
 
 /* The file while it is written has another name, and is the same file when it is ready. */
-static int open_part(struct vxc_snapshots *s, struct vxc_error *err)
+static int open_part(struct snapshot *s, struct vxc_error *err)
 {
-    char *part = vxc_format("%s" VXC_IMAGE_PART_SUFFIX, s->path);
+    char *part = vxc_format("%s" VXC_IMAGE_PART_SUFFIX, s->all->path);
     int rv = 0;
 
     if (part == NULL) {
@@ -489,7 +590,7 @@ static int open_part(struct vxc_snapshots *s, struct vxc_error *err)
     }
     s->fd = open(part, O_RDONLY | O_CLOEXEC);
     if (s->fd < 0 && errno == ENOENT) {
-        s->fd = open(s->path, O_RDONLY | O_CLOEXEC); /* it became ready just now */
+        s->fd = open(s->all->path, O_RDONLY | O_CLOEXEC); /* it became ready just now */
     }
     if (s->fd < 0) {
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s: open: %s", part, strerror(errno));
@@ -498,20 +599,20 @@ static int open_part(struct vxc_snapshots *s, struct vxc_error *err)
     return rv;
 }
 
-int vxc_snapshots_look(struct vxc_snapshots *s, const void *owner, uint64_t id,
+int vxc_snapshots_look(struct vxc_snapshots *all, const void *owner, uint64_t id,
                        struct vxc_snapshot_view *view, struct vxc_error *err)
 {
-    int rv = find(s, owner, id, err);
+    struct snapshot *s = find(all, owner, id, err);
 
-    if (rv != 0) {
-        return rv;
+    if (s == NULL) {
+        return VXC_ENOTFOUND;
     }
     if (s->state == FAILED) {
         *err = s->err;
         drop(s);
         return s->code;
     }
-    *view = (struct vxc_snapshot_view){.id = s->last_id,
+    *view = (struct vxc_snapshot_view){.id = s->id,
                                        .step = (uint8_t)atomic_load(&s->step),
                                        .done = atomic_load(&s->done),
                                        .total = atomic_load(&s->total),
@@ -521,7 +622,7 @@ int vxc_snapshots_look(struct vxc_snapshots *s, const void *owner, uint64_t id,
 }
 
 /* What is still being written is in memory anyhow. */
-static void read_ahead(struct vxc_snapshots *s, uint64_t offset)
+static void read_ahead(struct snapshot *s, uint64_t offset)
 {
     if (s->state == READY && (offset + READ_AHEAD / 2 > s->advised || offset < s->read_to)) {
         (void)posix_fadvise(s->fd, (off_t)offset, READ_AHEAD, POSIX_FADV_WILLNEED); /* advice */
@@ -533,14 +634,14 @@ static void read_ahead(struct vxc_snapshots *s, uint64_t offset)
 /* A read on the loop's own thread: at most 1 MiB of a file that was read a moment ago, so it comes
  * from memory; what follows it is brought there meanwhile. What a client does not take is bounded
  * as all replies of its connection are. */
-int vxc_snapshots_read(struct vxc_snapshots *s, const void *owner, uint64_t id, uint64_t offset,
+int vxc_snapshots_read(struct vxc_snapshots *all, const void *owner, uint64_t id, uint64_t offset,
                        uint32_t size, struct vxc_buffer *out, struct vxc_error *err)
 {
-    int rv = find(s, owner, id, err);
+    struct snapshot *s = find(all, owner, id, err);
     uint64_t left;
 
-    if (rv != 0) {
-        return rv;
+    if (s == NULL) {
+        return VXC_ENOTFOUND;
     }
     if (s->state == FAILED || offset > file_bytes(s) ||
         (s->state != READY && offset == file_bytes(s))) {
@@ -557,7 +658,8 @@ int vxc_snapshots_read(struct vxc_snapshots *s, const void *owner, uint64_t id, 
     }
     size = size > left ? (uint32_t)left : size;
     if (s->fd < 0) {
-        rv = open_part(s, err);
+        const int rv = open_part(s, err);
+
         if (rv != 0) {
             return rv;
         }
@@ -566,26 +668,29 @@ int vxc_snapshots_read(struct vxc_snapshots *s, const void *owner, uint64_t id, 
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     if (vxc_disk_read(s->fd, offset, out->data, size) != 0) {
-        return vxc_error_set(err, VXC_EIO, "%s: read: %s", s->path, strerror(errno));
+        return vxc_error_set(err, VXC_EIO, "%s: read: %s", s->all->path, strerror(errno));
     }
     out->size = size;
     read_ahead(s, offset + size);
     return 0;
 }
 
-bool vxc_snapshots_end(struct vxc_snapshots *s, const void *owner, uint64_t id)
+bool vxc_snapshots_end(struct vxc_snapshots *all, const void *owner, uint64_t id)
 {
-    bool had = is_of(s, owner, id);
+    struct snapshot *s = of_owner(all, owner);
 
-    if (had) {
-        drop(s);
+    if (s == NULL || s->id != id) {
+        return false;
     }
-    return had;
+    drop(s);
+    return true;
 }
 
-void vxc_snapshots_forget(struct vxc_snapshots *s, const void *owner)
+void vxc_snapshots_forget(struct vxc_snapshots *all, const void *owner)
 {
-    if (s != NULL && s->state != NONE && s->owner == owner) {
+    struct snapshot *s = of_owner(all, owner);
+
+    if (s != NULL) {
         drop(s);
     }
 }

@@ -1,4 +1,4 @@
-/* Snapshots of a running node: the image file that a client is fetching, one at a time.
+/* Snapshots of a running node: the image files that clients are fetching.
  *
  *   begin  asks the replica for a commit of all that is applied; await() says which one that is
  *   (make) once LMDB has it, a thread writes an image into DATA/snapshots (storage/image/image.h),
@@ -12,7 +12,10 @@
  * a killed node has left in the folder.
  *
  * A program that embeds the node can save to a path of its choice instead. That image is flushed
- * and stays where it is. One snapshot of either kind is made at a time.
+ * and stays where it is.
+ *
+ * One snapshot of either kind is made at a time. A finished one delays the next for at most
+ * VXC_SNAPSHOT_EXCLUSIVE_MS, so a slow or stalled reader does not block others.
  *
  * Loop thread only; the thread that writes is private. Without snapshots (NULL) every call gives
  * VXC_EUNSUPPORTED, and there is nothing to forget or free.
@@ -52,7 +55,7 @@ void vxc_snapshots_free(struct vxc_snapshots *snapshots);
  * there is no state at present, and no snapshot can be begun. */
 void vxc_snapshots_set_store(struct vxc_snapshots *snapshots, struct vxc_store *store);
 
-/* VXC_EBUSY: there is one, or no state; VXC_EINVAL: no such compression. `owner` is only
+/* VXC_EBUSY: another one blocks it, or there is no state; VXC_EINVAL: no such compression. `owner` is only
  * compared. */
 int vxc_snapshots_begin(struct vxc_snapshots *snapshots, const void *owner, uint8_t compression,
                         const uint8_t *cluster_id, uint64_t *id, struct vxc_error *err);

@@ -10,3 +10,4 @@ vxc_test(cluster cluster SOURCES ${CALLER} LINK vxc_node Threads::Threads)
 vxc_test(cluster fetch LINK vxc_cluster)
 vxc_test(cluster supply SOURCES ../node/embedded_fixture.c
     LINK vxc_node Threads::Threads -Wl,--wrap=vxc_log_bytes_after)
+vxc_test(cluster snapshot SOURCES ../node/embedded_fixture.c LINK vxc_node Threads::Threads)
