@@ -180,6 +180,7 @@ static void start_writing(struct snapshot *s)
     s->write.passing = s->target == NULL;
     s->write.stored = &s->stored;
     s->write.node_id = s->all->options.node_id;
+    s->write.origin = s->all->options.origin;
     s->write.saved_at_us = s->all->options.clock->wall_us(s->all->options.clock->data);
     rc = vxc_thread_create(&s->thread, write_image, s);
     if (rc != 0) {

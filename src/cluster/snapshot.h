@@ -43,6 +43,7 @@ struct vxc_snapshots_options {
     uint64_t node_id;
     void *data;
     void (*on_corrupt)(void *data); /* a snapshot failed with VXC_ECORRUPT; may be NULL */
+    uint32_t origin;                /* for the header of each image */
 };
 
 /* Empties the folder. VXC_ENOMEM, VXC_EIO. */

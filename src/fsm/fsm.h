@@ -153,6 +153,8 @@ uint64_t vxc_fsm_next_deadline_ms(struct vxc_fsm *fsm);
 bool vxc_fsm_bootstrapped(const struct vxc_fsm *fsm);
 /* 16 bytes, zeros before that. */
 const uint8_t *vxc_fsm_cluster_id(const struct vxc_fsm *fsm);
+/* True if the cluster began as the restore of a snapshot. */
+bool vxc_fsm_is_restored(struct vxc_fsm *fsm);
 
 /* ---- sessions, for the primary's lease keeping ---- */
 

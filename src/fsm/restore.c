@@ -8,6 +8,7 @@
 
 #include <inttypes.h>
 
+#define RESTORED_KEY "restored"
 enum { RESTORED_FORMAT = 1 };
 
 struct restore {
@@ -101,6 +102,14 @@ static int end_sessions(struct restore *r, struct vxc_error *err)
 
 /* ---- the record ---- */
 
+bool vxc_fsm_is_restored(struct vxc_fsm *fsm)
+{
+    struct vxc_slice body;
+
+    return vxc_table_get(fsm->table, VXC_DB_META, vxc_slice_of_string(RESTORED_KEY), &body) !=
+           VXC_ENOTFOUND;
+}
+
 static void record(struct restore *r)
 {
     const struct vxc_fsm_restore_report *report = r->report;
@@ -116,7 +125,7 @@ static void record(struct restore *r)
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         vxc_must(vxc_buffer_put_u64(&body, words[i]));
     }
-    vxc_table_put(r->table, VXC_DB_META, vxc_slice_of_string("restored"), vxc_buffer_slice(&body),
+    vxc_table_put(r->table, VXC_DB_META, vxc_slice_of_string(RESTORED_KEY), vxc_buffer_slice(&body),
                   r->options->reason);
     vxc_buffer_free(&body);
 }

@@ -97,6 +97,10 @@ const struct vxc_option vxc_option_table[] = {
      31ull * 24 * 3600 * 1000, "3600000", "how often a backup is made, such as 1h", IN(backup)},
     {"backup-keep", "N", KIND_NUMBER, ANYWHERE, AT(backup_keep), 1, 100000, "24",
      "so many backups stay; older ones are removed", IN(backup)},
+    {"backup-keep-daily", "N", KIND_NUMBER, ANYWHERE, AT(backup_keep_daily), 0, 3660, "0",
+     "also keep the last backup of each of N days", IN(backup)},
+    {"backup-keep-weekly", "N", KIND_NUMBER, ANYWHERE, AT(backup_keep_weekly), 0, 530, "0",
+     "also keep the last backup of each of N weeks", IN(backup)},
 };
 
 const size_t vxc_option_count = sizeof vxc_option_table / sizeof vxc_option_table[0];

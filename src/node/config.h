@@ -59,6 +59,8 @@ struct vxc_config {
     const char *backup;
     uint64_t backup_every_ms;
     uint64_t backup_keep;
+    uint64_t backup_keep_daily;
+    uint64_t backup_keep_weekly;
 
     /* Not options. */
     char *texts;                       /* owned: one allocation with all text values */

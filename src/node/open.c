@@ -146,5 +146,6 @@ int vxc_node_open_snapshots(struct vxc_node *n, struct vxc_error *err)
 
     vxc_identity_path(&n->identity, "snapshots", path);
     options.folder = path;
+    options.origin = vxc_image_origin(n->identity.incarnation);
     return vxc_snapshots_create(&options, &n->snapshots, err);
 }

@@ -48,6 +48,7 @@ struct vxc_image_info {
     uint32_t chunk_size; /* bytes of state per chunk; the last one may hold less */
     uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
     uint64_t node_id; /* who saved it */
+    uint32_t origin;  /* of its data directory (vxc_image_origin); 0 = not recorded */
     uint64_t applied_index;
     uint64_t applied_term;
     uint32_t applied_position; /* not 0: some commands of the entry behind are in it too */
@@ -72,6 +73,12 @@ struct vxc_image_info {
 const char *vxc_image_compression_name(enum vxc_image_compression compression);
 /* VXC_EINVAL for any other word. */
 int vxc_image_compression_parse(const char *text, enum vxc_image_compression *compression);
+
+/* The origin of images that are saved from the data directory of this incarnation; never 0. */
+static inline uint32_t vxc_image_origin(uint64_t incarnation)
+{
+    return (uint32_t)incarnation == 0 ? 1 : (uint32_t)incarnation;
+}
 
 /* Of all databases. */
 uint64_t vxc_image_rows(const struct vxc_image_info *info);
@@ -106,6 +113,7 @@ struct vxc_image_write_options {
     enum vxc_image_compression compression;
     uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
     uint64_t node_id;
+    uint32_t origin;
     uint64_t saved_at_us;
     uint32_t chunk_size; /* 0 = VXC_IMAGE_CHUNK_SIZE; small in tests */
     /* NULL, or how many bytes of the file are final by now: if it is `passing`, they may be read

@@ -29,7 +29,7 @@ enum {
     AT_SAVED = 84,
     AT_CONFIGURATION_INDEX = 92,
     AT_CONFIGURATION_SIZE = 100,
-    AT_RESERVED_2 = 104,
+    AT_ORIGIN = 104,
     AT_CONFIGURATION = 108,
 };
 static_assert((int)AT_CONFIGURATION == (int)VXC_IMAGE_HEADER_SIZE_MIN,
@@ -153,6 +153,7 @@ int vxc_image_header_encode(const struct vxc_image_info *info, struct vxc_buffer
     vxc_store_u64(head + AT_SAVED, info->saved_at_us);
     vxc_store_u64(head + AT_CONFIGURATION_INDEX, info->configuration_index);
     vxc_store_u32(head + AT_CONFIGURATION_SIZE, info->configuration_size);
+    vxc_store_u32(head + AT_ORIGIN, info->origin);
     if (vxc_buffer_reserve(out, size) != 0) {
         return VXC_ENOMEM;
     }
@@ -218,6 +219,7 @@ int vxc_image_header_decode(const uint8_t *bytes, uint32_t size, struct vxc_imag
     info->compression = (enum vxc_image_compression)bytes[AT_COMPRESSION];
     memcpy(info->cluster_id, bytes + AT_CLUSTER_ID, sizeof info->cluster_id);
     info->node_id = vxc_load_u64(bytes + AT_NODE_ID);
+    info->origin = vxc_load_u32(bytes + AT_ORIGIN);
     info->applied_index = vxc_load_u64(bytes + AT_INDEX);
     info->applied_term = vxc_load_u64(bytes + AT_TERM);
     info->applied_position = vxc_load_u32(bytes + AT_POSITION);

@@ -182,6 +182,7 @@ int vxc_image_write_aside(struct vxc_store *store, struct vxc_aside *aside,
     vxc_check(w.info.chunk_size <= VXC_IMAGE_CHUNK_SIZE_MAX);
     memcpy(w.info.cluster_id, options->cluster_id, sizeof w.info.cluster_id);
     w.info.node_id = options->node_id;
+    w.info.origin = options->origin;
     w.info.saved_at_us = options->saved_at_us;
     rv = write_part(&w, err);
     rv = rv != 0 ? rv : check_part(&w, &written, err);

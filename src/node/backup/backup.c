@@ -4,6 +4,7 @@
 
 #include "node/backup/make.h"
 #include "node/backup/report.h"
+#include "node/backup/retention.h"
 #include "node/backup/view.h"
 
 #include "base/clock.h"
@@ -26,21 +27,24 @@ enum {
     UNREADY_MS = 1000,       /* … or less, while the node has no primary */
     SCAN_MS = 60 * 1000,     /* between looks at the folder, where others may write */
     RETRY_MS = 60 * 1000,    /* after a failure, or earlier where backups are more frequent */
-    FIRST_LOOK_MS = 2000,    /* a start waits no longer for the folder */
-    LAST_WAIT_MS = 3000,     /* nor does an end */
+    BLOCKED_MS_MIN = 30 * 1000, /* longer than a stalled reader can delay a snapshot */
+    FIRST_LOOK_MS = 2000,       /* a start waits no longer for the folder */
+    LAST_WAIT_MS = 3000,        /* nor does an end */
 };
 
 struct vxc_backups {
     struct vxc_backup_link link;
     char *path; /* of the backup directory */
     char *data; /* directory of the node */
-    uint64_t keep;
+    struct vxc_backup_policy policy;
     struct vxc_backup_report report;
     pthread_t worker;
     /* the worker's: */
     struct vxc_backup_dir folder;
     struct vxc_backup_view view;
-    uint64_t retry_ms;     /* not before */
+    uint64_t retry_ms; /* not before */
+    uint64_t
+        blocked_ms; /* since when others have kept a due backup from starting; 0 = they have not */
     uint64_t needed_bytes; /* of the next one, perhaps */
     /* under the lock: */
     pthread_mutex_t lock;
@@ -51,47 +55,79 @@ struct vxc_backups {
     bool is_abandoned; /* the node is gone: the worker frees this */
 };
 
-static void ask(void *data)
+/* ---- one backup, with the lock of the directory ---- */
+
+static struct vxc_backup_retention retention_of(struct vxc_backups *b, uint64_t index,
+                                                const struct vxc_image_progress *progress)
 {
-    vxc_backup_report_ask(data);
+    const struct vxc_clock *clock = vxc_clock_system();
+
+    return (struct vxc_backup_retention){.dir = &b->folder,
+                                         .policy = b->policy,
+                                         .now_unix_ms = clock->wall_us(clock->data) / 1000,
+                                         .index = index,
+                                         .progress = progress};
 }
 
-static void answer(void *data)
+static int prune(struct vxc_backups *b, const char *made, uint64_t index, struct vxc_error *err)
 {
-    vxc_backup_report_answer(data);
+    const struct vxc_image_progress progress = vxc_backup_report_progress(&b->report);
+    struct vxc_backup_retention retention = retention_of(b, index, &progress);
+    int rv;
+
+    retention.made = made;
+    vxc_backup_report_ask(&b->report);
+    rv = vxc_backup_retention_apply(&retention, err);
+    vxc_backup_report_answer(&b->report);
+    return rv;
 }
 
-/* ---- one backup ---- */
+/* True if files were removed. If not, the lack of space remains the error to report. */
+static bool free_space(struct vxc_backups *b, uint64_t bytes)
+{
+    const struct vxc_image_progress progress = vxc_backup_report_progress(&b->report);
+    const struct vxc_backup_retention retention =
+        retention_of(b, b->view.stats.applied_index, &progress);
+    uint64_t removed;
 
-/* With the folder. */
+    vxc_backup_report_ask(&b->report);
+    (void)vxc_backup_retention_free_space(&retention, bytes, &removed, NULL);
+    vxc_backup_report_answer(&b->report);
+    return removed > 0;
+}
+
+/* The size of the last backup, unless the state has shrunk since. */
+static uint64_t estimate_bytes(const struct vxc_backups *b)
+{
+    return vxc_min_u64(b->needed_bytes != 0 ? b->needed_bytes : b->view.found.bytes,
+                       b->view.stats.quota_bytes);
+}
+
 static int make(struct vxc_backups *b, struct vxc_error *err)
 {
     const uint64_t began_ms = vxc_clock_now_ms();
-    struct vxc_backup_job wish = {.link = &b->link,
-                                  .data = b->data,
-                                  .node_id = b->view.stats.node_id,
-                                  .folder = &b->folder,
-                                  .is_primary = b->view.place == 0,
-                                  .needed_bytes =
-                                      b->needed_bytes != 0 ? b->needed_bytes : b->view.found.bytes,
-                                  .watcher = &b->report,
-                                  .on_ask = ask,
-                                  .on_answer = answer};
+    struct vxc_backup_job job = {.link = &b->link,
+                                 .data = b->data,
+                                 .node_id = b->view.stats.node_id,
+                                 .folder = &b->folder,
+                                 .is_primary = b->view.place == 0,
+                                 .needed_bytes = estimate_bytes(b),
+                                 .report = &b->report};
     char name[VXC_BACKUP_NAME_MAX];
     struct vxc_backup_record made;
-    int rv = vxc_backup_make(&wish, &made, err);
+    int rv;
 
-    b->needed_bytes = wish.needed_bytes;
+    do {
+        rv = vxc_backup_make(&job, &made, err);
+    } while (rv == VXC_ENOSPC && job.space_bytes != 0 && free_space(b, job.space_bytes));
+    b->needed_bytes = job.needed_bytes;
     if (rv != 0) {
         return rv;
     }
     vxc_backup_view_made(&b->view, &made);
     vxc_backup_dir_write_name(&b->folder, made.unix_ms, made.index, name);
     vxc_backup_report_made(&b->report, name, &made, vxc_clock_now_ms() - began_ms);
-    vxc_backup_report_ask(&b->report);
-    rv = vxc_backup_dir_prune(&b->folder, b->keep, err);
-    vxc_backup_report_answer(&b->report);
-    return rv;
+    return prune(b, name, made.index, err);
 }
 
 static int take_turn(struct vxc_backups *b, struct vxc_error *err)
@@ -124,10 +160,23 @@ static bool is_passing(int code)
            code == VXC_ENOTPRIMARY || code == VXC_ENOQUORUM;
 }
 
+/* A lock or a snapshot that blocks a due backup for a whole interval is a failure after all. */
+static bool is_blocked_too_long(struct vxc_backups *b, int code)
+{
+    const uint64_t now_ms = vxc_clock_now_ms();
+
+    if (code != VXC_ELOCKED && code != VXC_EBUSY) {
+        return false;
+    }
+    b->blocked_ms = b->blocked_ms == 0 ? now_ms : b->blocked_ms;
+    return now_ms - b->blocked_ms >= vxc_max_u64(b->view.every_ms, BLOCKED_MS_MIN);
+}
+
 static void settle(struct vxc_backups *b, int rv, enum vxc_backup_trouble trouble,
                    const struct vxc_error *err)
 {
-    if (rv != 0 && !is_passing(rv) && !atomic_load(&b->link.canceled)) {
+    if (rv != 0 && (!is_passing(rv) || is_blocked_too_long(b, rv)) &&
+        !atomic_load(&b->link.canceled)) {
         b->retry_ms =
             vxc_clock_now_ms() + (b->view.every_ms < RETRY_MS ? b->view.every_ms : RETRY_MS);
         vxc_backup_report_failure(&b->report, trouble, err);
@@ -139,7 +188,7 @@ static uint64_t turn(struct vxc_backups *b)
 {
     struct vxc_backup_view *view = &b->view;
     struct vxc_error err = {0};
-    uint64_t now_ms;
+    uint64_t now_ms, wait_ms;
     int rv = vxc_backup_view_ask_members(view, &err);
 
     if (rv != 0 || !view->can_serve) {
@@ -159,7 +208,11 @@ static uint64_t turn(struct vxc_backups *b)
     if (rv == 0 && vxc_backup_view_wait_ms(view) == 0) {
         settle(b, take_turn(b, &err), VXC_BACKUP_TROUBLE_MAKING, &err);
     }
-    return vxc_backup_view_wait_ms(view);
+    wait_ms = vxc_backup_view_wait_ms(view);
+    if (wait_ms != 0) {
+        b->blocked_ms = 0;
+    }
+    return wait_ms;
 }
 
 /* ---- the worker ---- */
@@ -235,8 +288,10 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
     }
     b->path = vxc_strdup(options->backup);
     b->data = vxc_strdup(options->data);
-    b->keep = options->backup_keep;
-    b->folder = (struct vxc_backup_dir){.path = b->path, .lock = -1};
+    b->policy = (struct vxc_backup_policy){.keep = options->backup_keep,
+                                           .daily = options->backup_keep_daily,
+                                           .weekly = options->backup_keep_weekly};
+    b->folder = (struct vxc_backup_dir){.path = b->path, .history = &b->link.history, .lock = -1};
     b->view = (struct vxc_backup_view){.link = &b->link,
                                        .report = &b->report,
                                        .folder = &b->folder,

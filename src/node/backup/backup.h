@@ -4,6 +4,7 @@
  *   view.c       what this member knows         make.c       one backup
  *   schedule.c   when the next one is due       record.c     what the members share
  *   link.c       access to the node             report.c     status and log
+ *   history.c    which files are ours           retention.c  which files are kept
  */
 #ifndef VXC_NODE_BACKUP_BACKUP_H
 #define VXC_NODE_BACKUP_BACKUP_H

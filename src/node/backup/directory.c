@@ -55,7 +55,7 @@ static int refuse(struct vxc_error *err, const char *path)
 static void tag_of(const struct vxc_backup_dir *folder, char tag[9])
 {
     for (size_t i = 0; i < 4; i++) {
-        (void)snprintf(tag + 2 * i, 3, "%02x", folder->cluster_id[i]);
+        (void)snprintf(tag + 2 * i, 3, "%02x", folder->history->cluster_id[i]);
     }
 }
 
@@ -95,11 +95,15 @@ bool vxc_backup_dir_read_name(const struct vxc_backup_dir *folder, const char *n
 
 /* ---- what is there ---- */
 
-struct list {
-    struct vxc_backup_file *files; /* the newest first */
-    size_t count;
-    size_t capacity;
-};
+bool vxc_backup_dir_has(const struct vxc_backup_dir *folder, const char *name)
+{
+    char *path = vxc_format("%s/%s", folder->path, name);
+    struct stat status;
+    const bool has = path != NULL && lstat(path, &status) == 0;
+
+    vxc_free(path);
+    return has;
+}
 
 static int by_time(const void *a, const void *b)
 {
@@ -110,7 +114,8 @@ static int by_time(const void *a, const void *b)
                                            : strcmp(right->name, left->name);
 }
 
-static int add(struct list *list, const struct vxc_backup_file *file, struct vxc_error *err)
+static int add(struct vxc_backup_list *list, const struct vxc_backup_file *file,
+               struct vxc_error *err)
 {
     if (list->count == list->capacity) {
         const size_t capacity = list->capacity == 0 ? 32 : 2 * list->capacity;
@@ -126,15 +131,14 @@ static int add(struct list *list, const struct vxc_backup_file *file, struct vxc
     return 0;
 }
 
-/* Free list->files in any case. */
-static int read_folder(const struct vxc_backup_dir *folder, struct list *list,
-                       struct vxc_error *err)
+int vxc_backup_dir_list(const struct vxc_backup_dir *folder, struct vxc_backup_list *list,
+                        struct vxc_error *err)
 {
     DIR *dir = opendir(folder->path);
     const struct dirent *entry;
     int rv = 0;
 
-    *list = (struct list){.count = 0};
+    *list = (struct vxc_backup_list){.count = 0};
     if (dir == NULL) {
         return refuse(err, folder->path);
     }
@@ -161,57 +165,65 @@ static int read_folder(const struct vxc_backup_dir *folder, struct list *list,
     return rv;
 }
 
-/* Nothing of it was cut off, and it is what its name says. */
-static bool is_whole(const struct vxc_backup_dir *folder, struct vxc_backup_file *file)
+enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder,
+                                             struct vxc_backup_file *file)
 {
     char *path = vxc_format("%s/%s", folder->path, file->name);
     struct vxc_image_info *info = vxc_malloc(sizeof *info); /* too large for a stack of ours */
-    bool is = path != NULL && info != NULL && vxc_image_glance(path, info, NULL) == 0 &&
-              info->applied_index == file->index &&
-              memcmp(info->cluster_id, folder->cluster_id, sizeof info->cluster_id) == 0;
+    const int rv = path == NULL || info == NULL ? VXC_ENOMEM : vxc_image_glance(path, info, NULL);
+    enum vxc_backup_kind kind = VXC_BACKUP_FOREIGN;
 
-    file->node_id = is ? info->node_id : 0;
+    if (rv == 0 && vxc_backup_history_contains(folder->history, info)) {
+        kind = info->applied_index == file->index ? VXC_BACKUP_GOOD : VXC_BACKUP_CORRUPT;
+        file->node_id = info->node_id;
+    } else if (rv == VXC_ECORRUPT && !folder->history->is_restored) {
+        kind = VXC_BACKUP_CORRUPT; /* no other cluster has the id in its name */
+    }
     vxc_free(info);
     vxc_free(path);
-    return is;
+    return kind;
+}
+
+int vxc_backup_dir_verify(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
+                          const struct vxc_image_progress *progress, struct vxc_error *err)
+{
+    char *path = vxc_format("%s/%s", folder->path, file->name);
+    struct vxc_image_info *info = vxc_malloc(sizeof *info);
+    const int rv = path == NULL || info == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+                                                : vxc_image_inspect(path, progress, info, err);
+
+    vxc_free(info);
+    vxc_free(path);
+    return rv;
+}
+
+int vxc_backup_dir_remove(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
+                          struct vxc_error *err)
+{
+    char *path = vxc_format("%s/%s", folder->path, file->name);
+    int rv = 0;
+
+    if (path == NULL) {
+        rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    } else if (unlink(path) != 0 && errno != ENOENT) {
+        rv = failed(err, "remove", path);
+    }
+    vxc_free(path);
+    return rv;
 }
 
 int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
                           struct vxc_backup_file *newest, struct vxc_error *err)
 {
-    struct list list;
-    int rv = read_folder(folder, &list, err);
+    struct vxc_backup_list list;
+    int rv = vxc_backup_dir_list(folder, &list, err);
 
     *newest = (struct vxc_backup_file){.unix_ms = 0};
     for (size_t i = 0; rv == 0 && newest->unix_ms == 0 && i < list.count; i++) {
-        if (list.files[i].unix_ms <= now_ms && is_whole(folder, &list.files[i])) {
+        if (list.files[i].unix_ms <= now_ms &&
+            vxc_backup_dir_classify(folder, &list.files[i]) == VXC_BACKUP_GOOD) {
             *newest = list.files[i];
         }
-    }
-    vxc_free(list.files);
-    return rv;
-}
-
-int vxc_backup_dir_prune(const struct vxc_backup_dir *folder, uint64_t keep, struct vxc_error *err)
-{
-    struct list list;
-    uint64_t whole = 0;
-    int rv = read_folder(folder, &list, err);
-
-    for (size_t i = 0; rv == 0 && list.count > keep && i < list.count; i++) {
-        char *path;
-
-        if (whole < keep) {
-            whole += is_whole(folder, &list.files[i]);
-            continue;
-        }
-        path = vxc_format("%s/%s", folder->path, list.files[i].name);
-        if (path == NULL) {
-            rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
-        } else if (unlink(path) != 0 && errno != ENOENT) {
-            rv = failed(err, "remove", path);
-        }
-        vxc_free(path);
     }
     vxc_free(list.files);
     return rv;
@@ -275,7 +287,8 @@ int vxc_backup_dir_take(struct vxc_backup_dir *folder, struct vxc_error *err)
                                                                   : refuse(err, folder->path);
     } else if (flock(folder->lock, LOCK_EX | LOCK_NB) != 0) {
         rv = errno == EWOULDBLOCK
-                 ? vxc_error_set(err, VXC_ELOCKED, "%s: another member writes there", folder->path)
+                 ? vxc_error_set(err, VXC_ELOCKED, "%s: another process holds the backup lock",
+                                 folder->path)
                  : failed(err, "lock", path);
     }
     vxc_free(path);

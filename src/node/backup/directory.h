@@ -10,6 +10,7 @@
 #ifndef VXC_NODE_BACKUP_DIRECTORY_H
 #define VXC_NODE_BACKUP_DIRECTORY_H
 
+#include "node/backup/history.h"
 #include "vxc/error.h"
 
 #include <stdbool.h>
@@ -18,9 +19,9 @@
 enum { VXC_BACKUP_NAME_MAX = 96 }; /* bytes of a name of ours, with its end */
 
 struct vxc_backup_dir {
-    const char *path; /* borrowed */
-    uint8_t cluster_id[16];
-    int lock; /* -1 = not taken */
+    const char *path;                         /* borrowed */
+    const struct vxc_backup_history *history; /* borrowed */
+    int lock;                                 /* -1 = not taken */
 };
 
 struct vxc_backup_file {
@@ -31,13 +32,41 @@ struct vxc_backup_file {
     uint64_t node_id; /* who made it; only of a file that was looked into */
 };
 
+/* The files that have a name of this cluster, by date, the latest first. */
+struct vxc_backup_list {
+    struct vxc_backup_file *files;
+    size_t count;
+    size_t capacity;
+};
+
+enum vxc_backup_kind {
+    VXC_BACKUP_GOOD,    /* of this history, with an intact header and trailer */
+    VXC_BACKUP_CORRUPT, /* of this history, but truncated, corrupt or not what its name says */
+    VXC_BACKUP_FOREIGN, /* of another history, or that cannot be determined */
+};
+
 /* Says of which backup the name is; false: it is none of this cluster. */
 bool vxc_backup_dir_read_name(const struct vxc_backup_dir *folder, const char *name,
                               struct vxc_backup_file *file);
 void vxc_backup_dir_write_name(const struct vxc_backup_dir *folder, uint64_t unix_ms,
                                uint64_t index, char name[VXC_BACKUP_NAME_MAX]);
 
-/* The newest whole one that was made until now_ms; unix_ms 0 when there is none. VXC_ENOTFOUND,
+/* Is there a directory entry with this name? */
+bool vxc_backup_dir_has(const struct vxc_backup_dir *folder, const char *name);
+
+/* Free list->files also after a failure. */
+int vxc_backup_dir_list(const struct vxc_backup_dir *folder, struct vxc_backup_list *list,
+                        struct vxc_error *err);
+/* Reads only both ends of the file. Sets file->node_id. */
+enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *folder,
+                                             struct vxc_backup_file *file);
+/* Reads the whole file and checks every checksum. VXC_ECORRUPT and others. */
+int vxc_backup_dir_verify(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
+                          const struct vxc_image_progress *progress, struct vxc_error *err);
+int vxc_backup_dir_remove(const struct vxc_backup_dir *folder, const struct vxc_backup_file *file,
+                          struct vxc_error *err);
+
+/* The newest good one that was made until now_ms; unix_ms 0 when there is none. VXC_ENOTFOUND,
  * VXC_EINVAL: it is no folder; VXC_EREADONLY, VXC_EIO. */
 int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
                           struct vxc_backup_file *newest, struct vxc_error *err);
@@ -46,9 +75,6 @@ int vxc_backup_dir_newest(const struct vxc_backup_dir *folder, uint64_t now_ms,
  * VXC_ELOCKED: another one does. */
 int vxc_backup_dir_take(struct vxc_backup_dir *folder, struct vxc_error *err);
 void vxc_backup_dir_leave(struct vxc_backup_dir *folder);
-
-/* Removes all but the newest `keep` whole ones. */
-int vxc_backup_dir_prune(const struct vxc_backup_dir *folder, uint64_t keep, struct vxc_error *err);
 
 /* Is there room for so many bytes and so many more that have to stay free? VXC_ENOSPC says how much
  * is lacking of what. */

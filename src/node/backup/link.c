@@ -32,6 +32,7 @@ static void gather_stats(struct vxc_letter *letter)
     vxc_node_gather(link->node, &stats);
     (void)pthread_mutex_lock(&link->lock);
     link->stats = stats;
+    link->code = vxc_backup_history_gather(&link->history, link->node);
     link->is_answered = true;
     (void)pthread_cond_broadcast(&link->changed);
     (void)pthread_mutex_unlock(&link->lock);
@@ -70,6 +71,7 @@ void vxc_backup_link_cancel(struct vxc_backup_link *link)
 
 void vxc_backup_link_destroy(struct vxc_backup_link *link)
 {
+    vxc_backup_history_free(&link->history);
     (void)pthread_cond_destroy(&link->changed); /* no thread waits */
     (void)pthread_mutex_destroy(&link->lock);
 }
@@ -83,7 +85,7 @@ static bool post(struct vxc_backup_link *link, struct vxc_letter *letter)
 int vxc_backup_link_stats(struct vxc_backup_link *link, struct vxc_node_stats *stats,
                           struct vxc_error *err)
 {
-    bool is_answered;
+    int rv;
 
     (void)pthread_mutex_lock(&link->lock);
     link->is_answered = false;
@@ -92,10 +94,10 @@ int vxc_backup_link_stats(struct vxc_backup_link *link, struct vxc_node_stats *s
             (void)pthread_cond_wait(&link->changed, &link->lock);
         }
     }
-    is_answered = link->is_answered;
+    rv = link->is_answered ? link->code : VXC_ECLOSED;
     *stats = link->stats;
     (void)pthread_mutex_unlock(&link->lock);
-    return is_answered ? 0 : closed(err);
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
 }
 
 int vxc_backup_link_connect(struct vxc_backup_link *link, struct vxc_local_client **client,

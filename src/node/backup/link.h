@@ -7,6 +7,7 @@
 #define VXC_NODE_BACKUP_LINK_H
 
 #include "base/logger.h"
+#include "node/backup/history.h"
 #include "node/local_client.h"
 #include "node/mailbox.h"
 
@@ -20,7 +21,10 @@ struct vxc_backup_link {
     pthread_cond_t changed;
     /* under the lock: */
     bool is_answered;
+    int code;
     struct vxc_node_stats stats;
+    /* Written during vxc_backup_link_stats(); its caller may read it after a success. */
+    struct vxc_backup_history history;
 };
 
 void vxc_backup_link_init(struct vxc_backup_link *link, struct vxc_node *node);
@@ -29,7 +33,7 @@ void vxc_backup_link_cancel(struct vxc_backup_link *link);
 /* Only after the node's mailbox is closed. */
 void vxc_backup_link_destroy(struct vxc_backup_link *link);
 
-/* Waits until the node is driven and answers. VXC_ECLOSED: the link is canceled. One thread. */
+/* Waits until the node is driven and answers. VXC_ECLOSED: the link is canceled; VXC_ENOMEM. One thread. */
 int vxc_backup_link_stats(struct vxc_backup_link *link, struct vxc_node_stats *stats,
                           struct vxc_error *err);
 /* Opens a local client with all permissions. VXC_ECLOSED, VXC_ENOMEM. */

@@ -17,6 +17,7 @@ enum {
 struct work {
     struct vxc_backup_job *make;
     struct vxc_local_client *client;
+    bool is_in_directory;             /* the last step wrote to the backup directory */
     uint64_t renewed_ms;              /* when the others were last told */
     struct vxc_snapshot_record image; /* its sha256 is the next: */
     uint8_t sha256[VXC_IMAGE_SHA256_SIZE];
@@ -110,31 +111,19 @@ static int copy(struct work *w, struct vxc_aside *aside, struct vxc_error *err)
         tell_others(w);
         rv = read_piece(w, at, &reply, err);
         if (rv == 0) {
-            m->on_ask(m->watcher);
+            vxc_backup_report_ask(m->report);
             rv = vxc_aside_write(aside, at, reply->value.data, reply->value.size, err);
-            m->on_answer(m->watcher);
+            vxc_backup_report_answer(m->report);
             at += reply->value.size;
         }
     }
     return rv;
 }
 
-static bool goes_on(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
-{
-    const struct vxc_backup_job *m = data;
-
-    (void)step;
-    (void)done;
-    (void)total;
-    m->on_answer(m->watcher); /* it reads on … */
-    m->on_ask(m->watcher);
-    return !atomic_load(&m->link->canceled);
-}
-
 /* All of it is on the disk, is whole, and is what the node has. */
 static int check(const struct work *w, struct vxc_aside *aside, struct vxc_error *err)
 {
-    const struct vxc_image_progress progress = {.data = w->make, .on_progress = goes_on};
+    const struct vxc_image_progress progress = vxc_backup_report_progress(w->make->report);
     struct vxc_image_info *info = vxc_malloc(sizeof *info); /* too large for a stack of ours */
     int rv = info == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
                           : vxc_aside_flush(aside, err);
@@ -155,21 +144,34 @@ static int write_file(struct work *w, const char *path, struct vxc_error *err)
     struct vxc_aside aside = {.fd = -1};
     int rv;
 
-    m->on_ask(m->watcher);
+    vxc_backup_report_ask(m->report);
     rv =
         vxc_backup_dir_check_room(m->folder->path, w->image.file_bytes, stay_free, "a backup", err);
     rv = rv != 0 ? rv : vxc_aside_open(&aside, path, false, err);
-    m->on_answer(m->watcher);
+    vxc_backup_report_answer(m->report);
     rv = rv != 0 ? rv : copy(w, &aside, err);
-    m->on_ask(m->watcher);
+    vxc_backup_report_ask(m->report);
     rv = rv != 0 ? rv : check(w, &aside, err);
     rv = rv != 0 ? rv : vxc_aside_publish(&aside, err);
     vxc_aside_close(&aside);
-    m->on_answer(m->watcher);
+    vxc_backup_report_answer(m->report);
     return rv;
 }
 
 /* ---- all of it ---- */
+
+/* A clock that was set back can repeat a name, and so can another restore of the same snapshot. */
+static void choose_name(const struct vxc_backup_job *m, struct vxc_backup_record *made,
+                        char name[VXC_BACKUP_NAME_MAX])
+{
+    vxc_backup_report_ask(m->report);
+    vxc_backup_dir_write_name(m->folder, made->unix_ms, made->index, name);
+    while (vxc_backup_dir_has(m->folder, name)) {
+        made->unix_ms += 1000;
+        vxc_backup_dir_write_name(m->folder, made->unix_ms, made->index, name);
+    }
+    vxc_backup_report_answer(m->report);
+}
 
 static int make_file(struct work *w, struct vxc_backup_record *made, struct vxc_error *err)
 {
@@ -187,11 +189,25 @@ static int make_file(struct work *w, struct vxc_backup_record *made, struct vxc_
     made->bytes = w->make->needed_bytes = w->image.file_bytes;
     made->index = w->image.index;
     made->node_id = w->make->node_id;
-    vxc_backup_dir_write_name(w->make->folder, made->unix_ms, made->index, name);
+    choose_name(w->make, made, name);
     path = vxc_format("%s/%s", w->make->folder->path, name);
     rv = path == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : write_file(w, path, err);
+    w->is_in_directory = true;
     vxc_free(path);
     return rv;
+}
+
+static uint64_t space_needed(const struct vxc_backup_job *m, bool failed_in_directory)
+{
+    bool is_beside;
+
+    vxc_backup_report_ask(m->report);
+    is_beside = vxc_backup_dir_is_beside(m->folder->path, m->data);
+    vxc_backup_report_answer(m->report);
+    if (is_beside) { /* the image and its copy */
+        return 2 * m->needed_bytes + vxc_backup_dir_reserve(m->data);
+    }
+    return failed_in_directory ? m->needed_bytes : 0;
 }
 
 int vxc_backup_make(struct vxc_backup_job *make, struct vxc_backup_record *made,
@@ -201,9 +217,10 @@ int vxc_backup_make(struct vxc_backup_job *make, struct vxc_backup_record *made,
     int rv;
 
     /* what is sure to fail is not begun */
-    make->on_ask(make->watcher);
+    vxc_backup_report_ask(make->report);
     rv = vxc_backup_dir_check_room(make->folder->path, make->needed_bytes, 0, "a backup", err);
-    make->on_answer(make->watcher);
+    vxc_backup_report_answer(make->report);
+    make->space_bytes = rv == VXC_ENOSPC ? space_needed(make, true) : 0;
     rv = rv != 0 ? rv : vxc_backup_record_open(make->link, &w.client, err);
     if (rv != 0) {
         return rv;
@@ -211,11 +228,12 @@ int vxc_backup_make(struct vxc_backup_job *make, struct vxc_backup_record *made,
     rv = make_file(&w, made, err);
     if (make->is_primary && !atomic_load(&make->link->canceled)) {
         if (rv == 0) {
-            (void)vxc_backup_record_write(w.client, make->folder->cluster_id, made,
+            (void)vxc_backup_record_write(w.client, make->folder->history->cluster_id, made,
                                           NULL); /* the file says it */
         }
         (void)vxc_backup_record_set_busy(w.client, false, NULL); /* else it is over by itself */
     }
     vxc_local_client_close(w.client);
+    make->space_bytes = rv == VXC_ENOSPC ? space_needed(make, w.is_in_directory) : 0;
     return rv;
 }

@@ -6,7 +6,7 @@
 #define VXC_NODE_BACKUP_MAKE_H
 
 #include "node/backup/directory.h"
-#include "node/backup/record.h"
+#include "node/backup/report.h"
 
 struct vxc_backup_job {
     struct vxc_backup_link *link;
@@ -15,10 +15,9 @@ struct vxc_backup_job {
     struct vxc_backup_dir *folder; /* taken */
     bool is_primary;               /* it tells the others */
     uint64_t needed_bytes;         /* of the last one, perhaps; 0 = nobody knows. Updated */
-    /* The folder is about to be asked; `folder_answered` follows. */
-    void *watcher;
-    void (*on_ask)(void *watcher);
-    void (*on_answer)(void *watcher);
+    struct vxc_backup_report *report;
+    /* After VXC_ENOSPC: the free space that the backup directory needs; 0 = another disk is full. */
+    uint64_t space_bytes;
 };
 
 /* On success *made has what was made. VXC_EBUSY: another snapshot is being saved, or the state is

@@ -98,6 +98,22 @@ void vxc_backup_report_answer(struct vxc_backup_report *r)
     (void)pthread_mutex_unlock(&r->lock);
 }
 
+static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uint64_t total)
+{
+    struct vxc_backup_report *r = data;
+
+    (void)step;
+    (void)done;
+    (void)total;
+    vxc_backup_report_ask(r);
+    return !atomic_load(&r->link->canceled);
+}
+
+struct vxc_image_progress vxc_backup_report_progress(struct vxc_backup_report *r)
+{
+    return (struct vxc_image_progress){.data = r, .on_progress = on_progress};
+}
+
 static void *watch(void *data)
 {
     struct vxc_backup_report *r = data;

@@ -16,9 +16,12 @@ static uint64_t unix_ms(void)
     return clock->wall_us(clock->data) / 1000;
 }
 
+/* A record from a clock that was far ahead must not hide the backups that were made since. */
 static const struct vxc_backup_record *newest_of(const struct vxc_backup_view *s)
 {
-    return s->told.unix_ms > s->found.unix_ms ? &s->told : &s->found;
+    return s->told.unix_ms > s->found.unix_ms && s->told.unix_ms <= unix_ms() + s->every_ms
+               ? &s->told
+               : &s->found;
 }
 
 /* ---- the members ---- */
@@ -73,7 +76,6 @@ int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err
     if (rv != 0) {
         return rv;
     }
-    memcpy(s->folder->cluster_id, s->stats.cluster_id, sizeof s->folder->cluster_id);
     s->can_serve = s->stats.primary_id != 0 && has_cluster_id(&s->stats) &&
                    strcmp(s->stats.role, "repairing") != 0 &&
                    s->stats.commit_index - s->stats.applied_index <= BEHIND_ENTRIES_MAX;

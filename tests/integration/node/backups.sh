@@ -179,6 +179,23 @@ equal 'three troubles, three lines' 3 "$(grep -c ' backup_failed ' "$node_log")"
 node_stop
 equal 'the node ends well after all' 0 "$node_status"
 
+# ---- a directory that the backups have filled ----
+
+mount -t tmpfs -o size=5m none "$small"
+node_start "$work/filler"
+head -c 1400000 "$work/in.jsonl" | vxc map put m k -
+node_stop
+node_start "$work/filler" --backup "$small" --backup-every 1s
+check 'backups fail when those that are to be kept fill the directory' wait_until "$hang_seconds" fails 1
+node_stop
+count=$(backups "$small" | wc -l)
+last=$(backups "$small" | tail -n 1)
+node_start "$work/filler" --backup "$small" --backup-every 1s --backup-keep "$count"
+has_newer() { [[ $(backups "$small" | tail -n 1) > $last ]]; }
+check 'they continue if exactly that many are kept' wait_until "$hang_seconds" has_newer
+node_stop
+umount "$small"
+
 # ---- the disk of the data ----
 
 mkdir -p "$work/shared"

@@ -1,76 +1,14 @@
-/* The folder of the backups: which files are ours, and which of them stay. */
-#include "node/backup/directory.h"
-#include "storage/image/image.h"
+/* The backup directory: names, the newest backup, the lock and free space. */
+#include "backup_fixture.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
-enum { HOUR = 3600 * 1000, FIRST = 10 * HOUR };
-
-struct fixture {
-    char path[64];
-    char state[80];
-    struct vxc_store *store;
-    struct vxc_backup_dir folder;
-    struct vxc_error err;
-};
-
-static void init(struct fixture *f)
-{
-    const struct vxc_store_options options = {.synchronous = true};
-
-    memset(f, 0, sizeof *f);
-    (void)snprintf(f->path, sizeof f->path, "/tmp/vxc-folder.XXXXXX");
-    assert_non_null(mkdtemp(f->path));
-    (void)snprintf(f->state, sizeof f->state, "%s/state", f->path);
-    assert_int_equal(vxc_store_open(f->state, &options, &f->store, &f->err), 0);
-    f->folder =
-        (struct vxc_backup_dir){.path = f->path, .cluster_id = {0xab, 1, 2, 3, 4}, .lock = -1};
-}
-
-static void deinit(struct fixture *f)
-{
-    char command[128];
-
-    vxc_store_close(f->store);
-    (void)snprintf(command, sizeof command, "rm -r '%s'", f->path);
-    assert_int_equal(system(command), 0);
-}
-
-static void path_of(const struct fixture *f, const char *name, char path[1024])
-{
-    (void)snprintf(path, 1024, "%s/%s", f->path, name);
-}
-
-static bool is_there(const struct fixture *f, const char *name)
-{
-    char path[1024];
-
-    path_of(f, name, path);
-    return access(path, F_OK) == 0;
-}
-
-/* An image of the empty state, made in that hour. */
-static void save(struct fixture *f, int hour, char name[VXC_BACKUP_NAME_MAX])
-{
-    struct vxc_image_write_options options = {.compression = VXC_IMAGE_LZ4, .node_id = 7};
-    char path[1024];
-
-    memcpy(options.cluster_id, f->folder.cluster_id, sizeof options.cluster_id);
-    vxc_backup_dir_write_name(&f->folder, FIRST + (uint64_t)hour * HOUR, 0, name);
-    path_of(f, name, path);
-    assert_int_equal(vxc_image_write(f->store, path, &options, NULL, NULL, &f->err), 0);
-}
+static const struct vxc_backup_history named = {.cluster_id = {0xab, 1, 2, 3}};
 
 static void names_say_time_cluster_and_index(void **state)
 {
-    const struct vxc_backup_dir folder = {.cluster_id = {0xab, 1, 2, 3}};
+    const struct vxc_backup_dir folder = {.history = &named};
     char name[VXC_BACKUP_NAME_MAX];
     struct vxc_backup_file file;
 
@@ -97,7 +35,7 @@ static void other_names_are_not_ours(void **state)
         "VXC-2030-01-31T02-00-00Z-cluster-ab010203-index-1.snap",
         " vxc-2030-01-31T02-00-00Z-cluster-ab010203-index-1.snap",
     };
-    const struct vxc_backup_dir folder = {.cluster_id = {0xab, 1, 2, 3}};
+    const struct vxc_backup_dir folder = {.history = &named};
     struct vxc_backup_file file;
 
     (void)state;
@@ -108,50 +46,74 @@ static void other_names_are_not_ours(void **state)
     }
 }
 
-static void the_newest_whole_ones_stay(void **state)
+static void the_newest_backup_is_good_ours_and_not_from_the_future(void **state)
 {
-    char names[6][VXC_BACKUP_NAME_MAX];
-    char path[1024];
+    char names[4][VXC_BACKUP_NAME_MAX];
     struct vxc_backup_file newest;
     struct fixture f;
 
     (void)state;
     init(&f);
-    for (int i = 0; i < 6; i++) {
-        save(&f, i, names[i]);
-    }
-    path_of(&f, names[4], path);
-    assert_int_equal(truncate(path, 200), 0);
-    assert_int_equal(vxc_backup_dir_prune(&f.folder, 3, &f.err), 0);
-    assert_false(is_there(&f, names[0]));
-    assert_false(is_there(&f, names[1]));
-    for (int i = 2; i < 6; i++) {
-        assert_true(is_there(&f, names[i]));
-    }
-    assert_int_equal(vxc_backup_dir_newest(&f.folder, FIRST + 5 * HOUR, &newest, &f.err), 0);
-    assert_string_equal(newest.name, names[5]);
-    assert_int_equal(newest.node_id, 7);
-    assert_int_equal(vxc_backup_dir_newest(&f.folder, FIRST + 4 * HOUR, &newest, &f.err), 0);
-    assert_string_equal(newest.name, names[3]); /* one is of tomorrow, and one was cut */
+    save(&f, MONDAY, 1, names[0]);
+    save(&f, MONDAY + HOUR, 2, names[1]);
+    truncate_backup(&f, names[1]);
+    save(&f, MONDAY + DAY, 3, names[2]);
+    f.writer.origin++;
+    save(&f, MONDAY + 2 * HOUR, 4, names[3]);
+    assert_int_equal(vxc_backup_dir_newest(&f.dir, MONDAY + DAY, &newest, &f.err), 0);
+    assert_string_equal(newest.name, names[2]);
+    assert_int_equal(newest.node_id, NODE_ID);
+    assert_int_equal(vxc_backup_dir_newest(&f.dir, MONDAY + 3 * HOUR, &newest, &f.err), 0);
+    assert_string_equal(newest.name, names[0]);
     deinit(&f);
 }
 
 static void a_folder_is_taken_once(void **state)
 {
+    const struct vxc_backup_history another = {.cluster_id = {0xcd}};
     struct vxc_backup_dir other;
     struct fixture f;
 
     (void)state;
     init(&f);
-    other = f.folder;
-    assert_int_equal(vxc_backup_dir_take(&f.folder, &f.err), 0);
+    other = f.dir;
+    assert_int_equal(vxc_backup_dir_take(&f.dir, &f.err), 0);
     assert_int_equal(vxc_backup_dir_take(&other, &f.err), VXC_ELOCKED);
-    other.cluster_id[0] = 0; /* another cluster is not concerned */
+    other.history = &another; /* another cluster is not concerned */
     assert_int_equal(vxc_backup_dir_take(&other, &f.err), 0);
     vxc_backup_dir_leave(&other);
-    vxc_backup_dir_leave(&f.folder);
-    assert_int_equal(vxc_backup_dir_take(&f.folder, &f.err), 0);
-    vxc_backup_dir_leave(&f.folder);
+    vxc_backup_dir_leave(&f.dir);
+    assert_int_equal(vxc_backup_dir_take(&f.dir, &f.err), 0);
+    vxc_backup_dir_leave(&f.dir);
+    deinit(&f);
+}
+
+static void a_forked_child_does_not_keep_the_lock(void **state)
+{
+    struct fixture f;
+    int alive[2];
+    pid_t child;
+    int rv;
+
+    (void)state;
+    init(&f);
+    assert_int_equal(pipe(alive), 0);
+    assert_int_equal(vxc_backup_dir_take(&f.dir, &f.err), 0);
+    child = fork();
+    assert_true(child >= 0);
+    if (child == 0) {
+        char byte;
+
+        (void)close(alive[1]);
+        _exit((int)read(alive[0], &byte, 1));
+    }
+    vxc_backup_dir_leave(&f.dir);
+    rv = vxc_backup_dir_take(&f.dir, &f.err);
+    (void)close(alive[0]);
+    (void)close(alive[1]);
+    assert_int_equal(waitpid(child, NULL, 0), child);
+    assert_int_equal(rv, 0);
+    vxc_backup_dir_leave(&f.dir);
     deinit(&f);
 }
 
@@ -173,8 +135,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_say_time_cluster_and_index),
         cmocka_unit_test(other_names_are_not_ours),
-        cmocka_unit_test(the_newest_whole_ones_stay),
+        cmocka_unit_test(the_newest_backup_is_good_ours_and_not_from_the_future),
         cmocka_unit_test(a_folder_is_taken_once),
+        cmocka_unit_test(a_forked_child_does_not_keep_the_lock),
         cmocka_unit_test(what_is_lacking_is_told),
     };
 

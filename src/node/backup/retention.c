@@ -1,0 +1,263 @@
+#include "node/backup/retention.h"
+
+#include "base/error.h"
+#include "base/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    DAY_MS = 24 * 3600 * 1000,
+    EPOCH_WEEKDAY = 3, /* days from the Monday before 1970-01-01 */
+    /* Backups that are read completely before an older one is removed: the newest, and one to fall
+     * back on. Checking all of them would read the whole directory at each backup. */
+    VERIFIED_COUNT = 2,
+};
+
+struct entry {
+    struct vxc_backup_file *file;
+    enum vxc_backup_kind kind;
+    bool is_new;
+    bool is_verified;
+    bool is_future; /* its date is wrong, or the clock is */
+    bool is_expired;
+};
+
+/* The days, or the weeks, for which a backup is kept. */
+struct periods {
+    uint64_t *numbers;
+    size_t count;
+    size_t limit;
+};
+
+struct plan {
+    const struct vxc_backup_retention *retention;
+    struct vxc_backup_list list;
+    struct entry *entries; /* the newest first */
+    size_t count;
+    struct periods days, weeks;
+    uint64_t removed;
+};
+
+/* ---- selection ---- */
+
+static int newest_first(const void *a, const void *b)
+{
+    const struct entry *left = a;
+    const struct entry *right = b;
+
+    if (left->file->index != right->file->index) {
+        return left->file->index < right->file->index ? 1 : -1;
+    }
+    if (left->is_new != right->is_new) {
+        return left->is_new ? -1 : 1;
+    }
+    if (left->is_future != right->is_future) {
+        return left->is_future ? 1 : -1;
+    }
+    return strcmp(right->file->name, left->file->name);
+}
+
+/* True if the period had no backup yet, and is within the limit. */
+static bool claim(struct periods *periods, uint64_t number)
+{
+    if (periods->count == periods->limit) {
+        return false;
+    }
+    for (size_t i = periods->count; i > 0; i--) {
+        if (periods->numbers[i - 1] == number) {
+            return false;
+        }
+    }
+    periods->numbers[periods->count++] = number;
+    return true;
+}
+
+static bool claim_periods(struct plan *plan, uint64_t unix_ms)
+{
+    const uint64_t day = unix_ms / DAY_MS;
+    const bool is_daily = claim(&plan->days, day);
+    const bool is_weekly = claim(&plan->weeks, (day + EPOCH_WEEKDAY) / 7);
+
+    return is_daily || is_weekly;
+}
+
+/* Marks what has expired and returns how many. `with_next`: as if the next backup existed. */
+static size_t select_expired(struct plan *plan, bool with_next)
+{
+    const uint64_t keep = plan->retention->policy.keep;
+    uint64_t good = 0;
+    size_t expired = 0;
+
+    plan->days.count = plan->weeks.count = 0;
+    if (with_next) {
+        (void)claim_periods(plan, plan->retention->now_unix_ms);
+    }
+    for (size_t i = 0; i < plan->count; i++) {
+        struct entry *entry = &plan->entries[i];
+
+        entry->is_expired = good > 0 && good + with_next >= keep;
+        if (entry->kind == VXC_BACKUP_GOOD) {
+            good++;
+            if (claim_periods(plan, entry->file->unix_ms)) {
+                entry->is_expired = false;
+            }
+        }
+        expired += entry->is_expired;
+    }
+    return expired;
+}
+
+/* VXC_ECORRUPT: a file that was to stay is now marked as corrupt. */
+static int verify_newest(struct plan *plan, struct vxc_error *err)
+{
+    const struct vxc_backup_retention *r = plan->retention;
+    size_t verified = 0;
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && verified < VERIFIED_COUNT && i < plan->count; i++) {
+        struct entry *entry = &plan->entries[i];
+
+        if (entry->kind != VXC_BACKUP_GOOD || entry->is_expired) {
+            continue;
+        }
+        rv = entry->is_verified ? 0 : vxc_backup_dir_verify(r->dir, entry->file, r->progress, err);
+        entry->is_verified = rv == 0;
+        entry->kind = rv == VXC_ECORRUPT ? VXC_BACKUP_CORRUPT : entry->kind;
+        verified++;
+    }
+    return rv;
+}
+
+/* Selects until the newest files that stay have proved to be good. */
+static int decide(struct plan *plan, bool with_next, struct vxc_error *err)
+{
+    int rv;
+
+    do {
+        rv = select_expired(plan, with_next) == 0 ? 0 : verify_newest(plan, err);
+    } while (rv == VXC_ECORRUPT);
+    return rv;
+}
+
+/* ---- the directory ---- */
+
+static void add_entry(struct plan *plan, struct vxc_backup_file *file)
+{
+    const struct vxc_backup_retention *r = plan->retention;
+    const bool is_new = r->made != NULL && strcmp(file->name, r->made) == 0;
+    const enum vxc_backup_kind kind =
+        file->index > r->index ? VXC_BACKUP_FOREIGN : vxc_backup_dir_classify(r->dir, file);
+
+    if (kind != VXC_BACKUP_FOREIGN) {
+        plan->entries[plan->count++] = (struct entry){.file = file,
+                                                      .kind = kind,
+                                                      .is_new = is_new,
+                                                      .is_verified = is_new,
+                                                      .is_future = file->unix_ms > r->now_unix_ms};
+    }
+}
+
+/* Close the plan also after a failure. */
+static int open_plan(struct plan *plan, const struct vxc_backup_retention *r, struct vxc_error *err)
+{
+    const struct vxc_image_progress *progress = r->progress;
+    int rv;
+
+    *plan = (struct plan){
+        .retention = r, .days.limit = r->policy.daily, .weeks.limit = r->policy.weekly};
+    rv = vxc_backup_dir_list(r->dir, &plan->list, err);
+    if (rv != 0) {
+        return rv;
+    }
+    plan->entries = vxc_calloc(plan->list.count + 1, sizeof *plan->entries);
+    plan->days.numbers = vxc_calloc(plan->days.limit + 1, sizeof *plan->days.numbers);
+    plan->weeks.numbers = vxc_calloc(plan->weeks.limit + 1, sizeof *plan->weeks.numbers);
+    if (plan->entries == NULL || plan->days.numbers == NULL || plan->weeks.numbers == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    for (size_t i = 0; i < plan->list.count; i++) {
+        if (progress != NULL &&
+            !progress->on_progress(progress->data, VXC_IMAGE_CHECKING, i, plan->list.count)) {
+            return vxc_error_set(err, VXC_ECANCELED, "the node stops");
+        }
+        add_entry(plan, &plan->list.files[i]);
+    }
+    qsort(plan->entries, plan->count, sizeof *plan->entries, newest_first);
+    return 0;
+}
+
+static void close_plan(struct plan *plan)
+{
+    vxc_free(plan->list.files);
+    vxc_free(plan->entries);
+    vxc_free(plan->days.numbers);
+    vxc_free(plan->weeks.numbers);
+}
+
+/* Takes the expired files out of the directory and the plan. */
+static int remove_expired(struct plan *plan, struct vxc_error *err)
+{
+    size_t kept = 0;
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < plan->count; i++) {
+        if (plan->entries[i].is_expired) {
+            rv = vxc_backup_dir_remove(plan->retention->dir, plan->entries[i].file, err);
+            plan->removed += rv == 0;
+        } else {
+            plan->entries[kept++] = plan->entries[i];
+        }
+    }
+    plan->count = kept;
+    return rv;
+}
+
+static int apply(struct plan *plan, const struct vxc_backup_retention *r, struct vxc_error *err)
+{
+    int rv = open_plan(plan, r, err);
+
+    rv = rv != 0 ? rv : decide(plan, false, err);
+    return rv != 0 ? rv : remove_expired(plan, err);
+}
+
+int vxc_backup_retention_apply(const struct vxc_backup_retention *r, struct vxc_error *err)
+{
+    struct plan plan;
+    const int rv = apply(&plan, r, err);
+
+    close_plan(&plan);
+    return rv;
+}
+
+/* Would so many bytes be free without the expired files? */
+static bool would_fit(const struct plan *plan, uint64_t needed_bytes)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < plan->count; i++) {
+        bytes += plan->entries[i].is_expired ? plan->entries[i].file->bytes : 0;
+    }
+    return bytes >= needed_bytes ||
+           vxc_backup_dir_check_room(plan->retention->dir->path, needed_bytes - bytes, 0,
+                                     "a backup", NULL) == 0;
+}
+
+int vxc_backup_retention_free_space(const struct vxc_backup_retention *r, uint64_t needed_bytes,
+                                    uint64_t *removed, struct vxc_error *err)
+{
+    struct plan plan;
+    int rv = apply(&plan, r, err);
+
+    /* What the policy keeps today is given up only as a last resort, and not in vain. */
+    if (rv == 0 && plan.removed == 0 && select_expired(&plan, true) > 0 &&
+        would_fit(&plan, needed_bytes)) {
+        rv = decide(&plan, true, err);
+        if (rv == 0 && would_fit(&plan, needed_bytes)) {
+            rv = remove_expired(&plan, err);
+        }
+    }
+    *removed = plan.removed;
+    close_plan(&plan);
+    return rv;
+}

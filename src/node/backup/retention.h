@@ -1,0 +1,40 @@
+/* Which backups are kept, and the removal of the others.
+ *
+ * Backups are ordered by Raft index, which no clock can disturb. The date in a name only assigns a
+ * backup to a day and a week, and the current time never expires one. Only files of this cluster's
+ * history are removed, and only after the newest ones that stay have been verified.
+ *
+ * The caller holds the lock of the directory. */
+#ifndef VXC_NODE_BACKUP_RETENTION_H
+#define VXC_NODE_BACKUP_RETENTION_H
+
+#include "node/backup/directory.h"
+
+/* A backup is kept if any rule selects it. Days and weeks without a backup do not count. */
+struct vxc_backup_policy {
+    uint64_t keep;   /* the newest ones; at least 1 */
+    uint64_t daily;  /* the newest one of each of so many days (UTC) */
+    uint64_t weekly; /* and of so many weeks, which begin on Monday */
+};
+
+struct vxc_backup_retention {
+    const struct vxc_backup_dir *dir;
+    struct vxc_backup_policy policy;
+    uint64_t now_unix_ms;
+    /* Files beyond this index are not from this node's past. They neither count nor are removed. */
+    uint64_t index;
+    const char *made; /* name of the backup that was just made and verified; NULL = none */
+    const struct vxc_image_progress *progress; /* of verification; may be NULL */
+};
+
+/* Removes what the policy does not keep. */
+int vxc_backup_retention_apply(const struct vxc_backup_retention *retention, struct vxc_error *err);
+
+/* For a full directory: applies the policy, and also removes what the next backup would expire if
+ * `needed_bytes` are free as a result. The newest good backup always stays. *removed counts the
+ * files. */
+int vxc_backup_retention_free_space(const struct vxc_backup_retention *retention,
+                                    uint64_t needed_bytes, uint64_t *removed,
+                                    struct vxc_error *err);
+
+#endif
