@@ -98,6 +98,15 @@ static enum check_level judge_certificate(struct vxc_slice status, char why[CHEC
                      left_s / DAY_S);
 }
 
+bool vxc_checks_has_recent_backup(struct vxc_slice status)
+{
+    const struct vxc_slice backup = vxc_json_member(status, "backup");
+    const int64_t last_ms = vxc_json_get_integer(backup, "last_unix_ms");
+    const int64_t every_ms = vxc_json_get_integer(backup, "every_ms");
+
+    return last_ms != 0 && (int64_t)time(NULL) * 1000 - last_ms <= (1 + ROUNDS_LATE) * every_ms;
+}
+
 static enum check_level judge_backup(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
     const struct vxc_slice backup = vxc_json_member(status, "backup");

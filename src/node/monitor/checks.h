@@ -34,4 +34,7 @@ bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
 /* Does it have all that its cluster has decided? Else `why` says what it waits for. */
 bool vxc_checks_started(struct vxc_slice status, char why[CHECK_WHY_SIZE]);
 
+/* Does the node know of a scheduled backup that is not overdue? */
+bool vxc_checks_has_recent_backup(struct vxc_slice status);
+
 #endif

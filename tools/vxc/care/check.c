@@ -128,6 +128,19 @@ static void put_numbers(struct vxc_buffer *out, const struct check_report *r)
     }
 }
 
+/* Why a check without findings has not passed either; NULL = it has passed. */
+static const char *not_applicable(const struct check_report *r, const char *name)
+{
+    static const char *const reasons[] = {
+        [CHECK_BACKUPS_NOT_CHECKED] = "not checked",
+        [CHECK_BACKUPS_OFF] = "not configured on any member that answered (see vxcd --backup)",
+        [CHECK_BACKUPS_PENDING] = "configured, but there is no recent backup yet",
+        [CHECK_BACKUPS_RECENT] = NULL,
+    };
+
+    return strcmp(name, "backup") == 0 ? reasons[r->backups] : NULL;
+}
+
 /* With -v each check has a line of its own below. */
 static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct check_report *r)
 {
@@ -147,10 +160,12 @@ static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct
             }
         }
         if (is_well && !excludes(cli, name)) {
-            put(out, "\n[+] ");
+            const char *reason = not_applicable(r, name);
+
+            put(out, reason == NULL ? "\n[+] " : "\n[ ] ");
             put(out, name);
             put(out, ": ");
-            put(out, help);
+            put(out, reason == NULL ? help : reason);
         }
     }
 }

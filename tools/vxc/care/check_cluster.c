@@ -199,6 +199,15 @@ enum scope {
     OF_A_MEMBER,    /* the cluster goes on without it */
 };
 
+static void note_backups(struct check_report *r, bool is_configured, bool is_recent)
+{
+    const enum check_backups backups = is_recent       ? CHECK_BACKUPS_RECENT
+                                       : is_configured ? CHECK_BACKUPS_PENDING
+                                                       : CHECK_BACKUPS_OFF;
+
+    r->backups = backups > r->backups ? backups : r->backups;
+}
+
 static void judge_one(struct work *w, const json_t *status, uint64_t id, enum scope scope)
 {
     char *text = json_dumps(status, JSON_COMPACT);
@@ -206,6 +215,10 @@ static void judge_one(struct work *w, const json_t *status, uint64_t id, enum sc
     if (text == NULL) {
         add(w, vxc_checks[0].name, id, CHECK_CRITICAL, "out of memory");
         return;
+    }
+    if (scope != OF_READINESS) {
+        note_backups(w->report, json_object_get(status, "backup") != NULL,
+                     vxc_checks_has_recent_backup(vxc_slice_of_string(text)));
     }
     for (const struct check *c = vxc_checks; c->name != NULL; c++) {
         char why[CHECK_WHY_SIZE] = "";

@@ -15,9 +15,18 @@ struct check_finding {
     char members[64]; /* "1, 3"; "" = it concerns the cluster, or one node that was asked alone */
 };
 
+/* What the members report about scheduled backups; the highest value counts. */
+enum check_backups {
+    CHECK_BACKUPS_NOT_CHECKED,
+    CHECK_BACKUPS_OFF,
+    CHECK_BACKUPS_PENDING, /* configured, but there is no recent one */
+    CHECK_BACKUPS_RECENT,
+};
+
 struct check_report {
     struct check_finding list[CHECK_FINDINGS_MAX]; /* what is not well */
     size_t count;
+    enum check_backups backups;
     /* for whoever draws curves */
     size_t members, silent; /* 0: one node was asked alone */
     uint64_t primary_id;    /* 0 = none */
