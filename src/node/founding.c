@@ -65,34 +65,40 @@ bool vxc_node_stored_id(const struct vxc_node *n, uint8_t id[VXC_CLUSTER_ID_SIZE
     return lo != 0 || hi != 0;
 }
 
-/* The newest configuration up to entry `last`, committed or not, and its index. Index 0 and no
- * members if there is none; the replica reports a configuration that cannot be read. */
-static uint64_t stored_members(const struct vxc_node *n, uint64_t last,
-                               struct vxc_configuration *members)
+/* The newest configuration up to entry `last`, committed or not, and its index; index 0 and no
+ * members if there is none. */
+static int stored_members(const struct vxc_node *n, uint64_t last,
+                          struct vxc_configuration *members, uint64_t *index, struct vxc_error *err)
 {
     const struct vxc_log_base *base = vxc_log_base(n->log);
     struct vxc_log_entry entry = {.payload = base->configuration};
-    uint64_t index = base->configuration_index;
+    int rv = 0;
 
+    members->count = 0;
+    *index = base->configuration_index <= last ? base->configuration_index : 0;
     for (uint64_t i = last; i >= vxc_log_first_index(n->log) && i > 0; i--) {
         if (vxc_log_type(n->log, i) == VXC_LOG_CHANGE) {
-            index = vxc_log_get(n->log, i, &entry, NULL) == 0 ? i : 0;
+            *index = i;
+            rv = vxc_log_get(n->log, i, &entry, err);
             break;
         }
     }
-    if (index == 0 || index > last || vxc_configuration_decode(entry.payload, members) != 0) {
+    if (rv == 0 && *index != 0 && vxc_configuration_decode(entry.payload, members) != 0) {
         members->count = 0;
-        return 0;
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "%s/log: the configuration of entry %" PRIu64 " is corrupt",
+                             n->options.data, *index);
     }
-    return index;
+    return rv;
 }
 
 void vxc_node_read_founders(void *node, struct vxc_configuration *founders)
 {
     const struct vxc_node *n = node;
+    uint64_t index;
 
     if (n->log != NULL && vxc_log_last_index(n->log) > 0) {
-        (void)stored_members(n, 1, founders);
+        (void)stored_members(n, 1, founders, &index, NULL); /* the next handshake retries */
     }
 }
 
@@ -137,18 +143,18 @@ static int discard(const struct vxc_node *n, const char *name, struct vxc_error 
 
 /* A founder that has neither voted nor received an entry has promised nothing. It may drop its
  * entry 1, which is how an operator corrects the list, or changes to --join or --cluster-id. */
-static bool must_start_over(const struct vxc_node *n, const struct vxc_vote *vote)
+static bool must_start_over(const struct vxc_node *n, const struct vxc_vote *vote,
+                            const struct vxc_configuration *stored)
 {
-    struct vxc_configuration stored;
     struct vxc_configuration listed;
     uint8_t id[VXC_CLUSTER_ID_SIZE];
 
     if (n->spec.count == 0 || vxc_log_last_index(n->log) != 1 || vote->term > 1 ||
-        vote->voted_for != 0 || vxc_node_stored_id(n, id) || stored_members(n, 1, &stored) != 1) {
+        vote->voted_for != 0 || vxc_node_stored_id(n, id)) {
         return false;
     }
     listed_members(n, &listed);
-    return !is_listed(n) || is_pinned(n) || !vxc_member_ids_equal(&stored, &listed);
+    return !is_listed(n) || is_pinned(n) || !vxc_member_ids_equal(stored, &listed);
 }
 
 static int start_over(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error *err)
@@ -283,12 +289,15 @@ int vxc_node_check_directory(struct vxc_node *n, struct vxc_vote *vote, struct v
     struct vxc_configuration stored;
     uint8_t id[VXC_CLUSTER_ID_SIZE];
     uint64_t index;
-    int rv = !n->repair.active && must_start_over(n, vote) ? start_over(n, vote, err) : 0;
+    int rv = stored_members(n, vxc_log_last_index(n->log), &stored, &index, err);
 
+    if (rv == 0 && index == 1 && !n->repair.active && must_start_over(n, vote, &stored)) {
+        stored.count = 0;
+        rv = start_over(n, vote, err);
+    }
     if (rv != 0) {
         return rv;
     }
-    index = stored_members(n, vxc_log_last_index(n->log), &stored);
     /* a node that is still catching up may have a configuration from before it was added */
     if (n->spec.count > 0 && vxc_configuration_find(&stored, n->options.node_id) >= 0) {
         rv = is_listed(n) ? check_list(n, &stored, index, err) : check_join(n, &stored, err);
