@@ -140,8 +140,6 @@ static int begin_together(struct life *life, const struct vxc_image_info *info,
     }
     vxc_buffer_free(&text);
     options->wall_us = info->saved_at_us;
-    options->members = life->members;
-    options->member_count = life->spec.count;
     return rv == 0 ? 0 : vxc_error_set(err, rv, "out of memory");
 }
 
@@ -153,7 +151,9 @@ static int edit(void *data, struct vxc_store *store, const struct vxc_image_info
 
     life->options.configuration = vxc_buffer_slice(&life->configuration);
     life->options.reason = vxc_slice_of_string(REASON);
-    if (life->spec.count == 0) {
+    life->options.members = life->members;
+    life->options.member_count = life->spec.count;
+    if (life->spec.count <= 1) { /* it agrees with nobody, so each restore gets an id of its own */
         begin_alone(&life->options);
     } else {
         rv = begin_together(life, info, err);
@@ -251,7 +251,7 @@ int vxc_restore_preview(const struct vxc_restore_options *options,
     struct life life = {.node_id = options->node_id};
     int rv = read_spec(&life, options->initial_cluster, err);
 
-    if (rv == 0 && life.spec.count > 0) {
+    if (rv == 0 && life.spec.count > 1) {
         rv = begin_together(&life, info, err);
     }
     memcpy(cluster_id, life.options.cluster_id, VXC_IMAGE_CLUSTER_ID_SIZE);

@@ -5,7 +5,7 @@
 #include "storage/image/image.h"
 #include "vxc/node.h"
 
-/* Validates the node id and the member list. If there is a list, computes
+/* Validates the node id and the member list. If it has several members, computes
  * the id of the cluster that a restore of that snapshot creates; otherwise the id is all zeros (a
  * single node gets a random one). VXC_EINVAL, VXC_ENOMEM. */
 int vxc_restore_preview(const struct vxc_restore_options *options,

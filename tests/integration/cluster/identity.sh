@@ -82,11 +82,11 @@ for id in 1 2; do
     member_start "$id" --initial-cluster "$three"
 done
 check 'with the corrected list the cluster is founded' eventually at '1 2 3' map put m k v
-cluster_id=$(at '1 2 3' status -o json | jq -r .cluster_id)
-[[ $cluster_id = *[1-9a-f]* ]] || cluster_id=$(members_elect && member_value "$primary" cluster_id)
+has_any_id() { cluster_id=$(member_value 1 cluster_id) && [[ $cluster_id = *[1-9a-f]* ]]; }
+eventually has_any_id || give_up 'the cluster has an id'
 for id in 1 2 3; do check "member $id is in it" eventually has_id "$id" "$cluster_id"; done
-knows_member_3() { vxc dump --data "$work/$1" | grep '"db":"cluster"' | grep -c "127.0.0.1:\|localhost:" | grep -qx 3; }
-for id in 1 2 3; do check "member $id has recorded all members" eventually knows_member_3 "$id"; done
+knows_all() { vxc dump --data "$work/$1" | grep '"db":"cluster"' | grep -c "127.0.0.1:\|localhost:" | grep -qx 3; }
+for id in 1 2 3; do check "member $id has recorded all members" eventually knows_all "$id"; done
 at '1 2 3' -q snapshot save "$work/s.snap"
 
 # ---- other lists than that of an existing cluster ----
@@ -189,7 +189,9 @@ unset VERTX_CLUSTER_SECRET_FILE
 lone() { # ID: with node id 1, as on a machine of its own
     member_start "$1" --node-id 1
 }
-for id in 1 2; do vxc -q snapshot restore "$work/s.snap" --data "$work/$id" >/dev/null; done
+for id in 1 2; do
+    vxc -q snapshot restore "$work/s.snap" --data "$work/$id" --initial-cluster 1=localhost:7400 >/dev/null
+done
 cp -a "$work/1" "$work/3"
 for id in 1 2 3; do lone "$id"; done
 check 'vxc check finds two restores of one snapshot' exits 2 'belong to different clusters' at '1 2' check

@@ -147,6 +147,7 @@ static void take_value(void *data, const struct vxc_config_value *value)
     } texts[] = {{"data", &t->data},
                  {"initial-cluster", &t->members},
                  {"secret-file", &t->secret_file},
+                 {"cluster-id", &t->cluster_id},
                  {"tls", &t->tls}};
 
     check_value(data, value);
@@ -242,4 +243,5 @@ void vxc_restore_target_free(struct vxc_restore_target *target)
     free(target->members);
     free(target->secret_file);
     free(target->tls);
+    free(target->cluster_id);
 }

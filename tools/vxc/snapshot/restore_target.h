@@ -13,6 +13,7 @@ struct vxc_restore_target {
     char *members;     /* as --initial-cluster; NULL = a single node */
     char *secret_file; /* of the configuration; NULL = none */
     char *tls;         /* likewise */
+    char *cluster_id;  /* likewise */
     /* restore_owner.c */
     uid_t user;
     gid_t group;

@@ -10,6 +10,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 
 enum { ID_TEXT_SIZE = 2 * VXC_IMAGE_CLUSTER_ID_SIZE + 1 };
 
@@ -50,6 +51,20 @@ static void say_owner(const struct restore *r, const char *verb)
                     "the files %s to root; if vxcd runs as another user, pass --owner USER or "
                     "run: chown -R USER: %s",
                     verb, t->data);
+    }
+}
+
+/* vxcd refuses the restored directory while the configuration pins the previous cluster. */
+static void say_pin(const struct restore *r, const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE])
+{
+    const char *pinned = r->target.cluster_id;
+    char text[ID_TEXT_SIZE];
+
+    if (pinned != NULL && strcasecmp(pinned, id_text(id, text)) != 0) {
+        vxc_cli_say(r->cli,
+                    "a restore creates a new cluster; before you start the node, change its "
+                    "configuration to: cluster-id = %s",
+                    text);
     }
 }
 
@@ -138,6 +153,7 @@ static void show_plan(const struct restore *r, const struct vxc_image_info *info
                                           "from_index", "saved_at", "members",    "owner",
                                           NULL};
     const struct vxc_restore_target *t = &r->target;
+    const bool has_known_id = t->members != NULL && strchr(t->members, ',') != NULL;
     struct vxc_cli *cli = r->cli;
     char saved_at[80];
 
@@ -145,7 +161,7 @@ static void show_plan(const struct restore *r, const struct vxc_image_info *info
     vxc_out_begin_single(&cli->out, columns);
     vxc_out_text(&cli->out, t->data);
     vxc_out_u64(&cli->out, t->node_id);
-    if (t->members != NULL) {
+    if (has_known_id) {
         show_id(cli, cluster_id);
     } else {
         vxc_out_null(&cli->out); /* it will be random */
@@ -163,6 +179,9 @@ static void show_plan(const struct restore *r, const struct vxc_image_info *info
                 t->members != NULL ? "cluster with the members " : "single-node cluster",
                 t->members != NULL ? t->members : "");
     say_owner(r, "would belong");
+    if (has_known_id) {
+        say_pin(r, cluster_id);
+    }
     vxc_cli_say(cli, "dry run: nothing was changed");
 }
 
@@ -221,6 +240,7 @@ static int restore(struct restore *r)
     }
     show(r->cli, t, &report);
     say_owner(r, "belong");
+    say_pin(r, report.cluster_id);
     say_what_next(r->cli, t);
     return 0;
 }
