@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/endpoint.h"
+#include "cluster/cluster.h"
 
 #include "tools/vxc/load/census.h"
 #include "tools/vxc/member.h"
@@ -87,15 +88,20 @@ static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
 struct habits {
     bool secret; /* off loopback they must */
     bool tls;
+    char pinned_id[VXC_CLUSTER_ID_TEXT_SIZE]; /* "" = none */
 };
 
 static struct habits habits_of(struct vxc_cli *cli)
 {
     /* Not the primary's advertised address, which may lead elsewhere from here. */
     json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS);
-    const struct habits habits = {.secret = json_is_true(json_object_get(status, "secret")),
-                                  .tls = json_is_true(json_object_get(status, "tls"))};
+    const char *cluster_id = json_string_value(json_object_get(status, "cluster_id"));
+    struct habits habits = {.secret = json_is_true(json_object_get(status, "secret")),
+                            .tls = json_is_true(json_object_get(status, "tls"))};
 
+    if (cluster_id != NULL && json_is_true(json_object_get(status, "cluster_id_pinned"))) {
+        (void)snprintf(habits.pinned_id, sizeof habits.pinned_id, "%s", cluster_id);
+    }
     json_decref(status);
     return habits;
 }
@@ -148,6 +154,9 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
         if (!named) {
             vxc_cli_say(cli, "\"secret\" must be a copy of the other members' --secret-file");
         }
+    }
+    if (rv == 0 && habits.pinned_id[0] != '\0') {
+        rv = put_option(out, " --cluster-id ", habits.pinned_id);
     }
     vxc_buffer_free(&places);
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
