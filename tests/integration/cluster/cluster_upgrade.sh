@@ -4,5 +4,6 @@
 # CLUSTER_SECONDS (default 2) for each scenario; docs/reliability.md tells what they do and check.
 status=0
 "$(dirname "$0")/../../cluster/release_data.sh" || status=1
+"$(dirname "$0")/../../cluster/release_founders.sh" || status=1
 "$(dirname "$0")/../../cluster/run" --group upgrade --seconds "${CLUSTER_SECONDS:-2}" || status=1
 exit "$status"

@@ -1,0 +1,209 @@
+/* The identity rules in the states that whole nodes pass through too quickly for a test to catch.
+ * tests/integration/cluster/identity.sh covers the rest. */
+#include "cluster/cluster_internal.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static const uint8_t ID_A[VXC_CLUSTER_ID_SIZE] = {0xa};
+static const uint8_t ID_B[VXC_CLUSTER_ID_SIZE] = {0xb};
+
+static uint64_t now_ms, last_index;
+static struct vxc_cluster *c; /* node 1, without a cluster id */
+static struct link links[2];  /* open, to nodes 2 and 3, which have none either */
+static struct vxc_error err;
+
+void __wrap_vxc_link_end(struct link *link, int code, const char *reason, bool flush);
+void __wrap_vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status);
+
+void __wrap_vxc_link_end(struct link *link, int code, const char *reason, bool flush)
+{
+    (void)code, (void)reason, (void)flush;
+    link->state = LINK_CLOSING;
+}
+
+void __wrap_vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status)
+{
+    (void)replica;
+    status->last_index = last_index;
+}
+
+static uint64_t monotonic_ns(void *data)
+{
+    (void)data;
+    return now_ms * 1000000;
+}
+
+static void drop_line(void *data, enum vxc_log_level level, const char *line)
+{
+    (void)data, (void)level, (void)line;
+}
+
+static int set_up(void **state)
+{
+    static const struct vxc_clock clock = {.monotonic_ns = monotonic_ns};
+    static const struct vxc_logger logger = {.level = VXC_LOG_INFO, .sink = drop_line};
+
+    (void)state;
+    c = calloc(1, sizeof *c);
+    assert_non_null(c);
+    c->node_id = 1;
+    c->clock = &clock;
+    c->logger = &logger;
+    c->links = &links[0];
+    links[0] = (struct link){.cluster = c, .state = LINK_OPEN, .other.id = 2, .next = &links[1]};
+    links[1] = (struct link){.cluster = c, .state = LINK_OPEN, .other.id = 3};
+    now_ms = 1000;
+    last_index = 1;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    free(c);
+    return 0;
+}
+
+static uint32_t conflicts(void)
+{
+    const char *reason;
+
+    return vxc_cluster_conflicts(c, &reason);
+}
+
+static void own_id(const uint8_t *id)
+{
+    c->has_stored_id = true;
+    memcpy(c->stored_id, id, VXC_CLUSTER_ID_SIZE);
+}
+
+/* The voters 1 to count. */
+static struct vxc_configuration voters(uint32_t count)
+{
+    struct vxc_configuration all = {.count = count};
+
+    for (uint32_t i = 0; i < count; i++) {
+        all.members[i].id = i + 1;
+        all.members[i].role = VXC_MEMBER_VOTER;
+    }
+    return all;
+}
+
+static int meet_founder(uint64_t id, uint32_t count)
+{
+    const struct vxc_configuration founders = voters(count);
+    const struct introduction who = {.id = id};
+    struct vxc_buffer encoded = {0};
+    int rv;
+
+    assert_int_equal(vxc_configuration_encode(&founders, &encoded), 0);
+    rv = vxc_cluster_check_founders(c, &who, vxc_buffer_slice(&encoded), &err);
+    vxc_buffer_free(&encoded);
+    return rv;
+}
+
+static void a_conflict_blocks_elections_until_it_expires(void **state)
+{
+    (void)state;
+    c->founders = voters(3);
+    assert_int_equal(meet_founder(2, 3), 0);
+    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
+    assert_int_equal(meet_founder(4, VXC_CONFIGURATION_MEMBERS_MAX), VXC_EINVAL);
+    assert_non_null(strstr(err.text, "15,16 and node 1 lists 1,2,3;"));
+    assert_null(vxc_cluster_refused(c));
+    now_ms += VXC_PEER_CONFLICT_MS - 1;
+    vxc_cluster_clear_conflicts(c, 2);
+    assert_true(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
+    assert_true(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_APPEND));
+    now_ms++;
+    vxc_cluster_clear_conflicts(c, 0);
+    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+}
+
+static void conflicts_are_bounded_and_never_block_an_existing_cluster(void **state)
+{
+    (void)state;
+    own_id(ID_A);
+    for (uint64_t peer = 2; peer < 10 * VXC_CONFIGURATION_MEMBERS_MAX; peer++) {
+        vxc_cluster_report_conflict(c, peer, "a reason");
+    }
+    assert_int_equal(conflicts(), VXC_CONFIGURATION_MEMBERS_MAX);
+    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    vxc_cluster_clear_conflicts(c, 2);
+    assert_int_equal(conflicts(), VXC_CONFIGURATION_MEMBERS_MAX - 1);
+}
+
+static void an_empty_founder_cannot_win_against_a_member_with_data(void **state)
+{
+    (void)state;
+    vxc_link_take_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
+    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
+    assert_true(vxc_link_blocks_election(&links[1], VXC_KIND_PEER_VOTE_RESULT));
+    last_index = 3; /* it has the entries of a primary, and only has not applied them */
+    assert_false(vxc_link_blocks_election(&links[1], VXC_KIND_PEER_VOTE_RESULT));
+}
+
+static void a_pinned_node_votes_only_for_its_cluster(void **state)
+{
+    (void)state;
+    c->is_pinned = true;
+    memcpy(c->pinned_id, ID_A, sizeof ID_A);
+    vxc_link_take_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
+    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
+    assert_true(vxc_link_blocks_election(&links[1], VXC_KIND_PEER_VOTE));
+}
+
+/* Two clusters with the same ids both list this node, and are founded at the same time. */
+static void open_links_never_serve_two_clusters(void **state)
+{
+    (void)state;
+    vxc_link_take_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
+    vxc_link_take_cluster_id(&links[1], vxc_slice(ID_B, sizeof ID_B));
+    assert_int_equal(links[0].state, LINK_OPEN);
+    assert_int_equal(links[1].state, LINK_CLOSING);
+    own_id(ID_B);
+    vxc_cluster_share_id(c);
+    assert_int_equal(links[0].state, LINK_CLOSING);
+    assert_int_equal(conflicts(), 2);
+}
+
+static void without_entry_1_only_members_may_be_founders(void **state)
+{
+    const struct introduction who = {.id = 2};
+
+    (void)state;
+    own_id(ID_A);
+    for (; c->member_count < 3; c->member_count++) {
+        c->members[c->member_count].id = c->member_count + 1;
+    }
+    assert_int_equal(meet_founder(3, 5), 0);
+    assert_int_equal(meet_founder(4, 5), VXC_EINVAL);
+    assert_non_null(
+        strstr(err.text, "1,2,3,4,5, but the cluster of node 1 already exists with 1,2,3"));
+    assert_int_equal(meet_founder(4, 3), 0); /* it joins, and has received entry 1 */
+    assert_int_equal(vxc_cluster_check_founders(c, &who, vxc_slice("x", 1), &err), VXC_EPROTO);
+    assert_null(vxc_cluster_refused(c));
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(a_conflict_blocks_elections_until_it_expires),
+        TEST(conflicts_are_bounded_and_never_block_an_existing_cluster),
+        TEST(an_empty_founder_cannot_win_against_a_member_with_data),
+        TEST(a_pinned_node_votes_only_for_its_cluster),
+        TEST(open_links_never_serve_two_clusters),
+        TEST(without_entry_1_only_members_may_be_founders),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
