@@ -76,7 +76,13 @@ follow "export VERTX_CLUSTER_ENDPOINTS=10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400
 follow "export VERTX_CLUSTER_CLIENT_TLS=certs/admin"
 check 'three nodes are a cluster' wait_until "$hang_seconds" all_are_up 3
 
-# ---- a restart, without the list ----
+# ---- Pin the cluster id ----
+
+follow 'ID=$(vxc -e 10.0.0.1:7400 --tls certs/admin status -o json | jq -r .cluster_id)'
+first+=' --cluster-id $ID'
+says "$first"
+
+# ---- a restart, with the pin and without the list ----
 
 for id in 1 2 3; do
     end TERM "$id"
@@ -91,6 +97,8 @@ check 'all restart without the list' wait_until "$hang_seconds" all_are_up 3
 
 check 'status' wait_until "$hang_seconds" follow 'vxc status'
 check 'member list' follow 'vxc member list'
+clusters() { follow "vxc status -o json | jq -r '.members[] | \"\\(.address) \\(.role) \\(.cluster_id)\"'"; }
+equal 'all members are of the pinned cluster' "$ID" "$(clusters | cut -d ' ' -f 3 | sort -u)"
 check 'status --checkpoint' follow 'vxc status --checkpoint'
 transfers() { # a stall can abort the transfer or cause another election
     members_are '.[1].role == "primary"' ||
@@ -106,6 +114,7 @@ check 'the third one is lost' wait_until "$hang_seconds" lost
 (follow 'vxc member add 10.0.0.4:7400' >printed 2>said) &
 add=$!
 wait_until "$hang_seconds" test -s printed || give_up 'a command is printed' "$(cat said)"
+check 'the new member inherits the pin' grep -q -- "--cluster-id $ID" printed
 begin 4 "$(cat printed)"
 wait "$add" || not_ok 'the new node becomes a voter' "$(cat said "$work/machine4/log")"
 check 'the old one is removed' follow 'vxc member remove 3'
@@ -148,8 +157,15 @@ export LIST
 for id in 1 4 5; do
     [ "$id" -eq 1 ] || cp -pr "$work/machine1/"{rest.snap,secret,certs} "$work/machine$id"
     restore="vxc snapshot restore rest.snap --data /var/lib/vertx-cluster --node-id $id --initial-cluster \$LIST"
-    [ "$id" -eq 5 ] || says "$restore"
+    if [ "$id" -eq 5 ]; then
+        printf '%s\n' 'data = /var/lib/vertx-cluster' 'node-id = 5' 'host = 10.0.0.5' 'tls = certs/node' \
+            'secret-file = secret' "initial-cluster = $LIST" "cluster-id = $ID" >"$work/machine5/vxcd.conf"
+        restore='vxc snapshot restore rest.snap --config vxcd.conf'
+    fi
+    says "$restore"
     check "machine $id restores them" at "$id" "$restore 2>said"
+    [ "$id" -ne 5 ] ||
+        sed -i "s/^cluster-id.*/$(grep -o 'cluster-id = .*' "$work/machine5/said")/" "$work/machine5/vxcd.conf"
     start=$(sed -n 's/^vxc: start it: //p' "$work/machine$id/said")
     (at "$id" "exec $start" exec) >>"$work/machine$id/log" 2>&1 &
     pids[id]=$!
