@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <locale.h>
+#include <string.h>
 #include <time.h>
 
 /* ---- single numbers ---- */
@@ -20,6 +21,8 @@ struct metric {
 static const struct metric metrics[] = {
     {"elections_total", "counter", "Terms of the cluster: each election begins one.", NULL, "term",
      1},
+    {"cluster_conflicts", "gauge", "Peers that belong to another cluster or list other founders.",
+     NULL, "cluster_conflicts", 1},
     {"commit_index", "gauge", "Newest entry of the log that is decided.", NULL, "commit_index", 1},
     {"applied_index", "gauge", "Newest entry of the log that is in the state.", NULL,
      "applied_index", 1},
@@ -102,6 +105,18 @@ static bool is_primary(struct vxc_slice status)
 static bool is_reachable(struct vxc_slice member)
 {
     return !vxc_json_member_is(member, "role", "\"unreachable\"");
+}
+
+static void put_cluster_id(struct vxc_buffer *out, struct vxc_slice status)
+{
+    char id[64];
+
+    (void)vxc_json_get_string(status, "cluster_id", id, sizeof id);
+    vxc_metrics_head(out, "cluster_info", "gauge",
+                     "Always 1; the label is the cluster id. Absent until the node has one.");
+    if (id[strspn(id, "0")] != '\0') {
+        vxc_metrics_put(out, "vxc_cluster_info{cluster_id=\"%s\"} 1\n", id);
+    }
 }
 
 static void put_role(struct vxc_buffer *out, struct vxc_slice status)
@@ -275,6 +290,7 @@ static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *
                      "From the question for these numbers to the node's answer.");
     vxc_metrics_put(out, "vxc_loop_delay_seconds %.6f\n", delay_s);
     put_role(out, status);
+    put_cluster_id(out, status);
     put_metrics(out, metrics, sizeof metrics / sizeof metrics[0], status);
     if (vxc_json_member(status, "backup").size > 0) {
         put_metrics(out, backups, sizeof backups / sizeof backups[0], status);

@@ -156,11 +156,15 @@ member_stop 3
 wipe 1 2
 for id in 1 2; do member_start "$id" --initial-cluster "$three"; done
 check 'two wiped members without a pin found a new cluster' eventually at '1 2' map put m k new
-member_start 3 --initial-cluster "$three"
+admin=127.0.0.1:${member_ports[5]}
+member_start 3 --initial-cluster "$three" --admin "$admin"
 for id in 1 2 3; do
     check "member $id reports the conflict when the third returns" eventually has_conflict "$id"
     check 'as an error with the ids' member_said "error cluster_conflict .*$cluster_id" "$id"
 done
+has_metric() { curl -fsS "http://$admin/metrics" | grep -x "$1"; }
+check 'a metric counts the conflicts' eventually has_metric 'vxc_cluster_conflicts 2'
+check 'another has the cluster id' eventually has_metric "vxc_cluster_info{cluster_id=\"$cluster_id\"} 1"
 check 'vxc check notices it through one side alone' exits 2 'another cluster' at '1 2' check
 check 'vxc status fails' exits 6 'different cluster' at '1 2 3' status
 wipe 1 2

@@ -12,6 +12,19 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VertxClusterDown",alertstate="firing"})', eval_time: 14m, exp_samples: []}
       - {expr: 'count(ALERTS{alertname="VertxClusterDown",alertstate="firing"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
+  # Node b runs in another cluster for a while. The cluster of another job does not count.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_cluster_info{job="vertx-cluster",instance="a",cluster_id="1"}', values: '1x20'}
+      - {series: 'vxc_cluster_info{job="vertx-cluster",instance="b",cluster_id="2"}', values: '1x9 stale'}
+      - {series: 'vxc_cluster_info{job="vertx-cluster",instance="b",cluster_id="1"}', values: '_x10 1x10'}
+      - {series: 'vxc_cluster_info{job="other",instance="c",cluster_id="3"}', values: '1x20'}
+      - {series: 'vxc_cluster_conflicts{job="vertx-cluster",instance="a"}', values: '1x9 0x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterSplitBrain",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSplitBrain",alertstate="firing"})', eval_time: 15m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterConflict",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterConflict",alertstate="firing"})', eval_time: 15m, exp_samples: []}
   # Service discovery drops all targets.
   - interval: 1m
     input_series:

@@ -20,6 +20,20 @@ groups:
         annotations:
           summary: Nobody is the primary, so nothing can be written.
           description: 'A majority of the voters has to run and reach each other: vxc status, vxc check'
+      - alert: VertxClusterSplitBrain
+        expr: count by (job) (count by (job, cluster_id) (vxc_cluster_info)) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The nodes belong to {{ $value }} different clusters, so clients see different data and locks.
+          description: 'Run vxc status with all endpoints, and stop the nodes of the wrong cluster: docs/recovery.md, Two clusters'
+      - alert: VertxClusterConflict
+        expr: vxc_cluster_conflicts > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A peer of {{ $labels.instance }} belongs to another cluster or lists other founders.
+          description: 'vxc status prints the reason: docs/recovery.md, Two clusters'
       - alert: VertxClusterNodeDown
         expr: up{job="vertx-cluster"} == 0
         for: 2m
