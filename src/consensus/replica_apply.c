@@ -123,6 +123,9 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
     if (vxc_engine_installing(replica->engine)) {
         return 0; /* the log on disk is not the one that the commit index speaks of */
     }
+    if (VXC_PLANTED(apply_waits_for_commit) && vxc_table_freezing(replica->options.table)) {
+        return 0;
+    }
     if (VXC_PLANTED(reply_before_majority) && replica->role == VXC_ENGINE_LEADER) {
         return durable;
     }

@@ -351,11 +351,13 @@ int clock_gettime(clockid_t which, struct timespec *time)
     return 0;
 }
 
-/* A node that waits for its disk stands still; what it waits for is space, which comes back. */
+/* A node that waits for its disk stands still; what it waits for is space or a commit, which
+ * come at once. */
 int poll(struct pollfd *fds, nfds_t count, int timeout_ms)
 {
     if (current() != NULL) {
         current()->full = false;
+        node_current->stalled_until_ns = 0;
         return 0;
     }
     const struct timespec limit = {timeout_ms / 1000, timeout_ms % 1000 * 1000000L};

@@ -339,6 +339,7 @@ void faults_heal(struct world *world)
         node->disk.full = false;
         node->disk.calls_left = 0;
         node->flush_us = 200;
+        node->stalled_until_ns = 0;
         node->hung_until_ns = node->paused_until_ns = world->now_ns;
         if (node->up && node->device != NULL) {
             device_heal(node->device);

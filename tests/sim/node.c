@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "base/order.h"
 #include "check.h"
+#include "commits.h"
 #include "conn.h"
 #include "files.h"
 #include "heap.h"
@@ -60,6 +61,7 @@ static void random_bytes(void *data, void *out, uint64_t size)
 
 void node_set_rate(struct node *node, uint64_t per_mille)
 {
+    (void)cluster_time_fastest_ms(node->world);
     node->clock_ns = monotonic(node);
     node->clock_at_ns = node->world->now_ns;
     node->rate_per_mille = per_mille;
@@ -185,12 +187,12 @@ static void on_store_retry(struct world *world, void *subject, uint64_t number)
     }
 }
 
-/* A commit has ended, or found no space and is to be tried again. */
+/* A commit has ended, is stalled, or found no space and is to be tried again. */
 static void wake_for_store(struct node *node)
 {
     const uint64_t now_ns = node->world->now_ns;
 
-    if (!node->disk.full) {
+    if (!node->disk.full && !commits_are_stalled(node)) {
         node_wake(node, NODE_WAKE_STORE);
     } else if (now_ns >= node->store_retry_ns) {
         node->store_retry_ns = now_ns + RETRY_MS * SIM_MS;
@@ -231,6 +233,7 @@ static void turn(struct node *node, void *data)
     }
     wait_ms = vxc_gateway_turn(node->gateway);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(node->replica));
+    commits_check_turn(node, wait_ms);
     bind_vote(node);
     wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(node->gateway));
     node->world->counts.paused_turns += vxc_fsm_is_paused(node->fsm);
@@ -314,6 +317,16 @@ uint64_t node_flush_ns(struct node *node)
 bool node_is_ready(const struct node *node)
 {
     return node->up && vxc_replica_is_ready(node->replica);
+}
+
+struct node *node_primary(struct world *world)
+{
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        if (node_is_ready(&world->nodes[id])) {
+            return &world->nodes[id];
+        }
+    }
+    return NULL;
 }
 
 /* ---- lives ---- */

@@ -51,15 +51,16 @@ struct node {
     /* a life */
     bool up;
     unsigned life;
-    uint64_t paused_until_ns; /* stopped, as by SIGSTOP; what arrives waits */
-    uint64_t hung_until_ns;   /* its disk does not answer; of the machine: it outlives a life */
-    unsigned woken;           /* enum node_wake */
-    uint64_t turn_at_ns;      /* the next turn; UINT64_MAX = none is planned */
-    uint64_t turn_number;     /* of the planned one: others are stale */
-    uint64_t store_retry_ns;  /* a commit that found no space is not tried again before */
-    uint64_t flights;         /* log writes ever submitted */
-    unsigned flush_us;        /* how long its disk takes for a write, about */
-    uint32_t freeze_idle_ms;  /* of the replica: some are eager, some lazy */
+    uint64_t paused_until_ns;  /* stopped, as by SIGSTOP; what arrives waits */
+    uint64_t hung_until_ns;    /* its disk does not answer; of the machine: it outlives a life */
+    uint64_t stalled_until_ns; /* commits to its state file do not finish; likewise */
+    unsigned woken;            /* enum node_wake */
+    uint64_t turn_at_ns;       /* the next turn; UINT64_MAX = none is planned */
+    uint64_t turn_number;      /* of the planned one: others are stale */
+    uint64_t store_retry_ns;   /* a commit that found no space is not tried again before */
+    uint64_t flights;          /* log writes ever submitted */
+    unsigned flush_us;         /* how long its disk takes for a write, about */
+    uint32_t freeze_idle_ms;   /* of the replica: some are eager, some lazy */
     uint64_t sync_log_bytes, trailing_bytes;
     struct vxc_log_device *device;
     struct vxc_log *log;
@@ -121,5 +122,7 @@ void node_set_rate(struct node *node, uint64_t per_mille);
 /* ns that its disk takes for the next write. */
 uint64_t node_flush_ns(struct node *node);
 bool node_is_ready(const struct node *node);
+/* A ready primary, or NULL. */
+struct node *node_primary(struct world *world);
 
 #endif

@@ -15,6 +15,8 @@
  *   client.c   clients on the real core: endpoints, reconnects
  *   load.c     what they ask, and what they note about it
  *   faults.c   what goes wrong, and when
+ *   commits.c  commits that stall, checkpoints, and what must hold of both
+ *   cluster_time.c  what must hold of the stamps in the log
  *   witness.c  the one true history: each entry as first applied, replayed by a second state
  *              machine and by the naive model of tests/unit/fsm
  *   queues.c   who waits for which lock, as the log orders it
@@ -75,6 +77,9 @@ void sim_at(struct world *world, uint64_t at_ns, sim_event_cb run, void *subject
 void sim_after(struct world *world, uint64_t delay_ns, sim_event_cb run, void *subject,
                uint64_t number);
 
+/* Runs the events of the next `ms`. Not from within an event. */
+void sim_run_for(struct world *world, uint64_t ms);
+
 /* What is counted, and the name under which it is printed. */
 struct sim_counts {
     uint64_t simulated_ms;
@@ -102,6 +107,7 @@ struct sim_counts {
     X(breaks, "breaks")                                                                            \
     X(full_disks, "full_disks")                                                                    \
     X(hangs, "hangs")                                                                              \
+    X(stalls, "stalls")                                                                            \
     X(standstills, "standstills")                                                                  \
     X(losses, "losses")                                                                            \
     X(elections, "elections")                                                                      \

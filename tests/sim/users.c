@@ -36,14 +36,11 @@ static void change(struct node *primary, void *data)
 
 static void on_change(struct world *world, void *subject, uint64_t number)
 {
+    struct node *primary = node_primary(world);
+
     (void)subject, (void)number;
-    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
-        if (node_is_ready(&world->nodes[id])) {
-            if (node_run(&world->nodes[id], change, &world->users)) {
-                node_wake(&world->nodes[id], NODE_WAKE_TIME);
-            }
-            break;
-        }
+    if (primary != NULL && node_run(primary, change, &world->users)) {
+        node_wake(primary, NODE_WAKE_TIME);
     }
     users_begin(world);
 }

@@ -20,6 +20,9 @@ enum { MAP_SIZE = 256 * 1024 * 1024, CLEAN_BYTES = 64 * 1024 * 1024, COMMANDS_MA
 struct variant {
     struct variant *next; /* of the same index, with another term */
     uint64_t term;
+    uint64_t written_ms; /* cluster_time_fastest_ms() when it was first seen */
+    bool is_checkpoint;  /* and applied; then the digest is that of the state after it */
+    uint64_t digest;
     uint16_t type;
     size_t size;
     uint8_t bytes[];
@@ -357,7 +360,7 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
 
 /* ---- replay ---- */
 
-static void decode_commands(struct witness *w, struct vxc_slice entry)
+static void decode_commands(struct witness *w, struct vxc_slice entry, uint64_t written_ms)
 {
     struct vxc_entry_head head;
     struct vxc_slice rest, bytes;
@@ -369,11 +372,12 @@ static void decode_commands(struct witness *w, struct vxc_slice entry)
         vxc_check(vxc_entry_next(&rest, &bytes) == 0);
         vxc_check(vxc_command_decode(bytes, &w->commands[i]) == 0);
     }
+    cluster_time_check_stamp(w->world, w->applied, head.stamp_ms, written_ms);
     model_begin_entry(w->model, w->applied, head.stamp_ms);
     versions_begin_entry(w->versions, w->applied, head.stamp_ms);
 }
 
-static void replay(struct witness *w, uint64_t index, const struct variant *entry)
+static void replay(struct witness *w, uint64_t index, struct variant *entry)
 {
     const struct vxc_slice bytes = vxc_slice(entry->bytes, entry->size);
     struct vxc_error err = {0};
@@ -392,9 +396,14 @@ static void replay(struct witness *w, uint64_t index, const struct variant *entr
         vxc_fsm_pass(w->fsm, index, entry->term);
         return;
     }
-    decode_commands(w, bytes);
+    decode_commands(w, bytes, entry->written_ms);
     if (vxc_fsm_apply(w->fsm, index, entry->term, bytes, false, 0, NULL, NULL, &err) != 0) {
         sim_violation(w->world, "entry %" PRIu64 " cannot be applied: %s", index, err.text);
+    }
+    if (vxc_fsm_checkpoint_index(w->fsm) == index) {
+        w->world->counts.checkpoints++;
+        entry->is_checkpoint = true;
+        entry->digest = witness_digest(w);
     }
     vxc_table_end_turn(w->table);
 }
@@ -442,6 +451,7 @@ static void compare_entry(struct witness *w, struct node *node, uint64_t index)
         v = must(malloc(sizeof *v + entry.payload.size));
         *v = (struct variant){.next = w->entries[index],
                               .term = entry.term,
+                              .written_ms = cluster_time_fastest_ms(w->world),
                               .type = entry.type,
                               .size = entry.payload.size};
         memcpy(v->bytes, entry.payload.data, entry.payload.size);
@@ -578,6 +588,15 @@ const struct version *witness_versions(struct witness *w, char what, const char 
                                        const char *key, size_t *count)
 {
     return versions_of(w->versions, what, name, key, count);
+}
+
+bool witness_checkpoint(const struct witness *w, uint64_t index, uint64_t *digest)
+{
+    const struct variant *v =
+        index == 0 || index > w->applied ? NULL : find_variant(w, index, w->terms[index]);
+
+    *digest = v == NULL ? 0 : v->digest;
+    return v != NULL && v->is_checkpoint;
 }
 
 uint64_t witness_digest(struct witness *w)

@@ -61,6 +61,8 @@ const struct version *witness_versions(struct witness *witness, char what, const
 /* Events for a session's watches, in order. */
 struct event_seen *witness_events(const struct witness *witness, uint64_t session, size_t *count);
 bool witness_has_session(struct witness *witness, uint64_t session);
+/* The history's digest at a checkpoint; false if it has none at this index so far. */
+bool witness_checkpoint(const struct witness *witness, uint64_t index, uint64_t *digest);
 /* Digest of the witness's own state. */
 uint64_t witness_digest(struct witness *witness);
 

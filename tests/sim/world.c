@@ -1,6 +1,7 @@
 #include "world.h"
 
 #include "check.h"
+#include "commits.h"
 #include "faults.h"
 #include "heap.h"
 #include "users.h"
@@ -14,7 +15,7 @@
 
 struct world *sim_world;
 
-enum { QUIET_MS = 30000, RESTLESS_PER_MILLE = 400 };
+enum { QUIET_MS = 30000, RESTLESS_PER_MILLE = 400, EPILOGUE_PER_MILLE = 150 };
 
 /* ---- chance ---- */
 
@@ -119,6 +120,11 @@ static void run_until(struct world *world, uint64_t until_ns)
     world->now_ns = until_ns;
 }
 
+void sim_run_for(struct world *world, uint64_t ms)
+{
+    run_until(world, world->now_ns + ms * SIM_MS);
+}
+
 /* ---- what is told ---- */
 
 void sim_trace(struct world *world, enum sim_trace what, uint64_t a, uint64_t b, uint64_t c,
@@ -201,6 +207,7 @@ static void begin(struct world *world, const struct sim_options *options, const 
     world->clients = stream_of(options->seed, 5);
     world->members = stream_of(options->seed, 6);
     world->users = stream_of(options->seed, 7);
+    world->commits = stream_of(options->seed, 8);
     world->restless = options->nodes > 1 && sim_chance(&world->members, RESTLESS_PER_MILLE);
     sim_world = world;
     sim_trace(world, SIM_TRACE_SEED, options->seed, options->seconds, options->nodes, 0);
@@ -217,6 +224,28 @@ static void begin(struct world *world, const struct sim_options *options, const 
     clients_begin(world);
     faults_begin(world);
     users_begin(world);
+    commits_begin(world);
+}
+
+static void await_quiet(struct world *world)
+{
+    for (uint64_t ms = 0; ms < QUIET_MS && !check_is_quiet(world); ms += 100) {
+        sim_run_for(world, 100);
+    }
+}
+
+/* Faults whose outcome is certain only in an idle cluster that is otherwise healthy. */
+static void run_epilogue(struct world *world)
+{
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        while (node_is_hung(&world->nodes[id])) {
+            sim_run_for(world, 100);
+        }
+    }
+    await_quiet(world);
+    commits_check_failover(world);
+    cluster_time_check_idle(world);
+    await_quiet(world);
 }
 
 int sim_run(const struct sim_options *options, const char *folder, struct sim_counts *counts)
@@ -234,8 +263,9 @@ int sim_run(const struct sim_options *options, const char *folder, struct sim_co
         run_until(&world, world.now_ns + SIM_S / 2);
     }
     clients_stop(&world);
-    for (uint64_t ms = 0; ms < QUIET_MS && !check_is_quiet(&world); ms += 100) {
-        run_until(&world, world.now_ns + 100 * SIM_MS);
+    await_quiet(&world);
+    if (sim_chance(&world.commits, EPILOGUE_PER_MILLE)) {
+        run_epilogue(&world);
     }
     check_end(&world);
     sim_trace(&world, SIM_TRACE_END, world.counts.entries, 0, 0, 0);

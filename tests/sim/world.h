@@ -3,6 +3,7 @@
 #define VXC_TESTS_SIM_WORLD_H
 
 #include "client.h"
+#include "cluster_time.h"
 #include "node.h"
 #include "peers.h"
 #include "sim.h"
@@ -33,7 +34,7 @@ struct world {
     uint64_t event_order;
 
     /* One each, so that a new question to one does not shift the answers of the others. */
-    struct stream network, disk, faults, load, clients, members, users;
+    struct stream network, disk, faults, load, clients, members, users, commits;
 
     struct node nodes[SIM_NODES_MAX + 1]; /* by id */
     struct link links[SIM_NODES_MAX + 1][SIM_NODES_MAX + 1];
@@ -43,6 +44,7 @@ struct world {
     struct image *images;                      /* newest first */
     uint64_t image_count;
     uint32_t next_conn;
+    struct cluster_time time;
     struct witness *witness;
     struct check *check;
 };
