@@ -248,6 +248,9 @@ bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze)
         return false;
     }
     vxc_table_stats(freeze->table, &stats);
+    stats.dirty_rows += stats.queued_rows; /* checkpoints split the waiting rows, and add no room */
+    stats.dirty_bytes += stats.queued_bytes;
+    stats.frozen_bytes -= stats.queued_bytes;
     return commit_bytes(freeze, &stats) >= freeze->budget->commit;
 }
 

@@ -611,5 +611,7 @@ void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stat
     for (unsigned i = 0; i < table->frozen_count; i++) {
         stats->frozen_rows += table->frozen[i]->count;
         stats->frozen_bytes += table->frozen[i]->bytes;
+        stats->queued_rows += i > 0 ? table->frozen[i]->count : 0;
+        stats->queued_bytes += i > 0 ? table->frozen[i]->bytes : 0;
     }
 }

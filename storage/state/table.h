@@ -94,6 +94,7 @@ uint64_t vxc_table_work(const struct vxc_table *table);
 struct vxc_table_stats {
     uint64_t dirty_rows, dirty_bytes;   /* not yet frozen */
     uint64_t frozen_rows, frozen_bytes; /* in the running commit and those queued */
+    uint64_t queued_rows, queued_bytes; /* of the frozen ones, those queued */
     uint64_t clean_rows, clean_bytes;
     uint64_t hits_total, misses_total;
 };

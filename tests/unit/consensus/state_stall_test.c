@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -148,6 +149,34 @@ static void a_checkpoint_is_skipped_when_the_queue_is_full(void **state)
     finish(&c);
 }
 
+static void queued_checkpoints_share_the_memory_of_one_commit(void **state)
+{
+    static char value[16 * 1024];
+    struct cluster c;
+    const uint64_t id = start_stalled(&c, 1, PRIMARY);
+    struct vxc_freeze *freeze = &c.worlds[id].replica->freeze;
+    const struct vxc_budget *usual = freeze->budget;
+    struct vxc_budget small = *usual;
+    struct vxc_table_stats stats;
+
+    (void)state;
+    small.commit = 48 * sizeof value;
+    freeze->budget = &small;
+    memset(value, 'v', sizeof value - 1);
+    for (char key[] = "a"; !vxc_freeze_holds_apply(freeze); key[0]++) {
+        assert_true(key[0] <= 'z');
+        if (key[0] % 5 == 0) {
+            (void)checkpoint(&c, id);
+        }
+        put(&c, id, key, value);
+    }
+    vxc_table_stats(c.worlds[id].table, &stats);
+    assert_true(stats.queued_bytes > 0);
+    assert_true(stats.dirty_bytes + stats.queued_bytes <= small.commit / 2);
+    freeze->budget = usual;
+    finish(&c);
+}
+
 /* ---- failover ---- */
 
 enum { STALL_TURNS = VXC_STATE_STALL_MS_MIN / 5 };
@@ -273,6 +302,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(writes_do_not_wait_for_the_commit_of_a_checkpoint),
         cmocka_unit_test(a_checkpoint_is_skipped_when_the_queue_is_full),
+        cmocka_unit_test(queued_checkpoints_share_the_memory_of_one_commit),
         cmocka_unit_test(a_primary_whose_state_hangs_hands_over_to_a_healthy_follower),
         cmocka_unit_test(a_primary_under_back_pressure_hands_over),
         cmocka_unit_test(a_follower_whose_state_hangs_votes_but_is_not_elected),
