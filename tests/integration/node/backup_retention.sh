@@ -17,14 +17,14 @@ check 'vxc check reports that there are no scheduled backups' reports '[ ] backu
 vxc snapshot save "$work/s.snap" || give_up 'a snapshot is saved'
 for id in 1 2; do member_kill "$id"; done
 
-restore_and_start() { # OPTION…
+restore_and_start() {
     local id
     for id in 1 2; do
         rm -r "${work:?}/$id"
         vxc -q snapshot restore "$work/s.snap" --data "$work/$id" --node-id "$id" --initial-cluster "$initial" \
             >/dev/null || give_up "member $id is restored"
     done
-    for id in 1 2; do member_start "$id" --backup "$shared" --backup-every 1s "$@"; done
+    for id in 1 2; do member_start "$id" --backup "$shared" --backup-every 1s; done
     members_elect || give_up 'the restored cluster elects a primary'
 }
 
