@@ -78,6 +78,13 @@ says() { # TEXT COMMAND…
 not() {
     ! "$@"
 }
+eventually() {
+    for _ in $(seq 600); do
+        "$@" && return
+        sleep 0.1
+    done
+    return 1
+}
 ip link set lo up
 END
 
@@ -116,6 +123,11 @@ check 'with a wrong option it says which, and where' \
     says 'vxcd.conf' sh -c '! service vertx-cluster restart'
 sed -i '$d' /etc/vertx-cluster/vxcd.conf
 check 'started again' service vertx-cluster start
+printf 'host = 10.0.0.1\ni-accept-plaintext-on = 10.0.0.1\n' >>/etc/vertx-cluster/vxcd.conf
+(eventually grep -q address_awaited /var/log/vertx-cluster/vxcd.log && ip address add 10.0.0.1/32 dev lo) &
+check 'the init script survives a late address' service vertx-cluster restart
+wait
+sed -i '/^host =/d;/^i-accept/d' /etc/vertx-cluster/vxcd.conf
 check 'removed' apt-get remove -y vertx-cluster
 check 'nothing runs any more' not pgrep -x vxcd
 check 'the data stay' test -d /var/lib/vertx-cluster/state
@@ -173,11 +185,24 @@ hanging=$(property MainPID)
 check 'a node that hangs is started anew' is_new "$hanging"
 check 'because the watchdog was not fed' says 'Watchdog timeout' journalctl --no-pager -u vertx-cluster
 check 'with its data' says green user 'vxc map get fruit pear'
+printf '[Service]\nReadWritePaths=-/srv/backups\n' >/etc/systemd/system/vertx-cluster.service.d/test.conf
+systemctl daemon-reload
+sed -i 's/^#backup /backup /' /etc/vertx-cluster/vxcd.conf
+check 'it starts while a directory of ReadWritePaths is missing' systemctl restart vertx-cluster
+check 'the suggested backup line works' eventually sh -c 'ls /var/lib/vertx-cluster-backups/*.snap'
+printf 'host = 10.0.0.1\ni-accept-plaintext-on = 10.0.0.1\n' >>/etc/vertx-cluster/vxcd.conf
+check 'it does not start without its address' not systemctl restart vertx-cluster
+ip link add net0 type veth peer name net1 && ip link set net0 up && ip address add 10.0.0.1/24 dev net0
+check 'it starts when the address is assigned' eventually systemctl is-active vertx-cluster
+sed -i 's/= 10.0.0.1$/= 0.0.0.0/' /etc/vertx-cluster/vxcd.conf
+check 'it starts on all addresses' systemctl restart vertx-cluster
+check 'and discovers its own' eventually says 'address=10.0.0.1:7400 why' journalctl --no-pager -u vertx-cluster
 echo 'nonsense = 1' >>/etc/vertx-cluster/vxcd.conf
 check 'a wrong option is not tried again and again' not systemctl restart vertx-cluster
 check 'but told' says 'unknown option "nonsense"' journalctl --no-pager -u vertx-cluster
 check 'purged' apt-get purge -y vertx-cluster
 check 'without its data' not test -e /var/lib/vertx-cluster
+check 'but with its backups' sh -c 'ls /var/lib/vertx-cluster-backups/*.snap'
 check 'and its account' not getent passwd vertx-cluster
 echo finished
 systemctl poweroff
