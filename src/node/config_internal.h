@@ -66,7 +66,7 @@ const char *vxc_option_text(const struct vxc_config *config, const struct vxc_op
  * receives every error and lets the code continue. */
 struct vxc_config_collector {
     void *data;
-    /* `options`: those that may be the cause, ending with NULL. NULL if the text names its source. */
+    /* `options`: the possible causes, ending with NULL. NULL if the text names its source. */
     void (*on_error)(void *data, const char *const *options, const char *text);
 };
 

@@ -10,7 +10,7 @@
 enum vxc_corruption_kind {
     VXC_CORRUPTION_STATE,
     VXC_CORRUPTION_LOG,      /* including its base record and the vote */
-    VXC_CORRUPTION_SNAPSHOT, /* one that the node made, or received from a peer */
+    VXC_CORRUPTION_SNAPSHOT, /* one that the node made or received, or a scheduled backup */
     VXC_CORRUPTION_KINDS
 };
 

@@ -57,6 +57,16 @@ struct vxc_backups {
 
 /* ---- one backup, with the lock of the directory ---- */
 
+static void on_corrupt_file(void *data, const struct vxc_error *why)
+{
+    struct vxc_backups *b = data;
+    char text[sizeof why->text + sizeof "why=\"\""];
+
+    (void)snprintf(text, sizeof text, "why=\"%s\"", why->text);
+    vxc_backup_link_log(&b->link, VXC_LOGGED_BACKUP_CORRUPT, text);
+    vxc_backup_link_record_corruption(&b->link);
+}
+
 static struct vxc_backup_retention retention_of(struct vxc_backups *b, uint64_t index,
                                                 const struct vxc_image_progress *progress)
 {
@@ -66,7 +76,9 @@ static struct vxc_backup_retention retention_of(struct vxc_backups *b, uint64_t 
                                          .policy = b->policy,
                                          .now_unix_ms = clock->wall_us(clock->data) / 1000,
                                          .index = index,
-                                         .progress = progress};
+                                         .progress = progress,
+                                         .data = b,
+                                         .on_corrupt = on_corrupt_file};
 }
 
 static int prune(struct vxc_backups *b, const char *made, uint64_t index, struct vxc_error *err)

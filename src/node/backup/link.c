@@ -46,13 +46,22 @@ static void log_line(struct vxc_letter *letter)
     vxc_free(line);
 }
 
+static void record_corruption(struct vxc_letter *letter)
+{
+    const struct vxc_backup_link *link =
+        (void *)((char *)letter - offsetof(struct vxc_backup_link, corruption));
+
+    vxc_node_record_corruption(link->node, VXC_CORRUPTION_SNAPSHOT);
+}
+
 /* ---- on any thread ---- */
 
 void vxc_backup_link_init(struct vxc_backup_link *link, struct vxc_node *node)
 {
     pthread_condattr_t attributes;
 
-    *link = (struct vxc_backup_link){.letter = {.open = gather_stats}, .node = node};
+    *link = (struct vxc_backup_link){
+        .letter = {.open = gather_stats}, .corruption = {.open = record_corruption}, .node = node};
     /* None of these can fail on Linux for a valid argument. */
     (void)pthread_condattr_init(&attributes);
     (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
@@ -138,6 +147,13 @@ void vxc_backup_link_log(struct vxc_backup_link *link, enum vxc_logged event, co
     if (!is_posted) {
         vxc_free(line);
     }
+}
+
+void vxc_backup_link_record_corruption(struct vxc_backup_link *link)
+{
+    (void)pthread_mutex_lock(&link->lock);
+    (void)post(link, &link->corruption); /* fails only when the node stops */
+    (void)pthread_mutex_unlock(&link->lock);
 }
 
 void vxc_backup_link_sleep(struct vxc_backup_link *link, uint64_t ms)

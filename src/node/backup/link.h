@@ -14,9 +14,10 @@
 #include <pthread.h>
 
 struct vxc_backup_link {
-    struct vxc_letter letter; /* first: asks the driver for the statistics */
-    struct vxc_node *node;    /* borrowed until `canceled` */
-    atomic_bool canceled;     /* set under the lock */
+    struct vxc_letter letter;     /* first: asks the driver for the statistics */
+    struct vxc_letter corruption; /* has the driver count a corrupt backup */
+    struct vxc_node *node;        /* borrowed until `canceled` */
+    atomic_bool canceled;         /* set under the lock */
     pthread_mutex_t lock;
     pthread_cond_t changed;
     /* under the lock: */
@@ -41,6 +42,8 @@ int vxc_backup_link_connect(struct vxc_backup_link *link, struct vxc_local_clien
                             struct vxc_error *err);
 /* Has the driver log an event; `text` is a list of key=value. Does not wait. */
 void vxc_backup_link_log(struct vxc_backup_link *link, enum vxc_logged event, const char *text);
+/* Has the driver count a corrupt backup file (node/corruption.h). Does not wait. */
+void vxc_backup_link_record_corruption(struct vxc_backup_link *link);
 /* Sleeps for `ms`, or until the link is canceled. */
 void vxc_backup_link_sleep(struct vxc_backup_link *link, uint64_t ms);
 

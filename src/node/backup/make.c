@@ -132,6 +132,9 @@ static int check(const struct work *w, struct vxc_aside *aside, struct vxc_error
     if (rv == 0 && memcmp(info->sha256, w->sha256, sizeof info->sha256) != 0) {
         rv = vxc_error_set(err, VXC_ECORRUPT, "%s: differs from what the node has", aside->part);
     }
+    if (rv == VXC_ECORRUPT) {
+        vxc_backup_link_record_corruption(w->make->link);
+    }
     vxc_free(info);
     return rv;
 }

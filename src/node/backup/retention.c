@@ -112,6 +112,7 @@ static size_t select_expired(struct plan *plan, bool with_next)
 static int verify_newest(struct plan *plan, struct vxc_error *err)
 {
     const struct vxc_backup_retention *r = plan->retention;
+    struct vxc_error why = {0};
     size_t verified = 0;
     int rv = 0;
 
@@ -121,12 +122,15 @@ static int verify_newest(struct plan *plan, struct vxc_error *err)
         if (entry->kind != VXC_BACKUP_GOOD || entry->is_expired) {
             continue;
         }
-        rv = entry->is_verified ? 0 : vxc_backup_dir_verify(r->dir, entry->file, r->progress, err);
+        rv = entry->is_verified ? 0 : vxc_backup_dir_verify(r->dir, entry->file, r->progress, &why);
+        if (rv == VXC_ECORRUPT && r->on_corrupt != NULL) {
+            r->on_corrupt(r->data, &why);
+        }
         entry->is_verified = rv == 0;
         entry->kind = rv == VXC_ECORRUPT ? VXC_BACKUP_CORRUPT : entry->kind;
         verified++;
     }
-    return rv;
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", why.text);
 }
 
 /* Selects until the newest files that stay have proved to be good. */

@@ -25,6 +25,9 @@ struct vxc_backup_retention {
     uint64_t index;
     const char *made; /* name of the backup that was just made and verified; NULL = none */
     const struct vxc_image_progress *progress; /* of verification; may be NULL */
+    void *data;
+    /* Called for a file that fails verification; may be NULL. */
+    void (*on_corrupt)(void *data, const struct vxc_error *why);
 };
 
 /* Removes what the policy does not keep. */

@@ -74,4 +74,16 @@ echo nonsense >"$data/corruption"
 node_start "$data"
 equal 'an invalid file resets the counters' '0 0 0' "$(counters)"
 node_stop
+
+mkdir "$work/backups"
+node_start "$data" --backup "$work/backups" --backup-every 1s --backup-keep 2
+corrupts_a_backup() { # the newest, so that retention verifies it before it expires an older one
+    local newest
+    newest=$(find "$work/backups" -name '*.snap' | sort | tail -n 1)
+    [ -z "$newest" ] || [ "$newest" = "${corrupted-}" ] || flip "$newest" $(($(stat -c %s "$newest") / 2))
+    corrupted=$newest
+    [ "$(status_value corruption.snapshot_total)" -gt 0 ]
+}
+check 'a corrupt scheduled backup is counted' wait_until "$hang_seconds" corrupts_a_backup
+node_stop
 finish

@@ -22,6 +22,7 @@ static const char *const harmless[] = {
     "host",
     "port",
     "node-id",
+    "address-wait",
     "advertise",
     "timeout",
     "ping-interval",
