@@ -124,6 +124,7 @@ check 'three again' wait_until "$hang_seconds" all_are_up 3
 # ---- Backup and restore ----
 
 vxc map put kept k v
+vxc -n shop counter add orders 17 >/dev/null
 vxc map put sessions s1 'somebody is here'
 check 'a backup is saved' follow 'vxc snapshot save backup-$(date +%F).snap'
 mv backup-*.snap backup-2030-01-31.snap
@@ -134,8 +135,12 @@ begin 9 'vxcd --data d2 --port 7410 --tls certs/node'
 check 'the restored node has it' test "$(vxc -e 127.0.0.1:7410 map get kept k)" = v
 vxc --yes map destroy sessions
 check 'one map comes out of the backup' \
-    follow 'vxc -e 127.0.0.1:7410 map export sessions | vxc map import sessions -'
+    follow 'vxc map export sessions --snapshot backup-2030-01-31.snap | vxc map import sessions -'
 equal 'as it was' 'somebody is here' "$(vxc map get sessions s1)"
+vxc -n shop counter add orders 1 >/dev/null
+check 'one namespace comes out of the backup' \
+    follow 'vxc namespace export shop --snapshot backup-2030-01-31.snap | vxc namespace import shop - --replace --yes'
+equal 'with its counter' 17 "$(vxc -n shop counter get orders)"
 
 # ---- Quorum lost for good ----
 
@@ -175,4 +180,40 @@ check 'they are a new cluster' wait_until "$hang_seconds" all_are_up 3
 check 'member list of the new cluster' \
     follow 'vxc -e 10.0.0.1:7400,10.0.0.4:7400,10.0.0.5:7400 member list'
 equal 'it has what the old one had' v "$(vxc map get kept k)"
+
+# ---- Go back to a backup ----
+
+vxc map put kept k 'after the backup'
+pinned=$(vxc status -o json | jq -r .cluster_id)
+says 'CONF=/etc/vertx-cluster/vxcd.conf'
+export CONF=vxcd.conf # each machine has its own
+
+# on_each COMMAND [MORE]: as the page has it, on all three members.
+on_each() {
+    says "$1"
+    for id in 1 4 5; do at "$id" "$1${2:-}" || return; done
+}
+
+for id in 1 4 5; do
+    cp backup-2030-01-31.snap "$work/machine$id"
+    printf '%s\n' 'data = /var/lib/vertx-cluster' "node-id = $id" "host = 10.0.0.$id" 'port = 7400' 'tls = certs/node' \
+        'secret-file = secret' "initial-cluster = $LIST" "cluster-id = $pinned" >"$work/machine$id/vxcd.conf"
+done
+check 'the backup is verified on each member' on_each 'vxc snapshot verify backup-2030-01-31.snap'
+says 'systemctl stop vertx-cluster'
+for id in 1 4 5; do end TERM "$id"; done
+check 'the data is moved aside' on_each 'mv /var/lib/vertx-cluster/* "$(mktemp -d /var/lib/vertx-cluster.before-XXXX)"'
+check 'the dry run succeeds' on_each 'vxc snapshot restore backup-2030-01-31.snap --config $CONF --dry-run'
+repin='sed -i "s/^cluster-id *=.*/cluster-id = ${ID:?}/" $CONF'
+says "$repin"
+check 'each member is restored' \
+    on_each 'ID=$(vxc snapshot restore backup-2030-01-31.snap --config $CONF -o json | jq -r .cluster_id)' " && $repin"
+says 'systemctl start --no-block vertx-cluster'
+for id in 1 4 5; do
+    (at "$id" 'exec vxcd --config $CONF' exec) >>"$work/machine$id/log" 2>&1 &
+    pids[id]=$!
+done
+check 'the restored members are one cluster' wait_until "$hang_seconds" all_are_up 3
+check 'member list of the restored cluster' follow 'vxc --timeout 30s member list'
+equal 'it has the data of the backup' v "$(vxc map get kept k)"
 finish
