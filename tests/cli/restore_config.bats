@@ -73,3 +73,18 @@ configure() { # LINE…
     says 'is intact'
     says 'stop the node and move the contents of d elsewhere'
 }
+
+@test "a member whose configuration lacks the list does not become a cluster of its own" {
+    local line id
+    exits 0 vxc snapshot restore "$SNAPSHOT" --data member --initial-cluster "$LIST" -o json
+    id=$(jq -r .cluster_id <<<"$output")
+    exits 0 vxc snapshot save three.snap --data member
+    for line in 'node-id = 2' 'secret-file = secret' "cluster-id = $id"; do
+        configure 'data = d' "$line"
+        exits 2 vxc snapshot restore three.snap --config vxcd.conf
+        says 'the snapshot has 3 members, but vxcd.conf has no initial-cluster'
+    done
+    configure 'data = d'
+    exits 0 vxc snapshot restore three.snap --config vxcd.conf
+    says 'warning: the snapshot has 3 members'
+}

@@ -1,5 +1,6 @@
 /* snapshot restore: a data directory for a new cluster, of one node or of several. */
 #include "base/clock.h"
+#include "consensus/configuration.h"
 #include "node/restore_preview.h"
 #include "storage/image/owner.h"
 #include "tools/vxc/cli.h"
@@ -205,6 +206,39 @@ static int fail(struct restore *r, int code)
     return status;
 }
 
+/* A member runs without initial-cluster once its cluster exists. Restoring each member from such a
+ * configuration would create one single-node cluster per member. */
+static int check_members(const struct restore *r)
+{
+    const struct vxc_restore_target *t = &r->target;
+    struct vxc_configuration saved;
+    struct vxc_image_info info;
+    struct vxc_error err = {0};
+    char id[ID_TEXT_SIZE];
+
+    if (t->members != NULL ||
+        vxc_image_glance(r->input.path, &info, &err) != 0 || /* the restore reports damage */
+        vxc_configuration_decode(vxc_slice(info.configuration, info.configuration_size), &saved) !=
+            0 ||
+        saved.count <= 1) {
+        return 0;
+    }
+    if (vxc_cli_has(r->cli, VXC_OPTION_CONFIG) &&
+        (t->secret_file != NULL || t->node_id != 1 ||
+         (t->cluster_id != NULL && strcasecmp(t->cluster_id, id_text(info.cluster_id, id)) == 0))) {
+        return vxc_cli_fail(r->cli, VXC_EXIT_USAGE,
+                            "the snapshot has %" PRIu32 " members, but %s has no initial-cluster, "
+                            "so this node would become a cluster of its own: list all members "
+                            "there, or only this node if that is intended",
+                            saved.count, r->cli->value[VXC_OPTION_CONFIG]);
+    }
+    vxc_cli_say(r->cli,
+                "warning: the snapshot has %" PRIu32 " members, but without initial-cluster this "
+                "node becomes a cluster of its own",
+                saved.count);
+    return 0;
+}
+
 /* Exits with the status that the restore would have, as far as that is known without writing. */
 static int dry_run(struct restore *r)
 {
@@ -251,6 +285,7 @@ int vxc_run_snapshot_restore(struct vxc_cli *cli)
     int rv = vxc_restore_target_read(cli, &r.target);
 
     rv = rv != 0 ? rv : vxc_snapshot_input(cli, cli->argv[0], &r.input);
+    rv = rv != 0 ? rv : check_members(&r);
     rv = rv != 0 ? rv : vxc_progress_begin(cli, &r.bar);
     if (rv == 0) {
         r.options.path = r.input.path;
