@@ -48,14 +48,14 @@ static bool follow_links(struct vxc_destination *d)
         const ssize_t size = readlink(d->path, target, sizeof target - 1);
         const char *directory;
 
-        if (size < 0) {
-            return errno == EINVAL || errno == ENOENT; /* not a link */
+        if (size < 0 && errno != ENOENT) {
+            return errno == EINVAL; /* not a link */
         }
-        target[size] = '\0';
         directory = dirname(memcpy(copy, d->path, sizeof copy));
-        if (take_descriptor(d, directory)) {
+        if (take_descriptor(d, directory) || size < 0) { /* a closed descriptor has no link */
             return true;
         }
+        target[size] = '\0';
         if (snprintf(d->path, sizeof d->path, "%s%s%s", target[0] == '/' ? "" : directory,
                      target[0] == '/' ? "" : "/", target) >= PATH_MAX) {
             errno = ENAMETOOLONG;

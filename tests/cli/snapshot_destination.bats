@@ -48,6 +48,8 @@ teardown() {
     exits 0 vxc snapshot verify seven.snap
     exits 5 vxc snapshot save /dev/fd/7 7<seven.snap
     says 'is not open for writing'
+    exits 5 vxc snapshot save /dev/fd/77
+    says 'is not open for writing'
     mkfifo fifo
     vxc snapshot save fifo 3>&- &
     pid=$!
@@ -56,6 +58,8 @@ teardown() {
     pid=''
     [ -p fifo ]
     exits 5 vxc snapshot save /dev/fd/7 7>/dev/full
+    says 'No space left on device'
+    exits 5 bash -c 'vxc map export m --snapshot "$SNAPSHOT" >/dev/full'
     says 'No space left on device'
 }
 

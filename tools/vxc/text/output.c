@@ -338,7 +338,9 @@ void vxc_out_end(struct vxc_out *out)
 
 void vxc_out_plain(struct vxc_out *out, struct vxc_slice bytes)
 {
-    (void)fwrite(bytes.data, 1, bytes.size, out->file); /* seen by finish */
+    if (fwrite(bytes.data, 1, bytes.size, out->file) != bytes.size && out->error == 0) {
+        out->error = errno; /* reported by finish */
+    }
 }
 
 int vxc_out_finish(struct vxc_out *out)
@@ -347,7 +349,7 @@ int vxc_out_finish(struct vxc_out *out)
 
     errno = 0;
     if (fflush(out->file) != 0 || ferror(out->file)) {
-        failed = errno != 0 ? errno : EIO;
+        failed = out->error != 0 ? out->error : errno != 0 ? errno : EIO;
     }
     vxc_buffer_free(&out->line);
     return failed;

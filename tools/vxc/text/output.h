@@ -45,6 +45,7 @@ struct vxc_out {
     /* Set behind begin: the last column is free text, of which the beginning says enough. Whatever
      * else a table has may be what the next command needs: names, ids, handles, addresses. */
     bool cuts_text;
+    int error; /* errno of the first plain write that failed */
     struct vxc_buffer line;
     struct libscols_table *table;
     struct libscols_line *table_line;
