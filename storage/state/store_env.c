@@ -106,18 +106,37 @@ static int close_here(void *data)
     return 0;
 }
 
-void vxc_store_env_close(MDB_env *env, int pid)
+static bool close_env(MDB_env *env, int pid)
 {
     if (pid == getpid()) {
         mdb_env_close(env);
-        return;
+        return true;
     }
     for (int i = 0; i < TRIES_MAX; i++) {
         if (run_as_another(close_here, env) == 0) {
-            return;
+            return true;
         }
     }
-    /* It stays open until this process ends: others see that it does not read. */
+    return false; /* It stays open until this process ends: others see that it does not read. */
+}
+
+/* The context of a writer's environment is the descriptor of vxc_store_claim_lock(), plus 1. */
+static int claim_lock(MDB_env *env, const char *path)
+{
+    int fd;
+    const int rc = vxc_store_claim_lock(path, &fd);
+
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): never dereferenced */
+    return rc != 0 ? rc : mdb_env_set_userctx(env, (void *)((intptr_t)fd + 1));
+}
+
+void vxc_store_env_close(MDB_env *env, int pid)
+{
+    const int claimed = (int)(intptr_t)mdb_env_get_userctx(env) - 1;
+
+    if (close_env(env, pid) && claimed >= 0) {
+        (void)close(claimed); /* nothing was written through it */
+    }
 }
 
 /* ---- who reads ---- */
@@ -179,11 +198,13 @@ static bool counts_further(MDB_env *env, MDB_txn *txn)
 static int take_id(MDB_env *env, pid_t pid)
 {
     MDB_txn *txn;
+    int dead;
     int rc;
 
     if (has_slots(env, pid)) {
         return EAGAIN; /* left by a process that had the same id, or of one that has it elsewhere */
     }
+    (void)mdb_reader_check(env, &dead); /* best effort: killed readers may fill the table */
     rc = mdb_txn_begin(env, NULL, MDB_RDONLY, &txn);
     if (rc == 0) {
         rc = counts_further(env, txn) ? FOREIGN_LOCK : 0;
@@ -209,7 +230,8 @@ static int open_once(const char *path, unsigned flags, uint64_t map_size, bool a
     }
     (void)mdb_env_set_maxdbs(c.env, VXC_LMDB_DATABASES_MAX); /* fails only once open */
     (void)mdb_env_set_mapsize(c.env, map_size);              /* the same */
-    rc = mdb_env_open(c.env, path, flags, 0600);
+    rc = (flags & MDB_RDONLY) != 0 ? 0 : claim_lock(c.env, path);
+    rc = rc != 0 ? rc : mdb_env_open(c.env, path, flags, 0600);
     rc = rc != 0 ? rc : take_id(c.env, c.pid);
     if (rc != 0) {
         vxc_store_env_close(c.env, c.pid);

@@ -136,6 +136,13 @@ int vxc_store_env_open(const char *path, unsigned flags, uint64_t map_size, MDB_
                        int *pid);
 void vxc_store_env_close(MDB_env *env, int pid);
 
+/* ---- the lock file (store_lock.c) ---- */
+
+/* For a writer: makes sure that mdb_env_open() can open and lock the lock file in the directory
+ * `path`. *fd must stay open until the environment is closed, because closing it releases LMDB's
+ * locks. Returns 0 or an errno value. */
+int vxc_store_claim_lock(const char *path, int *fd);
+
 /* ---- a full disk under the lock file (store_room.c) ---- */
 
 /* For the folder of an open environment; none of them fails. */
