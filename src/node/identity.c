@@ -83,6 +83,37 @@ static int write_whole(const struct vxc_identity *identity, const char *name, co
     return durable ? vxc_identity_flush(identity, err) : 0;
 }
 
+/* Replaces the content of an existing file without a new block or inode. */
+static bool overwrite(int fd, const void *bytes, size_t size)
+{
+    return vxc_disk_write(fd, 0, bytes, size) == 0 && ftruncate(fd, (off_t)size) == 0;
+}
+
+/* For the files that every start writes. On a full disk the file is overwritten in place, which is
+ * atomic too because it fits one sector. */
+static int rewrite(const struct vxc_identity *identity, const char *name, const void *bytes,
+                   size_t size, bool durable, struct vxc_error *err)
+{
+    const int rv = write_whole(identity, name, bytes, size, durable, err);
+    char path[1200];
+    bool written;
+    int fd;
+
+    if (rv != VXC_ENOSPC) {
+        return rv;
+    }
+    vxc_identity_path(identity, name, path);
+    fd = open(path, O_WRONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return rv;
+    }
+    written = overwrite(fd, bytes, size) && (!durable || fsync(fd) == 0);
+    if (close(fd) != 0 || !written) {
+        return rv;
+    }
+    return durable ? vxc_identity_flush(identity, err) : 0;
+}
+
 /* The process that holds the lock, from the file's text; 0 when it cannot be read. */
 static long holder(int fd)
 {
@@ -133,7 +164,8 @@ static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
                              identity->path, pid);
     }
     size = snprintf(text, sizeof text, "%ld\n", (long)getpid());
-    if (ftruncate(fd, 0) != 0 || vxc_disk_write(fd, 0, text, (size_t)size) != 0) {
+    /* The process id only serves an error message. */
+    if (!overwrite(fd, text, (size_t)size) && vxc_error_from_errno(errno) != VXC_ENOSPC) {
         int rv = failed(err, "cannot write", path);
         (void)close(fd);
         return rv;
@@ -158,7 +190,7 @@ static int begin_life(struct vxc_identity *identity, struct vxc_error *err)
     vxc_store_u64(raw + AT_INCARNATION, identity->incarnation);
     vxc_store_u64(raw + AT_LIFE, identity->life);
     vxc_store_u32(raw + sizeof raw - 4, vxc_crc32(0, raw, sizeof raw - 4));
-    return write_whole(identity, "node", raw, sizeof raw, true, err);
+    return rewrite(identity, "node", raw, sizeof raw, true, err);
 }
 
 /* A directory without its identity file must be new: else the file was lost. */
@@ -293,9 +325,10 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
 {
     char line[160];
     int size = snprintf(line, sizeof line, "%s\n", endpoint);
-
     /* it tells where a running node listens: a power cut leaves nothing to tell */
-    return write_whole(identity, "endpoint", line, (size_t)size, false, err);
+    const int rv = rewrite(identity, "endpoint", line, (size_t)size, false, err);
+
+    return rv == VXC_ENOSPC ? 0 : rv; /* the node must start so that data can be deleted */
 }
 
 void vxc_identity_remove_endpoint(const struct vxc_identity *identity)
