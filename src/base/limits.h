@@ -96,6 +96,8 @@
 #define VXC_ENTRY_OPS_TARGET 2048u
 #define VXC_LOG_BLOCK_SIZE   4096u           /* bytes; write units are padded to it */
 #define VXC_LOG_SEGMENT_SIZE (64u * VXC_MIB) /* bytes; preallocated and zero-filled */
+/* bytes of a segment on a small disk: the largest entry still fits */
+#define VXC_LOG_SEGMENT_SIZE_MIN (20u * VXC_MIB)
 /* bytes of the last segment that are kept for removals and releases: some thousand of them */
 #define VXC_LOG_RESERVE      (256u * VXC_KIB)
 #define VXC_LOG_INFLIGHT_MAX 4u /* write units in flight: 2–4 give 2.4x the flushes */
@@ -167,8 +169,21 @@
 #define VXC_STORE_KEPT_BYTES   (32ull * VXC_MIB)
 #define VXC_STORE_KEPT_MS      5000u
 #define VXC_LMDB_DATABASES_MAX 16u /* named databases, never one per map */
-/* bytes of keys + values; replicated, checked in apply */
+/* bytes of keys + values; replicated, checked in apply. --state-quota can only be lower */
 #define VXC_QUOTA_BYTES_DEFAULT (64ull << 30)
+
+/* ---- disk space ---- */
+/* bytes preallocated behind the state file for the pages that deletes copy: three commits that each
+ * expire VXC_REAP_ROWS_PER_ENTRY scattered rows fit the minimum */
+#define VXC_STATE_RESERVE_MIN (16ull * VXC_MIB)
+#define VXC_STATE_RESERVE_MAX (32ull * VXC_MIB)
+/* bytes that the state leaves free for the small files of a start and for a small image */
+#define VXC_DISK_FLOOR_BYTES (4ull * VXC_MIB)
+/* bytes beyond the reserve at which growth stops: more than the few pages that every commit frees,
+ * so that a full disk does not alternate between refusing and accepting writes */
+#define VXC_DISK_HYSTERESIS_BYTES (1ull * VXC_MIB)
+/* bytes of free disk space above which the free pages of the state are not worth counting */
+#define VXC_DISK_PLENTY_BYTES (1024ull * VXC_MIB)
 
 /* ---- sessions and what they own ---- */
 #define VXC_SESSIONS_MAX               65536u /* replicated leases */
@@ -392,7 +407,7 @@
 
 static_assert(VXC_VALUE_SIZE_MAX + VXC_KEY_SIZE_MAX + 4096 < VXC_FRAME_SIZE_MAX,
               "the largest value, a largest key and the heads fit one frame");
-static_assert(VXC_ENTRY_SIZE_MAX < VXC_LOG_SEGMENT_SIZE, "an entry fits a segment");
+static_assert(VXC_ENTRY_SIZE_MAX < VXC_LOG_SEGMENT_SIZE_MIN, "an entry fits a segment");
 static_assert(VXC_PEER_OUTBOUND_BYTES_MAX + 2 * VXC_PEER_FRAME_SIZE_MAX <
                   VXC_CONN_OUTBOUND_BYTES_MAX,
               "a peer is never cut as a slow reader");

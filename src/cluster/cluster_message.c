@@ -121,6 +121,10 @@ int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_b
         m.kind = VXC_KIND_PEER_LACK;
         m.peer_lack.code = message->lack.code;
         break;
+    case VXC_PEER_DISK_FULL:
+        m.kind = VXC_KIND_PEER_DISK_FULL;
+        m.peer_disk_full.free_bytes = message->disk_full.free_bytes;
+        break;
     }
     vxc_check(m.kind != 0); /* the replica knows no others */
     return vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out);
@@ -178,8 +182,9 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
     struct vxc_engine_message *engine = &out->engine;
     struct vxc_message m;
 
-    if (kind < VXC_KIND_PEER_APPEND || kind > VXC_KIND_PEER_IMAGE ||
-        kind == VXC_KIND_PEER_MEMBERS) {
+    if (kind != VXC_KIND_PEER_DISK_FULL &&
+        (kind < VXC_KIND_PEER_APPEND || kind > VXC_KIND_PEER_IMAGE ||
+         kind == VXC_KIND_PEER_MEMBERS)) {
         return VXC_EKIND;
     }
     /* to a client's message a missing field is zero; a node says all of them */
@@ -238,6 +243,10 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
         out->type = VXC_PEER_LACK;
         out->lack.code = (int)m.peer_lack.code;
         return m.peer_lack.code == VXC_ENOSPC || m.peer_lack.code == VXC_ENOMEM ? 0 : VXC_EPROTO;
+    case VXC_KIND_PEER_DISK_FULL:
+        out->type = VXC_PEER_DISK_FULL;
+        out->disk_full.free_bytes = m.peer_disk_full.free_bytes;
+        return 0;
     case VXC_KIND_PEER_IMAGE:
         take_image(&m.peer_image, engine);
         return 0;

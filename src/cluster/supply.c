@@ -44,6 +44,7 @@ struct vxc_supply {
     bool ready;
     bool held;                  /* the log is */
     uint64_t id;                /* of the snapshot */
+    uint64_t state_bytes;       /* in use when the image was begun */
     uint64_t failed_ms;         /* the last one could not be made: the next one waits */
     struct vxc_image_info info; /* ready */
     struct consumer consumers[PEERS_MAX];
@@ -219,6 +220,7 @@ static void begin(struct vxc_supply *s)
     }
     index = vxc_replica_ask_commit(s->replica);
     vxc_snapshots_await(s->snapshots, index);
+    s->state_bytes = vxc_store_size(s->store);
     hold(s, index); /* the image ends there or later */
     s->begun = true;
 }
@@ -275,6 +277,21 @@ static void look(struct vxc_supply *s)
     }
 }
 
+/* A peer that has no space for this image may have enough for a new one. */
+static bool has_shrunk(const struct vxc_supply *s)
+{
+    return s->state_bytes >= VXC_DISK_FLOOR_BYTES && vxc_store_size(s->store) < s->state_bytes / 2;
+}
+
+/* On a full disk the log needs its segments back for deletes. */
+static uint64_t held_bytes_max(const struct vxc_supply *s)
+{
+    struct vxc_log_stats log;
+
+    vxc_log_stats(s->log, &log);
+    return log.no_space ? log.segment_size / 2 : VXC_LOG_HELD_BYTES_MAX;
+}
+
 /* The log behind it is bounded, be it of use or not. */
 static void judge(struct vxc_supply *s)
 {
@@ -286,8 +303,10 @@ static void judge(struct vxc_supply *s)
             *c = (struct consumer){0};
         }
     }
-    if (s->ready && vxc_log_bytes_after(s->log, s->info.applied_index) > VXC_LOG_HELD_BYTES_MAX) {
+    if (s->ready && vxc_log_bytes_after(s->log, s->info.applied_index) > held_bytes_max(s)) {
         give_up(s, "the log after it has grown too long");
+    } else if (s->ready && has_shrunk(s)) {
+        give_up(s, "the state has become much smaller");
     } else if (s->begun && !has_consumers(s)) {
         give_up(s, "nobody needs it any more");
     }

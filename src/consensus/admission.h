@@ -10,4 +10,8 @@
  * room is made. What is not known to shrink counts as growing. */
 bool vxc_command_grows(const struct vxc_command *command);
 
+/* True for the few commands that add a bounded amount and that a client or an operator needs in
+ * order to delete anything. They may use the disk reserve. */
+bool vxc_command_is_housekeeping(const struct vxc_command *command);
+
 #endif

@@ -13,6 +13,7 @@ enum { COMMITTED, SYNCING, SYNCED, FROZEN }; /* places in configurations[] and l
 enum {
     WAIT_STEP_MS = 20,        /* between looks while waiting for a commit */
     SORT_BYTES_PER_ROW = 96,  /* the lists in which a commit sorts its rows */
+    MERGE_MS = 1000,          /* between merges of a commit without space: each visits all rows */
     EACH_WAIT_MS_MAX = 30000, /* the reference mode has no place to keep rows meanwhile */
 };
 
@@ -56,6 +57,7 @@ int vxc_freeze_init(struct vxc_freeze *freeze, struct vxc_table *table, struct v
         .store = store,
         .fsm = fsm,
         .budget = budget,
+        .disk_commit_bytes = UINT64_MAX,
         .idle_ms = idle_ms != 0 ? idle_ms : VXC_FREEZE_IDLE_MS,
         .sync_log_bytes = sync_log_bytes != 0 ? sync_log_bytes : VXC_SYNC_LOG_BYTES,
     };
@@ -203,20 +205,23 @@ static uint64_t commit_rows(const struct vxc_freeze *freeze)
     return vxc_max_u64(rows, VXC_FREEZE_ROWS);
 }
 
-/* Memory that a commit of the dirty rows needs at most. LMDB copies each page that a row changes,
- * and builds new pages for the values, which may stay half empty. */
-static uint64_t commit_bytes(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
+/* Whether a commit of the dirty rows may need all the memory or all the disk space that one has.
+ * LMDB copies each page that a row changes, and builds new pages for the values, which may stay
+ * half empty. */
+static bool fills_commit(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
 {
     const uint64_t changed = vxc_min_u64(stats->dirty_rows * VXC_LOG_BLOCK_SIZE,
                                          freeze->state_bytes + 2 * stats->frozen_bytes);
+    const uint64_t memory = vxc_min_u64(changed, VXC_COMMIT_PAGES_BYTES_MAX) +
+                            3 * stats->dirty_bytes + stats->dirty_rows * SORT_BYTES_PER_ROW;
 
-    return vxc_min_u64(changed, VXC_COMMIT_PAGES_BYTES_MAX) + 3 * stats->dirty_bytes +
-           stats->dirty_rows * SORT_BYTES_PER_ROW;
+    return memory >= freeze->budget->commit ||
+           changed + 2 * stats->dirty_bytes >= freeze->disk_commit_bytes;
 }
 
 static bool is_large(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
 {
-    if (commit_bytes(freeze, stats) >= freeze->budget->commit) {
+    if (fills_commit(freeze, stats)) {
         return true;
     }
     if (freeze->replaying) {
@@ -251,7 +256,7 @@ bool vxc_freeze_holds_apply(const struct vxc_freeze *freeze)
     stats.dirty_rows += stats.queued_rows; /* checkpoints split the waiting rows, and add no room */
     stats.dirty_bytes += stats.queued_bytes;
     stats.frozen_bytes -= stats.queued_bytes;
-    return commit_bytes(freeze, &stats) >= freeze->budget->commit;
+    return fills_commit(freeze, &stats);
 }
 
 static void start_sync(struct vxc_freeze *freeze)
@@ -267,7 +272,7 @@ static void maybe_sync(struct vxc_freeze *freeze)
 {
     const uint64_t covered = freeze->logged_at[COMMITTED] - freeze->logged_at[SYNCED];
 
-    if (freeze->syncing.index == 0 && covered >= freeze->sync_log_bytes &&
+    if (freeze->syncing.index == 0 && (covered >= freeze->sync_log_bytes || freeze->syncs_always) &&
         freeze->committed.index > freeze->synced.index && !vxc_table_freezing(freeze->table)) {
         start_sync(freeze);
     }
@@ -282,6 +287,18 @@ static uint64_t due_ms(const struct vxc_freeze *freeze, const struct vxc_table_s
     return vxc_min_u64(freeze->newest_ms + freeze->idle_ms, freeze->applied_ms + most_ms);
 }
 
+/* A commit without space would be retried unchanged for ever, even when all its rows have been
+ * deleted since. So it is merged with what was applied after it. */
+static void merge_failed_commit(struct vxc_freeze *freeze, uint64_t now_ms)
+{
+    if (freeze->no_space && now_ms - freeze->merged_ms >= MERGE_MS &&
+        (freeze->applied_ms != 0 || vxc_table_frozen_batches(freeze->table) > 1) &&
+        !vxc_fsm_is_paused(freeze->fsm) && vxc_table_unfreeze(freeze->table)) {
+        freeze->merged_ms = now_ms;
+        start_commit(freeze);
+    }
+}
+
 uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
 {
     struct vxc_table_stats table;
@@ -293,6 +310,7 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
             freeze->looked_ms = now_ms;
             vxc_freeze_collect(freeze); /* a synchronous store tries again only when asked */
             look_at_store(freeze, &store);
+            merge_failed_commit(freeze, now_ms);
         }
     }
     maybe_sync(freeze);

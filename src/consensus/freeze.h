@@ -61,6 +61,10 @@ struct vxc_freeze {
     uint64_t idle_ms;        /* VXC_FREEZE_IDLE_MS, if nobody wanted another */
     uint64_t sync_log_bytes; /* VXC_SYNC_LOG_BYTES, likewise */
 
+    /* set by replica_space.c */
+    uint64_t disk_commit_bytes; /* of pages that one commit has disk space for */
+    bool syncs_always;          /* after every commit, so that the log can drop a segment */
+
     /* what is applied, beside what the state machine knows itself */
     struct vxc_buffer configuration; /* newest committed one that is applied */
     uint64_t configuration_index;
@@ -78,6 +82,7 @@ struct vxc_freeze {
     uint64_t logged_bytes;               /* log written in this life … */
     uint64_t logged_at[4];               /* … at each of those, and at the last freeze */
     uint64_t released_committed;         /* vxc_fsm_released_bytes() of the last commit */
+    uint64_t merged_ms;                  /* a commit without space with later changes */
     uint64_t looked_ms;                  /* at the statistics below */
     /* the node is not ready: what it replays is in the log, and commits only delay */
     bool replaying;

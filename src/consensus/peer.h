@@ -16,6 +16,7 @@ enum vxc_peer_message_type {
     VXC_PEER_PROBE_RESULT = 3, /* the term that the answerer has stored */
     VXC_PEER_DIGEST = 4,       /* of the state at a checkpoint */
     VXC_PEER_LACK = 5,         /* entries were left out: the sender's log has no room for them */
+    VXC_PEER_DISK_FULL = 6,    /* the sender has only its reserve left */
 };
 
 struct vxc_peer_message {
@@ -34,6 +35,9 @@ struct vxc_peer_message {
         struct {
             int code; /* of what it has none: VXC_ENOSPC, VXC_ENOMEM */
         } lack;
+        struct {
+            uint64_t free_bytes; /* of its file system */
+        } disk_full;
     };
 };
 

@@ -32,6 +32,7 @@
 struct vxc_proposal {
     void *data;                /* owner's */
     struct vxc_proposal *next; /* owner's, for lists of its own; not touched here */
+    const char *refusal;       /* static text when vxc_replica_propose() refused it, or NULL */
 };
 
 enum {

@@ -240,14 +240,24 @@ static void flush_log(struct vxc_replica *replica)
     }
 }
 
+/* Log kept below the base for slow followers: one segment, unless the disk is nearly full. */
+static uint64_t trailing_bytes(const struct vxc_replica *replica)
+{
+    if (replica->options.trailing_bytes != 0) {
+        return replica->options.trailing_bytes;
+    }
+    if (!replica->space.known) {
+        return VXC_LOG_TRAILING_SIZE;
+    }
+    return replica->space.tight ? 0 : replica->space.disk.segment;
+}
+
 /* What the store holds for sure becomes the base of the log; engine and log are trimmed to it. */
 static void trim(struct vxc_replica *replica, uint64_t time_ms)
 {
     const struct vxc_log_base *synced = &replica->freeze.synced;
     struct vxc_log *log = replica->options.log;
     struct vxc_error err = {0};
-    uint64_t trailing = replica->options.trailing_bytes != 0 ? replica->options.trailing_bytes
-                                                             : VXC_LOG_TRAILING_SIZE;
     int rv;
 
     if (synced->index <= vxc_log_base(log)->index || time_ms < replica->base_retry_ms) {
@@ -268,7 +278,11 @@ static void trim(struct vxc_replica *replica, uint64_t time_ms)
     if (replica->disk.hangs) {
         return; /* it would be waited for */
     }
-    rv = vxc_log_set_base(log, synced, trailing, &err);
+    if (replica->space.tight && !replica->stopping &&
+        vxc_replica_follower_needs(replica, synced->index)) {
+        return; /* its disk is probably as full, with no space for an image */
+    }
+    rv = vxc_log_set_base(log, synced, trailing_bytes(replica), &err);
     if (vxc_is_lack(rv)) {
         replica->base_retry_ms = time_ms + BASE_RETRY_MS;
         return;
@@ -310,6 +324,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     }
     vxc_replica_watch_disk(replica, time_ms);
     vxc_replica_watch_state(replica, time_ms);
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_watch_space(replica, time_ms));
     vxc_replica_keep_checkpoints(replica, time_ms);
     vxc_replica_submit_proposed(replica); /* the disk works while what it had before is applied */
     flush_log(replica);
@@ -561,7 +576,10 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .applies = replica->applies,
         .lacks_total = replica->lacks_total,
         .state_stalled_ms = replica->state.watch.hangs ? replica->state.watch.waiting_ms : 0,
-        .no_space =
-            replica->no_space_until_ms != 0 || replica->growth_until_ms != 0 || store.no_space,
+        .headroom_bytes =
+            replica->space.known ? vxc_space_headroom(&replica->space.disk) : UINT64_MAX,
+        .quota_refusals_total = replica->space.quota_refusals_total,
+        .no_space = replica->no_space_until_ms != 0 || replica->growth_until_ms != 0 ||
+                    store.no_space || vxc_replica_disk_is_full(replica),
     };
 }

@@ -58,6 +58,8 @@ struct vxc_replica_options {
     uint32_t heartbeat_ms;
     bool apply_each; /* reference mode: commit LMDB after every command */
 
+    uint64_t quota_bytes; /* of keys and values that a primary admits; 0 = no limit of its own */
+
     const struct vxc_budget *budget; /* borrowed; NULL = vxc_budget_usual */
 
     /* What an empty node begins with: entry 1 of every voter of a new cluster, all the same. NULL:
@@ -192,6 +194,10 @@ bool vxc_replica_is_ready(const struct vxc_replica *replica);
  * the dirty rows are over half their bound, 0 when a bound is reached. */
 int vxc_replica_admission_percent(const struct vxc_replica *replica);
 
+/* Near a full disk or the quota: whether a write of this size fits is known only when earlier ones
+ * are stored. Until then propose() would answer VXC_EBUSY. */
+bool vxc_replica_write_must_wait(struct vxc_replica *replica, uint64_t size);
+
 /* Estimated cluster time now, for leases and status: last stamp plus the monotonic time since. */
 uint64_t vxc_replica_time_ms(const struct vxc_replica *replica);
 
@@ -210,6 +216,8 @@ struct vxc_replica_status {
     struct vxc_latency applies; /* of entries to the state, those of a turn together */
     uint64_t lacks_total;       /* votes, entries and images that found no room */
     uint64_t state_stalled_ms;  /* how long the state file has hung; 0 = it does not */
+    uint64_t headroom_bytes;    /* by which the state can grow on the disk; UINT64_MAX = unknown */
+    uint64_t quota_refusals_total;
     bool no_space;
 };
 void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status);

@@ -5,6 +5,7 @@
  *   replica_apply.c    committed entries become state
  *   replica_peers.c    messages to and from the other members
  *   replica_time.c     cluster time
+ *   replica_space.c    admission by disk space and by the state quota
  *   replica_disk.c     a disk that hangs
  *   replica_stall.c    a state file that hangs
  */
@@ -18,6 +19,7 @@
 #include "consensus/outbox.h"
 #include "consensus/read_index.h"
 #include "consensus/replica.h"
+#include "consensus/space.h"
 #include "consensus/stamp.h"
 
 /* Members of the newest configuration, and as many again that were or will be. */
@@ -31,6 +33,8 @@ struct vxc_replica_peer {
     /* what its log had run out of at its last report; 0 = nothing */
     int lack;
     uint64_t lack_ms;                /* loop clock */
+    uint64_t full_ms;                /* when it last reported a disk without headroom; 0 = never */
+    uint64_t live_peak;              /* bytes: the largest size of our state since it fell behind */
     bool image_wanted;               /* the engine asked for one; the owner has yet to be told */
     struct vxc_buffer image_offered; /* configuration of the image that the outbox announces */
     uint64_t digest_index, digest;   /* what it said at its last checkpoint */
@@ -38,6 +42,22 @@ struct vxc_replica_peer {
     struct vxc_outbox outbox;
     struct vxc_flow flow; /* of the entries that left it */
     uint64_t appended_ms; /* loop clock: when the last append left, with entries or without */
+};
+
+struct vxc_replica_space {
+    struct vxc_space disk;
+    bool known; /* false: the store does not measure, and only failed writes are noticed */
+    uint64_t measured_ms, measured_index;
+    bool tight;            /* the log keeps no trailing part */
+    bool trims_early;      /* … and has a segment to drop: commit and sync now */
+    bool write_waits;      /* for a commit */
+    bool majority_full;    /* primary: too few voters have headroom */
+    uint64_t refused_size; /* of the last refused write, until it would fit */
+    uint64_t reported_ms;  /* follower: when it last reported a full disk */
+    uint64_t declined_index,
+        declined_ms;          /* follower: the entry it does not store, and since when */
+    uint64_t quota_in_flight; /* bytes that proposed commands may add, at most */
+    uint64_t quota_refusals_total;
 };
 
 struct vxc_replica {
@@ -83,6 +103,7 @@ struct vxc_replica {
     uint64_t image_lack_ms;     /* when the primary was told of it last */
     uint64_t lacks_total;       /* of all three: votes, entries, images */
     bool peers_lack;            /* some have said so of their logs not long ago */
+    struct vxc_replica_space space;
     struct vxc_disk_watch disk;
     /* when a primary whose disk hangs waits no longer for its heir; 0 = it is none */
     uint64_t give_up_ms;
@@ -223,6 +244,21 @@ void vxc_replica_begin_state_watch(struct vxc_replica *replica);
 void vxc_replica_watch_state(struct vxc_replica *replica, uint64_t time_ms);
 /* At the engine's timeout. True: this node leaves the election to the others. */
 bool vxc_replica_abstains(struct vxc_replica *replica, uint64_t time_ms);
+
+/* ---- replica_space.c ---- */
+
+/* Measures the disk and acts on it; returns ms until it wants to be called again. */
+uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms);
+/* For a command that grows the state: 0, VXC_EBUSY, or VXC_ENOSPC with a static *text. */
+int vxc_replica_admit(struct vxc_replica *replica, const struct vxc_command *command,
+                      const char **text);
+/* Whether the open entry changes as many pages as one commit has disk space for. */
+bool vxc_replica_entry_fills_commit(const struct vxc_replica *replica);
+/* Shortens an append to the entries that this follower has disk space for. */
+void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_message *message);
+/* Whether a follower that is making progress has not stored this entry yet. */
+bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t index);
+bool vxc_replica_disk_is_full(const struct vxc_replica *replica);
 
 /* ---- replica_peers.c ---- */
 

@@ -387,6 +387,9 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
         vxc_log_memory_bytes(replica->options.log) > 2 * replica->options.budget->inflight) {
         engine.append.count = 0; /* the same for a primary with more memory than this node */
     }
+    if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0) {
+        vxc_replica_limit_append(replica, &engine);
+    }
     replica->receiving_from = message->peer;
     rv = vxc_engine_receive(replica->engine, vxc_replica_now_ms(replica), &engine);
     replica->receiving_from = 0;
@@ -442,6 +445,11 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
             peer->lack = message->lack.code;
             peer->lack_ms = vxc_replica_now_ms(replica);
             replica->peers_lack = true;
+        }
+        return 0;
+    case VXC_PEER_DISK_FULL:
+        if (peer != NULL) {
+            peer->full_ms = peer->heard_ms;
         }
         return 0;
     default:

@@ -117,8 +117,13 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
                         struct vxc_proposal *proposal)
 {
     struct vxc_engine_next next;
+    const bool grows = vxc_command_grows(command);
+    const char *ignored;
     int lack = replica->stopping ? VXC_ENOTPRIMARY : vxc_engine_next(replica->engine, &next);
 
+    if (proposal != NULL) {
+        proposal->refusal = NULL;
+    }
     if (lack != 0) {
         return lack;
     }
@@ -128,7 +133,7 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
     if (replica->no_space_until_ms != 0) {
         return replica->lack;
     }
-    if (vxc_command_grows(command)) {
+    if (grows) {
         if (replica->growth_until_ms != 0) {
             return replica->lack;
         }
@@ -141,13 +146,15 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
     if (lack != 0) {
         return lack;
     }
-    if (replica->freeze.no_space && vxc_command_grows(command)) {
-        return VXC_ENOSPC;
-    }
-    if (vxc_freeze_is_full(&replica->freeze) && vxc_command_grows(command)) {
-        return VXC_EBUSY;
+    if (grows) {
+        lack =
+            vxc_replica_admit(replica, command, proposal != NULL ? &proposal->refusal : &ignored);
+        if (lack != 0 || vxc_freeze_is_full(&replica->freeze)) {
+            return lack != 0 ? lack : VXC_EBUSY;
+        }
     }
     if ((vxc_proposals_overflow(&replica->proposals, command) ||
+         vxc_replica_entry_fills_commit(replica) ||
          (replica->proposals.open_count > 0 && vxc_fsm_is_long(replica->options.fsm, command))) &&
         vxc_proposals_have_room(&replica->proposals)) {
         int rv = submit_proposals(replica, &next);
@@ -156,7 +163,7 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
         }
     }
     lack = vxc_proposals_add(&replica->proposals, command, proposal);
-    replica->open_grows = replica->open_grows || (lack == 0 && vxc_command_grows(command));
+    replica->open_grows = replica->open_grows || (lack == 0 && grows);
     return lack;
 }
 

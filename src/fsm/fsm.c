@@ -572,6 +572,11 @@ unsigned vxc_fsm_format(const struct vxc_fsm *fsm)
     return fsm->format;
 }
 
+uint64_t vxc_fsm_quota_used(const struct vxc_fsm *fsm)
+{
+    return fsm->quota_bytes_used;
+}
+
 uint64_t vxc_fsm_applied_index(const struct vxc_fsm *fsm)
 {
     return fsm->applied_index;

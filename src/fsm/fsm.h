@@ -202,6 +202,11 @@ struct vxc_slice vxc_fsm_event_view(struct vxc_fsm *fsm, const struct vxc_event 
 /* Changes whenever the registrations of any address do: a cached view is valid until then. */
 uint64_t vxc_fsm_registrations_version(const struct vxc_fsm *fsm);
 
+/* Bytes of keys, values and names that count against the state quota. */
+uint64_t vxc_fsm_quota_used(const struct vxc_fsm *fsm);
+/* Bytes that the command would add to them if it were applied now, at most. Changes nothing. */
+uint64_t vxc_fsm_quota_growth(struct vxc_fsm *fsm, const struct vxc_command *command);
+
 struct vxc_fsm_stats {
     uint64_t sessions, legacy_sessions, nodes, objects, locks, counters, watches, registrations;
     uint64_t locks_held, locks_waiting;

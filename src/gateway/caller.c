@@ -18,6 +18,7 @@
  */
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "gateway/gateway_internal.h"
 
 #include <stddef.h>
@@ -269,10 +270,15 @@ static bool look_early(struct vxc_pending *r)
     return true;
 }
 
-bool vxc_caller_admit_write(struct vxc_caller *caller)
+bool vxc_caller_admit_write(struct vxc_caller *caller, uint64_t size)
 {
-    if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
-                             : look_early(caller->head)) {
+    struct vxc_gateway *g = caller->gateway;
+
+    if (g->options.write_must_wait != NULL && g->options.write_must_wait(g->options.data, size)) {
+        g->rounds.held_write_size = vxc_max_u64(g->rounds.held_write_size, size + 1);
+        await(caller);
+    } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
+                                    : look_early(caller->head)) {
         return true;
     }
     vxc_conn_put_back(caller->conn);
@@ -488,8 +494,9 @@ void vxc_pending_propose(struct vxc_pending *r, const struct vxc_command *comman
         note_name(r, command->name);
         vxc_pending_proposed(r);
     } else {
-        vxc_pending_refuse(
-            r, rv, rv == VXC_EBUSY ? "busy: too many requests wait for the log; try again" : NULL);
+        vxc_pending_refuse(r, rv,
+                           rv == VXC_EBUSY ? "busy: too many requests wait for the log; try again"
+                                           : r->proposal.refusal);
     }
 }
 

@@ -93,6 +93,8 @@ struct vxc_gateway_options {
     /* Do all members of the cluster speak this version of the protocol between nodes? NULL: only a
      * node without others can tell. */
     bool (*members_speak)(void *data, uint8_t version);
+    /* Must a write of this size wait until earlier ones are stored? NULL: never. */
+    bool (*write_must_wait)(void *data, uint64_t size);
 };
 
 int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gateway **gateway);

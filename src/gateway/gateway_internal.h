@@ -185,6 +185,8 @@ struct vxc_gateway {
         int refusal;        /* why */
         uint64_t work;      /* of the large reads in this turn */
         bool yielded;       /* a read waits for the next turn */
+        /* of the largest write that waits for earlier ones to be stored, plus 1; 0 = none waits */
+        uint64_t held_write_size;
     } rounds;
 
     struct vxc_pending *change; /* the one change of the members under way, if any */
@@ -266,7 +268,7 @@ void vxc_caller_update_pause(struct vxc_caller *caller);
 void vxc_caller_block(struct vxc_caller *caller);
 /* Precedes the handling of a write's frame. False: the frame was put back, and arrives again after
  * the requests in front of it are answered. */
-bool vxc_caller_admit_write(struct vxc_caller *caller);
+bool vxc_caller_admit_write(struct vxc_caller *caller, uint64_t size);
 /* Reads nothing more from the connection, and closes it once all its replies are sent. */
 void vxc_caller_leave(struct vxc_caller *caller);
 /* The same for another reason than that this node is no longer the primary. `reason` is static. */
@@ -368,7 +370,7 @@ void vxc_read_answer(struct vxc_pending *request);
 int vxc_rounds_ask(struct vxc_gateway *gateway, uint64_t *round);
 /* Refuses all reads that wait for this round or an earlier one. */
 void vxc_rounds_refuse(struct vxc_gateway *gateway, uint64_t round, int code);
-/* Resumes the reads that yielded. */
+/* Resumes the reads that yielded, and the writes that need not wait any longer. */
 void vxc_rounds_end_turn(struct vxc_gateway *g);
 
 /* ---- replies (reply.c): appended to the caller's connection ---- */

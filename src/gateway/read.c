@@ -234,7 +234,13 @@ static void run_waiting(struct vxc_gateway *g)
 
 void vxc_rounds_end_turn(struct vxc_gateway *g)
 {
+    const uint64_t held = g->rounds.held_write_size;
+
     g->rounds.work = 0;
+    if (held != 0 && !g->options.write_must_wait(g->options.data, held)) {
+        g->rounds.held_write_size = 0;
+        g->rounds.yielded = true;
+    }
     if (g->rounds.yielded) {
         g->rounds.yielded = false;
         run_waiting(g);

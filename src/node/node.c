@@ -281,6 +281,13 @@ static bool members_speak(void *data, uint8_t version)
     return n->cluster != NULL && vxc_cluster_version(n->cluster) >= version;
 }
 
+static bool write_must_wait(void *data, uint64_t size)
+{
+    const struct vxc_node *n = data;
+
+    return n->replica != NULL && vxc_replica_write_must_wait(n->replica, size);
+}
+
 static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_certificate_shown *shown)
 {
     const struct vxc_certificate_shown *given = vxc_conn_shown(conn);
@@ -319,6 +326,7 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
         .address_of = address_of,
         .on_peer = on_peer,
         .members_speak = members_speak,
+        .write_must_wait = write_must_wait,
         .certificate_of = certificate_of,
         .admin_name = n->options.admin_name,
         .slow_request_ms = n->options.slow_request_ms,

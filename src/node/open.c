@@ -4,6 +4,7 @@
 #include "consensus/recovery.h"
 #include "node/node_internal.h"
 #include "node/reopen.h"
+#include "storage/disk/capacity.h"
 #include "storage/image/image_folder.h"
 #include "storage/state/verify.h"
 
@@ -55,7 +56,9 @@ static void on_compact(void *data, const struct vxc_store_compaction *news)
 
 static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
 {
-    const struct vxc_store_options options = {.synchronous = n->options.apply_each,
+    const struct vxc_capacity disk = vxc_capacity_of(n->options.data);
+    const struct vxc_store_options options = {.reserve_bytes = vxc_capacity_reserve_bytes(disk),
+                                              .synchronous = n->options.apply_each,
                                               .compacts = verify, /* not while clients wait */
                                               .on_compact = on_compact,
                                               .data_of_compact = n};
@@ -75,7 +78,9 @@ static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
 
 int vxc_node_open_log(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error *err)
 {
-    const struct vxc_log_options options = {.node_id = n->options.node_id};
+    const struct vxc_log_options options = {
+        .node_id = n->options.node_id,
+        .segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(n->options.data))};
     char path[1200];
     int rv = 0;
 

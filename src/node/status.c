@@ -257,6 +257,20 @@ static void put_corruption(struct writer *w, const struct vxc_corruption *c)
     close_object(w);
 }
 
+/* How far writes are from being refused. */
+static void put_admission(struct writer *w, struct vxc_node *n)
+{
+    struct vxc_replica_status status = {.headroom_bytes = UINT64_MAX};
+
+    if (n->replica != NULL) {
+        vxc_replica_status(n->replica, &status);
+    }
+    if (status.headroom_bytes != UINT64_MAX) {
+        number(w, "disk_headroom_bytes", status.headroom_bytes);
+    }
+    number(w, "quota_refusals_total", status.quota_refusals_total);
+}
+
 static void put_checkpoint(struct writer *w, struct vxc_node *n)
 {
     struct vxc_replica_status status = {0};
@@ -456,6 +470,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     text(&w, "primary_address", vxc_cluster_address(n->cluster, stats.primary_id));
     put_checkpoint(&w, n);
     put_disk(&w, n);
+    put_admission(&w, n);
     put_corruption(&w, &n->corruption);
     put_members(&w, n, &stats);
     put_image(&w, n);

@@ -474,11 +474,14 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
     stats->flush_us_waiting = log_waiting_us(log, now_us);
     stats->flush_us_recent = log_recent_us(log, now_us);
     stats->segments = log->segment_count;
+    stats->segment_size = log->segment_size;
     for (size_t i = 0; i < log->segment_count; i++) {
         stats->bytes_on_disk += log->segments[i]->size;
     }
     if (log->spare.state == SPARE_READY) {
         stats->bytes_on_disk += log->spare.size;
+    } else if (log->spare.state == SPARE_PREPARING && !log->no_spare) {
+        stats->bytes_on_disk += log->prepare.size; /* allocated by the first step of the job */
     }
     stats->io = log->device == NULL ? "none" : log->device->name;
     stats->no_space = log_segment_no_space(log);
@@ -487,7 +490,7 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
 
 uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index)
 {
-    return vxc_log_index_bytes_after(&log->index, index);
+    return vxc_log_index_bytes_after(&log->index, log->segment_size, index);
 }
 
 /* ---- the base moves ---- */

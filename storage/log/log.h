@@ -145,6 +145,7 @@ struct vxc_log_stats {
     uint64_t bytes_in_memory; /* payloads not yet released, with their units */
     uint64_t bytes_on_disk;   /* of all segments */
     uint64_t segments;
+    uint64_t segment_size;  /* bytes of a new one */
     uint64_t units_total;   /* issued since open */
     uint64_t bytes_total;   /* issued since open */
     uint64_t flush_us_last; /* issue → durable of the last unit */

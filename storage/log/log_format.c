@@ -18,7 +18,7 @@ static const uint8_t SEGMENT_MAGIC[8] = "VXCSEGM\n";
 #define UNIT_MAGIC 0x55435856u /* "VXCU" */
 
 static_assert(VXC_LOG_UNIT_SIZE_MAX <= UINT32_MAX, "a unit's size fits its field");
-static_assert(VXC_LOG_UNIT_SIZE_MAX + VXC_LOG_BLOCK_SIZE <= VXC_LOG_SEGMENT_SIZE,
+static_assert(VXC_LOG_UNIT_SIZE_MAX + VXC_LOG_BLOCK_SIZE <= VXC_LOG_SEGMENT_SIZE_MIN,
               "the largest unit fits a segment");
 
 /* Writes words one after the other into memory that is known to suffice. */

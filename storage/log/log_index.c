@@ -141,7 +141,8 @@ const struct vxc_log_place *vxc_log_index_find(const struct vxc_log_index *ix, u
     return count == 0 ? NULL : &ix->places[count - 1];
 }
 
-uint64_t vxc_log_index_bytes_after(const struct vxc_log_index *ix, uint64_t index)
+uint64_t vxc_log_index_bytes_after(const struct vxc_log_index *ix, uint64_t segment_size,
+                                   uint64_t index)
 {
     const struct vxc_log_place *from = vxc_log_index_find(ix, index);
     const struct vxc_log_place *last;
@@ -151,5 +152,5 @@ uint64_t vxc_log_index_bytes_after(const struct vxc_log_index *ix, uint64_t inde
     }
     from = from == NULL ? &ix->places[0] : from;
     last = &ix->places[ix->place_count - 1];
-    return (last->segment - from->segment) * VXC_LOG_SEGMENT_SIZE + last->offset - from->offset;
+    return (last->segment - from->segment) * segment_size + last->offset - from->offset;
 }

@@ -51,6 +51,7 @@ struct log_segment {
     int fd;              /* open for writing; -1 once it is full and durable */
     bool active;         /* its name is durable: its units may count as durable */
     bool activating;     /* the job is under way */
+    bool recycled;       /* it was dropped while there was no spare */
     bool named;          /* the job has got as far as the name */
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
     struct vxc_log *log;

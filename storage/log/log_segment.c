@@ -11,6 +11,9 @@
  * record follow by an activation job, and until that is durable none of its units counts as
  * durable. A crash before leaves a file "spare", which open zeroes again. The next spare is made
  * only after that, so the name "spare" never means two files.
+ *
+ * A segment that is dropped while there is no spare becomes the spare. So two files are enough to
+ * keep the log going on a disk where another program takes every block that is freed.
  */
 #include "storage/log/log_internal.h"
 
@@ -526,14 +529,19 @@ static void unlink_run(struct vxc_log_job *job)
 {
     struct log_segment *segment =
         (struct log_segment *)((char *)job - offsetof(struct log_segment, job));
+    const int folder = segment->log->folder;
 
     if (segment->fd >= 0) {
         (void)close(segment->fd); /* nobody needs its bytes any more */
     }
+    job->rv = 0;
+    if (segment->recycled && faccessat(folder, LOG_SPARE_NAME, F_OK, 0) != 0 &&
+        renameat(folder, segment->name, folder, LOG_SPARE_NAME) == 0) {
+        return; /* the next try to prepare a spare zeroes it */
+    }
     /* A file that cannot be removed now is removed by the next open, which knows its number is
      * past. */
-    (void)unlinkat(segment->log->folder, segment->name, 0);
-    job->rv = 0;
+    (void)unlinkat(folder, segment->name, 0);
 }
 
 static void unlink_done(struct vxc_log_job *job)
@@ -552,6 +560,7 @@ void log_segment_drop(struct vxc_log *log, size_t count)
     for (size_t i = 0; i < count; i++) {
         struct log_segment *segment = log->segments[i];
         vxc_check(!segment->activating);
+        segment->recycled = log->spare.state != SPARE_READY;
         segment->job = (struct vxc_log_job){.run = unlink_run, .done = unlink_done};
         submit(log, &segment->job);
     }

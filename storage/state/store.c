@@ -60,7 +60,6 @@ static int open_env(struct vxc_store *store, const char *path, uint64_t map_size
 {
     const unsigned flags = MDB_NOTLS | (store->options.read_only ? MDB_RDONLY : MDB_NOMETASYNC);
     int rc = vxc_store_env_open(path, flags, map_size, &store->env, &store->env_pid);
-    int dead;
 
     if (rc == MDB_INVALID || rc == MDB_VERSION_MISMATCH) {
         /* The meta pages were found good before, so it is the lock file, which LMDB would have made
@@ -72,7 +71,6 @@ static int open_env(struct vxc_store *store, const char *path, uint64_t map_size
     if (rc != 0) {
         return vxc_store_fail(store, err, rc, "open");
     }
-    (void)mdb_reader_check(store->env, &dead); /* best effort: slots of dead readers */
     return 0;
 }
 
@@ -359,7 +357,11 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
     if (store->options.compacts) {
         rv = vxc_store_compact_at_open(store, err);
     }
-    return rv != 0 ? rv : vxc_store_writer_start(store, err);
+    if (rv != 0) {
+        return rv;
+    }
+    store->allocated_bytes = vxc_store_top_up(store, 0);
+    return vxc_store_writer_start(store, err);
 }
 
 /* Without slashes at the end, for names are made by adding to it. */

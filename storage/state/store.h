@@ -35,9 +35,10 @@ struct vxc_store_compaction {
 };
 
 struct vxc_store_options {
-    uint64_t map_size; /* bytes; 0 = VXC_LMDB_MAP_SIZE (64 GiB under the thread sanitizer) */
-    bool read_only;    /* offline tools */
-    bool synchronous;  /* commits run in the caller: tests, `--apply each`, the simulator */
+    uint64_t map_size;      /* bytes; 0 = VXC_LMDB_MAP_SIZE (64 GiB under the thread sanitizer) */
+    uint64_t reserve_bytes; /* preallocated behind the file for deletes; 0 = none */
+    bool read_only;         /* offline tools */
+    bool synchronous;       /* commits run in the caller: tests, `--apply each`, the simulator */
     bool compacts; /* opening makes a file smaller of which most is free, if that takes a while */
     /* Told meanwhile, and each time that a file has become smaller; loop thread. NULL: nobody. */
     void (*on_compact)(void *data, const struct vxc_store_compaction *news);
@@ -136,6 +137,10 @@ void vxc_store_watch(struct vxc_store *store);
 /* Clients are waiting for the running commit: it should not wait for a compaction. */
 void vxc_store_hurry(struct vxc_store *store);
 
+/* Takes back a commit that has met no space, if it is between two tries; never blocks. The store is
+ * no longer busy then, and reports no space until the next commit succeeds. */
+bool vxc_store_withdraw(struct vxc_store *store);
+
 /* mdb_env_sync(force): on return everything committed survives a power cut. Runs as a job of the
  * storage thread; the index it covers is in stats.synced_index after collect. */
 void vxc_store_sync(struct vxc_store *store);
@@ -166,6 +171,19 @@ struct vxc_store_stats {
 void vxc_store_stats(struct vxc_store *store, struct vxc_store_stats *stats);
 /* live_bytes alone. */
 uint64_t vxc_store_size(struct vxc_store *store);
+
+/* Disk space, in bytes. */
+struct vxc_store_space {
+    uint64_t disk_free;    /* of the file system */
+    uint64_t preallocated; /* behind the last page that was ever used */
+    uint64_t reserve;      /* what deletes need at this size of the state */
+    uint64_t live;         /* in pages that are in use */
+    /* Both 0 while the file system has VXC_DISK_PLENTY_BYTES free: */
+    uint64_t reusable;   /* in free pages that no reader pins */
+    uint64_t contiguous; /* in a run of those, at least */
+};
+/* False for a store without a reserve, and on a file system that does not report its size. */
+bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space);
 
 /* What has to be looked at often: cheaper than all stats. */
 struct vxc_store_condition {

@@ -21,6 +21,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "storage/disk/capacity.h"
 #include "storage/disk/disk.h"
 #include "storage/state/store_copy.h"
 #include "storage/state/verify.h"
@@ -29,7 +30,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum {
@@ -45,8 +45,6 @@ enum {
 
 /* bytes that are worth a copy; less of them is soon filled again */
 #define FREE_BYTES_MIN (64ull * VXC_MIB)
-/* bytes of the disk that a copy leaves to log and commits */
-#define ROOM_BYTES (256ull * VXC_MIB)
 
 void (*vxc_store_compact_watch)(const char *step);
 
@@ -107,12 +105,13 @@ static bool is_read(const struct vxc_store *store)
     return vxc_store_oldest_reader(store).pid != 0;
 }
 
+/* The copy must leave space for the next log segment and for its own reserve. */
 static bool has_room(const struct vxc_store *store)
 {
-    struct statvfs fs;
+    const struct vxc_capacity disk = vxc_capacity_of(store->path);
 
-    return statvfs(store->path, &fs) == 0 &&
-           (uint64_t)fs.f_bavail * fs.f_frsize >= store->writer.live_bytes + ROOM_BYTES;
+    return disk.free >= store->writer.live_bytes + vxc_capacity_segment_bytes(disk) +
+                            store->options.reserve_bytes;
 }
 
 /* ---- the copy ---- */

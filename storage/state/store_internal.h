@@ -56,6 +56,7 @@ struct vxc_store_writer {
     uint64_t kept_bytes;         /* of page buffers that LMDB keeps, at the most */
     uint64_t much_ms;            /* when a transaction last left much */
     bool garbage_left;
+    bool pages_released; /* for the commit that has no space: nothing more is to be gained */
     uint64_t live_bytes; /* of pages that the last LMDB commit uses */
     /* of compactions (store_compact.c), ms by the clock of this machine */
     uint64_t free_since_ms; /* when most of the file was first found free; 0 = it is not */
@@ -78,6 +79,12 @@ struct vxc_store_watch {
     atomic_uint_least64_t steps; /* times that it saw progress */
 };
 
+/* The free list as of one commit and one oldest reader (store_space.c). */
+struct vxc_store_free_pages {
+    uint64_t txnid, oldest;
+    uint64_t reusable, contiguous; /* bytes */
+};
+
 struct vxc_store {
     struct vxc_store_options options;
     char *path;
@@ -93,6 +100,7 @@ struct vxc_store {
     struct vxc_store_meta meta; /* of the last collected commit; configuration in the buffer */
     struct vxc_buffer configuration;
     uint64_t digest;
+    struct vxc_store_free_pages free_pages;
 
     /* loop thread: written without the mutex, so kept apart from the flags under it, which the
      * compiler may read in one wide load together with their neighbours */
@@ -113,13 +121,15 @@ struct vxc_store {
     bool commit_pending; /* given, not yet in LMDB */
     bool commit_done;    /* in LMDB, not yet collected */
     bool hurried;        /* clients wait for the pending commit */
+    bool awaits_retry;   /* the pending commit has met no space, and no try is running */
     bool sync_pending;
     bool reclaiming;  /* the storage thread deletes garbage outside of commits, or copies */
     unsigned waiters; /* threads that wait for a commit or a sync */
     enum vxc_store_swap swap;
-    bool renewal_due;     /* the loop thread is asked to close and open the environment */
-    bool trim_due;        /* that is done: free memory goes back to the system */
-    uint64_t digest_done; /* total after the commit that is done */
+    bool renewal_due;         /* the loop thread is asked to close and open the environment */
+    bool trim_due;            /* that is done: free memory goes back to the system */
+    uint64_t digest_done;     /* total after the commit that is done */
+    uint64_t allocated_bytes; /* of the file, with the reserve behind its end; 0 = unknown */
     struct vxc_store_job job;
     struct vxc_store_stats stats;
     int event_fd;
@@ -170,6 +180,12 @@ bool vxc_store_keeps_much(const struct vxc_store *store);
 
 /* The reader of another process that holds back most; pid 0 = there is none. */
 struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
+
+/* ---- disk space (store_space.c) ---- */
+
+/* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
+ * allocated_bytes. Storage thread, or before there is one. */
+uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated);
 
 /* ---- files that have become smaller (store_compact.c) ---- */
 

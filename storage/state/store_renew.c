@@ -91,6 +91,8 @@ void vxc_store_renew(struct vxc_store *store)
             vxc_fatal("opening the state anew: %s", err.text);
         }
         if (store->swap == VXC_SWAP_DONE) {
+            store->allocated_bytes = 0;
+            store->free_pages = (struct vxc_store_free_pages){0};
             news.done = news.after = vxc_store_file_bytes(store);
             vxc_store_tell_compact(store, &news);
         }

@@ -83,6 +83,42 @@ static void clear_dead_readers(struct vxc_store *store)
 
 /* ---- jobs: called with the mutex held, which they let go while they work ---- */
 
+static void top_up_reserve(struct vxc_store *store)
+{
+    uint64_t allocated = store->allocated_bytes;
+
+    store->reclaiming = true; /* the environment is in use */
+    (void)pthread_mutex_unlock(&store->mutex);
+    allocated = vxc_store_top_up(store, allocated);
+    (void)pthread_mutex_lock(&store->mutex);
+    store->reclaiming = false;
+    store->allocated_bytes = allocated;
+}
+
+/* False without space. */
+static bool reclaim(struct vxc_store *store)
+{
+    const int rc = vxc_store_commit_reclaim(store);
+
+    if (rc != 0 && !is_no_space(store, rc)) {
+        vxc_fatal("%s/data.mdb: reclaim: %s", store->path, mdb_strerror(rc));
+    }
+    return rc == 0;
+}
+
+/* Space that is in the file but not yet reusable: rows of cleared objects, and the pages that the
+ * last commit freed, which LMDB releases only after one more. False if there was none to gain. */
+static bool release_pages(struct vxc_store *store)
+{
+    struct vxc_store_writer *writer = &store->writer;
+
+    if (writer->pages_released || !reclaim(store)) {
+        return false;
+    }
+    writer->pages_released = !writer->garbage_left && reclaim(store);
+    return true;
+}
+
 /* False when there was no space and it has to be tried again. */
 static bool run_commit(struct vxc_store *store)
 {
@@ -92,12 +128,14 @@ static bool run_commit(struct vxc_store *store)
     bool full;
     int rc;
 
+    store->awaits_retry = false;
     (void)pthread_mutex_unlock(&store->mutex);
     vxc_store_heed_guard();
     clear_dead_readers(store);
     rc = vxc_store_commit_job(store, &store->job);
     full = is_no_space(store, rc);
-    if (full && !was_full) { /* by now there may be room again: then nobody has to hear of it */
+    /* The second try may succeed: then the failure is not reported. */
+    if (full && (release_pages(store) || !was_full)) {
         rc = vxc_store_commit_job(store, &store->job);
         full = is_no_space(store, rc);
     }
@@ -106,11 +144,14 @@ static bool run_commit(struct vxc_store *store)
                   (unsigned long long)store->job.meta.applied_index, mdb_strerror(rc));
     }
     took = now_us() - begun;
+    store->writer.pages_released = store->writer.pages_released && full;
     (void)pthread_mutex_lock(&store->mutex);
 
+    top_up_reserve(store);
     store->stats.no_space = full;
     if (full) {
         store->stats.lacks_total++;
+        store->awaits_retry = true;
         return false;
     }
     store->stats.kept_bytes = store->writer.kept_bytes;
@@ -151,15 +192,10 @@ static void run_sync(struct vxc_store *store)
 
 static void run_reclaim(struct vxc_store *store)
 {
-    int rc;
-
     clear_dead_readers(store);
     store->reclaiming = true;
     (void)pthread_mutex_unlock(&store->mutex);
-    rc = vxc_store_commit_reclaim(store);
-    if (rc != 0 && !is_no_space(store, rc)) {
-        vxc_fatal("%s/data.mdb: reclaim: %s", store->path, mdb_strerror(rc));
-    }
+    (void)reclaim(store); /* without space it is tried again */
     (void)pthread_mutex_lock(&store->mutex);
     store->reclaiming = false;
     store->stats.garbage_left = store->writer.garbage_left;
@@ -170,7 +206,7 @@ static void run_reclaim(struct vxc_store *store)
 static void drop_commit(struct vxc_store *store)
 {
     free_job(&store->job);
-    store->commit_pending = false;
+    store->commit_pending = store->awaits_retry = false;
     (void)pthread_cond_broadcast(&store->done);
 }
 
@@ -241,7 +277,9 @@ static void be_idle(struct vxc_store *store)
         clear_dead_readers(store);
         if (vxc_store_wants_compaction(store, true)) {
             vxc_store_compact(store); /* it renews the environment, too */
+            top_up_reserve(store);
         } else {
+            top_up_reserve(store);
             give_back_memory(store);
         }
     }
@@ -261,6 +299,7 @@ static void *storage_thread(void *data)
             if (run_commit(store)) {
                 if (vxc_store_wants_compaction(store, false)) {
                     vxc_store_compact(store);
+                    top_up_reserve(store);
                 }
                 continue;
             }
@@ -442,6 +481,19 @@ void vxc_store_abandon(struct vxc_store *store)
     store->abandoned = false;
     store->commit_done = false;
     (void)pthread_mutex_unlock(&store->mutex);
+}
+
+bool vxc_store_withdraw(struct vxc_store *store)
+{
+    bool withdrawn;
+
+    (void)pthread_mutex_lock(&store->mutex);
+    withdrawn = store->awaits_retry;
+    if (withdrawn) {
+        drop_commit(store);
+    }
+    (void)pthread_mutex_unlock(&store->mutex);
+    return withdrawn;
 }
 
 void vxc_store_sync(struct vxc_store *store)

@@ -536,6 +536,29 @@ void vxc_table_thaw(struct vxc_table *table)
     }
 }
 
+bool vxc_table_unfreeze(struct vxc_table *table)
+{
+    vxc_check(table->open_scans == 0);
+    if (table->frozen_count == 0 || !vxc_store_withdraw(table->store)) {
+        return false;
+    }
+    settle(table, SIZE_MAX); /* a thawing batch may list rows that are freed here */
+    for (unsigned i = 0; i < table->frozen_count; i++) {
+        struct vxc_batch *batch = table->frozen[i];
+
+        for (size_t at = 0; at < batch->count; at++) {
+            if ((batch->rows[at]->marks & VXC_ROW_DETACHED) != 0) {
+                vxc_row_free(batch->rows[at]);
+            } else {
+                make_dirty(table, batch->rows[at]);
+            }
+        }
+        vxc_batch_free(batch);
+    }
+    table->frozen_count = 0;
+    return true;
+}
+
 /* ---- the end of a turn ---- */
 
 void vxc_table_limit_cache(struct vxc_table *table, uint64_t clean_bytes_max)

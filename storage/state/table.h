@@ -79,6 +79,10 @@ unsigned vxc_table_frozen_batches(const struct vxc_table *table);
  * next queued commit starts. */
 void vxc_table_thaw(struct vxc_table *table);
 
+/* Makes all frozen rows dirty again if the store gives their commit back (vxc_store_withdraw). The
+ * next commit then leaves out the rows that were deleted or cleared since. */
+bool vxc_table_unfreeze(struct vxc_table *table);
+
 /* End of a loop turn: ends the store's reads, evicts clean rows over the bound. */
 void vxc_table_end_turn(struct vxc_table *table);
 

@@ -330,6 +330,7 @@ static const struct vector all_vectors[] = {
     EVENT("peer_image_want", PEER_IMAGE_WANT, peer_image_want, .index = 1000),
     EVENT("peer_image_read", PEER_IMAGE_READ, peer_image_read, .image = 1, .offset = 0, .size = 1048576),
     EVENT("peer_image_bytes", PEER_IMAGE_BYTES, peer_image_bytes, .image = 1, .offset = 0, .code = 0, .bytes = S("abc")),
+    EVENT("peer_disk_full", PEER_DISK_FULL, peer_disk_full, .free_bytes = 4096),
 };
 
 #define LEGACY_GET_UK "\5\0\0\0users\1\0\0\0k"

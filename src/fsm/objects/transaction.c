@@ -16,6 +16,7 @@
  * A state sync (state_sync.c) is a list of more kinds of writes, carried out in the same way.
  */
 #include "base/check.h"
+#include "base/order.h"
 #include "fsm/objects/element.h"
 
 enum {
@@ -323,6 +324,53 @@ static uint64_t growth_of(struct vxc_fsm *fsm, const struct vxc_command *command
         return command->name.size + sizeof(uint64_t);
     default:
         return 0;
+    }
+}
+
+/* Operations that a transaction cannot contain add nothing. */
+static uint64_t growth_now(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    const bool replaces = command->op == VXC_OP_MAP_REPLACE || command->op == VXC_OP_MAP_REPLACE_IF;
+    struct vxc_result before = {0};
+
+    if (!is_operation(command->op) && !is_of_multimaps(command->op) && !is_of_locks(command->op)) {
+        return 0;
+    }
+    vxc_buffer_clear(&fsm->scratch);
+    look_before(fsm, command, &before);
+    if (before.code != 0 || (before.found ? command->op == VXC_OP_MAP_PUT_IF_ABSENT : replaces)) {
+        return 0;
+    }
+    return growth_of(fsm, command, &before);
+}
+
+static uint64_t growth_of_list(struct vxc_fsm *fsm, const struct vxc_command *command,
+                               struct vxc_slice list)
+{
+    struct walk walk = walk_of(command, list);
+    struct vxc_command nested;
+    uint64_t growth = 0;
+
+    while (walk_next(&walk, &nested)) {
+        /* An earlier operation of the list may have created or removed the entry. */
+        nested.op = puts_value(nested.op) ? VXC_OP_MAP_PUT : nested.op;
+        growth += growth_now(fsm, &nested);
+    }
+    return growth;
+}
+
+uint64_t vxc_fsm_quota_growth(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    switch (command->op) {
+    case VXC_OP_TRANSACTION:
+        return vxc_max_u64(growth_of_list(fsm, command, command->value),
+                           growth_of_list(fsm, command, command->expect));
+    case VXC_OP_STATE_SYNC:
+        return growth_of_list(fsm, command, command->value);
+    case VXC_OP_NAMESPACE_ENSURE:
+        return command->name.size + sizeof(uint64_t);
+    default:
+        return growth_now(fsm, command);
     }
 }
 

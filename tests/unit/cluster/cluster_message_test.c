@@ -113,6 +113,10 @@ static void every_message_arrives_as_it_was_sent(void **state)
     m = (struct vxc_peer_message){.type = VXC_PEER_LACK, .lack = {.code = VXC_ENOSPC}};
     got = carried(&m, &out);
     assert_int_equal(got.lack.code, VXC_ENOSPC);
+
+    m = (struct vxc_peer_message){.type = VXC_PEER_DISK_FULL, .disk_full = {.free_bytes = 7}};
+    got = carried(&m, &out);
+    assert_int_equal(got.disk_full.free_bytes, 7);
     vxc_buffer_free(&out);
 }
 

@@ -394,6 +394,39 @@ static void store_without_space_takes_removals_and_loses_nothing(void **state)
     world_destroy(&world);
 }
 
+static void commit_without_space_succeeds_after_its_rows_are_cleared(void **state)
+{
+    static uint8_t value[3 * VXC_MIB];
+    const struct vxc_command clear = {.op = VXC_OP_MAP_CLEAR, .name = text("m")};
+    struct vxc_replica_status status = {0};
+    struct world world;
+    struct write write;
+    struct vxc_slice got;
+
+    (void)state;
+    begin(&world, &(struct world_options){.seed = 5, .map_size = 2 * VXC_MIB});
+    assert_int_equal(world_put(&world, &write, "large", vxc_slice(value, sizeof value)), 0);
+    world_wait(&world, &write);
+    while (!status.no_space) {
+        world_turn(&world, 20);
+        vxc_replica_status(world.replica, &status);
+    }
+    write = (struct write){.proposal = {.data = &write}};
+    assert_int_equal(vxc_replica_propose(world.replica, &clear, &write.proposal), 0);
+    world_wait(&world, &write);
+    for (int turns = 0; status.lmdb_applied_index < write.index; turns++) {
+        assert_true(turns < 100000);
+        world_turn(&world, 20);
+        vxc_replica_status(world.replica, &status);
+    }
+    world_turn(&world, 20);
+    assert_false(world_get(&world, "large", &got));
+    assert_int_equal(world_put(&world, &write, "small", text("v")), 0);
+    world_wait(&world, &write);
+    assert_int_equal(write.code, 0);
+    world_destroy(&world);
+}
+
 /* ---- time ---- */
 
 static void idle_primary_reaps_what_falls_due(void **state)
@@ -1144,6 +1177,7 @@ int main(void)
         cmocka_unit_test(what_makes_room_fits_where_something_large_did_not),
         cmocka_unit_test(log_without_space_at_the_start_delays_readiness),
         cmocka_unit_test(store_without_space_takes_removals_and_loses_nothing),
+        cmocka_unit_test(commit_without_space_succeeds_after_its_rows_are_cleared),
         cmocka_unit_test(idle_primary_reaps_what_falls_due),
         cmocka_unit_test(stopped_process_does_not_make_time_jump),
         cmocka_unit_test(cluster_time_goes_on_from_the_last_stamp_after_a_restart),

@@ -257,7 +257,8 @@ public enum Kind {
             + "configuration:BYTES"),
     PEER_IMAGE_WANT(321, EVENT, null, "index:U64"),
     PEER_IMAGE_READ(322, EVENT, null, "image:U64 offset:U64 size:U32"),
-    PEER_IMAGE_BYTES(323, EVENT, null, "image:U64 offset:U64 code:I64 bytes:BYTES");
+    PEER_IMAGE_BYTES(323, EVENT, null, "image:U64 offset:U64 code:I64 bytes:BYTES"),
+    PEER_DISK_FULL(330, EVENT, null, "free_bytes:U64");
 
     /** Kinds below are the original protocol's, whose fields never change; from here on fields may be added. */
     public static final int EXTENSION_FIRST = 100;

@@ -1,0 +1,57 @@
+/* Disk space policy: what a node admits so that deletes, commits and restarts always succeed.
+ *
+ * The space available to the state is the sum of the reusable pages in its file, the blocks
+ * preallocated behind it, and the free space of the file system minus what the log may still claim.
+ * A write that grows the state is admitted only if the reserve remains afterwards. The reserve is
+ * for the pages that deletes copy. Commits become smaller as space runs out, so that one always
+ * fits into it.
+ *
+ * Pure functions of a measurement; replica_space.c takes the measurements. */
+#ifndef VXC_CONSENSUS_SPACE_H
+#define VXC_CONSENSUS_SPACE_H
+
+#include "storage/state/store.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Bytes. */
+struct vxc_space {
+    struct vxc_store_space state;
+    uint64_t segment;    /* size of a log segment */
+    uint64_t log;        /* all segments, the spare included */
+    bool log_can_shrink; /* the next commit and sync will drop segments */
+};
+
+/* What is admitted but not yet in the state file. */
+struct vxc_space_backlog {
+    uint64_t rows;        /* applied */
+    uint64_t row_bytes;   /* of those rows */
+    uint64_t entry_bytes; /* not yet applied */
+};
+
+enum vxc_space_verdict {
+    VXC_SPACE_FITS,
+    VXC_SPACE_WAIT, /* it may fit once the backlog is committed */
+    VXC_SPACE_FULL,
+};
+
+/* For a write that adds `size` bytes to the state. */
+enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
+                                       const struct vxc_space_backlog *backlog, uint64_t size);
+
+/* Whether a follower can store `size` more bytes of entries that grow the state. It goes further
+ * than a primary would, so that it accepts what a primary with an equal disk has admitted. */
+bool vxc_space_can_follow(const struct vxc_space *space, const struct vxc_space_backlog *backlog,
+                          uint64_t size);
+
+/* Bytes by which the state can grow before writes are refused. */
+uint64_t vxc_space_headroom(const struct vxc_space *space);
+
+/* Bytes of pages that one commit may write. */
+uint64_t vxc_space_commit_bytes(const struct vxc_space *space);
+
+/* So little is left that the log has to be kept as short as possible. */
+bool vxc_space_is_tight(const struct vxc_space *space);
+
+#endif

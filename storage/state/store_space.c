@@ -1,0 +1,169 @@
+/* Disk space of the state: the reserve, and the free pages that a commit can reuse.
+ *
+ * LMDB copies every page that it changes, so a delete needs space before it frees any. The reserve
+ * is allocated behind the end of data.mdb (FALLOC_FL_KEEP_SIZE), where no other program can take it
+ * and the next commit finds it without having to release anything. It is topped up after commits.
+ *
+ * This file only measures. src/consensus/space.h decides what is admitted. */
+#include "storage/state/store_internal.h"
+
+#include "base/order.h"
+#include "storage/disk/capacity.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+enum {
+    FREE_LIST = 0,           /* LMDB's number for its database of free pages */
+    ALLOCATE_STEP = VXC_MIB, /* bytes; also what the reserve may lack before it is topped up */
+    /* A commit writes 8 bytes per page that it frees, and the free list is copied once more. */
+    FREE_LIST_DIVISOR = 256,
+};
+
+/* ---- the reserve ---- */
+
+static bool allocate(int fd, uint64_t from, uint64_t to)
+{
+    return fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)from, (off_t)(to - from)) == 0;
+}
+
+/* Free space beyond the log's next segment and the margins of src/consensus/space.c. Topping up
+ * from those would let the state grow into them unnoticed. */
+static uint64_t unclaimed_bytes(const struct vxc_store *store)
+{
+    const struct vxc_capacity disk = vxc_capacity_of(store->path);
+    const uint64_t claimed = vxc_capacity_segment_bytes(disk) * 3 / 2 + VXC_DISK_FLOOR_BYTES;
+
+    return disk.free - vxc_min_u64(disk.free, claimed);
+}
+
+uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated)
+{
+    const uint64_t used = vxc_store_file_bytes(store);
+    const uint64_t goal = used + store->options.reserve_bytes;
+    uint64_t limit;
+    struct stat st;
+    int fd;
+
+    if (store->options.reserve_bytes == 0 || allocated + ALLOCATE_STEP > goal ||
+        mdb_env_get_fd(store->env, &fd) != 0 || fstat(fd, &st) != 0) {
+        return allocated;
+    }
+    /* A failed commit leaves pages behind the last one in use, and an earlier run its reserve. */
+    allocated = vxc_max_u64(vxc_max_u64(allocated, used), (uint64_t)st.st_size);
+    limit = vxc_max_u64(allocated, (uint64_t)st.st_blocks * S_BLKSIZE);
+    limit = vxc_min_u64(goal, limit + unclaimed_bytes(store));
+    if (allocated + ALLOCATE_STEP <= limit && allocate(fd, allocated, limit)) {
+        return limit;
+    }
+    while (allocated + ALLOCATE_STEP <= limit &&
+           allocate(fd, allocated, allocated + ALLOCATE_STEP)) {
+        allocated += ALLOCATE_STEP;
+    }
+    return allocated;
+}
+
+/* ---- free pages ---- */
+
+/* A line of mdb_reader_list: process, thread, transaction or "-". */
+static int on_reader_line(const char *line, void *data)
+{
+    uint64_t *oldest = data;
+    char *at;
+    char *end;
+    uint64_t txnid;
+
+    (void)strtol(line, &at, 10);
+    (void)strtoul(at, &at, 16);
+    txnid = strtoull(at, &end, 10);
+    if (end != at) {
+        *oldest = vxc_min_u64(*oldest, txnid);
+    }
+    return 0;
+}
+
+/* A record of the free list is a count and that many page numbers in descending order. */
+static uint64_t longest_run(MDB_val record)
+{
+    const uint8_t *words = record.mv_data;
+    const uint64_t count = vxc_min_u64(vxc_load_u64(words), record.mv_size / 8 - 1);
+    uint64_t longest = 0;
+    uint64_t run = 0;
+
+    for (uint64_t i = 1; i <= count; i++) {
+        run = i > 1 && vxc_load_u64(words + 8 * i) + 1 == vxc_load_u64(words + 8 * (i - 1))
+                  ? run + 1
+                  : 1;
+        longest = vxc_max_u64(longest, run);
+    }
+    return longest;
+}
+
+/* Pages freed after the state that the oldest reader sees are pinned. Those of the last commit are
+ * not counted as pinned: the next commit makes them reusable. */
+static void measure_free_pages(struct vxc_store *store, uint64_t oldest)
+{
+    struct vxc_store_free_pages *pages = &store->free_pages;
+    MDB_cursor *cursor;
+    MDB_stat stat;
+    MDB_val key;
+    MDB_val record;
+
+    *pages = (struct vxc_store_free_pages){.txnid = mdb_txn_id(store->reader), .oldest = oldest};
+    if (mdb_env_stat(store->env, &stat) != 0 ||
+        mdb_cursor_open(store->reader, FREE_LIST, &cursor) != 0) {
+        return;
+    }
+    while (mdb_cursor_get(cursor, &key, &record, MDB_NEXT) == 0 && key.mv_size == 8 &&
+           record.mv_size >= 8 && vxc_load_u64(key.mv_data) <= oldest) {
+        pages->reusable += vxc_load_u64(record.mv_data) * stat.ms_psize;
+        pages->contiguous = vxc_max_u64(pages->contiguous, longest_run(record) * stat.ms_psize);
+    }
+    mdb_cursor_close(cursor);
+}
+
+static void update_free_pages(struct vxc_store *store)
+{
+    const bool was_reading = store->reading;
+    uint64_t oldest = UINT64_MAX;
+
+    if (vxc_store_begin_read(store, NULL) != 0) {
+        store->free_pages = (struct vxc_store_free_pages){0};
+        return;
+    }
+    (void)mdb_reader_list(store->env, on_reader_line, &oldest); /* fails with the callback only */
+    if (store->free_pages.txnid != mdb_txn_id(store->reader) ||
+        store->free_pages.oldest != oldest) {
+        measure_free_pages(store, oldest);
+    }
+    if (!was_reading) {
+        vxc_store_end_reads(store);
+    }
+}
+
+bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
+{
+    struct vxc_capacity disk;
+    uint64_t allocated;
+
+    if (store->options.reserve_bytes == 0) {
+        return false;
+    }
+    disk = vxc_capacity_of(store->path);
+    if (disk.total == 0) {
+        return false;
+    }
+    (void)pthread_mutex_lock(&store->mutex);
+    allocated = store->allocated_bytes;
+    *space = (struct vxc_store_space){.disk_free = disk.free, .live = store->stats.live_bytes};
+    (void)pthread_mutex_unlock(&store->mutex);
+    space->preallocated = allocated - vxc_min_u64(allocated, vxc_store_file_bytes(store));
+    space->reserve = store->options.reserve_bytes + space->live / FREE_LIST_DIVISOR;
+    if (disk.free < VXC_DISK_PLENTY_BYTES + space->reserve) {
+        update_free_pages(store);
+        space->reusable = store->free_pages.reusable;
+        space->contiguous = store->free_pages.contiguous;
+    }
+    return true;
+}

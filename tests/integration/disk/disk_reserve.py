@@ -1,0 +1,261 @@
+"""Full disks; run by disk_reserve.sh. Each node has a tmpfs of its own."""
+import contextlib
+import errno
+import itertools
+import os
+import random
+import re
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
+import daemon  # noqa: E402
+import wire  # noqa: E402
+from daemon import VXCD, WORK, Node, announce_seed, finish, primary_of, pump, request  # noqa: E402
+from daemon import start_cluster, until  # noqa: E402
+
+DISK_MIB = int(os.environ.get("DISK_RESERVE_MIB") or 108)  # about 16 MiB remain for data
+RANDOM = random.Random(announce_seed())
+ERROR_REPLY = wire.KINDS["error_reply"]
+BATCH_BYTES = 1 << 20
+
+
+def check(function):
+    if re.search(os.environ.get("DISK_RESERVE_ONLY", ""), function.__name__):
+        daemon.check(function)
+
+
+@contextlib.contextmanager
+def disk(name, mib=DISK_MIB):
+    path = os.path.join(WORK, name)
+    os.makedirs(path, exist_ok=True)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mib}m,nr_inodes=200", "none", path], check=True)
+    try:
+        yield path
+    finally:
+        subprocess.run(["umount", "--lazy", path], check=True)
+
+
+@contextlib.contextmanager
+def single(name):
+    with disk(name):
+        node = Node(name)
+        try:
+            yield node
+            assert node.alive()
+        finally:
+            node.kill()
+        node.forget()  # after a failure its log is printed
+
+
+@contextlib.contextmanager
+def cluster(*sizes_mib):
+    """Member 1 is the primary."""
+    with contextlib.ExitStack() as stack:
+        for number, mib in enumerate(sizes_mib, 1):
+            stack.enter_context(disk(f"n{number}", mib))
+        members, endpoints = start_cluster("--election-timeout", "2000")
+        for member in members:
+            stack.callback(member.forget)
+            stack.callback(member.kill)
+
+        def first_leads():
+            if primary_of(members) is not members[0]:
+                vxc(endpoints, "member", "transfer", "1", check=False)
+            return primary_of(members) is members[0]
+        until(first_leads)
+        yield members
+
+
+def vxc(endpoints, *words, check=True):
+    return subprocess.run([os.path.join(os.path.dirname(VXCD), "vxc"), "-e", endpoints, "--timeout", "60s", "--yes",
+                           *words], check=check, capture_output=True, text=True)
+
+
+def take_all_space(node):
+    """As another program would: every block, then every inode."""
+    with open(os.path.join(node.data, "foreign"), "ab", buffering=0) as file:
+        try:
+            for size in (1 << 20, 4096):
+                while file.write(bytes(size)) == size:
+                    pass
+        except OSError as error:
+            assert error.errno == errno.ENOSPC
+    with contextlib.suppress(OSError):
+        for number in itertools.count():
+            open(os.path.join(node.data, f"foreign{number}"), "ab").close()
+    space = os.statvfs(node.data)
+    assert space.f_favail == 0
+
+
+def send(node, name, rows):
+    """Pipelines one request per row of fields; returns the error of each, None for a success."""
+    with contextlib.closing(node.connect()) as connection:
+        frames = (request(name, i + 1, **fields) for i, fields in enumerate(rows))
+        return [wire.parse(kind, body) if kind == ERROR_REPLY else None
+                for kind, _, _, body in pump(connection, frames)]
+
+
+def put_batch(node, size, ttl_ms=0):
+    """Random keys; returns those that were stored and the errors of the others."""
+    keys = [b"%016x" % RANDOM.getrandbits(64) for _ in range(max(1, BATCH_BYTES // (size + 100)))]
+    value = RANDOM.randbytes(size)
+    errors = send(node, "map_put", ({"map": "m", "key": key, "value": value, "ttl_ms": ttl_ms} for key in keys))
+    return [key for key, error in zip(keys, errors, strict=True) if not error], [error for error in errors if error]
+
+
+def fill(node, size, text=b"is full", ttl_ms=0):
+    """Until a write is refused; returns the keys."""
+    keys = []
+    while True:
+        stored, errors = put_batch(node, size, ttl_ms)
+        keys += stored
+        if errors:
+            assert all(error.code == wire.NO_SPACE and text in error.message for error in errors), errors[0]
+            return keys
+
+
+def remove(node, keys):
+    errors = [error for error in send(node, "map_remove", ({"map": "m", "key": key} for key in keys)) if error]
+    assert not errors, errors[0]
+
+
+def ask(node, name, **fields):
+    errors = send(node, name, [fields])
+    assert errors == [None], errors
+
+
+def await_commit(node):
+    applied = node.status()["applied_index"]
+    until(lambda: node.status()["lmdb_applied_index"] >= applied, what="the commit does not succeed")
+
+
+def await_writes(node, size):
+    until(lambda: not put_batch(node, size)[1], what="writes are not accepted again")
+    await_commit(node)
+    until(lambda: not node.status()["no_space"], what="the status still reports no space")
+
+
+def await_members(members):
+    index = members[0].status()["applied_index"]
+    until(lambda: all(member.status().get("lmdb_applied_index", 0) >= index for member in members),
+          what="a member does not catch up")
+
+
+@check
+def small_values_are_removed_in_random_order_beside_another_program():
+    with single("small") as node:
+        keys = fill(node, 400)
+        await_commit(node)
+        assert node.status()["no_space"]
+        take_all_space(node)
+        RANDOM.shuffle(keys)
+        remove(node, keys[:len(keys) // 5])  # changes most pages, and frees hardly any
+        await_commit(node)
+        remove(node, keys[len(keys) // 5:])
+        await_writes(node, 400)
+
+
+@check
+def large_values_are_accepted_again_after_each_kind_of_delete():
+    with single("large") as node:
+        for name in ("map_clear", "map_destroy"):
+            fill(node, 3_000_000)
+            await_commit(node)
+            ask(node, name, map="m")
+            await_writes(node, 3_000_000)
+        keys = fill(node, 8000)
+        ask(node, "transaction", then_operations=[("map_remove", {"map": "m", "key": key}) for key in keys[:1000]])
+        await_writes(node, 8000)
+
+
+@check
+def expiry_frees_a_full_disk():
+    with single("expiry") as node:
+        until(lambda: put_batch(node, 1_000_000, ttl_ms=3000)[1], what="the disk does not fill")
+        take_all_space(node)
+        await_writes(node, 1_000_000)
+
+
+@check
+def sessions_locks_and_revocations_work_on_a_full_disk():
+    with single("sessions") as node, contextlib.closing(node.connect()) as holder:
+        holder.open_session()
+        assert holder.ask("lock_acquire", sequenced=True, lock="l").acquired
+        fill(node, 1_000_000)
+        fill(node, 2000)
+        take_all_space(node)
+        assert holder.ask("lock_release", sequenced=True, lock="l").kind_name != "error_reply"
+        assert holder.ask("session_close").kind_name != "error_reply"
+        with contextlib.closing(node.connect()) as late:
+            late.open_session()
+        vxc(node.endpoint, "user", "add", "app", "--grant", "write:shop")
+        vxc(node.endpoint, "user", "set", "app", "--revoke")
+        vxc(node.endpoint, "user", "remove", "app")
+        await_commit(node)
+
+
+@check
+def a_node_restarts_without_a_free_block_or_inode():
+    with single("restart") as node:
+        keys = fill(node, 1_000_000)
+        for stop in (node.kill, node.stop):
+            stop()
+            take_all_space(node)
+            node.start()
+            assert vxc(node.endpoint, "map", "size", "m").stdout.strip() == str(len(keys))
+        vxc(node.endpoint, "map", "destroy", "m")
+        await_writes(node, 1_000_000)
+
+
+@check
+def the_log_reuses_its_segments_beside_another_program():
+    with single("segments") as node:
+        fill(node, 1_000_000)
+        await_commit(node)
+        absent = {"map": "m", "key": "absent", "expected": bytes(1_000_000)}
+        for _ in range(70):  # more than the three segments that the log can have
+            take_all_space(node)
+            until(lambda: send(node, "map_remove_if", [absent]) == [None], what="the log stays full")
+
+
+@check
+def a_paused_reader_only_delays_the_recovery():
+    with single("reader") as node:
+        keys = fill(node, 2000)
+        await_commit(node)
+        with subprocess.Popen(["mdb_dump", "-s", "maps", node.data + "/state"], stdout=subprocess.PIPE) as dump:
+            assert dump.stdout is not None and dump.stdout.read(100)  # it blocks when the pipe is full
+            take_all_space(node)
+            RANDOM.shuffle(keys)
+            for at in range(0, len(keys), 500):
+                remove(node, keys[at:at + 500])
+            assert put_batch(node, 2000)[1]
+            dump.kill()
+        await_writes(node, 2000)
+
+
+@check
+def three_full_members_recover():
+    with cluster(DISK_MIB, DISK_MIB, DISK_MIB) as members:
+        keys = fill(members[0], 100_000, text=b"full")
+        for member in members:
+            await_commit(member)
+        remove(members[0], keys[:len(keys) // 2])
+        await_writes(members[0], 100_000)
+        await_members(members)
+
+
+@check
+def full_followers_block_writes_only_as_a_majority_and_recover():
+    with cluster(4 * DISK_MIB, DISK_MIB + DISK_MIB // 2, DISK_MIB) as members:
+        keys = fill(members[0], 1_000_000, text=b"too many members")
+        assert members[2].status()["applied_index"] < members[0].status()["applied_index"]
+        until(lambda: members[2].status()["no_space"])
+        await_commit(members[2])
+        remove(members[0], keys)
+        await_members(members)
+        await_writes(members[0], 1_000_000)
+
+
+finish()

@@ -1,0 +1,119 @@
+/* The disk space policy at its limits. */
+#include "consensus/space.h"
+
+#include "base/limits.h"
+#include "storage/disk/capacity.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define MIB ((uint64_t)VXC_MIB)
+
+static const struct vxc_space_backlog idle = {0};
+
+/* A log of two segments and a complete reserve, with so many bytes of headroom. */
+static struct vxc_space with_headroom(uint64_t bytes)
+{
+    const uint64_t segment = VXC_LOG_SEGMENT_SIZE_MIN;
+
+    return (struct vxc_space){
+        .state = {.disk_free = segment + segment / 2 + VXC_DISK_FLOOR_BYTES +
+                               VXC_DISK_HYSTERESIS_BYTES + bytes,
+                  .preallocated = VXC_STATE_RESERVE_MIN,
+                  .reserve = VXC_STATE_RESERVE_MIN,
+                  .live = 100 * MIB},
+        .segment = segment,
+        .log = 2 * segment,
+    };
+}
+
+static void a_write_fits_up_to_the_headroom(void **state)
+{
+    const struct vxc_space space = with_headroom(5 * MIB);
+
+    (void)state;
+    assert_int_equal(vxc_space_headroom(&space), 5 * MIB);
+    assert_int_equal(vxc_space_judge(&space, &idle, 5 * MIB), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_judge(&space, &idle, 5 * MIB + 1), VXC_SPACE_FULL);
+}
+
+static void a_backlog_delays_a_write_but_does_not_refuse_it(void **state)
+{
+    const struct vxc_space space = with_headroom(5 * MIB);
+    const struct vxc_space_backlog scattered = {.rows = 5000, .row_bytes = 500000};
+    const struct vxc_space_backlog proposed = {.entry_bytes = 4 * MIB};
+
+    (void)state;
+    assert_int_equal(vxc_space_judge(&space, &scattered, 100), VXC_SPACE_WAIT);
+    assert_int_equal(vxc_space_judge(&space, &proposed, 100), VXC_SPACE_WAIT);
+}
+
+static void a_long_log_delays_a_write_if_it_can_shrink(void **state)
+{
+    struct vxc_space space = with_headroom(0);
+
+    (void)state;
+    space.log = 4 * space.segment;
+    space.state.disk_free -= space.segment + MIB;
+    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_FULL);
+    space.log_can_shrink = true;
+    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_WAIT);
+}
+
+static void scattered_free_pages_take_only_small_values(void **state)
+{
+    struct vxc_space space = with_headroom(0);
+
+    (void)state;
+    space.state.disk_free = space.state.preallocated = 0;
+    space.state.reusable = 100 * MIB;
+    space.state.contiguous = 4096;
+    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_judge(&space, &idle, MIB), VXC_SPACE_FULL);
+    space.state.contiguous = 50 * MIB;
+    assert_int_equal(vxc_space_judge(&space, &idle, MIB), VXC_SPACE_FITS);
+}
+
+static void a_follower_goes_further_than_a_primary(void **state)
+{
+    const struct vxc_space space = with_headroom(0);
+
+    (void)state;
+    assert_true(vxc_space_can_follow(&space, &idle, space.segment / 2));
+    assert_false(vxc_space_can_follow(&space, &idle, space.segment));
+}
+
+static void segment_and_reserve_follow_the_size_of_the_disk(void **state)
+{
+    const struct vxc_capacity unknown = {0};
+    const struct vxc_capacity small = {.total = 320 * MIB};
+    const struct vxc_capacity middle = {.total = 640 * MIB};
+    const struct vxc_capacity large = {.total = 1024 * MIB};
+
+    (void)state;
+    assert_int_equal(vxc_capacity_segment_bytes(unknown), VXC_LOG_SEGMENT_SIZE);
+    assert_int_equal(vxc_capacity_segment_bytes(small), VXC_LOG_SEGMENT_SIZE_MIN);
+    assert_int_equal(vxc_capacity_segment_bytes(middle), 40 * MIB);
+    assert_int_equal(vxc_capacity_segment_bytes(large), VXC_LOG_SEGMENT_SIZE);
+    assert_int_equal(vxc_capacity_reserve_bytes(unknown), 0);
+    assert_int_equal(vxc_capacity_reserve_bytes(small), VXC_STATE_RESERVE_MIN);
+    assert_int_equal(vxc_capacity_reserve_bytes(middle), 20 * MIB);
+    assert_int_equal(vxc_capacity_reserve_bytes(large), VXC_STATE_RESERVE_MAX);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_write_fits_up_to_the_headroom),
+        cmocka_unit_test(a_backlog_delays_a_write_but_does_not_refuse_it),
+        cmocka_unit_test(a_long_log_delays_a_write_if_it_can_shrink),
+        cmocka_unit_test(scattered_free_pages_take_only_small_values),
+        cmocka_unit_test(a_follower_goes_further_than_a_primary),
+        cmocka_unit_test(segment_and_reserve_follow_the_size_of_the_disk),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
