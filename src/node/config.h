@@ -29,6 +29,7 @@ struct vxc_config {
     uint64_t node_id;
     uint64_t memory_mib; /* 0 = not given */
     uint64_t clean_cache_mib;
+    uint64_t state_quota_mib;
     bool apply_each;
 
     const char *host; /* NULL = the node does not listen */

@@ -142,8 +142,8 @@ static void look_at_bounds(const struct vxc_node *n, const struct vxc_replica_st
     s->bounds[0] = (struct vxc_health_bound){"connections", vxc_listener_count(n->listener),
                                              n->options.connections_max};
     s->bounds[1] = (struct vxc_health_bound){"sessions", state.sessions, VXC_SESSIONS_MAX};
-    s->bounds[2] =
-        (struct vxc_health_bound){"quota", state.quota_bytes_used, VXC_QUOTA_BYTES_DEFAULT};
+    s->bounds[2] = (struct vxc_health_bound){"quota", state.quota_bytes_used,
+                                             n->options.state_quota_mib * VXC_MIB};
     s->bounds[3] =
         (struct vxc_health_bound){"unsynced_log", replica->unsynced_log_bytes, n->budget.log};
 }
@@ -204,6 +204,7 @@ static void look(void *data)
         vxc_replica_status(n->replica, &replica);
         look_at_members(n, &sight);
         look_at_bounds(n, &replica, &sight);
+        sight.no_space = sight.no_space || replica.no_space;
         sight.lacks_total += replica.lacks_total;
         sight.state_stalled_ms = replica.state_stalled_ms;
         sight.primary_id = replica.primary_id;

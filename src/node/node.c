@@ -358,6 +358,7 @@ int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, stru
         .election_timeout_ms = (uint32_t)n->options.election_timeout_ms,
         .heartbeat_ms = (uint32_t)n->options.heartbeat_ms,
         .apply_each = n->options.apply_each,
+        .quota_bytes = n->options.state_quota_mib * VXC_MIB,
         .data = n,
         .on_result = on_result,
         .on_event = on_event,

@@ -49,6 +49,7 @@ static const char *const harmless[] = {
     "endpoints",
     "i-accept-plaintext-on",
     "cluster-id",
+    "state-quota",
 };
 
 enum { HARMLESS = sizeof harmless / sizeof harmless[0] };
