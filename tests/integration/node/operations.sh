@@ -79,7 +79,7 @@ check 'three nodes are a cluster' wait_until "$hang_seconds" all_are_up 3
 # ---- Pin the cluster id ----
 
 follow 'ID=$(vxc -e 10.0.0.1:7400 --tls certs/admin status -o json | jq -r .cluster_id)'
-first+=' --cluster-id $ID'
+first='vxcd --data d --node-id 1 --host 10.0.0.1 --tls certs/node --initial-cluster $LIST --secret-file secret --cluster-id $ID'
 says "$first"
 
 # ---- a restart, with the pin and without the list ----
@@ -97,8 +97,8 @@ check 'all restart without the list' wait_until "$hang_seconds" all_are_up 3
 
 check 'status' wait_until "$hang_seconds" follow 'vxc status'
 check 'member list' follow 'vxc member list'
-clusters() { follow "vxc status -o json | jq -r '.members[] | \"\\(.address) \\(.role) \\(.cluster_id)\"'"; }
-equal 'all members are of the pinned cluster' "$ID" "$(clusters | cut -d ' ' -f 3 | sort -u)"
+clusters() { follow "vxc status -o json | jq -c '.members[] | {address, role, cluster_id}'"; }
+equal 'all members are of the pinned cluster' "$ID" "$(clusters | jq -r .cluster_id | sort -u)"
 check 'status --checkpoint' follow 'vxc status --checkpoint'
 transfers() { # a stall can abort the transfer or cause another election
     members_are '.[1].role == "primary"' ||
