@@ -19,6 +19,7 @@ struct vxc_image_source {
     struct vxc_store *store; /* borrowed */
     uint64_t size;           /* bytes that the copy will have, about: for progress */
     struct vxc_store_copy copy;
+    struct vxc_verify_walk *walk; /* over the same commit */
 };
 
 /* Puts index, term, counts … of the last commit into *info, all but cluster, node and time, and
@@ -28,7 +29,8 @@ int vxc_image_source_open(struct vxc_image_source *source, struct vxc_store *sto
                           const struct vxc_image_progress *progress, struct vxc_image_info *info,
                           struct vxc_error *err);
 
-/* The next bytes of the copy: all `size` of them unless it ends before; 0 at its end. */
+/* The next bytes of the copy: all `size` of them unless it ends before; 0 at its end. LMDB copies
+ * pages without looking at them, so the rows are verified alongside: VXC_ECORRUPT. */
 int vxc_image_source_read(struct vxc_image_source *source, void *data, size_t size, size_t *got,
                           struct vxc_error *err);
 

@@ -225,6 +225,17 @@ int vxc_store_commit_decode(struct vxc_slice body, struct vxc_store_meta *meta,
                             struct vxc_store_sums *sums, struct vxc_error *err);
 int vxc_store_format_check(struct vxc_slice body, struct vxc_error *err);
 
+/* ---- verifying an open state in steps (verify.c) ---- */
+
+struct vxc_verify_walk;
+
+/* Takes over the read transaction, also when it returns NULL for lack of memory. */
+struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB_txn *txn);
+/* Checks the next rows, about `bytes` of them, and the digests after the last. VXC_ECORRUPT. */
+int vxc_verify_walk_on(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err);
+/* NULL is fine. */
+void vxc_verify_walk_end(struct vxc_verify_walk *walk);
+
 /* ---- reads (store_read.c) ---- */
 
 int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err);

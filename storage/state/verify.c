@@ -209,6 +209,74 @@ int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
     return rv;
 }
 
+/* ---- an open state, in steps ---- */
+
+struct vxc_verify_walk {
+    struct tally tally;
+    const struct vxc_store *store;
+    MDB_txn *txn;
+    MDB_cursor *cursor; /* of `db`; NULL before its first row */
+    int db;
+};
+
+struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB_txn *txn)
+{
+    struct vxc_verify_walk *walk = vxc_malloc(sizeof *walk);
+
+    if (walk == NULL) {
+        mdb_txn_abort(txn);
+        return NULL;
+    }
+    *walk = (struct vxc_verify_walk){.tally.db = VXC_DB_COUNT, .store = store, .txn = txn};
+    return walk;
+}
+
+static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
+{
+    const char *name = vxc_database_name((enum vxc_database)w->db);
+    MDB_val k, v;
+    int rc = w->store->db_known[w->db] ? 0 : MDB_NOTFOUND;
+
+    if (rc == 0 && w->cursor == NULL) {
+        rc = mdb_cursor_open(w->txn, w->store->dbis[w->db], &w->cursor);
+    }
+    rc = rc != 0 ? rc : mdb_cursor_get(w->cursor, &k, &v, MDB_NEXT);
+    if (rc == MDB_NOTFOUND) {
+        mdb_cursor_close(w->cursor);
+        w->cursor = NULL;
+        w->db++;
+        return w->db < VXC_DB_COUNT ? 0 : compare_sums(&w->tally, w->store->path, err);
+    }
+    if (rc != 0) {
+        return vxc_store_fail(w->store, err, rc, name);
+    }
+    return on_row(&w->tally, vxc_slice_of_string(name), vxc_slice(k.mv_data, k.mv_size),
+                  vxc_slice(v.mv_data, v.mv_size), err) == 0
+               ? 0
+               : vxc_error_prefix(err, "%s/data.mdb", w->store->path);
+}
+
+int vxc_verify_walk_on(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err)
+{
+    const uint64_t before = walk->tally.report.bytes;
+    struct vxc_error why = {0};
+    int rv = 0;
+
+    while (rv == 0 && walk->db < VXC_DB_COUNT && walk->tally.report.bytes - before < bytes) {
+        rv = walk_row(walk, &why);
+    }
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", why.text);
+}
+
+void vxc_verify_walk_end(struct vxc_verify_walk *walk)
+{
+    if (walk != NULL) {
+        mdb_cursor_close(walk->cursor);
+        mdb_txn_abort(walk->txn);
+        vxc_free(walk);
+    }
+}
+
 /* ---- the child and its pipe ---- */
 
 struct verdict {

@@ -28,7 +28,7 @@ is_committed() {
 }
 
 node_start "$data"
-vxc -q map put m k v
+vxc -q map put m k a-value-to-corrupt
 node_kill
 node_start "$data"
 equal 'a crash is not corruption' '0 0 0' "$(counters)"
@@ -51,7 +51,7 @@ equal 'the failed start is counted' '0 3 0' "$(counters)"
 
 wait_until "$hang_seconds" is_committed || give_up 'the state is committed'
 cp "$data/state/data.mdb" "$work/good.mdb"
-flip "$data/state/data.mdb" configuration # the key of a row that every snapshot reads
+flip "$data/state/data.mdb" a-value-to-corrupt
 check 'a snapshot of a corrupt state fails' eval "! vxc snapshot save '$work/bad.snap'"
 equal 'and is counted' '0 3 1' "$(counters)"
 node_kill
