@@ -133,9 +133,9 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/vxc TYPE INCLUDE)
 
 # libraft is linked statically, and its licence requires a notice and the licence texts.
 set(doc_dir ${CMAKE_INSTALL_DATADIR}/doc/vertx-cluster)
-install(FILES ${PROJECT_SOURCE_DIR}/LICENSE-APACHE ${PROJECT_SOURCE_DIR}/LICENSE-MIT ${PROJECT_SOURCE_DIR}/NOTICE
+install(FILES ${PROJECT_SOURCE_DIR}/LICENSE-APACHE ${PROJECT_SOURCE_DIR}/LICENSE-MIT ../NOTICE
     DESTINATION ${doc_dir})
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/licenses DESTINATION ${doc_dir})
+install(DIRECTORY ../licenses DESTINATION ${doc_dir})
 
 # No file knows where it will lie: the prefix is found from there.
 set(pkgconfig_dir ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
