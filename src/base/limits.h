@@ -169,8 +169,9 @@
 #define VXC_STORE_KEPT_BYTES   (32ull * VXC_MIB)
 #define VXC_STORE_KEPT_MS      5000u
 #define VXC_LMDB_DATABASES_MAX 16u /* named databases, never one per map */
-/* bytes of keys + values; replicated, checked in apply. --state-quota can only be lower */
+/* bytes of keys and values: the default of --state-quota, and the limit of state format 1 */
 #define VXC_QUOTA_BYTES_DEFAULT (64ull << 30)
+#define VXC_QUOTA_BYTES_MAX     (VXC_LMDB_MAP_SIZE / 2) /* pages may be half empty */
 
 /* ---- disk space ---- */
 /* bytes preallocated behind the state file for the pages that deletes copy: three commits that each

@@ -30,7 +30,7 @@ const struct vxc_option vxc_option_table[] = {
     {"clean-cache-mib", "MIB", KIND_NUMBER, ANYWHERE, AT(clean_cache_mib), 0, 1048576, "0",
      "memory for unchanged rows; 0 = half of --memory", IN(node)},
     {"state-quota", "SIZE", KIND_SIZE, ANYWHERE, AT(state_quota_mib), 1,
-     VXC_QUOTA_BYTES_DEFAULT / VXC_MIB, "64G",
+     VXC_QUOTA_BYTES_MAX / VXC_MIB, "64G",
      "total size of keys, values and names above which a primary refuses writes that add to them",
      IN(node)},
     {"apply", "each|fast", KIND_APPLY, ANYWHERE, AT(apply_each), 0, 0, "fast",

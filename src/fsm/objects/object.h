@@ -85,10 +85,16 @@ void vxc_object_clear(struct vxc_fsm *fsm, struct vxc_object *object);
 /* Removes the object with all elements; the pointer is gone. */
 void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object);
 
-/* True when `growth` more bytes fit the quota. */
+/* True when `growth` more bytes fit the replicated quota. Format 2 raises its default to the
+ * maximum, below which the primary's --state-quota decides. */
 static inline bool vxc_quota_has_room(const struct vxc_fsm *fsm, uint64_t growth)
 {
-    return growth <= fsm->quota_bytes && fsm->quota_bytes_used <= fsm->quota_bytes - growth;
+    const uint64_t quota =
+        fsm->format >= VXC_FORMAT_DELTAS && fsm->quota_bytes == VXC_QUOTA_BYTES_DEFAULT
+            ? VXC_QUOTA_BYTES_MAX
+            : fsm->quota_bytes;
+
+    return growth <= quota && fsm->quota_bytes_used <= quota - growth;
 }
 /* Moves the quota's fill by what a write added or removed. */
 void vxc_quota_move(struct vxc_fsm *fsm, int64_t bytes);

@@ -48,7 +48,7 @@ check 'data can be deleted' vxc -q --yes map clear m
 check 'and then writes are accepted' put_bytes new 1
 node_stop
 
-for size in 0 65G; do
+for size in 0 513G; do
     node_try "$data" --state-quota $size
     equal "a quota of $size is a configuration error" 2 "$node_status"
 done

@@ -196,6 +196,16 @@ static void the_quota_refuses_growth_and_nothing_else(void **state)
     assert_true(fixture_run(f, &remove)->found);
 }
 
+static void format_2_has_the_larger_quota(void **state)
+{
+    struct fixture *f = *state;
+
+    f->fsm->quota_bytes_used =
+        (fixture_format == VXC_FORMAT_LISTS ? VXC_QUOTA_BYTES_DEFAULT : VXC_QUOTA_BYTES_MAX) - 10;
+    assert_int_equal(put(f, "k", "12345678", 0)->code, 0);
+    assert_int_equal(put(f, "j", "", 0)->code, VXC_ENOSPC);
+}
+
 static void long_keys_are_told_apart_by_their_whole(void **state)
 {
     struct fixture *f = *state;
@@ -359,6 +369,7 @@ int main(void)
         T(a_negative_ttl_is_refused),
         T(clear_empties_in_one_step_and_forgets_ttls),
         T(destroy_frees_name_and_quota),
+        T(format_2_has_the_larger_quota),
         T(the_quota_refuses_growth_and_nothing_else),
         T(long_keys_are_told_apart_by_their_whole),
         T(keys_with_one_hash_are_refused_and_not_mixed_up),
