@@ -153,8 +153,8 @@ int vxc_node_create(const struct vxc_node_options *options, struct vxc_node **no
                     struct vxc_error *err);
 
 /* The same for a node that speaks TLS 1.3 on its port. `tls` is a folder with ca.crt, tls.crt and
- * tls.key, as `vxc cert` makes them; NULL or "": as vxc_node_create(). It is read here, and again each
- * minute: files that have changed count for new connections. Clear text is refused, but where
+ * tls.key, as `vxc cert` makes them; NULL or "": as vxc_node_create(). It is read here, and again
+ * each minute: files that have changed count for new connections. Clear text is refused, but where
  * accept_plaintext_on is the host. VXC_EINVAL also for files that do not fit each other. */
 int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,
                         struct vxc_node **node, struct vxc_error *err);

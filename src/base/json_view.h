@@ -25,7 +25,8 @@ int64_t vxc_json_get_integer(struct vxc_slice object, const char *name);
 /* Compares the JSON text of the member: "true", "null", "\"primary\"". */
 bool vxc_json_member_is(struct vxc_slice object, const char *name, const char *json);
 
-/* Decodes a string into text[size], truncated if necessary; "" unless it is a string. Returns text. */
+/* Decodes a string into text[size], truncated if necessary; "" unless it is a string. Returns
+ * text. */
 const char *vxc_json_get_string(struct vxc_slice object, const char *name, char *text, size_t size);
 
 #endif

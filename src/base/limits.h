@@ -383,8 +383,8 @@
 #define VXC_DISK_PATIENCE_MS_MIN 2000u
 /* ms counted for one turn at most: a process that was stopped has measured nothing */
 #define VXC_DISK_WATCH_STEP_MS_MAX 1000u
-/* ms without any progress of a commit, at least: then the state file hangs. Longer than for the log,
- * because clients do not wait for commits. */
+/* ms without any progress of a commit, at least: then the state file hangs. Longer than for the
+ * log, because clients do not wait for commits. */
 #define VXC_STATE_STALL_MS_MIN 10000u
 /* ms after which a commit is observed closely; most have finished by then */
 #define VXC_STATE_WATCH_MS 2000u

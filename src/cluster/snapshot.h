@@ -56,8 +56,8 @@ void vxc_snapshots_free(struct vxc_snapshots *snapshots);
  * there is no state at present, and no snapshot can be begun. */
 void vxc_snapshots_set_store(struct vxc_snapshots *snapshots, struct vxc_store *store);
 
-/* VXC_EBUSY: another one blocks it, or there is no state; VXC_EINVAL: no such compression. `owner` is only
- * compared. */
+/* VXC_EBUSY: another one blocks it, or there is no state; VXC_EINVAL: no such compression. `owner`
+ * is only compared. */
 int vxc_snapshots_begin(struct vxc_snapshots *snapshots, const void *owner, uint8_t compression,
                         const uint8_t *cluster_id, uint64_t *id, struct vxc_error *err);
 /* A save. On success on_done comes exactly once: from a turn, cancel or free. VXC_EBUSY,

@@ -1,4 +1,5 @@
-/* The public configuration API: values by name, from a file, the environment and the command line. */
+/* The public configuration API: values by name, from a file, the environment and the command
+ * line. */
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/settings.h"
@@ -96,7 +97,8 @@ void vxc_config_free(struct vxc_config *config)
     }
 }
 
-/* Applies the given values and those of the file at given->path: all of them or none. Frees *given. */
+/* Applies the given values and those of the file at given->path: all of them or none. Frees
+ * *given. */
 static int apply(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_buffer text = {0}; /* of the file */

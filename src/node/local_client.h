@@ -38,7 +38,8 @@ int vxc_local_client_hello(struct vxc_local_client *client, struct vxc_bytes tok
 /* Sends what was added and waits for all answers, at most until this time of vxc_clock_now_ms().
  * Returns when the last one came, in ns of the same clock; 0: some are missing. */
 uint64_t vxc_local_client_wait(struct vxc_local_client *client, uint64_t until_ms);
-/* The answer, after a wait; it lives as long as the client. Without one it says why, by its code. */
+/* The answer, after a wait; it lives as long as the client. Without one it says why, by its
+ * code. */
 const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *client, int number);
 
 /* For one question after the other: waits for the answer as long as a cluster needs to elect a

@@ -162,8 +162,8 @@ void vxc_node_begin_alone(struct vxc_node *node, bool was_empty);
 
 /* ---- founding.c ---- */
 
-/* Part of a start, with the storage open. VXC_EINVAL: the directory contradicts --initial-cluster or
- * --join; VXC_EFOREIGN: --cluster-id. May reopen the storage, and then updates *vote. */
+/* Part of a start, with the storage open. VXC_EINVAL: the directory contradicts --initial-cluster
+ * or --join; VXC_EFOREIGN: --cluster-id. May reopen the storage, and then updates *vote. */
 int vxc_node_check_directory(struct vxc_node *node, struct vxc_vote *vote, struct vxc_error *err);
 /* VXC_EFOREIGN: the directory has another cluster id than --cluster-id. */
 int vxc_node_check_pin(const struct vxc_node *node, struct vxc_error *err);

@@ -230,7 +230,8 @@ struct vxc_image_restore_hooks {
 
 /* Makes the data directory of a new node: state, log and vote, and last the file `node`, without
  * which no vxcd starts there. `folder` must be absent or empty: VXC_EEXISTS. On failure what was
- * made is removed. If root restores into the directory of another user, that user owns the files. */
+ * made is removed. If root restores into the directory of another user, that user owns the
+ * files. */
 int vxc_image_restore(const char *path, const char *folder, uint64_t node_id,
                       const struct vxc_image_restore_hooks *hooks,
                       const struct vxc_image_progress *progress, struct vxc_image_info *info,

@@ -17,7 +17,8 @@ enum {
     PAGE_HEAD_SIZE = 16,     /* bytes in front of a large value */
     HOLES_IGNORED = 8192,    /* pages; to pass so many costs about as much as to write the value */
     COPY_BYTES_PER_STEP = 4, /* that a compaction copies in the time of one step of a search */
-    /* Some loads make new holes at once. So after a compaction, or an attempt, the next one waits: */
+    /* Some loads make new holes at once. So after a compaction, or an attempt, the next one
+     * waits: */
     PAUSE_MS_MIN = 60 * 1000,
     PAUSE_TIMES = 50, /* its duration */
 };

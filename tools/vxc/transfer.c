@@ -1,4 +1,5 @@
-/* map import, and of sets, multimaps, counters and namespaces: entries as JSON lines (entry_line.h).
+/* map import, and of sets, multimaps, counters and namespaces: entries as JSON lines
+ * (entry_line.h).
  *
  * Hundreds of writes are under way within one session, so that each takes effect once, however
  * often the server restarts meanwhile. Where a later line may undo an earlier one, two of the same

@@ -1,4 +1,5 @@
-/* Entries of maps, sets, multimaps, counters and namespaces, in and out as JSON lines (entry_line.h). */
+/* Entries of maps, sets, multimaps, counters and namespaces, in and out as JSON lines
+ * (entry_line.h). */
 #ifndef VXC_TOOLS_TRANSFER_H
 #define VXC_TOOLS_TRANSFER_H
 

@@ -34,7 +34,8 @@ void vxc_backup_link_cancel(struct vxc_backup_link *link);
 /* Only after the node's mailbox is closed. */
 void vxc_backup_link_destroy(struct vxc_backup_link *link);
 
-/* Waits until the node is driven and answers. VXC_ECLOSED: the link is canceled; VXC_ENOMEM. One thread. */
+/* Waits until the node is driven and answers. VXC_ECLOSED: the link is canceled; VXC_ENOMEM. One
+ * thread. */
 int vxc_backup_link_stats(struct vxc_backup_link *link, struct vxc_node_stats *stats,
                           struct vxc_error *err);
 /* Opens a local client with all permissions. VXC_ECLOSED, VXC_ENOMEM. */

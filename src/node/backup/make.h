@@ -16,7 +16,8 @@ struct vxc_backup_job {
     bool is_primary;               /* it tells the others */
     uint64_t needed_bytes;         /* of the last one, perhaps; 0 = nobody knows. Updated */
     struct vxc_backup_report *report;
-    /* After VXC_ENOSPC: the free space that the backup directory needs; 0 = another disk is full. */
+    /* After VXC_ENOSPC: the free space that the backup directory needs; 0 = another disk is
+     * full. */
     uint64_t space_bytes;
 };
 

@@ -21,8 +21,8 @@ int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluste
                            struct vxc_backup_record *last, bool *is_busy, struct vxc_error *err);
 int vxc_backup_record_write(struct vxc_local_client *client, const uint8_t cluster_id[16],
                             const struct vxc_backup_record *last, struct vxc_error *err);
-/* Says for the next VXC_BACKUP_BUSY_MS that this member makes one, which outlives it no longer; or that
- * it does no more. */
+/* Says for the next VXC_BACKUP_BUSY_MS that this member makes one, which outlives it no longer; or
+ * that it does no more. */
 enum { VXC_BACKUP_BUSY_MS = 15000 };
 int vxc_backup_record_set_busy(struct vxc_local_client *client, bool is_busy,
                                struct vxc_error *err);

@@ -47,8 +47,8 @@ struct vxc_image_progress vxc_backup_report_progress(struct vxc_backup_report *r
 
 void vxc_backup_report_failure(struct vxc_backup_report *report, enum vxc_backup_trouble trouble,
                                const struct vxc_error *err);
-/* A folder that can be read says nothing of whether there is room in it: VXC_BACKUP_TROUBLE_DIRECTORY ends only
- * that, VXC_BACKUP_TROUBLE_MAKING both. */
+/* A folder that can be read says nothing of whether there is room in it:
+ * VXC_BACKUP_TROUBLE_DIRECTORY ends only that, VXC_BACKUP_TROUBLE_MAKING both. */
 void vxc_backup_report_success(struct vxc_backup_report *report, enum vxc_backup_trouble trouble);
 void vxc_backup_report_newest(struct vxc_backup_report *report,
                               const struct vxc_backup_record *newest);

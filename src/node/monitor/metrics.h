@@ -5,8 +5,8 @@
 
 #include "base/bytes.h"
 
-/* `status`: JSON. Empty: the node does not answer; vxc_up is 0, and all that remains is what the process says.
- * `delay_s`: how long it took to answer. */
+/* `status`: JSON. Empty: the node does not answer; vxc_up is 0, and all that remains is what the
+ * process says. `delay_s`: how long it took to answer. */
 void vxc_metrics_write(struct vxc_slice status, double delay_s, struct vxc_buffer *out);
 
 #endif

@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-/* Bytes; more than the usual text. Reserved first, because the writers drop what they have no memory for. */
+/* Bytes; more than the usual text. Reserved first, because the writers drop what they have no
+ * memory for. */
 enum { REPORT_RESERVE = 4 * 1024, METRICS_RESERVE = 64 * 1024 };
 
 static int reserve(struct vxc_buffer *out, size_t size, struct vxc_error *err)

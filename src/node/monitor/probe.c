@@ -9,7 +9,8 @@
 #define NS_PER_MS UINT64_C(1000000)
 #define NS_PER_S  UINT64_C(1000000000)
 
-/* Bytes; several times a usual status. Reserved first, because the writer drops what it has no memory for. */
+/* Bytes; several times a usual status. Reserved first, because the writer drops what it has no
+ * memory for. */
 enum { STATUS_RESERVE = 32 * 1024 };
 
 /* The clock of the condition variable. */

@@ -10,7 +10,8 @@
 int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, int code,
                       const struct vxc_error *err);
 
-/* Unpacks and verifies the snapshot of this argument. Returns 0, or an exit status after a message. */
+/* Unpacks and verifies the snapshot of this argument. Returns 0, or an exit status after a
+ * message. */
 int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument, struct vxc_image_view *view);
 
 /* ---- which file (snapshot_input.c) ---- */

@@ -1,5 +1,6 @@
-/* A stream that takes a snapshot: an inherited descriptor, a FIFO or a device. Whoever reads it may be slow,
- * as an upload is, so the connection to the node goes on meanwhile; or gone, which is told.
+/* A stream that takes a snapshot: an inherited descriptor, a FIFO or a device. Whoever reads it may
+ * be slow, as an upload is, so the connection to the node goes on meanwhile; or gone, which is
+ * told.
  *
  *     open → (put …, wait) until all was put and nothing is left → end */
 #ifndef VXC_TOOLS_SNAPSHOT_SNAPSHOT_PIPE_H

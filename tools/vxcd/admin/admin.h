@@ -7,8 +7,8 @@
  *     GET /startupz    has it caught up with its cluster since it was started?
  *     GET /v1/status   the same as vxc status -o json
  *
- * It reads only. It has a thread of its own, and asks the node as probe.h says. So a node that hangs
- * is told within a second, and nothing that arrives here holds it up. */
+ * It reads only. It has a thread of its own, and asks the node as probe.h says. So a node that
+ * hangs is told within a second, and nothing that arrives here holds it up. */
 #ifndef VXC_TOOLS_VXCD_ADMIN_H
 #define VXC_TOOLS_VXCD_ADMIN_H
 
