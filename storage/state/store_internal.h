@@ -83,6 +83,7 @@ struct vxc_store_watch {
 struct vxc_store_free_pages {
     uint64_t txnid, oldest;
     uint64_t reusable, contiguous; /* bytes */
+    uint64_t seen_txnid;           /* the last commit when vxc_store_space() was last called */
 };
 
 struct vxc_store {

@@ -9,6 +9,7 @@
 
 #include "base/order.h"
 #include "storage/disk/capacity.h"
+#include "storage/disk/disk.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -110,7 +111,8 @@ static void measure_free_pages(struct vxc_store *store, uint64_t oldest)
     MDB_val key;
     MDB_val record;
 
-    *pages = (struct vxc_store_free_pages){.txnid = mdb_txn_id(store->reader), .oldest = oldest};
+    *pages = (struct vxc_store_free_pages){
+        .txnid = mdb_txn_id(store->reader), .oldest = oldest, .seen_txnid = pages->seen_txnid};
     if (mdb_env_stat(store->env, &stat) != 0 ||
         mdb_cursor_open(store->reader, FREE_LIST, &cursor) != 0) {
         return;
@@ -123,23 +125,45 @@ static void measure_free_pages(struct vxc_store *store, uint64_t oldest)
     mdb_cursor_close(cursor);
 }
 
-static void update_free_pages(struct vxc_store *store)
+/* Beginning a read writes to the lock file, and blocks where that needs a new block and there is
+ * none (store_room.c). A commit that has just succeeded shows that it does not. */
+static bool can_read(const struct vxc_store *store, const struct vxc_store_space *space,
+                     bool committed)
 {
-    const bool was_reading = store->reading;
-    uint64_t oldest = UINT64_MAX;
+    return committed || space->disk_free >= VXC_DISK_FLOOR_BYTES ||
+           !vxc_disk_writes_elsewhere(store->path);
+}
 
-    if (vxc_store_begin_read(store, NULL) != 0) {
-        store->free_pages = (struct vxc_store_free_pages){0};
+static void count_free_pages(struct vxc_store *store, struct vxc_store_space *space)
+{
+    const struct vxc_store_free_pages *pages = &store->free_pages;
+    const bool was_reading = store->reading;
+    MDB_envinfo info;
+    uint64_t oldest;
+    bool committed;
+
+    (void)mdb_env_info(store->env, &info); /* cannot fail on an open environment */
+    committed = store->free_pages.seen_txnid != info.me_last_txnid;
+    oldest = store->free_pages.seen_txnid = info.me_last_txnid;
+    if (space->disk_free >= VXC_DISK_PLENTY_BYTES + space->reserve) {
         return;
     }
     (void)mdb_reader_list(store->env, on_reader_line, &oldest); /* fails with the callback only */
-    if (store->free_pages.txnid != mdb_txn_id(store->reader) ||
-        store->free_pages.oldest != oldest) {
+    if (pages->txnid != info.me_last_txnid || pages->oldest != oldest) {
+        if (!can_read(store, space, committed) || vxc_store_begin_read(store, NULL) != 0) {
+            const uint64_t file = vxc_store_file_bytes(store);
+
+            space->reusable =
+                oldest < info.me_last_txnid ? 0 : file - vxc_min_u64(file, space->live);
+            return;
+        }
         measure_free_pages(store, oldest);
+        if (!was_reading) {
+            vxc_store_end_reads(store);
+        }
     }
-    if (!was_reading) {
-        vxc_store_end_reads(store);
-    }
+    space->reusable = pages->reusable;
+    space->contiguous = pages->contiguous;
 }
 
 bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
@@ -160,10 +184,6 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
     (void)pthread_mutex_unlock(&store->mutex);
     space->preallocated = allocated - vxc_min_u64(allocated, vxc_store_file_bytes(store));
     space->reserve = store->options.reserve_bytes + space->live / FREE_LIST_DIVISOR;
-    if (disk.free < VXC_DISK_PLENTY_BYTES + space->reserve) {
-        update_free_pages(store);
-        space->reusable = store->free_pages.reusable;
-        space->contiguous = store->free_pages.contiguous;
-    }
+    count_free_pages(store, space);
     return true;
 }
