@@ -56,6 +56,7 @@ struct vxc_store_writer {
     uint64_t kept_bytes;         /* of page buffers that LMDB keeps, at the most */
     uint64_t much_ms;            /* when a transaction last left much */
     bool garbage_left;
+    uint64_t file_bytes; /* before the last commit that was tried */
     bool pages_released; /* for the commit that has no space: nothing more is to be gained */
     uint64_t live_bytes; /* of pages that the last LMDB commit uses */
     /* of compactions (store_compact.c), ms by the clock of this machine */
@@ -187,6 +188,9 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 /* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
  * allocated_bytes. Storage thread, or before there is one. */
 uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated);
+/* Whether commits have to wait for a long reader, so that they leave half of the reserve. Storage
+ * thread, without the mutex. */
+bool vxc_store_awaits_reader(struct vxc_store *store);
 
 /* ---- files that have become smaller (store_compact.c) ---- */
 

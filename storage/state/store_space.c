@@ -84,6 +84,33 @@ static int on_reader_line(const char *line, void *data)
     return 0;
 }
 
+/* While a reader pins the free pages, every commit extends the file. Once the reader has ended,
+ * the commit of all deletes since then needs consecutive pages for its list of freed ones, and only
+ * the end of the file is sure to have them. */
+bool vxc_store_awaits_reader(struct vxc_store *store)
+{
+    const uint64_t used = vxc_store_file_bytes(store);
+    const uint64_t half = store->options.reserve_bytes / 2;
+    uint64_t oldest = UINT64_MAX;
+    struct vxc_capacity disk;
+    MDB_envinfo info;
+    uint64_t left;
+
+    (void)pthread_mutex_lock(&store->mutex);
+    left = store->allocated_bytes - vxc_min_u64(store->allocated_bytes, used);
+    (void)pthread_mutex_unlock(&store->mutex);
+    if (left < half && used > store->writer.file_bytes) {
+        disk = vxc_capacity_of(store->path);
+        (void)mdb_env_info(store->env, &info); /* cannot fail on an open environment */
+        (void)mdb_reader_list(store->env, on_reader_line, &oldest); /* nor can this */
+        if (disk.total != 0 && left + disk.free < half && oldest < info.me_last_txnid - 1) {
+            return true;
+        }
+    }
+    store->writer.file_bytes = used;
+    return false;
+}
+
 /* A record of the free list is a count and that many page numbers in descending order. */
 static uint64_t longest_run(MDB_val record)
 {

@@ -95,10 +95,15 @@ static void top_up_reserve(struct vxc_store *store)
     store->allocated_bytes = allocated;
 }
 
+static int try_commit(struct vxc_store *store)
+{
+    return vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_job(store, &store->job);
+}
+
 /* False without space. */
 static bool reclaim(struct vxc_store *store)
 {
-    const int rc = vxc_store_commit_reclaim(store);
+    const int rc = vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_reclaim(store);
 
     if (rc != 0 && !is_no_space(store, rc)) {
         vxc_fatal("%s/data.mdb: reclaim: %s", store->path, mdb_strerror(rc));
@@ -132,11 +137,11 @@ static bool run_commit(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
     vxc_store_heed_guard();
     clear_dead_readers(store);
-    rc = vxc_store_commit_job(store, &store->job);
+    rc = try_commit(store);
     full = is_no_space(store, rc);
     /* The second try may succeed: then the failure is not reported. */
     if (full && (release_pages(store) || !was_full)) {
-        rc = vxc_store_commit_job(store, &store->job);
+        rc = try_commit(store);
         full = is_no_space(store, rc);
     }
     if (rc != 0 && !full) {

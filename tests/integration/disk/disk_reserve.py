@@ -236,6 +236,21 @@ def a_paused_reader_only_delays_the_recovery():
 
 
 @check
+def a_restart_commits_the_deletes_that_piled_up_behind_a_reader():
+    with single("pile") as node:
+        keys = fill(node, 400)
+        await_commit(node)
+        with subprocess.Popen(["mdb_dump", "-s", "maps", node.data + "/state"], stdout=subprocess.PIPE) as dump:
+            assert dump.stdout is not None and dump.stdout.read(100)
+            take_all_space(node)
+            remove(node, keys[:len(keys) // 3])  # changes most pages, and frees hardly any
+            dump.kill()
+        node.stop()
+        node.start()
+        await_commit(node)
+
+
+@check
 def three_full_members_recover():
     with cluster(DISK_MIB, DISK_MIB, DISK_MIB) as members:
         keys = fill(members[0], 100_000, text=b"full")
