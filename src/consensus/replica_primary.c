@@ -113,11 +113,10 @@ static int lack_of_majority(struct vxc_replica *replica)
     return voters - full > voters / 2 ? 0 : lack;
 }
 
-int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *command,
-                        struct vxc_proposal *proposal)
+static int propose(struct vxc_replica *replica, const struct vxc_command *command, bool grows,
+                   struct vxc_proposal *proposal)
 {
     struct vxc_engine_next next;
-    const bool grows = vxc_command_grows(command);
     const char *ignored;
     int lack = replica->stopping ? VXC_ENOTPRIMARY : vxc_engine_next(replica->engine, &next);
 
@@ -165,6 +164,20 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
     lack = vxc_proposals_add(&replica->proposals, command, proposal);
     replica->open_grows = replica->open_grows || (lack == 0 && grows);
     return lack;
+}
+
+/* A refusal says that the write had no effect, which is false for the retry of one that was
+ * applied. That adds nothing to the state, and is busy if even the log has no space. */
+int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *command,
+                        struct vxc_proposal *proposal)
+{
+    int rv = propose(replica, command, vxc_command_grows(command), proposal);
+
+    if (vxc_is_lack(rv) && vxc_fsm_is_retry(replica->options.fsm, command)) {
+        rv = propose(replica, command, false, proposal);
+        rv = vxc_is_lack(rv) ? VXC_EBUSY : rv;
+    }
+    return rv;
 }
 
 /* Is something in flight in every slot that the log has? Then the open entry goes on collecting. */

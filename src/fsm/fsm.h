@@ -202,6 +202,9 @@ struct vxc_slice vxc_fsm_event_view(struct vxc_fsm *fsm, const struct vxc_event 
 /* Changes whenever the registrations of any address do: a cached view is valid until then. */
 uint64_t vxc_fsm_registrations_version(const struct vxc_fsm *fsm);
 
+/* The command was applied before, and applying it again returns the cached reply. */
+bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command);
+
 /* Bytes of keys, values and names that count against the state quota. */
 uint64_t vxc_fsm_quota_used(const struct vxc_fsm *fsm);
 /* Bytes that the command would add to them if it were applied now, at most. Changes nothing. */

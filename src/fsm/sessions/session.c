@@ -201,6 +201,14 @@ void vxc_sessions_free(struct vxc_fsm *fsm)
 
 /* ---- exactly once ---- */
 
+bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    struct vxc_session *session =
+        command->sequence != 0 ? vxc_session_find(fsm, command->session) : NULL;
+
+    return session != NULL && vxc_reply_window_has(&session->replies, command->sequence);
+}
+
 int vxc_session_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_result *result)
 {

@@ -231,6 +231,11 @@ int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence, u
     return 0;
 }
 
+bool vxc_reply_window_has(struct vxc_reply_window *window, uint64_t sequence)
+{
+    return !is_above_all(window, sequence) && find(window, sequence) != NULL;
+}
+
 void vxc_reply_window_remember(struct vxc_reply_window *window, uint64_t sequence, uint64_t index,
                                uint16_t op, const struct vxc_result *result)
 {

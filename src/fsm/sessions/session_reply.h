@@ -42,6 +42,8 @@ void vxc_reply_window_deinit(struct vxc_reply_window *window);
 int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence, uint64_t floor,
                            uint16_t op, struct vxc_result *result);
 
+bool vxc_reply_window_has(struct vxc_reply_window *window, uint64_t sequence);
+
 /* After an admitted command was carried out at `index`. Copies the result. */
 void vxc_reply_window_remember(struct vxc_reply_window *window, uint64_t sequence, uint64_t index,
                                uint16_t op, const struct vxc_result *result);

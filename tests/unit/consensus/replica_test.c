@@ -648,6 +648,32 @@ static int admission_during_commit(struct world *world)
     return percent;
 }
 
+static void the_retry_of_an_applied_write_is_not_refused_for_space(void **state)
+{
+    struct world world;
+    struct write write = {.proposal = {.data = &write}};
+    struct vxc_command command = {
+        .op = VXC_OP_SESSION_OPEN, .value = text("0123456789abcdef"), .a = 20000};
+
+    (void)state;
+    begin(&world, &(struct world_options){.seed = 8});
+    assert_int_equal(vxc_replica_propose(world.replica, &command, &write.proposal), 0);
+    world_wait(&world, &write);
+    command = (struct vxc_command){
+        .op = VXC_OP_COUNTER_ADD, .session = write.token, .sequence = 1, .name = text("c"), .a = 5};
+    assert_int_equal(vxc_replica_propose(world.replica, &command, NULL), 0);
+    world_quiet(&world);
+    world.replica->space.majority_full = true;
+    write = (struct write){.proposal = {.data = &write}};
+    assert_int_equal(vxc_replica_propose(world.replica, &command, &write.proposal), 0);
+    command.sequence = 2;
+    assert_int_equal(vxc_replica_propose(world.replica, &command, NULL), VXC_ENOSPC);
+    world_wait(&world, &write);
+    assert_int_equal(write.code, 0);
+    assert_int_equal(write.number, 5);
+    world_destroy(&world);
+}
+
 static void closing_a_large_session_does_not_stop_the_reading_of_requests(void **state)
 {
     static struct vxc_budget budget;
@@ -1186,6 +1212,7 @@ int main(void)
         cmocka_unit_test(much_log_is_committed_though_few_rows_changed),
         cmocka_unit_test(log_written_during_a_commit_counts_for_the_next_sync),
         cmocka_unit_test(apply_waits_for_the_commit_and_keeps_its_backlog_on_disk),
+        cmocka_unit_test(the_retry_of_an_applied_write_is_not_refused_for_space),
         cmocka_unit_test(closing_a_large_session_does_not_stop_the_reading_of_requests),
         cmocka_unit_test(settled_state_is_in_the_store),
         cmocka_unit_test(clean_stop_leaves_nothing_to_replay),
