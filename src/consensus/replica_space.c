@@ -62,6 +62,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     vxc_log_stats(log, &stats);
     s->disk.segment = stats.segment_size;
     s->disk.log = stats.bytes_on_disk;
+    s->disk.log_dropped = stats.bytes_dropped;
     s->disk.log_can_shrink = replica->held_index == UINT64_MAX && !replica->freeze.no_space &&
                              vxc_log_base(log)->index < replica->applied_index;
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);

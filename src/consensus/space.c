@@ -69,7 +69,8 @@ enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
     const uint64_t pending =
         minus(copies + growth_of(backlog), space->state.reserve / OVERDRAFT_DIVISOR);
     const uint64_t log_excess =
-        space->log_can_shrink ? minus(space->log, LOG_SEGMENTS * space->segment) : 0;
+        space->log_dropped +
+        (space->log_can_shrink ? minus(space->log, LOG_SEGMENTS * space->segment) : 0);
 
     if (fits(space, 0, pending, size) && fits(space, 0, VXC_DISK_HYSTERESIS_BYTES, size)) {
         return VXC_SPACE_FITS;

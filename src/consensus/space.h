@@ -18,9 +18,10 @@
 /* Bytes. */
 struct vxc_space {
     struct vxc_store_space state;
-    uint64_t segment;    /* size of a log segment */
-    uint64_t log;        /* all segments, the spare included */
-    bool log_can_shrink; /* the next commit and sync will drop segments */
+    uint64_t segment;     /* size of a log segment */
+    uint64_t log;         /* all segments, the spare included */
+    uint64_t log_dropped; /* other segments, whose space is about to become free */
+    bool log_can_shrink;  /* the next commit and sync will drop segments */
 };
 
 /* What is admitted but not yet in the state file. */

@@ -144,6 +144,7 @@ bool vxc_log_is_low(const struct vxc_log *log, size_t size);
 struct vxc_log_stats {
     uint64_t bytes_in_memory; /* payloads not yet released, with their units */
     uint64_t bytes_on_disk;   /* of all segments */
+    uint64_t bytes_dropped;   /* of others, whose files are still being removed */
     uint64_t segments;
     uint64_t segment_size;  /* bytes of a new one */
     uint64_t units_total;   /* issued since open */

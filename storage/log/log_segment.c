@@ -552,6 +552,7 @@ static void unlink_done(struct vxc_log_job *job)
 
     log->jobs--;
     log->retry_us = 0; /* there may be space now */
+    log->stats.bytes_dropped -= segment->size;
     vxc_free(segment);
 }
 
@@ -560,6 +561,7 @@ void log_segment_drop(struct vxc_log *log, size_t count)
     for (size_t i = 0; i < count; i++) {
         struct log_segment *segment = log->segments[i];
         vxc_check(!segment->activating);
+        log->stats.bytes_dropped += segment->size;
         segment->recycled = log->spare.state != SPARE_READY;
         segment->job = (struct vxc_log_job){.run = unlink_run, .done = unlink_done};
         submit(log, &segment->job);

@@ -61,6 +61,9 @@ static void a_long_log_delays_a_write_if_it_can_shrink(void **state)
     assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_FULL);
     space.log_can_shrink = true;
     assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_WAIT);
+    space.log_dropped = space.segment; /* and still while the file is being removed */
+    space.log -= space.segment;
+    assert_int_equal(vxc_space_judge(&space, &idle, 100), VXC_SPACE_WAIT);
 }
 
 static void scattered_free_pages_take_only_small_values(void **state)
