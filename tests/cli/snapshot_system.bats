@@ -54,6 +54,14 @@ owners() { # DIRECTORY
     prints 4007:4008
 }
 
+@test "a dry run reports a disk that is too small" {
+    mkdir small
+    # shellcheck disable=SC2016 # the inner shell expands it
+    exits 5 unshare --mount sh -ec 'mount -t tmpfs -o size=8k none small
+        vxc snapshot restore "$SNAPSHOT" --data small/d --dry-run'
+    says 'the state needs 1 MiB'
+}
+
 @test "a dump by root leaves no lock file that the node cannot open" {
     exits 0 vxc snapshot restore "$SNAPSHOT" --data d --owner 4001:4001
     rm d/state/lock.mdb

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "consensus/configuration.h"
 #include "node/restore_preview.h"
+#include "storage/disk/capacity.h"
 #include "storage/image/owner.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/snapshot/restore_target.h"
@@ -10,6 +11,8 @@
 #include "vxc/node.h"
 
 #include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
 #include <string.h>
 #include <strings.h>
 
@@ -239,6 +242,23 @@ static int check_members(const struct restore *r)
     return 0;
 }
 
+static int check_space(const char *data, uint64_t bytes, struct vxc_error *err)
+{
+    struct vxc_capacity disk = vxc_capacity_of(data);
+    char parent[PATH_MAX];
+
+    if (disk.total == 0) { /* the directory does not exist yet */
+        (void)snprintf(parent, sizeof parent, "%s", data);
+        disk = vxc_capacity_of(dirname(parent));
+    }
+    if (disk.total == 0 || disk.free >= bytes) {
+        return 0;
+    }
+    return vxc_error_set(err, VXC_ENOSPC,
+                         "%s: the state needs %" PRIu64 " MiB, and %" PRIu64 " MiB are free", data,
+                         bytes / VXC_MIB + 1, disk.free / VXC_MIB);
+}
+
 /* Exits with the status that the restore would have, as far as that is known without writing. */
 static int dry_run(struct restore *r)
 {
@@ -252,6 +272,7 @@ static int dry_run(struct restore *r)
     if (rv == 0) {
         show_plan(r, &info, cluster_id);
         rv = vxc_image_check_target(r->target.data, &r->err);
+        rv = rv != 0 ? rv : check_space(r->target.data, info.raw_bytes, &r->err);
     }
     return rv != 0 ? fail(r, rv) : 0;
 }
