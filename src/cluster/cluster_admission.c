@@ -51,12 +51,12 @@ static int judge_by_table(struct vxc_cluster *c, const struct introduction *who,
         return 0;
     }
     if (member.incarnation != who->incarnation) {
-        return vxc_error_set(err, VXC_EFOREIGN,
-                             "node %" PRIu64
-                             " has another data directory than it had: its disk was wiped, or "
-                             "another node uses its id; it may lack what it has acknowledged, so "
-                             "it can never take part again: " COME_BACK,
-                             who->id);
+        return vxc_error_set(
+            err, VXC_EFOREIGN,
+            "node %" PRIu64 " has another data directory than it had: its disk was wiped, or "
+            "another node uses its id; it may lack what it has acknowledged, so "
+            "it can never take part again: " COME_BACK "; without a primary, see docs/recovery.md",
+            who->id);
     }
     return judge_life(who, member.life, err);
 }

@@ -137,6 +137,8 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
     /* it proved that it is of our cluster, and judged who we are */
     if (code == VXC_EFOREIGN && link->proved) {
         vxc_cluster_take_refusal(c, code, vxc_conn_address(link->conn), text);
+    } else if (code == VXC_ECONFLICT && link->proved) {
+        vxc_cluster_take_history_refusal(c, &link->other, text);
     } else if (link->proved) {
         vxc_cluster_take_founding_refusal(c, &link->other, code, text);
     } else if (code == VXC_EFOREIGN && link->state == LINK_HELLO && link->peer->id != 0 &&
@@ -463,7 +465,8 @@ static int admit_dialer(struct link *link, struct vxc_slice founders, struct vxc
         /* a dialer that saw no other id in the challenge would stop for VXC_EFOREIGN */
         return link->sent_id ? VXC_EFOREIGN : VXC_EADDRESS;
     }
-    rv = vxc_cluster_admit(c, &link->other, true, err);
+    rv = vxc_cluster_check_history(c, &link->other, err);
+    rv = rv != 0 ? rv : vxc_cluster_admit(c, &link->other, true, err);
     if (rv == 0 || rv == VXC_ENOTFOUND) {
         const int mismatch = vxc_cluster_check_founders(c, &link->other, founders, err);
 

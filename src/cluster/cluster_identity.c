@@ -192,6 +192,38 @@ void vxc_cluster_share_id(struct vxc_cluster *c)
     }
 }
 
+/* ---- two restores of one snapshot ---- */
+
+int vxc_cluster_check_history(struct vxc_cluster *c, const struct introduction *who,
+                              struct vxc_error *err)
+{
+    if (!who->of_cluster || !vxc_cluster_has_lost_disk(c, who)) { /* a wiped node has no id */
+        return 0;
+    }
+    (void)vxc_error_set(err, VXC_ECONFLICT,
+                        "node %" PRIu64 " was restored again, but node %" PRIu64
+                        " has an earlier data directory of the same cluster; keep the side with "
+                        "the data you want and stop the other (docs/recovery.md, Two clusters)",
+                        who->id, c->node_id);
+    vxc_cluster_report_conflict(c, who->id, err->text);
+    return VXC_ECONFLICT;
+}
+
+/* A node that a majority has recorded may hold acknowledged writes, so one peer cannot stop it. */
+void vxc_cluster_take_history_refusal(struct vxc_cluster *c, const struct introduction *who,
+                                      const char *text)
+{
+    struct vxc_member_view self;
+    char by[32];
+
+    vxc_cluster_report_conflict(c, who->id, text);
+    if (c->fsm != NULL &&
+        (vxc_fsm_member(c->fsm, c->node_id, &self) != 0 || self.incarnation != c->incarnation)) {
+        (void)snprintf(by, sizeof by, "node %" PRIu64, who->id);
+        vxc_cluster_take_refusal(c, VXC_EFOREIGN, by, text);
+    }
+}
+
 /* ---- founders ---- */
 
 const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c)

@@ -290,6 +290,14 @@ void vxc_link_take_cluster_id(struct link *link, struct vxc_slice id);
 /* Once this node has a cluster id, sends it on the open links and checks these against it. */
 void vxc_cluster_share_id(struct vxc_cluster *c);
 
+/* VXC_ECONFLICT, and the conflict is reported: the peer has the id of this cluster, but not the
+ * data directory that the cluster has recorded for it. */
+int vxc_cluster_check_history(struct vxc_cluster *c, const struct introduction *who,
+                              struct vxc_error *err);
+/* An authenticated peer has refused this node for that reason. */
+void vxc_cluster_take_history_refusal(struct vxc_cluster *c, const struct introduction *who,
+                                      const char *text);
+
 /* The configuration of entry 1; count 0 = not known. */
 const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c);
 /* Compares the founders of an authenticated peer with ours. VXC_EINVAL: they differ, and the

@@ -186,6 +186,25 @@ member_start 3 --initial-cluster "$three" --cluster-id "$restored"
 for id in 2 3; do check "empty member $id gets the restored data" eventually has_id "$id" "$restored"; done
 equal 'which clients read' v "$(at '1 2 3' map get m k)"
 
+# ---- the same restore again, on two members of three ----
+
+has_recorded_all() {
+    [ "$(member_value "$1" applied_index)" -ge "$(member_value "$1" last_index)" ] && members_digests_agree
+}
+check 'the first restore is complete on all members' eventually has_recorded_all 3
+member_stop 3
+wipe 1 2
+for id in 1 2; do
+    vxc -q snapshot restore "$work/s.snap" --data "$work/$id" --node-id "$id" --initial-cluster "$three" >/dev/null
+    member_start "$id" --initial-cluster "$three"
+done
+check 'the second restore takes a write' eventually at '1 2' map put m k new
+check 'on both members' eventually members_digests_agree
+member_start 3 --initial-cluster "$three"
+for id in 1 2 3; do check "member $id reports the stale one" eventually member_said 'was restored again' "$id"; done
+check 'the majority keeps running' eventually at '1 2' map put m other v
+equal 'with its data' new "$(at '1 2' map get m k)"
+
 # ---- lone nodes ----
 
 wipe 1 2 3
