@@ -256,10 +256,12 @@ static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT) {
         if (holds_data(identity)) {
-            return vxc_error_set(err, VXC_ECORRUPT,
-                                 "%s is missing beside a log, vote or state: restore the whole "
-                                 "directory from a copy, or start with an empty --data",
-                                 path);
+            return vxc_error_set(
+                err, VXC_ECORRUPT,
+                "%s is missing beside a log, vote or state, as after an interrupted "
+                "restore: move the contents of the directory away, then restore a "
+                "snapshot or replace the member",
+                path);
         }
         identity->fresh = true;
         return 0;

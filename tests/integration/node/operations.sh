@@ -155,8 +155,9 @@ mv "$work/machine1/d" "$work/machine1/lib/vertx-cluster" # the page has it there
 save='vxc snapshot save rest.snap --data /var/lib/vertx-cluster'
 says "$save"
 check 'the files of the one that is left are saved' at 1 "$save"
-says 'mv /var/lib/vertx-cluster /var/lib/vertx-cluster.lost'
-at 1 'mv /var/lib/vertx-cluster /var/lib/vertx-cluster.lost'
+aside='mv /var/lib/vertx-cluster/* "$(mktemp -d /var/lib/vertx-cluster.lost-XXXX)"'
+says "$aside"
+at 1 "$aside"
 follow 'LIST=1=10.0.0.1:7400,4=10.0.0.4:7400,5=10.0.0.5:7400'
 export LIST
 for id in 1 4 5; do
