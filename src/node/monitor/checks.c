@@ -170,8 +170,7 @@ static void put_check(struct vxc_buffer *out, enum vxc_readiness_format format, 
 {
     char line[64 + CHECK_WHY_SIZE];
 
-    if (format ==
-        VXC_READINESS_JSON) { /* our own names and reasons need no escaping */
+    if (format == VXC_READINESS_JSON) { /* our own names and reasons need no escaping */
         (void)snprintf(line, sizeof line, "%s{\"name\":\"%s\",\"ok\":%s,\"why\":\"%s\"}",
                        is_first ? "" : ",", name, why[0] == '\0' ? "true" : "false", why);
         put(out, line);
