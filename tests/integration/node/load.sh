@@ -42,7 +42,9 @@ loaded() {
 killer=$!
 (
     while loaded; do
-        "${client[@]}" status -o json && "${client[@]}" dump >"$work/dump" && "${client[@]}" session list &&
+        # status calls a node unreachable after 2 s, whatever --timeout is
+        wait_until "$hang_seconds" "${client[@]}" status -o json &&
+            "${client[@]}" dump >"$work/dump" && "${client[@]}" session list &&
             "${client[@]}" lock run busy -- true && "${client[@]}" map keys bench || exit 1
     done >/dev/null 2>"$work/look.err"
 ) &
