@@ -74,8 +74,8 @@ static void put_text(FILE *page, const char *text)
             guard(page, ++text);
             column = 0;
         }
+        column += *text == '-' ? 2 : 1; /* it is escaped */
         text += put_character(page, text);
-        column++;
     }
     (void)fputc('\n', page);
 }
