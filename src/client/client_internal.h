@@ -34,7 +34,7 @@ TAILQ_HEAD(waiter_list, waiter);
 
 /* The thread that keeps a session alive (keeper.c). */
 struct vxc_keeper {
-    pid_t pid; /* of the process that has it; 0 = it was not started */
+    _Atomic pid_t pid; /* of the process that has it; 0 = it was not started */
     pthread_t thread;
     pthread_cond_t changed; /* it may be needed */
     pthread_cond_t gone;    /* it drives no longer */
@@ -54,7 +54,7 @@ struct vxc_client {
 
     pthread_mutex_t lock;
 
-    pid_t pid; /* of the process that created it or last connected it */
+    _Atomic pid_t pid; /* of the process that created it or last connected it */
 
     /* the driver's role */
     bool driving; /* `driver` has it */
