@@ -8,8 +8,9 @@ enum {
     SETTLE_PER_CHANGE = 2,  /* and before each put or del, to be done before the next freeze */
     EVICT_BUCKETS_PER_TURN = 8192, /* looked at in one turn … */
     EVICT_BYTES_PER_BUCKET = 16,   /* … and one more for so many bytes that it has cached */
-    PREFETCH = 16,                 /* rows fetched ahead of their turn */
-    CACHED_VALUE_MAX = VXC_MIB     /* bytes; larger values are read from the store each time */
+    EVICT_URGENT_TIMES = 8,    /* as many, while the cache is far above a limit that was lowered */
+    PREFETCH = 16,             /* rows fetched ahead of their turn */
+    CACHED_VALUE_MAX = VXC_MIB /* bytes; larger values are read from the store each time */
 };
 
 /* ---- birth and death ---- */
@@ -597,6 +598,9 @@ static void evict(struct vxc_table *table)
 {
     size_t budget = EVICT_BUCKETS_PER_TURN + table->cached_in_turn / EVICT_BYTES_PER_BUCKET;
 
+    if (table->clean_bytes > table->clean_bytes_max + table->clean_bytes_max / 8) {
+        budget *= EVICT_URGENT_TIMES;
+    }
     while (vxc_table_is_evicting(table) && budget-- > 0) {
         if (table->clock_hand >= table->hash.bucket_count) {
             table->clock_hand = 0;
