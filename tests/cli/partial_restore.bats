@@ -65,17 +65,18 @@ setup_file() {
 }
 
 @test "a truncated or interrupted import says how far it came" {
-    local status=0
+    local status=0 import
     exits 6 vxc namespace import cut - < <(head -n 4 "$SHOP")
     says 'the input is truncated'
     says '2 entries were imported before'
     mkfifo fifo
     vxc map import interrupted - <fifo 2>said 3>&- &
+    import=$!
     exec 7>fifo
     echo '{"key":"k","value":"v"}' >&7
     cli_wait_until vxc map get interrupted k
-    kill -TERM $!
-    wait $! || status=$?
+    kill -TERM "$import"
+    wait "$import" || status=$?
     [ "$status" -eq 143 ]
     grep -q '1 entries were imported before; it is safe to run the import again' said
 }
