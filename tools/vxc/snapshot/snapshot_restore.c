@@ -1,5 +1,6 @@
 /* snapshot restore: a data directory for a new cluster, of one node or of several. */
 #include "base/clock.h"
+#include "cluster/cluster.h"
 #include "consensus/configuration.h"
 #include "node/restore_preview.h"
 #include "storage/disk/capacity.h"
@@ -16,8 +17,6 @@
 #include <string.h>
 #include <strings.h>
 
-enum { ID_TEXT_SIZE = 2 * VXC_IMAGE_CLUSTER_ID_SIZE + 1 };
-
 struct restore {
     struct vxc_cli *cli;
     struct vxc_restore_target target;
@@ -29,17 +28,16 @@ struct restore {
 
 /* ---- output ---- */
 
-static const char *id_text(const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE], char text[ID_TEXT_SIZE])
+static const char *id_text(const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE],
+                           char text[VXC_CLUSTER_ID_TEXT_SIZE])
 {
-    for (size_t i = 0; i < VXC_IMAGE_CLUSTER_ID_SIZE; i++) {
-        (void)snprintf(text + 2 * i, 3, "%02x", id[i]);
-    }
+    vxc_cluster_id_text(id, text);
     return text;
 }
 
 static void show_id(struct vxc_cli *cli, const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE])
 {
-    char text[ID_TEXT_SIZE];
+    char text[VXC_CLUSTER_ID_TEXT_SIZE];
 
     vxc_out_text(&cli->out, id_text(id, text));
 }
@@ -62,7 +60,7 @@ static void say_owner(const struct restore *r, const char *verb)
 static void say_pin(const struct restore *r, const uint8_t id[VXC_IMAGE_CLUSTER_ID_SIZE])
 {
     const char *pinned = r->target.cluster_id;
-    char text[ID_TEXT_SIZE];
+    char text[VXC_CLUSTER_ID_TEXT_SIZE];
 
     if (pinned != NULL && strcasecmp(pinned, id_text(id, text)) != 0) {
         vxc_cli_say(r->cli,
@@ -217,7 +215,7 @@ static int check_members(const struct restore *r)
     struct vxc_configuration saved;
     struct vxc_image_info info;
     struct vxc_error err = {0};
-    char id[ID_TEXT_SIZE];
+    char id[VXC_CLUSTER_ID_TEXT_SIZE];
 
     if (t->members != NULL ||
         vxc_image_glance(r->input.path, &info, &err) != 0 || /* the restore reports damage */
