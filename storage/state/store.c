@@ -488,7 +488,8 @@ static uint64_t pinned_pages(struct vxc_store *store, uint64_t txnid)
     MDB_val v;
     int rc;
 
-    if (vxc_store_begin_read(store, NULL) != 0 || mdb_cursor_open(store->reader, 0, &cursor) != 0) {
+    if (vxc_store_begin_read(store, NULL) != 0 ||
+        mdb_cursor_open(store->reader, VXC_STORE_FREE_DBI, &cursor) != 0) {
         return 0;
     }
     rc = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE);

@@ -13,7 +13,6 @@
 #include "base/order.h"
 
 enum {
-    FREE_DBI = 0,            /* LMDB's own database of free pages */
     PAGE_HEAD_SIZE = 16,     /* bytes in front of a large value */
     HOLES_IGNORED = 8192,    /* pages; to pass so many costs about as much as to write the value */
     COPY_BYTES_PER_STEP = 4, /* that a compaction copies in the time of one step of a search */
@@ -34,7 +33,7 @@ static uint8_t *read_free_pages(const struct vxc_store *store, uint64_t pages)
     if (mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn) != 0) {
         return NULL;
     }
-    if (mdb_cursor_open(txn, FREE_DBI, &cursor) == 0) {
+    if (mdb_cursor_open(txn, VXC_STORE_FREE_DBI, &cursor) == 0) {
         bits = vxc_calloc(pages / 8 + 1, 1);
         while (bits != NULL && mdb_cursor_get(cursor, &k, &v, MDB_NEXT) == 0) {
             const uint8_t *list = v.mv_data; /* a count, then as many page numbers */

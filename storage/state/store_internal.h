@@ -24,6 +24,8 @@ enum {
     VXC_STORE_GARBAGE_KEY_SIZE = 1 + 8 + 8,    /* database, object id, generation */
 };
 
+enum { VXC_STORE_FREE_DBI = 0 }; /* LMDB's own database of free pages */
+
 /* The two sums that a commit moves: `total` is replicated and compared between nodes, `local`
  * covers what differs between them (meta and garbage, less the row that holds the sums). */
 struct vxc_store_sums {

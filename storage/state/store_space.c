@@ -16,7 +16,6 @@
 #include <sys/stat.h>
 
 enum {
-    FREE_LIST = 0,           /* LMDB's number for its database of free pages */
     ALLOCATE_STEP = VXC_MIB, /* bytes; also what the reserve may lack before it is topped up */
     /* A commit writes 8 bytes per page that it frees, and the free list is copied once more. */
     FREE_LIST_DIVISOR = 256,
@@ -141,7 +140,7 @@ static void measure_free_pages(struct vxc_store *store, uint64_t oldest)
     *pages = (struct vxc_store_free_pages){
         .txnid = mdb_txn_id(store->reader), .oldest = oldest, .seen_txnid = pages->seen_txnid};
     if (mdb_env_stat(store->env, &stat) != 0 ||
-        mdb_cursor_open(store->reader, FREE_LIST, &cursor) != 0) {
+        mdb_cursor_open(store->reader, VXC_STORE_FREE_DBI, &cursor) != 0) {
         return;
     }
     while (mdb_cursor_get(cursor, &key, &record, MDB_NEXT) == 0 && key.mv_size == 8 &&
