@@ -195,7 +195,7 @@ enum vxc_operation {
     /* Users. Lists have their count (u32, little-endian) before them (docs/protocol.md). */
     VXC_CALL_USER_LIST = 280,  /* cursor limit_rows → rows of (name, user_info) */
     VXC_CALL_USER_SET = 283,   /* name, id: flags, key: grants, value: tokens, expected:
-                                  certificates → found: it is new */
+                                  certificates, expected_number: if_index → found: it is new */
     VXC_CALL_USER_REMOVE = 284 /* name → found: there was one */
 };
 

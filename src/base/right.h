@@ -1,6 +1,7 @@
 /* Levels of rights: what a request asks for, and what a user is granted.
  *
- * A level has those below it. As a set of bits, what somebody may do is compared with what a
+ * Levels up to operator include those below them. Monitor stands apart: it includes only "any", and
+ * operator includes it. As a set of bits, what somebody may do is compared with what a
  * request asks for by one AND. The numbers are stored and travel, so they never change meaning.
  */
 #ifndef VXC_BASE_RIGHT_H
@@ -14,7 +15,8 @@
     X(READ, 1, "read")         /* looks at a namespace */                                          \
     X(WRITE, 2, "write")       /* changes it */                                                    \
     X(ADMIN, 3, "admin")       /* ends others' sessions in it */                                   \
-    X(OPERATOR, 4, "operator") /* users, members, snapshots, dumps; all namespaces */
+    X(OPERATOR, 4, "operator") /* users, members, snapshots, dumps; all namespaces */              \
+    X(MONITOR, 5, "monitor")   /* metrics on the admin port */
 
 enum vxc_level {
 #define X(NAME, number, text) VXC_LEVEL_##NAME = (number),
@@ -24,8 +26,19 @@ enum vxc_level {
 
 /* The bit that a request of this level asks for. */
 #define VXC_LEVEL_BIT(level) (1u << (level))
-/* What somebody may who has this level: its bit and all below. */
-#define VXC_LEVEL_BITS(level) ((2u << (level)) - 1u)
-#define VXC_RIGHTS_ALL        VXC_LEVEL_BITS(VXC_LEVEL_OPERATOR)
+#define VXC_RIGHTS_ALL       ((2u << VXC_LEVEL_MONITOR) - 1u)
+
+/* The bits that a grant of this level gives. */
+static inline uint8_t vxc_level_bits(enum vxc_level level)
+{
+    switch (level) {
+    case VXC_LEVEL_OPERATOR:
+        return VXC_RIGHTS_ALL;
+    case VXC_LEVEL_MONITOR:
+        return VXC_LEVEL_BIT(VXC_LEVEL_MONITOR) | VXC_LEVEL_BIT(VXC_LEVEL_ANY);
+    default:
+        return (uint8_t)((2u << level) - 1u);
+    }
+}
 
 #endif

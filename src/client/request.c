@@ -402,8 +402,9 @@ static bool fill_other(const struct vxc_request *r, struct vxc_message *m)
             (struct vxc_msg_user_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
         return true;
     case VXC_CALL_USER_SET:
-        m->user_set =
-            (struct vxc_msg_user_set){.name = vxc_slice_of(r->name), .flags = (uint32_t)r->id};
+        m->user_set = (struct vxc_msg_user_set){.name = vxc_slice_of(r->name),
+                                                .flags = (uint32_t)r->id,
+                                                .if_index = (uint64_t)r->expected_number};
         return (r->key.size == 0 ||
                 vxc_list_read_items(vxc_slice_of(r->key), &m->user_set.grants) == 0) &&
                (r->value.size == 0 ||

@@ -24,8 +24,8 @@
  * next one. */
 #ifndef VXC_PEER_VERSION_MIN
 #define VXC_PEER_VERSION_MIN 1 /* that of release 0.1.0 */
-/* 2: proofs cover whole messages, and the connection; 3: state format 2 */
-#define VXC_PEER_VERSION_MAX 3
+/* 2: proofs cover whole messages, and the connection; 3: state format 2; 4: format 3 */
+#define VXC_PEER_VERSION_MAX 4
 #endif
 
 enum {

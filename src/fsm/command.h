@@ -32,7 +32,7 @@
     X(MEMBER_SET, 5, "member set")       /* a id, b incarnation, name address, value life u64 */   \
     X(MEMBER_FORGET, 6, "member forget") /* a id: it never comes back */                           \
     X(STATE_SYNC, 7, "state sync")       /* a sync id, value: list of encoded commands */          \
-    X(USER_SET, 8, "user set")           /* name, a flags, value: lists (user.h) */                \
+    X(USER_SET, 8, "user set")           /* name, a flags, b guard, value (user.c) */              \
     X(USER_REMOVE, 9, "user remove")     /* name */                                                \
     X(SESSION_OPEN, 10,                                                                            \
       "session open") /* value secret (16), a timeout ms, name, key node id if legacy */           \
@@ -129,8 +129,9 @@ static inline bool vxc_op_is_query(uint16_t op)
 enum {
     VXC_FORMAT_LISTS = 1,  /* one row per address; events contain full lists */
     VXC_FORMAT_DELTAS = 2, /* one row per registration; events contain changes */
-    VXC_FORMAT_LATEST = VXC_FORMAT_DELTAS,
-    VXC_FORMAT_LATEST_PEER_VERSION = 3, /* members that support it speak this peer protocol */
+    VXC_FORMAT_ACCESS = 3, /* monitor grants, wildcard names, refused keys, tenant limits */
+    VXC_FORMAT_LATEST = VXC_FORMAT_ACCESS,
+    VXC_FORMAT_LATEST_PEER_VERSION = 4, /* members that support it speak this peer protocol */
 };
 
 enum vxc_command_flags {

@@ -1,6 +1,7 @@
 /* Users.
  *
- *   USER_SET     name, a enum vxc_user_set_flags, value three lists (user.h) → found = it is new
+ *   USER_SET     name, a enum vxc_user_set_flags, value three lists (user.h), b guard: unless 0,
+ *                the index of the user's last change → found = it is new
  *   USER_REMOVE  name → found = there was one
  *   USER_LIST    key cursor, b limits → pairs (name, body of the row), in the order of names
  *
@@ -35,6 +36,18 @@ bool vxc_user_name_is_valid(struct vxc_slice name)
     return name.size > 0 && name.size <= VXC_USER_NAME_SIZE_MAX;
 }
 
+static bool is_wildcard(struct vxc_slice name)
+{
+    return name.size > 2 && name.data[0] == '*' && name.data[1] == '.';
+}
+
+bool vxc_certificate_name_is_valid(struct vxc_slice name)
+{
+    return name.size <= VXC_USER_NAME_SIZE_MAX &&
+           vxc_user_name_is_valid(is_wildcard(name) ? vxc_slice(name.data + 1, name.size - 1)
+                                                    : name);
+}
+
 bool vxc_grant_is_of_all(const struct vxc_grant *grant)
 {
     return grant->namespace_name.size == 1 && grant->namespace_name.data[0] == '*';
@@ -56,11 +69,11 @@ int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant)
     grant->level = (enum vxc_level)level;
     grant->namespace_name = vxc_reader_bytes(&reader);
     grant->prefix = vxc_reader_bytes(&reader);
-    if (!vxc_reader_at_end(&reader) || level < VXC_LEVEL_READ || level > VXC_LEVEL_OPERATOR) {
+    if (!vxc_reader_at_end(&reader) || level < VXC_LEVEL_READ || level > VXC_LEVEL_MONITOR) {
         return VXC_EINVAL;
     }
-    /* an operator is one everywhere, and sessions have no names to begin with a prefix */
-    return (level == VXC_LEVEL_OPERATOR && !vxc_grant_is_of_all(grant)) ||
+    /* operator and monitor are cluster-wide, and sessions have no names to begin with a prefix */
+    return (level >= VXC_LEVEL_OPERATOR && !vxc_grant_is_of_all(grant)) ||
                    (level >= VXC_LEVEL_ADMIN && grant->prefix.size > 0)
                ? VXC_EINVAL
                : 0;
@@ -153,7 +166,7 @@ struct vxc_slice vxc_fsm_user_of_certificate(struct vxc_fsm *fsm, struct vxc_sli
     struct vxc_slice name = {0};
     struct vxc_row_key key;
 
-    if (vxc_user_name_is_valid(certificate)) {
+    if (vxc_certificate_name_is_valid(certificate)) {
         row_key_of(CERTIFICATE_TAG, certificate, &key);
         if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), &name) != 0) {
             name = vxc_slice(NULL, 0);
@@ -277,35 +290,76 @@ static bool is_empty(struct vxc_slice list)
     return is_list_of(list, 0, is_hash);
 }
 
-static bool is_of_refusal(struct vxc_slice name)
+static bool has_prefix(struct vxc_slice name, const char *text)
 {
-    const struct vxc_slice prefix = vxc_slice_of_string(VXC_USER_REFUSED);
+    const struct vxc_slice prefix = vxc_slice_of_string(text);
 
     return name.size >= prefix.size && memcmp(name.data, prefix.data, prefix.size) == 0;
 }
 
-/* 0, or why not. */
-static int check_lists(const struct vxc_command *command, struct vxc_user_lists *lists,
-                       struct vxc_result *result)
+bool vxc_user_is_refusal(struct vxc_slice name)
+{
+    return has_prefix(name, VXC_USER_REFUSED);
+}
+
+static bool is_key_name(struct vxc_slice name)
+{
+    return has_prefix(name, VXC_USER_KEY);
+}
+
+static bool is_format_1_grant(struct vxc_slice item)
+{
+    return is_grant(item) && item.data[0] != VXC_LEVEL_MONITOR;
+}
+
+/* Reads the lists of a USER_SET. Returns why they are invalid, or NULL. */
+static const char *lists_problem(const struct vxc_command *command, struct vxc_user_lists *lists)
 {
     struct vxc_reader reader = vxc_reader(command->value);
-    const char *text = NULL;
 
     if (!vxc_user_name_is_valid(command->name)) {
-        text = "the name of a user has 1 to 253 letters, digits and -_.@:/";
-    } else if (!read_lists(&reader, lists)) {
-        text = "a user has three lists";
-    } else if (!is_list_of(lists->grants, UINT32_MAX, is_grant)) {
-        text = "a grant is read, write or admin of a namespace, read or write of a prefix of names "
-               "in it, or operator";
-    } else if (!is_list_of(lists->tokens, VXC_USER_TOKENS_MAX, is_hash)) {
-        text = "a user has at most 4 tokens, each as its SHA-256";
-    } else if (!is_list_of(lists->certificates, UINT32_MAX, vxc_user_name_is_valid)) {
-        text = "the name of a certificate has 1 to 253 letters, digits and -_.@:/";
-    } else if (is_of_refusal(command->name) &&
-               !(is_empty(lists->grants) && is_empty(lists->tokens) &&
-                 is_empty(lists->certificates))) {
-        text = "a refused certificate has no rights";
+        return "the name of a user has 1 to 253 letters, digits and -_.@:/";
+    }
+    if (!read_lists(&reader, lists)) {
+        return "a user has three lists";
+    }
+    if (!is_list_of(lists->grants, UINT32_MAX, is_grant)) {
+        return "a grant is read, write or admin of a namespace, read or write of a prefix of names "
+               "in it, monitor, or operator";
+    }
+    if (!is_list_of(lists->tokens, VXC_USER_TOKENS_MAX, is_hash)) {
+        return "a user has at most 4 tokens, each as its SHA-256";
+    }
+    if (!is_list_of(lists->certificates, UINT32_MAX, vxc_certificate_name_is_valid)) {
+        return "the name of a certificate has 1 to 253 letters, digits and -_.@:/, and may begin "
+               "with *.";
+    }
+    if (vxc_user_is_refusal(command->name) &&
+        !(is_empty(lists->grants) && is_empty(lists->tokens) &&
+          is_list_of(lists->certificates, 1, is_key_name))) {
+        return "a refused certificate has no rights";
+    }
+    return NULL;
+}
+
+bool vxc_user_set_needs_format_3(const struct vxc_command *command)
+{
+    struct vxc_user_lists lists;
+
+    return lists_problem(command, &lists) == NULL &&
+           (command->b != 0 || !is_list_of(lists.grants, UINT32_MAX, is_format_1_grant) ||
+            !is_list_of(lists.certificates, vxc_user_is_refusal(command->name) ? 0 : UINT32_MAX,
+                        vxc_user_name_is_valid));
+}
+
+/* A primary of an earlier release proposes any lists, so they must fail here with its code. */
+static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *command,
+                       struct vxc_user_lists *lists, struct vxc_result *result)
+{
+    const char *text = lists_problem(command, lists);
+
+    if (text == NULL && fsm->format < VXC_FORMAT_ACCESS && vxc_user_set_needs_format_3(command)) {
+        text = VXC_TEXT_NEEDS_FORMAT_3;
     }
     if (text != NULL) {
         vxc_result_fail(result, VXC_EINVAL, text);
@@ -342,10 +396,14 @@ static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_row_key key;
     bool known;
 
-    if (check_lists(command, &wanted, result) != 0) {
+    if (check_lists(fsm, command, &wanted, result) != 0) {
         return;
     }
     known = vxc_fsm_user(fsm, command->name, &old) == 0;
+    if (command->b != 0 && command->b != old.index) {
+        vxc_result_fail(result, VXC_ECONFLICT, "the user was changed concurrently; retry");
+        return;
+    }
     if ((command->a & VXC_USER_KEEP_GRANTS) != 0) {
         wanted.grants = old.lists.grants;
     }

@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct vxc_command;
 struct vxc_fsm;
 
 enum { VXC_USER_HASH_SIZE = 32 };
@@ -24,6 +25,13 @@ enum { VXC_USER_HASH_SIZE = 32 };
 /* In front of the SHA-256 of a certificate, in hex: a user of that name has no rights, and whoever
  * shows the certificate is refused. */
 #define VXC_USER_REFUSED "refused:"
+/* In front of the SHA-256 of a public key, in hex. As the certificate name of such a user, it
+ * refuses every certificate for that key. */
+#define VXC_USER_KEY "key:"
+
+#define VXC_TEXT_NEEDS_FORMAT_3                                                                    \
+    "this feature needs state format 3, which is enabled once all members support it: start or "   \
+    "upgrade them first"
 
 /* Flags of USER_SET in `a`. */
 enum vxc_user_set_flags {
@@ -51,6 +59,9 @@ struct vxc_grant {
 
 /* A name of a user or certificate: 1 to VXC_USER_NAME_SIZE_MAX letters, digits and -_.@:/ */
 bool vxc_user_name_is_valid(struct vxc_slice name);
+/* The same, or a wildcard name ("*.shop.example"), which is compared literally. */
+bool vxc_certificate_name_is_valid(struct vxc_slice name);
+bool vxc_user_is_refusal(struct vxc_slice name);         /* it begins with VXC_USER_REFUSED */
 bool vxc_grant_is_of_all(const struct vxc_grant *grant); /* its namespace is "*" */
 
 int vxc_grant_encode(const struct vxc_grant *grant, struct vxc_buffer *out);
@@ -59,6 +70,9 @@ int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant);
 
 /* The value of a USER_SET. */
 int vxc_user_lists_encode(const struct vxc_user_lists *lists, struct vxc_buffer *out);
+
+/* True when a valid USER_SET has a guard, a monitor grant, a wildcard name or a refused key. */
+bool vxc_user_set_needs_format_3(const struct vxc_command *command);
 
 /* 0 or VXC_ENOTFOUND. */
 int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_view *view);

@@ -203,6 +203,11 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
             rv = VXC_EUNSUPPORTED;
             text = "not all members of the cluster are known to be of a release that has users: "
                    "start or upgrade them first";
+        } else if (rv == 0 && m->kind == VXC_KIND_USER_SET &&
+                   vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS &&
+                   vxc_user_set_needs_format_3(&command)) {
+            rv = VXC_EUNSUPPORTED;
+            text = VXC_TEXT_NEEDS_FORMAT_3;
         }
     }
     if (rv == 0 && m->kind == VXC_KIND_SESSION_EXPIRE) {

@@ -55,6 +55,7 @@ struct vxc_gateway;
 struct vxc_certificate_shown {
     char names[2048];     /* in it, with blanks between */
     char fingerprint[65]; /* its SHA-256, in hex */
+    char key[65];         /* the same of its DER SubjectPublicKeyInfo */
     const char *problem;  /* why it does not count, "" = it does; lives as long as the connection */
 };
 

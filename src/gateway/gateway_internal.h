@@ -306,6 +306,8 @@ void vxc_pending_begin(struct vxc_pending *request, const struct vxc_message *me
 void vxc_identity_begin(struct vxc_caller *caller);
 /* Takes the token of a hello, if there is one: from now on it says who the caller is. */
 void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token);
+/* The user's name, "(admin)" or "(local)". */
+const char *vxc_identity_name(const struct vxc_caller *caller);
 /* The caller is nobody's any more. */
 void vxc_identity_end(struct vxc_caller *caller);
 /* Ends the connections of users that were changed, and of certificates that were refused. Behind
@@ -317,10 +319,10 @@ void vxc_identity_turn(struct vxc_gateway *gateway);
 /* What the caller may do in the namespace of that name, which need not exist, or of that number. */
 struct vxc_levels vxc_levels_in(const struct vxc_caller *caller, struct vxc_slice name);
 struct vxc_levels vxc_levels_at(const struct vxc_caller *caller, uint64_t namespace_id);
-/* True when there is more than what anybody may do, who is known here. */
+/* True when the levels give access to anything in the namespace. */
 static inline bool vxc_levels_are_some(struct vxc_levels levels)
 {
-    return ((levels.may | levels.may_some) & ~VXC_LEVEL_BIT(VXC_LEVEL_ANY)) != 0;
+    return ((levels.may | levels.may_some) & VXC_LEVEL_BIT(VXC_LEVEL_READ)) != 0;
 }
 static inline bool vxc_levels_may_write(struct vxc_levels levels)
 {

@@ -252,6 +252,11 @@ void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
     }
 }
 
+const char *vxc_identity_name(const struct vxc_caller *caller)
+{
+    return caller->user != NULL ? caller->user : caller->is_admin ? "(admin)" : "(local)";
+}
+
 void vxc_identity_end(struct vxc_caller *caller)
 {
     forget_user(caller);

@@ -71,9 +71,9 @@ static bool is_for(struct vxc_fsm *fsm, const struct vxc_grant *grant, const str
 static void add(struct vxc_levels *levels, const struct vxc_grant *grant)
 {
     if (grant->prefix.size == 0) {
-        levels->may |= (uint8_t)VXC_LEVEL_BITS(grant->level);
+        levels->may |= vxc_level_bits(grant->level);
     } else {
-        levels->may_some |= (uint8_t)VXC_LEVEL_BITS(grant->level);
+        levels->may_some |= vxc_level_bits(grant->level);
     }
 }
 
@@ -86,7 +86,7 @@ static struct vxc_levels least(const struct vxc_caller *caller)
     if (caller->user == NULL) {
         levels.may = VXC_RIGHTS_ALL;
     } else if (caller->refusal == NULL) {
-        levels.may = (uint8_t)VXC_LEVEL_BITS(is_usual ? VXC_LEVEL_WRITE : VXC_LEVEL_ANY);
+        levels.may = vxc_level_bits(is_usual ? VXC_LEVEL_WRITE : VXC_LEVEL_ANY);
     }
     return levels;
 }
@@ -196,7 +196,7 @@ static bool may_with(struct vxc_caller *caller, bool legacy, struct vxc_slice na
     struct vxc_grant grant;
 
     while (next_grant(&grants, &grant)) {
-        if ((VXC_LEVEL_BITS(grant.level) & right) != 0 && begins_with(name, grant.prefix) &&
+        if ((vxc_level_bits(grant.level) & right) != 0 && begins_with(name, grant.prefix) &&
             is_for(caller->gateway->options.fsm, &grant, &place)) {
             return true;
         }

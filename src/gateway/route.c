@@ -370,6 +370,7 @@ static int route_user(const struct vxc_message *m, struct vxc_buffer *scratch,
         rv = rv != 0 ? rv : put_list(m->user_set.tokens, scratch);
         rv = rv != 0 ? rv : put_list(m->user_set.certificates, scratch);
         IS(USER_SET), c->name = m->user_set.name, c->a = m->user_set.flags;
+        c->b = m->user_set.if_index;
         c->value = vxc_buffer_slice(scratch);
         return rv;
     }

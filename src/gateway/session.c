@@ -30,6 +30,9 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id)
     m.hello_reply.primary = vxc_gateway_serves(g) == 0;
     m.hello_reply.primary_address = vxc_membership_address(g, status.primary_id);
     m.hello_reply.frame_size_max = VXC_FRAME_SIZE_MAX;
+    m.hello_reply.refusal = vxc_slice_of_string(caller->refusal != NULL ? caller->refusal : "");
+    m.hello_reply.user = vxc_slice_of_string(vxc_identity_name(caller));
+    m.hello_reply.levels = caller->levels.may;
     vxc_reply_message(caller, request_id, 0, &m);
 }
 

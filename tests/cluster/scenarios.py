@@ -222,7 +222,7 @@ def with_release(commit, cluster):
 
 def speaks_with_all(t, node, mark):
     """A node of the current build negotiates the highest protocol version that each peer supports."""
-    versions = {str(other.number): "3" if other.programs == t.cluster.programs else t.cluster.old_peer_version
+    versions = {str(other.number): "4" if other.programs == t.cluster.programs else t.cluster.old_peer_version
                 for other in t.cluster.others(node)}
 
     def spoken():
@@ -312,7 +312,7 @@ def upgrade(t):
         serves_client_of(t, new)
     change_in_turn(t, t.random.sample(nodes, len(nodes)), new, [])
     for node in nodes:
-        eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == 2,
+        eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == 3,
                    "node %d migrates to state format 2" % node.number)
     serves_client_of(t, old)
     refuses_migrated_state(t, t.random.choice(nodes))

@@ -10,6 +10,7 @@ struct upgrade {
     struct vxc_task task;
     struct vxc_address list; /* being converted; its key is where the next scan starts */
     size_t next;             /* of its items */
+    uint8_t format;          /* the target; format 3 changes no existing row */
 };
 
 /* Loads the next row of format 1. Their keys start with a namespace id, whose first byte is 0. */
@@ -69,7 +70,7 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     if (open_next_list(fsm, upgrade)) {
         return false;
     }
-    fsm->format = VXC_FORMAT_DELTAS;
+    fsm->format = upgrade->format;
     fsm->meta_dirty = true;
     result->found = true;
     return true;
@@ -93,5 +94,6 @@ void vxc_upgrade_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     upgrade = vxc_must_calloc(1, sizeof *upgrade);
     upgrade->task = (struct vxc_task){upgrade_step, upgrade_free};
+    upgrade->format = (uint8_t)command->a;
     vxc_task_run(fsm, &upgrade->task, result);
 }

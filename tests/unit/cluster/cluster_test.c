@@ -505,11 +505,11 @@ static void who_is_not_meant_or_does_not_fit_is_told_why(void **state)
     p = third_person(2);
     expect_refusal(0, p, VXC_EADDRESS, "node 2 was expected here, but this is node 1");
     p = third_person(1);
-    p.hello.peer_hello.version_min = 4;
+    p.hello.peer_hello.version_min = 5;
     p.hello.peer_hello.version_max = 5;
-    expect_refusal(0, p, VXC_EVERSION, "versions 4 to 5");
+    expect_refusal(0, p, VXC_EVERSION, "versions 5 to 5");
     p.hello.peer_hello.version_max = 1;
-    expect_refusal(0, p, VXC_EVERSION, "versions 4 to 1");
+    expect_refusal(0, p, VXC_EVERSION, "versions 5 to 1");
     p = third_person(1);
     p.hello.peer_hello.node_id = 1;
     expect_refusal(0, p, VXC_EEXISTS, "--node-id of its own");
@@ -539,7 +539,7 @@ static void a_hello_of_versions_to_come_can_be_read(void **state)
         uint8_t min, max;
         int code;
     } cases[] = {
-        {1, 1, 0}, {1, 2, 0}, {0, 255, 0}, {2, 2, 0}, {4, 4, VXC_EVERSION}, {4, 255, VXC_EVERSION}};
+        {1, 1, 0}, {1, 2, 0}, {0, 255, 0}, {2, 2, 0}, {5, 5, VXC_EVERSION}, {5, 255, VXC_EVERSION}};
     (void)state;
     make_world(NULL, NODES);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -1069,7 +1069,7 @@ static void nobody_makes_two_nodes_fall_back(void **state)
     make_world(SECRET, 1);
 
     be_dialed(&c, &hello, &transcript); /* the one that dials is told that the other is old */
-    assert_int_equal(hello.peer_hello.version_max, 3);
+    assert_int_equal(hello.peer_hello.version_max, 4);
     hello.peer_hello.version_max = 1;
     vxc_buffer_clear(&transcript);
     assert_int_equal(vxc_message_encode(&hello, &transcript), 0);
@@ -1084,7 +1084,7 @@ static void nobody_makes_two_nodes_fall_back(void **state)
     assert_true(caller_post(&c, hello_of(&p), false) > 0);
     assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &challenge, &p), 0);
     assert_int_equal(challenge.peer_challenge.version, 1);
-    p.hello.peer_hello.version_max = 3; /* as it was said */
+    p.hello.peer_hello.version_max = 4; /* as it was said */
     vxc_buffer_clear(&transcript);
     transcribe(&p.hello, &challenge, &transcript);
     hmac(SECRET, "vxc peer: the one that was dialed", &transcript, proof);

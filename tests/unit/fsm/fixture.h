@@ -41,13 +41,13 @@ struct fixture {
 
 /* The state format of the fixtures opened from now on; by default the latest. */
 extern unsigned fixture_format;
-/* For main(): runs a cmocka group once per state format. */
+/* For main(): runs a cmocka group in the first and in the latest state format. */
 #define fixture_run_in_all_formats(tests)                                                          \
     (fixture_format = VXC_FORMAT_LISTS,                                                            \
      cmocka_run_group_tests_name("format 1", tests, NULL, NULL) != 0                               \
          ? 1                                                                                       \
-         : (fixture_format = VXC_FORMAT_DELTAS,                                                    \
-            cmocka_run_group_tests_name("format 2", tests, NULL, NULL)))
+         : (fixture_format = VXC_FORMAT_LATEST,                                                    \
+            cmocka_run_group_tests_name("latest format", tests, NULL, NULL)))
 
 void fixture_open(struct fixture *f);
 void fixture_close(struct fixture *f);

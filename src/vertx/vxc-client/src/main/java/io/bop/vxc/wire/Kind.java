@@ -104,7 +104,8 @@ public enum Kind {
             "version_min:U8 version_max:U8 features:U64 client_name:BYTES namespace_name:BYTES token:BYTES"),
     HELLO_REPLY(111, REPLY, null,
             "version:U8 features:U64 node_id:U64 cluster_id:BYTES connection_id:U64 "
-            + "server_version:BYTES primary:BOOL primary_address:BYTES frame_size_max:U64"),
+            + "server_version:BYTES primary:BOOL primary_address:BYTES frame_size_max:U64 "
+            + "refusal:BYTES user:BYTES levels:U8"),
     USE_NAMESPACE(112, WRITE, "done_reply", "namespace_name:BYTES"),
     NAMESPACE_LIST(113, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     SESSION_OPEN(120, WRITE, "session_reply", "timeout_ms:U32 name:BYTES close_grace_ms:U32"),
@@ -230,7 +231,8 @@ public enum Kind {
     USER_LIST(280, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     USER_INFO(281, RECORD, null, "changed_index:U64 grants:ITEMS tokens:U32 certificates:ITEMS"),
     USER_GRANT(282, RECORD, null, "level:U8 namespace_name:BYTES prefix:BYTES"),
-    USER_SET(283, WRITE, "truth_reply", "name:BYTES flags:U32 grants:ITEMS tokens:ITEMS certificates:ITEMS"),
+    USER_SET(283, WRITE, "truth_reply",
+            "name:BYTES flags:U32 grants:ITEMS tokens:ITEMS certificates:ITEMS if_index:U64"),
     USER_REMOVE(284, WRITE, "truth_reply", "name:BYTES"),
     PEER_HELLO(300, WRITE, "peer_challenge",
             "version_min:U8 version_max:U8 cluster_id:BYTES node_id:U64 target_id:U64 "
