@@ -91,6 +91,7 @@ struct vxc_gateway_options {
     /* in a certificate: another node, which may see the status and the members; NULL = none */
     const char *node_name;
     bool refuses_strangers; /* with neither certificate nor token; else they may do everything */
+    bool require_auth;      /* client_name has no permissions until it is granted some */
     /* Do all members of the cluster speak this version of the protocol between nodes? NULL: only a
      * node without others can tell. */
     bool (*members_speak)(void *data, uint8_t version);

@@ -80,7 +80,8 @@ static void add(struct vxc_levels *levels, const struct vxc_grant *grant)
 /* Before any grant counts. */
 static struct vxc_levels least(const struct vxc_caller *caller)
 {
-    const bool is_usual = caller->is_client && caller->user_index == 0;
+    const bool is_usual =
+        caller->is_client && caller->user_index == 0 && !caller->gateway->options.require_auth;
     struct vxc_levels levels = {0};
 
     if (caller->user == NULL) {

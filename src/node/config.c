@@ -59,6 +59,10 @@ const struct vxc_option vxc_option_table[] = {
      "speak TLS, with ca.crt, tls.crt and tls.key of this folder (see vxc cert)", IN(tls)},
     {"admin-name", "NAME", KIND_TEXT, ANYWHERE, AT(admin_name), 0, 0, "admin.vxc.internal",
      "whose certificate may do everything", IN(tls)},
+    {"require-auth", "true|false", KIND_SWITCH, ANYWHERE, AT(require_auth), 0, 0, "false",
+     "require a token or certificate on loopback too, and give client.vxc.internal no implicit "
+     "permissions",
+     IN(tls)},
 
     {"initial-cluster", "ID=ADDRESS,...", KIND_TEXT, ANYWHERE, AT(initial_cluster), 0, 0, "",
      "all nodes of a new cluster, this one included, as 1=host:port,2=host:port,3=host:port",
@@ -250,6 +254,13 @@ int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const 
                                  where, value);
         }
         *(bool *)at = strcmp(value, "each") == 0;
+        return 0;
+    case KIND_SWITCH:
+        if (!is_choice("true|yes|on|1|false|no|off|0", value)) {
+            return vxc_error_set(err, VXC_EINVAL, "%s: \"%s\" is neither \"true\" nor \"false\"",
+                                 where, value);
+        }
+        *(bool *)at = is_choice("true|yes|on|1", value);
         return 0;
     case KIND_LEVEL:
         if (vxc_logger_level_parse(value, at) != 0) {

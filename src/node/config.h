@@ -41,6 +41,7 @@ struct vxc_config {
 
     const char *tls;
     const char *admin_name;
+    bool require_auth;
 
     const char *initial_cluster;
     const char *join;

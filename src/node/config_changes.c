@@ -17,6 +17,7 @@ static bool is_same(const struct vxc_option *o, const void *a, const void *b)
     case KIND_SIZE:
         return *(const uint64_t *)a == *(const uint64_t *)b;
     case KIND_APPLY:
+    case KIND_SWITCH:
         return *(const bool *)a == *(const bool *)b;
     default: /* texts */
         return strcmp(*(const char *const *)a, *(const char *const *)b) == 0;

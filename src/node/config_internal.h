@@ -16,6 +16,7 @@ enum vxc_option_kind {
     KIND_APPLY,
     KIND_LEVEL,
     KIND_CHOICE, /* one of the words in `value` */
+    KIND_SWITCH, /* true or false; its flag needs no value */
 };
 
 /* Where a value may come from besides the flag and the file. What opens a node to a network is no

@@ -62,7 +62,9 @@ int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct 
             (void)snprintf(plain, sizeof plain, "%.*s", (int)(size < 60 ? size : 60), name);
             return vxc_option_unknown("command line", plain, err);
         }
-        if (value == NULL) {
+        if (value == NULL && o != NULL && o->kind == KIND_SWITCH) {
+            value = "true";
+        } else if (value == NULL) {
             if (++i == argc) {
                 return vxc_error_set(err, VXC_EINVAL, "--%s needs a value", name);
             }
@@ -234,7 +236,8 @@ void vxc_config_help(FILE *out)
         char flag[80];
         char name[64];
 
-        (void)snprintf(flag, sizeof flag, "--%s %s", o->name, o->value);
+        (void)snprintf(flag, sizeof flag, "--%s %s", o->name,
+                       o->kind == KIND_SWITCH ? "" : o->value);
         vxc_option_variable(o, name);
         fprintf(out, "  %-34s %s\n", flag, o->help);
         if (o->origin == ANYWHERE) {

@@ -76,6 +76,9 @@ static struct vxc_config_value value_of(const struct vxc_config *config, const s
     case KIND_APPLY:
         value.text = *(const bool *)at ? "each" : "fast";
         break;
+    case KIND_SWITCH:
+        value.text = *(const bool *)at ? "true" : "false";
+        break;
     case KIND_LEVEL:
         value.text = levels[*(const enum vxc_log_level *)at];
         break;
@@ -100,8 +103,11 @@ bool vxc_config_describe(size_t at, struct vxc_config_description *d)
     if (at >= vxc_option_count) {
         return false;
     }
-    *d = (struct vxc_config_description){
-        .name = o->name, .value = o->value, .help = o->help, .section = o->section};
+    *d = (struct vxc_config_description){.name = o->name,
+                                         .value = o->value,
+                                         .is_switch = o->kind == KIND_SWITCH,
+                                         .help = o->help,
+                                         .section = o->section};
     if (o->origin == ANYWHERE) {
         vxc_option_variable(o, d->variable);
     }
@@ -113,7 +119,7 @@ bool vxc_config_describe(size_t at, struct vxc_config_description *d)
         write_number(o, o->low, low, sizeof low);
         write_number(o, o->high, high, sizeof high);
         (void)snprintf(d->bounds, sizeof d->bounds, "%s to %s", low, high);
-    } else if (o->kind == KIND_APPLY || o->kind == KIND_CHOICE) {
+    } else if (o->kind == KIND_APPLY || o->kind == KIND_CHOICE || o->kind == KIND_SWITCH) {
         (void)snprintf(d->bounds, sizeof d->bounds, "%s", o->value);
     } else if (o->kind == KIND_LEVEL) {
         (void)snprintf(d->bounds, sizeof d->bounds, "error|warn|info|debug");

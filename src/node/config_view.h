@@ -33,6 +33,7 @@ bool vxc_config_view(int argc, char **argv, const struct vxc_config_viewer *view
 struct vxc_config_description {
     const char *name;
     const char *value; /* what stands for the value: "MS", "HOST:PORT" */
+    bool is_switch;    /* its flag takes no value */
     const char *help;
     const char *section;
     char variable[64];

@@ -66,6 +66,7 @@ uint64_t vxc_node_on_turn(void *data)
     wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(n->gateway));
     vxc_listener_flush(n->listener);
     vxc_node_turn_tls(n);
+    vxc_node_warn_of_access(n);
     if (must_end(n) || vxc_node_stop_turn(n, &wait_ms)) {
         atomic_store(&n->stopped, true);
         vxc_backups_cancel(n->backups);

@@ -332,8 +332,10 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
         .slow_request_ms = n->options.slow_request_ms,
         .client_name = "client.vxc.internal",
         .node_name = "node.vxc.internal",
-        .refuses_strangers = vxc_node_is_secure(n) && !vxc_host_is_loopback(n->options.host) &&
-                             !vxc_config_is_plaintext(&n->options),
+        .refuses_strangers = n->options.require_auth ||
+                             (vxc_node_is_secure(n) && !vxc_host_is_loopback(n->options.host) &&
+                              !vxc_config_is_plaintext(&n->options)),
+        .require_auth = n->options.require_auth,
         .budget = &n->budget,
     };
 

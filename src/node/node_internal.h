@@ -90,6 +90,7 @@ struct vxc_node {
         char misfit[VXC_ERROR_TEXT_MAX]; /* that was told last */
         atomic_bool asked;               /* to look now; from any thread */
     } tls;
+    bool warned_of_access;
     struct vxc_buffer secret;
     struct vxc_cluster *cluster;
     struct vxc_supply *supply; /* images for peers */
@@ -235,5 +236,10 @@ void vxc_node_gather(struct vxc_node *node, struct vxc_node_stats *stats); /* on
 
 /* Appends the status as one JSON object. Driver only. */
 void vxc_node_status(struct vxc_node *node, struct vxc_buffer *out);
+
+/* ---- access.c ---- */
+
+/* Part of each turn. Logs at most one warning per start. */
+void vxc_node_warn_of_access(struct vxc_node *n);
 
 #endif

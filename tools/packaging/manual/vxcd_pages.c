@@ -22,7 +22,7 @@ static void put_flags(FILE *page)
 
     for (size_t i = 0; vxc_config_describe(i, &d); i++) {
         (void)snprintf(flag, sizeof flag, "--%s", d.name);
-        roff_term(page, flag, d.value, d.help);
+        roff_term(page, flag, d.is_switch ? NULL : d.value, d.help);
         if (d.variable[0] != '\0') {
             (void)snprintf(text, sizeof text, "Variable %s, default %s.", d.variable,
                            initial_of(&d));

@@ -40,6 +40,7 @@ static const char *const harmless[] = {
     "join",
     "admin",
     "admin-name",
+    "require-auth",
     "backup",
     "backup-every",
     "backup-keep",
