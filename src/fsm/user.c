@@ -6,7 +6,10 @@
  *   USER_LIST    key cursor, b limits → pairs (name, body of the row), in the order of names
  *
  * Rows.  'u' name          index u64 of its last change | grants | tokens | certificates (`bytes`)
- *        'c' certificate   name of the user
+ *        'c' certificate   name of the user; of a retired name a zero byte, then its last user
+ *
+ * In format 3 a name is retired when its user is removed or drops it. Otherwise its certificate could
+ * become another identity with more permissions.
  */
 #include "fsm/user.h"
 
@@ -161,18 +164,21 @@ int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_vie
     return 0;
 }
 
-struct vxc_slice vxc_fsm_user_of_certificate(struct vxc_fsm *fsm, struct vxc_slice certificate)
+struct vxc_name_owner vxc_fsm_name_owner(struct vxc_fsm *fsm, struct vxc_slice certificate)
 {
-    struct vxc_slice name = {0};
     struct vxc_row_key key;
+    struct vxc_slice body;
 
-    if (vxc_certificate_name_is_valid(certificate)) {
-        row_key_of(CERTIFICATE_TAG, certificate, &key);
-        if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), &name) != 0) {
-            name = vxc_slice(NULL, 0);
-        }
+    if (!vxc_certificate_name_is_valid(certificate)) {
+        return (struct vxc_name_owner){0};
     }
-    return name;
+    row_key_of(CERTIFICATE_TAG, certificate, &key);
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), &body) != 0) {
+        return (struct vxc_name_owner){0};
+    }
+    return body.size > 0 && body.data[0] == 0
+               ? (struct vxc_name_owner){vxc_slice(body.data + 1, body.size - 1), true}
+               : (struct vxc_name_owner){body, false};
 }
 
 /* ---- birth and death ---- */
@@ -242,46 +248,62 @@ static bool is_taken(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_slic
 
     vxc_must(vxc_list_read_head(certificates, &count, &rest));
     for (; count > 0; count--) {
-        struct vxc_slice owner;
+        struct vxc_name_owner owner;
 
         vxc_must(vxc_list_next(&rest, &item));
-        owner = vxc_fsm_user_of_certificate(fsm, item);
-        if (owner.size > 0 && !vxc_slice_equal(owner, name)) {
+        owner = vxc_fsm_name_owner(fsm, item);
+        if (owner.user.size > 0 && !owner.is_retired && !vxc_slice_equal(owner.user, name)) {
             return true;
         }
     }
     return false;
 }
 
-/* Makes the certificates those of the user; size 0 = of nobody. They are not in a row: changing one
- * moves others. */
+/* A user of size 0 deletes the row. */
+static void set_owner(struct vxc_fsm *fsm, struct vxc_slice certificate,
+                      struct vxc_name_owner owner)
+{
+    static const uint8_t retired = 0;
+    struct vxc_row_key key;
+
+    row_key_of(CERTIFICATE_TAG, certificate, &key);
+    if (owner.user.size > 0) {
+        vxc_table_put(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key),
+                      vxc_slice(&retired, owner.is_retired), owner.user);
+    } else {
+        vxc_table_del(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key));
+    }
+}
+
+/* The list is not in a row: changing one moves others. */
 static void give_certificates(struct vxc_fsm *fsm, struct vxc_slice certificates,
-                              struct vxc_slice user)
+                              struct vxc_name_owner owner)
 {
     struct vxc_slice rest, item;
     uint32_t count;
 
     vxc_must(vxc_list_read_head(certificates, &count, &rest));
     for (; count > 0; count--) {
-        struct vxc_row_key key;
-
         vxc_must(vxc_list_next(&rest, &item));
-        row_key_of(CERTIFICATE_TAG, item, &key);
-        if (user.size > 0) {
-            vxc_table_put(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), user,
-                          vxc_slice(NULL, 0));
-        } else {
-            vxc_table_del(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key));
-        }
+        set_owner(fsm, item, owner);
     }
 }
 
+/* The owner of a name that this user no longer has. */
+static struct vxc_name_owner former(const struct vxc_fsm *fsm, struct vxc_slice user)
+{
+    return fsm->format < VXC_FORMAT_ACCESS || vxc_user_is_refusal(user)
+               ? (struct vxc_name_owner){0}
+               : (struct vxc_name_owner){user, true};
+}
+
 /* Those of a user's row. */
-static void take_certificates(struct vxc_fsm *fsm, const struct vxc_user_view *user)
+static void take_certificates(struct vxc_fsm *fsm, struct vxc_slice name,
+                              const struct vxc_user_view *user)
 {
     struct vxc_slice copy = vxc_must_copy(user->lists.certificates);
 
-    give_certificates(fsm, copy, vxc_slice(NULL, 0));
+    give_certificates(fsm, copy, former(fsm, name));
     vxc_slice_free(&copy);
 }
 
@@ -418,10 +440,16 @@ static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
     vxc_must(vxc_user_lists_encode(&wanted, &body));
     if (may_become(fsm, command, known, &wanted, body.size, result)) {
         struct vxc_user_view view;
+        struct vxc_name_owner own;
 
         (void)row_decode(vxc_buffer_slice(&body), &view); /* borrows from the body alone */
-        take_certificates(fsm, &old);
-        give_certificates(fsm, view.lists.certificates, command->name);
+        take_certificates(fsm, command->name, &old);
+        own = vxc_fsm_name_owner(fsm, command->name);
+        if (own.is_retired && (!known || vxc_slice_equal(own.user, command->name))) {
+            set_owner(fsm, command->name, (struct vxc_name_owner){0});
+        }
+        give_certificates(fsm, view.lists.certificates,
+                          (struct vxc_name_owner){command->name, false});
         row_key_of(USER_TAG, command->name, &key);
         vxc_table_put(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key), vxc_buffer_slice(&body),
                       vxc_slice(NULL, 0));
@@ -442,7 +470,10 @@ static void apply_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (vxc_fsm_user(fsm, command->name, &old) != 0) {
         return;
     }
-    take_certificates(fsm, &old);
+    take_certificates(fsm, command->name, &old);
+    if (vxc_fsm_name_owner(fsm, command->name).user.size == 0) {
+        set_owner(fsm, command->name, former(fsm, command->name));
+    }
     row_key_of(USER_TAG, command->name, &key);
     vxc_table_del(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key));
     fsm->users->count--;

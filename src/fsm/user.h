@@ -76,9 +76,12 @@ bool vxc_user_set_needs_format_3(const struct vxc_command *command);
 
 /* 0 or VXC_ENOTFOUND. */
 int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_view *view);
-/* The name of the user to whom the certificate name belongs; size 0 = nobody. Borrowed until the
- * next apply. */
-struct vxc_slice vxc_fsm_user_of_certificate(struct vxc_fsm *fsm, struct vxc_slice certificate);
+struct vxc_name_owner {
+    struct vxc_slice user; /* size 0 = none; borrowed until the next apply */
+    bool is_retired;       /* that user was removed, or dropped the name */
+};
+/* The user to whom a certificate name was assigned. */
+struct vxc_name_owner vxc_fsm_name_owner(struct vxc_fsm *fsm, struct vxc_slice certificate);
 bool vxc_fsm_has_users(const struct vxc_fsm *fsm);
 /* Rises with every change of any user, in this process. */
 uint64_t vxc_fsm_user_changes(const struct vxc_fsm *fsm);

@@ -254,6 +254,9 @@ static bool look_early(struct vxc_pending *r)
         if (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind)) {
             struct vxc_buffer reply = {0};
 
+            if (r->caller->is_outdated) {
+                return false;
+            }
             if (!vxc_read_may_look(r->caller, r->kind)) {
                 await(r->caller);
                 return false;
@@ -274,7 +277,10 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, uint64_t size)
 {
     struct vxc_gateway *g = caller->gateway;
 
-    if (g->options.write_must_wait != NULL && g->options.write_must_wait(g->options.data, size)) {
+    if (vxc_user_change_holds(caller, NULL)) {
+        await(caller);
+    } else if (g->options.write_must_wait != NULL &&
+               g->options.write_must_wait(g->options.data, size)) {
         g->rounds.held_write_size = vxc_max_u64(g->rounds.held_write_size, size + 1);
         await(caller);
     } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
@@ -302,13 +308,36 @@ static bool looks_at_state(const struct vxc_pending *r)
            (r->state == VXC_PENDING_WAITING && !vxc_pending_begins(r->kind));
 }
 
+/* True for a request that an outdated caller never gets an answer to. Its client sends it again on
+ * the next connection. */
+static bool is_dropped(const struct vxc_caller *caller, const struct vxc_pending *r)
+{
+    return caller->is_outdated &&
+           (r->state == VXC_PENDING_WAITING || r->state == VXC_PENDING_BEGUN);
+}
+
+/* `r` has yet to begin. */
+static bool awaits_user_change(const struct vxc_caller *caller, const struct vxc_pending *r)
+{
+    struct vxc_message m;
+
+    /* it was decoded once before it was kept */
+    vxc_check(vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0);
+    return vxc_user_change_holds(caller, r->kind == VXC_KIND_HELLO ? &m : NULL);
+}
+
 /* Does it wait for more than its turn? */
 static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
 {
     const struct vxc_gateway *g = caller->gateway;
     const bool is_settled = r->round <= g->rounds.confirmed || r->round <= g->rounds.refused;
 
-    if (r->state == VXC_PENDING_PROPOSED || r->state == VXC_PENDING_HELD) {
+    if (r->state == VXC_PENDING_PROPOSED || r->state == VXC_PENDING_HELD || is_dropped(caller, r)) {
+        return true;
+    }
+    if (r->state == VXC_PENDING_WAITING && vxc_pending_begins(r->kind) &&
+        awaits_user_change(caller, r)) {
+        await(caller);
         return true;
     }
     if (r->state == VXC_PENDING_REFUSED ||
@@ -364,8 +393,8 @@ static void begin(struct vxc_pending *r)
  * primary, or says hello again. */
 static void leave_when_idle(struct vxc_caller *caller)
 {
-    if (caller->leaving && caller->head == NULL && caller->conn != NULL &&
-        !vxc_delivery_is_behind(caller)) {
+    if (caller->leaving && (caller->head == NULL || is_dropped(caller, caller->head)) &&
+        caller->conn != NULL && !vxc_delivery_is_behind(caller)) {
         vxc_conn_cut(caller->conn, caller->leave_code, caller->leave_reason, true);
     }
 }

@@ -183,7 +183,9 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
         o->subscriber, has_replies ? vxc_load_u64(o->replies.data + o->replies_sent) : UINT64_MAX,
         &delivery);
 
-    if (status == VXC_FEED_EVENT) {
+    if (status == VXC_FEED_EVENT && !vxc_rights_allow_event(caller, delivery.event)) {
+        *rv = VXC_EDENIED;
+    } else if (status == VXC_FEED_EVENT) {
         caller->gateway->stats.events_total++;
         *rv = vxc_push_encode(caller->gateway, &delivery, out);
     } else if (status == VXC_FEED_EMPTY && has_replies) {
@@ -216,7 +218,9 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
     }
     g->delivery.work += work + (start == 0 && out->size > 0 ? WRITE_WORK : 0);
     if (rv != 0) {
-        vxc_delivery_cut(caller, rv, "an event could not be encoded");
+        vxc_delivery_cut(caller, rv,
+                         rv == VXC_EDENIED ? "its session has a watch that its user may not read"
+                                           : "an event could not be encoded");
         return VXC_FEED_LOST;
     }
     if (status == VXC_FEED_LOST) {
@@ -306,15 +310,17 @@ static bool deliver(struct vxc_gateway *g)
 
 uint64_t vxc_gateway_end_turn(struct vxc_gateway *g)
 {
+    uint64_t wait_ms;
     bool more;
 
     g->turn_us = 0;
     vxc_slow_turn(g);
-    vxc_identity_turn(g);
+    vxc_user_changes_review(g);
+    wait_ms = vxc_denied_turn(g);
     vxc_rounds_end_turn(g);
     if (g->options.fsm == NULL) {
-        return UINT64_MAX;
+        return wait_ms;
     }
     more = deliver(g) || g->rounds.yielded;
-    return vxc_min_u64(vxc_backlog_turn(g), more ? 0 : UINT64_MAX);
+    return vxc_min_u64(vxc_backlog_turn(g), more ? 0 : wait_ms);
 }

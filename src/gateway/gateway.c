@@ -27,7 +27,8 @@ int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gat
         g->options.budget = &vxc_budget_usual;
     }
     LIST_INIT(&g->rounds.callers);
-    LIST_INIT(&g->with_user);
+    TAILQ_INIT(&g->access.denied);
+    TAILQ_INIT(&g->access.changes);
     *out = g;
     return 0;
 }
@@ -38,6 +39,7 @@ void vxc_gateway_free(struct vxc_gateway *g)
         return;
     }
     vxc_leases_free(g);
+    vxc_user_changes_free(g);
     while (g->free_requests != NULL) {
         struct vxc_pending *r = g->free_requests;
         g->free_requests = r->next;
@@ -176,6 +178,30 @@ void vxc_gateway_upgrade(struct vxc_gateway *g)
     g->upgrade_due_ms = vxc_gateway_now_ms(g) + UPGRADE_RETRY_MS;
 }
 
+static bool is_user_change(uint16_t kind)
+{
+    return kind == VXC_KIND_USER_SET || kind == VXC_KIND_USER_REMOVE;
+}
+
+/* Why the members cannot apply this change of a user yet; NULL = they can. */
+static const char *unsupported_user_change(const struct vxc_gateway *g, const struct vxc_command *c)
+{
+    if (!all_know_users(g)) {
+        return "not all members of the cluster are known to be of a release that has users: "
+               "start or upgrade them first";
+    }
+    if (c->op == VXC_OP_USER_REMOVE) {
+        return vxc_identity_removal_widens(g, c->name)
+                   ? "until all members are upgraded, removing this user would restore the "
+                     "implicit "
+                     "write access of client.vxc.internal; revoke its grants with vxc user set"
+                   : NULL;
+    }
+    return vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS && vxc_user_set_needs_format_3(c)
+               ? VXC_TEXT_NEEDS_FORMAT_3
+               : NULL;
+}
+
 static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
                      const struct vxc_message *m)
 {
@@ -195,20 +221,10 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         rv = rv != 0 ? rv : vxc_pending_keep(r, vxc_buffer_slice(&kinds));
         vxc_buffer_free(&kinds);
     }
-    if (rv == 0 && (m->kind == VXC_KIND_USER_SET || m->kind == VXC_KIND_USER_REMOVE)) {
-        /* for the audit */
-        rv = vxc_pending_keep(r, m->kind == VXC_KIND_USER_SET ? m->user_set.name
-                                                              : m->user_remove.name);
-        if (rv == 0 && !all_know_users(g)) {
-            rv = VXC_EUNSUPPORTED;
-            text = "not all members of the cluster are known to be of a release that has users: "
-                   "start or upgrade them first";
-        } else if (rv == 0 && m->kind == VXC_KIND_USER_SET &&
-                   vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS &&
-                   vxc_user_set_needs_format_3(&command)) {
-            rv = VXC_EUNSUPPORTED;
-            text = VXC_TEXT_NEEDS_FORMAT_3;
-        }
+    if (rv == 0 && is_user_change(m->kind)) {
+        text = unsupported_user_change(g, &command);
+        rv =
+            text != NULL ? VXC_EUNSUPPORTED : vxc_pending_keep(r, command.name); /* for the audit */
     }
     if (rv == 0 && m->kind == VXC_KIND_SESSION_EXPIRE) {
         struct vxc_session_view view;
@@ -238,7 +254,11 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (m->kind == VXC_KIND_LOCK_ACQUIRE) {
         command.b = frame->sequence; /* the ticket by which its outcome is known */
     }
-    vxc_pending_propose(r, &command);
+    if (is_user_change(m->kind)) {
+        vxc_user_change_propose(r, m, &command);
+    } else {
+        vxc_pending_propose(r, &command);
+    }
     if (r->state != VXC_PENDING_PROPOSED) {
         vxc_caller_drain(caller);
     }
@@ -279,7 +299,8 @@ void vxc_pending_begin(struct vxc_pending *r, const struct vxc_message *m)
 static void on_beginning(struct vxc_caller *caller, const struct vxc_frame *frame,
                          const struct vxc_message *m)
 {
-    bool first = caller->head == NULL;
+    bool first = caller->head == NULL &&
+                 !vxc_user_change_holds(caller, m->kind == VXC_KIND_HELLO ? m : NULL);
     struct vxc_pending *r =
         first ? vxc_pending_add(caller, frame) : vxc_pending_add_waiting(caller, frame, m->kind);
 
@@ -298,7 +319,7 @@ static void on_beginning(struct vxc_caller *caller, const struct vxc_frame *fram
 
 static void free_caller(struct vxc_caller *caller)
 {
-    vxc_identity_end(caller);
+    vxc_identity_free(caller);
     vxc_free(caller->namespace_name);
     vxc_free(caller);
 }
@@ -375,6 +396,7 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
 
     g->stats.requests_total++;
     if (vxc_conn_is_guest(conn) && frame->kind != VXC_KIND_PEER_HELLO &&
+        !(caller->close_due_ms == 0 && vxc_denied_yield_place(g, conn)) &&
         !vxc_conn_take_place(conn) && !vxc_guest_is_served(caller, frame)) {
         return;
     }
@@ -483,6 +505,7 @@ void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const cha
     log_close(g, caller, code, reason);
     g->stats.active_connections--;
     g->sockets -= !vxc_conn_is_local(conn);
+    vxc_identity_disconnect(caller);
     vxc_lease_closed(caller, code);
     vxc_snapshots_forget(g->options.snapshots, caller);
     vxc_caller_close(caller); /* only what the log holds must be waited for */
@@ -511,6 +534,9 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     if (result->code == 0 && (r->kind == VXC_KIND_SESSION_OPEN || r->kind == VXC_KIND_JOIN)) {
         vxc_session_opened(g, result->token);
     }
+    if (is_user_change(r->kind)) {
+        vxc_user_change_returned(r);
+    }
     vxc_pending_returned(r, result,
                          r->kind < VXC_KIND_ERROR_REPLY ? vxc_legacy_result : vxc_session_result);
     if (caller->conn == NULL && caller->head == NULL) {
@@ -534,6 +560,8 @@ void vxc_gateway_on_role(void *data)
     if (replica == NULL) {
         return;
     }
+    vxc_user_changes_review(g);
+    g->rounds.yielded = true; /* the writes that waited for the primary to be ready */
     if (g->leading && !vxc_replica_is_primary(replica)) {
         stop_leading(g, VXC_ENOTPRIMARY);
     } else if (!g->leading && vxc_replica_is_ready(replica)) {
@@ -552,7 +580,7 @@ void vxc_gateway_set_replica(struct vxc_gateway *g, struct vxc_replica *replica,
     vxc_delivery_reset(g);
     g->options.replica = replica;
     g->options.fsm = fsm;
-    g->user_changes = UINT64_MAX; /* other users, perhaps */
+    g->access.applied_changes = UINT64_MAX; /* other users, perhaps */
     stop_leading(g, VXC_EBUSY);
     vxc_membership_on_role(g); /* a transfer, too, has come to its end */
     g->rounds.base = g->rounds.asked;

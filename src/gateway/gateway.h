@@ -29,7 +29,7 @@
  *   legacy.c      kinds 1–74                    sync.c        kind 73
  *   identity.c    who asks                      right.c       and may he?
  *   audit.c       who did what, in the log      slow.c        what took long, in the log
- *   backlog.c     watchers that fall behind
+ *   backlog.c     watchers that fall behind     revocation.c  changes of users
  *
  * Loop thread only.
  */

@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "fsm/feed.h"
+#include "fsm/session_access.h"
 #include "gateway/gateway.h"
 #include "gateway/slow.h"
 
@@ -40,7 +41,10 @@ struct vxc_lease {
     uint32_t timeout_ms;
     uint32_t close_grace_ms; /* how long it may stay closed; 0 = as long as it may be silent */
     bool legacy;
-    bool expiring; /* the expiry is proposed */
+    bool expiring;        /* the expiry is proposed */
+    bool is_forbidden;    /* its last resume lacked a permission: only a successful one renews it */
+    char *permitted_user; /* owned; NULL, or whose connection a change of users closed last … */
+    struct vxc_index_range permitted; /* … and the events that it was permitted to receive */
     struct vxc_caller *callers;
     UT_hash_handle by_session;
 };
@@ -133,10 +137,11 @@ struct vxc_caller {
     char *user;               /* who it is; NULL: the local operator, or the administrator */
     const char *refusal;      /* why it is not believed to be that user; NULL: it is */
     uint64_t user_index;      /* of the user's last change, as it was then; 0 = no such user */
-    LIST_ENTRY(vxc_caller) of_users; /* valid while user != NULL */
-    char *refused_as; /* the row of the state that refuses its certificate; NULL: it has none */
-    LIST_ENTRY(vxc_caller) of_certificates; /* valid while refused_as != NULL */
-    struct vxc_lease *lease;                /* of its session; NULL without one */
+    struct vxc_caller_certificate *certificate; /* owned; NULL: it has shown none */
+    LIST_ENTRY(vxc_caller) of_access;           /* valid while is_listed */
+    uint64_t close_due_ms;                      /* it is denied or outdated; 0 = it is not */
+    TAILQ_ENTRY(vxc_caller) of_denied;          /* valid while close_due_ms != 0 */
+    struct vxc_lease *lease;                    /* of its session; NULL without one */
     struct vxc_caller *next_of_lease;
     LIST_ENTRY(vxc_caller) of_waiting; /* valid while awaits_round */
     struct vxc_pending *head, *tail;
@@ -159,8 +164,10 @@ struct vxc_caller {
     bool awaits_round;        /* a read waits for its round, or for a paused entry */
     bool leaving;             /* cut once nothing is owed … */
     bool is_admin;            /* by its certificate */
-    bool is_client;           /* the same with the name that is known from the start */
+    bool has_token;           /* the token of its hello decides who it is */
     bool is_refused;          /* its certificate */
+    bool is_listed;           /* it is open, and has a user or a certificate */
+    bool is_outdated;         /* its identity has changed (revocation.c) */
     int leave_code;           /* … with this code … */
     const char *leave_reason; /* … and reason, which is static */
 };
@@ -200,9 +207,13 @@ struct vxc_gateway {
     struct vxc_logger_pace cuts;    /* of connections … */
     struct vxc_logger_pace expired; /* … and sessions, in the log */
     struct vxc_logger_pace denied;  /* requests, in the audit */
-    LIST_HEAD(, vxc_caller) with_user;
-    LIST_HEAD(, vxc_caller) with_certificate;
-    uint64_t user_changes;   /* as last looked at */
+    struct {
+        LIST_HEAD(, vxc_caller) callers;       /* that have a user or a certificate */
+        TAILQ_HEAD(, vxc_caller) denied;       /* by close_due_ms */
+        TAILQ_HEAD(, vxc_user_change) changes; /* that are in the log */
+        uint64_t change_count;
+        uint64_t applied_changes; /* vxc_fsm_user_changes(), as last reviewed */
+    } access;
     uint64_t deferred_bytes; /* of all callers */
     uint64_t busy_callers;   /* that have requests in flight */
     struct {
@@ -308,11 +319,39 @@ void vxc_identity_begin(struct vxc_caller *caller);
 void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token);
 /* The user's name, "(admin)" or "(local)". */
 const char *vxc_identity_name(const struct vxc_caller *caller);
-/* The caller is nobody's any more. */
-void vxc_identity_end(struct vxc_caller *caller);
-/* Ends the connections of users that were changed, and of certificates that were refused. Behind
- * all that was applied in a turn, and before its replies leave. */
-void vxc_identity_turn(struct vxc_gateway *gateway);
+/* The user that a token claims to be; size 0 = it is malformed. */
+struct vxc_slice vxc_identity_token_user(struct vxc_slice token);
+/* True when a change of the user or certificate name `name` may change the caller's identity. */
+bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice name);
+/* Why the caller's identity is no longer that of the state, static; NULL = it still is. */
+const char *vxc_identity_change(const struct vxc_caller *caller);
+/* True when removing this user would give a certificate the generic client's implicit access. */
+bool vxc_identity_removal_widens(const struct vxc_gateway *gateway, struct vxc_slice user);
+/* The connection is closed. The name stays for the audit of requests that are still in the log. */
+void vxc_identity_disconnect(struct vxc_caller *caller);
+void vxc_identity_free(struct vxc_caller *caller);
+
+/* ---- revocation.c ---- */
+
+/* Starts the timer after which the connection is closed, unless it runs already; and stops it. */
+void vxc_denied_add(struct vxc_caller *caller);
+void vxc_denied_remove(struct vxc_caller *caller);
+/* Closes a denied connection and gives its slot to the guest. False: none has a slot. */
+bool vxc_denied_yield_place(struct vxc_gateway *gateway, struct vxc_conn *guest);
+/* Returns ms until it wants to be called again. */
+uint64_t vxc_denied_turn(struct vxc_gateway *gateway);
+
+/* vxc_pending_propose() for user_set and user_remove. */
+void vxc_user_change_propose(struct vxc_pending *request, const struct vxc_message *message,
+                             const struct vxc_command *command);
+/* Its result has come, and nothing later has been applied. */
+void vxc_user_change_returned(const struct vxc_pending *request);
+/* True while the caller must not propose anything. `hello`: its request, if that is a hello. The
+ * callers in rounds.callers are resumed when that may have changed. */
+bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_message *hello);
+/* Outdates the callers whose identity has changed. Precedes any answer after an apply. */
+void vxc_user_changes_review(struct vxc_gateway *gateway);
+void vxc_user_changes_free(struct vxc_gateway *gateway);
 
 /* ---- right.c ---- */
 
@@ -332,6 +371,9 @@ static inline bool vxc_levels_may_write(struct vxc_levels levels)
  * name that it is about? False: it has been refused. */
 bool vxc_rights_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
                       const struct vxc_message *message, const struct vxc_message_schema *schema);
+/* What the session owns without the caller being permitted to ("a watch"); NULL = nothing. */
+const char *vxc_rights_forbid_session(struct vxc_caller *caller, uint64_t session);
+bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_event *event);
 /* Is the caller to see the namespace in a list, or a session of that namespace? */
 bool vxc_rights_show_namespace(const struct vxc_caller *caller, struct vxc_slice name);
 bool vxc_rights_show_session(const struct vxc_caller *caller, uint64_t namespace_id);
@@ -476,6 +518,9 @@ void vxc_session_begin(struct vxc_pending *request, const struct vxc_message *me
 void vxc_session_resumed(struct vxc_pending *request);
 /* Answers any request from kind 100 up; true when instead a next stage was proposed. */
 bool vxc_session_result(struct vxc_pending *request, const struct vxc_result *result);
+
+/* Notes in the caller's lease that all its events up to now were permitted. */
+void vxc_session_note_permitted(const struct vxc_caller *caller);
 
 /* Begins the lease of a new session, whether or not its connection is still open. */
 void vxc_session_opened(struct vxc_gateway *gateway, uint64_t session);

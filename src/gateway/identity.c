@@ -7,9 +7,7 @@
  * behind it with EDENIED: so clients that do not know that code, too, tell their caller why. The
  * same is true for a certificate that an operator has refused; a token does not help then.
  *
- * When a user is changed, or a certificate refused, each node closes the connections concerned as
- * soon as it has applied the change and nothing is owed on them. The client comes back, resumes its
- * session, and has the new rights.
+ * revocation.c handles the changes of an identity.
  */
 #include "base/memory.h"
 #include "fsm/user.h"
@@ -21,15 +19,35 @@
 
 static char somebody[] = "?"; /* whose name cannot be shown */
 
+/* What is kept of a certificate, to authenticate it again after a change of users. */
+struct vxc_caller_certificate {
+    char refused_as[sizeof VXC_USER_REFUSED + 64]; /* the user whose existence refuses it */
+    char key_name[sizeof VXC_USER_KEY + 64];       /* the name by which its key is refused */
+    const char *problem;                           /* as in vxc_certificate_shown */
+    char names[];
+};
+
+/* The result of authentication. */
+struct identity {
+    bool is_admin;
+    struct vxc_slice user; /* borrowed */
+    const char *refusal;   /* NULL: it is that user */
+};
+
 static void forget_user(struct vxc_caller *caller)
 {
-    if (caller->user != NULL) {
-        LIST_REMOVE(caller, of_users);
-        if (caller->user != somebody) {
-            vxc_free(caller->user);
-        }
-        caller->user = NULL;
-        caller->refusal = NULL;
+    if (caller->user != somebody) {
+        vxc_free(caller->user);
+    }
+    caller->user = NULL;
+    caller->refusal = NULL;
+}
+
+static void enlist(struct vxc_caller *caller)
+{
+    if (!caller->is_listed) {
+        caller->is_listed = true;
+        LIST_INSERT_HEAD(&caller->gateway->access.callers, caller, of_access);
     }
 }
 
@@ -67,7 +85,12 @@ static void become(struct vxc_caller *caller, struct vxc_slice name, const char 
     caller->user = copy;
     caller->refusal = refusal;
     caller->user_index = user_index(caller);
-    LIST_INSERT_HEAD(&caller->gateway->with_user, caller, of_users);
+    enlist(caller);
+    if (refusal != NULL) {
+        vxc_denied_add(caller);
+    } else {
+        vxc_denied_remove(caller);
+    }
 }
 
 /* Is the secret one of the user's? Every hash is compared, and each in constant time. */
@@ -88,27 +111,33 @@ static bool has_token(const struct vxc_user_view *view, struct vxc_slice secret)
     return found;
 }
 
+struct vxc_slice vxc_identity_token_user(struct vxc_slice token)
+{
+    const size_t tail = 1 + VXC_TOKEN_SECRET_SIZE;
+    const struct vxc_slice name = vxc_slice(token.data, token.size > tail ? token.size - tail : 0);
+
+    return vxc_user_name_is_valid(name) && token.data[name.size] == '.' ? name : vxc_slice(NULL, 0);
+}
+
 static void take_token(struct vxc_caller *caller, struct vxc_slice token)
 {
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
-    const uint8_t *dot = memrchr(token.data, '.', token.size);
-    struct vxc_slice name, secret;
+    const struct vxc_slice name = vxc_identity_token_user(token);
+    struct vxc_slice secret;
     struct vxc_user_view view;
 
-    if (dot == NULL || (size_t)(token.data + token.size - dot) != VXC_TOKEN_SECRET_SIZE + 1 ||
-        !vxc_user_name_is_valid(vxc_slice(token.data, (size_t)(dot - token.data)))) {
+    if (name.size == 0) {
         become(caller, vxc_slice_of_string("?"),
                "the token is not one: it has the name of a user, a dot and 43 characters");
         return;
     }
-    name = vxc_slice(token.data, (size_t)(dot - token.data));
-    secret = vxc_slice(dot + 1, VXC_TOKEN_SECRET_SIZE);
+    secret = vxc_slice(token.data + name.size + 1, VXC_TOKEN_SECRET_SIZE);
     if (fsm == NULL) {
         become(caller, name, "this node is getting its state from a peer, and knows nobody yet");
     } else if (vxc_fsm_user(fsm, name, &view) != 0 || !has_token(&view, secret)) {
         become(caller, name,
                "no user has this token (any more); an operator gives out a new one with: vxc user "
-               "set NAME --token-file FILE");
+               "set NAME --token-out FILE");
     } else {
         become(caller, name, NULL);
     }
@@ -125,102 +154,135 @@ static struct vxc_slice next_name(const char **names)
     return name;
 }
 
-/* Whose a name in a certificate is: of the user to whom it was given, or whose name it is. */
-static struct vxc_slice owner_of(const struct vxc_gateway *g, struct vxc_slice name)
+static bool is_named(struct vxc_slice name, const char *text)
 {
-    const char *usual = g->options.client_name;
-    struct vxc_slice owner = {0};
+    return text != NULL && vxc_slice_equal(name, vxc_slice_of_string(text));
+}
+
+static bool has_name(const char *names, struct vxc_slice wanted)
+{
+    struct vxc_slice name;
+
+    while ((name = next_name(&names)).size > 0) {
+        if (vxc_slice_equal(name, wanted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whose a name in a certificate is: of the user to whom it was given, or whose name it is. */
+static struct vxc_name_owner owner_of(const struct vxc_gateway *g, struct vxc_slice name)
+{
+    struct vxc_name_owner owner = {0};
     struct vxc_user_view view;
 
     if (g->options.fsm != NULL) {
-        owner = vxc_fsm_user_of_certificate(g->options.fsm, name);
-        if (owner.size == 0 && vxc_fsm_user(g->options.fsm, name, &view) == 0) {
-            owner = name;
-        }
+        owner = vxc_fsm_name_owner(g->options.fsm, name);
     }
-    return owner.size == 0 && usual != NULL && vxc_slice_equal(name, vxc_slice_of_string(usual))
-               ? name
-               : owner;
+    if (owner.user.size == 0 &&
+        (is_named(name, g->options.client_name) ||
+         (g->options.fsm != NULL && vxc_fsm_user(g->options.fsm, name, &view) == 0))) {
+        owner.user = name;
+    }
+    return vxc_user_is_refusal(owner.user) ? (struct vxc_name_owner){0} : owner;
 }
 
-/* One of the names is that of the administrator, or belongs to a user. */
-static void take_certificate(struct vxc_caller *caller, const char *names)
+/* One of the names is that of the administrator, or belongs to a user. A retired name still counts
+ * for its last user, so that a removal cannot resolve a conflict in favour of another one. */
+static struct identity identity_of_names(const struct vxc_gateway *g, const char *names)
 {
-    const struct vxc_gateway *g = caller->gateway;
-    struct vxc_slice name, owner = {0}, first = {0};
-    bool is_node = false; /* which counts when nobody has a name of it */
+    const char *rest = names;
+    const struct vxc_slice first = next_name(&rest);
+    struct vxc_name_owner owner = {0};
+    struct vxc_slice name;
 
-    while ((name = next_name(&names)).size > 0) {
-        struct vxc_slice its;
+    if (g->options.admin_name != NULL &&
+        has_name(names, vxc_slice_of_string(g->options.admin_name))) {
+        return (struct identity){.is_admin = true};
+    }
+    for (rest = names; (name = next_name(&rest)).size > 0;) {
+        const struct vxc_name_owner its = owner_of(g, name);
 
-        if (g->options.admin_name != NULL &&
-            vxc_slice_equal(name, vxc_slice_of_string(g->options.admin_name))) {
-            caller->is_admin = true;
-            return;
+        if (its.user.size > 0 && owner.user.size > 0 && !vxc_slice_equal(its.user, owner.user)) {
+            return (struct identity){
+                .user = first,
+                .refusal =
+                    "the names in the certificate belong to several users, present or "
+                    "removed; assign them to one with: vxc user set USER --certificate NAME"};
         }
-        first = first.size > 0 ? first : name;
-        is_node = is_node || (g->options.node_name != NULL &&
-                              vxc_slice_equal(name, vxc_slice_of_string(g->options.node_name)));
-        its = owner_of(g, name);
-        if (its.size > 0 && owner.size > 0 && !vxc_slice_equal(its, owner)) {
-            become(caller, first, "the names in the certificate belong to several users");
-            return;
+        if (its.user.size > 0 && (owner.user.size == 0 || !its.is_retired)) {
+            owner = its;
         }
-        owner = its.size > 0 ? its : owner;
     }
-    if (owner.size > 0) {
-        caller->is_client = g->options.client_name != NULL &&
-                            vxc_slice_equal(owner, vxc_slice_of_string(g->options.client_name));
-        become(caller, owner, NULL);
-    } else if (is_node) {
-        become(caller, vxc_slice_of_string(g->options.node_name), NULL);
-    } else {
-        become(caller, first,
-               "no name in the certificate belongs to a user; an operator changes that with: vxc "
-               "user set USER --certificate NAME");
+    if (owner.user.size > 0 && !owner.is_retired) {
+        return (struct identity){.user = owner.user};
     }
+    /* A node's name gives what every user has, so it is no escalation after a removal. */
+    if (g->options.node_name != NULL &&
+        has_name(names, vxc_slice_of_string(g->options.node_name)) &&
+        (owner.user.size == 0 || is_named(owner.user, g->options.node_name))) {
+        return (struct identity){.user = vxc_slice_of_string(g->options.node_name)};
+    }
+    return (struct identity){
+        .user = first,
+        .refusal = "no name in the certificate belongs to a user; an operator changes that with: "
+                   "vxc user set USER --certificate NAME"};
 }
 
 /* ---- certificates that are refused ---- */
 
 static bool is_refused(const struct vxc_caller *caller)
 {
+    const struct vxc_caller_certificate *c = caller->certificate;
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
     struct vxc_user_view view;
 
-    return fsm != NULL && caller->refused_as != NULL &&
-           vxc_fsm_user(fsm, vxc_slice_of_string(caller->refused_as), &view) == 0;
+    return fsm != NULL && c != NULL &&
+           (vxc_fsm_user(fsm, vxc_slice_of_string(c->refused_as), &view) == 0 ||
+            vxc_user_is_refusal(vxc_fsm_name_owner(fsm, vxc_slice_of_string(c->key_name)).user));
 }
 
-/* Notes by which row of the state the certificate would be refused. */
-static void note_certificate(struct vxc_caller *caller, const char *fingerprint)
+static struct identity identity_of_certificate(const struct vxc_caller *caller)
 {
-    const size_t size = sizeof VXC_USER_REFUSED + strlen(fingerprint);
+    const struct vxc_caller_certificate *c = caller->certificate;
+    const char *names = c->names;
 
-    caller->refused_as = vxc_malloc(size);
-    if (caller->refused_as != NULL) {
-        (void)snprintf(caller->refused_as, size, "%s%s", VXC_USER_REFUSED, fingerprint);
-        LIST_INSERT_HEAD(&caller->gateway->with_certificate, caller, of_certificates);
+    if (caller->is_refused) {
+        return (struct identity){
+            .user = next_name(&names),
+            .refusal = "an operator has refused this certificate or its key (vxc cert refuse); ask "
+                       "for a certificate with a new key"};
     }
-    caller->is_refused = is_refused(caller);
+    return c->problem[0] != '\0'
+               ? (struct identity){.user = next_name(&names), .refusal = c->problem}
+               : identity_of_names(caller->gateway, names);
 }
 
 /* ---- the beginning and the end ---- */
 
 static void look_at(struct vxc_caller *caller, const struct vxc_certificate_shown *shown)
 {
-    const char *names = shown->names;
+    const size_t names_size = strlen(shown->names) + 1;
+    struct vxc_caller_certificate *c = vxc_malloc(sizeof *c + names_size);
+    struct identity identity;
 
-    note_certificate(caller, shown->fingerprint);
-    if (caller->refused_as == NULL) {
-        become(caller, next_name(&names), run_out(caller));
-    } else if (caller->is_refused) {
-        become(caller, next_name(&names),
-               "an operator has refused this certificate (vxc cert refuse); ask for another one");
-    } else if (shown->problem[0] != '\0') {
-        become(caller, next_name(&names), shown->problem);
-    } else {
-        take_certificate(caller, names);
+    if (c == NULL) {
+        caller->is_refused = true; /* it cannot be checked, so a token must not help */
+        become(caller, vxc_slice(NULL, 0), run_out(caller));
+        return;
+    }
+    (void)snprintf(c->refused_as, sizeof c->refused_as, VXC_USER_REFUSED "%s", shown->fingerprint);
+    (void)snprintf(c->key_name, sizeof c->key_name, VXC_USER_KEY "%s", shown->key);
+    c->problem = shown->problem;
+    memcpy(c->names, shown->names, names_size);
+    caller->certificate = c;
+    caller->is_refused = is_refused(caller);
+    enlist(caller);
+    identity = identity_of_certificate(caller);
+    caller->is_admin = identity.is_admin;
+    if (!identity.is_admin) {
+        become(caller, identity.user, identity.refusal);
     }
 }
 
@@ -246,9 +308,17 @@ void vxc_identity_begin(struct vxc_caller *caller)
 void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
 {
     if (token.size > 0 && !caller->is_refused) {
-        caller->is_client = caller->is_admin = false;
+        caller->is_admin = false;
+        caller->has_token = true;
         take_token(caller, token);
         caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
+        /* Nothing of the previous identity stays, even if this hello then fails. */
+        caller->levels = vxc_levels_at(caller, caller->namespace_id);
+        if (caller->lease != NULL &&
+            (!vxc_levels_are_some(vxc_levels_at(caller, caller->lease->namespace_id)) ||
+             vxc_rights_forbid_session(caller, caller->lease->session) != NULL)) {
+            vxc_lease_detach(caller);
+        }
     }
 }
 
@@ -257,44 +327,57 @@ const char *vxc_identity_name(const struct vxc_caller *caller)
     return caller->user != NULL ? caller->user : caller->is_admin ? "(admin)" : "(local)";
 }
 
-void vxc_identity_end(struct vxc_caller *caller)
+void vxc_identity_disconnect(struct vxc_caller *caller)
+{
+    vxc_denied_remove(caller);
+    if (caller->is_listed) {
+        caller->is_listed = false;
+        LIST_REMOVE(caller, of_access);
+    }
+}
+
+void vxc_identity_free(struct vxc_caller *caller)
 {
     forget_user(caller);
-    if (caller->refused_as != NULL) {
-        LIST_REMOVE(caller, of_certificates);
-        vxc_free(caller->refused_as);
-    }
+    vxc_free(caller->certificate);
 }
 
 /* ---- changes ---- */
 
-static void ask_to_come_again(struct vxc_caller *caller, const char *why)
+bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice name)
 {
-    caller->levels = caller->legacy = (struct vxc_levels){0}; /* for what is still read of it */
-    vxc_caller_leave_because(caller, VXC_EDENIED, why);
+    const struct vxc_caller_certificate *c = caller->certificate;
+
+    return is_named(name, caller->user) ||
+           (c != NULL && (is_named(name, c->refused_as) || is_named(name, c->key_name) ||
+                          (!caller->has_token && has_name(c->names, name))));
 }
 
-void vxc_identity_turn(struct vxc_gateway *g)
+const char *vxc_identity_change(const struct vxc_caller *caller)
 {
-    struct vxc_caller *next;
+    if (is_refused(caller) != caller->is_refused) {
+        return caller->is_refused ? "its certificate is no longer refused"
+                                  : "its certificate was refused";
+    }
+    if (caller->user != NULL && user_index(caller) != caller->user_index) {
+        return "its user was changed: say hello again";
+    }
+    if (caller->certificate != NULL && !caller->has_token) {
+        const struct identity now = identity_of_certificate(caller);
 
-    if (g->options.fsm == NULL || vxc_fsm_user_changes(g->options.fsm) == g->user_changes) {
-        return;
-    }
-    g->user_changes = vxc_fsm_user_changes(g->options.fsm);
-    for (struct vxc_caller *c = LIST_FIRST(&g->with_user); c != NULL; c = next) {
-        next = LIST_NEXT(c, of_users);
-        if (user_index(c) != c->user_index) {
-            c->user_index = user_index(c);
-            ask_to_come_again(c, "its user was changed: say hello again");
+        if (now.refusal != caller->refusal ||
+            (now.refusal == NULL && !now.is_admin && !is_named(now.user, caller->user))) {
+            return "the user of its certificate was changed: say hello again";
         }
     }
-    for (struct vxc_caller *c = LIST_FIRST(&g->with_certificate); c != NULL; c = next) {
-        next = LIST_NEXT(c, of_certificates);
-        if (is_refused(c) != c->is_refused) {
-            c->is_refused = !c->is_refused;
-            ask_to_come_again(c, c->is_refused ? "its certificate was refused"
-                                               : "its certificate is no longer refused");
-        }
-    }
+    return NULL;
+}
+
+bool vxc_identity_removal_widens(const struct vxc_gateway *g, struct vxc_slice user)
+{
+    struct vxc_user_view view;
+
+    return vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS && g->options.client_name != NULL &&
+           vxc_fsm_user(g->options.fsm, user, &view) == 0 &&
+           vxc_slice_equal(owner_of(g, vxc_slice_of_string(g->options.client_name)).user, user);
 }

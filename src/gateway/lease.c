@@ -98,6 +98,7 @@ void vxc_lease_drop(struct vxc_gateway *g, struct vxc_lease *lease)
         vxc_lease_detach(lease->callers);
     }
     HASH_DELETE(by_session, g->leases, lease);
+    vxc_free(lease->permitted_user);
     vxc_free(lease);
 }
 

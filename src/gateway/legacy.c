@@ -233,6 +233,10 @@ static bool joined(struct vxc_pending *r, const struct vxc_result *result)
             vxc_reply_error(caller, r->kind, r->request_id, VXC_ENOMEM, NULL);
             return false;
         }
+        if (vxc_user_change_holds(caller, NULL)) {
+            vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY, NULL);
+            return false;
+        }
         vxc_lease_attach(lease, caller);
         r->stage = 1;
         c.session = lease->session;

@@ -259,6 +259,7 @@ void vxc_gateway_on_reads(void *data, uint64_t round, int code)
 {
     struct vxc_gateway *g = data;
 
+    vxc_user_changes_review(g);
     round += round != 0 ? g->rounds.base : 0;
     if (code != 0) {
         vxc_rounds_refuse(g, round, code);

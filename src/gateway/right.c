@@ -80,8 +80,11 @@ static void add(struct vxc_levels *levels, const struct vxc_grant *grant)
 /* Before any grant counts. */
 static struct vxc_levels least(const struct vxc_caller *caller)
 {
-    const bool is_usual =
-        caller->is_client && caller->user_index == 0 && !caller->gateway->options.require_auth;
+    const struct vxc_gateway_options *o = &caller->gateway->options;
+    /* A token always has a user row. */
+    const bool is_usual = caller->user_index == 0 && caller->certificate != NULL &&
+                          !o->require_auth && caller->user != NULL && o->client_name != NULL &&
+                          strcmp(caller->user, o->client_name) == 0;
     struct vxc_levels levels = {0};
 
     if (caller->user == NULL) {
@@ -190,9 +193,9 @@ static struct place place_of(const struct vxc_caller *caller, bool legacy)
 }
 
 /* May it do that with objects of this name? */
-static bool may_with(struct vxc_caller *caller, bool legacy, struct vxc_slice name, uint8_t right)
+static bool may_at(const struct vxc_caller *caller, struct place place, struct vxc_slice name,
+                   uint8_t right)
 {
-    const struct place place = place_of(caller, legacy);
     struct grants grants = grants_of(caller);
     struct vxc_grant grant;
 
@@ -203,6 +206,11 @@ static bool may_with(struct vxc_caller *caller, bool legacy, struct vxc_slice na
         }
     }
     return false;
+}
+
+static bool may_with(struct vxc_caller *caller, bool legacy, struct vxc_slice name, uint8_t right)
+{
+    return may_at(caller, place_of(caller, legacy), name, right);
 }
 
 /* Requests about one object have its name first. Lists, members and registrations have none. */
@@ -281,6 +289,53 @@ bool vxc_rights_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     deny(caller, frame, schema);
     return false;
+}
+
+/* ---- sessions and events ---- */
+
+struct review {
+    const struct vxc_caller *caller;
+    uint64_t namespace_id;    /* of the last holding … */
+    struct vxc_levels levels; /* … and the caller's levels there */
+};
+
+static bool allows(void *data, const struct vxc_holding *holding)
+{
+    struct review *r = data;
+    const uint8_t right = (uint8_t)VXC_LEVEL_BIT(holding->level);
+    const struct place place = {.has_number = true, .number = holding->namespace_id};
+
+    if (holding->namespace_id != r->namespace_id) {
+        r->namespace_id = holding->namespace_id;
+        r->levels = levels_of(r->caller, &place);
+    }
+    return (r->levels.may & right) != 0 ||
+           ((r->levels.may_some & right) != 0 && may_at(r->caller, place, holding->name, right));
+}
+
+const char *vxc_rights_forbid_session(struct vxc_caller *caller, uint64_t session)
+{
+    struct review review = {.caller = caller, .namespace_id = VXC_NAMESPACE_NONE};
+
+    if ((vxc_levels_in(caller, vxc_slice_of_string("*")).may & VXC_LEVEL_BIT(VXC_LEVEL_WRITE)) !=
+        0) {
+        return NULL;
+    }
+    return vxc_session_find_forbidden(caller->gateway->options.fsm, session, &review, allows);
+}
+
+/* A resume checks all watches, but the session's previous connection may have had one in flight. */
+bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_event *event)
+{
+    struct review review = {caller, caller->namespace_id, caller->levels};
+    struct vxc_holding holding = {.level = VXC_LEVEL_READ, .namespace_id = event->namespace_id};
+
+    if (event->kind <= VXC_WATCH_LOCK) {
+        holding.name = event->name;
+    }
+    /* What is queued for an outdated caller predates the change. */
+    return caller->user == NULL || caller->is_outdated || event->kind == 0 ||
+           allows(&review, &holding);
 }
 
 bool vxc_rights_show_namespace(const struct vxc_caller *caller, struct vxc_slice name)

@@ -2,9 +2,11 @@
  * They are begun in their turn and block their caller until they are answered. */
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "gateway/gateway_internal.h"
 
 #include <openssl/crypto.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { SECRET_SIZE = 16 };
@@ -102,7 +104,8 @@ static void enter_namespace(struct vxc_pending *r, struct vxc_slice name)
     }
     /* one that is not his looks to him like one that is not there */
     found = vxc_levels_are_some(levels) && vxc_session_find_namespace(caller, name);
-    if (!found && vxc_levels_may_write(levels) && vxc_gateway_serves(g) == 0) {
+    if (!found && vxc_levels_may_write(levels) && vxc_gateway_serves(g) == 0 &&
+        !vxc_user_change_holds(caller, NULL)) {
         vxc_pending_propose(r, &ensure);
         return;
     }
@@ -198,7 +201,7 @@ static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_r
     struct vxc_lease *lease = vxc_lease_find(g, resume->session);
     struct vxc_session_view view;
 
-    if (lease == NULL || lease->expiring ||
+    if (lease == NULL || lease->expiring || lease->is_forbidden ||
         vxc_fsm_session(g->options.fsm, resume->session, &view) != 0 ||
         !is_secret_of(&view, resume->secret) ||
         !vxc_levels_are_some(vxc_levels_at(caller, view.namespace_id))) {
@@ -241,6 +244,54 @@ static void resume_session(struct vxc_pending *r, const struct vxc_msg_session_r
     }
 }
 
+void vxc_session_note_permitted(const struct vxc_caller *caller)
+{
+    struct vxc_lease *lease = caller->lease;
+
+    vxc_free(lease->permitted_user);
+    lease->permitted_user = vxc_strdup(vxc_identity_name(caller)); /* NULL costs a resync */
+    lease->permitted = (struct vxc_index_range){caller->user_index, caller->gateway->result_index};
+}
+
+/* The user's present permissions say nothing about events before its last change. Those are
+ * replayed only if its connection had the session, and so was permitted them, at that time. */
+static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *lease,
+                       uint64_t last_index)
+{
+    struct vxc_index_range unknown = {last_index, caller->user_index};
+
+    if (lease->permitted_user != NULL && last_index >= lease->permitted.after &&
+        strcmp(lease->permitted_user, vxc_identity_name(caller)) == 0) {
+        unknown.after = vxc_max_u64(last_index, lease->permitted.until);
+    }
+    return !vxc_session_may_have_events(caller->gateway->options.fsm, lease->session, unknown);
+}
+
+/* False: the resume has been refused. The session then expires with its lease, not at once, because
+ * the client may still rely on a lock. */
+static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
+{
+    struct vxc_caller *caller = r->caller;
+    const char *what;
+    char text[VXC_ERROR_TEXT_MAX];
+
+    if (!vxc_levels_are_some(vxc_levels_at(caller, lease->namespace_id))) {
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_EDENIED,
+                        "this user has no right to the namespace of the session");
+        return false;
+    }
+    what = vxc_rights_forbid_session(caller, lease->session);
+    lease->is_forbidden = what != NULL;
+    if (what != NULL) {
+        (void)snprintf(text, sizeof text,
+                       "the session cannot be resumed: it has %s for which user %s has no "
+                       "permission; open a new session",
+                       what, vxc_identity_name(caller));
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_ESESSION, text);
+    }
+    return what == NULL;
+}
+
 void vxc_session_resumed(struct vxc_pending *r)
 {
     struct vxc_caller *caller = r->caller;
@@ -264,15 +315,14 @@ void vxc_session_resumed(struct vxc_pending *r)
         vxc_reply_error(caller, r->kind, r->request_id, VXC_ESECRET, NULL);
         return;
     }
-    if (!vxc_levels_are_some(vxc_levels_at(caller, view.namespace_id))) {
-        vxc_reply_error(caller, r->kind, r->request_id, VXC_EDENIED,
-                        "this user has no right to the namespace of the session");
+    if (!permit_resume(r, lease)) {
         return;
     }
     resync = caller->lease != lease; /* the connection that has the session has missed nothing */
     take_over(lease, caller);
     lease->close_grace_ms = r->close_grace_ms;
-    resync = resync && vxc_subscriber_replay(caller->outbound.subscriber, last_index) != 0;
+    resync = resync && (!may_replay(caller, lease, last_index) ||
+                        vxc_subscriber_replay(caller->outbound.subscriber, last_index) != 0);
     if (resync) {
         struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_RESYNC);
         m.event_resync.index = vxc_fsm_applied_index(g->options.fsm);

@@ -22,6 +22,13 @@ static void put_item(struct vxc_buffer *list, struct vxc_slice item)
     vxc_store_u32(list->data, vxc_load_u32(list->data) + 1);
 }
 
+static struct vxc_slice active_owner(struct harness *h, const char *name)
+{
+    const struct vxc_name_owner owner = vxc_fsm_name_owner(h->f.fsm, text(name));
+
+    return owner.is_retired ? vxc_slice(NULL, 0) : owner.user;
+}
+
 static void grant(struct wanted *w, enum vxc_level level, const char *space, const char *prefix)
 {
     const struct vxc_grant one = {level, text(space), text(prefix)};
@@ -98,12 +105,12 @@ static void a_user_lasts_with_all_that_it_has(void **state)
         assert_slice_is(read.namespace_name, "shop");
         assert_slice_is(read.prefix, "cart-");
         assert_int_equal(fixture_count(view.lists.tokens), 1);
-        assert_slice_is(vxc_fsm_user_of_certificate(h->f.fsm, text("shop.example")), "shop");
+        assert_slice_is(active_owner(h, "shop.example"), "shop");
         harness_restart(h);
     }
     assert_true(drop(h, "shop"));
     assert_false(drop(h, "shop"));
-    assert_int_equal(vxc_fsm_user_of_certificate(h->f.fsm, text("shop.example")).size, 0);
+    assert_int_equal(active_owner(h, "shop.example").size, 0);
 }
 
 static void what_is_kept_stays_and_the_oldest_tokens_leave(void **state)
@@ -132,10 +139,10 @@ static void what_is_kept_stays_and_the_oldest_tokens_leave(void **state)
     assert_int_equal(fixture_count(user(h, "a").lists.tokens), VXC_USER_TOKENS_MAX);
     assert_int_equal(fixture_item(user(h, "a").lists.tokens, 0).data[0], 6);
     assert_int_equal(fixture_item(user(h, "a").lists.tokens, 3).data[0], 3);
-    assert_slice_is(vxc_fsm_user_of_certificate(h->f.fsm, text("a.example")), "a");
+    assert_slice_is(active_owner(h, "a.example"), "a");
     assert_int_equal(set(h, "a", VXC_USER_KEEP_TOKENS, &w), 0); /* the rest is given up */
     assert_int_equal(user(h, "a").lists.grants.size, 0);
-    assert_int_equal(vxc_fsm_user_of_certificate(h->f.fsm, text("a.example")).size, 0);
+    assert_int_equal(active_owner(h, "a.example").size, 0);
 }
 
 static void a_certificate_belongs_to_one_user(void **state)
@@ -148,11 +155,11 @@ static void a_certificate_belongs_to_one_user(void **state)
     put_item(&w.certificates, text("two.example"));
     put_item(&w.certificates, text("one.example"));
     assert_int_equal(set(h, "b", 0, &w), VXC_ECONFLICT);
-    assert_int_equal(vxc_fsm_user_of_certificate(h->f.fsm, text("two.example")).size, 0);
+    assert_int_equal(active_owner(h, "two.example").size, 0);
     assert_true(drop(h, "a"));
     put_item(&w.certificates, text("one.example"));
     assert_int_equal(set(h, "b", 0, &w), 0);
-    assert_slice_is(vxc_fsm_user_of_certificate(h->f.fsm, text("one.example")), "b");
+    assert_slice_is(active_owner(h, "one.example"), "b");
 }
 
 static void what_is_no_user_is_refused(void **state)
