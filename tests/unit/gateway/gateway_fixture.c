@@ -324,6 +324,7 @@ static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_certifi
     (void)conn;
     (void)snprintf(shown->names, sizeof shown->names, "%s", names);
     (void)snprintf(shown->fingerprint, sizeof shown->fingerprint, "%064zx", strlen(names));
+    (void)snprintf(shown->key, sizeof shown->key, "%064x", w->key);
     shown->problem = w->problem != NULL ? w->problem : "";
     return w->certificate != NULL;
 }

@@ -47,6 +47,7 @@ struct world {
     unsigned peer_hellos;
     const char *certificate; /* names in what connections show from now on; NULL: nothing */
     const char *problem;     /* with it */
+    unsigned key;            /* of it */
     unsigned position;       /* of the command that is applied, among the proposals … */
     bool committing;         /* … when it is one of them */
 };
