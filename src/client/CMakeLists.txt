@@ -2,5 +2,5 @@
 vxc_layer(client
     SOURCES calls.c client.c core.c core_held.c core_input.c core_lease.c core_output.c
         core_session.c core_time.c driver.c endpoint.c identity.c keeper.c redirect.c reply.c
-        reply_copy.c request.c router.c socket.c tunnel.c
+        reply_copy.c request.c router.c socket.c token_file.c tunnel.c
     LINK vxc_wire vxc_tls vxc_base Threads::Threads)
