@@ -96,6 +96,7 @@ enum vxc_exit {
     X(ID, "id", 0, "N", false, "id of the new node; default: the next free one")                   \
     X(STANDBY, "standby", 0, NULL, false, "it stays a standby: it has the log, but never votes")   \
     X(DAYS, "days", 0, "N", false, "how long the certificate is good; default 3650")               \
+    X(NEW_KEY, "new-key", 0, NULL, false, "replace the private key too, as after a theft")         \
     X(ONCE, "once", 0, NULL, false, "show it once instead of living on")                           \
     X(EVERY, "every", 0, "TIME", false, "look again after so long; default 1s")                    \
     X(KEEP_GOING, "keep-going", 0, NULL, false, "go on behind a command that fails")               \
