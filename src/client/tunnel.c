@@ -83,13 +83,12 @@ void vxc_tunnel_free(struct vxc_client *client)
     vxc_free(client->tls.read_buffer);
 }
 
-/* A new certificate counts from the next connection on; until its files fit the old one does. */
+/* A new certificate counts from the next connection on; until it is valid the old one does. */
 static void look_at_files(struct vxc_client *client)
 {
     struct vxc_tls_context *context = NULL;
 
-    if (!vxc_tls_context_is_current(client->tls.context) &&
-        vxc_tls_context_create(client->tls.dir, VXC_TLS_CLIENT, &context, NULL) == 0) {
+    if (vxc_tls_context_reload(client->tls.context, &context, NULL) == 0 && context != NULL) {
         vxc_tls_context_free(client->tls.context);
         client->tls.context = context;
     }

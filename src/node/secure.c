@@ -23,13 +23,6 @@ static void free_contexts(struct contexts *c)
     vxc_tls_context_free(c->client);
 }
 
-static int read_contexts(const char *dir, struct contexts *c, struct vxc_error *err)
-{
-    int rv = vxc_tls_context_create(dir, VXC_TLS_SERVER, &c->server, err);
-
-    return rv != 0 ? rv : vxc_tls_context_create(dir, VXC_TLS_CLIENT, &c->client, err);
-}
-
 bool vxc_node_is_secure(const struct vxc_node *n)
 {
     return n->tls.enabled;
@@ -43,7 +36,8 @@ int vxc_node_open_tls(struct vxc_node *n, struct vxc_error *err)
     if (n->options.tls[0] == '\0') {
         return 0;
     }
-    rv = read_contexts(n->options.tls, &c, err);
+    rv = vxc_tls_context_create(n->options.tls, VXC_TLS_SERVER, &c.server, err);
+    rv = rv != 0 ? rv : vxc_tls_context_create_dialer(c.server, &c.client, err);
     if (rv != 0) {
         free_contexts(&c);
         return rv;
@@ -69,13 +63,19 @@ void vxc_node_certificate_until(const struct vxc_node *n, char text[VXC_UTC_TEXT
 /* Once a day, and when the files are read. */
 static void tell_worries(struct vxc_node *n)
 {
-    const int64_t until_s = vxc_tls_context_until_s(n->tls.server);
-    const int64_t left_s = until_s - (int64_t)time(NULL);
+    const struct vxc_tls_expiry *expiry = vxc_tls_context_expiry(n->tls.server);
+    const int64_t left_s = expiry->until_s - (int64_t)time(NULL);
+    struct vxc_error err = {0};
 
     if (left_s < WARN_S) {
         vxc_logger_event(&n->logger, VXC_LOGGED_CERTIFICATE_ENDS,
-                         "days=%" PRId64 " file=%s/tls.crt do=\"vxc cert issue makes another one\"",
-                         left_s / DAY_S, n->options.tls);
+                         "days=%" PRId64 " file=%s/%s certificate=\"%s\" do=\"%s\"", left_s / DAY_S,
+                         n->options.tls, expiry->file, expiry->name,
+                         expiry->is_authority ? "renew or replace this authority"
+                                              : "vxc cert issue makes another one");
+    }
+    if (vxc_tls_context_check(n->tls.server, &err) != 0) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_CERTIFICATE_INVALID, "why=\"%s\"", err.text);
     }
     if (!vxc_tls_context_is_private(n->tls.server)) {
         vxc_logger_event(&n->logger, VXC_LOGGED_KEY_NOT_PRIVATE,
@@ -116,18 +116,22 @@ static void renew(struct vxc_node *n)
     struct contexts old = {n->tls.server, n->tls.client};
     struct contexts c = {0};
     struct vxc_error err = {0};
+    const int rv = vxc_tls_context_reload(old.server, &c.server, &err);
 
-    if (read_contexts(n->options.tls, &c, &err) != 0) {
+    if (rv == 0 && c.server == NULL) {
+        return;
+    }
+    if (rv != 0 || vxc_tls_context_create_dialer(c.server, &c.client, &err) != 0) {
         tell_misfit(n, &err);
         free_contexts(&c);
         return;
     }
     n->tls.server = c.server;
     n->tls.client = c.client;
+    vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_READ, "folder=%s", n->options.tls);
     (void)vxc_node_secure_listener(n, &err); /* there is a thread already: it cannot fail */
     n->tls.misfit[0] = '\0';
     free_contexts(&old);
-    vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_READ, "folder=%s", n->options.tls);
 }
 
 void vxc_node_turn_tls(struct vxc_node *n)
@@ -138,13 +142,12 @@ void vxc_node_turn_tls(struct vxc_node *n)
         return;
     }
     now_ms = vxc_clock_ms(n->clock);
-    if (!atomic_exchange(&n->tls.asked, false) && now_ms - n->tls.looked_ms < VXC_TLS_LOOK_MS) {
+    if (!atomic_exchange(&n->tls.asked, false) && now_ms - n->tls.looked_ms < VXC_TLS_LOOK_MS &&
+        !vxc_tls_context_is_due(n->tls.server)) {
         return;
     }
     n->tls.looked_ms = now_ms;
-    if (!vxc_tls_context_is_current(n->tls.server)) {
-        renew(n);
-    }
+    renew(n);
     if (now_ms - n->tls.told_ms >= (uint64_t)DAY_S * 1000) {
         n->tls.told_ms = now_ms;
         tell_worries(n);

@@ -3,33 +3,14 @@
 #include "base/memory.h"
 #include "base/path.h"
 
+#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <time.h>
 
 static const char *const names[VXC_TLS_FILES] = {"ca.crt", "tls.crt", "tls.key"};
-enum { CA, OWN, KEY };
-
-/* What the files hold. */
-struct contents {
-    STACK_OF(X509) * ca;
-    STACK_OF(X509) * own; /* the certificate, then those between it and the authority */
-    EVP_PKEY *key;
-};
-
-static void free_contents(struct contents *contents)
-{
-    sk_X509_pop_free(contents->ca, X509_free);
-    sk_X509_pop_free(contents->own, X509_free);
-    EVP_PKEY_free(contents->key);
-}
-
-/* A client may have neither certificate nor key. */
-static bool may_miss(const struct vxc_tls_context *context, int file)
-{
-    return context->side == VXC_TLS_CLIENT &&
-           (file == OWN || (file == KEY && context->seen[OWN].st_ino == 0));
-}
+enum { CA = VXC_TLS_FILE_CA, OWN = VXC_TLS_FILE_CERTIFICATE, KEY = VXC_TLS_FILE_KEY };
 
 /* Whoever can write the key can be this side. Who can read it can, too, but containers often mount
  * it so: that is told, not refused. */
@@ -41,34 +22,49 @@ static int check_mode(const struct vxc_tls_context *context, struct vxc_error *e
                                context->dir, names[KEY]);
 }
 
-static int read_files(struct vxc_tls_context *context, struct contents *contents,
-                      struct vxc_error *err)
+static int read_file(struct vxc_tls_context *context, int file, EVP_PKEY **key,
+                     struct vxc_error *err)
 {
-    struct vxc_buffer text = {0};
+    int rv = vxc_tls_read_file(context->dir, names[file], &context->pem[file], &context->seen[file],
+                               err);
+    const struct vxc_slice text = vxc_buffer_slice(&context->pem[file]);
+
+    if (rv == 0 && file == KEY) {
+        rv = check_mode(context, err);
+        rv = rv != 0 ? rv : vxc_tls_read_key(context->dir, names[file], text, key, err);
+    } else if (rv == 0) {
+        rv = vxc_tls_read_certificates(context->dir, names[file], text,
+                                       file == CA ? &context->ca : &context->own, err);
+    }
+    if (context->side == VXC_TLS_CLIENT) {
+        vxc_tls_wipe(&context->pem[file]);
+    }
+    return rv;
+}
+
+/* A client may have neither certificate nor key. */
+static bool is_anonymous(const struct vxc_tls_context *context)
+{
+    for (int file = OWN; file <= KEY; file++) {
+        char path[4096];
+        struct stat seen;
+
+        (void)snprintf(path, sizeof path, "%s/%s", context->dir, names[file]);
+        if (lstat(path, &seen) == 0 || errno != ENOENT) {
+            return false;
+        }
+    }
+    return context->side == VXC_TLS_CLIENT;
+}
+
+static int read_files(struct vxc_tls_context *context, EVP_PKEY **key, struct vxc_error *err)
+{
+    const int count = is_anonymous(context) ? 1 : VXC_TLS_FILES;
     int rv = 0;
 
-    for (int i = 0; rv == 0 && i < VXC_TLS_FILES; i++) {
-        struct stat *seen = &context->seen[i];
-
-        rv = vxc_tls_read_file(context->dir, names[i], &text, seen, err);
-        if (rv == VXC_ENOTFOUND && may_miss(context, i)) {
-            *seen = (struct stat){0};
-            rv = 0;
-            continue;
-        }
-        rv = rv == 0 && i == KEY ? check_mode(context, err) : rv;
-        if (rv == 0 && i == KEY) {
-            rv = vxc_tls_read_key(context->dir, names[i], vxc_buffer_slice(&text), &contents->key,
-                                  err);
-        } else if (rv == 0) {
-            rv = vxc_tls_read_certificates(context->dir, names[i], vxc_buffer_slice(&text),
-                                           i == CA ? &contents->ca : &contents->own, err);
-        }
+    for (int file = 0; rv == 0 && file < count; file++) {
+        rv = read_file(context, file, key, err);
     }
-    if (text.data != NULL) {
-        OPENSSL_cleanse(text.data, text.capacity);
-    }
-    vxc_buffer_free(&text);
     if (rv == VXC_ENOTFOUND) { /* it is the folder that is not one */
         rv = VXC_EINVAL;
         if (err != NULL) {
@@ -78,68 +74,103 @@ static int read_files(struct vxc_tls_context *context, struct contents *contents
     return rv;
 }
 
-/* Whoever trusts ca.crt has to believe the certificate, whatever the clock says. For a node: its
- * clients have the same ca.crt. Those of clients may come from another authority. */
-static int check_chain(const struct vxc_tls_context *context, struct contents *contents,
-                       struct vxc_error *err)
+/* What no client would accept, whatever it trusts and whatever the clock says. */
+static int check_server(const struct vxc_tls_context *context, struct vxc_error *err)
 {
-    X509_STORE_CTX *check = X509_STORE_CTX_new();
-    X509 *own = sk_X509_value(contents->own, 0);
-    char reason[256] = "out of memory";
-    bool fits = false;
+    const struct vxc_tls_chain *chain = &context->chain;
+    X509 *own = sk_X509_value(context->own, 0);
+    char text[VXC_ERROR_TEXT_MAX];
 
-    if (check != NULL &&
-        X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context->ssl), own, contents->own) == 1) {
-        X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_PARTIAL_CHAIN);
-        fits = X509_verify_cert(check) == 1;
-        vxc_tls_explain(own, X509_STORE_CTX_get_error(check), "", reason, sizeof reason);
+    if (!vxc_tls_is_for_servers(own)) {
+        vxc_tls_label(own, text);
+        return vxc_error_set(err, VXC_EINVAL, "%s/%s: the certificate %s " VXC_TLS_NOT_FOR_SERVERS,
+                             context->dir, names[OWN], text);
     }
-    X509_STORE_CTX_free(check);
-    return fits ? 0
-                : vxc_error_set(err, VXC_EINVAL, "%s/%s does not fit ca.crt beside it: %s",
-                                context->dir, names[OWN], reason);
+    if (sk_X509_num(chain->path) == 1 && sk_X509_num(context->own) > 1 && !chain->is_trusted &&
+        !chain->has_root) {
+        vxc_tls_name_label(X509_get_issuer_name(own), text);
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%s/%s: the chain is broken: the first certificate was issued by %s, "
+                             "not by one of those that follow it",
+                             context->dir, names[OWN], text);
+    }
+    return vxc_tls_chain_is_sound(chain, text, sizeof text)
+               ? 0
+               : vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, names[OWN], text);
 }
 
-static int use_own(struct vxc_tls_context *context, struct contents *contents,
-                   struct vxc_error *err)
+static int use_own(struct vxc_tls_context *context, EVP_PKEY *key, struct vxc_error *err)
 {
-    X509 *own = sk_X509_value(contents->own, 0);
+    X509 *own = sk_X509_value(context->own, 0);
+    STACK_OF(X509) * issuers;
     int rv;
 
-    if (X509_check_private_key(own, contents->key) != 1) {
+    if (X509_check_private_key(own, key) != 1) {
         return vxc_error_set(err, VXC_EINVAL, "%s/%s is not the key of %s beside it", context->dir,
                              names[KEY], names[OWN]);
     }
-    rv = context->side == VXC_TLS_SERVER ? check_chain(context, contents, err) : 0;
-    if (rv != 0) {
-        return rv;
+    issuers = sk_X509_dup(context->own);
+    if (issuers == NULL ||
+        vxc_tls_chain_build(&context->chain, context->own, context->ca, time(NULL)) != 0) {
+        sk_X509_free(issuers);
+        return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
     }
-    (void)sk_X509_shift(contents->own);
+    rv = context->side == VXC_TLS_SERVER ? check_server(context, err) : 0;
+    (void)sk_X509_shift(issuers);
     ERR_clear_error();
-    if (SSL_CTX_use_cert_and_key(context->ssl, own, contents->key, contents->own, 1) != 1) {
+    if (rv == 0 && SSL_CTX_use_cert_and_key(context->ssl, own, key, issuers, 1) != 1) {
         rv =
             vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, names[OWN], vxc_tls_reason());
     }
-    context->until_s = vxc_tls_time(X509_get0_notAfter(own));
-    X509_free(own);
+    sk_X509_free(issuers);
     return rv;
 }
 
-static int use(struct vxc_tls_context *context, struct contents *contents, struct vxc_error *err)
+static int use(struct vxc_tls_context *context, EVP_PKEY *key, struct vxc_error *err)
 {
     X509_STORE *store = SSL_CTX_get_cert_store(context->ssl);
 
-    for (int i = 0; i < sk_X509_num(contents->ca); i++) {
-        if (X509_STORE_add_cert(store, sk_X509_value(contents->ca, i)) != 1) {
+    for (int i = 0; i < sk_X509_num(context->ca); i++) {
+        if (X509_STORE_add_cert(store, sk_X509_value(context->ca, i)) != 1) {
             return vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, names[CA],
                                  vxc_tls_reason());
         }
     }
-    return contents->own == NULL ? 0 : use_own(context, contents, err);
+    return context->own == NULL ? 0 : use_own(context, key, err);
 }
 
-/* An authority between is enough in ca.crt: its own issuer need not be there. No certificate is
- * refused for lack of a usage, for public authorities do not give out that of clients. */
+const char *vxc_tls_file_of(const struct vxc_tls_context *context, const X509 *certificate)
+{
+    return names[vxc_tls_contains(context->own, certificate) ? OWN : CA];
+}
+
+static bool expires_before(const X509 *a, const X509 *b)
+{
+    return ASN1_TIME_compare(X509_get0_notAfter(a), X509_get0_notAfter(b)) < 0;
+}
+
+/* An old authority may stay in ca.crt beyond its expiry. Only with the last one does the other side
+ * certainly fail. */
+static void find_expiry(struct vxc_tls_context *context)
+{
+    const X509 *in_chain = vxc_tls_chain_first_to_expire(&context->chain);
+    const X509 *first = sk_X509_value(context->ca, 0);
+
+    for (int i = 1; i < sk_X509_num(context->ca); i++) {
+        const X509 *one = sk_X509_value(context->ca, i);
+
+        first = expires_before(first, one) ? one : first;
+    }
+    first = in_chain == NULL || expires_before(first, in_chain) ? first : in_chain;
+    context->expiry.until_s = vxc_tls_time(X509_get0_notAfter(first));
+    context->expiry.file = vxc_tls_file_of(context, first);
+    context->expiry.is_authority = first != sk_X509_value(context->own, 0);
+    vxc_tls_label(first, context->expiry.name);
+}
+
+/* An authority between is enough in ca.crt: its own issuer need not be there. A client's
+ * certificate may have any usage, for public authorities do not give out that of clients;
+ * vxc_tls_judge() checks that of a node. */
 static bool set_up(SSL_CTX *ssl)
 {
     X509_VERIFY_PARAM *rules = SSL_CTX_get0_param(ssl);
@@ -163,7 +194,7 @@ int vxc_tls_context_create(const char *dir, enum vxc_tls_side side, struct vxc_t
                            struct vxc_error *err)
 {
     struct vxc_tls_context *context = vxc_calloc(1, sizeof *context);
-    struct contents contents = {0};
+    EVP_PKEY *key = NULL;
     int rv;
 
     if (context == NULL || (context->dir = vxc_strdup(dir)) == NULL ||
@@ -175,10 +206,13 @@ int vxc_tls_context_create(const char *dir, enum vxc_tls_side side, struct vxc_t
     context->side = side;
     context->ssl = SSL_CTX_new(TLS_method());
     rv = context->ssl != NULL && set_up(context->ssl)
-             ? read_files(context, &contents, err)
+             ? read_files(context, &key, err)
              : vxc_error_set(err, VXC_ENOMEM, "TLS: %s", vxc_tls_reason());
-    rv = rv != 0 ? rv : use(context, &contents, err);
-    free_contents(&contents);
+    rv = rv != 0 ? rv : use(context, key, err);
+    if (rv == 0) {
+        find_expiry(context);
+    }
+    EVP_PKEY_free(key);
     ERR_clear_error();
     if (rv != 0) {
         vxc_tls_context_free(context);
@@ -188,14 +222,40 @@ int vxc_tls_context_create(const char *dir, enum vxc_tls_side side, struct vxc_t
     return 0;
 }
 
+int vxc_tls_context_create_dialer(const struct vxc_tls_context *server,
+                                  struct vxc_tls_context **out, struct vxc_error *err)
+{
+    struct vxc_tls_context *dialer = vxc_calloc(1, sizeof *dialer);
+
+    if (dialer == NULL || SSL_CTX_up_ref(server->ssl) != 1) {
+        vxc_free(dialer);
+        return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
+    }
+    dialer->ssl = server->ssl;
+    dialer->side = VXC_TLS_CLIENT;
+    *out = dialer;
+    return 0;
+}
+
 void vxc_tls_context_free(struct vxc_tls_context *context)
 {
     if (context != NULL) {
         SSL_CTX_free(context->ssl);
+        vxc_tls_chain_deinit(&context->chain);
+        sk_X509_pop_free(context->ca, X509_free);
+        sk_X509_pop_free(context->own, X509_free);
+        for (int file = 0; file < VXC_TLS_FILES; file++) {
+            vxc_tls_wipe(&context->pem[file]);
+        }
         vxc_free(context->dir);
         vxc_free(context->absolute_dir);
         vxc_free(context);
     }
+}
+
+static bool is_same_time(struct timespec a, struct timespec b)
+{
+    return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
 }
 
 bool vxc_tls_context_is_current(const struct vxc_tls_context *context)
@@ -210,8 +270,8 @@ bool vxc_tls_context_is_current(const struct vxc_tls_context *context)
             now = (struct stat){0};
         }
         if (now.st_ino != seen->st_ino || now.st_size != seen->st_size ||
-            now.st_mtim.tv_sec != seen->st_mtim.tv_sec ||
-            now.st_mtim.tv_nsec != seen->st_mtim.tv_nsec) {
+            !is_same_time(now.st_mtim, seen->st_mtim) ||
+            !is_same_time(now.st_ctim, seen->st_ctim)) { /* `cp -p` keeps the former */
             return false;
         }
     }
@@ -223,7 +283,17 @@ bool vxc_tls_context_is_private(const struct vxc_tls_context *context)
     return (context->seen[KEY].st_mode & S_IROTH) == 0;
 }
 
+const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context *context)
+{
+    return &context->expiry;
+}
+
 int64_t vxc_tls_context_until_s(const struct vxc_tls_context *context)
 {
-    return context->until_s;
+    return context->expiry.until_s;
+}
+
+struct vxc_slice vxc_tls_context_pem(const struct vxc_tls_context *context, enum vxc_tls_file file)
+{
+    return vxc_buffer_slice(&context->pem[file]);
 }

@@ -29,6 +29,49 @@ static int read_all(int fd, struct vxc_buffer *text)
     return got < 0 ? errno : got > 0 ? EFBIG : 0;
 }
 
+static bool is_blank(uint8_t byte)
+{
+    return byte == ' ' || byte == '\t';
+}
+
+/* Editors add byte order marks and CRLF, `cat` moves the marks into the middle, and YAML adds
+ * indentation. OpenSSL would skip such a block without an error. A mark begins a file, so it ends
+ * the line before it. The buffer must have room for two more bytes. */
+static void normalise(struct vxc_buffer *text)
+{
+    static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
+    uint8_t *data = text->data;
+    size_t size = 0;
+
+    data[text->size] = '\n';
+    for (size_t at = 0; at <= text->size; at++) {
+        const bool is_mark =
+            text->size - at >= sizeof mark && memcmp(data + at, mark, sizeof mark) == 0;
+
+        if (is_mark || data[at] == '\r' || data[at] == '\n') {
+            while (size > 0 && is_blank(data[size - 1])) {
+                size--;
+            }
+            if (size > 0 && data[size - 1] != '\n') {
+                data[size++] = '\n';
+            }
+            at += is_mark ? sizeof mark - 1 : 0;
+        } else if (!is_blank(data[at]) || (size > 0 && data[size - 1] != '\n')) {
+            data[size++] = data[at];
+        }
+    }
+    data[size] = '\0';
+    text->size = size;
+}
+
+void vxc_tls_wipe(struct vxc_buffer *text)
+{
+    if (text->data != NULL) {
+        OPENSSL_cleanse(text->data, text->capacity);
+    }
+    vxc_buffer_free(text);
+}
+
 int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text, struct stat *seen,
                       struct vxc_error *err)
 {
@@ -41,6 +84,10 @@ int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
         failure = errno;
+        if (failure == ENOENT && lstat(path, seen) == 0 && S_ISLNK(seen->st_mode)) {
+            return vxc_error_set(err, VXC_EINVAL, "%s: the target of the link does not exist",
+                                 path);
+        }
         return vxc_error_set(err, failure == ENOENT ? VXC_ENOTFOUND : VXC_EINVAL, "%s: %s", path,
                              strerror(failure));
     }
@@ -50,7 +97,18 @@ int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text
         return vxc_error_set(err, failure == ENOMEM ? VXC_ENOMEM : VXC_EINVAL, "%s: %s", path,
                              strerror(failure));
     }
+    normalise(text); /* the last read found nothing, and left the room reserved for it */
     return 0;
+}
+
+/* Does the text end within a BEGIN line? OpenSSL takes that for a comment. */
+static bool is_truncated(struct vxc_slice text)
+{
+    static const char begin[] = "-----BEGIN ";
+    const uint8_t *before = text.size < 2 ? NULL : memrchr(text.data, '\n', text.size - 1);
+    const size_t size = before == NULL ? 0 : (size_t)(text.data + text.size - before) - 2;
+
+    return size > 0 && memcmp(before + 1, begin, size < strlen(begin) ? size : strlen(begin)) == 0;
 }
 
 int vxc_tls_read_certificates(const char *dir, const char *name, struct vxc_slice text,
@@ -71,18 +129,37 @@ int vxc_tls_read_certificates(const char *dir, const char *name, struct vxc_slic
     }
     code = ERR_peek_last_error();
     BIO_free(bio);
-    if (found == NULL || sk_X509_num(found) == 0 || ERR_GET_REASON(code) != PEM_R_NO_START_LINE) {
-        const bool none =
-            found != NULL && (text.size == 0 || ERR_GET_REASON(code) == PEM_R_NO_START_LINE);
+    if (found == NULL || sk_X509_num(found) == 0 || ERR_GET_REASON(code) != PEM_R_NO_START_LINE ||
+        is_truncated(text)) {
+        const int count = sk_X509_num(found);
 
         sk_X509_pop_free(found, X509_free);
-        return vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", dir, name,
-                             none ? "there is no certificate in it (-----BEGIN CERTIFICATE-----)"
-                                  : vxc_tls_reason());
+        if (count < 0) {
+            return vxc_error_set(err, VXC_ENOMEM, "%s/%s: out of memory", dir, name);
+        }
+        if (count == 0 && (text.size == 0 || ERR_GET_REASON(code) == PEM_R_NO_START_LINE)) {
+            return vxc_error_set(
+                err, VXC_EINVAL,
+                "%s/%s: there is no certificate in it (-----BEGIN CERTIFICATE-----)", dir, name);
+        }
+        return vxc_error_set(err, VXC_EINVAL, "%s/%s: certificate %d is truncated or damaged (%s)",
+                             dir, name, count + 1, vxc_tls_reason());
     }
     ERR_clear_error();
     *list = found;
     return 0;
+}
+
+int vxc_tls_load_certificates(const char *dir, const char *name, STACK_OF(X509) * *list,
+                              struct vxc_error *err)
+{
+    struct vxc_buffer text = {0};
+    struct stat seen;
+    int rv = vxc_tls_read_file(dir, name, &text, &seen, err);
+
+    rv = rv != 0 ? rv : vxc_tls_read_certificates(dir, name, vxc_buffer_slice(&text), list, err);
+    vxc_tls_wipe(&text);
+    return rv;
 }
 
 /* Nobody is asked for a password. */
@@ -100,7 +177,8 @@ int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, E
                      struct vxc_error *err)
 {
     BIO *bio = BIO_new_mem_buf(text.data, (int)text.size);
-    bool is_locked = false;
+    /* Without its empty line, which normalise() drops, OpenSSL does not see this header. */
+    bool is_locked = memmem(text.data, text.size, "4,ENCRYPTED", strlen("4,ENCRYPTED")) != NULL;
 
     ERR_clear_error();
     *key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, no_password, &is_locked);

@@ -36,19 +36,53 @@ void vxc_tls_names(const X509 *certificate, char *text, size_t size)
     GENERAL_NAMES_free(names);
 }
 
-bool vxc_tls_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT])
+void vxc_tls_name_label(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE])
+{
+    if (X509_NAME_get_text_by_NID(name, NID_commonName, text, VXC_TLS_LABEL_SIZE) <= 0 ||
+        text[0] == '\0') {
+        text[0] = '\0';
+        (void)X509_NAME_oneline(name, text, VXC_TLS_LABEL_SIZE);
+    }
+    if (text[0] == '\0') {
+        (void)snprintf(text, VXC_TLS_LABEL_SIZE, "without a name");
+    }
+    for (char *at = text; *at != '\0'; at++) {
+        *at = (char)(*at >= ' ' && *at < 127 ? *at : '?');
+    }
+}
+
+void vxc_tls_label(const X509 *certificate, char text[VXC_TLS_LABEL_SIZE])
+{
+    vxc_tls_names(certificate, text, VXC_TLS_LABEL_SIZE);
+    if (text[0] == '\0') {
+        vxc_tls_name_label(X509_get_subject_name(certificate), text);
+    }
+}
+
+static bool hash(const ASN1_ITEM *type, const void *value, char text[VXC_TLS_FINGERPRINT_TEXT])
 {
     unsigned char digest[32];
-    unsigned size = sizeof digest;
+    unsigned char *der = NULL;
+    const int size = ASN1_item_i2d(value, &der, type);
+    const bool done =
+        size > 0 && EVP_Digest(der, (size_t)size, digest, NULL, EVP_sha256(), NULL) == 1;
 
+    OPENSSL_free(der);
     text[0] = '\0';
-    if (X509_digest(certificate, EVP_sha256(), digest, &size) != 1) {
-        return false;
-    }
-    for (size_t i = 0; i < sizeof digest; i++) {
+    for (size_t i = 0; done && i < sizeof digest; i++) {
         (void)snprintf(text + 2 * i, 3, "%02x", digest[i]);
     }
-    return true;
+    return done;
+}
+
+bool vxc_tls_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT])
+{
+    return hash(ASN1_ITEM_rptr(X509), certificate, text);
+}
+
+bool vxc_tls_key_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT])
+{
+    return hash(ASN1_ITEM_rptr(X509_PUBKEY), X509_get_X509_PUBKEY(certificate), text);
 }
 
 int64_t vxc_tls_time(const ASN1_TIME *time)
@@ -69,42 +103,72 @@ void vxc_tls_time_text(int64_t time_s, char text[VXC_TLS_TIME_TEXT])
     }
 }
 
-void vxc_tls_explain(const X509 *certificate, int verdict, const char *expected, char *text,
-                     size_t size)
+enum { SUBJECT_SIZE = 2 * VXC_TLS_LABEL_SIZE + 48 };
+
+/* The subject of a sentence about `culprit`. */
+static void put_subject(const X509 *leaf, const X509 *culprit, char text[SUBJECT_SIZE])
 {
-    char names[160] = "";
-    char now[VXC_TLS_TIME_TEXT];
+    char own[VXC_TLS_LABEL_SIZE];
+    char issuer[VXC_TLS_LABEL_SIZE];
+
+    vxc_tls_label(leaf, own);
+    if (culprit == NULL || X509_cmp(culprit, leaf) == 0) {
+        (void)snprintf(text, SUBJECT_SIZE, "the certificate %s", own);
+    } else {
+        vxc_tls_label(culprit, issuer);
+        (void)snprintf(text, SUBJECT_SIZE, "the authority %s in the chain of %s", issuer, own);
+    }
+}
+
+void vxc_tls_explain_dates(const X509 *leaf, const X509 *culprit, int verdict, char *text,
+                           size_t size)
+{
+    char subject[SUBJECT_SIZE];
     char date[VXC_TLS_TIME_TEXT];
 
-    if (certificate == NULL) {
+    put_subject(leaf, culprit, subject);
+    if (verdict == X509_V_ERR_CERT_HAS_EXPIRED) {
+        vxc_tls_time_text(vxc_tls_time(X509_get0_notAfter(culprit)), date);
+        (void)snprintf(text, size, "%s was good until %s", subject, date);
+    } else {
+        vxc_tls_time_text(vxc_tls_time(X509_get0_notBefore(culprit)), date);
+        (void)snprintf(text, size, "%s is good from %s on", subject, date);
+    }
+}
+
+void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *text, size_t size)
+{
+    const X509 *leaf = X509_STORE_CTX_get0_cert(check);
+    const X509 *culprit = X509_STORE_CTX_get_current_cert(check);
+    const int verdict = X509_STORE_CTX_get_error(check);
+    char subject[SUBJECT_SIZE];
+    char now[VXC_TLS_TIME_TEXT];
+
+    if (leaf == NULL) {
         (void)snprintf(text, size, "no certificate was shown");
         return;
     }
-    vxc_tls_names(certificate, names, sizeof names);
-    vxc_tls_time_text((int64_t)time(NULL), now);
-    if (names[0] == '\0') {
-        (void)snprintf(names, sizeof names, "without a name");
-    }
-    if (verdict == X509_V_ERR_CERT_HAS_EXPIRED) {
-        vxc_tls_time_text(vxc_tls_time(X509_get0_notAfter(certificate)), date);
-        (void)snprintf(text, size, "the certificate %s was good until %s; the clock here says %s",
-                       names, date, now);
-    } else if (verdict == X509_V_ERR_CERT_NOT_YET_VALID) {
-        vxc_tls_time_text(vxc_tls_time(X509_get0_notBefore(certificate)), date);
-        (void)snprintf(text, size, "the certificate %s is good from %s on; the clock here says %s",
-                       names, date, now);
+    put_subject(leaf, leaf, subject);
+    if (verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID) {
+        vxc_tls_explain_dates(leaf, culprit != NULL ? culprit : leaf, verdict, text, size);
+        vxc_tls_time_text((int64_t)time(NULL), now);
+        (void)snprintf(text + strlen(text), size - strlen(text), "; the clock here says %s", now);
     } else if (verdict == X509_V_ERR_HOSTNAME_MISMATCH ||
                verdict == X509_V_ERR_IP_ADDRESS_MISMATCH) {
-        (void)snprintf(text, size, "the certificate %s is not for %s", names, expected);
+        (void)snprintf(text, size, "%s is not for %s%s", subject, expected,
+                       X509_get_ext_by_NID(leaf, NID_subject_alt_name, -1) < 0
+                           ? ": it has no subjectAltName, and the common name is not used"
+                           : "");
+    } else if (verdict == X509_V_ERR_INVALID_PURPOSE) {
+        (void)snprintf(text, size, "%s " VXC_TLS_NOT_FOR_SERVERS, subject);
     } else if (verdict == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
                verdict == X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE ||
                verdict == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
                verdict == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
                verdict == X509_V_ERR_CERT_SIGNATURE_FAILURE) {
-        (void)snprintf(text, size, "the certificate %s is of an authority that is not in ca.crt",
-                       names);
+        (void)snprintf(text, size, "%s is of an authority that is not in ca.crt", subject);
     } else {
-        (void)snprintf(text, size, "the certificate %s: %s", names,
-                       X509_verify_cert_error_string(verdict));
+        put_subject(leaf, culprit, subject);
+        (void)snprintf(text, size, "%s: %s", subject, X509_verify_cert_error_string(verdict));
     }
 }

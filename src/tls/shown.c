@@ -26,8 +26,7 @@ static void judge(const struct vxc_tls_context *context, X509 *own, STACK_OF(X50
         if (X509_verify_cert(check) == 1) {
             shown->problem[0] = '\0';
         } else {
-            vxc_tls_explain(own, X509_STORE_CTX_get_error(check), "", shown->problem,
-                            sizeof shown->problem);
+            vxc_tls_explain(check, "", shown->problem, sizeof shown->problem);
         }
     }
     X509_STORE_CTX_free(check);
@@ -50,7 +49,8 @@ void vxc_tls_look_at(const struct vxc_tls_context *context, const struct vxc_sli
     if (own != NULL) {
         judge(context, own, between, shown);
         vxc_tls_names(own, shown->names, sizeof shown->names);
-        if (!vxc_tls_fingerprint(own, shown->fingerprint)) {
+        if (!vxc_tls_fingerprint(own, shown->fingerprint) ||
+            !vxc_tls_key_fingerprint(own, shown->key)) {
             (void)snprintf(shown->problem, sizeof shown->problem, "out of memory");
         }
     }

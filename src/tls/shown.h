@@ -11,6 +11,7 @@
 struct vxc_tls_shown {
     char names[2048];                           /* DNS and URI, with blanks between */
     char fingerprint[VXC_TLS_FINGERPRINT_TEXT]; /* SHA-256, in hex */
+    char key[VXC_TLS_FINGERPRINT_TEXT];         /* the same of its public key */
     char problem[512];                          /* why it does not count, "" = it does */
 };
 

@@ -77,16 +77,26 @@ static void make_method(void)
 
 /* ---- birth and death ---- */
 
+/* RFC 6066 allows only host names in SNI: no IP address in any notation. */
+static bool is_host_name(const char *name)
+{
+    return name[0] != '.' && strchr(name, ':') == NULL && name[strspn(name, "0123456789.")] != '\0';
+}
+
 static bool expect_name(struct vxc_tls_stream *stream, const char *name)
 {
     X509_VERIFY_PARAM *rules = SSL_get0_param(stream->ssl);
+    size_t size = strlen(name);
 
+    size -= size > 1 && name[size - 1] == '.'; /* neither certificates nor SNI have the final dot */
     stream->is_judged = true;
-    (void)snprintf(stream->name, sizeof stream->name, "%s", name);
-    X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT |
-                                               X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    return vxc_host_is_numeric(name) ? X509_VERIFY_PARAM_set1_ip_asc(rules, name) == 1
-                                     : X509_VERIFY_PARAM_set1_host(rules, name, 0) == 1;
+    (void)snprintf(stream->name, sizeof stream->name, "%.*s", (int)size, name);
+    X509_VERIFY_PARAM_set_hostflags(rules, VXC_TLS_HOST_FLAGS);
+    if (vxc_host_is_numeric(name)) {
+        return X509_VERIFY_PARAM_set1_ip_asc(rules, name) == 1;
+    }
+    return X509_VERIFY_PARAM_set1_host(rules, name, size) == 1 &&
+           (!is_host_name(name) || SSL_set_tlsext_host_name(stream->ssl, stream->name) == 1);
 }
 
 int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *name,
@@ -133,9 +143,12 @@ void vxc_tls_stream_free(struct vxc_tls_stream *stream)
     }
 }
 
-void vxc_tls_stream_rest(struct vxc_tls_stream *stream)
+/* Before 3.0.14 OpenSSL frees the read buffer even if a record in it has only its header, or has
+ * been read in part, and uses it afterwards (CVE-2024-4741). "RH": it waits for a header. */
+bool vxc_tls_stream_rest(struct vxc_tls_stream *stream)
 {
-    (void)SSL_free_buffers(stream->ssl); /* those in use stay */
+    return strcmp(SSL_rstate_string(stream->ssl), "RH") == 0 && SSL_has_pending(stream->ssl) == 0 &&
+           SSL_free_buffers(stream->ssl) == 1;
 }
 
 void vxc_tls_stream_renew_after(struct vxc_tls_stream *stream, uint64_t records)
@@ -149,15 +162,18 @@ int vxc_tls_judge(X509_STORE_CTX *shown, void *data)
 {
     const SSL *ssl = X509_STORE_CTX_get_ex_data(shown, SSL_get_ex_data_X509_STORE_CTX_idx());
     struct vxc_tls_stream *stream = SSL_get_app_data(ssl);
-    const bool good = X509_verify_cert(shown) == 1;
+    bool good = X509_verify_cert(shown) == 1;
     char text[512];
 
     (void)data;
+    if (good && stream->is_judged && !vxc_tls_is_for_servers(X509_STORE_CTX_get0_cert(shown))) {
+        X509_STORE_CTX_set_error(shown, X509_V_ERR_INVALID_PURPOSE);
+        good = false;
+    }
     if (good) {
         return 1;
     }
-    vxc_tls_explain(X509_STORE_CTX_get0_cert(shown), X509_STORE_CTX_get_error(shown), stream->name,
-                    text, sizeof text);
+    vxc_tls_explain(shown, stream->name, text, sizeof text);
     vxc_free(stream->problem);
     stream->problem = vxc_strdup(text);
     if (stream->problem == NULL) {
@@ -193,6 +209,13 @@ bool vxc_tls_stream_fingerprint(const struct vxc_tls_stream *stream,
     const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
 
     return certificate != NULL && vxc_tls_fingerprint(certificate, text);
+}
+
+bool vxc_tls_stream_key(const struct vxc_tls_stream *stream, char text[VXC_TLS_FINGERPRINT_TEXT])
+{
+    const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
+
+    return certificate != NULL && vxc_tls_key_fingerprint(certificate, text);
 }
 
 bool vxc_tls_stream_binding(const struct vxc_tls_stream *stream,

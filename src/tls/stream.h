@@ -25,7 +25,7 @@ enum { VXC_TLS_BINDING_SIZE = 32 };
 
 /* The stream has the side of its context. A client asks for a certificate with `name`, a host name
  * or a numeric address; NULL: it takes any, for the other side proves itself in another way.
- * VXC_ENOMEM. */
+ * A host name is also sent as SNI. VXC_ENOMEM. */
 int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *name,
                           struct vxc_tls_stream **stream, struct vxc_error *err);
 void vxc_tls_stream_free(struct vxc_tls_stream *stream); /* NULL is fine */
@@ -47,8 +47,9 @@ int vxc_tls_open(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, 
 int vxc_tls_seal(struct vxc_tls_stream *stream, struct vxc_slice bytes, struct vxc_buffer *out,
                  struct vxc_error *err);
 
-/* Gives back memory that a busy connection keeps: 34 KB. Call it now and then. */
-void vxc_tls_stream_rest(struct vxc_tls_stream *stream);
+/* Gives back memory that a busy connection keeps: 34 KB. Call it now and then. False: a record is
+ * partly read, and the memory is still needed. */
+bool vxc_tls_stream_rest(struct vxc_tls_stream *stream);
 
 /* New keys after so many sealed records, in place of VXC_TLS_KEY_RECORDS; for tests. */
 void vxc_tls_stream_renew_after(struct vxc_tls_stream *stream, uint64_t records);
@@ -64,6 +65,8 @@ void vxc_tls_stream_names(const struct vxc_tls_stream *stream, char *text, size_
 /* SHA-256 of its certificate, in hex; false: there is none, or no memory. */
 bool vxc_tls_stream_fingerprint(const struct vxc_tls_stream *stream,
                                 char text[VXC_TLS_FINGERPRINT_TEXT]);
+/* The same of its public key (the DER SubjectPublicKeyInfo). */
+bool vxc_tls_stream_key(const struct vxc_tls_stream *stream, char text[VXC_TLS_FINGERPRINT_TEXT]);
 /* Bytes that both ends of this connection know and nobody else, also not one who sits between two
  * connections. False: there is no memory. */
 bool vxc_tls_stream_binding(const struct vxc_tls_stream *stream,

@@ -260,6 +260,7 @@ def add_reload_cases(table, side, name):
     add("wrong-intermediate", "reject", files([root], new, other))
     add("unknown-authority", "reject", files([root], table.leaf(other, names)))
     add("only-expired-authorities", "reject", files([table.old_root], new, middle), "expired-root")
+    add("common-name-only", "reject", files([root], table.leaf(root, None, subject=name)))
     add("wrong-key", "reject", {**renewed, "tls.key": read(other.key)})
     add("no-certificate", "reject", files([root]))
     for file, text in renewed.items():
@@ -269,7 +270,6 @@ def add_reload_cases(table, side, name):
     add("truncated-in-a-begin-line", "reject", {**renewed, "ca.crt": pem(root) + "-----BEGIN CERT"})
     if side == "node":
         add("client-usage", "reject", files([root], table.leaf(root, names, "extendedKeyUsage=clientAuth")))
-        add("common-name-only", "reject", files([root], table.leaf(root, None, subject=name)))
         add("another-name", "reject", files([root], table.leaf(root, "DNS:" + ADMIN)), ADMIN)
         add("wildcard", "accept", files([root], table.leaf(root, "DNS:*.vxc.internal")))
 

@@ -81,6 +81,8 @@ static enum check_level judge_disk_flushes(struct vxc_slice status, char why[CHE
 static enum check_level judge_certificate(struct vxc_slice status, char why[CHECK_WHY_SIZE])
 {
     char until[32];
+    char name[128];
+    char which[sizeof name + 40];
     struct tm parts = {0};
     int64_t left_s;
 
@@ -89,13 +91,18 @@ static enum check_level judge_certificate(struct vxc_slice status, char why[CHEC
         return CHECK_OK; /* it has none */
     }
     left_s = (int64_t)timegm(&parts) - (int64_t)time(NULL);
+    (void)vxc_json_get_string(status, "certificate_name", name, sizeof name);
+    (void)snprintf(
+        which, sizeof which, "the certificate%s%s%s",
+        vxc_json_member_is(status, "certificate_is_authority", "true") ? " of the authority" : "",
+        name[0] != '\0' ? " " : "", name);
     if (left_s <= 0) {
-        return say(why, CHECK_CRITICAL, "the certificate ended at %s: clients refuse it", until);
+        return say(why, CHECK_CRITICAL, "%s expired at %s: new client connections fail", which,
+                   until);
     }
     return left_s >= CERTIFICATE_WARN_S
                ? CHECK_OK
-               : say(why, CHECK_WARNING, "the certificate ends in %" PRId64 " days",
-                     left_s / DAY_S);
+               : say(why, CHECK_WARNING, "%s expires in %" PRId64 " days", which, left_s / DAY_S);
 }
 
 bool vxc_checks_has_recent_backup(struct vxc_slice status)

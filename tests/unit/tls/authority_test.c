@@ -105,9 +105,7 @@ static void files_that_do_not_fit_are_named(void **state)
     folder_copy(&folder, "admin/tls.crt", "node/tls.crt");
     assert_int_equal(open_as("node", VXC_TLS_SERVER), 0);
     assert_int_equal(rename(folder_at(&other, "ca/ca.crt"), folder_at(&folder, "node/ca.crt")), 0);
-    assert_int_equal(open_as("node", VXC_TLS_SERVER), VXC_EINVAL);
-    says("node/tls.crt does not fit ca.crt");
-    says("an authority that is not in ca.crt");
+    assert_int_equal(open_as("node", VXC_TLS_SERVER), 0); /* ca.crt vouches for clients */
     folder_remove(other.path);
 
     folder_copy(&folder, "node/tls.key", "node/ca.crt");
@@ -116,6 +114,19 @@ static void files_that_do_not_fit_are_named(void **state)
     folder_copy(&folder, "admin/tls.crt", "admin/tls.key");
     assert_int_equal(open_as("admin", VXC_TLS_CLIENT), VXC_EINVAL);
     says("admin/tls.key: there is no private key in it");
+}
+
+static void half_an_identity_is_an_error(void **state)
+{
+    (void)state;
+    assert_int_equal(unlink(folder_at(&folder, "admin/tls.crt")), 0);
+    assert_int_equal(open_as("admin", VXC_TLS_CLIENT), VXC_EINVAL);
+    says("admin/tls.crt: No such file");
+    assert_int_equal(unlink(folder_at(&folder, "admin/tls.key")), 0);
+    assert_int_equal(open_as("admin", VXC_TLS_CLIENT), 0);
+    assert_int_equal(symlink("unmounted", folder_at(&folder, "admin/tls.crt")), 0);
+    assert_int_equal(open_as("admin", VXC_TLS_CLIENT), VXC_EINVAL);
+    says("admin/tls.crt: the target of the link does not exist");
 }
 
 static void a_key_that_everybody_may_write_is_refused(void **state)
@@ -166,7 +177,7 @@ int main(void)
         TEST(all_folders_can_be_used),         TEST(what_is_there_stays),
         TEST(a_name_is_issued_and_renewed),    TEST(names_that_are_none),
         TEST(files_that_do_not_fit_are_named), TEST(a_key_that_everybody_may_write_is_refused),
-        TEST(certificates_are_described),
+        TEST(certificates_are_described),      TEST(half_an_identity_is_an_error),
     };
 #undef TEST
 

@@ -1,5 +1,6 @@
 /* Two streams that talk to each other through buffers. */
 #include "folder.h"
+#include "pair.h"
 
 #include "tls/context.h"
 #include "tls/hello.h"
@@ -7,20 +8,8 @@
 
 #include <time.h>
 
-enum { STEPS_MAX = 8 };
-
 static struct folder folder;
 static struct vxc_error err;
-
-/* A client and a server, and what is under way between them. */
-struct pair {
-    struct vxc_tls_stream *client;
-    struct vxc_tls_stream *server;
-    struct vxc_buffer up;
-    struct vxc_buffer down;
-    int client_says; /* 0 when its handshake is done */
-    int server_says;
-};
 
 static int make(void **state)
 {
@@ -49,31 +38,6 @@ static struct vxc_tls_stream *stream_of(const char *name, enum vxc_tls_side side
     return stream;
 }
 
-static int step(struct vxc_tls_stream *stream, struct vxc_buffer *from, struct vxc_buffer *to)
-{
-    struct vxc_slice in = vxc_buffer_slice(from);
-    const int rv = vxc_tls_shake(stream, &in, to, &err);
-
-    if (in.size > 0) {
-        memmove(from->data, in.data, in.size);
-    }
-    from->size = in.size;
-    return rv;
-}
-
-static void shake(struct pair *p)
-{
-    p->client_says = p->server_says = VXC_EBUSY;
-    for (int i = 0; i < STEPS_MAX; i++) {
-        if (p->client_says == VXC_EBUSY) {
-            p->client_says = step(p->client, &p->down, &p->up);
-        }
-        if (p->server_says == VXC_EBUSY) {
-            p->server_says = step(p->server, &p->up, &p->down);
-        }
-    }
-}
-
 static struct pair pair_of(const char *client, const char *server, const char *expected)
 {
     struct pair p = {.client = stream_of(client, VXC_TLS_CLIENT, expected),
@@ -81,14 +45,6 @@ static struct pair pair_of(const char *client, const char *server, const char *e
 
     shake(&p);
     return p;
-}
-
-static void free_pair(struct pair *p)
-{
-    vxc_tls_stream_free(p->client);
-    vxc_tls_stream_free(p->server);
-    vxc_buffer_free(&p->up);
-    vxc_buffer_free(&p->down);
 }
 
 /* Sends `size` bytes in one go, lets them arrive in pieces, and compares. */
@@ -261,6 +217,58 @@ static void what_is_no_tls_has_a_reason(void **state)
     vxc_buffer_free(&out);
 }
 
+static bool hello_contains(const char *name, const char *text)
+{
+    struct vxc_tls_stream *client = stream_of("client", VXC_TLS_CLIENT, name);
+    struct vxc_slice in = vxc_slice(NULL, 0);
+    struct vxc_buffer hello = {0};
+    bool contains;
+
+    assert_int_equal(vxc_tls_shake(client, &in, &hello, &err), VXC_EBUSY);
+    contains = memmem(hello.data, hello.size, text, strlen(text)) != NULL;
+    vxc_tls_stream_free(client);
+    vxc_buffer_free(&hello);
+    return contains;
+}
+
+static void a_host_name_is_sent_as_sni_and_an_address_is_not(void **state)
+{
+    (void)state;
+    assert_true(hello_contains(VXC_TLS_NODE_NAME, VXC_TLS_NODE_NAME));
+    /* The byte before the name is its length. */
+    assert_true(hello_contains("vxc.shop.example.", "\x10vxc.shop.example"));
+    assert_false(hello_contains("127.0.0.1", "127.0.0.1"));
+    assert_false(hello_contains("2001:db8::1", "2001:db8::1"));
+    assert_false(hello_contains(NULL, VXC_TLS_NODE_NAME));
+}
+
+static void buffers_are_released_only_between_records(void **state)
+{
+    static const char text[] = "0123456789";
+    struct pair p = pair_of("client", "node", VXC_TLS_NODE_NAME);
+    char opened[sizeof text];
+    struct vxc_slice in;
+    size_t got = 0;
+
+    (void)state;
+    assert_true(vxc_tls_stream_rest(p.server));
+    assert_int_equal(vxc_tls_seal(p.client, vxc_slice(text, sizeof text), &p.up, &err), 0);
+    for (size_t at = 0; at < p.up.size;
+         at++) { /* part of the header, all of it, part of the body */
+        in = vxc_slice(p.up.data + at, 1);
+        assert_int_equal(vxc_tls_open(p.server, &in, opened, 4, &got, &err), 0);
+        assert_false(vxc_tls_stream_rest(p.server));
+    }
+    assert_int_equal(got, 4); /* the record is complete, but read in part */
+    assert_int_equal(vxc_tls_open(p.server, &in, opened + 4, sizeof opened - 4, &got, &err), 0);
+    assert_string_equal(opened, text);
+    assert_true(vxc_tls_stream_rest(p.server));
+    carry(p.client, p.server, 40000, 1000);
+    carry(p.server, p.client, 40000, 1000);
+    assert_true(vxc_tls_stream_rest(p.server));
+    free_pair(&p);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, clean)
@@ -272,6 +280,8 @@ int main(void)
         TEST(what_has_expired_is_named_with_its_date),
         TEST(keys_are_renewed),
         TEST(what_is_no_tls_has_a_reason),
+        TEST(a_host_name_is_sent_as_sni_and_an_address_is_not),
+        TEST(buffers_are_released_only_between_records),
     };
 #undef TEST
 
