@@ -303,7 +303,8 @@ static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_certifi
     }
     vxc_tls_stream_names(tls, shown->names, sizeof shown->names);
     shown->problem = vxc_tls_stream_problem(tls);
-    if (!vxc_tls_stream_fingerprint(tls, shown->fingerprint)) {
+    if (!vxc_tls_stream_fingerprint(tls, shown->fingerprint) ||
+        !vxc_tls_stream_key(tls, shown->key)) {
         shown->problem = "the node has no memory left to look at it";
     }
     return true;

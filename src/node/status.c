@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "node/config.h"
 #include "node/health.h"
+#include "tls/context.h"
 
 /* A JSON object under construction; keys and formats are ours, texts are escaped. */
 struct writer {
@@ -90,8 +91,12 @@ static void put_tls(struct writer *w, const struct vxc_node *n)
 
     truth(w, "tls", vxc_node_is_secure(n));
     if (vxc_node_is_secure(n)) {
+        const struct vxc_tls_expiry *expiry = vxc_tls_context_expiry(n->tls.server);
+
         vxc_node_certificate_until(n, until);
         text(w, "certificate_until", until);
+        text(w, "certificate_name", expiry->name);
+        truth(w, "certificate_is_authority", expiry->is_authority);
         number(w, "clear_connections", count);
         text(w, "last_clear_address", last);
     }

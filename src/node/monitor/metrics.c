@@ -144,7 +144,7 @@ static void put_certificate(struct vxc_buffer *out, struct vxc_slice status)
     (void)vxc_json_get_string(status, "certificate_until", until, sizeof until);
     if (strptime(until, "%Y-%m-%dT%H:%M:%SZ", &parts) != NULL) {
         vxc_metrics_head(out, "certificate_expiry_timestamp_seconds", "gauge",
-                         "When the node's certificate ends, since 1970.");
+                         "Earliest expiry in the node's certificate chain, since 1970.");
         vxc_metrics_put(out, "vxc_certificate_expiry_timestamp_seconds %" PRId64 "\n",
                         (int64_t)timegm(&parts));
     }
