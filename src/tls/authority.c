@@ -4,23 +4,29 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { PATH_SIZE = 4096, DAY_S = 24 * 3600, SERIAL_SIZE = 16 };
 
 static const char domain[] = ".vxc.internal";
+static const char refused_keys[] = "refused-keys"; /* in DIR/ca: a fingerprint on each line */
 static const char *const known[] = {"node", "admin", "client"};
 enum { KNOWN_COUNT = sizeof known / sizeof known[0] };
 
 struct authority {
     X509 *certificate;
     EVP_PKEY *key;
-    struct vxc_buffer text; /* ca.crt */
+    struct vxc_buffer text;    /* ca.crt */
+    struct vxc_buffer refused; /* the text of refused_keys */
+    time_t now; /* one for all that it signs, so that `init` gives them the same expiry */
 };
 
 static void free_authority(struct authority *ca)
@@ -28,6 +34,7 @@ static void free_authority(struct authority *ca)
     X509_free(ca->certificate);
     EVP_PKEY_free(ca->key);
     vxc_buffer_free(&ca->text);
+    vxc_buffer_free(&ca->refused);
 }
 
 static int failed(struct vxc_error *err)
@@ -55,30 +62,56 @@ static int write_all(int fd, struct vxc_slice bytes)
     return fsync(fd) == 0 ? 0 : errno;
 }
 
-/* The file is there as a whole, or as it was. */
-static int write_file(const char *dir, const char *name, mode_t mode, struct vxc_slice bytes,
-                      struct vxc_error *err)
-{
+/* A file that is written beside its place, and then moved there as a whole. */
+struct staged {
     char path[PATH_SIZE];
-    char aside[PATH_SIZE + 8];
+    char aside[PATH_SIZE + 8]; /* "" = nothing is staged */
+};
+
+static void discard(struct staged *file)
+{
+    if (file->aside[0] != '\0') {
+        (void)unlink(file->aside); /* otherwise the next run removes it */
+        file->aside[0] = '\0';
+    }
+}
+
+static int give_up(struct staged *file, int failure, struct vxc_error *err)
+{
+    discard(file);
+    return vxc_error_set(err, vxc_error_from_errno(failure), "%s: %s", file->path,
+                         strerror(failure));
+}
+
+static int stage(struct staged *file, const char *dir, const char *name, mode_t mode,
+                 struct vxc_slice bytes, struct vxc_error *err)
+{
+    struct stat before;
     int failure;
     int fd;
 
-    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
-    (void)snprintf(aside, sizeof aside, "%s.new", path);
-    (void)unlink(aside); /* of a run that was cut off */
-    fd = open(aside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    (void)snprintf(file->path, sizeof file->path, "%s/%s", dir, name);
+    (void)snprintf(file->aside, sizeof file->aside, "%s.new", file->path);
+    (void)unlink(file->aside); /* of a run that was cut off */
+    fd = open(file->aside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    /* The service that reads the old file must be able to read the new one. */
+    if (fd >= 0 && stat(file->path, &before) == 0 &&
+        fchown(fd, before.st_uid, before.st_gid) == 0) {
+        (void)fchmod(fd, mode | (before.st_mode & S_IRGRP)); /* we own it, or are root */
+    }
     failure = fd < 0 ? errno : write_all(fd, bytes);
     if (fd >= 0 && close(fd) != 0 && failure == 0) {
         failure = errno;
     }
-    if (failure == 0 && rename(aside, path) != 0) {
-        failure = errno;
+    return failure == 0 ? 0 : give_up(file, failure, err);
+}
+
+static int commit(struct staged *file, struct vxc_error *err)
+{
+    if (file->aside[0] != '\0' && rename(file->aside, file->path) != 0) {
+        return give_up(file, errno, err);
     }
-    if (failure != 0) {
-        (void)unlink(aside);
-        return vxc_error_set(err, vxc_error_from_errno(failure), "%s: %s", path, strerror(failure));
-    }
+    file->aside[0] = '\0';
     return 0;
 }
 
@@ -90,8 +123,8 @@ static int make_folder(const char *path, mode_t mode, struct vxc_error *err)
     return 0;
 }
 
-static int write_pem(const char *dir, const char *name, const X509 *certificate,
-                     const EVP_PKEY *key, struct vxc_error *err)
+static int stage_pem(struct staged *file, const char *dir, const char *name,
+                     const X509 *certificate, const EVP_PKEY *key, struct vxc_error *err)
 {
     BIO *bio = BIO_new(BIO_s_secmem());
     char *text = NULL;
@@ -104,11 +137,20 @@ static int write_pem(const char *dir, const char *name, const X509 *certificate,
         rv = failed(err);
     } else {
         size = BIO_get_mem_data(bio, &text);
-        rv = write_file(dir, name, certificate != NULL ? 0644 : 0600, vxc_slice(text, (size_t)size),
-                        err);
+        rv = stage(file, dir, name, certificate != NULL ? 0644 : 0600,
+                   vxc_slice(text, (size_t)size), err);
     }
     BIO_free(bio);
     return rv;
+}
+
+static int write_pem(const char *dir, const char *name, const X509 *certificate,
+                     const EVP_PKEY *key, struct vxc_error *err)
+{
+    struct staged file = {.aside = ""};
+    const int rv = stage_pem(&file, dir, name, certificate, key, err);
+
+    return rv != 0 ? rv : commit(&file, err);
 }
 
 /* ---- certificates ---- */
@@ -143,14 +185,14 @@ static bool set_serial(X509 *certificate)
 }
 
 /* All but extensions and signature. */
-static X509 *begin_certificate(const char *subject, EVP_PKEY *key, unsigned days)
+static X509 *begin_certificate(const char *subject, EVP_PKEY *key, time_t now, unsigned days)
 {
     X509 *certificate = X509_new();
 
     if (certificate != NULL && X509_set_version(certificate, X509_VERSION_3) == 1 &&
         set_serial(certificate) &&
         X509_gmtime_adj(X509_getm_notBefore(certificate), -DAY_S) != NULL &&
-        X509_time_adj_ex(X509_getm_notAfter(certificate), (int)days, 0, NULL) != NULL &&
+        X509_time_adj_ex(X509_getm_notAfter(certificate), (int)days, 0, &now) != NULL &&
         X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_UTF8,
                                    (const unsigned char *)subject, -1, -1, 0) == 1 &&
         X509_set_pubkey(certificate, key) == 1) {
@@ -173,7 +215,7 @@ static bool make_authority(struct authority *ca, unsigned days)
     /* Two of them may stand in one ca.crt: no two have the same name. */
     (void)snprintf(subject, sizeof subject, "vertx-cluster CA %02x%02x%02x%02x", random[0],
                    random[1], random[2], random[3]);
-    one = ca->certificate = begin_certificate(subject, ca->key, days);
+    one = ca->certificate = begin_certificate(subject, ca->key, ca->now, days);
     return one != NULL && X509_set_issuer_name(one, X509_get_subject_name(one)) == 1 &&
            add_extension(one, one, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
            add_extension(one, one, NID_key_usage, "critical,keyCertSign,cRLSign") &&
@@ -184,7 +226,7 @@ static bool make_authority(struct authority *ca, unsigned days)
 static X509 *make_certificate(const struct authority *ca, const char *name, EVP_PKEY *key,
                               unsigned days)
 {
-    X509 *one = begin_certificate(name, key, days);
+    X509 *one = begin_certificate(name, key, ca->now, days);
     char names[VXC_TLS_NAME_SIZE_MAX + 8];
 
     (void)snprintf(names, sizeof names, "DNS:%s", name);
@@ -229,50 +271,128 @@ static int read_authority(const char *dir, struct authority *ca, struct vxc_erro
                                folder);
         }
     }
-    sk_X509_pop_free(list, X509_free);
-    if (key.data != NULL) {
-        OPENSSL_cleanse(key.data, key.capacity);
+    if (rv == 0 && vxc_tls_check_dates(ca->certificate, ca->now) == X509_V_ERR_CERT_HAS_EXPIRED) {
+        rv = vxc_error_set(err, VXC_EINVAL,
+                           "%s/ca.crt: the authority has expired, so nothing that it signs is "
+                           "accepted; vxc cert init makes a new one",
+                           folder);
     }
-    vxc_buffer_free(&key);
+    if (rv == 0) {
+        rv = vxc_tls_read_file(folder, refused_keys, &ca->refused, &seen, err);
+        rv = rv == VXC_ENOTFOUND ? 0 : rv;
+    }
+    sk_X509_pop_free(list, X509_free);
+    vxc_tls_wipe(&key);
     return rv == VXC_ENOTFOUND ? VXC_EINVAL : rv;
 }
 
-/* The key that is there, or a new one. */
-static int have_key(const char *folder, EVP_PKEY **key, struct vxc_error *err)
+/* Without memory to find out, a key counts as refused. */
+static bool is_refused(const struct authority *ca, const X509 *certificate)
+{
+    char key[VXC_TLS_FINGERPRINT_TEXT];
+
+    return ca->refused.size > 0 && (!vxc_tls_key_fingerprint(certificate, key) ||
+                                    strstr((const char *)ca->refused.data, key) != NULL);
+}
+
+/* A certificate for the key in the folder; none if there is no key, or a refused one. */
+static int certify_old_key(const struct authority *ca, const char *folder, const char *name,
+                           struct vxc_tls_issue *order, X509 **certificate, struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
+    EVP_PKEY *key = NULL;
     struct stat seen;
     int rv = vxc_tls_read_file(folder, "tls.key", &text, &seen, err);
 
+    rv = rv != 0 ? rv : vxc_tls_read_key(folder, "tls.key", vxc_buffer_slice(&text), &key, err);
     if (rv == 0) {
-        rv = vxc_tls_read_key(folder, "tls.key", vxc_buffer_slice(&text), key, err);
-    } else if (rv == VXC_ENOTFOUND) {
-        *key = EVP_EC_gen("P-256");
-        rv = *key == NULL ? failed(err) : write_pem(folder, "tls.key", NULL, *key, err);
+        *certificate = make_certificate(ca, name, key, order->days);
+        rv = *certificate == NULL ? failed(err) : 0;
     }
-    if (text.data != NULL) {
-        OPENSSL_cleanse(text.data, text.capacity);
+    if (rv == 0 && is_refused(ca, *certificate)) {
+        X509_free(*certificate);
+        *certificate = NULL;
+        order->key_was_refused = true;
     }
+    order->key_is_kept = *certificate != NULL;
+    EVP_PKEY_free(key);
+    vxc_tls_wipe(&text);
+    return rv == VXC_ENOTFOUND ? 0 : rv;
+}
+
+/* The previous key stays valid until its certificate is refused, and that takes the file. */
+static int keep_replaced(const struct authority *ca, const char *folder,
+                         struct vxc_tls_issue *order, struct vxc_error *err)
+{
+    STACK_OF(X509) *list = NULL;
+    char key[VXC_TLS_FINGERPRINT_TEXT];
+    char name[32];
+    int rv = 0;
+
+    if (vxc_tls_load_certificates(folder, "tls.crt", &list, NULL) == 0 &&
+        !is_refused(ca, sk_X509_value(list, 0))) {
+        rv = vxc_tls_key_fingerprint(sk_X509_value(list, 0), key) ? 0 : failed(err);
+        (void)snprintf(name, sizeof name, "replaced-%.8s.crt", key);
+        (void)snprintf(order->replaced, sizeof order->replaced, "%s/%s", folder, name);
+        rv = rv != 0 ? rv : write_pem(folder, name, sk_X509_value(list, 0), NULL, err);
+    }
+    sk_X509_pop_free(list, X509_free);
+    return rv;
+}
+
+/* Adds the authority to the folder's ca.crt if it is not there yet. The others stay. */
+static int stage_authorities(struct staged *file, const struct authority *ca, const char *folder,
+                             struct vxc_tls_issue *order, struct vxc_error *err)
+{
+    struct vxc_buffer text = {0};
+    STACK_OF(X509) *list = NULL;
+    struct stat seen;
+    int rv = vxc_tls_read_file(folder, "ca.crt", &text, &seen, err);
+
+    rv = rv == VXC_ENOTFOUND ? 0 : rv;
+    if (rv == 0 && text.size > 0) {
+        rv = vxc_tls_read_certificates(folder, "ca.crt", vxc_buffer_slice(&text), &list, err);
+    }
+    if (rv == 0 && !vxc_tls_contains(list, ca->certificate)) {
+        order->authority_is_added = list != NULL;
+        rv = vxc_buffer_append(&text, ca->text.data, ca->text.size) != 0
+                 ? failed(err)
+                 : stage(file, folder, "ca.crt", 0644, vxc_buffer_slice(&text), err);
+    }
+    sk_X509_pop_free(list, X509_free);
     vxc_buffer_free(&text);
     return rv;
 }
 
-static int issue(const struct authority *ca, const char *folder, const char *name, unsigned days,
-                 struct vxc_error *err)
+/* All files are written before the first is moved: a failure, such as a full disk, changes nothing,
+ * and key and certificate differ only between two renames. A reload at that moment keeps the pair
+ * that it has. */
+static int issue(const struct authority *ca, const char *folder, const char *name,
+                 struct vxc_tls_issue *order, struct vxc_error *err)
 {
+    struct staged files[VXC_TLS_FILES] = {0};
     EVP_PKEY *key = NULL;
     X509 *certificate = NULL;
     int rv = make_folder(folder, 0755, err);
 
-    rv = rv != 0 ? rv : have_key(folder, &key, err);
-    if (rv == 0) {
-        certificate = make_certificate(ca, name, key, days);
-        rv = certificate == NULL ? failed(err) : 0;
+    rv = rv != 0 ? rv : stage_authorities(&files[0], ca, folder, order, err);
+    if (rv == 0 && !order->wants_new_key) {
+        rv = certify_old_key(ca, folder, name, order, &certificate, err);
     }
-    rv = rv != 0 ? rv : write_file(folder, "ca.crt", 0644, vxc_buffer_slice(&ca->text), err);
-    rv = rv != 0 ? rv : write_pem(folder, "tls.crt", certificate, NULL, err);
+    if (rv == 0 && certificate == NULL) {
+        key = EVP_EC_gen("P-256");
+        certificate = key == NULL ? NULL : make_certificate(ca, name, key, order->days);
+        rv = certificate == NULL ? failed(err) : keep_replaced(ca, folder, order, err);
+        rv = rv != 0 ? rv : stage_pem(&files[1], folder, "tls.key", NULL, key, err);
+    }
+    rv = rv != 0 ? rv : stage_pem(&files[2], folder, "tls.crt", certificate, NULL, err);
+    for (int i = 0; i < VXC_TLS_FILES; i++) {
+        rv = rv != 0 ? rv : commit(&files[i], err);
+        discard(&files[i]);
+    }
     X509_free(certificate);
     EVP_PKEY_free(key);
+    ERR_clear_error();
     return rv;
 }
 
@@ -303,20 +423,28 @@ static int known_name(const char *name)
     return -1;
 }
 
-static int issue_known(const struct authority *ca, const char *dir, int which, unsigned days,
-                       struct vxc_error *err)
+static int issue_known(const struct authority *ca, const char *dir, int which,
+                       struct vxc_tls_issue *order, struct vxc_error *err)
 {
     char folder[PATH_SIZE];
     char name[64];
 
     (void)snprintf(folder, sizeof folder, "%s/%s", dir, known[which]);
     (void)snprintf(name, sizeof name, "%s%s", known[which], domain);
-    return issue(ca, folder, name, days, err);
+    return issue(ca, folder, name, order, err);
 }
 
 int vxc_tls_authority_issue(const char *dir, const char *name, unsigned days, struct vxc_error *err)
 {
-    struct authority ca = {0};
+    struct vxc_tls_issue order = {.days = days};
+
+    return vxc_tls_authority_issue_with(dir, name, &order, err);
+}
+
+int vxc_tls_authority_issue_with(const char *dir, const char *name, struct vxc_tls_issue *order,
+                                 struct vxc_error *err)
+{
+    struct authority ca = {.now = time(NULL)};
     char folder[PATH_SIZE];
     int rv;
 
@@ -328,10 +456,10 @@ int vxc_tls_authority_issue(const char *dir, const char *name, unsigned days, st
     }
     rv = read_authority(dir, &ca, err);
     if (rv == 0 && known_name(name) >= 0) {
-        rv = issue_known(&ca, dir, known_name(name), days, err);
+        rv = issue_known(&ca, dir, known_name(name), order, err);
     } else if (rv == 0) {
         (void)snprintf(folder, sizeof folder, "%s/%s", dir, name);
-        rv = issue(&ca, folder, name, days, err);
+        rv = issue(&ca, folder, name, order, err);
     }
     free_authority(&ca);
     return rv;
@@ -360,7 +488,7 @@ static int refuse_what_is_there(const char *dir, struct vxc_error *err)
 
 int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *err)
 {
-    struct authority ca = {0};
+    struct authority ca = {.now = time(NULL)};
     char folder[PATH_SIZE];
     struct stat seen;
     int rv = refuse_what_is_there(dir, err);
@@ -375,74 +503,43 @@ int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *e
     rv = rv != 0 ? rv : write_pem(folder, "ca.crt", ca.certificate, NULL, err);
     rv = rv != 0 ? rv : vxc_tls_read_file(folder, "ca.crt", &ca.text, &seen, err);
     for (int i = 0; rv == 0 && i < KNOWN_COUNT; i++) {
-        rv = issue_known(&ca, dir, i, days, err);
+        struct vxc_tls_issue order = {.days = days};
+
+        rv = issue_known(&ca, dir, i, &order, err);
     }
     free_authority(&ca);
     return rv;
 }
 
-/* ---- show ---- */
+/* ---- refused keys ---- */
 
-static void describe(const char *file, const X509 *certificate, struct vxc_tls_certificate *one)
+int vxc_tls_authority_record_refusal(const char *path, const char *key, struct vxc_error *err)
 {
-    *one = (struct vxc_tls_certificate){.file = file,
-                                        .from_s = vxc_tls_time(X509_get0_notBefore(certificate)),
-                                        .until_s = vxc_tls_time(X509_get0_notAfter(certificate))};
-    vxc_tls_names(certificate, one->names, sizeof one->names);
-    if (one->names[0] == '\0') {
-        (void)X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName,
-                                        one->names, sizeof one->names);
-    }
-    (void)X509_NAME_get_text_by_NID(X509_get_issuer_name(certificate), NID_commonName, one->issuer,
-                                    sizeof one->issuer);
-    (void)vxc_tls_fingerprint(certificate, one->fingerprint); /* without memory there is none */
-}
-
-static int describe_file(const char *dir, const char *name, void *data,
-                         void (*on_certificate)(void *data, const struct vxc_tls_certificate *one),
-                         struct vxc_error *err)
-{
-    struct vxc_buffer text = {0};
-    STACK_OF(X509) *list = NULL;
+    char dir[PATH_MAX + 16];
+    char record[PATH_MAX + 32];
+    char line[VXC_TLS_FINGERPRINT_TEXT + 1];
     struct stat seen;
-    int rv = vxc_tls_read_file(dir, name, &text, &seen, err);
+    int failure;
+    int fd;
 
-    rv = rv != 0 ? rv : vxc_tls_read_certificates(dir, name, vxc_buffer_slice(&text), &list, err);
-    for (int i = 0; rv == 0 && i < sk_X509_num(list); i++) {
-        struct vxc_tls_certificate one;
-
-        describe(name, sk_X509_value(list, i), &one);
-        on_certificate(data, &one);
-    }
-    sk_X509_pop_free(list, X509_free);
-    vxc_buffer_free(&text);
-    return rv;
-}
-
-int vxc_tls_describe(const char *path, void *data,
-                     void (*on_certificate)(void *data, const struct vxc_tls_certificate *one),
-                     struct vxc_error *err)
-{
-    const char *slash = strrchr(path, '/');
-    char dir[PATH_SIZE] = ".";
-    struct stat seen;
-    int own;
-    int ca;
-
-    if (stat(path, &seen) != 0) {
+    if (realpath(path, dir) == NULL || stat(dir, &seen) != 0) {
         return vxc_error_set(err, VXC_ENOTFOUND, "%s: %s", path, strerror(errno));
     }
-    if (!S_ISDIR(seen.st_mode)) {
-        if (slash != NULL) {
-            (void)snprintf(dir, sizeof dir, "%.*s", (int)(slash - path), path);
-        }
-        return describe_file(slash == path ? "" : dir, slash == NULL ? path : slash + 1, data,
-                             on_certificate, err);
+    for (int up = S_ISDIR(seen.st_mode) ? 1 : 2; up > 0 && dir[0] == '/'; up--) {
+        *strrchr(dir, '/') = '\0';
     }
-    own = describe_file(path, "tls.crt", data, on_certificate, err);
-    if (own != 0 && own != VXC_ENOTFOUND) {
-        return own;
+    (void)snprintf(record, sizeof record, "%s/ca/ca.key", dir);
+    if (access(record, F_OK) != 0) {
+        return vxc_error_set(err, VXC_ENOTFOUND, "%s: %s", record, strerror(errno));
     }
-    ca = describe_file(path, "ca.crt", data, on_certificate, err);
-    return ca == VXC_ENOTFOUND && own == 0 ? 0 : ca;
+    (void)snprintf(record, sizeof record, "%s/ca/%s", dir, refused_keys);
+    (void)snprintf(line, sizeof line, "%s\n", key);
+    fd = open(record, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+    failure = fd < 0 ? errno : write_all(fd, vxc_slice_of_string(line));
+    if (fd >= 0) {
+        (void)close(fd); /* it was flushed */
+    }
+    return failure == 0 ? 0
+                        : vxc_error_set(err, vxc_error_from_errno(failure), "%s: %s", record,
+                                        strerror(failure));
 }

@@ -25,18 +25,42 @@ enum {
 int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *err);
 
 /* Makes DIR/NAME. "node", "admin" and "client" stand for the three known names, which may be given
- * whole too. Where the folder has a key its certificate is renewed, and the key stays. VXC_EINVAL:
- * no name, or no authority; VXC_EIO, VXC_ENOMEM. */
+ * whole too. Where the folder has a key its certificate is renewed, and the key stays unless it is
+ * recorded as refused. Its ca.crt keeps all authorities. VXC_EINVAL: no name, or no authority;
+ * VXC_EIO, VXC_ENOMEM. */
 int vxc_tls_authority_issue(const char *dir, const char *name, unsigned days,
                             struct vxc_error *err);
+
+struct vxc_tls_issue {
+    unsigned days;
+    bool wants_new_key;
+    /* Results; the caller zeroes them. */
+    bool key_is_kept;
+    bool key_was_refused;    /* and was replaced for that reason */
+    bool authority_is_added; /* to a ca.crt that had only others */
+    char replaced[4160];     /* where the certificate of a replaced, unrefused key is; "" = none */
+};
+
+/* The same with options and results. */
+int vxc_tls_authority_issue_with(const char *dir, const char *name, struct vxc_tls_issue *order,
+                                 struct vxc_error *err);
+
+/* Records that a key is refused, so that it is not certified again. `path` is DIR/NAME or a file in
+ * it, `key` a fingerprint. VXC_ENOTFOUND: DIR has no authority; VXC_EIO. */
+int vxc_tls_authority_record_refusal(const char *path, const char *key, struct vxc_error *err);
+
+/* ---- describe.c ---- */
 
 struct vxc_tls_certificate {
     const char *file;
     char names[512]; /* DNS and URI names with blanks between; of an authority its subject */
     char issuer[256];
     char fingerprint[VXC_TLS_FINGERPRINT_TEXT];
-    int64_t from_s; /* since 1970 */
+    char key[VXC_TLS_FINGERPRINT_TEXT]; /* the fingerprint of its public key */
+    int64_t from_s;                     /* since 1970 */
     int64_t until_s;
+    bool is_authority; /* it may sign certificates, and has no DNS or URI name of its own */
+    bool limits_chain; /* an issuer of the first certificate, and the first of them to expire */
 };
 
 /* Tells of each certificate in a file, or in ca.crt and tls.crt of a folder. VXC_ENOTFOUND,

@@ -45,6 +45,42 @@ verified() { # FOLDER
     verified certs/node
 }
 
+@test "issue --new-key replaces the key, and keeps the old certificate for a refusal" {
+    exits 0 vxc -q cert init certs
+    cp -r certs/client before
+    chmod 640 certs/client/tls.key
+    exits 0 vxc cert issue certs client --new-key
+    says 'vxc cert refuse certs/client/replaced-'
+    run ! cmp -s before/tls.key certs/client/tls.key
+    cmp before/tls.crt certs/client/replaced-*.crt
+    [ "$(openssl pkey -in certs/client/tls.key -pubout)" = "$(openssl x509 -in certs/client/tls.crt -noout -pubkey)" ]
+    [ "$(stat -c %a certs/client/tls.key)" = 640 ]
+}
+
+@test "issue changes neither key nor certificate when it cannot write both" {
+    exits 0 vxc -q cert init certs
+    sha256sum certs/client/* >before
+    mkdir certs/client/tls.crt.new
+    run ! vxc cert issue certs client --new-key
+    sha256sum -c --quiet before
+    [ ! -e certs/client/tls.key.new ]
+}
+
+@test "issue keeps every authority in ca.crt" {
+    exits 0 vxc -q cert init certs
+    exits 0 vxc -q cert init new
+    cat new/ca/ca.crt certs/ca/ca.crt | tee both >certs/node/ca.crt
+    exits 0 vxc cert issue certs node
+    cmp both certs/node/ca.crt
+    cp new/ca/ca.crt certs/node/ca.crt
+    exits 0 vxc cert issue certs node
+    says 'it was appended'
+    cmp both certs/node/ca.crt
+    head -c -100 both >certs/node/ca.crt
+    exits 2 vxc cert issue certs node
+    says 'certs/node/ca.crt: certificate 2 is truncated or damaged'
+}
+
 @test "show tells names, issuer and dates" {
     exits 0 vxc -q cert init certs
     exits 0 vxc -o json cert show certs/node

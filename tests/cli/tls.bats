@@ -96,6 +96,50 @@ time.sleep(600)' >silent.port 2>&1 3>&- &
     [ "$status" = 0 ]
 }
 
+@test "refuse covers every certificate for the key, and issue then replaces the key" {
+    export VERTX_CLUSTER_CLIENT_TLS=$CERTS/admin
+    exits 0 vxc cert issue "$CERTS" shop
+    exits 0 vxc user add shop --grant write:shop
+    cp -r "$CERTS/shop" stolen
+    exits 0 vxc cert issue "$CERTS" shop
+    exits 0 vxc --tls stolen -n shop map put m k v
+    exits 0 vxc cert refuse "$CERTS/shop/tls.crt"
+    key=$(openssl pkey -in stolen/tls.key -pubout -outform DER | sha256sum | cut -d ' ' -f 1)
+    vxc user list | grep "key:$key"
+    exits 5 vxc --tls stolen -n shop map put m k v
+    exits 0 vxc cert refuse stolen/tls.crt
+    says 'its key is already refused'
+    says '--new-key'
+    exits 0 vxc cert issue "$CERTS" shop
+    says 'the previous key is refused'
+    exits 0 vxc --tls "$CERTS/shop" -n shop map put m k v
+}
+
+@test "refuse adds the key to a refusal of the certificate alone" {
+    export VERTX_CLUSTER_CLIENT_TLS=$CERTS/admin
+    exits 0 vxc cert issue "$CERTS" till
+    user=refused:$(openssl x509 -in "$CERTS/till/tls.crt" -outform DER | sha256sum | cut -d ' ' -f 1)
+    exits 0 vxc user add "$user"
+    exits 0 vxc cert refuse "$CERTS/till/tls.crt"
+    exits 0 vxc cert refuse "$CERTS/till/tls.crt"
+    vxc user list | grep "$user.*key:"
+}
+
+@test "refuse does not take the caller's key, a node's certificate or an authority by mistake" {
+    export VERTX_CLUSTER_CLIENT_TLS=$CERTS/admin
+    before=$(vxc user list)
+    cp "$CERTS/admin/tls.crt" earlier.crt
+    exits 0 vxc cert issue "$CERTS" admin
+    exits 7 vxc cert refuse earlier.crt
+    says 'would lock itself out'
+    exits 7 vxc cert refuse "$CERTS/node/tls.crt"
+    says 'this is a node certificate'
+    cp "$CERTS/ca/ca.crt" root.pem
+    exits 2 vxc cert refuse root.pem
+    says 'an authority is not refused'
+    [ "$before" = "$(vxc user list)" ]
+}
+
 # vxc omits --tls if the primary takes over 1 s to report its settings. Each attempt needs a new id.
 adds_member_with_tls() {
     id=$((id + 1))

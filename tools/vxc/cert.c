@@ -4,6 +4,7 @@
 #include "tls/authority.h"
 #include "tools/vxc/cli.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -49,15 +50,33 @@ static int run_init(struct vxc_cli *cli)
 
 static int run_issue(struct vxc_cli *cli)
 {
+    struct vxc_tls_issue order = {.wants_new_key = vxc_cli_has(cli, VXC_OPTION_NEW_KEY)};
     struct vxc_error err = {0};
-    unsigned days;
-    int rv = days_of(cli, &days);
+    int rv = days_of(cli, &order.days);
 
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_tls_authority_issue(cli->argv[0], cli->argv[1], days, &err);
-    return rv == 0 ? VXC_EXIT_DONE : fail(cli, rv, &err);
+    rv = vxc_tls_authority_issue_with(cli->argv[0], cli->argv[1], &order, &err);
+    if (rv != 0) {
+        return fail(cli, rv, &err);
+    }
+    if (order.key_is_kept) {
+        vxc_cli_say(cli, "renewed with the same key; if that key is stolen or refused, run this "
+                         "again with --new-key");
+    } else if (order.key_was_refused) {
+        vxc_cli_say(cli, "the previous key is refused, so there is a new one: deploy tls.key "
+                         "together with tls.crt");
+    } else if (order.replaced[0] != '\0') {
+        vxc_cli_say(cli,
+                    "deploy tls.key together with tls.crt; the previous key stays valid until: "
+                    "vxc cert refuse %s",
+                    order.replaced);
+    }
+    if (order.authority_is_added) {
+        vxc_cli_say(cli, "ca.crt did not have the issuing authority: it was appended");
+    }
+    return VXC_EXIT_DONE;
 }
 
 static void show_time(struct vxc_cli *cli, int64_t time_s)
@@ -71,6 +90,8 @@ static void show_time(struct vxc_cli *cli, int64_t time_s)
 static void show_one(void *data, const struct vxc_tls_certificate *one)
 {
     struct vxc_cli *cli = data;
+    const int64_t now_s = (int64_t)time(NULL);
+    char until[VXC_UTC_TEXT];
 
     vxc_out_text(&cli->out, one->file);
     vxc_out_text(&cli->out, one->names);
@@ -79,8 +100,14 @@ static void show_one(void *data, const struct vxc_tls_certificate *one)
     show_time(cli, one->until_s);
     vxc_out_text(&cli->out, one->fingerprint);
     vxc_out_end_row(&cli->out);
-    if (one->until_s < (int64_t)time(NULL)) {
+    if (one->until_s <= now_s) {
         vxc_cli_say(cli, "%s: the certificate %s has expired", one->file, one->names);
+    } else if (one->from_s > now_s) {
+        vxc_cli_say(cli, "%s: the certificate %s is not yet valid", one->file, one->names);
+    } else if (one->limits_chain) {
+        vxc_utc_text(one->until_s, until);
+        vxc_cli_say(cli, "%s: the chain expires with the authority %s, at %s", one->file,
+                    one->names, until);
     }
 }
 
@@ -112,33 +139,128 @@ static void keep_first(void *data, const struct vxc_tls_certificate *one)
     }
 }
 
+static bool has_name(const struct vxc_tls_certificate *one, const char *name)
+{
+    char all[sizeof one->names + 2];
+    char word[sizeof one->names + 2];
+
+    (void)snprintf(all, sizeof all, " %s ", one->names);
+    (void)snprintf(word, sizeof word, " %s ", name);
+    return strcasestr(all, word) != NULL;
+}
+
+/* Two mistakes would lock the operator out, or give a false sense of security. */
+static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate *one)
+{
+    const char *own_dir = getenv("VERTX_CLUSTER_CLIENT_TLS"); /* --tls is put there too */
+    const char *node_name = getenv("VERTX_CLUSTER_TLS_NAME");
+    struct vxc_tls_certificate own = {.file = NULL};
+    char question[256];
+    const char *risk;
+
+    if (own_dir != NULL && vxc_tls_describe(own_dir, &own, keep_first, NULL) == 0 &&
+        strcmp(own.key, one->key) == 0) {
+        risk = "this command authenticates with the same key, and would lock itself out; switch "
+               "to a new key first (vxc cert issue --new-key)";
+    } else if (has_name(one, VXC_TLS_NODE_NAME) ||
+               (node_name != NULL && has_name(one, node_name))) {
+        risk = "this is a node certificate: clients would still trust it, and nodes could no "
+               "longer query each other with its key; replace the authority instead";
+    } else {
+        return 0;
+    }
+    if (vxc_cli_has(cli, VXC_OPTION_YES)) {
+        return 0;
+    }
+    (void)snprintf(question, sizeof question, "%s. Refuse it anyway?", risk);
+    return vxc_cli_can_ask() ? vxc_cli_ask(cli, question)
+                             : vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s, or add --yes", risk);
+}
+
+/* Sets the user `name`, with the key as its certificate name. *without_key is why the certificate
+ * alone was refused: VXC_ECONFLICT or the code of a cluster that cannot refuse keys; else 0. */
+static int send_refusal(struct vxc_cli *cli, const char *name, const char *key, int *without_key)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_USER_SET);
+    char key_name[sizeof VXC_USER_KEY + VXC_TLS_FINGERPRINT_TEXT];
+    struct vxc_buffer list = {0};
+    struct vxc_reply reply = {0};
+    int rv = vxc_cli_client(cli);
+
+    if (rv != 0) {
+        return rv;
+    }
+    (void)snprintf(key_name, sizeof key_name, "%s%s", VXC_USER_KEY, key);
+    if (vxc_buffer_put_u32(&list, 1) != 0 ||
+        vxc_buffer_put_bytes(&list, vxc_slice_of_string(key_name)) != 0) {
+        vxc_buffer_free(&list);
+        return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
+    }
+    request.name = vxc_text(name);
+    request.expected = vxc_bytes(list.data, list.size);
+    rv = vxc_client_call(cli->client, &request, &reply);
+    /* A primary of an earlier release answers EINVAL to a refusal with a certificate name. */
+    *without_key = rv == VXC_ECONFLICT || rv == VXC_EUNSUPPORTED || rv == VXC_EINVAL ? rv : 0;
+    rv = rv == 0 || *without_key != 0 ? 0 : vxc_cli_fail_code(cli, rv, reply.message);
+    vxc_reply_free(&reply);
+    vxc_buffer_free(&list);
+    if (*without_key != 0) {
+        request.expected = vxc_bytes(NULL, 0);
+        rv = vxc_cli_call(cli, &request, &reply);
+    }
+    return rv;
+}
+
+static void record_refusal(struct vxc_cli *cli, const char *key)
+{
+    struct vxc_error err = {0};
+    const int rv = vxc_tls_authority_record_refusal(cli->argv[0], key, &err);
+
+    if (rv != 0 && rv != VXC_ENOTFOUND) {
+        (void)vxc_cli_fail(cli, 0, "warning: cannot record the refused key: %s", err.text);
+    }
+    if (rv != 0) {
+        vxc_cli_say(cli, "its replacement needs a new key: vxc cert issue DIR NAME --new-key");
+    }
+}
+
 static int run_refuse(struct vxc_cli *cli)
 {
     char name[sizeof VXC_USER_REFUSED + VXC_TLS_FINGERPRINT_TEXT];
-    struct vxc_request request = vxc_request(VXC_CALL_USER_SET);
     struct vxc_tls_certificate first = {.file = NULL};
     struct vxc_error err = {0};
-    struct vxc_reply reply;
+    int without_key = 0;
     int rv = vxc_tls_describe(cli->argv[0], &first, keep_first, &err);
 
     if (rv != 0) {
         return fail(cli, rv, &err);
     }
-    if (strcmp(first.file, "ca.crt") == 0) {
+    if (first.is_authority || strcmp(first.file, "ca.crt") == 0) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "%s: an authority is not refused but taken out of ca.crt of the nodes",
                             cli->argv[0]);
     }
     (void)snprintf(name, sizeof name, "%s%s", VXC_USER_REFUSED, first.fingerprint);
-    request.name = vxc_text(name);
-    rv = vxc_cli_call(cli, &request, &reply);
-    if (rv == 0) {
-        vxc_cli_say(cli,
-                    "the certificate %s is refused from now on; to take that back: vxc user "
-                    "remove %s",
-                    first.names, name);
+    rv = confirm_refusal(cli, &first);
+    rv = rv != 0 ? rv : send_refusal(cli, name, first.key, &without_key);
+    if (rv != 0) {
+        return rv;
     }
-    return rv;
+    record_refusal(cli, first.key);
+    if (without_key == VXC_ECONFLICT) {
+        vxc_cli_say(cli, "its key is already refused by another entry of vxc user list: %s%s",
+                    VXC_USER_KEY, first.key);
+    } else if (without_key != 0) { /* also when quiet */
+        (void)vxc_cli_fail(cli, 0,
+                           "warning: other certificates for the same key are still accepted, "
+                           "because refusing a key needs state format 3; run this command again "
+                           "when all members are upgraded");
+    }
+    vxc_cli_say(cli,
+                "the certificate %s is refused from now on%s; to take that back: vxc user "
+                "remove %s",
+                first.names, without_key == 0 ? ", with every other one for its key" : "", name);
+    return VXC_EXIT_DONE;
 }
 
 const struct vxc_cli_command vxc_cert_commands[] = {
@@ -154,7 +276,7 @@ const struct vxc_cli_command vxc_cert_commands[] = {
      .help = "make DIR/NAME, or renew its certificate",
      .args_min = 2,
      .args_max = 2,
-     .options = VXC_OPTION_BIT(DAYS),
+     .options = VXC_OPTION_BIT(DAYS) | VXC_OPTION_BIT(NEW_KEY),
      .run = run_issue},
     {.name = "show",
      .arguments = "DIR|FILE",
@@ -164,7 +286,7 @@ const struct vxc_cli_command vxc_cert_commands[] = {
      .run = run_show},
     {.name = "refuse",
      .arguments = "FILE",
-     .help = "serve nobody any more who shows this certificate, on no node",
+     .help = "revoke this client certificate and its key on all nodes",
      .args_min = 1,
      .args_max = 1,
      .run = run_refuse},

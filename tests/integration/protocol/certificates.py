@@ -1,13 +1,16 @@
 """Certificates that do not do, and who hears what of it; run by certificates.sh."""
+import json
 import os
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
-from daemon import HANG_SECONDS, WORK, Node, check, finish, start_cluster, until  # noqa: E402
+from certificate_cases import ADMIN, DAY_S, EXPIRED, NODE, Issuer, files, install, read  # noqa: E402
+from daemon import HANG_SECONDS, WORK, Node, NotStarted, check, finish, start_cluster, until  # noqa: E402
 from measure import measure  # noqa: E402
 from secure import Secure, careless  # noqa: E402
 
@@ -115,12 +118,12 @@ def an_old_certificate_of_the_nodes_costs_no_quorum():
 
 
 @check
-def a_refused_certificate_ends_everywhere_and_another_one_goes_on():
+def a_refused_certificate_ends_everywhere_and_another_key_goes_on():
     nodes, endpoints = start_cluster("--tls", os.path.join(CERTS, "node"), "--election-timeout", "4000")
     admin = ["-e", endpoints, "--tls", os.path.join(CERTS, "admin")]
     vxc("cert", "issue", CERTS, "shop")
     stolen = copy("shop", "stolen")
-    vxc("cert", "issue", CERTS, "shop")  # another one for the same user
+    vxc("cert", "issue", CERTS, "shop", "--new-key")  # another one for the same user
     until(lambda: subprocess.run([VXC, *admin, "user", "add", "shop", "--grant", "write:*"], check=False,
                                  stderr=subprocess.DEVNULL).returncode in (0, 4), what="no user is taken")
     until(lambda: all(Secure(one, stolen).ask("map_get", stale=True, map="m", key="k").get("code", 0) == 0
@@ -154,7 +157,8 @@ def a_lost_authority_is_replaced_without_a_restart():
     with open(os.path.join(own, "ca.crt"), "a", encoding="ascii") as both, \
             open(os.path.join(new, "ca", "ca.crt"), encoding="ascii") as added:
         both.write(added.read())
-    shutil.copy(os.path.join(own, "ca.crt"), os.path.join(new, "admin"))
+    with open(os.path.join(new, "admin", "ca.crt"), "a", encoding="ascii") as trusted:
+        trusted.write(read(os.path.join(own, "ca.crt")))
     assert "is no operator" in vxc("-e", lonely.endpoint, "--tls", os.path.join(CERTS, "client"), "user", "list",
                                    status=5)
     lonely.signal(signal.SIGHUP)
@@ -176,6 +180,93 @@ def a_company_names_its_own_administrator_and_nodes():
                "get", "m", "k", status=5)
     assert "no name in the certificate belongs to a user" in said, said
     assert theirs.stop() == 0
+
+
+issuer = Issuer(os.path.join(WORK, "issuer"))
+root = issuer.authority("root", dates=(-DAY_S, 3650 * DAY_S))
+
+
+def directory(name, contents):
+    install(os.path.join(WORK, name), contents)
+    return os.path.join(WORK, name)
+
+
+operator = directory("operator", files([root], issuer.leaf(root, "DNS:" + ADMIN)))
+
+
+def presents(server, certificate):
+    connection = Secure(server, careless(operator))
+    try:
+        return connection.socket.getpeercert(True) == ssl.PEM_cert_to_DER_cert(read(certificate.path))
+    finally:
+        connection.close()
+
+
+@check
+def a_reload_keeps_the_valid_certificate_until_the_next_one_is_valid():
+    good = issuer.leaf(root, "DNS:" + NODE)
+    own = directory("reloading", files([root], good))
+    server = Node("reloader", "--tls", own)
+    install(own, files([root], issuer.leaf(root, "DNS:" + NODE, dates=EXPIRED)))
+    server.signal(signal.SIGHUP)
+    until(lambda: "tls.crt: the certificate node.vxc.internal was good until" in server.log_text(),
+          what="the expired certificate is not reported")
+    assert presents(server, good)
+    begin_s = int(time.time()) + 2
+    early = issuer.leaf(root, "DNS:" + NODE, dates=(2, DAY_S))
+    install(own, files([root], early))
+    server.signal(signal.SIGHUP)
+    until(lambda: presents(server, early), what="the certificate is not loaded when it becomes valid")
+    assert time.time() >= begin_s
+    log = server.log_text()
+    assert "certificate_invalid" not in log and log.rindex("certificate_ends") > log.rindex("tls_files_read"), log
+    assert server.stop() == 0
+
+
+@check
+def the_authority_that_expires_first_is_named_everywhere():
+    short = (-DAY_S, 5 * DAY_S + 3600)
+    middle, old_root = issuer.authority("short-middle", root, short), issuer.authority("short-root", dates=short)
+    for name, file, contents in (
+            ("short-middle", "tls.crt", files([root], issuer.leaf(middle, "DNS:" + NODE), middle)),
+            ("short-root", "ca.crt", files([root, old_root], issuer.leaf(old_root, "DNS:" + NODE)))):
+        own = directory(name + ".tls", contents)
+        server = Node(name, "--tls", own)
+        ask = ["-e", server.endpoint, "--tls",
+               directory(name + ".admin", files([root, old_root], issuer.leaf(root, "DNS:" + ADMIN)))]
+        status = json.loads(vxc(*ask, "-o", "json", "status"))
+        assert status["certificate_name"] == name and status["certificate_is_authority"], status
+        assert status["certificate_until"] < time.strftime("%Y-%m-%d", time.gmtime(time.time() + 7 * DAY_S)), status
+        assert '/%s certificate="%s"' % (file, name) in server.log_text(), server.log_text()
+        said = vxc(*ask, "check", "--exclude", "disk_flushes", "--exclude", "disk_room", status=1)
+        assert "the certificate of the authority %s expires in 5 days" % name in said, said
+        assert "%s: the chain expires with the authority %s" % (file, name) in vxc("cert", "show", own)
+        assert server.stop() == 0
+
+
+@check
+def nodes_and_clients_may_have_different_authorities():
+    servers = issuer.authority("servers")
+    server = Node("separate", "--tls", directory("separate.tls", files([root], issuer.leaf(servers, "DNS:" + NODE))))
+    for signer, status in ((root, 0), (servers, 5)):
+        vxc("-e", server.endpoint, "--tls",
+            directory("separate.admin", files([servers], issuer.leaf(signer, "DNS:" + ADMIN))), "user", "list",
+            status=status)
+    assert server.stop() == 0
+
+
+@check
+def a_certificate_that_no_client_accepts_is_reported_at_the_start():
+    for_clients = issuer.leaf(root, "DNS:" + NODE, "extendedKeyUsage=clientAuth")
+    try:
+        Node("usage", "--tls", directory("usage.tls", files([root], for_clients)))
+        raise AssertionError("the node has started")
+    except NotStarted as failure:
+        assert "tls.crt: the certificate node.vxc.internal is not a server certificate" in str(failure), failure
+    server = Node("nameless", "--tls", directory("nameless.tls", files([root], issuer.leaf(root, None, subject=NODE))))
+    assert "certificate_invalid" in server.log_text(), server.log_text()
+    cannot_connect("it has no subjectAltName", "-e", server.endpoint, "--tls", operator, "ping")
+    assert server.stop() == 0
 
 
 finish()
