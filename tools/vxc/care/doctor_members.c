@@ -103,10 +103,15 @@ static const char *check_certificate(struct vxc_doctor *d, const struct vxc_cens
 {
     const char *until = json_string_value(json_object_get(row->status, "certificate_until"));
     struct tm utc = {0};
-    char whose[96];
+    const char *name = json_string_value(json_object_get(row->status, "certificate_name"));
+    char whose[256];
 
     if (until == NULL || strptime(until, "%Y-%m-%dT%H:%M:%SZ", &utc) == NULL) {
         return NULL;
+    }
+    if (name != NULL && json_is_true(json_object_get(row->status, "certificate_is_authority"))) {
+        (void)snprintf(whose, sizeof whose, "the authority %s of member %" PRIu64, name, row->id);
+        return judge_certificate(d, whose, NULL, timegm(&utc)) ? until : NULL;
     }
     (void)snprintf(whose, sizeof whose, "that of member %" PRIu64, row->id);
     return judge_certificate(d, whose, "node", timegm(&utc)) ? until : NULL;
@@ -114,12 +119,12 @@ static const char *check_certificate(struct vxc_doctor *d, const struct vxc_cens
 
 static void on_certificate(void *data, const struct vxc_tls_certificate *one)
 {
-    const bool authority = strcmp(one->file, "ca.crt") == 0;
+    const bool authority = one->is_authority || strcmp(one->file, "ca.crt") == 0;
     struct vxc_buffer name = {0};
     char whose[700];
 
-    (void)snprintf(whose, sizeof whose, authority ? "the authority of ca.crt (%s)" : "our own (%s)",
-                   one->names);
+    (void)snprintf(whose, sizeof whose, "%s%s (%s)", authority ? "the authority of " : "our own",
+                   authority ? one->file : "", one->names);
     if (vxc_start_put_word(&name, one->names) == 0 && vxc_buffer_put_u8(&name, 0) == 0) {
         (void)judge_certificate(data, whose, authority ? NULL : (const char *)name.data,
                                 one->until_s);
