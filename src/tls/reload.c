@@ -146,22 +146,25 @@ static int check_issuer(const struct vxc_tls_context *current, const struct vxc_
 {
     const int count = sk_X509_num(next->chain.path);
     const bool was_self_signed = current->chain.has_root && sk_X509_num(current->chain.path) == 1;
+    /* A node's ca.crt that loses the node's own authority is more often a mistake than a plan. */
+    const bool needs_root = next->side == VXC_TLS_SERVER && current->chain.is_trusted;
     char issuer[VXC_TLS_LABEL_SIZE];
 
     if (next->chain.is_trusted || (next->chain.has_root && (count > 1 || was_self_signed))) {
         return 0;
     }
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; !needs_root && i < count; i++) {
         if (have_same_issuer(sk_X509_value(next->chain.path, i),
                              vxc_tls_chain_top(&current->chain))) {
             return 0;
         }
     }
     vxc_tls_name_label(X509_get_issuer_name(vxc_tls_chain_top(&next->chain)), issuer);
-    return vxc_error_set(err, VXC_EINVAL,
-                         "%s/tls.crt: the chain is incomplete: its issuer %s is neither in tls.crt "
-                         "nor in ca.crt; append the missing certificates to tls.crt",
-                         next->dir, issuer);
+    return vxc_error_set(
+        err, VXC_EINVAL,
+        "%s/tls.crt: the chain is incomplete: its issuer %s is neither in tls.crt "
+        "nor in ca.crt; append the missing certificates to tls.crt, or correct ca.crt",
+        next->dir, issuer);
 }
 
 /* ---- the decision ---- */

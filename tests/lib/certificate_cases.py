@@ -269,9 +269,13 @@ def add_reload_cases(table, side, name):
         add("missing-" + file, "reject", {one: renewed[one] for one in renewed if one != file})
     add("truncated-in-a-begin-line", "reject", {**renewed, "ca.crt": pem(root) + "-----BEGIN CERT"})
     if side == "node":
+        add("own-authority-dropped", "reject", files([other], old, middle), "root")
+        add("own-authority-dropped-with-its-root", "accept", files([other], old, middle, root))
         add("client-usage", "reject", files([root], table.leaf(root, names, "extendedKeyUsage=clientAuth")))
         add("another-name", "reject", files([root], table.leaf(root, "DNS:" + ADMIN)), ADMIN)
         add("wildcard", "accept", files([root], table.leaf(root, "DNS:*.vxc.internal")))
+    else:
+        add("own-authority-dropped", "accept", files([other], old, middle))
 
 
 def generate(directory):
