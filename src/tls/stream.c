@@ -193,6 +193,38 @@ const char *vxc_tls_stream_problem(const struct vxc_tls_stream *stream)
     return stream->problem == NULL ? "" : stream->problem;
 }
 
+static bool is_trusted_without_dates(const SSL *ssl)
+{
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    bool is_trusted = false;
+
+    if (check != NULL &&
+        X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(SSL_get_SSL_CTX(ssl)),
+                            SSL_get0_peer_certificate(ssl), SSL_get_peer_cert_chain(ssl)) == 1) {
+        X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_PARTIAL_CHAIN);
+        is_trusted = X509_verify_cert(check) == 1;
+    }
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
+    return is_trusted;
+}
+
+const char *vxc_tls_stream_node_problem(const struct vxc_tls_stream *stream)
+{
+    X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
+
+    if (certificate == NULL) {
+        return "it has no certificate";
+    }
+    if (stream->problem != NULL && !is_trusted_without_dates(stream->ssl)) {
+        return stream->problem;
+    }
+    if (X509_check_host(certificate, VXC_TLS_NODE_NAME, 0, VXC_TLS_HOST_FLAGS, NULL) != 1) {
+        return "its certificate is not for " VXC_TLS_NODE_NAME;
+    }
+    return vxc_tls_is_for_servers(certificate) ? NULL : "its certificate " VXC_TLS_NOT_FOR_SERVERS;
+}
+
 void vxc_tls_stream_names(const struct vxc_tls_stream *stream, char *text, size_t size)
 {
     const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);

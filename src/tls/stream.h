@@ -60,6 +60,9 @@ void vxc_tls_stream_renew_after(struct vxc_tls_stream *stream, uint64_t records)
 bool vxc_tls_stream_has_peer(const struct vxc_tls_stream *stream);
 /* Why its certificate does not do: "" = it does, or there is none. */
 const char *vxc_tls_stream_problem(const struct vxc_tls_stream *stream);
+/* Why its certificate is not that of a node; NULL = it is. The rules are those of a client, except
+ * that no date counts: an expired certificate must not cost the quorum. */
+const char *vxc_tls_stream_node_problem(const struct vxc_tls_stream *stream);
 /* The DNS and URI names in its certificate, with blanks between. */
 void vxc_tls_stream_names(const struct vxc_tls_stream *stream, char *text, size_t size);
 /* SHA-256 of its certificate, in hex; false: there is none, or no memory. */

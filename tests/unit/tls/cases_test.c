@@ -265,6 +265,46 @@ static void expiry_covers_the_chain_and_nothing_else(void **state)
     }
 }
 
+/* The node of the case dials a node that trusts the root. */
+static void peers_follow_the_rules_of_clients_except_for_dates(void **state)
+{
+    static const struct {
+        const char *id;
+        bool is_node;
+    } cases[] = {
+        {"server-plain", true},
+        {"server-wildcard", true},
+        {"server-expired", true},
+        {"server-expired-intermediate", true},
+        {"server-unknown-authority", false},
+        {"server-missing-intermediate", false},
+        {"server-common-name-only", false},
+        {"server-wildcard-partial", false},
+        {"server-client-usage", false},
+    };
+    struct vxc_tls_context *server = must_open(&(struct row){.id = "server-plain"}, VXC_TLS_SERVER);
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct vxc_tls_context *dialer = NULL;
+        struct pair p = {0};
+        char path[512];
+
+        (void)snprintf(path, sizeof path, "%s/%s/node", root, cases[i].id);
+        assert_int_equal(vxc_tls_context_create(path, VXC_TLS_CLIENT, &dialer, NULL), 0);
+        assert_int_equal(vxc_tls_stream_create(dialer, NULL, &p.client, NULL), 0);
+        assert_int_equal(vxc_tls_stream_create(server, NULL, &p.server, NULL), 0);
+        shake(&p);
+        assert_null(vxc_tls_stream_node_problem(p.client));
+        if ((vxc_tls_stream_node_problem(p.server) == NULL) != cases[i].is_node) {
+            fail_msg("%s is %s", cases[i].id, cases[i].is_node ? "no node" : "a node");
+        }
+        free_pair(&p);
+        vxc_tls_context_free(dialer);
+    }
+    vxc_tls_context_free(server);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +312,7 @@ int main(void)
         cmocka_unit_test(a_node_accepts_the_listed_client_certificates),
         cmocka_unit_test(a_node_reloads_only_valid_files),
         cmocka_unit_test(a_client_reloads_only_valid_files),
+        cmocka_unit_test(peers_follow_the_rules_of_clients_except_for_dates),
         cmocka_unit_test(expiry_covers_the_chain_and_nothing_else),
     };
 
