@@ -321,7 +321,6 @@ void vxc_client_free(struct vxc_client *client)
     unlock(client);
     vxc_socket_close(client);
     vxc_tunnel_free(client);
-    vxc_free(client->token_file);
     vxc_free(client->token_path);
     vxc_driver_deinit(client);
     vxc_free(client->read_buffer);
@@ -334,7 +333,6 @@ void vxc_client_abandon(struct vxc_client *client)
     vxc_socket_close(client); /* the parent goes on with it */
     (void)close(client->wake_fd);
     vxc_tunnel_free(client);
-    vxc_free(client->token_file);
     vxc_free(client->token_path);
     vxc_free(client->read_buffer);
     vxc_free(client);
@@ -625,8 +623,12 @@ static int await_ready(struct vxc_client *client)
     waiter.for_ready = true;
     while (rv == 0 && vxc_core_state(client->core) != VXC_CORE_READY) {
         waiter.done = false;
+        vxc_driver_wake(client); /* which may be backing off */
         vxc_driver_wait(client, &waiter, deadline_ms);
-        if (!waiter.done && vxc_core_state(client->core) != VXC_CORE_READY) {
+        if (waiter.denied) {
+            client->error = client->denial.reason;
+            rv = VXC_EDENIED;
+        } else if (!waiter.done && vxc_core_state(client->core) != VXC_CORE_READY) {
             rv = no_answer(client);
         }
     }
@@ -641,7 +643,8 @@ int vxc_client_need_session(struct vxc_client *client)
     lock(client);
     if (vxc_core_has_lost_session(client->core)) {
         rv = vxc_error_set(&client->error, VXC_ESESSION,
-                           "the session was lost, and its locks with it: open another one");
+                           "the session was lost, and its locks with it: open another one (%s)",
+                           vxc_core_lost_reason(client->core));
     } else if (vxc_core_session(client->core, NULL) == 0) {
         rv = want_session(client, 0, vxc_slice(NULL, 0), 1, VXC_SESSION_TIMEOUT_MS_DEFAULT,
                           vxc_slice(NULL, 0));

@@ -15,6 +15,7 @@
 #include "base/lookup.h"
 #include "client/core.h"
 #include "client/router.h"
+#include "client/token_file.h"
 #include "tls/context.h"
 
 #include <pthread.h>
@@ -27,7 +28,8 @@ struct waiter {
     TAILQ_ENTRY(waiter) link;
     pthread_cond_t changed; /* signalled when it is done, or may take the driver's role */
     bool done;
-    bool for_ready; /* done as soon as a connection is ready */
+    bool for_ready; /* done as soon as a connection is ready … */
+    bool denied;    /* … or there will be none with these credentials */
 };
 
 TAILQ_HEAD(waiter_list, waiter);
@@ -106,8 +108,17 @@ struct vxc_client {
         size_t sent;                   /* … and how many have left */
     } tls;
 
-    char *token_file; /* NULL: it says nothing of who it is */
-    char *token_path; /* the same, absolute */
+    char *token_path;           /* absolute; NULL = no token */
+    bool token_is_piped;        /* the core has it, and it cannot be read a second time */
+    uint64_t credentials_stamp; /* of the files, before the last connection attempt */
+
+    /* failed authentication (denial.c) */
+    struct {
+        struct vxc_error reason;
+        unsigned count;    /* in a row */
+        uint64_t until_ms; /* no connection attempt before; 0 = not backing off */
+        uint64_t check_ms; /* when the files are checked for changes next */
+    } denial;
 
     struct vxc_error error; /* what last went wrong */
 };
@@ -121,8 +132,23 @@ static inline uint64_t vxc_client_now_ms(const struct vxc_client *client)
 
 int vxc_identity_set(struct vxc_client *client, const char *file); /* VXC_ENOMEM */
 int vxc_identity_set_environment(struct vxc_client *client);
-/* Gives the core the token for the hello that is next. VXC_EDENIED: it may not be sent there. */
-int vxc_identity_look(struct vxc_client *client);
+/* Before a connection attempt: gives the core the token. VXC_EINVAL, VXC_ENOMEM. */
+int vxc_identity_load(struct vxc_client *client, struct vxc_error *err);
+/* Before the hello. VXC_EDENIED: the token may not be sent on this connection. */
+int vxc_identity_check_transport(struct vxc_client *client);
+/* Has the token file or a TLS file changed since vxc_identity_load()? */
+bool vxc_identity_has_changed(const struct vxc_client *client);
+
+/* ---- denial.c; the lock is held ---- */
+
+/* Authentication has failed, and there is no connection: fails the calls and backs off. */
+void vxc_denial_begin(struct vxc_client *client, const char *reason);
+/* Part of each turn without a connection. True while backing off; calls are failed then. */
+bool vxc_denial_holds(struct vxc_client *client);
+/* When that has something to do. Only while client->denial.until_ms is set. */
+uint64_t vxc_denial_due_ms(const struct vxc_client *client);
+/* After input on a connection that is ready: replaces it if it was denied and the files differ. */
+void vxc_denial_on_input(struct vxc_client *client);
 
 /* ---- client.c ---- */
 

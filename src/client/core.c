@@ -275,7 +275,8 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
                              VXC_CLIENT_PENDING_MAX);
     }
     if (!read && core->session.lost) {
-        return vxc_error_set(err, VXC_ESESSION, "the session is lost: open another one");
+        return vxc_error_set(err, VXC_ESESSION, "the session is lost: open another one (%s)",
+                             core->session.lost_reason);
     }
     rv = vxc_payload_write_around(request, &payload, &lent, &lent_at, err);
     if (rv == 0) {
@@ -328,12 +329,6 @@ size_t vxc_core_pending(const struct vxc_core *core)
 
 /* ---- the connection ---- */
 
-int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token)
-{
-    vxc_buffer_clear(&core->token);
-    return vxc_buffer_append(&core->token, token.data, token.size);
-}
-
 void vxc_core_send_hello(struct vxc_core *core)
 {
     struct vxc_message hello = {.kind = VXC_KIND_HELLO};
@@ -355,7 +350,7 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
     vxc_check(core->state == VXC_CORE_DOWN);
     core->in.size = 0;
     vxc_core_output_clear(core);
-    core->ping_open = core->leaving = false;
+    core->ping_open = core->leaving = core->renewing = core->denied = false;
     core->members_due_ms = UINT64_MAX;
     core->sent_ms = now_ms;
     core->primary_address[0] = '\0';
@@ -466,6 +461,9 @@ bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_err
 
 int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err)
 {
+    if (core->renewing) {
+        return vxc_error_set(err, VXC_ENOTPRIMARY, "reconnecting with the changed credentials");
+    }
     return vxc_error_set(err, VXC_ENOTPRIMARY, "node %llu is not the primary%s%s",
                          (unsigned long long)core->server.node_id,
                          core->primary_address[0] == '\0' ? "" : "; it names ",

@@ -83,7 +83,8 @@ void vxc_core_set_hello_ms(struct vxc_core *core, uint64_t hello_ms);
 
 /* Takes bytes that arrived. Any result but 0 means that this connection is of no more use; err says
  * why. VXC_ENOTPRIMARY: go to vxc_core_primary_address(), or look for the primary elsewhere.
- * VXC_EBUSY, VXC_ENOQUORUM, VXC_EUNKNOWN: the server gives no session yet; connect again soon. */
+ * VXC_EBUSY, VXC_ENOQUORUM, VXC_EUNKNOWN: the server gives no session yet; connect again soon.
+ * VXC_EDENIED: authentication failed; disconnect, then call vxc_core_deny(). */
 int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_ms,
                    struct vxc_error *err);
 /* The bytes to send, as parts in order; vxc_core_sent() says how many of them were sent. A part is
@@ -98,8 +99,25 @@ int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 /* When tick is wanted next; UINT64_MAX when not. */
 uint64_t vxc_core_due_ms(const struct vxc_core *core);
 
+/* ---- authentication ---- */
+
+/* How long followers must have refused a credential before that counts for a client that needs no
+ * primary. Meanwhile it asks the primary, and a follower can apply a token that was just issued. */
+#define VXC_CLIENT_FOLLOWER_LAG_MS 300u
+
 /* What the next hello says of who this is; copied. VXC_ENOMEM. */
 int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token);
+/* The token or certificate has changed. Earlier refusals no longer count, and an open connection is
+ * dropped once it owes no answer. */
+void vxc_core_renew(struct vxc_core *core, uint64_t now_ms);
+/* Has the server answered anything with VXC_EDENIED since the last call? */
+bool vxc_core_take_denied(struct vxc_core *core);
+/* Without a connection: fails all requests, and the wait for a session, with VXC_EDENIED. A write
+ * that may have been applied gets VXC_EUNKNOWN. An open session is kept until the client has been
+ * denied for its whole timeout. */
+void vxc_core_deny(struct vxc_core *core, const char *reason, uint64_t now_ms);
+/* Would vxc_core_deny() fail anything? */
+bool vxc_core_has_callers(const struct vxc_core *core);
 
 /* ---- work ---- */
 
@@ -147,6 +165,7 @@ uint64_t vxc_core_session(const struct vxc_core *core, struct vxc_slice *secret)
 bool vxc_core_holds(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms);
 /* Has the session ended without being asked to, and was no other one asked for? */
 bool vxc_core_has_lost_session(const struct vxc_core *core);
+const char *vxc_core_lost_reason(const struct vxc_core *core); /* why, if it has */
 /* How long it may be silent; 0 = there is none to be kept alive, nor is one to be opened: also when
  * it was left to others (vxc_core_keep_session) and its connection is gone. */
 uint32_t vxc_core_lease_ms(const struct vxc_core *core);

@@ -66,10 +66,14 @@ static int on_hello_reply(struct vxc_core *core, const struct vxc_message *m, ui
     core->server = server;
     if (!h->primary) {
         vxc_core_note_primary(core, h->primary_address);
-        if (vxc_core_needs_primary(core)) {
-            core->searching = true;
-            return vxc_core_not_primary(core, err);
-        }
+    }
+    if (h->refusal.size > 0) {
+        return vxc_core_on_refusal(core, h->refusal, now_ms, err);
+    }
+    core->refused_ms = 0;
+    if (!h->primary && vxc_core_needs_primary(core)) {
+        core->searching = true;
+        return vxc_core_not_primary(core, err);
     }
     if (core->session.wanted) {
         return vxc_core_begin_session(core, now_ms);
@@ -179,11 +183,12 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
     } else if (is_known_elsewhere(core, p, &reply)) {
         p->ever_sent = true;
         ask_again_later(core, p, now_ms);
-    } else if (reply.code == VXC_EDENIED && p->sequence != 0 && p->ever_sent) {
-        /* the right was taken away between two attempts, of which the first may have counted */
-        vxc_core_fail(core, p, VXC_EUNKNOWN,
-                      "the answer was lost, and asking again is denied; whether it took effect is "
-                      "not known");
+    } else if (reply.code == VXC_EDENIED && !p->any_node && vxc_core_can_appeal(core)) {
+        vxc_core_move(core, p, PENDING_WAITING);
+        p->retry_ms = 0;
+        vxc_core_start_leaving(core, now_ms);
+    } else if (reply.code == VXC_EDENIED) {
+        vxc_core_fail_denied(core, p, reply.message);
     } else if (reply.code == VXC_ENOTPRIMARY) {
         ask_elsewhere(core, p, named_primary(m), now_ms);
     } else if (reply.code == VXC_ESESSION && p->sequence != 0 && core->session.id != 0) {
@@ -343,6 +348,7 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
     if ((frame->flags & VXC_FRAME_EVENT) != 0) {
         return on_event(core, &m);
     }
+    core->denied |= m.kind == VXC_KIND_ERROR_REPLY && m.error_reply.code == VXC_EDENIED;
     if (frame->request_id == core->handshake_id && core->state == VXC_CORE_HELLO) {
         return on_hello_reply(core, &m, now_ms, err);
     }

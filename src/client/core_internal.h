@@ -40,6 +40,7 @@ struct pending {
     bool read;
     bool any_node;        /* a backup can answer it too */
     bool ever_sent;       /* on any connection: then it may have taken effect */
+    bool internal;        /* the core's own: nobody waits for it */
     uint8_t flags;        /* of its frame */
     uint8_t busy_count;   /* answers "busy" so far */
     uint32_t request_id;  /* on this connection, while SENT or QUEUED */
@@ -93,6 +94,7 @@ struct core_session {
     uint32_t timeout_ms;
     bool kept;               /* goes on without us: no grace, but its whole lease */
     uint64_t closed_ms;      /* since when no connection serves it; 0 = one does */
+    uint64_t denied_ms;      /* since when authentication has failed; 0 = it has not */
     uint32_t least_grace_ms; /* the shortest that the server may go by; 0 = its whole lease */
     uint32_t told_grace_ms;  /* what the server was told last … */
     uint32_t grace_id;       /* … by this request, whose answer has not come; 0 = none */
@@ -103,6 +105,7 @@ struct core_session {
     uint64_t event_ordinal;  /* … its place within the index, … */
     uint64_t event_watch;    /* … and which of the watches it was for */
     struct held_locks locks; /* newest first */
+    char lost_reason[VXC_ERROR_TEXT_MAX];
     void *data;
     void (*on_done)(void *data, int code, const char *text);
 };
@@ -112,6 +115,9 @@ struct vxc_core {
     struct vxc_buffer namespace_name;
     struct vxc_buffer client_name;
     struct vxc_buffer token;
+    uint64_t refused_ms; /* since when followers have refused the credential; 0 = they have not */
+    bool denied;         /* see vxc_core_take_denied() */
+    bool renewing;       /* the connection is left for one with a new credential */
 
     enum vxc_core_state state;
     bool was_ready;
@@ -196,6 +202,15 @@ void vxc_core_notice(struct vxc_core *core, int type, uint64_t id, int64_t numbe
 void vxc_core_leave(struct vxc_core *core);
 void vxc_core_enter(struct vxc_core *core);
 
+/* core_denial.c */
+/* The hello reply of core->server has a refusal. VXC_EDENIED, or VXC_ENOTPRIMARY: ask the primary. */
+int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
+                        struct vxc_error *err);
+/* Fails it with VXC_EDENIED, or with VXC_EUNKNOWN if an earlier attempt may have been applied. */
+void vxc_core_fail_denied(struct vxc_core *core, struct pending *p, const char *reason);
+/* Is this a follower, which may lack a new token or grant, with a primary that can be asked? */
+bool vxc_core_can_appeal(const struct vxc_core *core);
+
 /* core_held.c. True: it is kept, and will be told later. */
 bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
 bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice);
@@ -217,7 +232,7 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
                               struct vxc_error *err);
 void vxc_core_lose_session(struct vxc_core *core, const char *text);
 /* Ends the wait for the one that is wanted, if anybody waits: there was no connection for it. */
-void vxc_core_give_up_session(struct vxc_core *core);
+void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text);
 void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m);
 
 /* core_lease.c */

@@ -3,6 +3,8 @@
 #include "base/memory.h"
 #include "client/core_internal.h"
 
+#include <stdio.h>
+
 static void session_done(struct vxc_core *core, int code, const char *text)
 {
     void (*const on_done)(void *, int, const char *) = core->session.on_done;
@@ -195,7 +197,9 @@ void vxc_core_give_up_acquire(struct vxc_core *core, const struct pending *p, ui
     cancel.name = vxc_bytes(p->lock->name, p->lock->name_size);
     cancel.id = p->sequence;
     /* Without room or memory for it the lock may still be granted, as the caller is told. */
-    (void)vxc_core_submit(core, &cancel, now_ms, UINT64_MAX, NULL, on_given_up, NULL);
+    if (vxc_core_submit(core, &cancel, now_ms, UINT64_MAX, NULL, on_given_up, NULL) == 0) {
+        TAILQ_LAST(&core->pending, pending_list)->internal = true;
+    }
 }
 
 void vxc_core_give_up_acquires(struct vxc_core *core, uint64_t now_ms)
@@ -289,8 +293,15 @@ static void lose_locks(struct vxc_core *core, const char *text)
 void vxc_core_lose_session(struct vxc_core *core, const char *text)
 {
     const uint64_t id = core->session.id;
+    struct vxc_error unknown = {0};
     struct pending *p, *next;
 
+    (void)vxc_error_set(
+        &unknown, VXC_EUNKNOWN,
+        "the session was lost before the answer (%.400s); whether it took effect is "
+        "not known",
+        text);
+    (void)snprintf(core->session.lost_reason, sizeof core->session.lost_reason, "%s", text);
     core->session.wanted = false;
     core->session.lost = true;
     core->session.id = 0;
@@ -300,9 +311,7 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
             continue;
         }
         if (p->ever_sent || p->state != PENDING_WAITING) {
-            vxc_core_fail(
-                core, p, VXC_EUNKNOWN,
-                "the session was lost before the answer; whether it took effect is not known");
+            vxc_core_fail(core, p, unknown.code, unknown.text);
         } else {
             vxc_core_fail(core, p, VXC_ESESSION, text);
         }
@@ -311,12 +320,12 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
     vxc_core_notice(core, VXC_NOTICE_SESSION_EXPIRED, id, 0, text);
 }
 
-void vxc_core_give_up_session(struct vxc_core *core)
+void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text)
 {
     if (core->session.on_done != NULL) {
         core->session.wanted = false;
         core->session.id = 0;
-        session_done(core, VXC_ECLOSED, core->trouble);
+        session_done(core, code, text);
     }
 }
 
@@ -355,6 +364,15 @@ static int on_session_refused(struct vxc_core *core, const struct vxc_message *m
         core->searching = true;
         return vxc_core_not_primary(core, err);
     }
+    if (reply.code == VXC_EDENIED && vxc_core_can_appeal(core)) {
+        core->searching = true;
+        return vxc_core_not_primary(core, err);
+    }
+    if (reply.code == VXC_EDENIED && core->session.id != 0 && core->session.on_done == NULL) {
+        /* Release 0.2 reports failed authentication only here. The session itself may be intact. */
+        core->searching = false;
+        return vxc_error_set(err, VXC_EDENIED, "%s", reply.message);
+    }
     if (is_for_a_while(core, reply.code)) {
         return vxc_error_set(err, reply.code, "no session yet: %s", reply.message);
     }
@@ -391,7 +409,7 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
     core->server.primary = true; /* nobody else gives sessions */
     s->timeout_ms = r->timeout_ms;
     s->least_grace_ms = s->told_grace_ms;
-    s->closed_ms = 0; /* it has a connection again */
+    s->closed_ms = s->denied_ms = 0; /* it has a connection again */
     if (r->secret.size > 0) {
         memcpy(s->secret, r->secret.data, r->secret.size);
         s->secret_size = r->secret.size;
@@ -450,6 +468,11 @@ bool vxc_core_holds(const struct vxc_core *core, struct vxc_slice name, uint64_t
 bool vxc_core_has_lost_session(const struct vxc_core *core)
 {
     return core->session.lost;
+}
+
+const char *vxc_core_lost_reason(const struct vxc_core *core)
+{
+    return core->session.lost_reason;
 }
 
 uint32_t vxc_core_lease_ms(const struct vxc_core *core)

@@ -142,7 +142,7 @@ void vxc_core_hurry(struct vxc_core *core, uint64_t now_ms)
         p->deadline_ms = p->deadline_ms < now_ms ? p->deadline_ms : now_ms;
     }
     vxc_core_note_due(core, now_ms);
-    vxc_core_give_up_session(core);
+    vxc_core_give_up_session(core, VXC_ECLOSED, core->trouble);
 }
 
 /* Ends the overdue, writes what waited long enough, and finds the next moment of either. */

@@ -2,37 +2,29 @@
  * one counts without a restart. It leaves over TLS, or to this machine, and never else. */
 #include "client/client_internal.h"
 
-#include "base/limits.h"
 #include "base/memory.h"
 #include "base/path.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
+#include <limits.h>
 #include <netinet/in.h>
-#include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #define FILE_VARIABLE "VERTX_CLUSTER_TOKEN_FILE"
 
-/* a name, a dot, the secret, the end of the line */
-enum { TOKEN_SIZE_MAX = VXC_USER_NAME_SIZE_MAX + 1 + VXC_TOKEN_SECRET_SIZE + 2 };
-
 int vxc_identity_set(struct vxc_client *client, const char *file)
 {
-    char *copy = NULL;
     char *absolute = NULL;
 
-    if (file != NULL && file[0] != '\0' &&
-        ((copy = vxc_strdup(file)) == NULL || (absolute = vxc_path_absolute(file)) == NULL)) {
-        vxc_free(copy);
+    if (file != NULL && file[0] != '\0' && (absolute = vxc_path_absolute(file)) == NULL) {
         return vxc_error_set(&client->error, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
-    vxc_free(client->token_file);
     vxc_free(client->token_path);
-    client->token_file = copy;
     client->token_path = absolute;
+    client->token_is_piped = false;
     return 0;
 }
 
@@ -57,29 +49,71 @@ static bool is_on_this_machine(int fd)
            (peer.any.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&peer.v6.sin6_addr));
 }
 
-int vxc_identity_look(struct vxc_client *client)
+int vxc_identity_check_transport(struct vxc_client *client)
 {
-    char text[TOKEN_SIZE_MAX + 1];
-    FILE *file;
-    size_t size;
-    int rv;
-
-    if (client->token_file == NULL) {
-        return 0;
-    }
-    if (client->tls.dir == NULL && !is_on_this_machine(client->fd)) {
+    if (client->token_path != NULL && client->tls.dir == NULL && !is_on_this_machine(client->fd)) {
         return vxc_error_set(&client->error, VXC_EDENIED,
                              "the token does not leave this machine in the clear: speak TLS");
     }
-    file = fopen(client->token_path, "re");
-    if (file == NULL) {
-        return vxc_error_set(&client->error, VXC_EINVAL, "%s: %s", client->token_file,
-                             strerror(errno));
+    return 0;
+}
+
+/* ---- changes ---- */
+
+/* Mixes the identity, size and times of a regular file into the stamp, by the prime of FNV-1a. */
+static uint64_t stamp_file(uint64_t stamp, const char *path)
+{
+    struct stat s;
+
+    if (stat(path, &s) != 0 || !S_ISREG(s.st_mode)) {
+        s = (struct stat){0};
     }
-    size = fread(text, 1, sizeof text - 1, file);
-    (void)fclose(file); /* was only read */
-    text[size] = '\0';
-    rv = vxc_core_set_token(client->core, vxc_slice((uint8_t *)text, strcspn(text, "\r\n")));
-    OPENSSL_cleanse(text, sizeof text);
-    return rv == 0 ? 0 : vxc_error_set(&client->error, rv, "%s", vxc_strerror(rv));
+    const uint64_t parts[] = {s.st_dev, s.st_ino, (uint64_t)s.st_size, (uint64_t)s.st_ctim.tv_sec,
+                              (uint64_t)s.st_ctim.tv_nsec};
+
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        stamp = (stamp ^ parts[i]) * UINT64_C(0x100000001b3);
+    }
+    return stamp;
+}
+
+/* It differs once per change, also for files that cannot be used. */
+static uint64_t stamp_credentials(const struct vxc_client *client)
+{
+    static const char *const names[] = {"tls.crt", "tls.key"};
+    uint64_t stamp = client->token_path == NULL ? 0 : stamp_file(0, client->token_path);
+
+    for (size_t i = 0; client->tls.dir != NULL && i < sizeof names / sizeof names[0]; i++) {
+        char path[PATH_MAX];
+
+        (void)snprintf(path, sizeof path, "%s/%s", client->tls.dir, names[i]);
+        stamp = stamp_file(stamp, path);
+    }
+    return stamp;
+}
+
+bool vxc_identity_has_changed(const struct vxc_client *client)
+{
+    return stamp_credentials(client) != client->credentials_stamp;
+}
+
+int vxc_identity_load(struct vxc_client *client, struct vxc_error *err)
+{
+    struct vxc_token_file token = {.size = 0};
+    int rv = 0;
+
+    client->credentials_stamp = stamp_credentials(client);
+    if (client->token_is_piped && client->denial.count == 0) {
+        return 0;
+    }
+    if (client->token_path != NULL) {
+        rv = vxc_token_file_read(client->token_path, &token, err);
+    }
+    if (rv != 0) {
+        return client->token_is_piped ? 0 : rv;
+    }
+    rv = vxc_core_set_token(client->core, vxc_slice(token.text, token.size));
+    client->token_is_piped = rv == 0 && token.from_pipe;
+    vxc_token_file_wipe(&token);
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
 }

@@ -1,6 +1,8 @@
 /* The socket of a client: where to connect and when, reading, writing. */
 #include "client/client_internal.h"
 
+#include "base/order.h"
+
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -85,6 +87,8 @@ static void disconnect(struct vxc_client *client, int why)
 {
     struct vxc_error reason = client->error; /* callbacks may bring another one */
     const uint64_t now_ms = vxc_client_now_ms(client);
+    const bool denied_by_primary =
+        why == VXC_EDENIED && !client->connecting && vxc_core_server(client->core)->primary;
 
     if (why == VXC_ETIMEOUT) {
         forget_silent(client);
@@ -96,8 +100,12 @@ static void disconnect(struct vxc_client *client, int why)
     client->addresses_left = 0;
     /* However it ended: it had said that it is not the primary. */
     why = vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : why;
-    vxc_router_note_failure(&client->router, why, without_endpoint(client, reason.text));
-    vxc_router_ended(&client->router, now_ms, why, vxc_core_primary_address(client->core));
+    if (denied_by_primary) {
+        vxc_router_found(&client->router); /* the next attempt goes there again */
+    } else {
+        vxc_router_note_failure(&client->router, why, without_endpoint(client, reason.text));
+        vxc_router_ended(&client->router, now_ms, why, vxc_core_primary_address(client->core));
+    }
     go_on(client);
     vxc_core_on_disconnected(client->core, reason.text);
 }
@@ -137,6 +145,11 @@ static bool take(struct vxc_client *client, struct vxc_slice bytes)
     struct vxc_error err = {0};
     const int rv = vxc_core_input(client->core, bytes, vxc_client_now_ms(client), &err);
 
+    if (rv == VXC_EDENIED) {
+        disconnect_because(client, rv, err.text);
+        vxc_denial_begin(client, err.text);
+        return false;
+    }
     if (rv != 0) {
         (void)vxc_error_prefix(&err, "%s", client->endpoint_text);
         client->error = err;
@@ -154,6 +167,7 @@ static bool take(struct vxc_client *client, struct vxc_slice bytes)
         if (!vxc_core_is_searching(client->core)) {
             vxc_router_found(&client->router);
         }
+        vxc_denial_on_input(client);
     }
     return true;
 }
@@ -193,9 +207,19 @@ static void go_on_soon(struct vxc_client *client)
 
 static void begin_lookup(struct vxc_client *client)
 {
+    struct vxc_error err = {0};
     int rv;
 
     go_on(client);
+    rv = vxc_identity_load(client, &err);
+    if (rv == VXC_ENOMEM) {
+        disconnect_because(client, rv, err.text);
+        return;
+    }
+    if (rv != 0) {
+        vxc_denial_begin(client, err.text);
+        return;
+    }
     vxc_router_begin(&client->router);
     rv = vxc_lookup_begin(&client->lookup, vxc_router_place(&client->router)->host, &client->error);
     if (rv != 0) {
@@ -261,7 +285,7 @@ static void begin_connect(struct vxc_client *client)
 /* The core may say hello. False: there is nothing to say it with, and the connection has ended. */
 static bool arrive(struct vxc_client *client)
 {
-    const int rv = vxc_identity_look(client);
+    const int rv = vxc_identity_check_transport(client);
 
     if (rv != 0) {
         disconnect_refused(client, rv);
@@ -360,6 +384,9 @@ static void get_there(struct vxc_client *client)
 {
     if (client->connecting) {
         finish_connect(client);
+        return;
+    }
+    if (vxc_denial_holds(client)) {
         return;
     }
     if (!client->looking_up && client->addresses_left == 0 &&
@@ -476,6 +503,9 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 {
     const uint64_t due_ms = vxc_core_due_ms(client->core);
 
+    if (client->denial.until_ms != 0) {
+        return vxc_min_u64(due_ms, vxc_denial_due_ms(client));
+    }
     return (client->fd < 0 || client->connecting) && client->connect_due_ms < due_ms
                ? client->connect_due_ms
                : due_ms;

@@ -1,0 +1,92 @@
+/* A client whose authentication has failed, or whose token file is unusable.
+ *
+ * It holds no connection and backs off. Meanwhile calls fail at once with the reason. It tries again
+ * when the delay is over, or as soon as a credential file changes; calls wait for that attempt.
+ *
+ * Servers of release 0.2 keep such a connection open and answer each request with EDENIED, as they do
+ * for a missing permission. So EDENIED replaces the connection only if the files have changed. */
+#include "client/client_internal.h"
+
+#include "base/order.h"
+
+#define BACKOFF_MS_MIN 100u  /* after the first denial; doubles with each further one */
+#define BACKOFF_MS_MAX 2000u /* well within a session timeout, for a change on the server's side */
+#define CHECK_MS       250u  /* between checks of the files while nobody calls */
+
+static uint64_t backoff_ms(const struct vxc_client *client)
+{
+    const uint64_t doubled_ms = (uint64_t)BACKOFF_MS_MIN << vxc_min_u64(client->denial.count, 16);
+    const uint64_t limit_ms = vxc_min_u64(doubled_ms, BACKOFF_MS_MAX);
+    uint32_t random;
+
+    client->clock->random(client->clock->data, &random, sizeof random);
+    return limit_ms / 2 + random % (limit_ms / 2 + 1);
+}
+
+static void fail_calls(struct vxc_client *client)
+{
+    struct waiter *waiter;
+
+    TAILQ_FOREACH(waiter, &client->waiters, link)
+    {
+        if (waiter->for_ready) {
+            waiter->denied = true;
+            vxc_driver_done(waiter);
+        }
+    }
+    client->denial.check_ms = vxc_client_now_ms(client) + CHECK_MS;
+    client->error = client->denial.reason;
+    vxc_core_deny(client->core, client->denial.reason.text, vxc_client_now_ms(client));
+}
+
+void vxc_denial_begin(struct vxc_client *client, const char *reason)
+{
+    (void)vxc_error_set(&client->denial.reason, VXC_EDENIED, "%s", reason);
+    client->denial.until_ms = vxc_client_now_ms(client) + backoff_ms(client);
+    client->denial.count++;
+    client->refusal.code = 0;
+    fail_calls(client);
+}
+
+bool vxc_denial_holds(struct vxc_client *client)
+{
+    const uint64_t now_ms = vxc_client_now_ms(client);
+
+    if (client->denial.until_ms == 0) {
+        return false;
+    }
+    if (vxc_identity_has_changed(client)) {
+        client->denial.count = 1; /* a new credential starts with short delays */
+        vxc_core_renew(client->core, now_ms);
+    } else if (now_ms < client->denial.until_ms) {
+        fail_calls(client);
+        return true;
+    }
+    client->denial.until_ms = 0;
+    return false;
+}
+
+uint64_t vxc_denial_due_ms(const struct vxc_client *client)
+{
+    const struct waiter *waiter;
+
+    TAILQ_FOREACH(waiter, &client->waiters, link)
+    {
+        if (waiter->for_ready) {
+            return 0;
+        }
+    }
+    return vxc_core_has_callers(client->core)
+               ? 0
+               : vxc_min_u64(client->denial.until_ms, client->denial.check_ms);
+}
+
+void vxc_denial_on_input(struct vxc_client *client)
+{
+    client->denial.count = 0;
+    /* A connection that may still serve other calls is not given up for a half-written file. */
+    if (vxc_core_take_denied(client->core) && vxc_identity_has_changed(client) &&
+        (client->token_path == NULL || vxc_token_file_check(client->token_path, NULL) == 0)) {
+        vxc_core_renew(client->core, vxc_client_now_ms(client));
+    }
+}
