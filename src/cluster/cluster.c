@@ -71,6 +71,7 @@ static void end_late_handshakes(struct vxc_cluster *c, uint64_t now_ms)
 {
     for (struct link *link = c->links; link != NULL; link = link->next) {
         if (link->state != LINK_CLOSING && now_ms >= link->deadline_ms) {
+            vxc_link_log_unproved(link, VXC_ETIMEOUT);
             vxc_link_end(link, VXC_ETIMEOUT, "the handshake was not finished in time", false);
         }
     }
@@ -253,6 +254,7 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
         c->patience_ms = VXC_PEER_PATIENCE_MS_MIN;
     }
     c->secrets.path = options->secret.size > 0 ? options->secret_file : NULL;
+    c->refuses_anonymous = options->refuses_anonymous;
     c->listener = options->listener;
     c->clock = options->clock;
     c->logger = options->logger;

@@ -13,9 +13,9 @@
  *   peer_append, peer_vote, …          →
  *
  * The proofs are HMAC-SHA-256, keyed by the shared secret, of all that was said (proof.h). Nothing
- * of a connection reaches the replica before the proof is accepted, and until then its bytes are
- * bounded as those of any client are. The engine checks what a peer says once more
- * (vxc_engine_receive).
+ * of a connection reaches the replica before the proof is accepted, and until then its frames are
+ * small. The engine checks what a peer says once more (vxc_engine_receive). A node without a secret
+ * has peers only on loopback (cluster_trust.c).
  *
  * Who may take part: a member of the configuration, and any node that knows the cluster's id,
  * because it may be a member by a configuration that this node has yet to get. It has to be of this
@@ -114,7 +114,8 @@ struct vxc_cluster_options {
     const uint8_t *cluster_id;           /* of the data directory; NULL = none yet; copied */
     const uint8_t *pinned_id;            /* --cluster-id; NULL = none; copied */
     struct vxc_slice secret;             /* size 0 = none; copied, wiped at the end */
-    const char *secret_file;       /* where it is looked for again; NULL = nowhere; borrowed */
+    const char *secret_file; /* where it is looked for again; NULL = nowhere; borrowed */
+    bool refuses_anonymous;  /* without a secret, peers need a node certificate on loopback too */
     struct vxc_listener *listener; /* borrowed; dials go through it too */
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;

@@ -21,6 +21,9 @@
 
 /* ---- versions ---- */
 
+/* Before it, a byte order mark and white space in the file are part of the secret. */
+enum { VERSION_OF_TRIMMED_SECRETS = 4 };
+
 /* Is the transcript one of this connection alone? */
 static bool is_bound(const struct link *link)
 {
@@ -40,7 +43,10 @@ static uint8_t lowest_version(const struct link *link)
 
 static struct vxc_slice secret_of(const struct link *link, enum vxc_secret_of which)
 {
-    return vxc_buffer_slice(&link->cluster->secrets.of[which].bytes);
+    const struct vxc_slice secret = vxc_buffer_slice(&link->cluster->secrets.of[which].bytes);
+
+    return link->transcript.version >= VERSION_OF_TRIMMED_SECRETS ? vxc_secret_trim(secret)
+                                                                  : secret;
 }
 
 /* Proves the message and all before it. `proof` is its field; it is empty without a secret.
@@ -120,7 +126,10 @@ static void copy_line(struct vxc_slice from, char *to, size_t size)
     size_t count = from.size < size - 1 ? from.size : size - 1;
 
     for (size_t i = 0; i < count; i++) {
-        to[i] = (char)(from.data[i] >= 0x20 && from.data[i] != 0x7f ? from.data[i] : '?');
+        const uint8_t byte = from.data[i];
+
+        /* A quote would end the field of the log line. */
+        to[i] = (char)(byte == '"' ? '\'' : byte >= 0x20 && byte != 0x7f ? byte : '?');
     }
     to[count] = '\0';
 }
@@ -135,15 +144,15 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
     vxc_cluster_log_refusal(c, link->peer, VXC_LOGGED_REFUSED_BY_PEER, code,
                             vxc_conn_address(link->conn), text);
     /* it proved that it is of our cluster, and judged who we are */
-    if (code == VXC_EFOREIGN && link->proved) {
+    if (code == VXC_EFOREIGN && vxc_link_may_stop_node(link)) {
         vxc_cluster_take_refusal(c, code, vxc_conn_address(link->conn), text);
-    } else if (code == VXC_ECONFLICT && link->proved) {
+    } else if (code == VXC_ECONFLICT && vxc_link_may_stop_node(link)) {
         vxc_cluster_take_history_refusal(c, &link->other, text);
     } else if (link->proved) {
         vxc_cluster_take_founding_refusal(c, &link->other, code, text);
     } else if (code == VXC_EFOREIGN && link->state == LINK_HELLO && link->peer->id != 0 &&
-               vxc_cluster_id(c).size != 0) {
-        /* older releases refuse another cluster at its hello */
+               vxc_cluster_id(c).size != 0 && !vxc_cluster_has_secret(c)) {
+        /* older releases refuse another cluster at its hello, before they prove a secret */
         vxc_cluster_report_conflict(c, link->peer->id, text);
     }
     vxc_link_end(link, code, text, false);
@@ -164,9 +173,14 @@ void vxc_link_greet(struct link *link)
     struct vxc_message m = {.kind = VXC_KIND_PEER_HELLO};
     struct vxc_replica_status status = {.last_index = c->stand_in.last_index};
     struct vxc_buffer payload = {0};
+    struct vxc_error err = {0};
     uint8_t nonce[NONCE_SIZE];
-    int rv;
+    int rv = vxc_link_check_trust(link, &err);
 
+    if (rv != 0) {
+        give_up(link, rv, err.text);
+        return;
+    }
     if (c->replica == NULL && !c->stands_in) { /* the end of the log is not known at present */
         vxc_link_end(link, VXC_EBUSY, "an image is being installed", false);
         return;
@@ -267,10 +281,13 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
     struct vxc_error err = {0};
     uint8_t nonce[NONCE_SIZE];
     uint8_t proof[VXC_PROOF_SIZE];
-    int rv = vxc_message_decode(VXC_KIND_PEER_HELLO, frame->payload, &m);
+    int rv = vxc_link_check_trust(link, &err);
 
-    rv = rv != 0 ? vxc_error_set(&err, rv, "not a hello between nodes")
-                 : take_hello(link, &m.peer_hello, &err);
+    if (rv == 0) {
+        rv = vxc_message_decode(VXC_KIND_PEER_HELLO, frame->payload, &m);
+        rv = rv != 0 ? vxc_error_set(&err, rv, "not a hello between nodes")
+                     : take_hello(link, &m.peer_hello, &err);
+    }
     if (rv != 0) {
         refuse(link, rv, err.text);
         return;
@@ -461,7 +478,7 @@ static int admit_dialer(struct link *link, struct vxc_slice founders, struct vxc
     int rv;
 
     if (vxc_cluster_check_id(c, &link->other, err) != 0) {
-        vxc_cluster_report_conflict(c, link->other.id, err->text);
+        vxc_cluster_report_dialer(c, &link->other, err->text);
         /* a dialer that saw no other id in the challenge would stop for VXC_EFOREIGN */
         return link->sent_id ? VXC_EFOREIGN : VXC_EADDRESS;
     }
@@ -490,7 +507,7 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
                             "cluster the same --secret-file",
                             (unsigned long long)link->other.id, (unsigned long long)c->node_id);
     }
-    if (rv == 0 && link->expects_us && vxc_cluster_is_alone(c)) {
+    if (rv == 0 && link->expects_us && !link->other.is_anonymous && vxc_cluster_is_alone(c)) {
         end_alone(link);
         return;
     }

@@ -7,7 +7,8 @@
  *
  * An authenticated peer that disagrees is a conflict. Both sides refuse the connection and report
  * it. A founder that conflicts with an existing cluster stops. Founders that conflict with each
- * other hold no election, because each group could be a majority of its own list. */
+ * other hold no election, because each group could be a majority of its own list. An anonymous
+ * peer that dials this node is only reported (cluster_trust.c). */
 #include "cluster/cluster_internal.h"
 
 #include <inttypes.h>
@@ -69,7 +70,7 @@ bool vxc_member_ids_equal(const struct vxc_configuration *a, const struct vxc_co
 
 /* ---- conflicts ---- */
 
-void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text)
+static void report(struct vxc_cluster *c, uint64_t peer, bool blocks_election, const char *text)
 {
     const uint64_t now_ms = vxc_cluster_now_ms(c);
     struct conflict *conflict = c->conflicts;
@@ -82,12 +83,36 @@ void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const cha
     }
     if (conflict == c->conflicts + c->conflict_count) {
         c->conflict_count++;
-        conflict->peer = peer;
+        *conflict = (struct conflict){.peer = peer};
         (void)snprintf(conflict->text, sizeof conflict->text, "%s", text);
         vxc_logger_event(c->logger, VXC_LOGGED_CLUSTER_CONFLICT, "peer=%" PRIu64 " reason=\"%s\"",
                          peer, text);
     }
-    conflict->seen_ms = now_ms;
+    if (blocks_election || !conflict->blocks_election) {
+        conflict->blocks_election = blocks_election;
+        conflict->seen_ms = now_ms;
+    }
+}
+
+void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text)
+{
+    report(c, peer, true, text);
+}
+
+void vxc_cluster_report_dialer(struct vxc_cluster *c, const struct introduction *who,
+                               const char *text)
+{
+    report(c, who->id, !who->is_anonymous, text);
+}
+
+static bool has_blocking_conflict(const struct vxc_cluster *c)
+{
+    for (uint32_t i = 0; i < c->conflict_count; i++) {
+        if (c->conflicts[i].blocks_election) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer)
@@ -306,7 +331,11 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction 
         return 0;
     }
     describe_mismatch(c, who, &theirs, &ours, err);
-    take_founding_conflict(c, who, err->text);
+    if (who->is_anonymous) { /* if it is one of our founders, its answer to our own call counts */
+        vxc_cluster_report_dialer(c, who, err->text);
+    } else {
+        take_founding_conflict(c, who, err->text);
+    }
     return VXC_EINVAL;
 }
 
@@ -334,7 +363,7 @@ void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct intro
 bool vxc_link_blocks_election(const struct link *link, uint16_t kind)
 {
     const struct vxc_cluster *c = link->cluster;
-    const bool must_not_found = c->is_pinned || c->conflict_count > 0;
+    const bool must_not_found = c->is_pinned || has_blocking_conflict(c);
     struct vxc_replica_status status;
 
     if ((kind != VXC_KIND_PEER_VOTE && kind != VXC_KIND_PEER_VOTE_RESULT) || has_id(c)) {

@@ -5,6 +5,7 @@
  *   link.c               connections to and from them: how they begin, open and end
  *   link_traffic.c       what an open connection carries
  *   cluster_handshake.c  how both sides of a connection prove who they are (by proof.h, secret.h)
+ *   cluster_trust.c      which connections a node without a secret accepts
  *   cluster_admission.c  who may take part, and what the primary writes into the table of members
  *   cluster_identity.c   whether a peer is of the same cluster: ids, founders, conflicts
  *   cluster_address.c    where each member is
@@ -30,6 +31,8 @@
 
 enum {
     NONCE_SIZE = 16,
+    /* bytes of a frame before the peer is authenticated; the largest, a proof, has under 1 KiB */
+    HANDSHAKE_FRAME_SIZE_MAX = 64 * 1024,
     /* members, and as many addresses of --join behind which a member may be */
     PEERS_MAX = 2 * VXC_CONFIGURATION_MEMBERS_MAX,
 };
@@ -46,8 +49,9 @@ enum link_state { LINK_DIALING, LINK_HELLO, LINK_PROOF, LINK_OPEN, LINK_CLOSING 
 /* What a node says of itself in its hello or challenge. */
 struct introduction {
     uint64_t id, incarnation, life;
-    uint8_t version; /* of the protocol, spoken with it */
-    bool of_cluster; /* it has an id of a cluster, which is not another one */
+    uint8_t version;   /* of the protocol, spoken with it */
+    bool of_cluster;   /* it has an id of a cluster, which is not another one */
+    bool is_anonymous; /* admitted on loopback with neither a secret nor a node certificate */
     bool has_cluster_id;
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
     uint64_t last_index;                /* of a hello */
@@ -124,6 +128,7 @@ struct peer {
 struct conflict {
     uint64_t peer;
     uint64_t seen_ms;
+    bool blocks_election; /* false: only an anonymous dialer claims it */
     char text[VXC_ERROR_TEXT_MAX];
 };
 
@@ -136,6 +141,7 @@ struct vxc_cluster {
     struct vxc_cluster_spec kept;     /* of an earlier life */
     char places[VXC_PLACES_TEXT_MAX]; /* as on_places was told last */
     struct vxc_secrets secrets;
+    bool refuses_anonymous;
     uint64_t secrets_ms; /* when their files are looked at again */
     struct vxc_listener *listener;
     const struct vxc_clock *clock;
@@ -258,6 +264,16 @@ void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame);
 /* Incoming: its peer_hello. */
 void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame);
 
+/* ---- cluster_trust.c ---- */
+
+bool vxc_cluster_has_secret(const struct vxc_cluster *c);
+/* May the handshake begin on this connection? Sets other.is_anonymous. VXC_ESECRET. */
+int vxc_link_check_trust(struct link *link, struct vxc_error *err);
+/* Outgoing: may a refusal on this link stop the node? */
+bool vxc_link_may_stop_node(const struct link *link);
+/* Logs an incoming link that ends before its proof. */
+void vxc_link_log_unproved(const struct link *link, int code);
+
 /* ---- cluster_admission.c ---- */
 
 /* May a node that has proved to know the secret take part as who it says it is? 0; VXC_EFOREIGN:
@@ -312,6 +328,9 @@ bool vxc_link_blocks_election(const struct link *link, uint16_t kind);
 
 /* Begins a conflict with the peer, or extends it for VXC_PEER_CONFLICT_MS. */
 void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text);
+/* The same for a peer that has dialed this node. An anonymous one blocks no election. */
+void vxc_cluster_report_dialer(struct vxc_cluster *c, const struct introduction *who,
+                               const char *text);
 /* Clears the expired conflicts, and that with a peer that has just been accepted (0 = none). */
 void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer);
 

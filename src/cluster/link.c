@@ -108,6 +108,7 @@ static void on_close(void *data, struct vxc_conn *conn, int code, const char *re
             c->replica != NULL) { /* not by us: a process that ends closes what it has open */
             vxc_replica_peer_gone(c->replica, link->peer->id);
         }
+        vxc_link_log_unproved(link, code);
         leave_peer(link, code, reason);
         while (*at != link) {
             at = &(*at)->next;
@@ -133,7 +134,7 @@ static struct link *new_link(struct vxc_cluster *c, bool outgoing)
         .on_open = on_open,
         .on_frame = vxc_link_on_frame,
         .on_close = on_close,
-        .frame_size_max = VXC_PEER_FRAME_SIZE_MAX,
+        .frame_size_max = HANDSHAKE_FRAME_SIZE_MAX,
     };
     link->deadline_ms = UINT64_MAX; /* the listener bounds the dialing */
     link->next = c->links;
@@ -245,6 +246,7 @@ void vxc_link_opened(struct link *link)
                        VXC_ECANCELED); /* where we look for it may be right: it begins just now */
     }
     link->state = LINK_OPEN;
+    link->hooks.frame_size_max = VXC_PEER_FRAME_SIZE_MAX;
     link->deadline_ms = UINT64_MAX;
     link->taken_ms = vxc_cluster_now_ms(c);
     remember(peer, link);
@@ -278,8 +280,7 @@ void vxc_peer_dial(struct vxc_cluster *c, struct peer *peer)
     vxc_address_copy(peer->address, vxc_slice_of_string(vxc_peer_next_address(peer)));
     rv = vxc_endpoint_parse(peer->address, strlen(peer->address), &endpoint);
 
-    if (rv == 0 && c->secrets.of[VXC_SECRET_OWN].bytes.size == 0 &&
-        !vxc_host_is_loopback(endpoint.host)) {
+    if (rv == 0 && !vxc_cluster_has_secret(c) && !vxc_host_is_loopback(endpoint.host)) {
         vxc_cluster_log_refusal(
             c, peer, VXC_LOGGED_PEER_NOT_DIALED, VXC_ESECRET, peer->address,
             "the peer is not on loopback: give all nodes the same --secret-file");

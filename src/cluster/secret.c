@@ -45,6 +45,27 @@ static size_t without_line_end(const uint8_t *bytes, size_t size)
     return size;
 }
 
+static bool is_white_space(uint8_t byte)
+{
+    return byte == ' ' || (byte >= '\t' && byte <= '\r');
+}
+
+struct vxc_slice vxc_secret_trim(struct vxc_slice secret)
+{
+    static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
+
+    if (secret.size >= sizeof mark && memcmp(secret.data, mark, sizeof mark) == 0) {
+        secret = vxc_slice(secret.data + sizeof mark, secret.size - sizeof mark);
+    }
+    while (secret.size > 0 && is_white_space(secret.data[0])) {
+        secret = vxc_slice(secret.data + 1, secret.size - 1);
+    }
+    while (secret.size > 0 && is_white_space(secret.data[secret.size - 1])) {
+        secret.size--;
+    }
+    return secret;
+}
+
 int vxc_secret_read(const char *path, struct vxc_buffer *secret, struct vxc_error *err)
 {
     uint8_t raw[VXC_PEER_SECRET_SIZE_MAX + 3];
@@ -64,6 +85,9 @@ int vxc_secret_read(const char *path, struct vxc_buffer *secret, struct vxc_erro
     }
     (void)close(fd); /* only read from */
     count = rv == 0 ? without_line_end(raw, (size_t)size) : 0;
+    if (vxc_secret_trim(vxc_slice(raw, count)).size == 0) {
+        count = 0; /* a blank file */
+    }
     if (rv == 0 && (count < VXC_PEER_SECRET_SIZE_MIN || count > VXC_PEER_SECRET_SIZE_MAX)) {
         rv = vxc_error_set(
             err, VXC_EINVAL,

@@ -3,7 +3,8 @@
  * is there, and write what nobody else has.
  *
  * The members know: they look for it all the time. When one of them finds another data directory at
- * its address it says so by its proof of the secret (cluster_handshake.c), and this node ends.
+ * its address it says so by its proof of the secret (cluster_handshake.c), and this node ends. An
+ * anonymous peer cannot stop it; the node reports a conflict instead.
  *
  *   with a secret, when it begins and at each start of its first hour: it listens for
  *     VXC_ALONE_WAIT_MS and serves nobody before that is over

@@ -284,6 +284,20 @@ static int check_join(const struct vxc_node *n, const struct vxc_configuration *
     return 0;
 }
 
+/* The options may name no peers although the data directory does. */
+static int check_peer_authentication(const struct vxc_node *n,
+                                     const struct vxc_configuration *stored, struct vxc_error *err)
+{
+    if (stored->count <= 1 || !n->options.require_auth || n->options.secret_file[0] != '\0' ||
+        vxc_node_is_secure(n)) {
+        return 0;
+    }
+    return vxc_error_set(err, VXC_EINVAL,
+                         "--require-auth: %s belongs to a cluster of %u members, which cannot "
+                         "authenticate each other: give all nodes the same --secret-file, or --tls",
+                         n->options.data, stored->count);
+}
+
 int vxc_node_check_directory(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error *err)
 {
     struct vxc_configuration stored;
@@ -295,6 +309,7 @@ int vxc_node_check_directory(struct vxc_node *n, struct vxc_vote *vote, struct v
         stored.count = 0;
         rv = start_over(n, vote, err);
     }
+    rv = rv != 0 ? rv : check_peer_authentication(n, &stored, err);
     if (rv != 0) {
         return rv;
     }

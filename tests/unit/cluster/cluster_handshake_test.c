@@ -261,6 +261,54 @@ static void nodes_one_step_apart_understand_each_other(void **state)
     }
 }
 
+static void a_byte_order_mark_and_white_space_are_not_part_of_the_secret(void **state)
+{
+    (void)state;
+    begin(0, 0);
+    know(&dialer, VXC_SECRET_OWN, "\xef\xbb\xbf" OLD);
+    know(&acceptor, VXC_SECRET_OWN, " " OLD " \t");
+    assert_true(meet());
+    end();
+}
+
+/* Release 0.2 offers versions up to 3, and uses the file as it is. */
+static void earlier_versions_prove_the_untrimmed_secret(void **state)
+{
+    static const char marked[] = "\xef\xbb\xbf" OLD " ";
+    uint8_t expected[VXC_PROOF_SIZE];
+    struct vxc_message m;
+
+    (void)state;
+    begin(0, 0);
+    know(&acceptor, VXC_SECRET_OWN, marked);
+    vxc_link_greet(&dialer.link);
+    change(1, 3);
+    pass_on();
+    assert_int_equal(vxc_message_decode(said.kind, vxc_buffer_slice(&said.payload), &m), 0);
+    assert_int_equal(vxc_transcript_prove(&acceptor.link.transcript, VXC_PROVER_ACCEPTOR,
+                                          vxc_slice_of_string(marked), expected),
+                     0);
+    assert_memory_equal(m.peer_challenge.proof.data, expected, sizeof expected);
+    end();
+}
+
+static void a_refusal_before_any_proof_raises_no_conflict(void **state)
+{
+    struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY, .error_reply.code = VXC_EFOREIGN};
+    const char *reason;
+
+    (void)state;
+    begin(0, 0);
+    dialer.cluster->has_stored_id = true;
+    vxc_link_greet(&dialer.link);
+    assert_int_equal(__wrap_vxc_link_send(&acceptor.link, &m, 0), 0);
+    pass_on();
+    assert_int_equal(dialer.ended, VXC_EFOREIGN);
+    assert_int_equal(vxc_cluster_conflicts(dialer.cluster, &reason), 0);
+    assert_null(vxc_cluster_refused(dialer.cluster));
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +316,9 @@ int main(void)
         cmocka_unit_test(proofs_of_another_connection_are_refused),
         cmocka_unit_test(version_1_is_not_spoken_on_an_encrypted_connection),
         cmocka_unit_test(nodes_one_step_apart_understand_each_other),
+        cmocka_unit_test(a_byte_order_mark_and_white_space_are_not_part_of_the_secret),
+        cmocka_unit_test(earlier_versions_prove_the_untrimmed_secret),
+        cmocka_unit_test(a_refusal_before_any_proof_raises_no_conflict),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -128,6 +128,44 @@ static void a_conflict_blocks_elections_until_it_expires(void **state)
     assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
 }
 
+static void an_anonymous_dialer_neither_stops_a_founder_nor_blocks_it(void **state)
+{
+    const struct vxc_configuration founders = voters(5);
+    struct introduction who = {.id = 4, .is_anonymous = true, .has_cluster_id = true};
+    struct vxc_buffer encoded = {0};
+
+    (void)state;
+    c->founders = voters(3);
+    assert_int_equal(vxc_configuration_encode(&founders, &encoded), 0);
+    assert_int_equal(vxc_cluster_check_founders(c, &who, vxc_buffer_slice(&encoded), &err),
+                     VXC_EINVAL);
+    assert_int_equal(conflicts(), 1);
+    assert_null(vxc_cluster_refused(c));
+    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+
+    who.is_anonymous = false;
+    assert_int_equal(vxc_cluster_check_founders(c, &who, vxc_buffer_slice(&encoded), &err),
+                     VXC_EINVAL);
+    assert_non_null(vxc_cluster_refused(c));
+    vxc_cluster_report_dialer(c, &(struct introduction){.id = 4, .is_anonymous = true}, "a reason");
+    assert_true(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    vxc_buffer_free(&encoded);
+}
+
+static void an_anonymous_peer_needs_the_cluster_id_to_stop_a_member(void **state)
+{
+    struct link link = {.cluster = c, .outgoing = true, .proved = true, .other.is_anonymous = true};
+
+    (void)state;
+    assert_true(vxc_link_may_stop_node(&link));
+    own_id(ID_A);
+    assert_false(vxc_link_may_stop_node(&link));
+    vxc_introduce_cluster(&link.other, vxc_slice(ID_A, sizeof ID_A));
+    assert_true(vxc_link_may_stop_node(&link));
+    link.proved = false;
+    assert_false(vxc_link_may_stop_node(&link));
+}
+
 static void conflicts_are_bounded_and_never_block_an_existing_cluster(void **state)
 {
     (void)state;
@@ -198,6 +236,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_conflict_blocks_elections_until_it_expires),
+        TEST(an_anonymous_dialer_neither_stops_a_founder_nor_blocks_it),
+        TEST(an_anonymous_peer_needs_the_cluster_id_to_stop_a_member),
         TEST(conflicts_are_bounded_and_never_block_an_existing_cluster),
         TEST(an_empty_founder_cannot_win_against_a_member_with_data),
         TEST(a_pinned_node_votes_only_for_its_cluster),

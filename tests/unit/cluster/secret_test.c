@@ -108,6 +108,10 @@ static void a_file_that_does_not_fit_changes_nothing_and_is_told_once(void **sta
         assert_non_null(strstr(err.text, "fewer than 16 bytes"));
         expect(which, false, before);
 
+        put(path, "\xef\xbb\xbf                    \r\n", 0600);
+        assert_int_equal(look(which), VXC_EINVAL);
+        expect(which, false, before);
+
         put(path, NEW, 0644);
         assert_int_equal(look(which), VXC_EINVAL);
         assert_non_null(strstr(err.text, "chmod 600"));

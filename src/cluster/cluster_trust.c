@@ -1,0 +1,95 @@
+/* Which peers are authenticated, and what the others may do.
+ *
+ *   with a secret      the proof of the secret decides, on any address
+ *   without a secret   only loopback, in both directions. A node certificate authenticates a peer.
+ *                      Any other peer is anonymous, and is admitted only where an anonymous client is
+ *                      the operator.
+ *
+ * Anonymous peers may be nodes of another cluster that reuses a port. They cannot stop this node by
+ * dialing it, and once it has a cluster id, they must have the same id to stop it at all. */
+#include "cluster/cluster_internal.h"
+#include "tls/stream.h"
+
+#include <string.h>
+
+enum { NAMES_SIZE_MAX = 2048 }; /* bytes of a certificate's names that are examined */
+
+bool vxc_cluster_has_secret(const struct vxc_cluster *c)
+{
+    return c->secrets.of[VXC_SECRET_OWN].bytes.size > 0;
+}
+
+static bool has_node_name(const struct vxc_tls_stream *tls)
+{
+    char names[NAMES_SIZE_MAX];
+    char *rest = NULL;
+
+    vxc_tls_stream_names(tls, names, sizeof names);
+    for (char *name = strtok_r(names, " ", &rest); name != NULL;
+         name = strtok_r(NULL, " ", &rest)) {
+        if (strcmp(name, VXC_TLS_NODE_NAME) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NULL: the peer has shown a valid node certificate. */
+static const char *certificate_problem(const struct vxc_tls_stream *tls)
+{
+    if (tls == NULL || !vxc_tls_stream_has_peer(tls)) {
+        return "it has no certificate";
+    }
+    if (vxc_tls_stream_problem(tls)[0] != '\0') {
+        return vxc_tls_stream_problem(tls);
+    }
+    return has_node_name(tls) ? NULL : "its certificate is not for " VXC_TLS_NODE_NAME;
+}
+
+int vxc_link_check_trust(struct link *link, struct vxc_error *err)
+{
+    const char *problem;
+
+    if (vxc_cluster_has_secret(link->cluster)) {
+        return 0;
+    }
+    /* vxc_peer_dial() has checked the other direction. */
+    if (!link->outgoing && !vxc_address_is_loopback(vxc_conn_address(link->conn))) {
+        return vxc_error_set(err, VXC_ESECRET,
+                             "a node without a secret accepts peers only on loopback: give all "
+                             "nodes the same --secret-file");
+    }
+    problem = certificate_problem(vxc_conn_tls(link->conn));
+    if (problem != NULL && link->cluster->refuses_anonymous) {
+        return vxc_error_set(
+            err, VXC_ESECRET,
+            "the peer is not authenticated (%.300s): give all nodes the same "
+            "--secret-file, or --tls with a valid certificate for " VXC_TLS_NODE_NAME,
+            problem);
+    }
+    link->other.is_anonymous = problem != NULL;
+    return 0;
+}
+
+bool vxc_link_may_stop_node(const struct link *link)
+{
+    /* `proved` includes that the ids are equal if both sides have one. */
+    return link->proved && (!link->other.is_anonymous || link->other.has_cluster_id ||
+                            vxc_cluster_id(link->cluster).size == 0);
+}
+
+void vxc_link_log_unproved(const struct link *link, int code)
+{
+    struct vxc_cluster *c = link->cluster;
+
+    if (link->outgoing || link->state != LINK_PROOF) {
+        return;
+    }
+    if (code == VXC_ECLOSED && vxc_cluster_peer(c, link->other.id) != NULL &&
+        vxc_cluster_check_id(c, &link->other, NULL) == 0) {
+        return; /* a member that gave up; the connection to it reports what is wrong */
+    }
+    vxc_cluster_log_refusal(c, NULL, VXC_LOGGED_PEER_REFUSED, code, vxc_conn_address(link->conn),
+                            "the peer did not complete the handshake: it may belong to another "
+                            "cluster, or have a different --secret-file");
+}
