@@ -119,6 +119,12 @@ int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec 
                              ", which this one is (--node-id)",
                              config->node_id);
     }
+    if (config->require_auth && !is_given(config->secret_file) && !is_given(config->tls) &&
+        (is_given(config->join) || spec->count > 1)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--require-auth: the members cannot authenticate each other: give all "
+                             "nodes the same --secret-file, or --tls");
+    }
     return check_exposure(config, spec, err);
 }
 

@@ -179,6 +179,14 @@ static void read_places(const struct vxc_node *n, struct vxc_cluster_spec *kept)
     (void)vxc_cluster_parse_initial(text, kept, NULL); /* damaged or absent: it stays empty */
 }
 
+/* For clients and peers alike. */
+static bool refuses_anonymous(const struct vxc_node *n)
+{
+    return n->options.require_auth ||
+           (vxc_node_is_secure(n) && !vxc_host_is_loopback(n->options.host) &&
+            !vxc_config_is_plaintext(&n->options));
+}
+
 static int create_cluster(struct vxc_node *n, struct vxc_error *err)
 {
     struct vxc_cluster_spec kept;
@@ -194,6 +202,7 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .spec = &n->spec,
         .secret = vxc_buffer_slice(&n->secret),
         .secret_file = n->options.secret_file,
+        .refuses_anonymous = refuses_anonymous(n),
         .listener = n->listener,
         .clock = n->clock,
         .logger = &n->logger,
@@ -333,9 +342,7 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
         .slow_request_ms = n->options.slow_request_ms,
         .client_name = "client.vxc.internal",
         .node_name = "node.vxc.internal",
-        .refuses_strangers = n->options.require_auth ||
-                             (vxc_node_is_secure(n) && !vxc_host_is_loopback(n->options.host) &&
-                              !vxc_config_is_plaintext(&n->options)),
+        .refuses_strangers = refuses_anonymous(n),
         .require_auth = n->options.require_auth,
         .budget = &n->budget,
     };

@@ -138,13 +138,19 @@ for secret in '' "$work/secret"; do
     member_stop 2
     mv "$work/2" "$work/unmounted"
     again 2 --port "${member_ports[2]}"
-    member_wait 2
-    equal 'an empty disk in the place of a member begins no cluster' 6 "$member_status"
-    check 'which says why' member_said 'is a disk not mounted' 2
-    [ -z "$secret" ] || check 'and has served nobody' eval '! member_said "ready in" 2'
-    again 2 --port "${member_ports[2]}"
-    member_wait 2
-    equal 'nor when it is tried again' 6 "$member_status"
+    if [ -z "$secret" ]; then
+        check 'anonymous members cannot stop a node on an empty disk, which reports them' \
+            eventually member_said 'cluster_conflict ' 2
+        member_stop 2
+    else
+        member_wait 2
+        equal 'an empty disk in the place of a member begins no cluster' 6 "$member_status"
+        check 'which says why' member_said 'is a disk not mounted' 2
+        check 'and has served nobody' eval '! member_said "ready in" 2'
+        again 2 --port "${member_ports[2]}"
+        member_wait 2
+        equal 'nor when it is tried again' 6 "$member_status"
+    fi
     rm -r "$work/2"
     mv "$work/unmounted" "$work/2"
     again 2
