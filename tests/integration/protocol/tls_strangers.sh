@@ -44,4 +44,78 @@ check 'a user gets a token' vxc --tls certs/admin user add shop --grant write:sh
 check 'a token alone is enough' vxc --tls bare --token-file shop.token -n shop map put m k v
 vxc --token-file shop.token -n shop map get m k >out 2>said
 check 'the token does not leave this machine in the clear' grep -q 'the token does not leave' said
+
+# ---- peers of a node without a secret ----
+
+launch() { # NAME OPTION…: its log is NAME.log, its process id is in $launched
+    local name=$1
+    shift
+    vxcd --data "$name" "$@" >"$name.log" 2>&1 &
+    launched=$!
+    pids+=("$launched")
+}
+halt() {
+    local pid i
+    for pid; do
+        kill "$pid"
+        wait "$pid"
+        for i in "${!pids[@]}"; do [ "${pids[i]}" != "$pid" ] || unset 'pids[i]'; done
+    done
+}
+# shellcheck disable=SC2317 # called by check
+logs() { # NAME PATTERN
+    wait_until "$hang_seconds" grep -qs -- "$2" "$1.log"
+}
+halt "${pids[@]}"
+list=1=127.0.0.1:7411,2=127.0.0.1:7412
+
+# Node 2 of the first cluster still looks for node 1 at 10.0.0.1.
+launch single --host 10.0.0.1 --port 7400 --tls certs/node
+single=$launched
+launch d2 --node-id 2 --host 10.0.0.2 --tls certs/node --secret-file secret
+check 'a peer off loopback is refused and logged with its address' \
+    logs single 'peer refused .*address=10.0.0.[12]:.*only on loopback: .*--secret-file'
+check 'the peer is told the remedy' logs d2 'refused by peer .*only on loopback'
+equal 'the node raises no alert' 0 \
+    "$(vxc -e 10.0.0.1:7400 --tls certs/admin status -o json | jq .cluster_conflicts)"
+halt "$single" "$launched"
+
+launch f1 --node-id 1 --tls others/node --require-auth --initial-cluster $list
+first=$launched
+launch f2 --node-id 2 --tls others/node --require-auth --initial-cluster $list
+second=$launched
+check 'node certificates are enough for --require-auth on loopback' \
+    vxc -e 127.0.0.1:7411 --tls others/admin map put m k v
+halt "$first"
+
+# Node 2 of that cluster now finds other nodes at the address of node 1.
+survives() { # WHAT PATTERN OPTION…
+    local what=$1 pattern=$2
+    shift 2
+    rm -rf single single.log
+    launch single --port 7411 --tls certs/node "$@"
+    check "$what logs a node of another authority" logs single "$pattern"
+    check "$what keeps serving" vxc -e 127.0.0.1:7411 --tls certs/admin map put m k v
+    halt "$launched"
+}
+launch single --port 7411 --tls certs/node
+check 'the dialer checks the certificate too' logs f2 'not authenticated .*authority'
+halt "$launched" "$second"
+launch f2 --node-id 2 --port 7412 --tls others/node
+survives 'a node with --require-auth' 'peer refused .*not authenticated .*authority' --require-auth
+survives 'a node on all addresses' 'peer refused .*not authenticated' --host 0.0.0.0
+survives 'a node on loopback' 'cluster_conflict '
+
+launch n1 --node-id 1 --port 7421 --tls certs/node --require-auth
+launch n2 --node-id 2 --port 7422 --tls certs/client --join 127.0.0.1:7421
+check 'a client certificate does not authenticate a peer' logs n1 'peer refused .*not for node.vxc.internal'
+
+unstartable() { # WHAT OPTION…
+    local what=$1
+    shift
+    timeout "$hang_seconds" vxcd --require-auth "$@" >said 2>&1
+    check "--require-auth without a secret or TLS refuses $what" grep -q 'cannot authenticate each other' said
+}
+unstartable 'a new cluster' --data new --node-id 1 --initial-cluster $list
+unstartable 'the data directory of a member' --data f1 --node-id 1 --port 7411
 finish

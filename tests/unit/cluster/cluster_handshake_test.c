@@ -271,7 +271,7 @@ static void a_byte_order_mark_and_white_space_are_not_part_of_the_secret(void **
     end();
 }
 
-/* Release 0.2 offers versions up to 3, and uses the file as it is. */
+/* Earlier releases offer versions up to 3, and use the file as it is. */
 static void earlier_versions_prove_the_untrimmed_secret(void **state)
 {
     static const char marked[] = "\xef\xbb\xbf" OLD " ";
