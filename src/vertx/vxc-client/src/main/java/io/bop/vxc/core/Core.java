@@ -47,6 +47,7 @@ public final class Core {
     private final CoreListener listener;
     private final Random random;
     final Patience patience;
+    private final Refusals refusals = new Refusals(this);
 
     Phase phase = Phase.DOWN;
     Session session = new Session();
@@ -155,18 +156,11 @@ public final class Core {
     public void denied(String reason) {
         for (Pending p = pending.first(), next; p != null; p = next) {
             next = p.next;
-            fail(p, denial(p, reason));
+            fail(p, Refusals.denial(p, reason));
         }
         if (session.wish != null) {
             refuseSession(VxcException.failed(VxcError.EDENIED, reason));
         }
-    }
-
-    private static VxcException denial(Pending p, String text) {
-        return p.everSent && !p.read
-                ? VxcException.unknown(VxcError.EUNKNOWN, "denied when it was asked again (" + text
-                        + "); whether it took effect before is not known")
-                : VxcException.failed(VxcError.EDENIED, text);
     }
 
     /** Are there other servers to go to? Then silence ends a connection much sooner. */
@@ -306,7 +300,7 @@ public final class Core {
     }
 
     /** The grant of a sequenced acquire is no longer wanted, whether it has come or may come yet. */
-    private void cancelAcquire(Pending p, long nowMs) {
+    void cancelAcquire(Pending p, long nowMs) {
         if (p.sequence == 0 || session.lost || session.closing) {
             return; // its session's end gives it back
         }
@@ -438,7 +432,7 @@ public final class Core {
     }
 
     /** There will be none: what was to be sent under it is not sent. */
-    private void refuseSession(VxcException failure) {
+    void refuseSession(VxcException failure) {
         for (Pending p = pending.first(), next; p != null; p = next) {
             next = p.next;
             if (p.sequence != 0) {
@@ -450,7 +444,7 @@ public final class Core {
     }
 
     /** The server does not know the session any more. What was sent under it may have taken effect. */
-    private void loseSession(String text) {
+    void loseSession(String text) {
         long id = session.id;
         boolean closing = session.closing;
         session.wanted = false;
@@ -478,7 +472,7 @@ public final class Core {
     }
 
     /** The session is gone, at our own wish. */
-    private void endClosing() {
+    void endClosing() {
         session = new Session();
         for (Pending p = pending.first(), next; p != null; p = next) {
             next = p.next;
@@ -491,13 +485,13 @@ public final class Core {
     // ---- calls ----
 
     /** Takes the call off the list first: its end may bring others. */
-    private void finish(Pending p, Message reply) {
+    void finish(Pending p, Message reply) {
         pending.remove(p);
         session.noteLock(p, reply);
         p.call.done(reply);
     }
 
-    private void fail(Pending p, VxcException failure) {
+    void fail(Pending p, VxcException failure) {
         pending.remove(p);
         p.call.failed(failure);
     }
@@ -590,7 +584,7 @@ public final class Core {
         return cause.isEmpty() ? "" : ": " + cause;
     }
 
-    private void askAgainLater(Pending p, long nowMs) {
+    void askAgainLater(Pending p, long nowMs) {
         int delayMs = Math.min(Limits.BUSY_RETRY_MS_MIN << Math.min(p.busyCount, 6), Limits.BUSY_RETRY_MS_MAX);
         p.busyCount++;
         pending.move(p, State.WAITING);
@@ -654,7 +648,7 @@ public final class Core {
         }
     }
 
-    private void becomeReady(long nowMs) {
+    void becomeReady(long nowMs) {
         phase = Phase.READY;
         trouble = "";
         unreachablePrimary = "";
@@ -692,7 +686,7 @@ public final class Core {
     private void takeSession(Message m, long nowMs) {
         VxcError error = Replies.error(m);
         if (error != null) {
-            takeSessionRefusal(error, m, nowMs);
+            refusals.ofSession(error, m, nowMs);
             return;
         }
         if (m.kind != Kind.SESSION_REPLY || m.number("session") == 0
@@ -709,39 +703,6 @@ public final class Core {
         endWish(null);
     }
 
-    private void takeSessionRefusal(VxcError error, Message m, long nowMs) {
-        String text = Replies.text(m);
-        if (error == VxcError.ENOTPRIMARY) {
-            primaryAddress = Replies.primary(m);
-            searching = true;
-            throw notPrimary();
-        }
-        if (isForAWhile(error)) {
-            throw VxcException.failed(error, "no session yet: " + text);
-        }
-        if (session.isOpen() && session.wish == null) {
-            loseSession(text);
-        } else {
-            refuseSession(VxcException.failed(error, text));
-        }
-        becomeReady(nowMs);
-    }
-
-    /** Does the refusal say nothing about the session itself? It is asked for again then. */
-    private boolean isForAWhile(VxcError error) {
-        switch (error) {
-            case EBUSY:
-            case ENOQUORUM:
-            case EUNKNOWN:
-                return true;
-            case ENOSPC: // the lease goes on
-            case ENOMEM:
-                return session.isOpen();
-            default:
-                return false;
-        }
-    }
-
     private void takeReply(Frame frame, Message m, long nowMs) {
         Pending p = pending.ofRequest(frame.requestId);
         if (p == null) {
@@ -750,7 +711,7 @@ public final class Core {
         VxcError error = Replies.error(m);
         patience.answered(p.endOffset, error != VxcError.ENOTPRIMARY && !p.anyNode && !leaving, nowMs);
         if (error != null) {
-            takeRefusal(p, error, m, nowMs);
+            refusals.ofCall(p, error, m, nowMs);
             return;
         }
         if (m.kind != p.kind.reply()) {
@@ -775,66 +736,7 @@ public final class Core {
                 && (m.number("queue_position") != 0 || frame.has(Frame.MORE));
     }
 
-    private void takeRefusal(Pending p, VxcError error, Message m, long nowMs) {
-        String text = Replies.text(m);
-        switch (error) {
-            case ETIMEOUT:
-                if (p.kind == Kind.LOCK_ACQUIRE) { // asked again after the wait was over: as by event
-                    finish(p, notAcquired(m.number("index")));
-                } else {
-                    failKnown(p, error, text);
-                }
-                break;
-            case EBUSY: // what it means to a change of the membership is for its caller to read
-                if (Operations.isOfMembers(p.kind)) {
-                    failKnown(p, error, text);
-                } else {
-                    askAgainLater(p, nowMs);
-                }
-                break;
-            case EUNKNOWN: // whoever is the primary next knows whether the sequence has been carried out
-                if (p.sequence != 0 && session.isOpen()) {
-                    p.everSent = true;
-                    askAgainLater(p, nowMs);
-                } else {
-                    fail(p, p.read ? VxcException.failed(error, text) : VxcException.unknown(error, text));
-                }
-                break;
-            case ENOTPRIMARY: // refused, hence not carried out: it is asked again at the primary
-                pending.move(p, State.WAITING);
-                p.retryMs = 0;
-                primaryAddress = Replies.primary(m);
-                startLeaving(nowMs);
-                break;
-            case ESESSION:
-                takeSessionGone(p, text);
-                break;
-            case EDENIED: // the right may have been there when it was sent first
-                fail(p, denial(p, text));
-                break;
-            default:
-                failKnown(p, error, text);
-                break;
-        }
-    }
-
-    private void takeSessionGone(Pending p, String text) {
-        if (p.kind == Kind.SESSION_CLOSE) {
-            endClosing();
-        } else if (p.sequence != 0 && session.isOpen()) {
-            fail(p, p.everSent ? VxcException.unknown(VxcError.EUNKNOWN, text)
-                    : VxcException.failed(VxcError.ESESSION, text));
-            loseSession(text);
-        } else {
-            failKnown(p, VxcError.ESESSION, text);
-        }
-    }
-
-    private void failKnown(Pending p, VxcError error, String text) {
-        fail(p, VxcException.failed(error, text));
-    }
-
-    private static Message notAcquired(long index) {
+    static Message notAcquired(long index) {
         return new Message(Kind.LOCK_REPLY, index, false, 0L, 0L);
     }
 
@@ -877,7 +779,7 @@ public final class Core {
                 finish(p, notAcquired(m.number("index")));
                 break;
             default:
-                failKnown(p, VxcError.ECANCELED, "the wait for the lock was canceled");
+                fail(p, VxcException.failed(VxcError.ECANCELED, "the wait for the lock was canceled"));
                 break;
         }
     }
@@ -903,6 +805,19 @@ public final class Core {
             }
         }
         return session.wanted;
+    }
+
+    /** The server has refused the session because it is not the primary. Returns what ends the connection. */
+    VxcException redirected(String primary) {
+        primaryAddress = primary;
+        searching = true;
+        return notPrimary();
+    }
+
+    /** The same for a call: other replies may still be due. */
+    void leaveFor(String primary, long nowMs) {
+        primaryAddress = primary;
+        startLeaving(nowMs);
     }
 
     private void startLeaving(long nowMs) {
