@@ -14,6 +14,14 @@ public interface ClientListener {
     }
 
     /**
+     * The cluster does not admit this client: authentication has failed (EDENIED), or its user is at the connection
+     * limit (ELIMIT). Calls fail with the same error until {@link #connected}. The client rereads its credentials and
+     * retries by itself. Called once, not for each attempt.
+     */
+    default void denied(VxcException reason) {
+    }
+
+    /**
      * Nothing was heard for nine tenths of the session's lease: it may be over soon. Its locks count as lost from here
      * on, each is told. Then comes {@link #sessionConfirmed} or {@link #sessionLost}.
      */

@@ -46,6 +46,14 @@ public final class Limits {
     public static final int RECONNECT_MS_MIN = 20;
     public static final int RECONNECT_MS_MAX = 1000;
     /**
+     * Milliseconds until a client that the cluster has denied tries again with the same credentials: doubled by each
+     * denial, half of it random. The maximum is also the time it takes to notice a correction on the server.
+     */
+    public static final int DENIED_MS_MIN = 100;
+    public static final int DENIED_MS_MAX = 2000;
+    /** Milliseconds between two reads of the credential files by a denied, idle client: far less than a lease. */
+    public static final int CREDENTIALS_POLL_MS = 200;
+    /**
      * Milliseconds until a node that is not the primary is asked again. An election takes one election timeout or
      * two, and a write is to be possible within a second of the old primary's end …
      */
@@ -85,6 +93,8 @@ public final class Limits {
      * again elsewhere; the node answers at once or is cut off.
      */
     public static final int LEAVE_MS = 300;
+    /** The same for a connection that is replaced in order to present new credentials: a slow commit fits into it. */
+    public static final int RENEW_MS = 2000;
     /** Milliseconds between two looks at the list of members. */
     public static final int MEMBERS_MS = 30_000;
     /** Milliseconds until what a busy server refused is asked again: doubled by each refusal, half of it chance. */

@@ -24,6 +24,11 @@ final class Notices implements CoreListener {
     }
 
     @Override
+    public void denied(VxcException reason) {
+        client.tell(listener -> listener.denied(reason));
+    }
+
+    @Override
     public void sessionLost(long session, String reason) {
         client.dispatch(() -> client.sessionEnded(reason));
         client.tell(listener -> listener.sessionLost(session, reason));

@@ -6,13 +6,12 @@ import io.bop.vxc.core.Router;
 import io.bop.vxc.core.SessionWish;
 import io.bop.vxc.net.Connection;
 import io.bop.vxc.net.Loop;
-import io.bop.vxc.tls.TokenFile;
+import io.bop.vxc.tls.ClientCredentials;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
-import java.nio.file.Paths;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +59,7 @@ public final class VxcClient implements AutoCloseable {
     private final VxcOptions options;
     private final Dispatcher dispatcher;
     private final Core core;
+    private final ClientCredentials credentials;
     private final Connection connection;
     private final Loop loop;
     private final Watches watches = new Watches(); // used on the executor
@@ -78,18 +78,17 @@ public final class VxcClient implements AutoCloseable {
                 new Notices(this));
         core.setDeltaEvents(options.deltaEvents);
         Router router = new Router(Endpoint.parse(options.endpoints), options.onlyGiven, random);
-        connection = new Connection(core, router, options.secured(), options.resolver,
+        credentials = options.credentials.load();
+        connection = new Connection(core, router, credentials.secure(options.transport), options.resolver,
                 task -> execute(nowMs -> task.run(), () -> { }));
-        if (options.tokenFile != null) {
-            connection.setToken(new TokenFile(Paths.get(options.tokenFile)));
-        }
+        connection.setCredentials(credentials);
         loop = new Loop(core, connection, this::loopEnded);
     }
 
     /**
      * Makes a client; it begins to connect at once.
      *
-     * @throws IllegalArgumentException for endpoints that cannot be read, and files of TLS or with a token
+     * @throws IllegalArgumentException for invalid endpoints, unusable credentials and conflicting TLS settings
      * @throws UncheckedIOException when no descriptor is left
      */
     public static VxcClient create(VxcOptions options) {
@@ -429,6 +428,10 @@ public final class VxcClient implements AutoCloseable {
 
     Watches watches() {
         return watches;
+    }
+
+    ClientCredentials credentials() {
+        return credentials;
     }
 
     Connection connection() {

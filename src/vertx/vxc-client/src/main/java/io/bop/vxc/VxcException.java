@@ -12,21 +12,29 @@ public final class VxcException extends RuntimeException {
 
     private final VxcError error;
     private final boolean unknown;
+    private final boolean denied;
 
-    private VxcException(VxcError error, String message, boolean unknown) {
+    private VxcException(VxcError error, String message, boolean unknown, boolean denied) {
         super(error + ": " + message, null, false, false);
         this.error = error;
         this.unknown = unknown;
+        this.denied = denied;
     }
 
     /** It has not taken effect. */
     public static VxcException failed(VxcError error, String message) {
-        return new VxcException(error, message, false);
+        return new VxcException(error, message, false, error == VxcError.EDENIED);
     }
 
     /** It may have taken effect. */
     public static VxcException unknown(VxcError error, String message) {
-        return new VxcException(error, message, true);
+        return new VxcException(error, message, true, false);
+    }
+
+    /** The retry of a write was denied, and the first attempt may have taken effect. The code is EUNKNOWN. */
+    public static VxcException deniedOnRetry(String reason) {
+        return new VxcException(VxcError.EUNKNOWN, "denied when it was asked again (" + reason
+                + "); whether it took effect before is not known", true, true);
     }
 
     public VxcError error() {
@@ -46,5 +54,10 @@ public final class VxcException extends RuntimeException {
     /** May the operation have taken effect, or take effect yet? */
     public boolean isUnknown() {
         return unknown;
+    }
+
+    /** Whether access was denied: true for EDENIED, and for the EUNKNOWN of a write whose retry was denied. */
+    public boolean isDenied() {
+        return denied;
     }
 }

@@ -3,10 +3,10 @@ package io.bop.vxc;
 import io.bop.vxc.net.Resolver;
 import io.bop.vxc.net.TcpTransport;
 import io.bop.vxc.net.Transport;
-import io.bop.vxc.tls.TlsTransport;
-import java.nio.file.Paths;
+import io.bop.vxc.tls.TokenFile;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import javax.net.ssl.SSLContext;
 
 /**
  * How a client is made. Set what differs from the defaults, then give it to {@link VxcClient#create}, which copies it.
@@ -23,9 +23,7 @@ public final class VxcOptions {
     boolean onlyGiven;
     boolean deltaEvents;
     Transport transport = new TcpTransport();
-    String tls;
-    String tlsName;
-    String tokenFile;
+    CredentialOptions credentials = new CredentialOptions();
     Resolver resolver = Resolver.system();
     Executor executor;
     ClientListener listener = new ClientListener() { };
@@ -46,9 +44,7 @@ public final class VxcOptions {
         onlyGiven = other.onlyGiven;
         deltaEvents = other.deltaEvents;
         transport = other.transport;
-        tls = other.tls;
-        tlsName = other.tlsName;
-        tokenFile = other.tokenFile;
+        credentials = new CredentialOptions(other.credentials);
         resolver = other.resolver;
         executor = other.executor;
         listener = other.listener;
@@ -134,7 +130,56 @@ public final class VxcOptions {
      *     that cannot be used then leave those before them in use, and the log says why.
      */
     public VxcOptions tls(String folder) {
-        this.tls = Objects.requireNonNull(folder, "folder");
+        credentials.tls = path("tls", folder);
+        return this;
+    }
+
+    /**
+     * Enables TLS 1.3 with the trusted certificates of a PKCS #12 file, instead of {@link #tls}. Like all files, it is
+     * read again before each connection.
+     */
+    public VxcOptions trustStore(String file) {
+        credentials.trustStore.file = path("trustStore", file);
+        return this;
+    }
+
+    /** The password is copied. Default: none. */
+    public VxcOptions trustStorePassword(char[] password) {
+        credentials.trustStore.password = password.clone();
+        return this;
+    }
+
+    /** A file with the password, which is read with the store. Surrounding white space is ignored. */
+    public VxcOptions trustStorePasswordFile(String file) {
+        credentials.trustStore.passwordFile = path("trustStorePasswordFile", file);
+        return this;
+    }
+
+    /** A PKCS #12 file with one private key and its certificate chain. Requires {@link #trustStore}. */
+    public VxcOptions keyStore(String file) {
+        credentials.keyStore.file = path("keyStore", file);
+        return this;
+    }
+
+    /** For the store and its key. The password is copied. Default: none. */
+    public VxcOptions keyStorePassword(char[] password) {
+        credentials.keyStore.password = password.clone();
+        return this;
+    }
+
+    /** A file with the password, which is read with the store. Surrounding white space is ignored. */
+    public VxcOptions keyStorePasswordFile(String file) {
+        credentials.keyStore.passwordFile = path("keyStorePasswordFile", file);
+        return this;
+    }
+
+    /**
+     * Enables TLS with the key and trust managers of this context, instead of {@link #tls} or stores. The client still
+     * requires TLS 1.3 and {@linkplain #tlsName the node's name}. Sessions are never resumed, so managers that reload
+     * their certificates take effect with the next connection.
+     */
+    public VxcOptions sslContext(SSLContext context) {
+        credentials.sslContext = Objects.requireNonNull(context, "context");
         return this;
     }
 
@@ -146,7 +191,7 @@ public final class VxcOptions {
         if (name.isEmpty() || name.chars().anyMatch(c -> c <= ' ')) {
             throw new IllegalArgumentException("\"" + name + "\" is not a name that a certificate may have");
         }
-        this.tlsName = name;
+        credentials.tlsName = name;
         return this;
     }
 
@@ -155,19 +200,21 @@ public final class VxcOptions {
      * only over TLS or to loopback addresses; elsewhere all calls fail with EDENIED.
      */
     public VxcOptions tokenFile(String file) {
-        this.tokenFile = Objects.requireNonNull(file, "file");
+        if (TokenFile.isToken(file)) {
+            throw new IllegalArgumentException("tokenFile: expected the name of a file that contains the token, not the"
+                    + " token");
+        }
+        credentials.tokenFile = path("tokenFile", file);
         return this;
     }
 
-    /** What connections are made by, TLS included. */
-    Transport secured() {
-        if (tls != null) {
-            return new TlsTransport(transport, Paths.get(tls), tlsName == null ? TlsTransport.NODE_NAME : tlsName);
-        }
-        if (tlsName != null) {
-            throw new IllegalArgumentException("tlsName is given, but not tls");
-        }
-        return transport;
+    /**
+     * Uses the TLS settings and the token of another client, instead of any that are set here. Both clients then
+     * present the same credentials, even while the files are being replaced or are invalid.
+     */
+    public VxcOptions credentialsOf(VxcClient client) {
+        credentials.shared = client.credentials();
+        return this;
     }
 
     /** How connections are made; default {@link TcpTransport}. */
@@ -195,6 +242,13 @@ public final class VxcOptions {
     public VxcOptions listener(ClientListener listener) {
         this.listener = Objects.requireNonNull(listener, "listener");
         return this;
+    }
+
+    private static String path(String option, String path) {
+        if (Objects.requireNonNull(path, option).trim().isEmpty()) {
+            throw new IllegalArgumentException(option + " is empty: give a path, or do not set the option");
+        }
+        return path;
     }
 
     private static long positive(long ms) {

@@ -34,6 +34,11 @@ public abstract class Call {
 
     protected abstract void failed(VxcException failure);
 
+    /** Whether the core itself has submitted it. Such a call outlasts a denial, because nobody would repeat it. */
+    boolean isInternal() {
+        return false;
+    }
+
     /** Bytes that it holds while it is under way. */
     public int size() {
         return payload.length;

@@ -37,16 +37,14 @@ import java.util.Random;
 public final class Core {
     enum Phase { DOWN, HELLO, SESSION, READY }
 
-    private static final int LOCK_GRANTED = 40;
-    private static final int LOCK_TIMED_OUT = 41;
-    private static final int SESSION_EXPIRED = 50;
-    private static final int SESSION_CLOSED = 51;
     private static final byte[] NO_TOKEN = new byte[0];
 
     private final Handshake handshake;
     private final CoreListener listener;
     private final Random random;
     final Patience patience;
+    final Denial denial;
+    private final Events events;
     private final Refusals refusals = new Refusals(this);
 
     Phase phase = Phase.DOWN;
@@ -69,12 +67,15 @@ public final class Core {
     private long graceMsMin; // the server is to wait so long for a closed connection, if it does not for the lease
     boolean leaving; // this one is not: nothing more is asked, what was is answered …
     private long leaveMs; // … until then at the latest
+    private boolean renewing; // it is left only in order to present new credentials
 
     public Core(String clientName, byte[] namespace, long pingIntervalMs, Random random, CoreListener listener) {
         this.handshake = new Handshake(clientName, namespace);
         this.listener = listener;
         this.random = random;
         this.patience = new Patience(this, pingIntervalMs);
+        this.events = new Events(this, listener);
+        this.denial = new Denial(random);
     }
 
     // ---- the connection ----
@@ -102,6 +103,7 @@ public final class Core {
         in.clear();
         out.clear();
         leaving = false;
+        renewing = false;
         primaryAddress = "";
         phase = Phase.HELLO;
         patience.connected(nowMs);
@@ -117,6 +119,7 @@ public final class Core {
     /** Ends what cannot be asked again (unknown), keeps the rest. */
     public void disconnected(String reason, long nowMs) {
         patience.disconnected(nowMs);
+        refusals.disconnected();
         if (!refused) {
             trouble = reason;
         }
@@ -152,16 +155,71 @@ public final class Core {
         refused = true;
     }
 
-    /** Every server refuses this client: without a connection, what waits for one ends. */
-    public void denied(String reason) {
-        for (Pending p = pending.first(), next; p != null; p = next) {
-            next = p.next;
-            fail(p, Refusals.denial(p, reason));
+    // ---- denied access ----
+
+    /** Whether it is the primary that has refused this client. Valid until {@link #disconnected}. */
+    public boolean isDeniedByPrimary() {
+        return refusals.byPrimary;
+    }
+
+    /**
+     * The cluster does not admit this client, and there is no connection: calls fail. The session is kept until its
+     * lease has expired.
+     *
+     * @return the delay before the next attempt, in milliseconds
+     */
+    public long denied(VxcException reason, long nowMs) {
+        long delayMs = denial.record(reason, nowMs);
+        if (denial.isFirst()) {
+            listener.denied(reason);
         }
-        if (session.wish != null) {
-            refuseSession(VxcException.failed(VxcError.EDENIED, reason));
+        failDenied(nowMs);
+        if (session.isOpen() && denial.hasLasted(session.leaseMs, nowMs)) {
+            loseSession("the session has expired while access was denied: " + reason.text());
+        }
+        return delayMs;
+    }
+
+    /** True from {@link #denied} until a connection is ready or the credentials are renewed. */
+    public boolean isDenied() {
+        return denial.reason() != null;
+    }
+
+    /** Whether a caller waits for a call or for a session. */
+    public boolean hasCallers() {
+        Pending p = pending.first();
+        while (p != null && p.call.isInternal()) {
+            p = p.next;
+        }
+        return p != null || session.wish != null;
+    }
+
+    /** Fails what was submitted while {@link #isDenied}. */
+    public void failDenied(long nowMs) {
+        refusals.failWaiting(denial.reason(), nowMs);
+    }
+
+    /** Whether a request was denied on this connection since the last call. */
+    public boolean takeDeniedRequest() {
+        return refusals.takeDenied();
+    }
+
+    /** Calls wait for a connection with the new credentials. An open one ends when no outcome would become unknown. */
+    public void credentialsRenewed(long nowMs) {
+        denial.suspend();
+        if (mayWrite()) {
+            renewing = true;
+            leaving = true;
+            leaveMs = nowMs + Limits.RENEW_MS;
         }
     }
+
+    /** Whether the connection is being left for {@link #credentialsRenewed}. */
+    public boolean isRenewing() {
+        return phase == Phase.READY && renewing;
+    }
+
+    // ---- bytes and time ----
 
     /** Are there other servers to go to? Then silence ends a connection much sooner. */
     public void setOthers(boolean others) {
@@ -248,7 +306,7 @@ public final class Core {
             return;
         }
         if (leaving && (nowMs >= leaveMs || mayLeave())) {
-            throw notPrimary();
+            throw left();
         }
         patience.check(nowMs);
     }
@@ -266,7 +324,7 @@ public final class Core {
         boolean read = Operations.isRead(call.kind);
         boolean writes = !read && !Operations.isOfMembers(call.kind);
         if (writes && (session.lost || session.closing)) {
-            call.failed(VxcException.failed(VxcError.ESESSION,
+            call.failed(isDenied() ? denial.reason() : VxcException.failed(VxcError.ESESSION,
                     session.lost ? "the session is lost: open another one" : "the session is being closed"));
             return;
         }
@@ -311,6 +369,11 @@ public final class Core {
     /** Its outcome is nobody's concern. */
     private static Call givingBack(Message request) {
         return new Call(request, Call.FOREVER, false) {
+            @Override
+            boolean isInternal() {
+                return true;
+            }
+
             @Override
             protected void done(Message reply) {
                 // the server has given it back
@@ -401,8 +464,8 @@ public final class Core {
     }
 
     private void giveUp(Locks.Held lock, long nowMs) {
-        listener.lockLost(lock.name, lock.token,
-                "the session may be over: nothing was heard of the cluster for too long");
+        listener.lockLost(lock.name, lock.token, "the session may be over: " + (isDenied()
+                ? "access is denied: " + denial.reason().text() : "nothing was heard of the cluster for too long"));
         submit(givingBack(new Message(Kind.LOCK_RELEASE, lock.name, lock.token)), nowMs);
     }
 
@@ -492,6 +555,9 @@ public final class Core {
     }
 
     void fail(Pending p, VxcException failure) {
+        if (p.kind == Kind.SESSION_CLOSE) {
+            session.closing = false;
+        }
         pending.remove(p);
         p.call.failed(failure);
     }
@@ -560,9 +626,6 @@ public final class Core {
         if (p.kind == Kind.LOCK_ACQUIRE && !unasked) {
             cancelAcquire(p, nowMs);
         }
-        if (p.kind == Kind.SESSION_CLOSE) {
-            session.closing = false;
-        }
         if ((unasked || p.read && p.state == State.WAITING) && searching) {
             fail(p, noPrimary());
         } else if (unasked && p.busyCount > 0) {
@@ -610,19 +673,22 @@ public final class Core {
             throw outOfMemory(frame.requestId, frame.size, e);
         }
         if (event) {
-            takeEvent(m);
+            events.take(m);
         } else if (frame.requestId == handshakeId && phase == Phase.HELLO) {
             takeHello(m, nowMs);
         } else if (frame.requestId == handshakeId && phase == Phase.SESSION) {
             takeSession(m, nowMs);
         } else if (frame.requestId == membersId && membersId != 0) {
             patience.answered(membersEnd, false, nowMs);
+            membersId = 0;
+            refusals.ofMembers(m, membersEnd, handshake.authenticated, nowMs);
+            handshake.authenticated = true;
             takeMembers(m);
         } else {
             takeReply(frame, m, nowMs);
             // One refusal is enough, but what cannot be asked again gets its own answer first.
             if (leaving && mayLeave()) {
-                throw notPrimary();
+                throw left();
             }
         }
     }
@@ -634,12 +700,12 @@ public final class Core {
             return;
         }
         server = node;
-        if (!server.isPrimary()) {
-            primaryAddress = m.text("primary_address");
-            if (needsPrimary()) {
-                searching = true;
-                throw notPrimary();
-            }
+        primaryAddress = server.isPrimary() ? "" : m.text("primary_address");
+        if (m.bytes("refusal").length > 0) {
+            throw refusals.notAdmitted(VxcError.EDENIED, Replies.refusal(m));
+        }
+        if (!server.isPrimary() && needsPrimary()) {
+            throw redirected(primaryAddress);
         }
         if (session.wanted) {
             beginSession();
@@ -656,8 +722,14 @@ public final class Core {
         searching = searching && !server.isPrimary();
         patience.ready(server.nodeId(), nowMs);
         tellGrace();
-        writeWaiting(nowMs);
-        askMembers();
+        denial.suspend();
+        if (isAuthenticated()) {
+            writeWaiting(nowMs);
+            askMembers();
+        } else {
+            askMembers(); // first, so that a follower that denies it fails no call
+            writeWaiting(nowMs);
+        }
         listener.connected(server, session.id);
     }
 
@@ -672,7 +744,6 @@ public final class Core {
     }
 
     private void takeMembers(Message m) {
-        membersId = 0;
         if (m.kind != Kind.PAGE_REPLY) {
             return; // an older server has no list
         }
@@ -695,6 +766,7 @@ public final class Core {
                     + (m.kind == Kind.SESSION_REPLY ? " without id, or with a secret that is too long" : ""));
         }
         session.granted(m);
+        denial.end();
         server = server.as(true); // nobody else gives sessions
         if (m.truth("resync")) {
             listener.resync(m.number("index"));
@@ -740,62 +812,6 @@ public final class Core {
         return new Message(Kind.LOCK_REPLY, index, false, 0L, 0L);
     }
 
-    // ---- events ----
-
-    private void takeEvent(Message m) {
-        switch (m.kind) {
-            case EVENT_LOCK:
-                takeLockOutcome(m);
-                break;
-            case EVENT_DATA:
-            case EVENT_MEMBERS:
-            case EVENT_MEMBERS_DELTA:
-            case EVENT_REGISTRATIONS:
-            case EVENT_REGISTRATIONS_DELTA:
-                if (session.isNew(m)) {
-                    listener.event(m);
-                }
-                break;
-            case EVENT_SESSION:
-                takeSessionEnd(m);
-                break;
-            case EVENT_RESYNC: // the reply to the resume says so too
-                break;
-            default:
-                break;
-        }
-    }
-
-    private void takeLockOutcome(Message m) {
-        Pending p = pending.ofSequence(m.number("acquire_sequence"));
-        if (p == null || p.kind != Kind.LOCK_ACQUIRE) {
-            return; // repeated, or its caller gave up
-        }
-        switch ((int) m.number("type")) {
-            case LOCK_GRANTED:
-                finish(p, new Message(Kind.LOCK_REPLY, m.number("index"), true, m.number("token"), 0L));
-                break;
-            case LOCK_TIMED_OUT:
-                finish(p, notAcquired(m.number("index")));
-                break;
-            default:
-                fail(p, VxcException.failed(VxcError.ECANCELED, "the wait for the lock was canceled"));
-                break;
-        }
-    }
-
-    private void takeSessionEnd(Message m) {
-        if (m.number("session") != session.id) {
-            return;
-        }
-        long type = m.number("type");
-        if (type == SESSION_EXPIRED) {
-            loseSession("the session has expired");
-        } else if (type == SESSION_CLOSED && !session.closing) {
-            loseSession("the session was closed by another connection");
-        }
-    }
-
     // ---- the primary ----
 
     private boolean needsPrimary() {
@@ -823,6 +839,7 @@ public final class Core {
     private void startLeaving(long nowMs) {
         searching = true;
         server = server.as(false);
+        renewing = false;
         if (!leaving) {
             leaving = true;
             leaveMs = nowMs + Limits.LEAVE_MS;
@@ -837,6 +854,10 @@ public final class Core {
             }
         }
         return true;
+    }
+
+    private VxcException left() {
+        return renewing ? VxcException.failed(VxcError.ECLOSED, "reconnecting with renewed credentials") : notPrimary();
     }
 
     private VxcException notPrimary() {
@@ -858,9 +879,14 @@ public final class Core {
         return phase == Phase.READY;
     }
 
+    /** Whether the server of a ready connection is known to have accepted the credentials. */
+    public boolean isAuthenticated() {
+        return handshake.authenticated || session.isOpen();
+    }
+
     /** Has this server said that it is not the primary, and is left? */
     public boolean isLeaving() {
-        return phase == Phase.READY && leaving;
+        return phase == Phase.READY && leaving && !renewing;
     }
 
     /** Is a primary being looked for, none of the servers asked last having been it? */

@@ -1,6 +1,7 @@
 package io.bop.vxc.core;
 
 import io.bop.vxc.ServerInfo;
+import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Message;
 import java.util.List;
 
@@ -10,6 +11,11 @@ public interface CoreListener {
     void connected(ServerInfo server, long session);
 
     void disconnected(String reason);
+
+    /** The cluster has begun to deny this client. */
+    default void denied(VxcException reason) {
+        // calls fail with the same reason
+    }
 
     /** The session is gone with all that it owned; {@link #lockLost} was told for each lock before. */
     void sessionLost(long session, String reason);

@@ -23,6 +23,7 @@ final class Handshake {
     private byte[] token = NONE;
     private boolean probing;
     boolean provisional; // the node had no cluster id yet, so it must be greeted again before it is used as primary
+    boolean authenticated; // confirmed by the reply or, by servers of version 0.1, by a later one
     boolean deltaEvents;
     ClusterCheck check; // null: any cluster is accepted
 
@@ -62,6 +63,7 @@ final class Handshake {
             probing = false;
             return null;
         }
+        authenticated = reply.number("levels") != 0;
         return new ServerInfo(reply.number("node_id"), reply.bytes("cluster_id"), reply.text("server_version"),
                 reply.truth("primary"), (reply.number("features") & FEATURE_DELTA_EVENTS) != 0);
     }

@@ -6,12 +6,68 @@ import io.bop.vxc.core.Pending.State;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 
-/** What an error reply means for a call, the session and the connection. */
+/**
+ * What an error reply means for a call, the session and the connection.
+ *
+ * <p>EDENIED has two causes. A missing permission fails one request. Failed authentication ends the connection, and
+ * the session is kept for a renewed credential. Servers of version 0.1 do not report it in the hello reply, so it is
+ * recognized by the member list, which every authenticated client may read. So is the user's connection limit.
+ */
 final class Refusals {
     private final Core core;
+    private String sessionDenial; // of a session request whose cause the member list will reveal; else null
+    private boolean anyDenied; // since takeDenied
+    boolean byPrimary; // the primary has ended this connection by refusing the client
 
     Refusals(Core core) {
         this.core = core;
+    }
+
+    void disconnected() {
+        sessionDenial = null;
+        anyDenied = false;
+        byPrimary = false;
+    }
+
+    /** Whether a request was denied since the last call. */
+    boolean takeDenied() {
+        boolean was = anyDenied;
+        anyDenied = false;
+        return was;
+    }
+
+    /** Returns what ends a connection whose authentication has failed, or that is over its user's limit. */
+    VxcException notAdmitted(VxcError error, String reason) {
+        byPrimary = core.server().isPrimary();
+        return VxcException.failed(error, reason);
+    }
+
+    /**
+     * The member list was answered.
+     *
+     * @param endOffset where its request ended within all that this connection sends
+     * @param authenticated whether the hello reply confirmed the authentication
+     * @throws VxcException the connection must be dropped
+     */
+    void ofMembers(Message m, long endOffset, boolean authenticated, long nowMs) {
+        VxcError error = Replies.error(m);
+        if (error == VxcError.EDENIED || error == VxcError.ELIMIT) {
+            for (Pending p = core.pending.first(); p != null; p = p.next) {
+                if (p.state == State.SENT && p.endOffset > endOffset) { // refused as well, so not carried out
+                    core.pending.move(p, State.WAITING);
+                    p.retryMs = 0;
+                }
+            }
+            throw authenticated && error == VxcError.EDENIED
+                    ? VxcException.failed(VxcError.ECLOSED, "the user was changed")
+                    : notAdmitted(error, Replies.text(m));
+        }
+        core.denial.end();
+        if (sessionDenial != null && core.phase == Core.Phase.SESSION) {
+            anyDenied = true;
+            endSession(VxcError.EDENIED, sessionDenial, nowMs);
+        }
+        sessionDenial = null;
     }
 
     void ofSession(VxcError error, Message m, long nowMs) {
@@ -22,6 +78,15 @@ final class Refusals {
         if (isForAWhile(error)) {
             throw VxcException.failed(error, "no session yet: " + text);
         }
+        if (error == VxcError.EDENIED) {
+            sessionDenial = text;
+            core.askMembers();
+        } else {
+            endSession(error, text, nowMs);
+        }
+    }
+
+    private void endSession(VxcError error, String text, long nowMs) {
         if (core.session.isOpen() && core.session.wish == null) {
             core.loseSession(text);
         } else {
@@ -39,6 +104,7 @@ final class Refusals {
                 return true;
             case ENOSPC: // the lease goes on
             case ENOMEM:
+            case ELIMIT:
                 return core.session.isOpen();
             default:
                 return false;
@@ -79,7 +145,9 @@ final class Refusals {
                 takeSessionGone(p, text);
                 break;
             case EDENIED: // the right may have been there when it was sent first
-                core.fail(p, denial(p, text));
+                anyDenied = true;
+                core.fail(p, p.everSent && !p.read ? VxcException.deniedOnRetry(text)
+                        : VxcException.failed(error, text));
                 break;
             default:
                 failKnown(p, error, text);
@@ -103,10 +171,22 @@ final class Refusals {
         core.fail(p, VxcException.failed(error, text));
     }
 
-    static VxcException denial(Pending p, String text) {
-        return p.everSent && !p.read
-                ? VxcException.unknown(VxcError.EUNKNOWN, "denied when it was asked again (" + text
-                        + "); whether it took effect before is not known")
-                : VxcException.failed(VxcError.EDENIED, text);
+    /** Fails the calls that wait for a connection, and a session that is being opened. */
+    void failWaiting(VxcException reason, long nowMs) {
+        for (Pending p = core.pending.first(), next; p != null; p = next) {
+            next = p.next;
+            if (p.call.isInternal()) {
+                continue;
+            }
+            boolean unknown = p.everSent && !p.read;
+            if (unknown && p.kind == Kind.LOCK_ACQUIRE && p.sequence != 0) {
+                core.cancelAcquire(p, nowMs); // a grant is released when the session is resumed, or ends with it
+                unknown = false;
+            }
+            core.fail(p, unknown ? VxcException.deniedOnRetry(reason.text()) : reason);
+        }
+        if (core.session.wish != null) {
+            core.refuseSession(reason);
+        }
     }
 }

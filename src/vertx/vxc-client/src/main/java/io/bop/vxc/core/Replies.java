@@ -40,6 +40,12 @@ final class Replies {
         }
     }
 
+    /** Why a hello reply refuses the authentication, behind the user that the client claimed to be. */
+    static String refusal(Message hello) {
+        String user = hello.text("user");
+        return (user.isEmpty() || user.equals("?") ? "" : user + ": ") + hello.text("refusal");
+    }
+
     /** Where a refusal says that the primary is: the field, or a text that ends in "at HOST:PORT"; else "". */
     static String primary(Message refusal) {
         if (refusal.kind == Kind.LEADER_REDIRECT) {

@@ -19,6 +19,8 @@ import java.util.Set;
  *         │
  *         ├── refused, names another ──→ that one at once, unless it failed or refused a moment ago
  *         ├── refused ──→ the next place; this one again in 10 to 100 ms: an election may be under way
+ *         ├── denied by a follower ──→ the primary that it names, or the next place: it may lag behind a new token
+ *         ├── denied by the primary ──→ this place again; the caller decides when
  *         └── found ──→ all is forgotten
  * </pre>
  *
@@ -37,6 +39,7 @@ public final class Router implements ClusterCheck {
         int failures; // in a row
         int turn; // which of its addresses comes first: another one after each that did not do
         long dueMs; // not to be tried before
+        boolean attempted; // in the round that the first denial began
 
         Place(Endpoint endpoint) {
             this.endpoint = endpoint;
@@ -51,7 +54,7 @@ public final class Router implements ClusterCheck {
     private byte[] clusterId = new byte[16];
     private Place at;
     private long searchBeganMs = NEVER;
-    private int denials; // since a place has let us in
+    private boolean denied; // by a place, since one last admitted the client
 
     /** @param fixed nothing is learned, and a named place is followed only if it was given */
     public Router(List<Endpoint> given, boolean fixed, Random random) {
@@ -108,9 +111,14 @@ public final class Router implements ClusterCheck {
         return places.size() > 1;
     }
 
-    /** Have all places denied this client, one after the other, since one let it in? */
-    public boolean isDenied() {
-        return denials >= places.size();
+    /**
+     * Whether a denial is final: it came from the primary, or every place has been tried since and none has admitted
+     * the client. If so, the next denial begins a new round.
+     */
+    public boolean takeFinalDenial() {
+        boolean complete = denied && places.stream().allMatch(place -> place.attempted);
+        denied = denied && !complete;
+        return complete;
     }
 
     /** The problem and its remedy if a node names a primary that this client cannot reach, otherwise "". */
@@ -150,8 +158,21 @@ public final class Router implements ClusterCheck {
         at.failures = 0;
         at.dueMs = 0;
         searchBeganMs = NEVER;
-        denials = 0;
+        denied = false;
         redirect.clear();
+    }
+
+    /** The credentials have changed: earlier denials say nothing, and every place may be tried at once. */
+    public void credentialsRenewed() {
+        denied = false;
+        places.forEach(place -> place.dueMs = 0);
+    }
+
+    /** The primary is here, and has refused the client. */
+    public void deniedByPrimary() {
+        found();
+        denied = true;
+        places.forEach(place -> place.attempted = true);
     }
 
     /** Its connection ended so; {@code primary} is the address that the node named, "" when none. */
@@ -161,9 +182,14 @@ public final class Router implements ClusterCheck {
 
     /** The same, with the reason that {@link #unreachablePrimary} reports. */
     public void ended(long nowMs, VxcError why, String reason, String primary) {
+        if (why == VxcError.EDENIED && !denied) {
+            denied = true;
+            places.forEach(place -> place.attempted = false);
+        }
+        at.attempted = true;
         switch (why) {
             case ENOTPRIMARY:
-                denials = 0; // it let us in
+                denied = false; // it let us in
                 refused(nowMs, primary);
                 break;
             case EBUSY:
@@ -172,12 +198,16 @@ public final class Router implements ClusterCheck {
             case ENOSPC:
             case ENOMEM:
                 redirect.clear(); // the primary answered
+                denied = false;
                 postponed(nowMs);
                 break;
             case EDENIED:
-                redirect.failed(at.endpoint, reason);
-                denials = isDenied() ? 1 : denials + 1; // each answer takes a whole round
-                failed(nowMs, false);
+                if (primary.isEmpty()) {
+                    redirect.failed(at.endpoint, reason);
+                    failed(nowMs, false);
+                } else {
+                    refused(nowMs, primary);
+                }
                 break;
             default:
                 redirect.failed(at.endpoint, reason);

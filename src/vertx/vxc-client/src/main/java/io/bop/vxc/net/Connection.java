@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 
 /** The connection of a client: where to connect and when, reading, writing. One thread; it never blocks. */
 public final class Connection {
@@ -41,7 +40,10 @@ public final class Connection {
     private String failure; // why this attempt has failed already; null = it has not
     private int attempt; // tells a late answer of the resolver from that to this attempt
     private long dueMs; // next attempt, or the end of this one
-    private Supplier<byte[]> token; // null: the client says by no token who it is
+    private Credentials credentials = Credentials.NONE;
+    private long revision; // of the credentials in the current or last attempt
+    private long pollMs; // when a denied client reads them again
+    private VxcException denial; // the latest one, final or not
     private volatile SocketAddress localAddress; // of the last connection that stood
 
     public Connection(Core core, Router router, Transport transport, Resolver resolver, Executor executor) {
@@ -54,15 +56,18 @@ public final class Connection {
         core.setOthers(router.hasOthers());
     }
 
-    /** Who the client is, to be told in each hello, but never where others could read it. Before the first turn. */
-    public void setToken(Supplier<byte[]> token) {
-        this.token = token;
+    /** Before the first turn. The token is sent in each hello, but never where others could read it. */
+    public void setCredentials(Credentials credentials) {
+        this.credentials = credentials;
     }
 
     // ---- a turn ----
 
     /** Does what can be done now: connect, read (if something may be there), look at the clock, write. */
     public void turn(long nowMs, boolean readable) {
+        if (core.isDenied()) {
+            reviewDenial(nowMs);
+        }
         if (link == null && !resolving && left == 0 && nowMs >= dueMs) {
             beginResolve(nowMs);
         }
@@ -77,6 +82,9 @@ public final class Connection {
         }
         if (isOpen() && (readable || link.hasInput())) {
             read(nowMs);
+        }
+        if (core.takeDeniedRequest() && areCredentialsRenewed()) {
+            core.credentialsRenewed(nowMs);
         }
         try {
             core.tick(nowMs);
@@ -93,7 +101,8 @@ public final class Connection {
         if (isOpen() && link.hasInput()) {
             return 0;
         }
-        return isOpen() ? core.dueMs() : Math.min(core.dueMs(), dueMs);
+        long nextMs = isOpen() ? core.dueMs() : Math.min(core.dueMs(), dueMs);
+        return core.isDenied() ? Math.min(nextMs, pollMs) : nextMs;
     }
 
     /** What to wait on; {@code null} while there is no connection. */
@@ -108,6 +117,52 @@ public final class Connection {
 
     private boolean isOpen() {
         return link != null && !connecting;
+    }
+
+    // ---- denied access ----
+
+    private static boolean isDenial(VxcError error) {
+        return error == VxcError.EDENIED || error == VxcError.ELIMIT;
+    }
+
+    private boolean areCredentialsRenewed() {
+        return credentials.revision() != revision;
+    }
+
+    /** A call fails only after a look at the files, so the first one after a renewal succeeds. */
+    private void reviewDenial(long nowMs) {
+        if (nowMs < pollMs && !core.hasCallers()) {
+            return;
+        }
+        pollMs = nowMs + Limits.CREDENTIALS_POLL_MS;
+        if (areCredentialsRenewed()) {
+            retryRenewed(nowMs);
+        } else {
+            core.failDenied(nowMs);
+        }
+    }
+
+    private void retryRenewed(long nowMs) {
+        core.credentialsRenewed(nowMs);
+        router.credentialsRenewed();
+        if (link == null && !resolving) {
+            dueMs = nowMs;
+        }
+    }
+
+    private void denied(long nowMs) {
+        if (denial.error() == VxcError.EDENIED) {
+            credentials.denied();
+        }
+        if (areCredentialsRenewed()) { // during the attempt
+            retryRenewed(nowMs);
+            return;
+        }
+        String problem = credentials.problem();
+        VxcException reason = problem.isEmpty() ? denial
+                : VxcException.failed(denial.error(), denial.text() + " (not reloaded: " + problem + ")");
+        dueMs = Math.max(dueMs, nowMs + core.denied(reason, nowMs));
+        pollMs = nowMs + Limits.CREDENTIALS_POLL_MS;
     }
 
     // ---- beginning ----
@@ -155,6 +210,11 @@ public final class Connection {
         InetAddress address = addresses[next];
         next = (next + 1) % addresses.length;
         left--;
+        long previous = revision;
+        revision = credentials.revision();
+        if (revision != previous) {
+            retryRenewed(nowMs);
+        }
         dueMs = nowMs + router.connectMs(left == 0);
         try {
             link = transport.open(new InetSocketAddress(address, place.port), place.host);
@@ -188,10 +248,11 @@ public final class Connection {
     }
 
     private void sayHello(long nowMs) {
+        byte[] token = credentials.token();
         if (token == null) {
             core.connected(nowMs);
         } else if (link.isPrivate()) {
-            core.connected(nowMs, token.get());
+            core.connected(nowMs, token);
         } else {
             drop(VxcError.EDENIED, "a token is sent over TLS or to this machine alone: set tls", nowMs);
         }
@@ -239,7 +300,7 @@ public final class Connection {
                 drop(e, nowMs);
                 return;
             }
-            if (core.isReady() && !core.isSearching()) {
+            if (core.isReady() && core.isAuthenticated() && !core.isSearching()) {
                 router.found();
             }
             if (got < room) {
@@ -269,9 +330,17 @@ public final class Connection {
     private void drop(VxcError why, String text, long nowMs) {
         String reason = router.place() + ": " + text;
         VxcError ended = core.isLeaving() ? VxcError.ENOTPRIMARY : why; // however it ended, it had said so
+        if (isDenial(why)) {
+            denial = VxcException.failed(why, reason);
+            ended = VxcError.EDENIED;
+        }
         closeLink(why == VxcError.ETIMEOUT);
         close();
-        router.ended(nowMs, ended, text, core.primaryAddress());
+        if (core.isDeniedByPrimary()) {
+            router.deniedByPrimary();
+        } else if (!core.isRenewing()) {
+            router.ended(nowMs, ended, text, core.primaryAddress());
+        }
         core.setUnreachablePrimary(router.unreachablePrimary());
         dueMs = router.dueMs();
         core.setOthers(router.hasOthers());
@@ -279,14 +348,14 @@ public final class Connection {
             core.refused(reason);
         }
         core.disconnected(reason, nowMs);
-        if (why == VxcError.EDENIED && router.isDenied()) {
-            core.denied(reason);
+        if (router.takeFinalDenial()) {
+            denied(nowMs);
         }
     }
 
     private void drop(VxcException why, long nowMs) {
-        boolean isDenied = why.error() == VxcError.EDENIED; // each call tells that by itself
-        drop(why.error(), isDenied ? why.text() : why.getMessage(), nowMs);
+        // Each call states the code of a denial by itself.
+        drop(why.error(), isDenial(why.error()) ? why.text() : why.getMessage(), nowMs);
     }
 
     /** Closes the connection for good. */

@@ -5,12 +5,12 @@ import java.util.logging.Logger;
 
 /**
  * What files hold that may be replaced while they are in use: looked at before each use. Files that cannot be used
- * leave in place what they held before, and the log says why, once. For one thread.
+ * leave in place what they held before, and the log says why, once. Thread-safe.
  */
 final class Latest<T> {
     /** Reads the files. */
     interface Source<T> {
-        /** @param before what they held the last time, {@code null} at first; it may be returned */
+        /** @param before what they held the last time, {@code null} at first; returned if nothing has changed */
         T read(T before) throws IOException;
     }
 
@@ -18,6 +18,7 @@ final class Latest<T> {
 
     private final Source<T> source;
     private T good;
+    private long revision;
     private String complaint = "";
 
     /** @throws IllegalArgumentException when they cannot be used from the start, with the reason */
@@ -30,9 +31,11 @@ final class Latest<T> {
         }
     }
 
-    T get() {
+    synchronized T get() {
         try {
-            good = source.read(good);
+            T next = source.read(good);
+            revision += next == good ? 0 : 1;
+            good = next;
             complaint = "";
         } catch (IOException e) {
             if (!e.getMessage().equals(complaint)) {
@@ -41,5 +44,21 @@ final class Latest<T> {
             }
         }
         return good;
+    }
+
+    /** What is in use, without reading the files. */
+    synchronized T current() {
+        return good;
+    }
+
+    /** Reads the files, and returns how often new contents were accepted. */
+    synchronized long revision() {
+        get();
+        return revision;
+    }
+
+    /** Why the last read was refused; "" if it was not. */
+    synchronized String problem() {
+        return complaint;
     }
 }

@@ -18,6 +18,8 @@ final class Pem {
     private static final String BEGIN = "-----BEGIN ";
     private static final String END = "-----END ";
     private static final String DASHES = "-----";
+    /** That of UTF-8, read as ISO 8859-1. Concatenated files may have it anywhere. */
+    private static final String BYTE_ORDER_MARK = "\u00EF\u00BB\u00BF";
 
     /** The bytes between a BEGIN and its END. */
     private static final class Block {
@@ -36,9 +38,11 @@ final class Pem {
     /** @param text the content of the file */
     Pem(Path file, byte[] text) throws IOException {
         this.file = file;
-        String[] lines = new String(text, ISO_8859_1).split("\r\n|\r|\n", -1);
+        String[] lines = new String(text, ISO_8859_1).replace(BYTE_ORDER_MARK, "")
+                .replace(DASHES + BEGIN, DASHES + "\n" + BEGIN) // concatenated files, the first without a line end
+                .split("\r\n|\r|\n", -1);
         for (int i = 0; i < lines.length; i++) {
-            if (lines[i].startsWith(BEGIN) && lines[i].trim().endsWith(DASHES)) {
+            if (lines[i].trim().startsWith(BEGIN)) {
                 i = readBlock(lines, i);
             }
         }
@@ -47,7 +51,7 @@ final class Pem {
     /** Returns the line where it ends. */
     private int readBlock(String[] lines, int begin) throws IOException {
         String first = lines[begin].trim();
-        String label = first.substring(BEGIN.length(), Math.max(BEGIN.length(), first.length() - DASHES.length()));
+        String label = first.substring(BEGIN.length()).replace(DASHES, "");
         StringBuilder base64 = new StringBuilder();
         boolean encrypted = label.startsWith("ENCRYPTED");
         for (int i = begin + 1; i < lines.length; i++) {

@@ -1,118 +1,122 @@
 package io.bop.vxc.tls;
 
 import java.net.Socket;
-import java.security.cert.CertPathBuilderException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertPathBuilder;
+import java.security.cert.CertPathValidator;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertStore;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateParsingException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.CollectionCertStoreParameters;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.PKIXCertPathBuilderResult;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Date;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Judges certificates of servers as the JDK does, and says what is wrong with one: whose, what, and until when. */
+/**
+ * Accepts the server certificates that the C client accepts, and names the certificate that is wrong. The JDK validates
+ * the path, but ignores the dates and constraints of the trusted certificate at its end, so those are checked here.
+ */
 final class ServerTrust extends X509ExtendedTrustManager {
-    /** Names of a certificate that a message shows: enough to recognise it. */
-    private static final int NAMES_SHOWN_MAX = 8;
-    /** Kinds of names in a certificate, with the numbers of RFC 5280. */
-    private static final int DNS = 2;
-    private static final int URI = 6;
-    private static final int ADDRESS = 7;
+    private static final int KEY_CERT_SIGN = 5;
 
-    private final X509ExtendedTrustManager real;
-    private final String authorities; // the file that names them
+    private final List<X509Certificate> authorities;
+    private final Path file; // of the authorities
+    private final String name;
 
-    ServerTrust(X509ExtendedTrustManager real, String authorities) {
-        this.real = real;
+    ServerTrust(List<X509Certificate> authorities, Path file, String name) {
         this.authorities = authorities;
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String kind, SSLEngine engine) throws CertificateException {
-        try {
-            real.checkServerTrusted(chain, kind, engine);
-        } catch (CertificateException e) {
-            throw new CertificateException(explain(chain, kind, engine.getPeerHost(), e), e);
-        }
-    }
-
-    private String explain(X509Certificate[] chain, String kind, String wanted, CertificateException failure) {
-        Date now = new Date();
-        for (X509Certificate one : chain) {
-            String whose = (one == chain[0] ? "the server's certificate (for " : "the certificate of its issuer (")
-                    + names(one) + ")";
-            if (now.after(one.getNotAfter())) {
-                return whose + " was good until " + one.getNotAfter().toInstant() + "; the clock here says "
-                        + now.toInstant();
-            }
-            if (now.before(one.getNotBefore())) {
-                return whose + " is good from " + one.getNotBefore().toInstant() + " on; the clock here says "
-                        + now.toInstant();
-            }
-        }
-        if (failure.getCause() instanceof CertPathBuilderException) {
-            return "the server's certificate (for " + names(chain[0]) + ") leads to "
-                    + chain[chain.length - 1].getIssuerX500Principal() + ", which is not in " + authorities;
-        }
-        try {
-            real.checkServerTrusted(chain, kind); // without a look at the name
-        } catch (CertificateException e) {
-            return "the server's certificate (for " + names(chain[0]) + ") is not accepted: " + e.getMessage();
-        }
-        return "the server's certificate is for " + names(chain[0]) + ", not for " + wanted;
-    }
-
-    private static String names(X509Certificate certificate) {
-        List<String> names = new ArrayList<>();
-        try {
-            Collection<List<?>> all = certificate.getSubjectAlternativeNames();
-            if (all != null) {
-                for (List<?> one : all) {
-                    int kind = (Integer) one.get(0);
-                    if (kind == DNS || kind == URI || kind == ADDRESS) {
-                        names.add(String.valueOf(one.get(1)));
-                    }
-                }
-            }
-        } catch (CertificateParsingException e) {
-            // then it is called by its subject
-        }
-        if (names.isEmpty()) {
-            return certificate.getSubjectX500Principal().toString();
-        }
-        String shown = String.join(", ", names.subList(0, Math.min(names.size(), NAMES_SHOWN_MAX)));
-        return names.size() > NAMES_SHOWN_MAX ? shown + " and others" : shown;
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-        return real.getAcceptedIssuers();
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String kind, Socket socket) throws CertificateException {
-        real.checkServerTrusted(chain, kind, socket);
+        this.file = file;
+        this.name = name;
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String kind) throws CertificateException {
-        real.checkServerTrusted(chain, kind);
+        List<X509Certificate> presented = Arrays.asList(chain);
+        try {
+            validatePath(presented);
+        } catch (GeneralSecurityException e) {
+            throw (CertificateException) explain(presented, e).initCause(e);
+        }
+        NodeCertificate.check(chain[0], name);
+    }
+
+    private void validatePath(List<X509Certificate> presented) throws GeneralSecurityException {
+        Set<TrustAnchor> anchors = authorities.stream().filter(Chain::isValid)
+                .map(authority -> new TrustAnchor(authority, null)).collect(Collectors.toSet());
+        X509CertSelector target = new X509CertSelector();
+        target.setCertificate(presented.get(0));
+        PKIXBuilderParameters parameters = new PKIXBuilderParameters(anchors, target);
+        parameters.setRevocationEnabled(false);
+        parameters.addCertStore(CertStore.getInstance("Collection", new CollectionCertStoreParameters(presented)));
+        PKIXCertPathBuilderResult found =
+                (PKIXCertPathBuilderResult) CertPathBuilder.getInstance("PKIX").build(parameters);
+        List<Certificate> path = new ArrayList<>(found.getCertPath().getCertificates());
+        X509Certificate anchor = found.getTrustAnchor().getTrustedCert();
+        if (path.isEmpty()) {
+            return; // the server's own certificate is trusted
+        }
+        if (Chain.isSelfSigned(anchor)) {
+            path.add(anchor); // as its own subject it gets every check, name constraints included
+            CertPathValidator.getInstance("PKIX")
+                    .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
+        } else if (anchor.getBasicConstraints() < path.size() - 1
+                || anchor.getKeyUsage() != null && !anchor.getKeyUsage()[KEY_CERT_SIGN]) {
+            throw new CertPathValidatorException(NodeCertificate.names(anchor) + " may not issue this chain");
+        }
+    }
+
+    private CertificateException explain(List<X509Certificate> presented, GeneralSecurityException failure) {
+        Chain chain = new Chain(presented, authorities);
+        String server = NodeCertificate.describe(presented.get(0));
+        X509Certificate invalid = chain.firstInvalid();
+        if (invalid != null) {
+            return NodeCertificate.outOfDate(invalid.equals(presented.get(0)) ? server
+                    : server + " depends on the certificate for " + NodeCertificate.names(invalid) + ", which",
+                    invalid);
+        }
+        return new CertificateException(chain.isTrusted() ? server + " is not accepted: " + failure.getMessage()
+                : server + " leads to " + chain.last().getIssuerX500Principal() + ", which is not in " + file);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String kind, SSLEngine engine) throws CertificateException {
+        checkServerTrusted(chain, kind);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String kind, Socket socket) throws CertificateException {
+        checkServerTrusted(chain, kind);
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+        return authorities.toArray(new X509Certificate[0]);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind) throws CertificateException {
-        real.checkClientTrusted(chain, kind);
+        throw new CertificateException("a client accepts no connections");
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind, Socket socket) throws CertificateException {
-        real.checkClientTrusted(chain, kind, socket);
+        checkClientTrusted(chain, kind);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind, SSLEngine engine) throws CertificateException {
-        real.checkClientTrusted(chain, kind, engine);
+        checkClientTrusted(chain, kind);
     }
 }

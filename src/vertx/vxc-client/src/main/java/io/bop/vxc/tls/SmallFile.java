@@ -1,5 +1,7 @@
 package io.bop.vxc.tls;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,6 +15,12 @@ final class SmallFile {
     private static final int BLOCK_SIZE = 8192;
 
     private SmallFile() {
+    }
+
+    /** The contents as UTF-8, without a byte order mark and surrounding white space. */
+    static String text(byte[] contents) {
+        String text = new String(contents, UTF_8).trim();
+        return text.startsWith("\uFEFF") ? text.substring(1).trim() : text;
     }
 
     /** @throws IOException names the file, and why it cannot be read */

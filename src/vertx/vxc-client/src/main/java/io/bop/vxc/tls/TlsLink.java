@@ -8,6 +8,7 @@ import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectableChannel;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
@@ -32,6 +33,7 @@ final class TlsLink implements Link {
 
     private final Link under;
     private final SSLEngine engine;
+    private final String name; // that the server's certificate must have
     private final TlsTransport owner;
     private final TlsBuffers buffers;
     private final ByteBuffer arrived;
@@ -44,9 +46,10 @@ final class TlsLink implements Link {
     private boolean more; // the last reader had no room for all that there was
     private boolean closed;
 
-    TlsLink(Link under, SSLEngine engine, TlsTransport owner) {
+    TlsLink(Link under, SSLEngine engine, String name, TlsTransport owner) {
         this.under = under;
         this.engine = engine;
+        this.name = name;
         this.owner = owner;
         buffers = owner.takeBuffers();
         arrived = buffers.arrived;
@@ -66,12 +69,24 @@ final class TlsLink implements Link {
             engine.beginHandshake();
         }
         try {
-            greeted = greet();
+            if (greet()) {
+                checkServer();
+                greeted = true;
+            }
             more = greeted; // something may have come right behind
             return greeted;
         } catch (SSLException e) {
             tellWhy();
             throw (IOException) new ProtocolException(reason(e)).initCause(e);
+        }
+    }
+
+    /** The trust manager may be the application's, which need not check any of this. */
+    private void checkServer() throws IOException {
+        try {
+            NodeCertificate.check((X509Certificate) engine.getSession().getPeerCertificates()[0], name);
+        } catch (CertificateException e) {
+            throw (IOException) new ProtocolException(e.getMessage()).initCause(e);
         }
     }
 

@@ -4,43 +4,24 @@ import io.bop.vxc.net.Link;
 import io.bop.vxc.net.Transport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import javax.net.ssl.SSLEngine;
 
 /** TLS 1.3 over the connections of another transport. For one client: its connections follow one another. */
-public final class TlsTransport implements Transport {
-    /** What all nodes have certificates for, wherever they are. */
-    public static final String NODE_NAME = "node.vxc.internal";
-    /** In place of a name: that of the endpoint. */
-    public static final String BY_ADDRESS = "address";
-
+final class TlsTransport implements Transport {
     private final Transport under;
-    private final Latest<TlsFiles> files;
-    private final String name;
+    private final Tls tls;
     private TlsBuffers spare = new TlsBuffers(); // null while a connection has them
 
-    /**
-     * Reads the files.
-     *
-     * @param folder with ca.crt, and perhaps tls.crt and tls.key; it is looked at again before each connection
-     * @param name that a server's certificate must have, or {@link #BY_ADDRESS}
-     * @throws IllegalArgumentException when they cannot be used, or this Java has no TLS 1.3
-     */
-    public TlsTransport(Transport under, Path folder, String name) {
+    TlsTransport(Transport under, Tls tls) {
         this.under = under;
-        this.name = name;
-        files = new Latest<>(before -> TlsFiles.read(folder, before));
-        try {
-            files.get().engine(NODE_NAME, 0); // what this Java cannot do is said now
-        } catch (IOException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
-        }
+        this.tls = tls;
     }
 
     @Override
     public Link open(InetSocketAddress address, String host) throws IOException {
-        SSLEngine engine = files.get().engine(name.equals(BY_ADDRESS) ? host : name, address.getPort());
-        return new TlsLink(under.open(address, host), engine, this);
+        String name = tls.serverName(host);
+        SSLEngine engine = tls.engine(name);
+        return new TlsLink(under.open(address, host), engine, name, this);
     }
 
     TlsBuffers takeBuffers() {

@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** The token by which a client says who it is, in a file of one line. No text of this class shows any of it. */
+/** The token by which a client says who it is, in the first line of a file. No text of this class shows any of it. */
 public final class TokenFile implements Supplier<byte[]> {
     /** Bytes: a long name and its secret. */
     private static final int SIZE_MAX = 4096;
@@ -18,21 +19,29 @@ public final class TokenFile implements Supplier<byte[]> {
 
     /** @throws IllegalArgumentException when there is no token in it */
     public TokenFile(Path file) {
-        token = new Latest<>(before -> read(file));
+        token = new Latest<>(before -> read(file, before));
     }
 
-    private static byte[] read(Path file) throws IOException {
-        String text = new String(SmallFile.read(file, SIZE_MAX), UTF_8).trim();
+    private static byte[] read(Path file, byte[] before) throws IOException {
+        String text = SmallFile.text(SmallFile.read(file, SIZE_MAX)).split("[\r\n]", 2)[0].trim();
+        if (text.isEmpty()) {
+            throw new IOException(file + ": the token file is empty");
+        }
         if (!isToken(text)) {
             throw new IOException(file + ": there is no token in it; expected one line, NAME.SECRET, with a secret of"
                     + " 43 characters");
         }
-        return text.getBytes(UTF_8);
+        byte[] token = text.getBytes(UTF_8);
+        return Arrays.equals(token, before) ? before : token;
     }
 
     /** For who finds one where the name of its file should be. */
     public static boolean isToken(String text) {
         return TOKEN.matcher(text).matches();
+    }
+
+    Latest<byte[]> latest() {
+        return token;
     }
 
     /** As the file has it now. */

@@ -80,10 +80,54 @@ class CoreTest {
         peer.send();
         peer.disconnect();
         Noted waiting = peer.add("c");
-        peer.core.denied("nobody");
+        deny();
         assertEquals("EUNKNOWN unknown", sent.outcome());
         assertEquals("EDENIED", read.outcome());
         assertEquals("EDENIED", waiting.outcome());
+    }
+
+    private void deny() {
+        peer.core.denied(VxcException.failed(VxcError.EDENIED, "nobody"), peer.nowMs);
+    }
+
+    @Test
+    void anAcquireThatFailsByADenialIsCanceledWhenTheSessionResumes() {
+        peer.wantSession(0);
+        peer.ready();
+        Noted waiting = peer.acquire("l", -1);
+        peer.send();
+        peer.reply(peer.take(Kind.LOCK_ACQUIRE), Kind.LOCK_REPLY, 11L, false, 0L, 1L);
+        peer.disconnect();
+        deny();
+        deny();
+        assertEquals("EDENIED", waiting.outcome());
+        peer.ready();
+        assertEquals(1, peer.take(Kind.LOCK_CANCEL).message.number("acquire_sequence"));
+    }
+
+    @Test
+    void aDeniedSessionIsLostAfterOneLease() {
+        peer.wantSession(0);
+        peer.ready();
+        peer.disconnect();
+        deny();
+        peer.nowMs += 8999;
+        deny();
+        assertEquals(42, peer.core.sessionId());
+        peer.nowMs++;
+        deny();
+        assertTrue(peer.told.contains("lost 42"), peer.told::toString);
+    }
+
+    @Test
+    void renewedCredentialsWaitForTheOutcomeOfAnUnsequencedWrite() {
+        peer.ready();
+        Noted write = peer.add("c");
+        peer.send();
+        peer.core.credentialsRenewed(peer.nowMs);
+        peer.tick(1);
+        assertEquals(VxcError.ECLOSED, refused(() -> peer.number(peer.take(Kind.COUNTER_ADD), 5, 1)));
+        assertEquals("done", write.outcome());
     }
 
     @Test
@@ -280,7 +324,8 @@ class CoreTest {
         peer.connect();
         Asked hello = peer.take(Kind.HELLO);
         assertEquals(1, hello.message.number("features"));
-        peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24);
+        peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
+                Peer.NONE, Peer.NONE, 1L);
         peer.answerSession();
         assertTrue(peer.core.server().supportsDeltaEvents());
         peer.told.clear();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.Limits;
 import io.bop.vxc.ServerInfo;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
@@ -35,6 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Core, router and connection together, over a network and a clock of the test's own: three members, one primary. */
 class ConnectionTest implements CoreListener {
@@ -44,6 +47,8 @@ class ConnectionTest implements CoreListener {
         boolean up = true;
         boolean silent; // takes everything, says nothing
         boolean denies; // every hello
+        boolean refuses; // authentication, in the hello reply …
+        boolean released; // … or, as version 0.1 does, in the reply to each later request
 
         Node(int port) {
             this.port = port;
@@ -59,7 +64,12 @@ class ConnectionTest implements CoreListener {
                 send.accept(reply(frame, Kind.ERROR_REPLY, (long) VxcError.EDENIED.code, 0L, bytes("nobody")));
             } else if (m.kind == Kind.HELLO) {
                 send.accept(reply(frame, Kind.HELLO_REPLY, 1L, 0L, (long) port, new byte[16], 1L, bytes("0.1.0"), leads,
-                        bytes(primary == null || leads ? "" : "10.0.0.1:" + primary.port), 1L << 24));
+                        bytes(primary == null || leads ? "" : "10.0.0.1:" + primary.port), 1L << 24,
+                        bytes(refuses && !released ? "unknown token" : ""), bytes(released ? "" : "shop"),
+                        refuses || released ? 0L : 1L));
+            } else if (refuses && m.kind != Kind.PING) {
+                send.accept(reply(frame, Kind.ERROR_REPLY, (long) VxcError.EDENIED.code, 0L,
+                        bytes("shop: unknown token")));
             } else if (m.kind == Kind.MEMBER_LIST) {
                 List<Pair> rows = new ArrayList<>();
                 nodes.values().forEach(node -> rows.add(new Pair(new byte[8], new Message(Kind.MEMBER_INFO,
@@ -284,9 +294,73 @@ class ConnectionTest implements CoreListener {
         assertTrue(denied.outcome.toString().matches(
                 "EDENIED: 10\\.0\\.0\\.1:[12]: the server refused the hello: nobody"), denied.outcome.toString());
         nodes.get(1).denies = false;
+        until(core::isReady, 2 * Limits.DENIED_MS_MAX);
         Add again = new Add(5000);
         until(again::isOver, 2000);
         assertEquals(2L, again.outcome);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFollowerThatLagsBehindANewTokenFailsNoCall(boolean released) {
+        cluster("10.0.0.1:2", 1, 2);
+        nodes.values().forEach(node -> node.released = released);
+        nodes.get(2).refuses = true;
+        until(() -> !attempts.isEmpty() && told.size() > 0, 1000);
+        Add add = new Add(5000);
+        until(add::isOver, 50);
+        assertEquals(1L, add.outcome);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRefusalIsFinalWhenNoPrimaryIsKnown(boolean released) {
+        cluster("10.0.0.1:1,10.0.0.1:2,10.0.0.1:3", 1, 2, 3);
+        primary = null;
+        nodes.get(3).up = false;
+        nodes.values().forEach(node -> {
+            node.released = released;
+            node.refuses = true;
+        });
+        until(core::isDenied, 1000);
+        Add add = new Add(5000);
+        until(add::isOver, 1);
+        assertTrue(add.outcome.toString().matches("EDENIED: .*: shop: unknown token"), add.outcome::toString);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDeniedClientBacksOffUntilItsCredentialsChange(boolean released) {
+        cluster("10.0.0.1:1", 1);
+        long[] revision = {0};
+        connection.setCredentials(new Credentials() {
+            @Override
+            public long revision() {
+                return revision[0];
+            }
+
+            @Override
+            public byte[] token() {
+                return null;
+            }
+        });
+        primary.released = released;
+        primary.refuses = true;
+        int seconds = 60;
+        for (int i = 0; i < 10 * seconds; i++) {
+            long endMs = nowMs + 100;
+            Add add = new Add(5000);
+            until(() -> nowMs >= endMs, 100);
+            assertEquals("EDENIED: 10.0.0.1:1: shop: unknown token", add.outcome);
+        }
+        int slowest = 1000 * seconds / Limits.DENIED_MS_MAX;
+        assertTrue(attempts.size() >= slowest && attempts.size() <= 2 * slowest + 5, attempts.size() + " attempts");
+
+        int before = attempts.size();
+        until(() -> attempts.size() > before && connection.link() == null, Limits.DENIED_MS_MAX + 10);
+        primary.refuses = false;
+        revision[0]++;
+        until(core::isReady, Limits.CREDENTIALS_POLL_MS + 10);
     }
 
     @Test

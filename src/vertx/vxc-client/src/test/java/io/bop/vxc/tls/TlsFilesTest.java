@@ -45,7 +45,7 @@ class TlsFilesTest {
     }
 
     private TlsFiles read() throws IOException {
-        return TlsFiles.read(folder, null);
+        return new PemDirectory(folder).read(null);
     }
 
     /** What is wrong, without the folder in front of it. */
@@ -72,11 +72,62 @@ class TlsFilesTest {
 
     @Test
     void aFolderIsReadOnceUntilItChanges() throws IOException {
-        TlsFiles files = read();
-        assertSame(files, TlsFiles.read(folder, files));
+        PemDirectory source = new PemDirectory(folder);
+        TlsFiles files = source.read(null);
+        assertSame(files, source.read(files));
         Files.delete(folder.resolve("tls.key"));
         Files.delete(folder.resolve("tls.crt"));
-        assertNotSame(files, TlsFiles.read(folder, files), "a client needs no certificate");
+        assertNotSame(files, source.read(null), "a client needs no certificate");
+        assertThrows(IOException.class, () -> source.read(files), "but does not lose the one that it has");
+    }
+
+    @Test
+    void danglingLinksAreErrors() throws IOException {
+        for (String name : Arrays.asList("tls.crt", "tls.key")) {
+            Files.delete(folder.resolve(name));
+            Files.createSymbolicLink(folder.resolve(name), folder.resolve("none"));
+        }
+        assertEquals("/tls.crt: there is no such file", refused());
+    }
+
+    @Test
+    void aDeniedClientAcceptsACertificateOfAnUnknownAuthority() throws IOException {
+        Latest<TlsFiles> latest = new Latest<>(new PemDirectory(folder));
+        Path next = new Authority(all.resolve("other")).issue("DNS:next");
+        for (String name : Arrays.asList("tls.crt", "tls.key")) {
+            Files.copy(next.resolve(name), folder.resolve(name), StandardCopyOption.REPLACE_EXISTING);
+        }
+        assertEquals(0, latest.revision());
+        latest.current().denied = true;
+        assertEquals(1, latest.revision());
+    }
+
+    @Test
+    void unusableStoresAreNamed() throws IOException {
+        Path keys = authority.keyStore(issued, "right");
+        KeyStoreFile trust = new KeyStoreFile(authority.trustStore("right"), "right".toCharArray(), null);
+        Path password = folder.resolve("password");
+        write("password", "\uFEFFright\r\n");
+        KeyStores stores = new KeyStores(new KeyStoreFile(keys, null, password), trust);
+        stores.read(null);
+        write("password", "secret");
+        assertEquals(keys + ": the password in " + password + " is wrong", refused(stores));
+        write("password", "\n");
+        assertEquals(password + ": the password file is empty", refused(stores));
+        assertEquals(keys + ": it needs a password", refused(new KeyStores(new KeyStoreFile(keys, null, null), trust)));
+        assertEquals(trust.file + ": expected one private key with a certificate, found none",
+                refused(new KeyStores(trust, trust)));
+        assertTrue(refused(new KeyStores(null, new KeyStoreFile(keys, "right".toCharArray(), null)))
+                .startsWith(keys + ": it contains no trusted certificate"));
+        write("empty", "");
+        for (String name : Arrays.asList("ca.crt", "empty")) {
+            assertTrue(refused(new KeyStores(null, new KeyStoreFile(folder.resolve(name), null, null)))
+                    .startsWith(folder.resolve(name) + ": it is not a PKCS #12 store"));
+        }
+    }
+
+    private static String refused(KeyStores stores) {
+        return assertThrows(IOException.class, () -> stores.read(null)).getMessage();
     }
 
     @Test
@@ -113,7 +164,7 @@ class TlsFilesTest {
         assertEquals("/ca.crt: there is no such file", refused());
         Path none = folder.resolve("none");
         assertEquals(none + ": there is no such folder; expected one with ca.crt, and perhaps tls.crt and tls.key",
-                assertThrows(IOException.class, () -> TlsFiles.read(none, null)).getMessage());
+                assertThrows(IOException.class, () -> new PemDirectory(none).read(null)).getMessage());
     }
 
     @Test
@@ -154,7 +205,7 @@ class TlsFilesTest {
     /** A new certificate is copied file by file: in between they do not fit. */
     @Test
     void filesThatDoNotFitLeaveThoseBeforeInUse() throws IOException {
-        Latest<TlsFiles> latest = new Latest<>(before -> TlsFiles.read(folder, before));
+        Latest<TlsFiles> latest = new Latest<>(new PemDirectory(folder));
         TlsFiles first = latest.get();
         Path next = authority.issue("DNS:next");
         Files.copy(next.resolve("tls.crt"), folder.resolve("tls.crt"), StandardCopyOption.REPLACE_EXISTING);
@@ -172,6 +223,13 @@ class TlsFilesTest {
         assertArrayEquals(("shop-app." + secret).getBytes(UTF_8), token.get());
         write("token", "other." + secret);
         assertArrayEquals(("other." + secret).getBytes(UTF_8), token.get());
+        write("token", "\uFEFF\r\n  third." + secret + " \r\n# a comment\r\n");
+        assertArrayEquals(("third." + secret).getBytes(UTF_8), token.get());
+        write("token", "other." + secret);
+        token.get();
+        write("token", "\uFEFF\n");
+        assertEquals(file + ": the token file is empty",
+                assertThrows(IllegalArgumentException.class, () -> new TokenFile(file)).getMessage());
         write("token", secret);
         assertArrayEquals(("other." + secret).getBytes(UTF_8), token.get());
         String text = assertThrows(IllegalArgumentException.class, () -> new TokenFile(file)).getMessage();

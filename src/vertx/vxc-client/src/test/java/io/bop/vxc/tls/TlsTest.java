@@ -2,6 +2,7 @@ package io.bop.vxc.tls;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,13 +26,18 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import javax.net.ServerSocketFactory;
+import javax.net.ssl.ExtendedSSLSession;
+import javax.net.ssl.SNIServerName;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
@@ -117,7 +123,7 @@ class TlsTest {
             if (frame.kind == Kind.HELLO.number) {
                 tokens.add(frame.message().text("token"));
                 send(socket, frame, Kind.HELLO_REPLY, 1L, 0L, 7L, new byte[16], 1L, new byte[0], true, new byte[0],
-                        1L << 24);
+                        1L << 24, new byte[0], new byte[0], 1L);
             } else if (frame.kind == Kind.COUNTER_GET.number) {
                 send(socket, frame, Kind.NUMBER_REPLY, 1L, 5L, true);
             }
@@ -193,11 +199,11 @@ class TlsTest {
     void aCertificateOutOfItsTimeIsToldWithItsDateAndTheClock() throws IOException {
         String expired = refusal(options(node(
                 authority.issue(Duration.ofDays(-9), Duration.ofDays(-1), "DNS:node.vxc.internal"))));
-        assertTrue(expired.matches("the server's certificate \\(for node.vxc.internal\\) was good until 2\\S+Z;"
+        assertTrue(expired.matches("the server's certificate \\(for node.vxc.internal\\) expired at 2\\S+Z;"
                 + " the clock here says 2\\S+Z"), expired);
         String early = refusal(options(node(
                 authority.issue(Duration.ofDays(1), Duration.ofDays(9), "DNS:node.vxc.internal"))));
-        assertTrue(early.contains(" is good from 2"), early);
+        assertTrue(early.contains(" is not valid before 2"), early);
     }
 
     /** A new authority counts from the next connection on, without a new client. */
@@ -212,6 +218,71 @@ class TlsTest {
             Files.write(trusted.resolve("ca.crt"), right);
             assertEquals(5, (long) Wait.of(client.counter("c").get()));
         }
+    }
+
+    @Test
+    void theWantedNameIsSentAsSniButNoAddress() throws IOException {
+        List<String> seen = new CopyOnWriteArrayList<>();
+        Path certificate = authority.issue("DNS:node.vxc.internal", "DNS:localhost", "IP:127.0.0.1");
+        String endpoint = listen(authority.sockets(certificate), socket -> {
+            List<SNIServerName> names = ((ExtendedSSLSession) ((SSLSocket) socket).getSession())
+                    .getRequestedServerNames();
+            seen.add(names.isEmpty() ? "none" : new String(names.get(0).getEncoded(), UTF_8));
+            answer(socket);
+        });
+        ask(options(endpoint).tlsName("node.vxc.internal."));
+        ask(options(endpoint.replace("127.0.0.1", "localhost")).tlsName("address"));
+        ask(options(endpoint).tlsName("address"));
+        ask(new VxcOptions(endpoint).sslContext(authority.context(node)));
+        assertEquals(Arrays.asList("node.vxc.internal", "localhost", "none", "node.vxc.internal"), seen);
+    }
+
+    // ---- the application's context ----
+
+    @Test
+    void aContextStillRequiresTheNodeNameAndTls13() throws IOException {
+        SSLContext context = authority.context(node);
+        assertEquals("the server's certificate is for shop.example, not for node.vxc.internal",
+                refusal(new VxcOptions(node(authority.issue("DNS:shop.example"))).sslContext(context)
+                        .tokenFile(tokenFile()), "node.vxc.internal"));
+        assertEquals(Collections.emptyList(), tokens);
+        String old = listen(authority.sockets(node), socket -> {
+            ((SSLSocket) socket).setEnabledProtocols(new String[] {"TLSv1.2"});
+            answer(socket);
+        });
+        refusal(new VxcOptions(old).sslContext(context), "protocol_version)");
+    }
+
+    private static String invalid(VxcOptions options) {
+        return assertThrows(IllegalArgumentException.class, () -> VxcClient.create(options)).getMessage();
+    }
+
+    @Test
+    void conflictingSettingsAreErrors() throws GeneralSecurityException {
+        SSLContext context = SSLContext.getDefault();
+        assertTrue(invalid(options("a:1").sslContext(context)).startsWith("tls and sslContext conflict"));
+        assertTrue(invalid(options("a:1").trustStore("t")).startsWith("tls and trustStore conflict"));
+        assertTrue(invalid(new VxcOptions("a:1").keyStore("k").sslContext(context))
+                .startsWith("keyStore and sslContext conflict"));
+        assertTrue(invalid(new VxcOptions("a:1").keyStore("k")).startsWith("keyStore is set, but trustStore is not"));
+        assertEquals("keyStorePasswordFile is set, but keyStore is not",
+                invalid(options("a:1").keyStorePasswordFile("p")));
+        assertEquals("trustStorePassword and trustStorePasswordFile are both set: set only one", invalid(
+                new VxcOptions("a:1").trustStore("t").trustStorePassword(new char[1]).trustStorePasswordFile("p")));
+        assertTrue(invalid(new VxcOptions("a:1").sslContext(SSLContext.getInstance("TLS")))
+                .startsWith("the SSLContext cannot be used"), "it is not initialized");
+    }
+
+    @Test
+    void anEmptyPathIsAnError() {
+        VxcOptions options = new VxcOptions("a:1");
+        for (Consumer<String> option : Arrays.<Consumer<String>>asList(options::tls, options::tokenFile,
+                options::keyStore, options::trustStore, options::keyStorePasswordFile,
+                options::trustStorePasswordFile)) {
+            assertThrows(IllegalArgumentException.class, () -> option.accept(""));
+        }
+        assertFalse(assertThrows(IllegalArgumentException.class, () -> options.tokenFile("shop." + SECRET))
+                .getMessage().contains(SECRET));
     }
 
     // ---- who the client is ----

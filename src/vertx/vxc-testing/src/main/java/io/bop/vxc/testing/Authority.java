@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,22 +101,42 @@ public final class Authority {
         return context(issued).getServerSocketFactory();
     }
 
-    public SSLContext context(Path issued) {
+    /** Writes the key and certificate in that folder to a PKCS #12 file beside them. */
+    public Path keyStore(Path issued, String password) {
         String in = issued.getFileName() + "/";
-        run("pkcs12", "-export", "-inkey", in + "tls.key", "-in", in + "tls.crt", "-passout", "pass:"
-                + new String(PASSWORD), "-out", in + "store");
-        try (InputStream store = Files.newInputStream(issued.resolve("store"));
-                InputStream authority = Files.newInputStream(folder.resolve("ca.crt"))) {
+        run("pkcs12", "-export", "-inkey", in + "tls.key", "-in", in + "tls.crt", "-passout", "pass:" + password,
+                "-out", in + "store");
+        return issued.resolve("store");
+    }
+
+    /** Writes a PKCS #12 file that trusts this authority. */
+    public Path trustStore(String password) {
+        Path file = folder.resolve("trust.p12");
+        try (OutputStream out = Files.newOutputStream(file)) {
+            trusted().store(out, password.toCharArray());
+            return file;
+        } catch (IOException | GeneralSecurityException e) {
+            throw new IllegalStateException(file + " cannot be written", e);
+        }
+    }
+
+    private KeyStore trusted() throws IOException, GeneralSecurityException {
+        try (InputStream authority = Files.newInputStream(folder.resolve("ca.crt"))) {
+            KeyStore trusted = KeyStore.getInstance("PKCS12");
+            trusted.load(null, null);
+            trusted.setCertificateEntry("ca", CertificateFactory.getInstance("X.509").generateCertificate(authority));
+            return trusted;
+        }
+    }
+
+    public SSLContext context(Path issued) {
+        try (InputStream store = Files.newInputStream(keyStore(issued, new String(PASSWORD)))) {
             KeyStore keys = KeyStore.getInstance("PKCS12");
             keys.load(store, PASSWORD);
             KeyManagerFactory own = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             own.init(keys, PASSWORD);
-            KeyStore trusted = KeyStore.getInstance("PKCS12");
-            trusted.load(null, null);
-            trusted.setCertificateEntry("ca", CertificateFactory.getInstance("X.509")
-                    .generateCertificate(authority));
             TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-            trust.init(trusted);
+            trust.init(trusted());
             SSLContext context = SSLContext.getInstance("TLSv1.3");
             context.init(own.getKeyManagers(), trust.getTrustManagers(), null);
             return context;
