@@ -9,12 +9,18 @@ import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.ext.healthchecks.Status;
+import javax.net.ssl.SSLContext;
 
 /** Vert.x 4. */
 public final class ThisGeneration implements Generation {
     @Override
     public ClusterManager manager(JsonObject config) {
         return new BopClusterManager(config);
+    }
+
+    @Override
+    public ClusterManager manager(JsonObject config, SSLContext sslContext) {
+        return new BopClusterManager(config, sslContext);
     }
 
     @Override

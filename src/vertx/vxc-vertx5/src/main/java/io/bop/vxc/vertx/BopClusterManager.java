@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 
 /**
  * The cluster manager of vertx-cluster for Vert.x 5: a thin adapter of {@link ClusterNode}. Vert.x finds it on the
@@ -54,6 +55,16 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     /** @param config wins over what is found outside; the keys are in docs/vertx.md */
     public BopClusterManager(JsonObject config) {
         super(config);
+        VertxGeneration.require(5);
+    }
+
+    /**
+     * @param config may be {@code null}
+     * @param sslContext for all connections to vxcd, instead of the keys {@code tls}, {@code keyStore} and {@code
+     *     trustStore}; see {@link io.bop.vxc.VxcOptions#sslContext}
+     */
+    public BopClusterManager(JsonObject config, SSLContext sslContext) {
+        super(config, sslContext);
         VertxGeneration.require(5);
     }
 

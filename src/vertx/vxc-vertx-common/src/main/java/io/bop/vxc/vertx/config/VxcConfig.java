@@ -23,8 +23,10 @@ import java.nio.file.Paths;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
 
 /**
  * How a cluster manager finds its cluster and behaves in it. Immutable.
@@ -40,7 +42,8 @@ import java.util.stream.Collectors;
  *     {@code vxc.namespace}
  * <li>the object that the program gives
  * </ol>
- * A key that is unknown, or holds what it may not, is a {@link ConfigException}. An empty variable counts as none.
+ * A key that is unknown, or holds what it may not, is a {@link ConfigException}. An empty variable or property
+ * counts as unset, except that an empty {@code vxc.tls} or {@code vxc.token} is an error.
  *
  * <table>
  * <caption>Keys</caption>
@@ -51,6 +54,12 @@ import java.util.stream.Collectors;
  *     that the servers advertise</td></tr>
  * <tr><td>{@code tls}</td><td>null</td><td>a folder with {@code ca.crt}, and perhaps {@code tls.crt} and {@code
  *     tls.key}: with it all connections to nodes are encrypted</td></tr>
+ * <tr><td>{@code trustStore}</td><td>null</td><td>instead of {@code tls}: a PKCS #12 file with the authorities of the
+ *     nodes</td></tr>
+ * <tr><td>{@code keyStore}</td><td>null</td><td>a PKCS #12 file with the application's key and certificate; requires
+ *     {@code trustStore}</td></tr>
+ * <tr><td>{@code trustStorePasswordFile}, {@code keyStorePasswordFile}</td><td>null</td><td>files with their
+ *     passwords</td></tr>
  * <tr><td>{@code tlsName}</td><td>node.vxc.internal</td><td>the name that nodes have certificates for; {@code address}:
  *     that of the endpoint</td></tr>
  * <tr><td>{@code token}</td><td>null</td><td>a file with the token that says which user this is</td></tr>
@@ -110,6 +119,7 @@ public final class VxcConfig {
 
     private final JsonObject json = new JsonObject();
     private final List<String> sources = new ArrayList<>();
+    private SSLContext sslContext; // null: none
 
     private VxcConfig() {
     }
@@ -122,6 +132,13 @@ public final class VxcConfig {
      */
     public static VxcConfig load(JsonObject given) {
         return load(given, System::getenv, System::getProperty);
+    }
+
+    /** The same with a context for TLS, which no file can express; {@code null}: none. */
+    public static VxcConfig load(JsonObject given, SSLContext sslContext) {
+        VxcConfig config = load(given);
+        config.sslContext = sslContext;
+        return config;
     }
 
     /** With an environment and system properties other than the real ones; they answer {@code null} for what is not. */
@@ -162,7 +179,7 @@ public final class VxcConfig {
         return json.getBoolean("onlyGivenEndpoints");
     }
 
-    /** The folder with the files of TLS; {@code null}: connections are in the clear. */
+    /** The folder with the files of TLS; {@code null}: none. */
     public String tls() {
         return json.getString("tls");
     }
@@ -237,13 +254,25 @@ public final class VxcConfig {
         if (onlyGivenEndpoints()) {
             options.onlyGivenEndpoints();
         }
-        if (tls() != null) {
-            options.tls(tls()).tlsName(tlsName());
+        ifSet("tls", options::tls);
+        ifSet("trustStore", options::trustStore);
+        ifSet("trustStorePasswordFile", options::trustStorePasswordFile);
+        ifSet("keyStore", options::keyStore);
+        ifSet("keyStorePasswordFile", options::keyStorePasswordFile);
+        ifSet("token", options::tokenFile);
+        if (sslContext != null) {
+            options.sslContext(sslContext);
         }
-        if (token() != null) {
-            options.tokenFile(token());
+        if (tls() != null || json.getString("trustStore") != null || sslContext != null) {
+            options.tlsName(tlsName());
         }
         return options.namespace(namespace()).clientName(clientName()).timeoutMs(timeoutMs());
+    }
+
+    private void ifSet(String key, Consumer<String> option) {
+        if (json.getString(key) != null) {
+            option.accept(json.getString(key));
+        }
     }
 
     /** Returns the codec for map keys and values with this configuration. */
@@ -284,6 +313,9 @@ public final class VxcConfig {
     /** What a variable or a property says about one key, if it is set. */
     private void addSingle(String key, String name, String kind, UnaryOperator<String> values) {
         String value = values.apply(name);
+        if ("".equals(value) && (name.equals(TLS_PROPERTY) || name.equals(TOKEN_PROPERTY))) {
+            throw ConfigException.ofKey(kind + name, key, "it is empty; give a path, or do not set it");
+        }
         if (isSet(value)) {
             add(kind + name, new JsonObject().put(key, value));
         }
@@ -346,7 +378,8 @@ public final class VxcConfig {
             }
         }
         try {
-            return new JsonObject(UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes.toByteArray())).toString());
+            String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes.toByteArray())).toString();
+            return new JsonObject(text.startsWith("\uFEFF") ? text.substring(1) : text);
         } catch (CharacterCodingException e) {
             throw ConfigException.ofSource(source, "is not UTF-8", e);
         } catch (DecodeException | ClassCastException e) {

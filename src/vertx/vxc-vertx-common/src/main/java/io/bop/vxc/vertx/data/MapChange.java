@@ -17,8 +17,8 @@ public final class MapChange<K, V> {
         /** The map is empty now. */
         CLEARED,
         /**
-         * Changes may have been missed: the node was away for longer than its session, or the handler was too slow.
-         * What the map shows from now on has them all.
+         * Changes may have been missed: the node was away for longer than its session, access was revoked, or the
+         * handler was too slow. What the map shows from now on has them all.
          */
         MISSED
     }

@@ -4,6 +4,7 @@ import io.bop.vxc.Watch;
 import io.bop.vxc.WatchEvent;
 import io.bop.vxc.WatchListener;
 import io.bop.vxc.WatchTarget;
+import io.bop.vxc.vertx.node.Backoff;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Stages;
@@ -18,7 +19,8 @@ import java.util.function.Supplier;
 /**
  * A handler that hears of the changes of a {@link SharedMap}, on the context that asked for it, until {@link #close} or
  * the end of its Vert.x. The server's watch ends with the node's session; the next session gets a new one, and the
- * handler hears {@link MapChange.Type#MISSED}. Thread-safe.
+ * handler hears {@link MapChange.Type#MISSED}. It also hears that when the cluster refuses the new watch; see
+ * {@link #exceptionHandler}. Thread-safe.
  */
 public final class MapWatch {
     /**
@@ -27,14 +29,15 @@ public final class MapWatch {
      * heap.
      */
     static final int WAITING_BYTES_MAX = 64 << 20;
-    /** Milliseconds until a watch is asked for again that the next session was refused: as often as a node looks. */
-    private static final long AGAIN_MS = 250;
 
     private final ClusterNode node;
     private final Supplier<WatchTarget> target;
     private final Function<WatchEvent, MapChange<?, ?>> read;
     private final Handler<MapChange<?, ?>> handler;
     private final Context context;
+    private final Backoff backoff = new Backoff();
+    private Handler<Throwable> exceptionHandler;
+    private Throwable refusal; // of the new watch, which is being retried; null: none
     private Watch watch; // of this session; null: none yet
     private boolean closed;
     private long waitingBytes;
@@ -78,11 +81,55 @@ public final class MapWatch {
         }
         Stages.whenDone(begin(), (done, failure) -> {
             if (failure == null) {
-                tell(MapChange.missed());
+                resumed();
             } else if (!isClosed() && node.isActive()) {
-                node.vertx().setTimer(AGAIN_MS, timer -> beginAgain());
+                if (Stages.isDeniedOrLimited(failure)) {
+                    refused(failure);
+                }
+                node.vertx().setTimer(backoff.after(failure), timer -> beginAgain());
             }
         });
+    }
+
+    private void resumed() {
+        synchronized (this) {
+            refusal = null;
+        }
+        backoff.reset();
+        tell(MapChange.missed());
+    }
+
+    private void refused(Throwable failure) {
+        synchronized (this) {
+            if (refusal != null) {
+                return;
+            }
+            refusal = failure;
+            report();
+        }
+        tell(MapChange.missed());
+    }
+
+    private synchronized void report() {
+        Handler<Throwable> receiver = exceptionHandler;
+        Throwable failure = refusal;
+        if (receiver != null && failure != null) {
+            Contexts.run(context, () -> {
+                if (!isClosed()) {
+                    receiver.handle(failure);
+                }
+            });
+        }
+    }
+
+    /**
+     * Sets what is called, once per interruption and on the handler's context, when the watch cannot be renewed because
+     * access was revoked (EDENIED) or a limit is reached (ELIMIT). The watch is retried until it is closed.
+     */
+    public synchronized MapWatch exceptionHandler(Handler<Throwable> receiver) {
+        exceptionHandler = receiver;
+        report();
+        return this;
     }
 
     private synchronized boolean isClosed() {

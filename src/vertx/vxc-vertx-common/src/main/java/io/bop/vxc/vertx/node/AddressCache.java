@@ -4,6 +4,7 @@ import io.bop.vxc.Registration;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.WatchEvent;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -72,6 +73,15 @@ final class AddressCache {
             watches = null;
             invalidateAll();
         }
+    }
+
+    /** Empties the lists that are not being kept current. They are filled again when they can be read. */
+    void dropOutdated() {
+        entries.forEach((address, entry) -> {
+            if (entry.known && !entry.current) {
+                changed.accept(address, entry.list.replace(Collections.emptyList()));
+            }
+        });
     }
 
     AddressList get(String address) {

@@ -11,11 +11,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import javax.net.ssl.SSLContext;
 
 /**
  * What the cluster managers of both generations have in common: the methods of Vert.x's SPI that did not change.
@@ -26,6 +28,7 @@ import java.util.concurrent.CompletionStage;
  */
 public abstract class ClusterManagerBase {
     private final JsonObject given;
+    private final SSLContext givenContext; // null: none
     private final Set<Vertx> refused = Collections.newSetFromMap(new WeakHashMap<>()); // guarded by this
     private final List<NodeListener> early = new ArrayList<>(); // set before joining; guarded by this
     private String id; // guarded by this
@@ -36,6 +39,12 @@ public abstract class ClusterManagerBase {
 
     protected ClusterManagerBase(JsonObject config) {
         given = config == null ? null : config.copy();
+        givenContext = null;
+    }
+
+    protected ClusterManagerBase(JsonObject config, SSLContext sslContext) {
+        given = config == null ? null : config.copy();
+        givenContext = Objects.requireNonNull(sslContext, "sslContext");
     }
 
     /** Fails when another Vert.x has joined by this manager and has not left: that one goes on. */
@@ -47,7 +56,7 @@ public abstract class ClusterManagerBase {
                 return Stages.failed(new VertxException("this cluster manager belongs to another Vert.x already, node "
                         + getNodeId() + ": give each Vert.x a BopClusterManager of its own", true));
             }
-            joining = new ClusterNode(getNodeId(), VxcConfig.load(given), vertx, host);
+            joining = new ClusterNode(getNodeId(), VxcConfig.load(given, givenContext), vertx, host);
             owner = vertx;
             node = joining;
             farewell = new Farewell(joining);

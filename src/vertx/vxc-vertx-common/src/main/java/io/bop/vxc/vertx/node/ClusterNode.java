@@ -83,6 +83,8 @@ public final class ClusterNode {
     private long sessionId; // in which it did
     private boolean doubtful; // the session may be over
     private boolean away; // it was, and all is not as before yet
+    private final Backoff rejoinBackoff = new Backoff();
+    private volatile String obstacle; // why it cannot come back yet; null: nothing is known against it
 
     /** @param id of the node, for as long as the Vert.x lives */
     public ClusterNode(String id, VxcConfig config, Vertx vertx, Host host) {
@@ -100,7 +102,7 @@ public final class ClusterNode {
         directory = new NodeDirectory(this::client, members, outage);
         registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage, directory::prefetch);
         ha = new HighAvailability(this, log, members, sessions, this::client);
-        locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, this::options);
+        locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, () -> options().credentialsOf(client));
     }
 
     // ---- coming and going ----
@@ -208,12 +210,39 @@ public final class ClusterNode {
         String obsoleteMap = Arrays.equals(cluster, clusterId) && session > sessionId ? null : HaRegistry.MAP;
         CompletionStage<Void> addresses = registrations.sessionStarted();
         return new MemberWatch(to, sessions, members, directory, registrations::flush)
-                .start(() -> to.nodes().joinWithView(id, info == null ? NO_INFO : NodeInfos.encode(info), obsoleteMap))
+                .start(this::untilPermitted,
+                        () -> to.nodes().joinWithView(id, info == null ? NO_INFO : NodeInfos.encode(info), obsoleteMap))
                 .thenCompose(done -> {
                     clusterId = cluster;
                     sessionId = session;
                     return addresses;
                 });
+    }
+
+    /** A node that is not let back in keeps its new session, and with it the watches that are still permitted. */
+    private <T> CompletionStage<T> untilPermitted(Supplier<CompletionStage<T>> step) {
+        int mine = attempt;
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Stages.whenDone(Stages.of(step), (done, failure) -> {
+            if (!Stages.isDeniedOrLimited(failure) || mine != attempt || state.get() != State.REJOINING) {
+                Stages.complete(result, done, failure);
+                return;
+            }
+            cannotComeBack(failure);
+            sessions.dispatchAfter(rejoinBackoff.after(failure),
+                    () -> Stages.into(result, mine == attempt ? untilPermitted(step) : Stages.failed(failure)));
+        });
+        return result;
+    }
+
+    private void cannotComeBack(Throwable failure) {
+        if (!Objects.equals(failure.getMessage(), obstacle)) {
+            obstacle = failure.getMessage();
+            log.warn("node " + id + " cannot come back yet: " + obstacle);
+        }
+        if (Stages.isDeniedOrLimited(failure)) {
+            registrations.refused();
+        }
     }
 
     private void rejoin() {
@@ -230,6 +259,8 @@ public final class ClusterNode {
             }
             if (failure == null && state.compareAndSet(State.REJOINING, State.ACTIVE)) {
                 log.info("node " + id + " has joined the cluster again");
+                obstacle = null;
+                rejoinBackoff.reset();
                 Stages.whenDone(ha.rejoined(() -> mine == attempt), (known, none) -> {
                     if (mine == attempt) {
                         away = false;
@@ -237,9 +268,10 @@ public final class ClusterNode {
                     }
                 });
             } else if (failure != null) {
-                log.warn("node " + id + " cannot come back yet: " + failure.getMessage());
                 registrations.sessionEnded();
-                to.closeSession().whenComplete((closed, none) -> sessions.later(() -> {
+                cannotComeBack(failure);
+                long delayMs = rejoinBackoff.after(failure);
+                to.closeSession().whenComplete((closed, none) -> sessions.dispatchAfter(delayMs, () -> {
                     if (mine == attempt) {
                         rejoin();
                     }
@@ -365,7 +397,9 @@ public final class ClusterNode {
     public CompletionStage<JsonObject> health() {
         return call(() -> client.nodes().list().thenApply(nodes -> {
             if (!nodes.containsKey(id) || state.get() != State.ACTIVE) {
-                throw new VertxException("this node has lost its place in the cluster", true);
+                String why = obstacle;
+                throw new VertxException("this node has lost its place in the cluster"
+                        + (why == null ? "" : ": " + why), true);
             }
             return new JsonObject()
                     .put("nodeId", id)
@@ -472,6 +506,13 @@ public final class ClusterNode {
             if (isActive() && !broken) {
                 broken = true;
                 log.warn("the connection to the cluster is broken, and is being made again: " + reason);
+            }
+        }
+
+        @Override
+        public void denied(VxcException reason) {
+            if (isActive()) {
+                log.warn("the cluster refuses node " + id + ", which keeps retrying: " + reason.getMessage());
             }
         }
 

@@ -37,6 +37,7 @@ final class HaRegistry {
     private final Log log;
     private final Values values;
     private final Sessions sessions;
+    private final Backoff backoff = new Backoff();
     private final Supplier<VxcClient> client;
     private final Supplier<HaEntry> own;
     private final BiConsumer<String, String> observer;
@@ -129,7 +130,9 @@ final class HaRegistry {
             log.warn("the other nodes cannot be told of the HA verticles here: " + failure.getMessage());
         }
         if (failure != null) {
-            sessions.later(this::publish);
+            sessions.dispatchAfter(backoff.after(failure), this::publish);
+        } else {
+            backoff.reset();
         }
         Stages.complete(result, failure == null, Stages.isTemporary(failure) ? null : failure);
         write();
@@ -264,7 +267,7 @@ final class HaRegistry {
 
     private <T> void attempt(Function<VxcMap, CompletionStage<T>> call, CompletableFuture<T> result) {
         Stages.whenDone(node.inSession(current -> call.apply(map())), (answer, failure) -> {
-            if (!Stages.isUnavailable(failure) || !node.isActive()) {
+            if (!Stages.isUnavailable(failure) && !Stages.isDenied(failure) || !node.isActive()) {
                 Stages.complete(result, answer, failure);
             } else if (!result.isDone()) {
                 sessions.later(() -> attempt(call, result));

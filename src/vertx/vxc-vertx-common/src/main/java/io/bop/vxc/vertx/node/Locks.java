@@ -106,13 +106,17 @@ final class Locks {
 
     /** Until it is done: a lock that nobody gives back would be held for as long as this program runs. */
     void release(HeldLock lock) {
+        release(lock, new Backoff());
+    }
+
+    private void release(HeldLock lock, Backoff backoff) {
         if (lock.isHeld()) {
             Stages.whenDone(lock.release(), (held, failure) -> {
                 if (failure == null) {
                     released(lock);
                 } else if (!Stages.isSessionOver(failure) && !isClosed(failure)) {
                     log.warn("lock " + lock.name() + " is not given back yet: " + failure.getMessage());
-                    calls.later(() -> release(lock));
+                    calls.dispatchAfter(backoff.after(failure), () -> release(lock, backoff));
                 }
             });
         }

@@ -18,6 +18,11 @@ import java.util.function.Supplier;
  * once. Used on the dispatcher alone.
  */
 final class MemberWatch implements WatchListener {
+    /** Decides how often a step of joining is tried. */
+    interface Attempts {
+        <T> CompletionStage<T> run(Supplier<CompletionStage<T>> step);
+    }
+
     private final VxcClient client;
     private final Sessions sessions;
     private final Membership members;
@@ -39,18 +44,22 @@ final class MemberWatch implements WatchListener {
     }
 
     /** Joins once the watch exists: pipelined, a busy server could reorder the two, and a change would be missed. */
-    CompletionStage<Void> start(Supplier<CompletionStage<NodeView>> join) {
-        return client.watch(WatchTarget.nodes(), this).thenCompose(watch -> {
-            List<WatchEvent> events = buffered;
-            return join.get().thenCompose(view -> {
-                joined = true;
-                if (events == buffered) {
-                    load(view);
-                } else {
-                    read();
-                }
-                return loaded;
-            });
+    CompletionStage<Void> start(Attempts attempts, Supplier<CompletionStage<NodeView>> join) {
+        return attempts.run(() -> client.watch(WatchTarget.nodes(), this))
+                .thenCompose(watch -> attempts.run(() -> join(join)));
+    }
+
+    private CompletionStage<Void> join(Supplier<CompletionStage<NodeView>> join) {
+        buffered = new ArrayList<>(); // the view will include the events so far
+        List<WatchEvent> events = buffered;
+        return join.get().thenCompose(view -> {
+            joined = true;
+            if (events == buffered) {
+                load(view);
+            } else {
+                read();
+            }
+            return loaded;
         });
     }
 

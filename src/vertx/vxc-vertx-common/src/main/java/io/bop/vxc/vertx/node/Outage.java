@@ -44,7 +44,7 @@ final class Outage {
     }
 
     /**
-     * Returns the result of the call, or that of the fallback if the cluster does not answer.
+     * Returns the result of the call, or that of the fallback if the cluster does not answer or denies it.
      *
      * @param fallback returns {@code null} if it has no answer
      */
@@ -63,7 +63,7 @@ final class Outage {
             fallbacks.add(useFallback);
             Stages.whenDone(Stages.of(call), (answer, failure) -> {
                 fallbacks.remove(useFallback);
-                if (Stages.isUnavailable(failure)) {
+                if (Stages.isUnavailable(failure) || Stages.isDenied(failure)) {
                     useFallback.run();
                 }
                 Stages.complete(result, answer, failure);

@@ -145,6 +145,11 @@ final class Registrations {
         cache.sessionEnded();
     }
 
+    /** The cluster refuses this node for an unknown time: the event bus must not go on with lists that grow stale. */
+    void refused() {
+        cache.dropOutdated();
+    }
+
     /** The session is a new one: all that this node has registered is registered again. */
     CompletionStage<Void> addAllAgain() {
         return own.writeAll();

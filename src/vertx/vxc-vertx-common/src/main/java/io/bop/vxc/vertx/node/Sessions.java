@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -15,7 +14,6 @@ import java.util.function.Supplier;
 final class Sessions {
     /** Milliseconds between the retries of background work that may concern many addresses. */
     static final long RETRY_MS = 500;
-    private static final long LATER_MS = 250; // a server in trouble is asked four to eight times a second
 
     private final Vertx vertx;
     private final Executor dispatcher;
@@ -91,7 +89,7 @@ final class Sessions {
 
     /** Runs the task on the dispatcher a bit later, unless the node has left by then. */
     void later(Runnable task) {
-        dispatchAfter(LATER_MS / 2 + ThreadLocalRandom.current().nextLong(LATER_MS / 2), task);
+        dispatchAfter(new Backoff().after(null), task);
     }
 
     /** Runs the task on the dispatcher after the delay, unless the node has left by then. */

@@ -70,7 +70,16 @@ public final class Stages {
 
     /** Did it end with its session, whether it took effect or not? The client asks again for all that it can ask. */
     static boolean isSessionOver(Throwable failure) {
-        return is(failure, VxcError.ESESSION, VxcError.EUNKNOWN);
+        return is(failure, VxcError.ESESSION, VxcError.EUNKNOWN) && !isDenied(failure);
+    }
+
+    static boolean isDenied(Throwable failure) {
+        return failure instanceof VxcException && ((VxcException) failure).isDenied();
+    }
+
+    /** Whether a retry will fail too until a credential, a permission or a limit changes. */
+    public static boolean isDeniedOrLimited(Throwable failure) {
+        return isDenied(failure) || is(failure, VxcError.ELIMIT);
     }
 
     /** Whether the call failed because the cluster did not answer it. False for {@code null}. */
@@ -79,9 +88,9 @@ public final class Stages {
                 VxcError.EBUSY, VxcError.ESESSION, VxcError.EUNKNOWN);
     }
 
-    /** The same, or the cluster lacks a resource for now. */
+    /** The same, or the cluster lacks a resource for now, or a credential awaits its renewal. */
     static boolean isTemporary(Throwable failure) {
-        return isUnavailable(failure) || is(failure, VxcError.ENOSPC, VxcError.ENOMEM);
+        return isUnavailable(failure) || isDenied(failure) || is(failure, VxcError.ENOSPC, VxcError.ENOMEM);
     }
 
     static boolean is(Throwable failure, VxcError... errors) {

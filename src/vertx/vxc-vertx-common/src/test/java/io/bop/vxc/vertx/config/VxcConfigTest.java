@@ -199,9 +199,30 @@ class VxcConfigTest {
     @Test
     void emptyVariablesCountAsNone() {
         environment.put("VERTX_CLUSTER_ENDPOINTS", "");
+        environment.put("VERTX_CLUSTER_CLIENT_TLS", "");
+        environment.put("VERTX_CLUSTER_TOKEN_FILE", "");
         properties.put("vxc.endpoints", "");
         properties.put("vxc.config", "");
         assertEquals(Collections.singletonList("defaults"), load((JsonObject) null).sources());
+    }
+
+    @Test
+    void anEmptyCredentialIsAnError() {
+        for (String key : asList("tls", "token", "keyStore", "trustStore")) {
+            assertEquals(key, refused(new JsonObject().put(key, "")).key());
+        }
+        for (String key : asList("tls", "token")) {
+            properties.clear();
+            properties.put("vxc." + key, "");
+            assertEquals("\"" + key + "\" in the system property vxc." + key
+                    + ": it is empty; give a path, or do not set it", refused(null).getMessage());
+        }
+    }
+
+    @Test
+    void aFileMayHaveAByteOrderMarkAndCrlf() throws IOException {
+        write("vxc.json", "\uFEFF\r\n{\"namespace\":\r\n\"shop\"}\r\n");
+        assertEquals("shop", load((JsonObject) null).namespace());
     }
 
     @Test
@@ -282,7 +303,8 @@ class VxcConfigTest {
         "onexpire                   | did you mean \"onExpired\"?",
         "allow                      | it belongs into the object \"serialization\"",
         "binary                     | it belongs into the object \"server\"",
-        "quorum                     | there are endpoints, onlyGivenEndpoints, tls, tlsName, token, namespace, "
+        "quorum                     | there are endpoints, onlyGivenEndpoints, tls, trustStore, "
+                + "trustStorePasswordFile, keyStore, keyStorePasswordFile, tlsName, token, namespace, "
                 + "clientName, sessionTimeoutMs, closeGraceMs, timeoutMs, joinTimeoutMs, onExpired, "
                 + "clusterHost, clusterPublicHost, serialization, server"})
     void unknownKeysComeWithASuggestion(String key, String hint) {
@@ -386,7 +408,7 @@ class VxcConfigTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "{", "{\"a\":}", "[]", "null", "1", "{} {}", "{\n\"namespace\": x}", "\ufeff{}"})
+    @ValueSource(strings = {"", "{", "{\"a\":}", "[]", "null", "1", "{} {}", "{\n\"namespace\": x}", "\ufeff"})
     void whatIsNoJsonObjectIsAnError(String text) throws IOException {
         String path = write("named.json", text);
         properties.put("vxc.config", path);

@@ -10,10 +10,13 @@ import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.ext.healthchecks.Status;
 import java.util.Iterator;
 import java.util.ServiceLoader;
+import javax.net.ssl.SSLContext;
 
 /** What the generations of Vert.x do not have in common; found on the class path. */
 public interface Generation {
     ClusterManager manager(JsonObject config);
+
+    ClusterManager manager(JsonObject config, SSLContext sslContext);
 
     /** Completes when the whole cluster knows of the consumer. */
     Future<Void> registered(MessageConsumer<?> consumer);

@@ -53,7 +53,10 @@ final class Node implements AutoCloseable {
     }
 
     static Future<Node> joining(JsonObject config, VertxOptions options) {
-        ClusterManager manager = GENERATION.manager(config);
+        return joining(GENERATION.manager(config), options);
+    }
+
+    static Future<Node> joining(ClusterManager manager, VertxOptions options) {
         return Vertx.builder().with(options).withClusterManager(manager).buildClustered()
                 .map(vertx -> new Node(vertx, (ClusterManagerBase) manager));
     }

@@ -1,0 +1,25 @@
+package io.bop.vxc.vertx.node;
+
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Delays between the retries of background work. They grow while only an operator can help. Thread-safe. */
+public final class Backoff {
+    /** Milliseconds, half of them random: a server in trouble is asked four to eight times a second. */
+    static final long DELAY_MS_MIN = 250;
+    /** Milliseconds: also the time it takes to notice a new permission or a higher limit. */
+    static final long DELAY_MS_MAX = 4000;
+
+    private long delayMs = DELAY_MS_MIN;
+
+    /** The delay after this failure, in milliseconds. */
+    public synchronized long after(Throwable failure) {
+        boolean refused = Stages.isDeniedOrLimited(failure);
+        long ms = refused ? delayMs : DELAY_MS_MIN;
+        delayMs = refused ? Math.min(2 * delayMs, DELAY_MS_MAX) : DELAY_MS_MIN;
+        return ms / 2 + ThreadLocalRandom.current().nextLong(ms / 2);
+    }
+
+    public synchronized void reset() {
+        delayMs = DELAY_MS_MIN;
+    }
+}
