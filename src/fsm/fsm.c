@@ -72,6 +72,7 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_sessions_free(fsm);
     vxc_address_edit_free(fsm);
     vxc_objects_free(fsm);
+    vxc_namespaces_free(fsm);
     vxc_buffer_free(&fsm->scratch);
     vxc_buffer_free(&fsm->head);
     vxc_buffer_free(&fsm->work);

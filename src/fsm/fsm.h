@@ -173,6 +173,8 @@ int vxc_fsm_session(struct vxc_fsm *fsm, uint64_t session, struct vxc_session_vi
 /* Calls `each` for every live session, by id. */
 void vxc_fsm_each_session(struct vxc_fsm *fsm,
                           void (*each)(void *data, const struct vxc_session_view *), void *data);
+/* The name of a namespace, borrowed until the next apply. False: there is none with this id. */
+bool vxc_fsm_namespace_name(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice *name);
 /* The legacy session of a node id in a namespace, 0 when there is none. */
 uint64_t vxc_fsm_legacy_session(struct vxc_fsm *fsm, uint64_t namespace_id,
                                 struct vxc_slice node_id);

@@ -119,6 +119,7 @@ struct vxc_fsm {
     uint32_t flushed_position;
 
     /* resident, one owner each */
+    struct vxc_namespace_index *namespaces; /* NULL until a name is looked up by id */
     struct vxc_object_cache *objects;
     struct vxc_session_set *sessions;
     struct vxc_watch_set *watches;
@@ -342,6 +343,7 @@ void vxc_watch_query(struct vxc_fsm *fsm, const struct vxc_command *query,
     void vxc_##name##_query(struct vxc_fsm *fsm, const struct vxc_command *query,                  \
                             struct vxc_result *result);
 VXC_FSM_MODULE(namespace)
+void vxc_namespaces_free(struct vxc_fsm *fsm);
 VXC_FSM_MODULE(map)
 VXC_FSM_MODULE(set)
 VXC_FSM_MODULE(multimap)

@@ -124,27 +124,11 @@ uint64_t vxc_caller_session(const struct vxc_caller *caller)
 
 /* Version of the protocol between nodes from which on a member knows users. */
 enum { USERS_VERSION = 2 };
-/* Namespaces are indexed by name only, so this scans the first page of their list. */
+
 bool vxc_gateway_namespace_name(const struct vxc_gateway *g, uint64_t id, struct vxc_slice *name)
 {
-    const struct vxc_command query = {.op = VXC_OP_NAMESPACE_LIST};
-    struct vxc_result result;
-    struct vxc_list list;
-    struct vxc_slice number;
-
     *name = vxc_slice(NULL, 0);
-    if (id == 0 || g->options.fsm == NULL) {
-        return id == 0;
-    }
-    vxc_fsm_query(g->options.fsm, &query, &result);
-    if (result.code == 0 && vxc_state_pairs(result.value, &list) == 0) {
-        while (vxc_list_next_pair(&list, name, &number)) {
-            if (number.size == 8 && vxc_load_u64(number.data) == id) {
-                return true;
-            }
-        }
-    }
-    return false;
+    return g->options.fsm != NULL ? vxc_fsm_namespace_name(g->options.fsm, id, name) : id == 0;
 }
 
 enum { UPGRADE_RETRY_MS = 5000 };

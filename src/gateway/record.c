@@ -21,7 +21,8 @@ static int session_info(struct vxc_gateway *g, struct vxc_slice record, struct v
 
     *m = vxc_message_of(VXC_KIND_SESSION_INFO);
     info->session = vxc_reader_u64(&r);
-    (void)vxc_reader_u64(&r); /* namespace id; its name is the caller's own */
+    /* An unknown namespace has no name, and does not hide the session. */
+    (void)vxc_gateway_namespace_name(g, vxc_reader_u64(&r), &info->namespace_name);
     info->opened_index = vxc_reader_u64(&r);
     info->timeout_ms = vxc_reader_u32(&r);
     info->legacy = (vxc_reader_u8(&r) & 1) != 0;

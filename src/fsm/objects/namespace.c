@@ -9,10 +9,26 @@
  *   row key  'n' | name (or 440 bytes of it and 16 of its SHA-256)
  *   body     flags u8 (2: the full name is there) | version u64 | [name u32 length + bytes] |
  *            id u64
+ *
+ * Rows are found by name. The way back from an id is a resident index, which is built when it is
+ * first needed. Namespaces are never removed and their ids rise, so it is only appended to.
  */
+#include "fsm/memory.h"
 #include "fsm/objects/element.h"
 
+#include <stdlib.h>
+
 enum { TAG = 'n', NAME_OFFSET = 1, ID_SIZE = 8 };
+
+struct index_entry {
+    uint64_t id;
+    size_t key_offset, key_size; /* of the row key in `keys` */
+};
+
+struct vxc_namespace_index {
+    struct vxc_buffer entries; /* struct index_entry, by id */
+    struct vxc_buffer keys;
+};
 
 static void row_key_of(struct vxc_slice name, struct vxc_row_key *key)
 {
@@ -45,6 +61,92 @@ static bool find(struct vxc_fsm *fsm, struct vxc_slice name, const struct vxc_ro
     return true;
 }
 
+/* ---- from id to name ---- */
+
+static void index_add(struct vxc_namespace_index *index, uint64_t id, struct vxc_slice key)
+{
+    const struct index_entry entry = {id, index->keys.size, key.size};
+
+    vxc_must(vxc_buffer_append(&index->keys, key.data, key.size));
+    vxc_must(vxc_buffer_append(&index->entries, &entry, sizeof entry));
+}
+
+static int by_id(const void *a, const void *b)
+{
+    const uint64_t x = ((const struct index_entry *)a)->id;
+    const uint64_t y = ((const struct index_entry *)b)->id;
+
+    return (x > y) - (x < y);
+}
+
+static struct vxc_namespace_index *index_create(struct vxc_fsm *fsm)
+{
+    static const uint8_t tag = TAG;
+    const struct vxc_slice prefix = vxc_slice(&tag, 1);
+    struct vxc_namespace_index *index = vxc_must_calloc(1, sizeof *index);
+    struct vxc_table_scan *scan =
+        vxc_table_scan_open(fsm->table, VXC_DB_NAMESPACES, prefix, prefix, false);
+    struct vxc_element element;
+    struct vxc_slice key, body;
+
+    while (vxc_table_scan_next(scan, &key, &body)) {
+        if (vxc_element_decode(key, NAME_OFFSET, body, &element) == 0 &&
+            element.value.size == ID_SIZE) {
+            index_add(index, vxc_load_u64(element.value.data), key);
+        } else {
+            vxc_fsm_damaged(fsm, VXC_DB_NAMESPACES, "namespace");
+        }
+    }
+    vxc_table_scan_close(scan);
+    if (index->entries.size > 0) {
+        qsort(index->entries.data, index->entries.size / sizeof(struct index_entry),
+              sizeof(struct index_entry), by_id);
+    }
+    return index;
+}
+
+void vxc_namespaces_free(struct vxc_fsm *fsm)
+{
+    if (fsm->namespaces != NULL) {
+        vxc_buffer_free(&fsm->namespaces->entries);
+        vxc_buffer_free(&fsm->namespaces->keys);
+        vxc_free(fsm->namespaces);
+        fsm->namespaces = NULL;
+    }
+}
+
+bool vxc_fsm_namespace_name(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice *name)
+{
+    const struct index_entry wanted = {.id = id};
+    const struct index_entry *entry = NULL;
+    struct vxc_element element;
+    struct vxc_slice key, body;
+
+    *name = vxc_slice(NULL, 0);
+    if (id == 0) {
+        return true;
+    }
+    if (fsm->namespaces == NULL) {
+        fsm->namespaces = index_create(fsm);
+    }
+    if (fsm->namespaces->entries.size > 0) {
+        entry = bsearch(&wanted, fsm->namespaces->entries.data,
+                        fsm->namespaces->entries.size / sizeof wanted, sizeof wanted, by_id);
+    }
+    if (entry == NULL) {
+        return false;
+    }
+    key = vxc_slice(fsm->namespaces->keys.data + entry->key_offset, entry->key_size);
+    if (vxc_table_get(fsm->table, VXC_DB_NAMESPACES, key, &body) != 0 ||
+        vxc_element_decode(key, NAME_OFFSET, body, &element) != 0) {
+        return false;
+    }
+    *name = element.key;
+    return true;
+}
+
+/* ---- commands and queries ---- */
+
 void vxc_namespace_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *result)
 {
@@ -69,6 +171,9 @@ void vxc_namespace_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     result->number = (int64_t)vxc_fsm_take_id(fsm);
     vxc_store_u64(id, (uint64_t)result->number);
     vxc_element_put(fsm, VXC_DB_NAMESPACES, &key, &element);
+    if (fsm->namespaces != NULL) {
+        index_add(fsm->namespaces, (uint64_t)result->number, vxc_row_key_slice(&key));
+    }
 }
 
 static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,

@@ -97,6 +97,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     struct vxc_session *next;
     struct vxc_page page;
     uint64_t after;
+    size_t names_size = 0; /* the reply adds each session's namespace name */
     bool more = false;
 
     if (!cursor_id(query->key, &after)) {
@@ -106,13 +107,15 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     vxc_page_begin(fsm, &page, query->b);
     HASH_ITER(by_id, fsm->sessions->by_id, session, next)
     {
+        struct vxc_slice name;
         uint8_t tail[8];
         if (session->id <= after) {
             continue;
         }
         vxc_buffer_clear(&record);
         record_encode(session, &record);
-        if (!vxc_page_has_room(&page, record.size)) {
+        names_size += vxc_fsm_namespace_name(fsm, session->namespace_id, &name) ? name.size : 0;
+        if (!vxc_page_has_room(&page, record.size + names_size)) {
             more = true;
             break;
         }

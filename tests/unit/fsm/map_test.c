@@ -2,6 +2,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
@@ -337,6 +338,34 @@ static void namespaces_keep_maps_apart(void **state)
     assert_slice_is(fixture_item(f->result.value, 2), "app");
 }
 
+/* More than a page of them, in another order than their ids, before and after the first lookup. */
+static void namespaces_are_found_by_id(void **state)
+{
+    enum { COUNT = VXC_SCAN_PAGE_ROWS_MAX + 2, LONG_SIZE = 600 };
+    static uint64_t ids[COUNT];
+    struct fixture *f = *state;
+    char name[LONG_SIZE + 16];
+    struct vxc_slice found;
+
+    for (int pass = 0; pass < 2; pass++) {
+        for (int i = 0; i < COUNT; i++) {
+            (void)snprintf(name, sizeof name, "%*d", i % 1000 == 0 ? LONG_SIZE : 1, COUNT - i);
+            if (pass == 0) {
+                struct vxc_command ensure =
+                    fixture_command(VXC_OP_NAMESPACE_ENSURE, name, NULL, NULL);
+                ids[i] = (uint64_t)fixture_run(f, &ensure)->number;
+            }
+            if (pass == 1 || i >= COUNT - 2) {
+                assert_true(vxc_fsm_namespace_name(f->fsm, ids[i], &found));
+                assert_slice_is(found, name);
+            }
+        }
+    }
+    assert_true(vxc_fsm_namespace_name(f->fsm, 0, &found));
+    assert_int_equal(found.size, 0);
+    assert_false(vxc_fsm_namespace_name(f->fsm, ids[COUNT - 1] + 1, &found));
+}
+
 static void lists_show_count_and_bytes(void **state)
 {
     struct fixture *f = *state;
@@ -376,6 +405,7 @@ int main(void)
         T(scans_come_in_pages_in_key_order),
         T(a_page_holds_at_least_one_row),
         T(namespaces_keep_maps_apart),
+        T(namespaces_are_found_by_id),
         T(lists_show_count_and_bytes),
     };
 
