@@ -93,3 +93,151 @@ has() {
     exits 3 vxc --token-file absent.token map get m k
     says 'absent.token'
 }
+
+# authenticates FILE
+authenticates() {
+    exits 0 vxc --token-file "$1" ping
+}
+
+@test "--token-out issues a token, and --token-file is then the caller's" {
+    exits 0 vxc user add ann --grant operator --token-out ann.token
+    cp ann.token before
+    exits 0 vxc user add bea --grant write:bea --token-out bea.token --token-file ann.token
+    says_nothing
+    cli_wait_until grep -q 'user=ann .*what=user_set name=bea' "$BATS_FILE_TMPDIR/node.log"
+    exits 5 vxc user add cem --token-out cem.token --token-file bea.token
+    [ "$(echo cem.*)" = 'cem.*' ]
+    exits 0 vxc --token-file ann.token user set bea --revoke
+    says 'no token was issued'
+    has bea tokens 0
+    cmp ann.token before
+    exits 0 vxc --token-file ann.token user set ann --token-out ann.token --revoke
+    authenticates ann.token
+    exits 5 vxc --token-file before ping
+}
+
+@test "no form overwrites another user's token or an unrelated file" {
+    vxc user add dan --grant operator --token-out dan.token
+    vxc user add eva --token-out eva.token
+    echo 'some notes' >notes
+    cat eva.token dan.token >both
+    ln -s dan.token link
+    sha256sum dan.token notes both >sums
+    for file in dan.token notes both link; do
+        for option in --token-out --token-file; do
+            exits 4 vxc user set eva "$option" "$file" --revoke
+            says 'is not overwritten'
+            exits 4 vxc user set eva "$option" "$file"
+            exits 4 vxc user add new "$option" "$file"
+        done
+    done
+    has eva tokens 1
+    exits 0 vxc user set eva --grant read:eva --token-file dan.token
+    says 'no token was issued'
+    exits 0 vxc --token-file dan.token user add fay
+    exits 0 vxc --token-file dan.token user add gus --token-file gus.token
+    authenticates gus.token
+    cli_wait_until grep -q 'user=dan .*what=user_set name=gus' "$BATS_FILE_TMPDIR/node.log"
+    exits 0 vxc --token-file dan.token shell <<<'user set dan --grant operator'
+    exits 5 vxc --token-file notes user set eva --grant operator
+    has eva grants read:eva
+    sha256sum -c --quiet sums
+    for file in '' - . /dev/stdout absent/token; do
+        exits 2 vxc user set eva --token-out "$file" --revoke
+    done
+    authenticates eva.token
+}
+
+@test "a replaced token file keeps its link and its group's access" {
+    mkdir real && ln -s real/token link
+    exits 0 vxc user add hal --token-out link
+    chmod 640 real/token
+    exits 0 vxc user set hal --token-out link --revoke
+    [ -L link ]
+    [ "$(stat -c %a real/token)" = 640 ]
+    authenticates real/token
+    : >empty && chmod 644 empty
+    exits 0 vxc user set hal --token-out empty
+    [ "$(stat -c %a empty)" = 600 ]
+}
+
+@test "a token that cannot be written changes nothing" {
+    vxc user add ida --token-out ida.token
+    exits 5 bash -o pipefail -c '(ulimit -f 0; vxc user set ida --token-out ida.token --revoke) 2>&1 | cat >&2'
+    says 'nothing was changed'
+    [ "$(echo ida.*)" = ida.token ]
+    authenticates ida.token
+}
+
+# through_relay MODE [COMMAND]: sets $relay to a relay to the node; see user_relay.py.
+through_relay() {
+    exec 5< <(python3 -I -S "$BATS_TEST_DIRNAME/user_relay.py" "$VERTX_CLUSTER_ENDPOINTS" "$@" 3>&-)
+    relay_pid=$!
+    read -r relay <&5
+}
+
+teardown() {
+    [ -z "${relay_pid-}" ] || kill "$relay_pid"
+}
+
+@test "a token is kept when the outcome is unknown" {
+    vxc user add jan --token-out jan.token
+    through_relay drop-reply
+    exits 124 vxc -q -e "$relay" user set jan --token-out jan.token --revoke
+    says 'the new token is kept in jan.token.part'
+    authenticates jan.token.part
+    exits 4 vxc user set jan --token-out jan.token
+    says 'running or interrupted command'
+    authenticates jan.token.part
+}
+
+@test "single grants are added and removed" {
+    vxc user add kim --grant write:a --grant read:b --certificate '*.kim.example'
+    exits 0 vxc user set kim --add-grant monitor --add-grant write:a --remove-grant read:b
+    says_nothing
+    has kim grants write:a,monitor
+    has kim certificates '*.kim.example'
+    exits 1 vxc user set kim --remove-grant write:b --add-grant operator
+    says 'does not have write:b; nothing was changed; its grants: write:a, monitor'
+    exits 0 vxc user set kim --remove-grant write:a --add-grant 'admin:*'
+    says 'still granted by: admin:*'
+    exits 0 vxc user set kim --grant monitor --grant read:c
+    says 'dropped grants: admin:* ('
+    exits 0 vxc user set kim --remove-grant monitor --remove-grant read:c
+    has kim grants ''
+    exits 2 vxc user set kim --grant read:a --add-grant read:b
+    exits 2 vxc user set kim --remove-grant read:a --add-grant read:a
+    exits 2 vxc user set kim --certificate 'a.*.example'
+    exits 1 vxc user set nobody --add-grant read:a
+    vxc user add lea
+    exits 4 vxc user set lea --add-grant read:a --certificate '*.kim.example'
+    says 'another user has a certificate of this name'
+}
+
+@test "--add-grant does not undo a concurrent revocation" {
+    vxc user add max --grant write:a --grant write:b
+    through_relay run-first vxc user set max --remove-grant write:a
+    exits 0 vxc -e "$relay" user set max --add-grant write:c
+    has max grants write:b,write:c
+}
+
+@test "removing the generic client says what its certificate may do" {
+    exits 1 vxc -q --yes user remove client.vxc.internal
+    says 'may write in every namespace; to end that, run vxc user add client.vxc.internal'
+    vxc user add client.vxc.internal
+    exits 0 vxc --yes user remove client.vxc.internal
+    says 'is now denied'
+}
+
+@test "an operator without another credential rotates her token by naming it once" {
+    vxc user add ola --grant operator --token-out ola.token
+    cp ola.token before
+    cli_stop_node
+    VERTX_CLUSTER_REQUIRE_AUTH=true cli_start_node
+    exits 0 vxc user set ola --token-file ola.token --revoke
+    says 'wrote a new token to ola.token'
+    authenticates ola.token
+    exits 5 vxc --token-file before ping
+    cli_stop_node
+    cli_start_node
+}

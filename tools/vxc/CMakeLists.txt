@@ -6,7 +6,7 @@ vxc_layer(cli
     SOURCES
         cert.c cli.c counter.c dump.c export.c help.c installed.c keep.c map.c member.c member_add.c
         members.c multimap.c namespace.c node.c offline.c parse.c session.c set.c simple.c status.c
-        replace.c source.c transfer.c txn.c wait.c watch.c
+        credentials.c replace.c source.c transfer.c txn.c wait.c watch.c
         care/candidates.c care/check.c care/check_cluster.c care/completion.c care/config.c
         care/config_page.c care/debug.c care/debug_archive.c care/debug_files.c care/debug_log.c
         care/debug_machine.c care/debug_options.c care/doctor.c care/doctor_apart.c
@@ -26,7 +26,7 @@ vxc_layer(cli
         text/encoding.c text/entry_line.c text/json_place.c text/lines.c text/output.c
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/trouble.c
         text/txn_text.c
-        user/grant.c user/token.c user/user.c
+        user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
     LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::SMARTCOLS
         PkgConfig::ZLIB PkgConfig::EDIT)
 vxc_program(vxc SOURCES main.c LINK vxc_cli)

@@ -4,7 +4,9 @@
 
 #include "tools/vxc/cli.h"
 #include "tools/vxc/context/context.h"
+#include "tools/vxc/credentials.h"
 #include "tools/vxc/installed.h"
+#include "tools/vxc/load/census.h"
 #include "tools/vxc/text/text.h"
 
 #include <errno.h>
@@ -41,6 +43,17 @@ void vxc_cli_detail(const struct vxc_cli *cli, const char *format, ...)
         say(format, args);
         va_end(args);
     }
+}
+
+void vxc_cli_warn(const char *format, ...)
+{
+    va_list args;
+
+    (void)fputs("vxc: warning: ", stderr);
+    va_start(args, format);
+    (void)vfprintf(stderr, format, args);
+    va_end(args);
+    (void)fputc('\n', stderr);
 }
 
 int vxc_cli_fail(const struct vxc_cli *cli, int status, const char *format, ...)
@@ -125,6 +138,8 @@ int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)
     (void)vxc_cli_fail(cli, status, "%s", text[0] != '\0' ? text : vxc_strerror(code));
     if (code == VXC_ENOSPC) {
         (void)fprintf(stderr, "  remove something, or make room on the server's disk\n");
+    } else if (!cli->quiet && code == VXC_EDENIED) {
+        (void)fprintf(stderr, "  %s\n", vxc_credentials_advice(cli, text));
     } else if (!cli->quiet && advice(cli, status, text) != NULL) {
         (void)fprintf(stderr, "  %s\n", advice(cli, status, text));
     }
@@ -132,6 +147,16 @@ int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)
 }
 
 /* ---- options of commands ---- */
+
+const char *vxc_cli_explicit(const struct vxc_cli *cli, enum vxc_option_id id)
+{
+    for (int i = cli->all_count - 1; i >= 0 && cli->all[i].origin != VXC_ORIGIN_SHELL; i--) {
+        if (cli->all[i].id == id) {
+            return cli->all[i].value;
+        }
+    }
+    return NULL;
+}
 
 int vxc_cli_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min, uint64_t max,
                   uint64_t otherwise, uint64_t *count)
@@ -246,44 +271,6 @@ void vxc_cli_on_notice(void *data, const struct vxc_notice *notice)
     }
 }
 
-/* A file that an option names is read by way of a variable: tells the one that the user wrote. */
-static int fail_file(const struct vxc_cli *cli, int status, enum vxc_option_id id,
-                     const char *variable, const char *text)
-{
-    const char *said = getenv(variable);
-    const bool is_option =
-        cli->value[id] != NULL && said != NULL && strcmp(cli->value[id], said) == 0;
-
-    return vxc_cli_fail(cli, status, "%s%s: %s", is_option ? "--" : "",
-                        is_option ? vxc_options[id].name : variable, text);
-}
-
-/* The client would look for it only once it has reached a server. */
-static int check_token_file(const struct vxc_cli *cli)
-{
-    static const char variable[] = "VERTX_CLUSTER_TOKEN_FILE";
-    const char *file = getenv(variable);
-    char text[VXC_ERROR_TEXT_MAX];
-
-    if (file == NULL || file[0] == '\0' || access(file, R_OK) == 0) {
-        return 0;
-    }
-    (void)snprintf(text, sizeof text, "%s: %s", file, strerror(errno));
-    return fail_file(cli, VXC_EXIT_UNREACHED, VXC_OPTION_TOKEN_FILE, variable, text);
-}
-
-static int fail_client(const struct vxc_cli *cli, int code)
-{
-    static const char variable[] = "VERTX_CLUSTER_CLIENT_TLS";
-    const char *text = vxc_client_message(NULL);
-    const size_t size = sizeof variable - 1;
-
-    if (strncmp(text, variable, size) == 0 && strncmp(text + size, ": ", 2) == 0) {
-        return fail_file(cli, VXC_EXIT_USAGE, VXC_OPTION_TLS, variable, text + size + 2);
-    }
-    return vxc_cli_fail_code(cli, code, text);
-}
-
 int vxc_cli_client(struct vxc_cli *cli)
 {
     struct vxc_client_options options = vxc_client_options();
@@ -293,7 +280,7 @@ int vxc_cli_client(struct vxc_cli *cli)
         return 0;
     }
     rv = find_endpoints(cli);
-    rv = rv != 0 ? rv : check_token_file(cli);
+    rv = rv != 0 ? rv : vxc_credentials_check(cli);
     if (rv != 0) {
         return rv;
     }
@@ -315,7 +302,7 @@ int vxc_cli_client(struct vxc_cli *cli)
                             cli->endpoints);
     }
     if (rv != VXC_OK) {
-        return fail_client(cli, rv);
+        return vxc_credentials_fail_client(cli, rv);
     }
     vxc_client_heed_refusals(cli->client);
     return 0;
@@ -337,6 +324,21 @@ int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct 
     vxc_cli_detail(cli, "%s answered at index %llu", vxc_client_endpoint(cli->client),
                    (unsigned long long)reply->index);
     return 0;
+}
+
+int vxc_cli_state_format(struct vxc_cli *cli, uint64_t *format)
+{
+    const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
+    struct vxc_reply reply;
+    const int rv = vxc_cli_call(cli, &request, &reply);
+
+    if (rv == 0) {
+        json_t *status = json_loadb(reply.value.data, reply.value.size, JSON_ALLOW_NUL, NULL);
+
+        *format = vxc_census_number(status, "state_format");
+        json_decref(status);
+    }
+    return rv;
 }
 
 int vxc_cli_session(struct vxc_cli *cli, uint32_t timeout_ms)

@@ -75,14 +75,17 @@ enum vxc_exit {
     X(KILL_AFTER, "kill-after", 0, "TIME", false,                                                  \
       "after SIGTERM or SIGINT to vxc: SIGKILL for what is left of the command; default 10s")      \
     X(TOKEN, "token", 0, "N", false, "fencing token to release")                                   \
-    X(GRANT, "grant", 0, "RIGHT", false,                                                           \
-      "read:NAMESPACE, write:NAMESPACE, admin:NAMESPACE, write:NAMESPACE/PREFIX or operator; may " \
-      "be given several times")                                                                    \
+    X(GRANT, "grant", 0, "GRANT", false,                                                           \
+      "read:NAMESPACE, write:NAMESPACE, admin:NAMESPACE, write:NAMESPACE/PREFIX, monitor or "      \
+      "operator; repeatable; replaces all grants")                                                 \
+    X(ADD_GRANT, "add-grant", 0, "GRANT", false, "add this grant and keep the others; repeatable") \
+    X(REMOVE_GRANT, "remove-grant", 0, "GRANT", false,                                             \
+      "remove this grant and keep the others; repeatable")                                         \
     X(CERTIFICATE, "certificate", 0, "NAME", false,                                                \
-      "name in a certificate that is this user's; may be given several times")                     \
-    X(TOKEN_FILE, "token-file", 0, "FILE", true,                                                   \
-      "token that says who asks; user add and set make a new one, and write it there")             \
-    X(REVOKE, "revoke", 0, NULL, false, "the tokens so far count no more")                         \
+      "DNS or URI name in this user's certificate; *.NAME matches literally; repeatable")          \
+    X(TOKEN_FILE, "token-file", 0, "FILE", true, "authenticate with the token in this file")       \
+    X(TOKEN_OUT, "token-out", 0, "FILE", false, "issue a token and write it to this file")         \
+    X(REVOKE, "revoke", 0, NULL, false, "revoke all of the user's earlier tokens")                 \
     X(INFO, "info", 0, "TEXT", false, "info that other nodes see")                                 \
     X(OP, "op", 0, "NAME", false, "map-put, map-get, counter-add, lock, mixed or ping")            \
     X(CONNECTIONS, "connections", 0, "N", false, "connections; default 1")                         \
@@ -169,10 +172,26 @@ struct vxc_cli_command {
     int (*run)(struct vxc_cli *cli); /* instead of operation, fields, show */
 };
 
+/* What --namespace means to the commands of a family. */
+enum vxc_scope {
+    VXC_SCOPE_CLUSTER, /* nothing: they concern the whole cluster, or need none */
+    VXC_SCOPE_DATA,    /* they work in it, and a write creates it */
+    VXC_SCOPE_FILTER,  /* they are limited to it and never create it; without it, or "*": all */
+    VXC_SCOPE_FORWARD, /* they interpret it themselves, or pass it on */
+};
+
+/* Where an option was given. */
+enum vxc_origin {
+    VXC_ORIGIN_SHELL, /* to the `vxc shell` that runs the command */
+    VXC_ORIGIN_BEFORE_COMMAND,
+    VXC_ORIGIN_AFTER_COMMAND,
+};
+
 struct vxc_family {
     const char *name;
     const char *help;
     const struct vxc_cli_command *commands; /* a single one with name "" is the family itself */
+    enum vxc_scope scope;
 };
 
 struct vxc_cli {
@@ -185,6 +204,7 @@ struct vxc_cli {
     struct vxc_given {
         enum vxc_option_id id;
         const char *value;
+        enum vxc_origin origin;
     } * all; /* options with values, in their order: some may be given several times */
     int all_count;
 
@@ -211,12 +231,17 @@ static inline bool vxc_cli_has(const struct vxc_cli *cli, enum vxc_option_id id)
     return (cli->given >> id & 1) != 0;
 }
 
+/* The value that this command line itself gives an option; NULL = none, or an inherited one. */
+const char *vxc_cli_explicit(const struct vxc_cli *cli, enum vxc_option_id id);
+
 /* ---- messages; all go to stderr and begin with "vxc: " ---- */
 
 void vxc_cli_say(const struct vxc_cli *cli, const char *format, ...)
     __attribute__((format(printf, 2, 3))); /* not when quiet */
 void vxc_cli_detail(const struct vxc_cli *cli, const char *format, ...)
     __attribute__((format(printf, 2, 3))); /* only when verbose */
+void vxc_cli_warn(const char *format, ...)
+    __attribute__((format(printf, 1, 2))); /* also when quiet */
 /* "vxc: <what we did>: <why it failed>"; returns status. */
 int vxc_cli_fail(const struct vxc_cli *cli, int status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -241,6 +266,8 @@ void vxc_cli_on_notice(void *cli, const struct vxc_notice *notice);
 /* Sends a request and waits for the reply. Returns 0, or an exit status after a message. What the
  * reply points to lives until the next call. */
 int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct vxc_reply *reply);
+/* The state format of the cluster; 0 = the node does not report it. Returns like vxc_cli_call(). */
+int vxc_cli_state_format(struct vxc_cli *cli, uint64_t *format);
 /* Opens the session of this run. */
 int vxc_cli_session(struct vxc_cli *cli, uint32_t timeout_ms);
 /* Asks for confirmation on a terminal, and demands --yes elsewhere. Returns 0 or VXC_EXIT_UNSAFE.
@@ -273,10 +300,15 @@ int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *b
 int vxc_cli_run_simple(struct vxc_cli *cli);
 /* Prints the result of a write: nothing, or as JSON the index at which it took effect. */
 void vxc_cli_show_done(struct vxc_cli *cli, const struct vxc_reply *reply);
-/* Reads pages of rows and calls on_row for each, until it returns false or --limit is reached. */
-int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request,
-                  void (*on_row)(struct vxc_cli *cli, struct vxc_bytes first,
-                                 struct vxc_bytes second));
+typedef void (*vxc_cli_row_cb)(struct vxc_cli *cli, struct vxc_bytes first,
+                               struct vxc_bytes second);
+typedef bool (*vxc_cli_select_cb)(struct vxc_cli *cli, void *data, struct vxc_bytes first,
+                                  struct vxc_bytes second);
+/* Reads pages of rows and calls on_row for each, until --limit is reached. */
+int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_cb on_row);
+/* The same, but only rows for which `select` returns true count towards --limit. */
+int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *data,
+                        vxc_cli_select_cb select);
 
 /* ---- running and help (main.c, help.c) ---- */
 

@@ -25,6 +25,7 @@ struct vxc_keep {
     struct vxc_kept places[VXC_KEPT_MAX];
     size_t next; /* to be given up when all are taken */
     bool spent;
+    int inherited_count; /* options with values at the start of each command that are the shell's */
 };
 
 /* Called when a command is about to run. */

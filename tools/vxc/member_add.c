@@ -88,16 +88,18 @@ static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
 struct habits {
     bool secret; /* off loopback they must */
     bool tls;
+    bool require_auth;
     char pinned_id[VXC_CLUSTER_ID_TEXT_SIZE]; /* "" = none */
 };
 
 static struct habits habits_of(struct vxc_cli *cli)
 {
     /* Not the primary's advertised address, which may lead elsewhere from here. */
-    json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS);
+    json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
     const char *cluster_id = json_string_value(json_object_get(status, "cluster_id"));
     struct habits habits = {.secret = json_is_true(json_object_get(status, "secret")),
-                            .tls = json_is_true(json_object_get(status, "tls"))};
+                            .tls = json_is_true(json_object_get(status, "tls")),
+                            .require_auth = json_is_true(json_object_get(status, "require_auth"))};
 
     if (cluster_id != NULL && json_is_true(json_object_get(status, "cluster_id_pinned"))) {
         (void)snprintf(habits.pinned_id, sizeof habits.pinned_id, "%s", cluster_id);
@@ -155,6 +157,9 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
             vxc_cli_say(cli, "\"secret\" must be a copy of the other members' --secret-file");
         }
     }
+    if (rv == 0 && habits.require_auth) {
+        rv = vxc_buffer_append(out, " --require-auth", strlen(" --require-auth"));
+    }
     if (rv == 0 && habits.pinned_id[0] != '\0') {
         rv = put_option(out, " --cluster-id ", habits.pinned_id);
     }
@@ -205,7 +210,7 @@ struct joining {
  * state. */
 static void draw_beginning(struct vxc_cli *cli, struct joining *j, const char *address)
 {
-    json_t *status = j->bar.shown ? vxc_census_ask(cli, address, ANSWER_MS) : NULL;
+    json_t *status = j->bar.shown ? vxc_census_ask(cli, address, ANSWER_MS, NULL) : NULL;
     const json_t *image = json_object_get(status, "image");
     const uint64_t done = vxc_census_number(image, "fetched_bytes");
     const uint64_t total = vxc_census_number(image, "fetched_of_bytes");
@@ -369,12 +374,12 @@ static int check_place(struct vxc_cli *cli, const char *address)
         return rv; /* if nobody answers, the change says why */
     }
     rv = check_is_reached(cli, address, &members);
-    there = rv == 0 ? vxc_census_ask(cli, address, ANSWER_MS) : NULL;
+    there = rv == 0 ? vxc_census_ask(cli, address, ANSWER_MS, NULL) : NULL;
     if (there == NULL) {
         return rv;
     }
     id = vxc_census_number(there, "node_id");
-    ours = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS);
+    ours = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
     if (vxc_members_find(&members, id) != NULL &&
         json_equal(json_object_get(there, "cluster_id"), json_object_get(ours, "cluster_id"))) {
         rv = vxc_cli_fail(cli, VXC_EXIT_CONFLICT,

@@ -8,13 +8,6 @@
 #define SUGGESTED_FROM_MAX 64u   /* names that a mistyped one is compared with */
 #define CURSOR_SIZE_MAX    4096u /* bytes */
 
-/* What a command is to its namespace. */
-enum place {
-    PLACE_MADE,   /* it writes there, or waits for what others write */
-    PLACE_LOOKED, /* it only looks, or takes away */
-    PLACE_NONE,   /* it is about the cluster, whatever the namespace */
-};
-
 static bool is_word(const char *word, const char *const *words)
 {
     while (*words != NULL && strcmp(word, *words) != 0) {
@@ -23,13 +16,9 @@ static bool is_word(const char *word, const char *const *words)
     return *words != NULL;
 }
 
-static enum place place_of(const struct vxc_cli *cli)
+/* The command only reads or removes. */
+static bool only_looks(const struct vxc_cli *cli)
 {
-    static const char *const of_cluster[] = {"status",  "member", "session",  "namespace",
-                                             "dump",    "user",   "snapshot", "ping",
-                                             "version", "help",   NULL};
-    static const char *const of_data[] = {"map",  "set",  "multimap",     "counter",
-                                          "lock", "node", "registration", NULL};
     static const char *const looking[] = {/* look */ "get",
                                           "contains",
                                           "contains-key",
@@ -53,12 +42,7 @@ static enum place place_of(const struct vxc_cli *cli)
                                           "release",
                                           NULL};
 
-    if (is_word(cli->family->name, of_cluster)) {
-        return PLACE_NONE;
-    }
-    return is_word(cli->family->name, of_data) && is_word(cli->command->name, looking)
-               ? PLACE_LOOKED
-               : PLACE_MADE;
+    return is_word(cli->command->name, looking);
 }
 
 /* ---- is it there? ---- */
@@ -125,7 +109,21 @@ static bool has_name(const struct vxc_cli *cli)
     return name != NULL && name[0] != '\0';
 }
 
-int vxc_namespace_look(struct vxc_cli *cli, bool *nowhere)
+/* To a user with grants for single namespaces, a missing one looks like a forbidden one. */
+static int fail_hidden(const struct vxc_cli *cli, const char *name)
+{
+    struct vxc_buffer shown = {0};
+
+    (void)vxc_text_escape(&shown, vxc_slice_of_string(name)); /* without memory: less of it */
+    (void)vxc_cli_fail(cli, VXC_EXIT_REFUSED,
+                       "namespace \"%.*s\" does not exist, or this user has no permission for it "
+                       "(see vxc namespace list)",
+                       (int)shown.size, shown.size > 0 ? (const char *)shown.data : "");
+    vxc_buffer_free(&shown);
+    return VXC_EXIT_REFUSED;
+}
+
+static int look(struct vxc_cli *cli, bool must_be_visible, bool *nowhere)
 {
     const char *name = cli->value[VXC_OPTION_NAMESPACE];
     struct names names = {.count = 0};
@@ -141,6 +139,8 @@ int vxc_namespace_look(struct vxc_cli *cli, bool *nowhere)
     if (rv == 0 && !found && names.are_all) { /* else the server says what may not be seen */
         say_missing(cli, name, &names);
         *nowhere = true;
+    } else if (rv == 0 && !found && must_be_visible) {
+        rv = fail_hidden(cli, name);
     }
     for (size_t i = 0; i < names.count; i++) {
         free(names.list[i]);
@@ -151,27 +151,62 @@ int vxc_namespace_look(struct vxc_cli *cli, bool *nowhere)
     return rv;
 }
 
+int vxc_namespace_look(struct vxc_cli *cli, bool *nowhere)
+{
+    return look(cli, false, nowhere);
+}
+
+int vxc_namespace_require(struct vxc_cli *cli, bool *nowhere)
+{
+    return look(cli, true, nowhere);
+}
+
+const char *vxc_namespace_filter(const struct vxc_cli *cli)
+{
+    const char *name = cli->value[VXC_OPTION_NAMESPACE];
+
+    return name != NULL && strcmp(name, "*") == 0 ? NULL : name;
+}
+
+static void drop_namespace(struct vxc_cli *cli)
+{
+    const char *name = vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE);
+    const bool is_argument = strncmp(cli->command->arguments, "NAMESPACE", 9) == 0;
+
+    if (name != NULL && !is_argument) {
+        vxc_cli_say(cli, "--namespace is ignored: %s%s%s is not limited to a namespace",
+                    cli->family->name, cli->command->name[0] != '\0' ? " " : "",
+                    cli->command->name);
+    }
+    cli->value[VXC_OPTION_NAMESPACE] = NULL;
+}
+
 int vxc_namespace_enter(struct vxc_cli *cli, bool *nowhere)
 {
-    const enum place place = place_of(cli);
-
     *nowhere = false;
-    if (place == PLACE_NONE) {
-        cli->value[VXC_OPTION_NAMESPACE] = NULL;
+    switch (cli->family->scope) {
+    case VXC_SCOPE_CLUSTER:
+        drop_namespace(cli);
+        return 0;
+    case VXC_SCOPE_DATA:
+        return only_looks(cli) && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
+                   ? vxc_namespace_look(cli, nowhere)
+                   : 0;
+    case VXC_SCOPE_FILTER:
+        cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
+        return vxc_namespace_require(cli, nowhere);
+    default:
+        return 0;
     }
-    return place == PLACE_LOOKED && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
-               ? vxc_namespace_look(cli, nowhere)
-               : 0;
 }
 
 int vxc_namespace_take_argument(struct vxc_cli *cli)
 {
-    for (int i = 0; i < cli->all_count; i++) {
-        if (cli->all[i].id == VXC_OPTION_NAMESPACE && cli->keep == NULL &&
-            strcmp(cli->all[i].value, cli->argv[0]) != 0) {
-            return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                                "--namespace names another namespace than the argument: omit it");
-        }
+    const char *name = vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE);
+
+    if (name != NULL && strcmp(name, cli->argv[0]) != 0) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "--namespace names another namespace than the argument: omit it");
     }
     cli->value[VXC_OPTION_NAMESPACE] = cli->argv[0];
     return 0;

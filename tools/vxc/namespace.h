@@ -14,6 +14,11 @@ int vxc_namespace_enter(struct vxc_cli *cli, bool *nowhere);
 
 /* The same for a command that finds out only now that it just reads. */
 int vxc_namespace_look(struct vxc_cli *cli, bool *nowhere);
+/* The same, but a namespace that the caller cannot see is an error: entering it could create it. */
+int vxc_namespace_require(struct vxc_cli *cli, bool *nowhere);
+
+/* The namespace to which an administrative command is limited; NULL = none, also for "*". */
+const char *vxc_namespace_filter(const struct vxc_cli *cli);
 
 /* Prints what the command finds where nothing is. Returns the exit status. */
 int vxc_namespace_show_nothing(struct vxc_cli *cli);

@@ -1,9 +1,11 @@
 /* The command line: words into a command, its options and its arguments. */
 #include "tools/vxc/cli.h"
 #include "tools/vxc/context/context.h"
+#include "tools/vxc/credentials.h"
 #include "tools/vxc/namespace.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
+#include "tools/vxc/user/user.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -21,37 +23,42 @@ const struct vxc_option vxc_options[VXC_OPTIONS_COUNT] = {
 static_assert(VXC_OPTIONS_COUNT <= 64, "a set of options fits a word");
 
 const struct vxc_family vxc_families[] = {
-    {"status", "state of the node and the cluster", vxc_status_commands},
-    {"map", "entries by key", vxc_map_commands},
-    {"set", "sets of values", vxc_set_commands},
-    {"multimap", "several values by key", vxc_multimap_commands},
-    {"counter", "64-bit counters", vxc_counter_commands},
-    {"lock", "fair locks with fencing tokens", vxc_lock_commands},
-    {"node", "nodes that joined", vxc_node_commands},
-    {"member", "nodes that make up the cluster", vxc_member_commands},
-    {"user", "who may do what", vxc_user_commands},
-    {"session", "sessions of clients", vxc_session_commands},
-    {"namespace", "namespaces", vxc_namespace_commands},
-    {"registration", "event-bus registrations", vxc_registration_commands},
-    {"watch", "changes as they happen", vxc_watch_commands},
-    {"txn", "several operations, all or none", vxc_txn_commands},
-    {"dump", "the whole state, or the log, decoded", vxc_dump_commands},
-    {"snapshot", "files that hold a whole state", vxc_snapshot_commands},
-    {"check", "is the node well? for monitoring systems and containers", vxc_check_commands},
-    {"top", "all members, live", vxc_top_commands},
-    {"doctor", "what on this machine could harm a node, and what to do", vxc_doctor_commands},
-    {"debug", "one archive for a bug report", vxc_debug_commands},
-    {"shell", "commands one after the other, with history and completion", vxc_shell_commands},
-    {"config", "options of a node and where they come from", vxc_config_commands},
-    {"context", "clusters that have a name", vxc_context_commands},
-    {"explain", "what an error or an event means, and what to do", vxc_explain_commands},
-    {"completion", "completion for bash, zsh and fish", vxc_completion_commands},
-    {"cert", "certificates for TLS", vxc_cert_commands},
-    {"bench", "measure a server", vxc_bench_commands},
-    {"ping", "is a server there?", vxc_ping_commands},
-    {"version", "versions of program and server", vxc_version_commands},
-    {"help", "help on a command", vxc_help_commands},
-    {NULL, NULL, NULL},
+    {"status", "state of the node and the cluster", vxc_status_commands, VXC_SCOPE_CLUSTER},
+    {"map", "entries by key", vxc_map_commands, VXC_SCOPE_DATA},
+    {"set", "sets of values", vxc_set_commands, VXC_SCOPE_DATA},
+    {"multimap", "several values by key", vxc_multimap_commands, VXC_SCOPE_DATA},
+    {"counter", "64-bit counters", vxc_counter_commands, VXC_SCOPE_DATA},
+    {"lock", "fair locks with fencing tokens", vxc_lock_commands, VXC_SCOPE_DATA},
+    {"node", "nodes that joined", vxc_node_commands, VXC_SCOPE_DATA},
+    {"member", "nodes that make up the cluster", vxc_member_commands, VXC_SCOPE_CLUSTER},
+    {"user", "who may do what", vxc_user_commands, VXC_SCOPE_CLUSTER},
+    {"session", "sessions of clients", vxc_session_commands, VXC_SCOPE_FILTER},
+    {"namespace", "namespaces", vxc_namespace_commands, VXC_SCOPE_CLUSTER},
+    {"registration", "event-bus registrations", vxc_registration_commands, VXC_SCOPE_DATA},
+    {"watch", "changes as they happen", vxc_watch_commands, VXC_SCOPE_DATA},
+    {"txn", "several operations, all or none", vxc_txn_commands, VXC_SCOPE_DATA},
+    {"dump", "the whole state, or the log, decoded", vxc_dump_commands, VXC_SCOPE_CLUSTER},
+    {"snapshot", "files that hold a whole state", vxc_snapshot_commands, VXC_SCOPE_CLUSTER},
+    {"check", "is the node well? for monitoring systems and containers", vxc_check_commands,
+     VXC_SCOPE_CLUSTER},
+    {"top", "all members, live", vxc_top_commands, VXC_SCOPE_FORWARD},
+    {"doctor", "what on this machine could harm a node, and what to do", vxc_doctor_commands,
+     VXC_SCOPE_CLUSTER},
+    {"debug", "one archive for a bug report", vxc_debug_commands, VXC_SCOPE_CLUSTER},
+    {"shell", "commands one after the other, with history and completion", vxc_shell_commands,
+     VXC_SCOPE_FORWARD},
+    {"config", "options of a node and where they come from", vxc_config_commands,
+     VXC_SCOPE_CLUSTER},
+    {"context", "clusters that have a name", vxc_context_commands, VXC_SCOPE_FORWARD},
+    {"explain", "what an error or an event means, and what to do", vxc_explain_commands,
+     VXC_SCOPE_CLUSTER},
+    {"completion", "completion for bash, zsh and fish", vxc_completion_commands, VXC_SCOPE_FORWARD},
+    {"cert", "certificates for TLS", vxc_cert_commands, VXC_SCOPE_CLUSTER},
+    {"bench", "measure a server", vxc_bench_commands, VXC_SCOPE_DATA},
+    {"ping", "is a server there?", vxc_ping_commands, VXC_SCOPE_CLUSTER},
+    {"version", "versions of program and server", vxc_version_commands, VXC_SCOPE_CLUSTER},
+    {"help", "help on a command", vxc_help_commands, VXC_SCOPE_CLUSTER},
+    {0},
 };
 
 #define WORDS_MAX 64u
@@ -156,6 +163,14 @@ static int unknown_option(const struct vxc_cli *cli, const char *word)
 
 /* ---- options ---- */
 
+static enum vxc_origin origin_of_next(const struct vxc_cli *cli)
+{
+    if (cli->keep != NULL && cli->all_count < cli->keep->inherited_count) {
+        return VXC_ORIGIN_SHELL;
+    }
+    return cli->command == NULL ? VXC_ORIGIN_BEFORE_COMMAND : VXC_ORIGIN_AFTER_COMMAND;
+}
+
 static int take_value(struct vxc_cli *cli, size_t id, const char *word, const char *attached,
                       char **words, int count, int *at)
 {
@@ -174,8 +189,9 @@ static int take_value(struct vxc_cli *cli, size_t id, const char *word, const ch
     }
     cli->given |= 1ull << id;
     if (vxc_options[id].argument != NULL) {
-        cli->all[cli->all_count++] =
-            (struct vxc_given){.id = (enum vxc_option_id)id, .value = cli->value[id]};
+        cli->all[cli->all_count] = (struct vxc_given){
+            .id = (enum vxc_option_id)id, .value = cli->value[id], .origin = origin_of_next(cli)};
+        cli->all_count++;
     }
     return 0;
 }
@@ -298,19 +314,8 @@ static int check_arguments(const struct vxc_cli *cli)
     return VXC_EXIT_USAGE;
 }
 
-/* All clients of this run read it there, and so does a vxc that a command under a lock calls. */
-static int export_option(const struct vxc_cli *cli, enum vxc_option_id id, const char *variable)
-{
-    if (cli->value[id] != NULL && setenv(variable, cli->value[id], 1) != 0) {
-        (void)fprintf(stderr, "vxc: --%s: %s\n", vxc_options[id].name, strerror(errno));
-        return VXC_EXIT_REFUSED;
-    }
-    return 0;
-}
-
 static int check_globals(struct vxc_cli *cli)
 {
-    int rv = export_option(cli, VXC_OPTION_TLS, "VERTX_CLUSTER_CLIENT_TLS");
     enum vxc_out_mode mode = VXC_OUT_AUTO;
     const char *output = cli->value[VXC_OPTION_OUTPUT];
     const char *timeout = cli->value[VXC_OPTION_TIMEOUT];
@@ -325,16 +330,12 @@ static int check_globals(struct vxc_cli *cli)
                       timeout);
         return VXC_EXIT_USAGE;
     }
-    rv = rv != 0 ? rv : export_option(cli, VXC_OPTION_TLS_NAME, "VERTX_CLUSTER_TLS_NAME");
-    if (rv == 0 && (cli->family == NULL || strcmp(cli->family->name, "user") != 0)) {
-        rv = export_option(cli, VXC_OPTION_TOKEN_FILE, "VERTX_CLUSTER_TOKEN_FILE");
-    }
     cli->quiet = vxc_cli_has(cli, VXC_OPTION_QUIET);
     cli->verbose = vxc_cli_has(cli, VXC_OPTION_VERBOSE) && !cli->quiet;
     const char *no_color = getenv("NO_COLOR");
     vxc_out_init(&cli->out, stdout, mode,
                  !vxc_cli_has(cli, VXC_OPTION_NO_COLOR) && (no_color == NULL || *no_color == '\0'));
-    return rv;
+    return 0;
 }
 
 /* Help that was asked for is data; a command that is not whole is a mistake. */
@@ -383,16 +384,25 @@ static int finish_output(struct vxc_cli *cli, int status)
 }
 
 /* These leave it to the commands that they run or complete, or are about contexts themselves. */
-static int enter_context(struct vxc_cli *cli)
+static bool passes_options_on(const struct vxc_cli *cli)
 {
-    static const char *const without[] = {"shell", "completion", "context", NULL};
+    static const char *const names[] = {"shell", "completion", "context", NULL};
 
-    for (size_t i = 0; without[i] != NULL; i++) {
-        if (strcmp(cli->family->name, without[i]) == 0) {
-            return 0;
+    for (size_t i = 0; names[i] != NULL; i++) {
+        if (strcmp(cli->family->name, names[i]) == 0) {
+            return true;
         }
     }
-    return vxc_context_enter(cli);
+    return false;
+}
+
+static int prepare(struct vxc_cli *cli)
+{
+    if ((cli->command->options & VXC_OPTION_BIT(TOKEN_OUT)) != 0) {
+        vxc_user_prepare_tokens(cli);
+    }
+    const int rv = vxc_credentials_export(cli);
+    return rv != 0 || passes_options_on(cli) ? rv : vxc_context_enter(cli);
 }
 
 static int run_command(struct vxc_cli *cli)
@@ -409,7 +419,11 @@ static int run_command(struct vxc_cli *cli)
     if (nowhere) {
         return vxc_namespace_show_nothing(cli);
     }
-    return cli->command->run != NULL ? cli->command->run(cli) : vxc_cli_run_simple(cli);
+    rv = cli->command->run != NULL ? cli->command->run(cli) : vxc_cli_run_simple(cli);
+    if (rv <= VXC_EXIT_FALSE && !passes_options_on(cli)) {
+        vxc_credentials_report_unused(cli);
+    }
+    return rv;
 }
 
 static int run(struct vxc_cli *cli, int argc, char **argv)
@@ -428,7 +442,7 @@ static int run(struct vxc_cli *cli, int argc, char **argv)
     rv = check_arguments(cli);
     if (rv == 0) {
         name_the_deed(cli);
-        rv = enter_context(cli);
+        rv = prepare(cli);
     }
     if (rv == 0 && cli->command->destructive) {
         rv = vxc_cli_confirm(cli);

@@ -2,6 +2,7 @@
 #include "base/error.h"
 
 #include "client/payload.h"
+#include "fsm/command.h"
 
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/text.h"
@@ -13,67 +14,143 @@ static const char *const session_columns[] = {
     "session", "name",          "namespace", "timeout_ms", "idle_ms", "connected", "locks_held",
     "waiting", "registrations", "watches",   "node",       "kind",    "address",   NULL};
 
-static void on_session(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_bytes second)
+/* The namespace to which the command is limited; NULL = none. The server limits all users but
+ * operators, and an earlier release does not report a session's namespace. */
+static int find_filter(struct vxc_cli *cli, const char **filter)
 {
+    uint64_t format = 0;
+    int rv;
+
+    *filter = cli->value[VXC_OPTION_NAMESPACE];
+    if (*filter == NULL) {
+        return 0;
+    }
+    rv = vxc_cli_state_format(cli, &format);
+    if (rv == 0 && format < VXC_FORMAT_ACCESS) {
+        vxc_cli_say(cli, "until all members are upgraded, --namespace does not hide the sessions "
+                         "of other namespaces from an operator");
+        *filter = NULL;
+    }
+    return rv;
+}
+
+static bool is_in(const struct vxc_session_record *s, const char *filter)
+{
+    return filter == NULL ||
+           vxc_slice_equal(vxc_slice_of(s->namespace_name), vxc_slice_of_string(filter));
+}
+
+static void show_session(struct vxc_cli *cli, const struct vxc_session_record *s)
+{
+    vxc_out_u64(&cli->out, s->session);
+    vxc_out_bytes(&cli->out, vxc_slice_of(s->name));
+    vxc_out_bytes(&cli->out, vxc_slice_of(s->namespace_name));
+    vxc_out_u64(&cli->out, s->timeout_ms);
+    vxc_out_u64(&cli->out, s->idle_ms);
+    vxc_out_bool(&cli->out, s->connected);
+    vxc_out_u64(&cli->out, s->locks_held);
+    vxc_out_u64(&cli->out, s->locks_waiting);
+    vxc_out_u64(&cli->out, s->registrations);
+    vxc_out_u64(&cli->out, s->watches);
+    vxc_out_bytes(&cli->out, vxc_slice_of(s->node_id));
+    vxc_out_text(&cli->out, s->legacy ? "legacy" : "managed");
+    vxc_out_bytes(&cli->out, vxc_slice_of(s->address));
+    vxc_out_end_row(&cli->out);
+}
+
+struct listing {
+    const char *filter;
+    uint64_t hidden; /* sessions of other namespaces */
+};
+
+static bool on_session(struct vxc_cli *cli, void *data, struct vxc_bytes first,
+                       struct vxc_bytes second)
+{
+    struct listing *listing = data;
     struct vxc_session_record s;
 
     if (vxc_session_record_read(second.size > 0 ? second : first, &s) != VXC_OK) {
         vxc_cli_say(cli, "a session record that this version cannot read was left out");
-        return;
+        return false;
     }
-    vxc_out_u64(&cli->out, s.session);
-    vxc_out_bytes(&cli->out, vxc_slice_of(s.name));
-    vxc_out_bytes(&cli->out, vxc_slice_of(s.namespace_name));
-    vxc_out_u64(&cli->out, s.timeout_ms);
-    vxc_out_u64(&cli->out, s.idle_ms);
-    vxc_out_bool(&cli->out, s.connected);
-    vxc_out_u64(&cli->out, s.locks_held);
-    vxc_out_u64(&cli->out, s.locks_waiting);
-    vxc_out_u64(&cli->out, s.registrations);
-    vxc_out_u64(&cli->out, s.watches);
-    vxc_out_bytes(&cli->out, vxc_slice_of(s.node_id));
-    vxc_out_text(&cli->out, s.legacy ? "legacy" : "managed");
-    vxc_out_bytes(&cli->out, vxc_slice_of(s.address));
-    vxc_out_end_row(&cli->out);
+    if (!is_in(&s, listing->filter)) {
+        listing->hidden++;
+        return false;
+    }
+    show_session(cli, &s);
+    return true;
 }
 
 static int run_session_list(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SESSION_LIST);
+    struct listing listing = {.hidden = 0};
+    int rv = find_filter(cli, &listing.filter);
+
+    if (rv != 0) {
+        return rv;
+    }
     vxc_out_begin(&cli->out, session_columns);
-    const int rv = vxc_cli_pages(cli, &request, on_session);
+    rv = vxc_cli_select_rows(cli, &request, &listing, on_session);
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
+    }
+    if (listing.hidden > 0 && vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) == NULL) {
+        vxc_cli_say(cli, "sessions of other namespaces are not shown; show all with -n '*'");
     }
     return rv;
 }
 
-static int run_session_get(struct vxc_cli *cli)
+/* The session of the argument, valid until the next call. VXC_EXIT_FALSE: there is none. */
+static int find_session(struct vxc_cli *cli, struct vxc_session_record *s)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SESSION_GET);
     struct vxc_reply reply;
+    const char *filter;
     int rv;
 
     if (vxc_text_u64(cli->argv[0], &request.id) != VXC_OK) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not the id of a session", cli->argv[0]);
     }
-    rv = vxc_cli_call(cli, &request, &reply);
-    if (rv != 0) {
-        return rv;
+    rv = find_filter(cli, &filter);
+    rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
+    if (rv != 0 || !reply.found) {
+        return rv != 0 ? rv : VXC_EXIT_FALSE;
     }
-    if (!reply.found) {
-        return VXC_EXIT_FALSE;
+    if (vxc_session_record_read(reply.value, s) != VXC_OK) {
+        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "this version cannot read the session record");
     }
-    vxc_out_begin_single(&cli->out, session_columns);
-    on_session(cli, vxc_bytes(NULL, 0), reply.value);
-    vxc_out_end(&cli->out);
-    return VXC_EXIT_DONE;
+    return is_in(s, filter) ? 0
+                            : vxc_cli_fail(cli, VXC_EXIT_FALSE,
+                                           "the session belongs to another namespace; select that "
+                                           "one with -n, or all with -n '*'");
+}
+
+static int run_session_get(struct vxc_cli *cli)
+{
+    struct vxc_session_record s = {0};
+    const int rv = find_session(cli, &s);
+
+    if (rv == 0) {
+        vxc_out_begin_single(&cli->out, session_columns);
+        show_session(cli, &s);
+        vxc_out_end(&cli->out);
+    }
+    return rv;
+}
+
+static int run_session_expire(struct vxc_cli *cli)
+{
+    struct vxc_session_record s;
+    const int rv = cli->value[VXC_OPTION_NAMESPACE] != NULL ? find_session(cli, &s) : 0;
+
+    return rv != 0 ? rv : vxc_cli_run_simple(cli);
 }
 
 const struct vxc_cli_command vxc_session_commands[] = {
     {.name = "list",
      .arguments = "",
-     .help = "sessions of all clients",
+     .help = "sessions of all namespaces, or of the one that -n selects",
      .options = VXC_OPTION_BIT(LIMIT),
      .run = run_session_list},
     {.name = "get",
@@ -90,7 +167,8 @@ const struct vxc_cli_command vxc_session_commands[] = {
      .operation = VXC_CALL_SESSION_EXPIRE,
      .fields = "i",
      .show = VXC_SHOW_DONE,
-     .destructive = true},
+     .destructive = true,
+     .run = run_session_expire},
     {0},
 };
 

@@ -269,27 +269,30 @@ static int show_reply(struct vxc_cli *cli, const struct vxc_reply *reply)
 
 /* ---- pages ---- */
 
-int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request,
-                  void (*on_row)(struct vxc_cli *cli, struct vxc_bytes first,
-                                 struct vxc_bytes second))
+int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *data,
+                        vxc_cli_select_cb select)
 {
+    const uint32_t page_rows = request->limit_rows;
     uint8_t cursor[4096];
+    bool skips = false;
     uint64_t left;
     int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
 
     while (rv == 0 && left > 0) {
         struct vxc_reply reply;
         struct vxc_bytes first, second;
-        if (left < 10000) {
-            request->limit_rows = (uint32_t)left;
-        }
+        /* After a page with skipped rows, small pages would cost a round trip for every few. */
+        request->limit_rows = left < 10000 && !skips ? (uint32_t)left : page_rows;
         rv = vxc_cli_call(cli, request, &reply);
         if (rv != 0) {
             return rv;
         }
         while (left > 0 && vxc_rows_next(&reply.rows, &first, &second)) {
-            on_row(cli, first, second);
-            left--;
+            if (select(cli, data, first, second)) {
+                left--;
+            } else {
+                skips = true;
+            }
         }
         if (reply.next.data == NULL) {
             return 0;
@@ -301,6 +304,20 @@ int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request,
         request->cursor = vxc_bytes(cursor, reply.next.size);
     }
     return rv;
+}
+
+static bool select_all(struct vxc_cli *cli, void *data, struct vxc_bytes first,
+                       struct vxc_bytes second)
+{
+    const vxc_cli_row_cb *on_row = data;
+
+    (*on_row)(cli, first, second);
+    return true;
+}
+
+int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_cb on_row)
+{
+    return vxc_cli_select_rows(cli, request, &on_row, select_all);
 }
 
 static uint64_t word_at(struct vxc_bytes bytes, size_t at)

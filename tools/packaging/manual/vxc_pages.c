@@ -112,7 +112,7 @@ static void put_surroundings(FILE *page)
     roff_term(page, "VERTX_CLUSTER_CONTEXT", NULL, "as --context");
     roff_term(page, "VERTX_CLUSTER_CLIENT_TLS", NULL, "folder of certificates, without --tls");
     roff_term(page, "VERTX_CLUSTER_TLS_NAME", NULL, "as --tls-name");
-    roff_term(page, "VERTX_CLUSTER_TOKEN_FILE", NULL, "as --token-file");
+    roff_term(page, "VERTX_CLUSTER_TOKEN_FILE", NULL, "the caller's token, without --token-file");
     roff_term(page, "NO_COLOR", NULL, "as --no-color");
     roff_term(page, "VERTX_CLUSTER_FENCING_TOKEN", NULL,
               "set for the command of vxc lock run: the token of its lock");

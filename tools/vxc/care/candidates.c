@@ -2,6 +2,7 @@
 
 #include "tools/vxc/care/live_names.h"
 #include "tools/vxc/context/context_file.h"
+#include "tools/vxc/credentials.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -355,6 +356,15 @@ static void offer_listed(const struct place *p, const char *help)
     }
 }
 
+static void offer_grants(const struct place *p)
+{
+    static const char *const words[] = {"read:", "write:", "admin:", "monitor", "operator"};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        offer(p, words[i], "");
+    }
+}
+
 static void offer_value(const struct place *p)
 {
     const struct vxc_option *option = &vxc_options[p->option];
@@ -363,6 +373,8 @@ static void offer_value(const struct place *p)
         offer_names(p, find_source("namespace", "NAME", 4), "");
     } else if (p->option == VXC_OPTION_CONTEXT) {
         offer_contexts(p);
+    } else if (strcmp(option->argument, "GRANT") == 0) {
+        offer_grants(p);
     } else if (strcmp(option->argument, "FILE") == 0) {
         p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
     } else if (strcmp(option->argument, "DIR") == 0) {
@@ -373,23 +385,6 @@ static void offer_value(const struct place *p)
 }
 
 /* ---- all of it ---- */
-
-/* Clients read these there. */
-static void export_options(const struct vxc_cli *cli)
-{
-    static const struct {
-        enum vxc_option_id id;
-        const char *variable;
-    } exported[] = {{VXC_OPTION_TLS, "VERTX_CLUSTER_CLIENT_TLS"},
-                    {VXC_OPTION_TLS_NAME, "VERTX_CLUSTER_TLS_NAME"},
-                    {VXC_OPTION_TOKEN_FILE, "VERTX_CLUSTER_TOKEN_FILE"}};
-
-    for (size_t i = 0; i < sizeof exported / sizeof exported[0]; i++) {
-        if (cli->value[exported[i].id] != NULL) {
-            (void)setenv(exported[i].variable, cli->value[exported[i].id], 1);
-        }
-    }
-}
 
 void vxc_candidates(struct vxc_cli *cli, char *const *words, int count, vxc_candidate_cb on_word,
                     void *data)
@@ -403,7 +398,9 @@ void vxc_candidates(struct vxc_cli *cli, char *const *words, int count, vxc_cand
         return;
     }
     p.last = count > 0 ? words[count - 1] : "";
-    export_options(cli);
+    if (vxc_credentials_export(cli) != 0) {
+        return;
+    }
     if (p.option >= 0) {
         offer_value(&p);
     } else if (p.last[0] == '-' && takes_options(&p)) {

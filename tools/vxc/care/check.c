@@ -254,6 +254,7 @@ static int give_up(struct vxc_cli *cli, enum check_level level, const char *why)
 static int check_node(struct vxc_cli *cli, bool is_ready_asked)
 {
     const uint64_t timeout_ms = cli->timeout_ms < VXC_CENSUS_MS ? cli->timeout_ms : VXC_CENSUS_MS;
+    struct vxc_error denial = {0};
     struct check_report report;
     char why[400];
     json_t *status;
@@ -263,7 +264,10 @@ static int check_node(struct vxc_cli *cli, bool is_ready_asked)
         return give_up(cli, CHECK_OK,
                        "this asks one node, and several are given: name it with -e HOST:PORT");
     }
-    status = vxc_census_ask(cli, cli->endpoints, timeout_ms);
+    status = vxc_census_ask(cli, cli->endpoints, timeout_ms, &denial);
+    if (denial.code != 0) {
+        return give_up(cli, CHECK_OK, denial.text);
+    }
     if (status == NULL) {
         (void)snprintf(why, sizeof why, "the node at %.300s does not answer", cli->endpoints);
         return give_up(cli, CHECK_CRITICAL, why);

@@ -179,6 +179,14 @@ static int run_line(struct vxc_cli *cli)
     int first = 0;
 
     while (first < count && strchr(words[first], '=') != NULL) {
+        char *value = strchr(words[first], '=');
+
+        *value++ = '\0';
+        /* They select cluster and caller. A shell's worker must keep its environment. */
+        if (cli->keep == NULL && strncmp(words[first], "VERTX_CLUSTER_", 14) == 0 &&
+            setenv(words[first], value, 1) != 0) {
+            return VXC_EXIT_DONE;
+        }
         first++;
     }
     return first + 1 < count ? answer(cli, words + first + 1, count - first - 1) : VXC_EXIT_DONE;

@@ -246,6 +246,7 @@ static int run(struct vxc_cli *cli)
             vxc_out_plain(&cli->out, vxc_slice_of_string(g->path));
             vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
         }
+        rv = vxc_doctor_exit(&g->doctor, rv);
     }
     vxc_doctor_free(&g->doctor);
     for (size_t i = 0; i < g->count; i++) {

@@ -253,7 +253,7 @@ static int run(struct vxc_cli *cli)
             show_lists(cli, report);
         }
         json_decref(report);
-        rv = json_array_size(d->findings) > 0 ? VXC_EXIT_FALSE : VXC_EXIT_DONE;
+        rv = vxc_doctor_exit(d, json_array_size(d->findings) > 0 ? VXC_EXIT_FALSE : VXC_EXIT_DONE);
     }
     vxc_doctor_free(d);
     vxc_free(d);

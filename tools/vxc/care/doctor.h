@@ -25,17 +25,17 @@ struct vxc_doctor {
     json_t *findings;
     json_t *well;
     json_t *unknown;
-    json_t *last;         /* of the findings; borrowed */
-    char data[PATH_MAX];  /* the data directory, or the folder where one would be made */
-    bool has_data;        /* it is one */
-    char *word;           /* the same, as a shell reads it */
-    char *vxc;            /* "vxc" with the options that reach the cluster, for commands */
-    int pid;              /* of the node that runs on it; 0 = none that can be seen from here */
-    char unit[256];       /* its service of systemd; "" = it is none */
-    const json_t *status; /* of that node; NULL = it does not answer, or none runs */
-    int answer;           /* code of the first question to the cluster */
-    bool was_asked;       /* the node was, for its status */
-    char endpoints[1024]; /* found in a data directory */
+    json_t *last;            /* of the findings; borrowed */
+    char data[PATH_MAX];     /* the data directory, or the folder where one would be made */
+    bool has_data;           /* it is one */
+    char *word;              /* the same, as a shell reads it */
+    char *vxc;               /* "vxc" with the options that reach the cluster, for commands */
+    int pid;                 /* of the node that runs on it; 0 = none that can be seen from here */
+    char unit[256];          /* its service of systemd; "" = it is none */
+    const json_t *status;    /* of that node; NULL = it does not answer, or none runs */
+    struct vxc_error answer; /* to the first question to the cluster */
+    bool was_asked;          /* the node was, for its status */
+    char endpoints[1024];    /* found in a data directory */
     struct vxc_members members;
     struct vxc_census census;
     unsigned patience_ms; /* with a disk */
@@ -44,6 +44,8 @@ struct vxc_doctor {
 
 /* Looks at everything. 0 or an exit status, said. To be freed in any case. */
 int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli);
+/* For the end of the command: `status`, unless the cluster denied access, which is reported. */
+int vxc_doctor_exit(const struct vxc_doctor *d, int status);
 void vxc_doctor_free(struct vxc_doctor *d);
 /* {"findings":[…],"well":[…],"unknown":[…]}, the findings by weight; borrowed lists. */
 json_t *vxc_doctor_json(const struct vxc_doctor *d);

@@ -82,6 +82,12 @@ static int name_vxc(struct vxc_doctor *d)
     if (rv == 0 && cli->value[VXC_OPTION_TLS] != NULL) {
         rv = put_option(&line, " --tls ", cli->value[VXC_OPTION_TLS]);
     }
+    if (rv == 0 && cli->value[VXC_OPTION_TLS_NAME] != NULL) {
+        rv = put_option(&line, " --tls-name ", cli->value[VXC_OPTION_TLS_NAME]);
+    }
+    if (rv == 0 && cli->value[VXC_OPTION_TOKEN_FILE] != NULL) {
+        rv = put_option(&line, " --token-file ", cli->value[VXC_OPTION_TOKEN_FILE]);
+    }
     if (rv == 0 && cli->value[VXC_OPTION_CONTEXT] != NULL) {
         rv = put_option(&line, " --context ", cli->value[VXC_OPTION_CONTEXT]);
     }
@@ -135,14 +141,17 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
     }
     code = vxc_members_ask(cli, true, cli->timeout_ms, &d->members);
     d->members.count = code == VXC_OK ? d->members.count : 0;
-    d->answer = code;
+    (void)vxc_error_set(&d->answer, code, "%s", vxc_client_message(cli->client));
     rv = take_census(d);
     if (rv == 0 && anybody_answers(d) && !vxc_trouble_has_primary(&d->census, &d->members)) {
         (void)poll(NULL, 0, ELECTION_MS);
         vxc_census_free(&d->census);
         rv = take_census(d);
     }
-    if (rv == 0 && !anybody_answers(d)) {
+    if (rv == 0 && !anybody_answers(d) && code == VXC_EDENIED) {
+        vxc_doctor_unknown(d, "server", "%s denies access; only this machine was looked at",
+                           cli->endpoints);
+    } else if (rv == 0 && !anybody_answers(d)) {
         const char *why = vxc_client_message(cli->client);
 
         vxc_doctor_unknown(d, "server",
@@ -150,4 +159,11 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
                            cli->endpoints, why[0] != '\0' ? why : vxc_strerror(code));
     }
     return rv;
+}
+
+int vxc_doctor_exit(const struct vxc_doctor *d, int status)
+{
+    return d->answer.code == VXC_EDENIED && !anybody_answers(d)
+               ? vxc_cli_fail_code(d->cli, VXC_EDENIED, d->answer.text)
+               : status;
 }

@@ -22,7 +22,7 @@ static void check_process(struct vxc_doctor *d)
 {
     const char *why = d->cli->client == NULL ? "" : vxc_client_message(d->cli->client);
 
-    if (d->pid == 0 || d->status != NULL || !d->was_asked || d->answer == VXC_EDENIED ||
+    if (d->pid == 0 || d->status != NULL || !d->was_asked || d->answer.code == VXC_EDENIED ||
         strstr(why, "TLS") != NULL || strstr(why, "certificate") != NULL) {
         return;
     }

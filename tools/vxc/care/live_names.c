@@ -85,7 +85,13 @@ void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, cons
     }
     cli->timeout_ms = patience_ms;
     /* To complete a line does not make the namespace that it names. */
-    if (vxc_namespace_look(cli, &nowhere) != 0 || nowhere || vxc_cli_client(cli) != 0) {
+    if (operation == VXC_CALL_MEMBER_LIST || operation == VXC_CALL_USER_LIST ||
+        operation == VXC_CALL_NAMESPACE_LIST) {
+        cli->value[VXC_OPTION_NAMESPACE] = NULL;
+    } else if (operation == VXC_CALL_SESSION_LIST) {
+        cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
+    }
+    if (vxc_namespace_require(cli, &nowhere) != 0 || nowhere || vxc_cli_client(cli) != 0) {
         return;
     }
     do {

@@ -133,7 +133,7 @@ static bool is_deaf;
 
 static void work(const struct vxc_worker *worker, int fd)
 {
-    struct vxc_keep keep = {.next = 0};
+    struct vxc_keep keep = {.inherited_count = worker->inherited_count};
     struct order order;
     struct answer answer = {.spent = false};
 

@@ -13,8 +13,9 @@
 struct vxc_worker {
     pid_t pid; /* 0 = none; one is made when there is something to do */
     int socket;
-    int capture;      /* a file in memory, which it shares */
-    bool takes_input; /* false: standard input is the shell's script, and not for commands */
+    int capture;         /* a file in memory, which it shares */
+    bool takes_input;    /* false: standard input is the shell's script, and not for commands */
+    int inherited_count; /* as in struct vxc_keep */
 };
 
 void vxc_worker_begin(struct vxc_worker *worker, bool takes_input);

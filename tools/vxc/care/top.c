@@ -2,9 +2,11 @@
 #include "base/clock.h"
 #include "base/error.h"
 
+#include "fsm/command.h"
 #include "tools/vxc/care/top_screen.h"
 #include "tools/vxc/care/top_view.h"
 #include "tools/vxc/cli.h"
+#include "tools/vxc/namespace.h"
 #include "tools/vxc/text/terminal.h"
 
 #include <errno.h>
@@ -41,9 +43,13 @@ static struct vxc_top_view view_of(const struct top *t)
 
 static void ask(struct top *t)
 {
+    const struct vxc_top_member *primary = vxc_top_primary(&t->look);
+    const bool is_upgraded =
+        primary == NULL || vxc_census_number(primary->now, "state_format") >= VXC_FORMAT_ACCESS;
+
     t->asked_ms = vxc_clock_now_ms();
     vxc_top_look_ask(&t->look);
-    vxc_top_lists_ask(t->lists, t->order);
+    vxc_top_lists_ask(t->lists, t->order, is_upgraded);
 }
 
 /* Handles what has come; true when all have answered. */
@@ -222,16 +228,21 @@ static int begin(struct top *t)
     if (rv != 0) {
         return rv;
     }
-    t->lists = vxc_top_lists_new(t->cli->endpoints);
+    t->lists = vxc_top_lists_new(t->cli->endpoints, vxc_namespace_filter(t->cli));
     if (t->lists == NULL) {
         return vxc_cli_fail_code(t->cli, VXC_ENOMEM, "");
     }
     vxc_top_look_begin(&t->look, t->cli->endpoints);
     look_once(t);
     if (vxc_top_answering(&t->look) == 0) {
-        return vxc_cli_fail_code(t->cli, VXC_ECLOSED, t->look.members[0]->why);
+        const struct vxc_top_member *first = t->look.members[0];
+
+        return vxc_cli_fail_code(t->cli, first->is_denied ? VXC_EDENIED : VXC_ECLOSED, first->why);
     }
     look_once(t); /* rates begin here: to connect was load too */
+    if (vxc_namespace_filter(t->cli) != NULL && vxc_top_lists_why(t->lists)[0] != '\0') {
+        vxc_cli_say(t->cli, "no sessions or locks are shown: %s", vxc_top_lists_why(t->lists));
+    }
     return 0;
 }
 

@@ -10,6 +10,7 @@ enum { PATIENCE_MS = 2000, PAGE_ROWS = 1000, NAMES_MAX = 256 };
 
 enum step {
     STEP_NONE,
+    STEP_FIND,       /* the only namespace, which entering would create */
     STEP_SESSIONS,   /* of all namespaces; they say whether anybody waits for a lock */
     STEP_NAMESPACES, /* their names */
     STEP_LOCKS,      /* of places[place] */
@@ -25,6 +26,9 @@ struct place {
 
 struct vxc_top_lists {
     char *endpoints;
+    const char *only; /* the one namespace to show, which is places[0] once found; NULL = all */
+    bool is_found;
+    bool is_upgraded;
     struct vxc_client *client; /* asks for sessions and namespaces */
     uint64_t answers;
 
@@ -121,6 +125,11 @@ static void keep_lock(struct vxc_top_page *page, const struct vxc_top_lock *l)
 
 /* ---- rows ---- */
 
+static bool is_only(const struct vxc_top_lists *l, struct vxc_bytes name)
+{
+    return vxc_slice_equal(vxc_slice_of(name), vxc_slice_of_string(l->only));
+}
+
 static void take_session(struct vxc_top_lists *l, struct vxc_bytes record)
 {
     struct vxc_session_record r;
@@ -128,6 +137,9 @@ static void take_session(struct vxc_top_lists *l, struct vxc_bytes record)
 
     if (vxc_session_record_read(record, &r) != VXC_OK) {
         return; /* of a release that says more than this one knows */
+    }
+    if (l->only != NULL && l->is_upgraded && !is_only(l, r.namespace_name)) {
+        return;
     }
     s = (struct vxc_top_session){.id = r.session,
                                  .idle_ms = r.idle_ms,
@@ -175,11 +187,13 @@ static void on_page(void *data, const struct vxc_reply *reply);
 
 static void submit(struct vxc_top_lists *l, struct vxc_bytes cursor)
 {
-    static const int operations[] = {[STEP_SESSIONS] = VXC_CALL_SESSION_LIST,
+    static const int operations[] = {[STEP_FIND] = VXC_CALL_NAMESPACE_LIST,
+                                     [STEP_SESSIONS] = VXC_CALL_SESSION_LIST,
                                      [STEP_NAMESPACES] = VXC_CALL_NAMESPACE_LIST,
                                      [STEP_LOCKS] = VXC_CALL_LOCK_LIST};
     struct vxc_request request = vxc_request(operations[l->step]);
-    struct vxc_client *client = l->step == STEP_LOCKS ? l->places[l->place].client : l->client;
+    const bool is_in_place = l->step == STEP_LOCKS || (l->step == STEP_SESSIONS && l->only != NULL);
+    struct vxc_client *client = is_in_place ? l->places[l->place].client : l->client;
 
     request.cursor = cursor;
     request.limit_rows = PAGE_ROWS;
@@ -207,7 +221,9 @@ static void on_page(void *data, const struct vxc_reply *reply)
     }
     while (vxc_rows_next(&rows, &first, &second)) {
         l->read++;
-        if (l->step == STEP_SESSIONS) {
+        if (l->step == STEP_FIND) {
+            l->is_found = l->is_found || is_only(l, first);
+        } else if (l->step == STEP_SESSIONS) {
             take_session(l, second.size > 0 ? second : first);
         } else if (l->step == STEP_NAMESPACES) {
             take_namespace(l, first);
@@ -216,7 +232,7 @@ static void on_page(void *data, const struct vxc_reply *reply)
         }
     }
     if (reply->next.data != NULL) {
-        if (l->read < VXC_TOP_READ_MAX) {
+        if (l->read < VXC_TOP_READ_MAX || l->step == STEP_FIND) {
             submit(l, reply->next);
         } else {
             l->next.is_part = true;
@@ -231,8 +247,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
     l->answers += notice->type == VXC_NOTICE_CONNECTED ? 2 : 0; /* to the hello, and who is where */
 }
 
-static int dial(struct vxc_top_lists *l, const struct vxc_top_name *name,
-                struct vxc_client **client)
+static int dial(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_client **client)
 {
     struct vxc_client_options options = vxc_client_options();
 
@@ -241,7 +256,7 @@ static int dial(struct vxc_top_lists *l, const struct vxc_top_name *name,
     options.timeout_ms = PATIENCE_MS;
     options.data = l;
     options.on_notice = on_notice;
-    options.namespace_name = vxc_bytes(name->data, name->size);
+    options.namespace_name = name;
     return vxc_client_create(&options, client);
 }
 
@@ -281,7 +296,7 @@ static void choose_places(struct vxc_top_lists *l)
         struct place *place = &l->places[l->places_count];
         if (!is_visited(l, name)) {
             *place = (struct place){.name = *name};
-            l->places_count += dial(l, name, &place->client) == VXC_OK;
+            l->places_count += dial(l, vxc_bytes(name->data, name->size), &place->client) == VXC_OK;
         }
     }
     l->names_from = many ? at % l->names_count : 0;
@@ -302,10 +317,22 @@ static void finish(struct vxc_top_lists *l)
 /* Who may not look into a namespace sees the others all the same. */
 static void forgive_refusal(struct vxc_top_lists *l)
 {
-    if (l->step != STEP_SESSIONS && l->code == VXC_EDENIED) {
+    if (l->step > STEP_SESSIONS && l->code == VXC_EDENIED) {
         l->code = VXC_OK;
         l->next.is_part = true;
     }
+}
+
+static void enter_only(struct vxc_top_lists *l)
+{
+    take_name(&l->places[0].name, vxc_text(l->only));
+    l->code = l->is_found ? dial(l, vxc_text(l->only), &l->places[0].client) : VXC_ENOTFOUND;
+    l->places_count = l->code == VXC_OK ? 1 : 0;
+    (void)snprintf(l->why, sizeof l->why, "%s",
+                   l->code == VXC_OK ? ""
+                   : l->is_found
+                       ? vxc_strerror(l->code)
+                       : "the namespace does not exist, or this user has no permission for it");
 }
 
 /* What comes next when a list is whole. */
@@ -313,12 +340,17 @@ static void step_on(struct vxc_top_lists *l)
 {
     forgive_refusal(l);
     l->read = 0;
+    if (l->step == STEP_FIND && l->code == VXC_OK) {
+        enter_only(l);
+    }
     if (l->code != VXC_OK || (l->step == STEP_SESSIONS && !l->anybody_waits)) {
         finish(l);
         return;
     }
-    if (l->step == STEP_SESSIONS) {
-        l->step = STEP_NAMESPACES;
+    if (l->step == STEP_FIND) {
+        l->step = STEP_SESSIONS;
+    } else if (l->step == STEP_SESSIONS) {
+        l->step = l->only != NULL ? STEP_LOCKS : STEP_NAMESPACES;
         l->names_count = 0;
     } else if (l->step == STEP_NAMESPACES) {
         choose_places(l);
@@ -339,14 +371,14 @@ static void step_on(struct vxc_top_lists *l)
 
 /* ---- the interface ---- */
 
-struct vxc_top_lists *vxc_top_lists_new(const char *endpoints)
+struct vxc_top_lists *vxc_top_lists_new(const char *endpoints, const char *only)
 {
-    static const struct vxc_top_name nameless; /* the default namespace */
     struct vxc_top_lists *l = calloc(1, sizeof *l);
 
     if (l != NULL) {
+        l->only = only;
         l->endpoints = strdup(endpoints);
-        if (l->endpoints == NULL || dial(l, &nameless, &l->client) != VXC_OK) {
+        if (l->endpoints == NULL || dial(l, vxc_text(""), &l->client) != VXC_OK) {
             vxc_top_lists_free(l);
             l = NULL;
         }
@@ -366,7 +398,7 @@ void vxc_top_lists_free(struct vxc_top_lists *l)
     }
 }
 
-void vxc_top_lists_ask(struct vxc_top_lists *l, enum vxc_top_order order)
+void vxc_top_lists_ask(struct vxc_top_lists *l, enum vxc_top_order order, bool is_upgraded)
 {
     if (l->step != STEP_NONE) {
         return;
@@ -375,7 +407,9 @@ void vxc_top_lists_ask(struct vxc_top_lists *l, enum vxc_top_order order)
     l->order = order;
     l->read = 0;
     l->anybody_waits = false;
-    l->step = STEP_SESSIONS;
+    l->is_upgraded = is_upgraded;
+    l->place = 0;
+    l->step = l->only != NULL && l->places_count == 0 ? STEP_FIND : STEP_SESSIONS;
     submit(l, vxc_bytes(NULL, 0));
 }
 

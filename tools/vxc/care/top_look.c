@@ -147,6 +147,7 @@ static void on_status(void *data, const struct vxc_reply *reply)
     json_t *status;
 
     m->asking = false;
+    m->is_denied = reply->code == VXC_EDENIED;
     if (reply->code != VXC_OK) {
         fail(m, reply->message);
         m->broken = true;
@@ -185,6 +186,7 @@ static int dial(struct vxc_top_member *m)
     rv = vxc_client_create(&options, &m->client);
     if (rv == VXC_OK) {
         vxc_client_stay(m->client);
+        vxc_client_heed_refusals(m->client);
         if (!vxc_census_is_endpoint(m->look->endpoints, m->address)) {
             vxc_client_pin(m->client, &m->look->cluster);
         }

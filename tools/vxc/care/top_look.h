@@ -23,6 +23,7 @@ struct vxc_top_member {
     struct vxc_client *client; /* NULL = to be made when it is asked next */
     bool asking;
     bool broken;    /* its connection is to be made anew */
+    bool is_denied; /* its last reply */
     bool answers;   /* `now` counts */
     json_t *now;    /* its last status; NULL = it has never answered */
     json_t *before; /* the one before that */

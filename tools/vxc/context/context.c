@@ -58,11 +58,7 @@ static bool is_named(const struct vxc_cli *cli)
  * a context that --context names. */
 static bool is_given(const struct vxc_cli *cli, enum vxc_context_setting setting)
 {
-    /* With `vxc user` the option says where a new token goes, not who asks. */
-    const bool is_other =
-        setting == VXC_CONTEXT_TOKEN_FILE && strcmp(cli->family->name, "user") == 0;
-
-    return (cli->value[ways[setting].option] != NULL && !is_other) ||
+    return cli->value[ways[setting].option] != NULL ||
            (!is_named(cli) && ways[setting].variable != NULL &&
             variable(ways[setting].variable) != NULL);
 }
@@ -115,13 +111,22 @@ static void restore_environment(void)
     }
 }
 
+/* Would the variable, in another vxc, override a value that this run took from the context? */
+static bool hides_context(const struct vxc_cli *cli, enum vxc_context_setting setting)
+{
+    const struct vxc_context *context = cli->chosen != NULL ? cli->chosen->context : NULL;
+
+    return setting == VXC_CONTEXT_ENDPOINTS ||
+           (context != NULL && context->value[setting] != NULL && !is_given(cli, setting));
+}
+
 void vxc_context_hand_on(const struct vxc_cli *cli)
 {
     restore_environment();
     if (is_named(cli)) {
-        for (size_t i = 0; i < VXC_CONTEXT_SETTINGS; i++) {
-            if (ways[i].variable != NULL) {
-                (void)unsetenv(ways[i].variable); /* they count more than the name does there */
+        for (unsigned i = 0; i < VXC_CONTEXT_SETTINGS; i++) {
+            if (ways[i].variable != NULL && hides_context(cli, i)) {
+                (void)unsetenv(ways[i].variable); /* fails only for an invalid name */
             }
         }
         (void)setenv(NAME_VARIABLE, cli->value[VXC_OPTION_CONTEXT], 1);

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 
 #include "tools/vxc/cli.h"
+#include "tools/vxc/credentials.h"
 #include "tools/vxc/load/load.h"
 #include "tools/vxc/text/text.h"
 
@@ -284,6 +285,7 @@ static int run_bench(struct vxc_cli *cli)
         return rv;
     }
     options.endpoint = vxc_client_endpoint(cli->client);
+    options.token_file = vxc_credentials_token_file();
     options.data = cli;
     options.on_second = options.seconds == 0 ? NULL : on_second;
     rv = run_load(cli, &options, &result);

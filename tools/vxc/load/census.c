@@ -72,6 +72,7 @@ struct question {
     struct vxc_client *client; /* NULL = nobody to ask */
     bool done;
     json_t *status;
+    struct vxc_error err; /* why there is no status */
 };
 
 static void on_status(void *data, const struct vxc_reply *reply)
@@ -81,6 +82,8 @@ static void on_status(void *data, const struct vxc_reply *reply)
     q->done = true;
     if (reply->code == VXC_OK) {
         q->status = json_loadb(reply->value.data, reply->value.size, JSON_ALLOW_NUL, NULL);
+    } else {
+        (void)vxc_error_set(&q->err, reply->code, "%s", reply->message);
     }
 }
 
@@ -240,7 +243,7 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
     const uint64_t timeout_ms = cli->timeout_ms < VXC_CENSUS_MS ? cli->timeout_ms : VXC_CENSUS_MS;
     struct question questions[VXC_CENSUS_MAX];
     struct vxc_cluster_pin pin = {0};
-    size_t asked = 0;
+    size_t asked = 0, answers = 0;
     int rv = 0;
 
     if (cli->client != NULL) {
@@ -259,10 +262,17 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
     while (rv == 0 && wait_for_answers(questions, asked)) {
     }
     for (size_t i = 0; i < asked; i++) {
+        answers += questions[i].status != NULL;
+    }
+    for (size_t i = 0; i < asked; i++) {
         if (questions[i].client != NULL && vxc_client_found_other_cluster(questions[i].client)) {
             census->rows[i].is_other_cluster = true;
             vxc_cli_say(cli, "%s, the address of member %llu, leads to a different cluster",
                         census->rows[i].address, (unsigned long long)census->rows[i].id);
+        }
+        if (questions[i].err.code == VXC_EDENIED && answers > 0) {
+            vxc_cli_say(cli, "%s denies access: %s", census->rows[i].address,
+                        questions[i].err.text);
         }
         vxc_client_free(questions[i].client); /* ends what is under way: on_status once more */
         census->rows[i].status = questions[i].status;
@@ -272,13 +282,17 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
     return rv;
 }
 
-json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms)
+json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
+                       struct vxc_error *denial)
 {
     struct question q;
 
     if (ask(cli, address, NULL, timeout_ms, &q) == 0) {
         while (wait_for_answers(&q, 1)) {
         }
+    }
+    if (denial != NULL && q.err.code == VXC_EDENIED) {
+        *denial = q.err;
     }
     vxc_client_free(q.client); /* ends what is under way: on_status once more */
     return q.status;

@@ -36,8 +36,10 @@ bool vxc_census_find_split(const struct vxc_census *census, char *text, size_t s
 /* Whether the user named this address. Any other must lead to the cluster it was learned from. */
 bool vxc_census_is_endpoint(const char *endpoints, const char *address);
 
-/* The status of the node at this address, to be freed by json_decref(); NULL without an answer. */
-json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms);
+/* The status of the node at this address, to be freed by json_decref(); NULL without an answer.
+ * If the node denies access, *denial says why (may be NULL). */
+json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
+                       struct vxc_error *denial);
 
 /* The rows as a JSON list; a member that did not answer has the role "unreachable" and nulls. */
 json_t *vxc_census_json(const struct vxc_census *census);

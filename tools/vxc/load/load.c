@@ -142,6 +142,10 @@ static int prepare(struct load *l)
     if (rv != VXC_OK) {
         return rv;
     }
+    if (options->token_file != NULL &&
+        vxc_token_file_read(options->token_file, &l->token, l->err) != VXC_OK) {
+        return l->err->code;
+    }
     l->endpoint = parsed[0];
     raise_descriptors(options->connections);
     l->clock->random(l->clock->data, &seed, sizeof seed);
@@ -180,6 +184,7 @@ static void clean_up(struct load *l)
         vxc_tls_stream_free(c->tls);
     }
     vxc_load_tls_close(l);
+    vxc_token_file_wipe(&l->token);
     free(l->conns);
     free(l->input);
     vxc_load_ops_deinit(&l->ops);

@@ -49,6 +49,7 @@ struct vxc_load_options {
     enum vxc_load_op op;
     const char *endpoint;
     const char *namespace_name; /* NULL = the default one */
+    const char *token_file;     /* NULL = none */
     unsigned connections;
     unsigned pipeline;
     uint64_t count;      /* operations; 0 = until the time is over */

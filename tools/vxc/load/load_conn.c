@@ -5,6 +5,7 @@
 #include "wire/message.h"
 
 #include <errno.h>
+#include <netdb.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -94,13 +95,27 @@ static int send_message(struct load *l, struct load_conn *c, const struct vxc_me
 
 /* ---- replies ---- */
 
+static int fail_refused(struct load *l, const struct load_conn *c, int64_t code,
+                        struct vxc_slice why)
+{
+    return vxc_error_set(l->err,
+                         code == VXC_EDENIED || code == VXC_ELIMIT ? (int)code : VXC_ECLOSED,
+                         "connection %u: the server refused it: %.*s", c->index, (int)why.size,
+                         why.size > 0 ? (const char *)why.data : "");
+}
+
 static int on_handshake(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
 {
     struct vxc_message m;
 
-    if (vxc_message_decode(frame->kind, frame->payload, &m) != VXC_OK ||
-        frame->kind == VXC_KIND_ERROR_REPLY) {
+    if (vxc_message_decode(frame->kind, frame->payload, &m) != VXC_OK) {
         return fail_conn(l, c, "the server refused it");
+    }
+    if (frame->kind == VXC_KIND_ERROR_REPLY) {
+        return fail_refused(l, c, m.error_reply.code, m.error_reply.message);
+    }
+    if (frame->kind == VXC_KIND_HELLO_REPLY && m.hello_reply.refusal.size > 0) {
+        return fail_refused(l, c, VXC_EDENIED, m.hello_reply.refusal);
     }
     if (c->stage == STAGE_HELLO && l->options->op == VXC_LOAD_LOCK) {
         m = (struct vxc_message){.kind = VXC_KIND_SESSION_OPEN};
@@ -296,10 +311,27 @@ static int read_conn(struct load *l, struct load_conn *c)
                           : take_sealed(l, c, vxc_slice(to, (size_t)got));
 }
 
+static bool is_loopback(int fd)
+{
+    struct sockaddr_storage peer;
+    socklen_t size = sizeof peer;
+    char host[NI_MAXHOST];
+
+    return getpeername(fd, (struct sockaddr *)&peer, &size) == 0 &&
+           getnameinfo((struct sockaddr *)&peer, size, host, sizeof host, NULL, 0,
+                       NI_NUMERICHOST) == 0 &&
+           vxc_host_is_loopback(host);
+}
+
 static int send_hello(struct load *l, struct load_conn *c)
 {
     struct vxc_message m = {.kind = VXC_KIND_HELLO};
 
+    if (l->token.size > 0 && c->tls == NULL && !is_loopback(c->fd)) {
+        return vxc_error_set(l->err, VXC_EDENIED,
+                             "a token is sent to another machine only over TLS: use --tls");
+    }
+    m.hello.token = vxc_slice((const uint8_t *)l->token.text, l->token.size);
     m.hello.version_min = m.hello.version_max = VXC_PROTOCOL_VERSION;
     m.hello.client_name = vxc_slice_of_string("vxc bench");
     if (l->options->namespace_name != NULL) {

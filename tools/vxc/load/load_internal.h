@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "client/endpoint.h"
+#include "client/token_file.h"
 #include "tls/stream.h"
 
 #include "tools/vxc/load/load.h"
@@ -60,6 +61,7 @@ struct load {
     struct vxc_load_report *report;
     const struct vxc_clock *clock;
     struct vxc_endpoint endpoint;
+    struct vxc_token_file token; /* size 0 = none */
     struct vxc_load_ops ops;
     int epoll;
     struct load_conn *conns;

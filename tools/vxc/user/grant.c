@@ -30,10 +30,11 @@ int vxc_grant_parse(const char *text, struct vxc_buffer *out)
     struct vxc_buffer space = {0};
     int rv;
 
-    if (strcmp(text, levels[VXC_LEVEL_OPERATOR]) == 0) {
-        grant = (struct vxc_grant){.level = VXC_LEVEL_OPERATOR,
-                                   .namespace_name = vxc_slice_of_string("*")};
-        return vxc_grant_encode(&grant, out);
+    for (enum vxc_level level = VXC_LEVEL_OPERATOR; level <= VXC_LEVEL_MONITOR; level++) {
+        if (strcmp(text, levels[level]) == 0) {
+            grant = (struct vxc_grant){.level = level, .namespace_name = vxc_slice_of_string("*")};
+            return vxc_grant_encode(&grant, out);
+        }
     }
     while (grant.level < VXC_LEVEL_OPERATOR &&
            (strlen(levels[grant.level]) != word || strncmp(text, levels[grant.level], word) != 0)) {
@@ -64,7 +65,7 @@ int vxc_grant_text(struct vxc_slice item, struct vxc_buffer *out)
         return rv;
     }
     rv = vxc_buffer_append(out, levels[grant.level], strlen(levels[grant.level]));
-    if (rv != 0 || grant.level == VXC_LEVEL_OPERATOR) {
+    if (rv != 0 || grant.level >= VXC_LEVEL_OPERATOR) {
         return rv;
     }
     rv = vxc_buffer_put_u8(out, ':');
@@ -77,4 +78,16 @@ int vxc_grant_text(struct vxc_slice item, struct vxc_buffer *out)
         rv = rv != 0 ? rv : vxc_buffer_append(out, grant.prefix.data, grant.prefix.size);
     }
     return rv;
+}
+
+bool vxc_grant_covers(struct vxc_slice wide_item, struct vxc_slice narrow_item)
+{
+    struct vxc_grant wide, narrow;
+
+    return vxc_grant_decode(wide_item, &wide) == 0 && vxc_grant_decode(narrow_item, &narrow) == 0 &&
+           (vxc_level_bits(wide.level) & VXC_LEVEL_BIT(narrow.level)) != 0 &&
+           (vxc_grant_is_of_all(&wide) ||
+            vxc_slice_equal(wide.namespace_name, narrow.namespace_name)) &&
+           wide.prefix.size <= narrow.prefix.size &&
+           vxc_slice_equal(wide.prefix, vxc_slice(narrow.prefix.data, wide.prefix.size));
 }

@@ -1,4 +1,4 @@
-/* Grants as people write them: LEVEL:NAMESPACE, LEVEL:NAMESPACE/PREFIX, or "operator".
+/* Grants as people write them: LEVEL:NAMESPACE, LEVEL:NAMESPACE/PREFIX, "monitor" or "operator".
  *
  * The namespace "*" is every one, none is the default one. A slash within a name of a namespace is
  * written "\/". */
@@ -12,5 +12,7 @@
 int vxc_grant_parse(const char *text, struct vxc_buffer *out);
 /* The other way; `item` is a user_grant. */
 int vxc_grant_text(struct vxc_slice item, struct vxc_buffer *out);
+/* Does the first user_grant permit everything that the second does? */
+bool vxc_grant_covers(struct vxc_slice wide, struct vxc_slice narrow);
 
 #endif

@@ -1,18 +1,98 @@
 #include "tools/vxc/user/token.h"
 
 #include "base/limits.h"
+#include "client/token_file.h"
+#include "storage/disk/disk.h"
+#include "storage/image/destination.h"
 #include "storage/state/row.h"
 #include "tools/vxc/text/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-enum { SECRET_SIZE = 32 };
+enum {
+    SECRET_SIZE = 32,
+    PADDING_SIZE_MAX = 16, /* bytes around a token: a byte order mark and white space */
+};
+
+/* ---- the existing file ---- */
+
+enum vxc_token_content vxc_token_inspect(const char *path, const char *user)
+{
+    enum vxc_token_content content = VXC_TOKEN_UNKNOWN;
+    struct vxc_token_file token;
+    struct stat status;
+
+    if (stat(path, &status) != 0) {
+        return errno == ENOENT ? VXC_TOKEN_ABSENT : VXC_TOKEN_UNKNOWN;
+    }
+    if (!S_ISREG(status.st_mode)) {
+        return S_ISFIFO(status.st_mode) ? VXC_TOKEN_FOREIGN : VXC_TOKEN_UNKNOWN;
+    }
+    if (status.st_size == 0) {
+        return VXC_TOKEN_EMPTY;
+    }
+    if (vxc_token_file_read(path, &token, NULL) != 0) {
+        return VXC_TOKEN_UNKNOWN;
+    }
+    if (token.user_size != strlen(user) || memcmp(token.text, user, token.user_size) != 0) {
+        content = VXC_TOKEN_FOREIGN;
+    } else if ((size_t)status.st_size <= token.size + PADDING_SIZE_MAX) {
+        content = VXC_TOKEN_OWN;
+    }
+    vxc_token_file_wipe(&token);
+    return content;
+}
+
+static int check_replaceable(const struct vxc_token *token, struct vxc_error *err)
+{
+    switch (vxc_token_inspect(token->path, token->user)) {
+    case VXC_TOKEN_FOREIGN:
+        return vxc_error_set(err, VXC_EEXISTS,
+                             "%s is not overwritten: it may have the token of somebody else",
+                             token->path);
+    case VXC_TOKEN_UNKNOWN:
+        return vxc_error_set(err, VXC_EEXISTS,
+                             "%s is not overwritten: it is unreadable, or holds something other "
+                             "than a token of this user",
+                             token->path);
+    default:
+        return 0;
+    }
+}
+
+int vxc_token_init(struct vxc_token *token, const char *user, const char *path,
+                   struct vxc_error *err)
+{
+    struct vxc_destination destination;
+    const int rv = vxc_destination_find(path, &destination, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    if (destination.kind != VXC_DESTINATION_FILE) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%s is a pipe, a device or a mount point, and cannot be replaced "
+                             "atomically; name a regular file",
+                             path);
+    }
+    if (strlen(destination.path) + sizeof ".part" > sizeof token->path) {
+        return vxc_error_set(err, VXC_EINVAL, "the name of the file is too long");
+    }
+    token->user = user;
+    (void)stpcpy(token->path, destination.path);
+    (void)stpcpy(stpcpy(token->part_path, destination.path), ".part");
+    return check_replaceable(token, err);
+}
+
+/* ---- the part ---- */
 
 /* Base64 as it may stand in addresses, without the sign that fills it up. */
 static int make_secret(struct vxc_buffer *text)
@@ -35,71 +115,111 @@ static int make_secret(struct vxc_buffer *text)
     return 0;
 }
 
-static int fail(struct vxc_error *err, const char *path, int errnum)
+/* These return 0 or an errno. */
+static int sync_directory(const struct vxc_token *token)
 {
-    return vxc_error_set(err, vxc_error_from_errno(errnum), "%s: %s", path, strerror(errnum));
+    char copy[PATH_MAX];
+    int fd, errnum;
+
+    (void)stpcpy(copy, token->path);
+    fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) {
+        return errno == EACCES ? 0 : errno; /* a drop box can be written, but not opened */
+    }
+    errnum = vxc_disk_sync_folder(fd) == 0 ? 0 : errno;
+    (void)close(fd); /* read-only */
+    return errnum;
 }
 
-static int write_aside(const struct vxc_token *token, const char *user, struct vxc_slice secret,
-                       struct vxc_error *err)
+/* The application that reads the old token must be able to read the new one. */
+static void keep_access(const struct vxc_token *token, int fd)
+{
+    struct stat old;
+
+    if (stat(token->path, &old) == 0 && fchown(fd, old.st_uid, old.st_gid) == 0 &&
+        (old.st_mode & (S_IRGRP | S_IROTH)) == S_IRGRP) {
+        (void)fchmod(fd, 0640); /* else it stays private */
+    }
+}
+
+static int fill_part(const struct vxc_token *token, int fd, struct vxc_slice secret)
+{
+    char line[VXC_TOKEN_SIZE_MAX + 2];
+    const int size = snprintf(line, sizeof line, "%s.%.*s\n", token->user, (int)secret.size,
+                              (const char *)secret.data);
+    int errnum;
+
+    keep_access(token, fd);
+    errnum = vxc_disk_write(fd, 0, line, (size_t)size) == 0 && fsync(fd) == 0 ? 0 : errno;
+    OPENSSL_cleanse(line, sizeof line);
+    if (close(fd) != 0 && errnum == 0) {
+        errnum = errno;
+    }
+    return errnum != 0 ? errnum : sync_directory(token);
+}
+
+static int write_part(const struct vxc_token *token, struct vxc_slice secret, struct vxc_error *err)
 {
     const int fd = open(token->part_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    bool good;
+    const int errnum = fd < 0 ? errno : fill_part(token, fd, secret);
 
-    if (fd < 0) {
-        return fail(err, token->part_path, errno);
+    if (errnum == 0) {
+        return 0;
     }
-    good = dprintf(fd, "%s.%.*s\n", user, (int)secret.size, (const char *)secret.data) > 0 &&
-           fsync(fd) == 0;
-    const int errnum = errno;
-    good = close(fd) == 0 && good;
-    if (!good) {
-        (void)unlink(token->part_path); /* it was ours */
-        return fail(err, token->part_path, errnum);
+    if (fd >= 0) {
+        vxc_token_discard(token);
+    } else if (errnum == EEXIST) {
+        return vxc_error_set(err, VXC_EEXISTS,
+                             "%s belongs to a running or interrupted command: if vxc --token-file "
+                             "FILE ping accepts it, rename it, else remove it",
+                             token->part_path);
     }
-    return 0;
+    /* Not VXC_ENOSPC, which stands for the server's disk. */
+    return vxc_error_set(err, errnum == ENOENT ? VXC_EINVAL : VXC_EIO, "%s: %s", token->part_path,
+                         strerror(errnum));
 }
 
-int vxc_token_make(struct vxc_token *token, const char *user, const char *path,
-                   struct vxc_error *err)
+int vxc_token_write(struct vxc_token *token, struct vxc_error *err)
 {
     struct vxc_buffer secret = {0};
-    int rv;
+    int rv = make_secret(&secret);
 
-    if (strlen(path) + sizeof ".part" > sizeof token->path) {
-        return vxc_error_set(err, VXC_EINVAL, "the name of the file is too long");
-    }
-    (void)snprintf(token->path, sizeof token->path, "%s", path);
-    (void)stpcpy(stpcpy(token->part_path, path), ".part");
-    rv = make_secret(&secret);
     if (rv != 0) {
         rv = vxc_error_set(err, rv, "no random bytes: %s", vxc_strerror(rv));
     } else {
         vxc_sha256(vxc_buffer_slice(&secret), token->hash);
-        rv = write_aside(token, user, vxc_buffer_slice(&secret), err);
+        rv = write_part(token, vxc_buffer_slice(&secret), err);
     }
     if (secret.data != NULL) {
         OPENSSL_cleanse(secret.data, secret.size);
     }
     vxc_buffer_free(&secret);
-    if (rv != 0) {
-        token->path[0] = '\0';
-    }
     return rv;
 }
 
-int vxc_token_finish(struct vxc_token *token, bool known, struct vxc_error *err)
-{
-    int rv = 0;
+/* ---- the outcome ---- */
 
-    if (token->path[0] == '\0') {
-        return 0;
+int vxc_token_publish(const struct vxc_token *token, struct vxc_error *err)
+{
+    int errnum;
+
+    if (check_replaceable(token, err) != 0) { /* it was written in the meantime */
+        return vxc_error_set(err, err->code, "%s; the new token is in %s", err->text,
+                             token->part_path);
     }
-    if (!known) {
-        (void)unlink(token->part_path); /* it was ours */
-    } else if (rename(token->part_path, token->path) != 0) {
-        rv = fail(err, token->path, errno);
+    if (rename(token->part_path, token->path) != 0) {
+        return vxc_error_set(err, VXC_EIO, "%s: %s; the new token is in %s", token->path,
+                             strerror(errno), token->part_path);
     }
-    token->path[0] = '\0';
-    return rv;
+    errnum = sync_directory(token);
+    return errnum == 0 ? 0
+                       : vxc_error_set(err, VXC_EIO,
+                                       "the directory of %s, which has the new token, could not be "
+                                       "flushed: %s",
+                                       token->path, strerror(errnum));
+}
+
+void vxc_token_discard(const struct vxc_token *token)
+{
+    (void)unlink(token->part_path); /* one that stays holds a token that nobody accepts */
 }

@@ -1,0 +1,91 @@
+/* --token-file of `user add` and `user set`.
+ *
+ * Released scripts name the output file with it, while to all other commands it is the caller's
+ * token. Unless an option of the newer syntax is present, the file and the position decide:
+ *
+ *   the file                 before the command    after the command
+ *   absent, or NAME's token  output                output
+ *   another user's token     caller                caller for a change of grants or certificates
+ *                                                  without --revoke, else output
+ *   anything else            caller                output
+ *
+ * An output is checked like --token-out, so no combination overwrites anything of value. */
+#include "tools/vxc/user/user.h"
+
+#include "tools/vxc/credentials.h"
+#include "tools/vxc/user/token.h"
+
+/* The last --token-file before position `end` of cli->all; -1 = none. */
+static int find_before(const struct vxc_cli *cli, int end)
+{
+    int at = end - 1;
+
+    while (at >= 0 && cli->all[at].id != VXC_OPTION_TOKEN_FILE) {
+        at--;
+    }
+    return at;
+}
+
+static bool needs_no_token(const struct vxc_cli *cli)
+{
+    return cli->command->run == vxc_run_user_set && !vxc_cli_has(cli, VXC_OPTION_REVOKE) &&
+           (vxc_cli_has(cli, VXC_OPTION_GRANT) || vxc_cli_has(cli, VXC_OPTION_CERTIFICATE));
+}
+
+static bool is_output(const struct vxc_cli *cli, const struct vxc_given *option)
+{
+    const uint64_t newer =
+        VXC_OPTION_BIT(TOKEN_OUT) | VXC_OPTION_BIT(ADD_GRANT) | VXC_OPTION_BIT(REMOVE_GRANT);
+
+    if ((cli->given & newer) != 0 || option->origin == VXC_ORIGIN_SHELL ||
+        option->value[0] == '\0') {
+        return false;
+    }
+    switch (vxc_token_inspect(option->value, cli->argv[0])) {
+    case VXC_TOKEN_ABSENT:
+    case VXC_TOKEN_OWN:
+        return true;
+    case VXC_TOKEN_FOREIGN:
+        return option->origin == VXC_ORIGIN_AFTER_COMMAND && !needs_no_token(cli);
+    default:
+        return option->origin == VXC_ORIGIN_AFTER_COMMAND;
+    }
+}
+
+void vxc_user_prepare_tokens(struct vxc_cli *cli)
+{
+    const int last = find_before(cli, cli->all_count);
+
+    if (last >= 0 && is_output(cli, &cli->all[last])) {
+        const int earlier = find_before(cli, last);
+
+        cli->value[VXC_OPTION_TOKEN_OUT] = cli->all[last].value;
+        cli->value[VXC_OPTION_TOKEN_FILE] = earlier >= 0 ? cli->all[earlier].value : NULL;
+    }
+}
+
+/* An operator whose token is her only credential replaces it by naming it once. */
+static bool is_caller_too(struct vxc_cli *cli)
+{
+    const char *output = cli->value[VXC_OPTION_TOKEN_OUT];
+    struct vxc_request request = vxc_request(VXC_CALL_USER_LIST);
+
+    request.limit_rows = 1;
+    return output != NULL && !vxc_cli_has(cli, VXC_OPTION_TOKEN_OUT) &&
+           vxc_credentials_token_file() == NULL &&
+           vxc_token_inspect(output, cli->argv[0]) == VXC_TOKEN_OWN &&
+           vxc_client_call(cli->client, &request, NULL) == VXC_EDENIED;
+}
+
+int vxc_user_client(struct vxc_cli *cli)
+{
+    int rv = vxc_cli_client(cli);
+
+    if (rv != 0 || !is_caller_too(cli)) {
+        return rv;
+    }
+    vxc_cli_hang_up(cli);
+    cli->value[VXC_OPTION_TOKEN_FILE] = cli->value[VXC_OPTION_TOKEN_OUT];
+    rv = vxc_credentials_export(cli);
+    return rv != 0 ? rv : vxc_cli_client(cli);
+}
