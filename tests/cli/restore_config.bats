@@ -88,3 +88,12 @@ configure() { # LINE…
     exits 0 vxc snapshot restore three.snap --config vxcd.conf
     says 'warning: the snapshot has 3 members'
 }
+
+@test "a restore and its dry run warn of revoked credentials, also when quiet" {
+    for run in --dry-run --yes; do
+        exits 0 vxc -q -o json snapshot restore "$SNAPSHOT" --data d "$run"
+        holds '.data == "d"'
+        says 'warning: a restore brings back the users, grants and tokens of the snapshot'
+        says 'vxc user set NAME --revoke, vxc user remove NAME, vxc cert refuse FILE'
+    done
+}

@@ -70,6 +70,17 @@ static void say_pin(const struct restore *r, const uint8_t id[VXC_IMAGE_CLUSTER_
     }
 }
 
+/* Not subject to --quiet. A snapshot without users also undoes every later restriction. */
+static void warn_of_credentials(void)
+{
+    vxc_cli_warn("a restore brings back the users, grants and tokens of the snapshot: tokens, "
+                 "users and certificates that were revoked, removed or refused since then are "
+                 "accepted again\n"
+                 "  before clients reconnect, check vxc user list and repeat the later changes "
+                 "(see the audit log): vxc user set NAME --revoke, vxc user remove NAME, vxc cert "
+                 "refuse FILE");
+}
+
 /* vxcd with the arguments that this command read the configuration with. */
 static int put_configured_start(const struct vxc_cli *cli, struct vxc_buffer *line)
 {
@@ -103,6 +114,10 @@ static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *
                              "once, and copy it to all: (umask 077; openssl rand -hex 32 >secret)");
         }
         vxc_cli_say(cli, "start it: %s", (const char *)line.data);
+        if (!vxc_cli_has(cli, VXC_OPTION_CONFIG)) {
+            vxc_cli_say(cli, "a snapshot has no node options: add --require-auth if the old "
+                             "cluster had it");
+        }
     }
     vxc_buffer_free(&line);
     if (list != NULL && strchr(list, ',') != NULL) {
@@ -184,6 +199,7 @@ static void show_plan(const struct restore *r, const struct vxc_image_info *info
     if (has_known_id) {
         say_pin(r, cluster_id);
     }
+    warn_of_credentials();
     vxc_cli_say(cli, "dry run: nothing was changed");
 }
 
@@ -286,6 +302,7 @@ static int restore(struct restore *r)
     if (rv != VXC_OK) {
         return fail(r, rv);
     }
+    warn_of_credentials();
     if (t->owner_source != NULL && vxc_owner_set(t->data, t->user, t->group, &r->err) != 0) {
         return vxc_cli_fail(r->cli, VXC_EXIT_REFUSED,
                             "%s; the restore is otherwise complete: run chown -R %s %s",
