@@ -3,6 +3,7 @@
 add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
     deltas.c peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
     cluster_time.c commits.c
+    access/callers.c access/kinds.c access/ledger.c access/policy.c access/request.c access/verdict.c
     ../unit/fsm/model.c ../unit/fsm/model_cluster.c ../unit/fsm/model_registration.c ../unit/fsm/model_query.c)
 target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)

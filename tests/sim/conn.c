@@ -9,8 +9,9 @@
 /* Never freed: events may speak of it. */
 struct vxc_conn {
     struct node *node;
-    unsigned life; /* of the node */
-    struct client *client;
+    unsigned life;         /* of the node */
+    struct client *client; /* NULL: it has a peer instead */
+    struct conn_peer peer;
     struct vxc_conn *next; /* of the node */
     uint32_t id;
     char address[16];
@@ -22,6 +23,7 @@ struct vxc_conn {
     bool opened;
     bool paused;
     bool awaits_room;
+    bool stalled;
     bool cut; /* after this turn's flush */
     int cut_code;
     char reason[64];
@@ -34,9 +36,17 @@ struct vxc_conn {
 
 struct parcel {
     struct vxc_conn *conn;
+    struct conn_progress progress;
     size_t size;
     uint8_t bytes[];
 };
+
+static struct conn_progress progress_of(const struct node *node)
+{
+    const uint64_t applied = vxc_fsm_applied_index(node->fsm);
+
+    return (struct conn_progress){applied, applied + vxc_fsm_is_paused(node->fsm)};
+}
 
 static struct parcel *pack(struct vxc_conn *conn, const struct vxc_slice *parts, size_t count)
 {
@@ -105,6 +115,14 @@ struct vxc_conn *conn_open(struct client *client, struct node *node)
     return conn;
 }
 
+struct vxc_conn *conn_open_raw(struct node *node, const struct conn_peer *peer)
+{
+    struct vxc_conn *conn = conn_open(NULL, node);
+
+    conn->peer = *peer;
+    return conn;
+}
+
 void conn_send(struct vxc_conn *conn, const struct vxc_slice *parts, size_t count)
 {
     struct world *world = conn->node->world;
@@ -139,7 +157,11 @@ static void on_broken(struct world *world, void *subject, uint64_t number)
     (void)world, (void)number;
     if (!conn->left) {
         conn->left = true;
-        client_disconnected(conn->client, conn);
+        if (conn->client != NULL) {
+            client_disconnected(conn->client, conn);
+        } else {
+            conn->peer.on_close(conn->peer.data);
+        }
     }
 }
 
@@ -149,6 +171,29 @@ void conn_break(struct vxc_conn *conn)
 
     sim_after(world, client_latency_ns(world), on_broken, conn, 0);
     sim_after(world, client_latency_ns(world), on_left, conn, 0);
+}
+
+static void on_stall_over(struct world *world, void *subject, uint64_t number)
+{
+    struct vxc_conn *conn = subject;
+
+    (void)world, (void)number;
+    conn->stalled = false;
+    if (!conn->closed) {
+        conn->awaits_room = true;
+        node_wake(conn->node, NODE_WAKE_FRAMES);
+    }
+}
+
+void conn_stall(struct vxc_conn *conn, uint64_t duration_ns)
+{
+    conn->stalled = true;
+    sim_after(conn->node->world, duration_ns, on_stall_over, conn, 0);
+}
+
+const struct vxc_certificate_shown *conn_certificate(const struct vxc_conn *conn)
+{
+    return conn->peer.certificate;
 }
 
 struct node *conn_node(const struct vxc_conn *conn)
@@ -163,7 +208,10 @@ static void on_reply(struct world *world, void *subject, uint64_t number)
     struct parcel *parcel = subject;
 
     (void)world, (void)number;
-    if (!parcel->conn->left) {
+    if (!parcel->conn->left && parcel->conn->client == NULL) {
+        parcel->conn->peer.on_frames(parcel->conn->peer.data,
+                                     vxc_slice(parcel->bytes, parcel->size), parcel->progress);
+    } else if (!parcel->conn->left) {
         struct vxc_slice bytes = vxc_slice(parcel->bytes, parcel->size);
         struct vxc_buffer translated = {0};
 
@@ -206,7 +254,9 @@ static void deliver(struct vxc_conn *conn)
         if (rv != 0) {
             sim_violation(world, "a client sent what is no frame: %s", vxc_error_name(rv));
         }
-        if (deltas_wanted(conn->client->number)) {
+        if (conn->client == NULL) {
+            conn->peer.on_request(conn->peer.data, &frame, progress_of(conn->node));
+        } else if (deltas_wanted(conn->client->number)) {
             deltas_ask(&frame, conn->in.data + conn->taken);
         }
         conn->frame_at = conn->taken;
@@ -229,7 +279,7 @@ void conns_deliver(struct node *node)
             conn->opened = true;
             conn->user = conn->hooks.on_open(conn->hooks.data, conn);
         }
-        if (conn->awaits_room && !conn->cut && conn->out.size == 0) {
+        if (conn->awaits_room && !conn->stalled && !conn->cut && conn->out.size == 0) {
             conn->awaits_room = false;
             conn->hooks.on_room(conn->hooks.data, conn);
         }
@@ -245,11 +295,14 @@ static void flush(struct vxc_conn *conn)
         const struct vxc_slice bytes = vxc_buffer_slice(&conn->out);
 
         if (!conn->left) {
-            sim_at(world, arrival(world, &conn->to_client_ns), on_reply, pack(conn, &bytes, 1), 0);
+            struct parcel *parcel = pack(conn, &bytes, 1);
+
+            parcel->progress = progress_of(conn->node);
+            sim_at(world, arrival(world, &conn->to_client_ns), on_reply, parcel, 0);
         }
         vxc_buffer_clear(&conn->out);
     }
-    if (conn->awaits_room) {
+    if (conn->awaits_room && !conn->stalled) {
         node_wake(conn->node, NODE_WAKE_FRAMES);
     }
     if (conn->cut) {
@@ -347,13 +400,12 @@ uint64_t vxc_conn_outbound_bytes(const struct vxc_conn *conn)
 uint64_t vxc_conn_taken_bytes(const struct vxc_conn *conn)
 {
     (void)conn;
-    return 0; /* nobody is choked */
+    return 0; /* a stall is shorter than any timeout */
 }
 
 bool vxc_conn_is_choked(const struct vxc_conn *conn)
 {
-    (void)conn;
-    return false;
+    return conn->stalled;
 }
 
 /* Some sockets take only an event or two per turn. */
@@ -361,7 +413,7 @@ size_t vxc_conn_output_space(const struct vxc_conn *conn)
 {
     const size_t space = conn->id % 3 == 0 ? 100 : VXC_CONN_SEND_BYTES;
 
-    return conn->out.size < space ? space - conn->out.size : 0;
+    return !conn->stalled && conn->out.size < space ? space - conn->out.size : 0;
 }
 
 void vxc_conn_await_room(struct vxc_conn *conn)
@@ -376,8 +428,7 @@ bool vxc_conn_is_read(const struct vxc_conn *conn)
 
 bool vxc_conn_is_local(const struct vxc_conn *conn)
 {
-    (void)conn;
-    return false;
+    return conn->peer.is_in_process;
 }
 
 const char *vxc_conn_acts_as(const struct vxc_conn *conn)

@@ -2,18 +2,40 @@
 #ifndef VXC_TESTS_SIM_CONN_H
 #define VXC_TESTS_SIM_CONN_H
 
+#include "gateway/gateway.h"
 #include "net/conn.h"
 #include "sim.h"
 
+/* How far a node has applied the log. The two differ while an entry is paused. */
+struct conn_progress {
+    uint64_t applied, begun;
+};
+
+/* A client that speaks frames itself. */
+struct conn_peer {
+    void *data;
+    bool is_in_process;
+    const struct vxc_certificate_shown *certificate; /* borrowed; NULL = none */
+    /* Within the node's turn, each time that the gateway is given the frame. */
+    void (*on_request)(void *data, const struct vxc_frame *frame, struct conn_progress progress);
+    /* Whole frames, with the node's progress when they left. */
+    void (*on_frames)(void *data, struct vxc_slice bytes, struct conn_progress progress);
+    void (*on_close)(void *data); /* not after conn_leave() */
+};
+
 /* A client's connection to a node that is up. Bytes travel as the network lets them. */
 struct vxc_conn *conn_open(struct client *client, struct node *node);
+struct vxc_conn *conn_open_raw(struct node *node, const struct conn_peer *peer);
 /* The client has bytes for the node. */
 void conn_send(struct vxc_conn *conn, const struct vxc_slice *parts, size_t count);
 /* The client has left it. */
 void conn_leave(struct vxc_conn *conn);
 /* Both ends hear that it is broken, sooner or later. */
 void conn_break(struct vxc_conn *conn);
+/* The client reads slowly: for this time the node sees a socket without space. */
+void conn_stall(struct vxc_conn *conn, uint64_t duration_ns);
 struct node *conn_node(const struct vxc_conn *conn);
+const struct vxc_certificate_shown *conn_certificate(const struct vxc_conn *conn); /* or NULL */
 
 /* ---- within the node's turn ---- */
 

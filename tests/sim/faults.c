@@ -272,8 +272,10 @@ static void strike(struct world *world, enum fault fault, struct node *node)
         members_lose(world, node);
         break;
     default:
-        client_pause(&world->clients_of[sim_draw(s, world->client_count)],
-                     sim_between(s, 100, 8000) * SIM_MS);
+        if (world->client_count > 0) { /* the access workload stalls its own connections */
+            client_pause(&world->clients_of[sim_draw(s, world->client_count)],
+                         sim_between(s, 100, 8000) * SIM_MS);
+        }
         break;
     }
 }

@@ -1,6 +1,8 @@
 /* vxc-sim: runs seeds, each in a process of its own, and prints a line for each. */
 #include "sim.h"
 
+#include "access/kinds.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <ftw.h>
@@ -28,7 +30,7 @@ enum {
 
 static const char usage[] =
     "usage: vxc-sim [--seed N | --seeds FROM..TO] [--seconds S] [--nodes N] [--jobs N] [--for S]\n"
-    "               [--trace]\n"
+    "               [--workload data|access] [--coverage] [--trace]\n"
     "\n"
     "Runs a cluster and its clients in simulated time, with faults, and checks what must hold.\n"
     "  --seed N         one run (1)\n"
@@ -37,6 +39,8 @@ static const char usage[] =
     "  --nodes N        voters at the start, 1 to 5 (3)\n"
     "  --jobs N         runs at a time (one per processor)\n"
     "  --for S          begins no more runs after S seconds of real time\n"
+    "  --workload W     data: consistency (default); access: a model of access control\n"
+    "  --coverage       access: fails unless each request kind was permitted and denied\n"
     "  --trace          prints every event\n"
     "Stdout is the same in each run of a seed; what depends on the machine goes to stderr.\n"
     "Status: 0 clean, 1 a violation was found, 2 usage, 3 the simulator itself failed.\n";
@@ -55,6 +59,7 @@ struct all {
     struct sim_options options;
     uint64_t from, to;
     unsigned jobs;
+    bool needs_coverage;
     unsigned real_seconds; /* 0 = as long as it takes */
     struct timespec begun;
     char folder[200];
@@ -102,6 +107,14 @@ static void seeds(struct all *all, char *text)
     all->to = number(dots + 2, all->from, UINT64_MAX - 1, "seeds");
 }
 
+static enum sim_workload workload(const char *name)
+{
+    if (strcmp(name, "data") != 0 && strcmp(name, "access") != 0) {
+        fail_usage("--workload must be data or access");
+    }
+    return strcmp(name, "access") == 0 ? SIM_WORKLOAD_ACCESS : SIM_WORKLOAD_DATA;
+}
+
 static unsigned processors(void)
 {
     const long count = sysconf(_SC_NPROCESSORS_ONLN);
@@ -117,6 +130,8 @@ static void read_options(struct all *all, int argc, char **argv)
                                             {"nodes", required_argument, NULL, 'n'},
                                             {"jobs", required_argument, NULL, 'j'},
                                             {"for", required_argument, NULL, 'f'},
+                                            {"workload", required_argument, NULL, 'w'},
+                                            {"coverage", no_argument, NULL, 'c'},
                                             {"trace", no_argument, NULL, 'T'},
                                             {"help", no_argument, NULL, 'h'},
                                             {0}};
@@ -145,6 +160,12 @@ static void read_options(struct all *all, int argc, char **argv)
         case 'f':
             all->real_seconds = (unsigned)number(optarg, 1, 100000, "for");
             break;
+        case 'w':
+            all->options.workload = workload(optarg);
+            break;
+        case 'c':
+            all->needs_coverage = true;
+            break;
         case 'T':
             all->options.trace = true;
             break;
@@ -157,6 +178,9 @@ static void read_options(struct all *all, int argc, char **argv)
     }
     if (optind < argc) {
         fail_usage("there are no arguments beside the options");
+    }
+    if (all->needs_coverage && all->options.workload != SIM_WORKLOAD_ACCESS) {
+        fail_usage("--coverage requires --workload access");
     }
 }
 
@@ -378,7 +402,7 @@ static void print_sum(const struct all *all)
     if (all->from != all->to && all->clean > 0) {
         printf("seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " ok", all->from,
                all->from + all->clean - 1, all->clean);
-        sim_counts_print(&all->sum);
+        sim_counts_print(&all->sum, all->options.workload);
         printf("\n");
         (void)fflush(stdout);
     }
@@ -402,6 +426,9 @@ int main(int argc, char **argv)
     status = run_all(&all);
     remove_tree(all.folder);
     print_sum(&all);
+    if (status == 0 && all.needs_coverage && !kinds_are_covered(&all.sum)) {
+        status = STATUS_VIOLATION;
+    }
     took = seconds_since(&all.begun);
     fprintf(stderr, "vxc-sim: %.1f s; %.0f simulated seconds of load per second\n", took,
             (double)all.clean * all.options.seconds / took);

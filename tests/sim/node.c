@@ -1,5 +1,6 @@
 #include "node.h"
 
+#include "access/access.h"
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/order.h"
@@ -385,13 +386,14 @@ static const char *address_of(void *data, uint64_t id)
     return id >= 1 && id <= SIM_NODES_MAX ? node->world->nodes[id].address : "";
 }
 
-/* The state is migrated 0 to 15 s into a run, so that every run has both formats. */
+/* The state is migrated 0 to 15 s into a run, so that every run has both formats. The access
+ * workload needs the latest format for most of its time. */
 static bool members_speak(void *data, uint8_t version)
 {
     const struct world *world = ((const struct node *)data)->world;
 
     return version < VXC_FORMAT_LATEST_PEER_VERSION ||
-           world->now_ns >= world->options.seed % 16 * SIM_S;
+           world->now_ns >= world->options.seed % (world->access != NULL ? 5 : 16) * SIM_S;
 }
 
 /* The usual limit, or one so low that ordinary entries pause, and events and reads wait. */
@@ -477,6 +479,9 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
     };
     int rv;
 
+    if (node->world->access != NULL) {
+        access_configure(node->world, &gateway_options);
+    }
     if (node->gateway == NULL) {
         vxc_need_memory(vxc_gateway_create(&gateway_options, &node->gateway) == 0, "the gateway");
     }

@@ -21,6 +21,7 @@
  *              machine and by the naive model of tests/unit/fsm
  *   queues.c   who waits for which lock, as the log orders it
  *   check.c    what must hold of every reply, read and event
+ *   access/    a second workload, with a model of access control (access/access.h)
  *   main.c     options, seeds, what is printed
  *
  * One event runs at a time, to its end; nothing here reads a real clock, a socket or an address of
@@ -41,6 +42,8 @@
 enum {
     SIM_NODES_MAX = 9, /* ids 1…9: members come and go, an id never comes back */
     SIM_CLIENTS_MAX = 16,
+    SIM_KINDS_MAX = 300, /* message kinds of clients are below it */
+    SIM_WATCH_KINDS_MAX = 16,
 };
 
 #define SIM_MS 1000000u    /* ns */
@@ -51,7 +54,10 @@ struct world;
 struct node;
 struct client;
 
+enum sim_workload { SIM_WORKLOAD_DATA, SIM_WORKLOAD_ACCESS };
+
 struct sim_options {
+    enum sim_workload workload;
     uint64_t seed;
     unsigned seconds; /* simulated, of load and faults; healing comes on top */
     unsigned nodes;   /* voters at the start */
@@ -79,6 +85,12 @@ void sim_after(struct world *world, uint64_t delay_ns, sim_event_cb run, void *s
 
 /* Runs the events of the next `ms`. Not from within an event. */
 void sim_run_for(struct world *world, uint64_t ms);
+
+/* By message kind, and from SIM_KINDS_MAX on by watch kind. */
+struct sim_coverage {
+    uint64_t served[SIM_KINDS_MAX + SIM_WATCH_KINDS_MAX];
+    uint64_t denied[SIM_KINDS_MAX + SIM_WATCH_KINDS_MAX];
+};
 
 /* What is counted, and the name under which it is printed. */
 struct sim_counts {
@@ -114,9 +126,19 @@ struct sim_counts {
     X(images, "images")                                                                            \
     X(changes, "changes")                                                                          \
     X(checkpoints, "checkpoints")
+#define SIM_ACCESS_COUNTS(X)                                                                       \
+    X(user_changes, "user_changes")                                                                \
+    X(resumes, "resumes")                                                                          \
+    X(foreign_resumes, "foreign_resumes")                                                          \
+    X(replayed_events, "replayed_events")                                                          \
+    X(retries, "retries")                                                                          \
+    X(lock_grants, "lock_grants")                                                                  \
+    X(slow_readers, "slow_readers")
 #define X(field, name) uint64_t field;
     SIM_COUNTS(X)
+    SIM_ACCESS_COUNTS(X)
 #undef X
+    struct sim_coverage coverage;
 };
 
 /* What happened, in numbers: goes into the trace hash, and is printed with --trace. */
@@ -141,7 +163,9 @@ enum sim_trace {
     X(HEAL, "heal")                                                                                \
     X(INSTALL, "install node index")                                                               \
     X(CHANGE, "change kind id code")                                                               \
-    X(END, "end entries")
+    X(END, "end entries")                                                                          \
+    X(REQUEST, "request caller serial kind sequence")                                              \
+    X(FRAME, "frame caller serial kind applied-or-error")
 #define X(name, text) SIM_TRACE_##name,
     SIM_TRACES(X)
 #undef X
@@ -155,6 +179,8 @@ _Noreturn void sim_violation(struct world *world, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* The simulator itself cannot go on. */
 _Noreturn void sim_broken(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Returns what was allocated; NULL ends the simulator. */
+void *sim_must(void *memory);
 
 /* Runs one seed, prints its line, and gives its counts; 0 clean. */
 int sim_run(const struct sim_options *options, const char *folder, struct sim_counts *counts);
@@ -163,6 +189,6 @@ int sim_run(const struct sim_options *options, const char *folder, struct sim_co
 
 void sim_counts_add(struct sim_counts *sum, const struct sim_counts *counts);
 /* The end of a line: " simulated_s=… operations=…" and so on. */
-void sim_counts_print(const struct sim_counts *counts);
+void sim_counts_print(const struct sim_counts *counts, enum sim_workload workload);
 
 #endif

@@ -1,5 +1,6 @@
 #include "witness.h"
 
+#include "access/access.h"
 #include "base/check.h"
 #include "check.h"
 #include "members.h"
@@ -56,14 +57,6 @@ struct witness {
     size_t session_count, session_room;
 };
 
-static void *must(void *memory)
-{
-    if (memory == NULL) {
-        sim_broken("out of memory");
-    }
-    return memory;
-}
-
 uint64_t witness_hash(struct vxc_slice bytes)
 {
     uint64_t h = 0xcbf29ce484222325u; /* FNV-1a */
@@ -106,7 +99,7 @@ static void outcomes_grow(struct witness *w)
     const size_t room = w->outcome_room;
 
     w->outcome_room = room == 0 ? 4096 : 2 * room;
-    w->outcomes = must(calloc(w->outcome_room, sizeof *w->outcomes));
+    w->outcomes = sim_must(calloc(w->outcome_room, sizeof *w->outcomes));
     for (size_t i = 0; i < room; i++) {
         if (old[i].session != 0) {
             *outcome_place(w, old[i].session, old[i].sequence) = old[i];
@@ -187,7 +180,7 @@ static struct session_events *events_of(struct witness *w, uint64_t session)
     }
     if (w->session_count == w->session_room) {
         w->session_room = w->session_room == 0 ? 64 : 2 * w->session_room;
-        w->sessions = must(realloc(w->sessions, w->session_room * sizeof *w->sessions));
+        w->sessions = sim_must(realloc(w->sessions, w->session_room * sizeof *w->sessions));
     }
     memmove(&w->sessions[at + 1], &w->sessions[at],
             (w->session_count - at) * sizeof w->sessions[0]);
@@ -278,7 +271,7 @@ static void on_received(void *data, const struct received_event *e)
     s = events_of(w, e->session);
     if (s->count == s->room) {
         s->room = s->room == 0 ? 64 : 2 * s->room;
-        s->events = must(realloc(s->events, s->room * sizeof *s->events));
+        s->events = sim_must(realloc(s->events, s->room * sizeof *s->events));
     }
     s->events[s->count++] = (struct event_seen){
         .index = e->index,
@@ -297,7 +290,13 @@ static void on_received(void *data, const struct received_event *e)
 
 static void on_event(void *data, const struct vxc_event *event)
 {
-    recipients_each(((struct witness *)data)->fsm, event, data, on_received);
+    struct witness *w = data;
+
+    if (w->world->access != NULL) {
+        access_on_event(w->world, event);
+    } else {
+        recipients_each(w->fsm, event, w, on_received);
+    }
 }
 
 bool witness_has_session(struct witness *w, uint64_t session)
@@ -351,6 +350,10 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
     vxc_check(position < w->command_count);
     trace_result(w, position, result);
     w->world->counts.upgrades += c->op == VXC_OP_UPGRADE && result->found;
+    if (w->world->access != NULL) {
+        access_on_result(w->world, w->applied, c, result);
+        return;
+    }
     ask_model(w, c, result);
     note_outcome(w, c, result);
     if (result->code == 0 && !result->replayed) {
@@ -418,8 +421,8 @@ static void make_room(struct witness *w, uint64_t index)
         return;
     }
     w->room = room == 0 ? 4096 : 2 * room;
-    w->entries = must(realloc(w->entries, w->room * sizeof *w->entries));
-    w->terms = must(realloc(w->terms, w->room * sizeof *w->terms));
+    w->entries = sim_must(realloc(w->entries, w->room * sizeof *w->entries));
+    w->terms = sim_must(realloc(w->terms, w->room * sizeof *w->terms));
     memset(w->entries + room, 0, (w->room - room) * sizeof *w->entries);
     memset(w->terms + room, 0, (w->room - room) * sizeof *w->terms);
 }
@@ -448,7 +451,7 @@ static void compare_entry(struct witness *w, struct node *node, uint64_t index)
     v = find_variant(w, index, entry.term);
     if (v == NULL) {
         make_room(w, index);
-        v = must(malloc(sizeof *v + entry.payload.size));
+        v = sim_must(malloc(sizeof *v + entry.payload.size));
         *v = (struct variant){.next = w->entries[index],
                               .term = entry.term,
                               .written_ms = cluster_time_fastest_ms(w->world),
@@ -485,7 +488,7 @@ static void look_at_log(struct witness *w, struct node *node)
         if (index >= node->seen_room) {
             node->seen_room = node->seen_room == 0 ? 4096 : 2 * node->seen_room;
             node->seen_terms =
-                must(realloc(node->seen_terms, node->seen_room * sizeof *node->seen_terms));
+                sim_must(realloc(node->seen_terms, node->seen_room * sizeof *node->seen_terms));
         }
         node->seen_terms[index] = vxc_log_term(node->log, index);
         compare_entry(w, node, index);
@@ -557,7 +560,7 @@ void witness_begin_life(struct world *world, struct node *node)
 
 struct witness *witness_create(struct world *world)
 {
-    struct witness *w = must(calloc(1, sizeof *w));
+    struct witness *w = sim_must(calloc(1, sizeof *w));
     struct vxc_store_options options = {.map_size = MAP_SIZE, .synchronous = true};
     struct vxc_fsm_hooks hooks = {.data = w, .on_result = on_result, .on_event = on_event};
     struct vxc_error err = {0};

@@ -1,5 +1,6 @@
 #include "world.h"
 
+#include "access/access.h"
 #include "check.h"
 #include "commits.h"
 #include "faults.h"
@@ -157,8 +158,9 @@ _Noreturn void sim_violation(struct world *world, const char *format, ...)
     (void)vprintf(format, args);
     va_end(args);
     printf("\nseed %" PRIu64 ": to see it again: vxc-sim --seed %" PRIu64
-           " --seconds %u --nodes %u --trace\n",
-           world->options.seed, world->options.seed, world->options.seconds, world->options.nodes);
+           " --seconds %u --nodes %u%s --trace\n",
+           world->options.seed, world->options.seed, world->options.seconds, world->options.nodes,
+           world->access != NULL ? " --workload access" : "");
     (void)fflush(stdout);
     _exit(1);
 }
@@ -176,19 +178,35 @@ _Noreturn void sim_broken(const char *format, ...)
     _exit(3);
 }
 
+void *sim_must(void *memory)
+{
+    if (memory == NULL) {
+        sim_broken("out of memory");
+    }
+    return memory;
+}
+
 void sim_counts_add(struct sim_counts *sum, const struct sim_counts *counts)
 {
     sum->simulated_ms += counts->simulated_ms;
 #define X(field, name) sum->field += counts->field;
     SIM_COUNTS(X)
+    SIM_ACCESS_COUNTS(X)
 #undef X
+    for (size_t i = 0; i < SIM_KINDS_MAX + SIM_WATCH_KINDS_MAX; i++) {
+        sum->coverage.served[i] += counts->coverage.served[i];
+        sum->coverage.denied[i] += counts->coverage.denied[i];
+    }
 }
 
-void sim_counts_print(const struct sim_counts *counts)
+void sim_counts_print(const struct sim_counts *counts, enum sim_workload workload)
 {
     printf(" simulated_s=%.1f", (double)counts->simulated_ms / 1e3);
 #define X(field, name) printf(" " name "=%" PRIu64, counts->field);
     SIM_COUNTS(X)
+    if (workload == SIM_WORKLOAD_ACCESS) {
+        SIM_ACCESS_COUNTS(X)
+    }
 #undef X
 }
 
@@ -218,12 +236,19 @@ static void begin(struct world *world, const struct sim_options *options, const 
         world->nodes[id].member = id <= options->nodes;
     }
     peers_begin(world);
+    if (options->workload == SIM_WORKLOAD_ACCESS) {
+        access_begin(world);
+    }
     for (uint64_t id = 1; id <= options->nodes; id++) {
         node_boot(&world->nodes[id]);
     }
-    clients_begin(world);
+    if (world->access == NULL) {
+        clients_begin(world);
+    }
     faults_begin(world);
-    users_begin(world);
+    if (world->access == NULL) {
+        users_begin(world);
+    }
     commits_begin(world);
 }
 
@@ -248,6 +273,19 @@ static void run_epilogue(struct world *world)
     await_quiet(world);
 }
 
+static void end_data_workload(struct world *world)
+{
+    check_liveness_begin(world);
+    while (!check_is_live(world)) {
+        run_until(world, world->now_ns + SIM_S / 2);
+    }
+    clients_stop(world);
+    await_quiet(world);
+    if (sim_chance(&world->commits, EPILOGUE_PER_MILLE)) {
+        run_epilogue(world);
+    }
+}
+
 int sim_run(const struct sim_options *options, const char *folder, struct sim_counts *counts)
 {
     static struct world world; /* large */
@@ -258,20 +296,17 @@ int sim_run(const struct sim_options *options, const char *folder, struct sim_co
     world.healed = true;
     sim_trace(&world, SIM_TRACE_HEAL, 0, 0, 0, 0);
     faults_heal(&world);
-    check_liveness_begin(&world);
-    while (!check_is_live(&world)) {
-        run_until(&world, world.now_ns + SIM_S / 2);
-    }
-    clients_stop(&world);
-    await_quiet(&world);
-    if (sim_chance(&world.commits, EPILOGUE_PER_MILLE)) {
-        run_epilogue(&world);
+    if (world.access != NULL) {
+        access_end(&world);
+        await_quiet(&world);
+    } else {
+        end_data_workload(&world);
     }
     check_end(&world);
     sim_trace(&world, SIM_TRACE_END, world.counts.entries, 0, 0, 0);
     world.counts.simulated_ms = world.now_ns / SIM_MS;
     printf("seed %" PRIu64 ": ok hash=%016" PRIx64, options->seed, world.trace_hash);
-    sim_counts_print(&world.counts);
+    sim_counts_print(&world.counts, options->workload);
     printf("\n");
     *counts = world.counts;
     return 0;

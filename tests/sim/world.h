@@ -18,6 +18,7 @@ struct sim_event {
 
 struct witness;
 struct check;
+struct access_state;
 
 struct world {
     struct sim_options options;
@@ -47,6 +48,7 @@ struct world {
     struct cluster_time time;
     struct witness *witness;
     struct check *check;
+    struct access_state *access; /* NULL in the data workload */
 };
 
 extern struct world *sim_world; /* of this process: for what C functions of others call back into */
