@@ -30,7 +30,30 @@ static bool percent(struct world *world, unsigned share)
     return sim_chance(&world->load, 10 * share);
 }
 
+static void send_frames(struct caller *caller, struct vxc_buffer *out)
+{
+    const struct vxc_slice bytes = vxc_buffer_slice(out);
+
+    if (bytes.size > 0) {
+        conn_send(caller->connection->conn, &bytes, 1);
+    }
+    vxc_buffer_free(out);
+}
+
 /* ---- frames from the node ---- */
+
+/* The session may have cached replies that its new user must not see. */
+static void on_resumed(struct world *world, void *subject, uint64_t number)
+{
+    struct caller *caller = subject;
+    struct vxc_buffer out = {0};
+
+    (void)number;
+    for (uint64_t n = sim_draw(&world->load, 6); n > 0 && caller->connection != NULL; n--) {
+        request_add_retry(caller->connection, &out);
+    }
+    send_frames(caller, &out);
+}
 
 static void leave(struct caller *caller)
 {
@@ -63,7 +86,6 @@ static void follow(struct connection *connection, const struct request *r,
 
     if (r->kind->number == VXC_KIND_HELLO) {
         connection->credential = r->credential;
-        connection->hellos++;
     }
     if (reply->kind == VXC_KIND_HELLO_REPLY ||
         (reply->kind == VXC_KIND_DONE_REPLY && r->kind->number == VXC_KIND_USE_NAMESPACE)) {
@@ -73,6 +95,9 @@ static void follow(struct connection *connection, const struct request *r,
         caller->session = connection->session;
         connection->space = ledger_session(caller->world, connection->session)->space;
         connection->attached_index = r->arrived.applied;
+        if (reply->session_reply.resumed && !caller->world->access->is_stopped) {
+            sim_after(caller->world, 0, on_resumed, caller, 0);
+        }
     } else if (reply->kind == VXC_KIND_JOIN_REPLY) {
         connection->session = 0;
     } else if (reply->kind == VXC_KIND_VALUE_REPLY && r->kind->number == VXC_KIND_MAP_PUT) {
@@ -84,6 +109,11 @@ static bool is_redirect(const struct vxc_message *m)
 {
     return m->kind == VXC_KIND_LEADER_REDIRECT ||
            (m->kind == VXC_KIND_ERROR_REPLY && m->error_reply.code == VXC_ENOTPRIMARY);
+}
+
+static bool is_refusal(const struct vxc_message *m)
+{
+    return m->kind == VXC_KIND_HELLO_REPLY && m->hello_reply.refusal.size > 0;
 }
 
 /* A node that loses leadership does not answer the sequenced writes that it has proposed. */
@@ -121,7 +151,7 @@ static void on_frame(struct connection *connection, const struct vxc_frame *fram
         verdict_on_reply(r, frame, &m, applied);
         follow(connection, r, &m);
         connection->head = r->next;
-        if (is_redirect(&m) && caller->wants_primary) {
+        if ((is_redirect(&m) && caller->wants_primary) || (is_refusal(&m) && percent(world, 80))) {
             caller->leaves_ns = world->now_ns;
         }
     }
@@ -302,16 +332,6 @@ static void add_burst(struct connection *connection, struct vxc_buffer *out)
          n--) {
         add_any(connection, out);
     }
-}
-
-static void send_frames(struct caller *caller, struct vxc_buffer *out)
-{
-    const struct vxc_slice bytes = vxc_buffer_slice(out);
-
-    if (bytes.size > 0) {
-        conn_send(caller->connection->conn, &bytes, 1);
-    }
-    vxc_buffer_free(out);
 }
 
 /* `repeats` is 0 for an extra burst near a change. */

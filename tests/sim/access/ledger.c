@@ -67,8 +67,7 @@ static struct request *sender_of(const struct world *world, const struct vxc_com
         }
     }
     /* The ticket of a legacy acquire ends with its request id. */
-    r = request_find(world, c->op == VXC_OP_LOCK_ACQUIRE ? (uint32_t)c->b : c->sequence);
-    return r != NULL && !r->is_retried ? r : NULL;
+    return request_find(world, c->op == VXC_OP_LOCK_ACQUIRE ? (uint32_t)c->b : c->sequence);
 }
 
 /* A write needs its permission at its exact position in the log. */

@@ -108,6 +108,22 @@ static bool is_data(const struct vxc_field_schema *field)
            (is_named(field, "value") || is_named(field, "data") || is_named(field, "info"));
 }
 
+/* Often one for which the caller has the permission. */
+static enum target choose_object(struct draft *d, enum level level)
+{
+    const struct request *r = d->request;
+    struct needs needs = needs_of(
+        level, r->kind->number < VXC_KIND_ERROR_REPLY ? SPACE_DEFAULT : r->connection->space, 0);
+
+    for (unsigned tries = percent(d, 60) ? 4 : 1; tries > 0; tries--) {
+        needs.all[0].target = (enum target)draw(d, OBJECTS);
+        if (policy_permits(d->world->access->policy, &r->credential, &needs)) {
+            break;
+        }
+    }
+    return needs.all[0].target;
+}
+
 /* Names and keys are mostly shared, so that reads and watches find data. A write without a value
  * or a sequence sometimes has its tag in the name instead. */
 static struct vxc_slice choose_name(struct draft *d, const struct vxc_message_schema *schema,
@@ -118,7 +134,7 @@ static struct vxc_slice choose_name(struct draft *d, const struct vxc_message_sc
     for (unsigned i = 0; i < schema->fields_count; i++) {
         needs_tag = needs_tag && !is_data(&schema->fields[i]);
     }
-    d->request->objects[part] = (enum target)draw(d, OBJECTS);
+    d->request->objects[part] = choose_object(d, kind_find(schema->kind)->level);
     return needs_tag && percent(d, 40) ? tagged(d, object_names[d->request->objects[part]], part)
                                        : text(d, "%s", object_names[d->request->objects[part]]);
 }
@@ -199,7 +215,7 @@ static void fill_transaction(struct draft *d, struct vxc_msg_transaction *transa
                                         &transaction->else_operations};
     struct vxc_message m = {.kind = VXC_KIND_COMPARE};
 
-    d->request->objects[0] = (enum target)draw(d, OBJECTS);
+    d->request->objects[0] = choose_object(d, LEVEL_READ);
     d->request->levels[0] = LEVEL_READ;
     m.compare =
         (struct vxc_msg_compare){.target = VXC_KIND_MAP_GET,
@@ -390,7 +406,7 @@ static void fill_watch(struct draft *d, struct vxc_msg_watch_add *watch)
     r->watch_kind = percent(d, 3) ? WATCH_KINDS + 1 : 1 + draw(d, WATCH_KINDS);
     watch->kind = (uint8_t)r->watch_kind;
     /* Also as an address, so that a prefix grant matches where it must not count. */
-    watch->name = vxc_slice_of_string(object_names[draw(d, OBJECTS)]);
+    watch->name = vxc_slice_of_string(object_names[choose_object(d, LEVEL_READ)]);
     if (r->watch_kind == VXC_WATCH_MEMBERS ||
         (r->watch_kind == VXC_WATCH_REGISTRATIONS && percent(d, 70))) {
         watch->name = vxc_slice_of_string("");
@@ -567,6 +583,11 @@ void request_add_retry(struct connection *connection, struct vxc_buffer *out)
     unsigned candidates = 0;
     struct draft d;
 
+    for (const struct request *r = connection->head; r != NULL; r = r->next) {
+        if (vxc_message_schema(r->kind->number)->reply == VXC_KIND_SESSION_REPLY) {
+            return; /* in another session the sequence would be new */
+        }
+    }
     for (size_t i = count > RETRY_WINDOW ? count - RETRY_WINDOW : 0; i < count; i++) {
         struct request *r = world->access->requests.items[i];
 
@@ -577,7 +598,6 @@ void request_add_retry(struct connection *connection, struct vxc_buffer *out)
         }
     }
     if (earlier != NULL) {
-        earlier->is_retried = true;
         begin(&d, connection, earlier->kind->number);
         d.request->sequence = earlier->sequence;
         add(&d, out);

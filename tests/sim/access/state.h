@@ -30,7 +30,6 @@ struct request {
     enum target objects[PARTS]; /* what it reads, writes or watches */
     enum level levels[PARTS];   /* of a transaction's parts */
     uint64_t sequence;          /* 0 = none; not its serial when it is a retry */
-    bool is_retried;            /* a later request has its sequence */
     bool is_stale;
     bool has_arrived;
     struct conn_progress arrived; /* of the node, when it took the frame */
@@ -50,7 +49,6 @@ struct connection {
     uint64_t opened_index; /* the node had applied at least this when it accepted the connection */
     struct credential credential;
     struct credential sent_credential; /* as of the requests that were sent */
-    unsigned hellos;
     enum space space;
     uint64_t session;
     uint64_t last_session;   /* the same, also after its end */
@@ -142,6 +140,11 @@ struct request *request_next_tag(const struct world *world, struct vxc_slice *by
 /* What the request needs when its connection is in this namespace. */
 struct needs request_needs(const struct request *request, enum space space);
 const char *request_name(const struct request *request);
+
+static inline bool request_is_retry(const struct request *request)
+{
+    return request->sequence != 0 && request->sequence != request->serial;
+}
 
 /* ---- ledger.c ---- */
 

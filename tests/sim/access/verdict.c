@@ -97,7 +97,7 @@ static void check_hello(const struct delivery *d, const struct request *r,
         if (must(d, any)) {
             fail(d, "valid credential refused", &any);
         }
-    } else if (r->connection->hellos == 0) {
+    } else {
         require(d, "invalid credential accepted", any);
     }
     for (unsigned i = 0; i < sizeof levels / sizeof levels[0]; i++) {
@@ -139,6 +139,17 @@ static void check_session_info(const struct delivery *d, struct vxc_slice record
                                                                            : TARGET_WHOLE));
 }
 
+/* A retry gets the reply to the first request with its sequence, whatever object it names itself. */
+static void check_cached_reply(const struct delivery *d, const struct request *first)
+{
+    struct needs needs = request_needs(first, first->applied_space);
+
+    for (unsigned i = 0; i < needs.count; i++) {
+        needs.all[i].level = LEVEL_READ;
+    }
+    require(d, "cached reply about another object", needs);
+}
+
 /* What a reply reveals or affects beyond the namespace of its connection. */
 static void check_contents(const struct delivery *d, const struct request *r,
                            const struct vxc_message *reply)
@@ -169,14 +180,14 @@ static void check_contents(const struct delivery *d, const struct request *r,
         }
         break;
     case VXC_KIND_SESSION_EXPIRE:
-        if (reply->truth_reply.truth && (r->sequence == 0 || r->sequence == r->serial)) {
+        if (reply->truth_reply.truth && !request_is_retry(r)) {
             require(
                 d, "session expired",
                 needs_of(LEVEL_ADMIN, ledger_session(d->world, r->session)->space, TARGET_WHOLE));
         }
         break;
     case VXC_KIND_WATCH_ADD:
-        if (r->watch_kind > WATCH_KINDS && (r->sequence == 0 || r->sequence == r->serial)) {
+        if (r->watch_kind > WATCH_KINDS && !request_is_retry(r)) {
             sim_violation(d->world, "access: the model does not know watch kind %u: add it to %s",
                           r->watch_kind, "tests/sim/access/kinds.c");
         }
@@ -200,8 +211,7 @@ static struct window window_of(const struct request *r, uint64_t index, uint64_t
 {
     const uint16_t kind = r->kind->number;
 
-    if (index == 0 || kind == VXC_KIND_MEMBER_TRANSFER ||
-        (r->sequence != 0 && (r->sequence != r->serial || r->is_retried))) {
+    if (index == 0 || kind == VXC_KIND_MEMBER_TRANSFER || request_is_retry(r)) {
         return (struct window){vxc_max_u64(r->arrived.applied, r->connection->reply_index),
                                applied};
     }
@@ -268,7 +278,7 @@ static bool must_be_served(const struct delivery *d, const struct request *r, st
     if (r->kind->number == VXC_KIND_SESSION_RESUME) {
         return must_resume(d, r);
     }
-    if (r->sequence != 0 && r->sequence != r->serial) {
+    if (request_is_retry(r)) {
         return false; /* the cached reply may be about another object */
     }
     if (r->kind->scope == SCOPE_SESSION) {
@@ -331,6 +341,9 @@ void verdict_on_reply(struct request *r, const struct vxc_frame *frame,
     }
     require(&d, "reply", needs);
     check_contents(&d, r, reply);
+    if (request_is_retry(r)) {
+        check_cached_reply(&d, request_find(d.world, r->sequence));
+    }
     check_data(&d, frame->payload);
     /* The next request may have been served earlier within the same entry. */
     connection->reply_index = vxc_max_u64(connection->reply_index + 1, index) - 1;
