@@ -117,7 +117,7 @@ run_with_bad_tokens() {
     attempt "$status" vxc --tls certs/admin --token-file empty.token -n shop --yes "$@"
     says 'empty.token: the token file is empty'
     attempt "$status" vxc --tls certs/admin --token-file revoked.token -n shop --yes "$@"
-    grep -q 'revoked: ' err out
+    grep -q 'no user has this token' err out || { cat err out >&2; false; }
 }
 
 @test "no command falls back to the certificate when the token is unusable" {
@@ -234,4 +234,11 @@ session_of() { # NAMESPACE: opens one
 @test "member add passes --require-auth on" {
     exits 0 vxc --tls certs/admin member add "127.0.0.1:$(free_ports 1)" --no-wait
     [[ $output == *' --require-auth'* ]]
+}
+
+@test "after its removal the generic client certificate is denied, but can carry a token" {
+    admin user add client.vxc.internal --grant read:shop
+    exits 0 vxc --tls certs/admin --yes user remove client.vxc.internal
+    exits 5 vxc --tls certs/client -n shop map size first
+    exits 0 vxc --tls certs/client --token-file tenant.token -n shop map size first
 }
