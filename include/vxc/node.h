@@ -442,7 +442,10 @@ struct vxc_restore_report {
  * empty; VXC_ECRC, VXC_ECORRUPT: the file is damaged, and the text says at which byte;
  * VXC_EVERSION: a newer version wrote it; VXC_ENOTFOUND, VXC_ENOSPC, VXC_EREADONLY, VXC_EIO,
  * VXC_ECANCELED, VXC_EINVAL. After a failure the folder is as it was. If root restores into the
- * directory of another user, that user owns the files. report may be NULL. Any thread. */
+ * directory of another user, that user owns the files. report may be NULL. Any thread.
+ *
+ * The new cluster has the snapshot's users, grants and tokens. Tokens, users and certificates that
+ * were revoked, removed or refused later are accepted again until those changes are repeated. */
 int vxc_node_restore(const struct vxc_restore_options *options, struct vxc_restore_report *report,
                      struct vxc_error *err);
 
