@@ -51,6 +51,8 @@ public final class Limits {
      */
     public static final int DENIED_MS_MIN = 100;
     public static final int DENIED_MS_MAX = 2000;
+    /** Milliseconds for which only followers must have refused a client: one may be about to apply a new token. */
+    public static final int FOLLOWER_DENIAL_MS = 300;
     /** Milliseconds between two reads of the credential files by a denied, idle client: far less than a lease. */
     public static final int CREDENTIALS_POLL_MS = 200;
     /**

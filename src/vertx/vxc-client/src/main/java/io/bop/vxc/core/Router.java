@@ -54,7 +54,8 @@ public final class Router implements ClusterCheck {
     private byte[] clusterId = new byte[16];
     private Place at;
     private long searchBeganMs = NEVER;
-    private boolean denied; // by a place, since one last admitted the client
+    private boolean denied; // by a place, since one last admitted the client …
+    private long deniedMs; // … first at this time; NEVER: by the primary
 
     /** @param fixed nothing is learned, and a named place is followed only if it was given */
     public Router(List<Endpoint> given, boolean fixed, Random random) {
@@ -114,9 +115,12 @@ public final class Router implements ClusterCheck {
     /**
      * Whether a denial is final: it came from the primary, or every place has been tried since and none has admitted
      * the client. If so, the next denial begins a new round.
+     *
+     * @param graceMs for how long followers are asked again first
      */
-    public boolean takeFinalDenial() {
-        boolean complete = denied && places.stream().allMatch(place -> place.attempted);
+    public boolean takeFinalDenial(long nowMs, long graceMs) {
+        boolean complete = denied && (deniedMs == NEVER
+                || nowMs - deniedMs >= graceMs && places.stream().allMatch(place -> place.attempted));
         denied = denied && !complete;
         return complete;
     }
@@ -172,7 +176,7 @@ public final class Router implements ClusterCheck {
     public void deniedByPrimary() {
         found();
         denied = true;
-        places.forEach(place -> place.attempted = true);
+        deniedMs = NEVER;
     }
 
     /** Its connection ended so; {@code primary} is the address that the node named, "" when none. */
@@ -184,6 +188,7 @@ public final class Router implements ClusterCheck {
     public void ended(long nowMs, VxcError why, String reason, String primary) {
         if (why == VxcError.EDENIED && !denied) {
             denied = true;
+            deniedMs = nowMs;
             places.forEach(place -> place.attempted = false);
         }
         at.attempted = true;

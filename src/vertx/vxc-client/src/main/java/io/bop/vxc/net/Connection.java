@@ -348,7 +348,7 @@ public final class Connection {
             core.refused(reason);
         }
         core.disconnected(reason, nowMs);
-        if (router.takeFinalDenial()) {
+        if (router.takeFinalDenial(nowMs, core.isDenied() ? 0 : Limits.FOLLOWER_DENIAL_MS)) {
             denied(nowMs);
         }
     }

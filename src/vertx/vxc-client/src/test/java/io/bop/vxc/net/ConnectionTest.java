@@ -312,6 +312,19 @@ class ConnectionTest implements CoreListener {
         assertEquals(1L, add.outcome);
     }
 
+    @Test
+    void aLoneFollowerHasTimeToCatchUp() {
+        cluster("10.0.0.1:2", 1, 2);
+        primary = null;
+        nodes.get(2).refuses = true;
+        Add add = new Add(5000);
+        long endMs = nowMs + Limits.FOLLOWER_DENIAL_MS;
+        until(() -> nowMs >= endMs, Limits.FOLLOWER_DENIAL_MS);
+        primary = nodes.get(1);
+        until(add::isOver, 1000);
+        assertEquals(1L, add.outcome);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aRefusalIsFinalWhenNoPrimaryIsKnown(boolean released) {
