@@ -7,7 +7,7 @@ public final class Backoff {
     /** Milliseconds, half of them random: a server in trouble is asked four to eight times a second. */
     static final long DELAY_MS_MIN = 250;
     /** Milliseconds: also the time it takes to notice a new permission or a higher limit. */
-    static final long DELAY_MS_MAX = 4000;
+    private static final long DELAY_MS_MAX = 4000;
 
     private long delayMs = DELAY_MS_MIN;
 
@@ -16,6 +16,10 @@ public final class Backoff {
         boolean refused = Stages.isDeniedOrLimited(failure);
         long ms = refused ? delayMs : DELAY_MS_MIN;
         delayMs = refused ? Math.min(2 * delayMs, DELAY_MS_MAX) : DELAY_MS_MIN;
+        return jittered(ms);
+    }
+
+    static long jittered(long ms) {
         return ms / 2 + ThreadLocalRandom.current().nextLong(ms / 2);
     }
 

@@ -89,7 +89,7 @@ final class Sessions {
 
     /** Runs the task on the dispatcher a bit later, unless the node has left by then. */
     void later(Runnable task) {
-        dispatchAfter(new Backoff().after(null), task);
+        dispatchAfter(Backoff.jittered(Backoff.DELAY_MS_MIN), task);
     }
 
     /** Runs the task on the dispatcher after the delay, unless the node has left by then. */

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.VxcClient;
+import io.bop.vxc.VxcOptions;
 import io.bop.vxc.testing.Authority;
 import io.bop.vxc.testing.Users;
 import io.bop.vxc.testing.Vxcd;
@@ -42,13 +44,17 @@ public abstract class Access extends Scenario {
         token = users.add("shop", "write:shop");
         other = join(config(server).put("namespace", "shop"));
         shop = join(config(server).put("namespace", "shop").put("token", token.toString())
-                .put("sessionTimeoutMs", leaseMs).put("closeGraceMs", 500));
+                .put("sessionTimeoutMs", leaseMs).put("closeGraceMs", 1)); // it must not apply to a denial
         of(shop.vertx.sharedData().getClusterWideMap("m").map(SharedMap::of).compose(map -> map.watch(
                 change -> changes.add(change.type() + (change.key() == null ? "" : " " + change.key())))))
                 .exceptionHandler(watchFailures::add);
         shop.consume("shop");
         other.consume("other");
         assertEquals(other.id(), shop.ask("other"));
+    }
+
+    private VxcClient operator() {
+        return closing(VxcClient.create(new VxcOptions(server.endpoint()).namespace("shop").timeoutMs(Wait.HANG_MS)));
     }
 
     /** "" if the node is healthy. */
@@ -121,7 +127,8 @@ public abstract class Access extends Scenario {
 
     @Test
     void revokedPermissionsAreReportedAndPermittedWatchesContinue() {
-        start(SHORT_LEASE_MS);
+        start(Wait.NEVER_MS);
+        long first = shop.session(operator()).session();
         FencedLock lock = of(shop.locking("l", 0));
         users.grant("shop", "read:shop");
         of(lock.lost());
@@ -139,6 +146,10 @@ public abstract class Access extends Scenario {
         users.grant("shop", "write:shop");
         awaitRecovery();
         assertFalse(changes.contains("PUT secret"));
+
+        users.vxc("-n", "shop", "session", "expire", "--yes", String.valueOf(first)); // as its lease would
+        assertEquals(Collections.singletonList(shop.id()), other.listeners("shop"));
+        awaitRecovery();
     }
 
     @Test
