@@ -47,6 +47,10 @@ final class Chain {
         return trusted || isSelfSigned(last());
     }
 
+    boolean isLoneSelfSigned() {
+        return isSelfSigned(path.get(0));
+    }
+
     /** Whether the issuer that it lacks is the one at which the other chain ends. */
     boolean endsLike(Chain other) {
         if (other.isComplete()) {

@@ -84,6 +84,11 @@ final class NodeCertificate {
         return dot > 0 && name.substring(dot).equals(pattern.substring(1));
     }
 
+    /** Whether it has a name of a kind by which a node finds a user. */
+    static boolean hasClientName(X509Certificate certificate) {
+        return !alternativeNames(certificate, DNS, URI).isEmpty();
+    }
+
     /** For messages: its alternative names, or else its subject. */
     static String names(X509Certificate certificate) {
         List<String> names = alternativeNames(certificate, DNS, URI, ADDRESS);

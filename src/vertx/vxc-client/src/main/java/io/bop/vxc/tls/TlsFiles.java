@@ -55,8 +55,14 @@ final class TlsFiles {
             throw new IOException(certificateFile + ": the certificate for " + NodeCertificate.names(invalid) + " "
                     + Chain.dateProblem(invalid));
         }
+        if (!NodeCertificate.hasClientName(certificates.get(0))
+                && NodeCertificate.hasClientName(old.certificates.get(0))) {
+            throw new IOException(certificateFile + ": the certificate has no DNS or URI subject alternative name, so"
+                    + " it identifies no user");
+        }
         // Clients may have another authority than nodes, so the issuer need not be among the trusted ones.
-        if (!chain.isComplete() && !chain.endsLike(before) && !old.denied) {
+        boolean complete = chain.isComplete() && (!chain.isLoneSelfSigned() || before.isLoneSelfSigned());
+        if (!chain.isTrusted() && !complete && !chain.endsLike(before) && !old.denied) {
             throw new IOException(certificateFile + ": its chain ends at the unknown issuer "
                     + chain.last().getIssuerX500Principal() + "; add the missing certificates to it");
         }
