@@ -117,7 +117,7 @@ struct vxc_node_options {
                                  what vxc_node_limit_memory() says */
     uint64_t connections_max;
     bool apply_each;                 /* commit LMDB once per message: the reference mode, slow */
-    enum vxc_log_level log_level;    /* lines above it are left out */
+    enum vxc_log_level log_level;    /* lines above it are left out, except audit lines */
     const char *accept_plaintext_on; /* = host, when that is off loopback: nothing is encrypted */
     void *data_of_log;               /* given to on_log */
     /* One line without newline; NULL = to stderr. From the thread that is in create, start or free,
