@@ -136,11 +136,12 @@ static size_t shape_own(char *out, size_t size, enum vxc_log_level level, enum v
     return size;
 }
 
-static size_t tell_left_out(char *line, size_t size, uint64_t lines)
+static size_t tell_left_out(char *line, size_t size, uint64_t lines, uint64_t audit_lines)
 {
     return shape_own(line, size, VXC_LOG_WARN, VXC_LOGGED_LOG_LEFT_OUT, atomic_load(&speaker),
-                     "lines=%" PRIu64 " why=\"nobody read the log, or it could not be written\"",
-                     lines);
+                     "lines=%" PRIu64 " why=\"nobody read the log, or it could not be written\" "
+                     "audit_lines=%" PRIu64,
+                     lines, audit_lines);
 }
 
 static size_t shape_last(char *out, size_t size, const char *line, size_t line_size)
@@ -158,12 +159,17 @@ static size_t shape_last(char *out, size_t size, const char *line, size_t line_s
     return used + line_size + 1;
 }
 
-void vxc_log_stderr(enum vxc_log_level level, bool json, const struct vxc_log_head *head,
-                    const char *line, const char *format, va_list args)
+void vxc_log_stderr(enum vxc_log_level level, bool is_audit, bool json,
+                    const struct vxc_log_head *head, const char *line, const char *format,
+                    va_list args)
 {
     char whole[LINE_SIZE];
     const size_t size = shape(whole, sizeof whole, level, json, head, line, format, args);
 
     atomic_store(&speaker, head->node_id);
-    vxc_say(STDERR_FILENO, whole, size, tell_left_out);
+    if (is_audit) {
+        vxc_say_audit(whole, size, tell_left_out);
+    } else {
+        vxc_say(STDERR_FILENO, whole, size, tell_left_out);
+    }
 }

@@ -22,8 +22,8 @@ enum vxc_log_level vxc_log_stderr_level(enum vxc_log_level made_with);
 
 /* Writes an event. `line` is its text, which begins with the time and a blank; the rest makes the
  * JSON object. */
-void vxc_log_stderr(enum vxc_log_level level, bool json, const struct vxc_log_head *head,
-                    const char *line, const char *format, va_list args)
-    __attribute__((format(printf, 5, 0)));
+void vxc_log_stderr(enum vxc_log_level level, bool is_audit, bool json,
+                    const struct vxc_log_head *head, const char *line, const char *format,
+                    va_list args) __attribute__((format(printf, 6, 0)));
 
 #endif

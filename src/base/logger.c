@@ -13,7 +13,6 @@
 #include <strings.h>
 #include <time.h>
 
-enum { PACE_MS = 1000 };
 static_assert(VXC_LOG_LINE_SIZE < VXC_SAY_SIZE_MAX, "a line can be said");
 
 static const char *const level_names[] = {"error", "warn", "info", "debug"};
@@ -83,7 +82,10 @@ static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum
     struct vxc_log_head head;
     va_list again;
 
-    if (logger == NULL || logger->sink == NULL ||
+    if (logger == NULL || logger->sink == NULL) {
+        return;
+    }
+    if (event != VXC_LOGGED_AUDIT &&
         level > (logger->sink == to_stderr ? vxc_log_stderr_level(logger->level) : logger->level)) {
         return;
     }
@@ -93,7 +95,7 @@ static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum
         vxc_recent_add(level, line);
     }
     if (logger->sink == to_stderr) {
-        vxc_log_stderr(level, logger->json, &head, line, format, again);
+        vxc_log_stderr(level, event == VXC_LOGGED_AUDIT, logger->json, &head, line, format, again);
     } else {
         if (logger->json) {
             line[vxc_log_json(line, sizeof line - 1, &head, format, again)] = '\0';
@@ -127,7 +129,7 @@ void vxc_logger_event_at(const struct vxc_logger *logger, enum vxc_log_level lev
 
 bool vxc_logger_pace_take(struct vxc_logger_pace *pace, uint64_t now_ms, uint64_t *left_out)
 {
-    if (pace->told_ms != 0 && now_ms - pace->told_ms < PACE_MS) {
+    if (pace->told_ms != 0 && now_ms - pace->told_ms < VXC_LOGGER_PACE_MS) {
         pace->left_out++;
         return false;
     }
@@ -140,7 +142,7 @@ uint64_t vxc_logger_pace_rest(struct vxc_logger_pace *pace, uint64_t now_ms)
 {
     const uint64_t left_out = pace->left_out;
 
-    if (left_out == 0 || now_ms - pace->told_ms < PACE_MS) {
+    if (left_out == 0 || now_ms - pace->told_ms < VXC_LOGGER_PACE_MS) {
         return 0;
     }
     *pace = (struct vxc_logger_pace){.told_ms = now_ms};

@@ -26,7 +26,7 @@ enum vxc_logged {
 
 struct vxc_logger {
     void *data;               /* for the sink */
-    enum vxc_log_level level; /* events above it are dropped */
+    enum vxc_log_level level; /* events above it are dropped, except audit lines */
     uint64_t node_id;         /* put on every line; 0 = not yet known */
     bool json; /* lines are JSON objects, whatever vxc_logger_form() has set for stderr */
     /* Receives one whole line without newline; called on the thread that drives the
@@ -44,6 +44,8 @@ void vxc_logger_event(const struct vxc_logger *logger, enum vxc_logged event, co
 void vxc_logger_event_at(const struct vxc_logger *logger, enum vxc_log_level level,
                          enum vxc_logged event, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+
+enum { VXC_LOGGER_PACE_MS = 1000 };
 
 /* For events that may come by the thousand: one a second is logged, the others are counted. */
 struct vxc_logger_pace {

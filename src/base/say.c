@@ -16,16 +16,32 @@ enum {
     END_PATIENCE_MS = 1000 /* at the end of the process, for a reader who takes nothing */
 };
 
+/* Bytes of the ring up to which each kind of line may fill it. */
+enum fill {
+    FILL_ORDINARY = VXC_SAY_QUEUE_SIZE,
+    FILL_AUDIT = FILL_ORDINARY + VXC_SAY_AUDIT_SIZE,
+    FILL_LAST_WORDS = FILL_AUDIT + VXC_SAY_SIZE_MAX,
+    RING_SIZE = FILL_LAST_WORDS
+};
+
+/* In the ring an audit line ends with this in place of its newline. No line contains it. */
+enum { AUDIT_END = '\0' };
+
+struct count {
+    uint64_t lines;
+    uint64_t audit_lines; /* among them */
+};
+
 struct stream {
     const int descriptor;
     pthread_mutex_t lock;
     pthread_cond_t more; /* something to write, or it is to end */
     pthread_cond_t less; /* something was written, or the thread has ended */
     /* under the lock: */
-    char ring[VXC_SAY_QUEUE_SIZE + VXC_SAY_SIZE_MAX]; /* the rest is for last words */
+    char *const ring; /* RING_SIZE */
     size_t head, used;
-    uint64_t taken;    /* bytes that were written or given up, since the start */
-    uint64_t left_out; /* lines that nobody has been told of */
+    uint64_t taken;        /* bytes that were written or given up, since the start */
+    struct count left_out; /* lines that nobody has been told of */
     vxc_say_left_out_cb tell;
     /* lines are left out until all that is queued is written, so that they are one gap */
     bool full;
@@ -37,10 +53,13 @@ struct stream {
     bool ending; /* the thread is not to linger */
 };
 
+static char rings[2][RING_SIZE]; /* apart from the streams, so that they take no room in the file */
+
 #define STREAM(number)                                                                             \
     {                                                                                              \
-        .descriptor = (number), .lock = PTHREAD_MUTEX_INITIALIZER,                                 \
-        .more = PTHREAD_COND_INITIALIZER, .less = PTHREAD_COND_INITIALIZER                         \
+        .descriptor = (number), .ring = rings[(number) == STDERR_FILENO],                          \
+        .lock = PTHREAD_MUTEX_INITIALIZER, .more = PTHREAD_COND_INITIALIZER,                       \
+        .less = PTHREAD_COND_INITIALIZER                                                           \
     }
 
 /* Of the process, as the descriptors are. */
@@ -55,8 +74,8 @@ static struct stream *stream_of(int descriptor)
 
 static void push(struct stream *s, const char *bytes, size_t size)
 {
-    const size_t tail = (s->head + s->used) % sizeof s->ring;
-    const size_t first = size < sizeof s->ring - tail ? size : sizeof s->ring - tail;
+    const size_t tail = (s->head + s->used) % RING_SIZE;
+    const size_t first = size < RING_SIZE - tail ? size : RING_SIZE - tail;
 
     memcpy(s->ring + tail, bytes, first);
     memcpy(s->ring, bytes + first, size - first);
@@ -67,26 +86,31 @@ static void push(struct stream *s, const char *bytes, size_t size)
 static size_t pop(struct stream *s, char batch[VXC_SAY_SIZE_MAX])
 {
     size_t size = s->used < VXC_SAY_SIZE_MAX ? s->used : VXC_SAY_SIZE_MAX;
-    const size_t first = size < sizeof s->ring - s->head ? size : sizeof s->ring - s->head;
+    const size_t first = size < RING_SIZE - s->head ? size : RING_SIZE - s->head;
 
     memcpy(batch, s->ring + s->head, first);
     memcpy(batch + first, s->ring, size - first);
-    while (size > 0 && batch[size - 1] != '\n') {
+    while (size > 0 && batch[size - 1] != '\n' && batch[size - 1] != AUDIT_END) {
         size--;
     }
-    s->head = (s->head + size) % sizeof s->ring;
     s->used -= size;
+    s->head = s->used == 0 ? 0 : (s->head + size) % RING_SIZE; /* the rest stays untouched */
     return size;
 }
 
-static uint64_t count_lines(const char *bytes, size_t size)
+/* Counts the lines of a batch, and gives audit lines their newlines back. */
+static struct count end_lines(char *bytes, size_t size)
 {
-    uint64_t lines = 0;
+    struct count count = {0};
 
     for (size_t i = 0; i < size; i++) {
-        lines += bytes[i] == '\n';
+        if (bytes[i] == AUDIT_END) {
+            bytes[i] = '\n';
+            count.audit_lines++;
+        }
+        count.lines += bytes[i] == '\n';
     }
-    return lines;
+    return count;
 }
 
 /* ---- the thread ---- */
@@ -126,7 +150,7 @@ static bool await(pthread_cond_t *condition, pthread_mutex_t *lock, unsigned wai
 }
 
 /* With the lock, which is given up meanwhile. */
-static void write_batch(struct stream *s, const char *batch, size_t size, uint64_t lines)
+static void write_batch(struct stream *s, const char *batch, size_t size, struct count count)
 {
     bool written;
 
@@ -136,7 +160,10 @@ static void write_batch(struct stream *s, const char *batch, size_t size, uint64
     (void)pthread_mutex_lock(&s->lock);
     s->writing = false;
     s->failed = !written;
-    s->left_out += written ? 0 : lines;
+    if (!written) {
+        s->left_out.lines += count.lines;
+        s->left_out.audit_lines += count.audit_lines;
+    }
     s->taken += size;
     (void)pthread_cond_broadcast(&s->less);
 }
@@ -145,12 +172,13 @@ static void write_batch(struct stream *s, const char *batch, size_t size, uint64
  * could not be written, before what can be. */
 static void tell_left_out(struct stream *s, char batch[VXC_SAY_SIZE_MAX])
 {
-    const uint64_t lines = s->left_out;
+    const struct count count = s->left_out;
 
-    s->left_out = 0;
+    s->left_out = (struct count){0};
     s->full = false;
     if (s->tell != NULL) {
-        write_batch(s, batch, s->tell(batch, VXC_SAY_SIZE_MAX, lines), lines);
+        write_batch(s, batch, s->tell(batch, VXC_SAY_SIZE_MAX, count.lines, count.audit_lines),
+                    count);
     }
 }
 
@@ -162,13 +190,13 @@ static void *run(void *data)
     (void)pthread_setname_np(pthread_self(), "vxc-say"); /* for people who look at threads */
     (void)pthread_mutex_lock(&s->lock);
     for (;;) {
-        if (s->left_out > 0 && (s->failed ? s->used > 0 : s->used == 0)) {
+        if (s->left_out.lines > 0 && (s->failed ? s->used > 0 : s->used == 0)) {
             tell_left_out(s, batch);
         }
         if (s->used > 0) {
             const size_t size = pop(s, batch);
-            write_batch(s, batch, size, count_lines(batch, size));
-        } else if (s->failed || s->left_out == 0) {
+            write_batch(s, batch, size, end_lines(batch, size));
+        } else if (s->failed || s->left_out.lines == 0) {
             s->full = false;
             if (s->ending || (!await(&s->more, &s->lock, LINGER_MS) && s->used == 0)) {
                 break;
@@ -213,7 +241,7 @@ static void begin_child(void)
         struct stream *s = &streams[i];
 
         s->head = s->used = 0; /* the parent says it */
-        s->left_out = 0;
+        s->left_out = (struct count){0};
         s->full = s->failed = s->writing = s->running = s->joinable = false;
         (void)pthread_cond_init(&s->more, NULL); /* nobody waits in this process */
         (void)pthread_cond_init(&s->less, NULL);
@@ -228,16 +256,24 @@ static void begin(void)
 
 /* ---- for others ---- */
 
-static void put(struct stream *s, const char *lines, size_t size, size_t room)
+static void put(struct stream *s, const char *lines, size_t size, enum fill fill,
+                vxc_say_left_out_cb left_out)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
 
     (void)pthread_once(&once, begin);
     (void)pthread_mutex_lock(&s->lock);
-    if (size > VXC_SAY_SIZE_MAX || s->used + size > room ||
-        (s->full && room == VXC_SAY_QUEUE_SIZE)) {
+    s->tell = left_out != NULL ? left_out : s->tell;
+    if (size > VXC_SAY_SIZE_MAX || s->used + size > (size_t)fill ||
+        (s->full && fill == FILL_ORDINARY)) {
         s->full = true;
-        s->left_out += count_lines(lines, size);
+        for (size_t i = 0; i < size; i++) {
+            s->left_out.lines += lines[i] == '\n';
+        }
+        s->left_out.audit_lines += fill == FILL_AUDIT;
+    } else if (fill == FILL_AUDIT) {
+        push(s, lines, size - 1);
+        push(s, &(char){AUDIT_END}, 1);
     } else {
         push(s, lines, size);
     }
@@ -247,14 +283,12 @@ static void put(struct stream *s, const char *lines, size_t size, size_t room)
 
 void vxc_say(int stream, const char *lines, size_t size, vxc_say_left_out_cb left_out)
 {
-    struct stream *s = stream_of(stream);
+    put(stream_of(stream), lines, size, FILL_ORDINARY, left_out);
+}
 
-    if (left_out != NULL) {
-        (void)pthread_mutex_lock(&s->lock);
-        s->tell = left_out;
-        (void)pthread_mutex_unlock(&s->lock);
-    }
-    put(s, lines, size, VXC_SAY_QUEUE_SIZE);
+void vxc_say_audit(const char *line, size_t size, vxc_say_left_out_cb left_out)
+{
+    put(stream_of(STDERR_FILENO), line, size, FILL_AUDIT, left_out);
 }
 
 bool vxc_say_rest(int stream, unsigned patience_ms)
@@ -268,7 +302,7 @@ bool vxc_say_rest(int stream, unsigned patience_ms)
         wake(s); /* if there was no memory for a thread before */
     }
     while (patient && s->running &&
-           (s->used > 0 || s->writing || (s->left_out > 0 && !s->failed))) {
+           (s->used > 0 || s->writing || (s->left_out.lines > 0 && !s->failed))) {
         const uint64_t taken = s->taken;
 
         patient = await(&s->less, &s->lock, patience_ms) || s->taken != taken;
@@ -309,14 +343,14 @@ static void put_last(struct stream *s, const char *lines, size_t size)
     const char *end;
 
     if (shape == NULL) {
-        put(s, lines, size, sizeof s->ring);
+        put(s, lines, size, FILL_LAST_WORDS, NULL);
         return;
     }
     for (; (end = memchr(lines, '\n', size)) != NULL; lines = end + 1) {
         char line[VXC_SAY_SIZE_MAX];
         const size_t line_size = (size_t)(end - lines);
 
-        put(s, line, shape(line, sizeof line, lines, line_size), sizeof s->ring);
+        put(s, line, shape(line, sizeof line, lines, line_size), FILL_LAST_WORDS, NULL);
         size -= line_size + 1;
     }
 }

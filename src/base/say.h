@@ -11,12 +11,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Writes the line that tells how many were left out, with its newline; returns its bytes. */
-typedef size_t (*vxc_say_left_out_cb)(char *line, size_t size, uint64_t lines);
+/* Writes the line that tells how many were left out, and how many of those were audit lines, with
+ * its newline; returns its bytes. */
+typedef size_t (*vxc_say_left_out_cb)(char *line, size_t size, uint64_t lines,
+                                      uint64_t audit_lines);
 
 /* Queues whole lines of at most VXC_SAY_SIZE_MAX bytes for STDOUT_FILENO or STDERR_FILENO. When
  * some have been left out, `left_out` (may be NULL) tells of it as soon as there is room again. */
 void vxc_say(int stream, const char *lines, size_t size, vxc_say_left_out_cb left_out);
+
+/* The same for one line of the audit log, on stderr. When the queue is full, these lines have
+ * another VXC_SAY_AUDIT_SIZE bytes. */
+void vxc_say_audit(const char *line, size_t size, vxc_say_left_out_cb left_out);
 
 /* Waits until all is written, or until nothing more was taken for this time; false: something is
  * left. A normal end of the process does this by itself. */

@@ -62,10 +62,22 @@ static void events_above_the_level_are_dropped(void **state)
     (void)state;
     vxc_logger_event(&logger, VXC_LOGGED_DIVERGENCE, "x=1");
     vxc_logger_event(&logger, VXC_LOGGED_CONN_CUT, "x=1");
-    vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "x=1");
+    vxc_logger_event(&logger, VXC_LOGGED_READY, "x=1");
     vxc_logger_event(&logger, VXC_LOGGED_CONN_CLOSED, "x=1");
     assert_int_equal(kept.lines, 2);
     vxc_logger_event(NULL, VXC_LOGGED_DIVERGENCE, "x=1");
+    assert_int_equal(kept.lines, 2);
+}
+
+static void audit_lines_are_logged_at_every_level(void **state)
+{
+    struct kept kept = {0};
+    struct vxc_logger logger = logger_to(&kept, VXC_LOG_ERROR);
+
+    (void)state;
+    vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "x=1");
+    assert_non_null(strstr(kept.line, " info audit "));
+    vxc_logger_event_at(&logger, VXC_LOG_WARN, VXC_LOGGED_AUDIT, "x=1");
     assert_int_equal(kept.lines, 2);
 }
 
@@ -139,6 +151,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(line_has_time_level_event_node_and_fields),
         cmocka_unit_test(events_above_the_level_are_dropped),
+        cmocka_unit_test(audit_lines_are_logged_at_every_level),
         cmocka_unit_test(long_line_is_cut_not_split),
         cmocka_unit_test(a_line_is_one_that_no_terminal_obeys),
         cmocka_unit_test(levels_are_read_by_name),

@@ -1,6 +1,7 @@
 #include "base/say.h"
 
 #include "base/check.h"
+#include "base/limits.h"
 #include "base/logger.h"
 
 #include <fcntl.h>
@@ -108,7 +109,7 @@ static void log_lines(unsigned count)
     vxc_logger_init(&logger, VXC_LOG_INFO);
     logger.node_id = 3;
     for (unsigned i = 0; i < count; i++) {
-        vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "number=%u end", i);
+        vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "number=%u end", i);
     }
     (void)close(STDOUT_FILENO);
 }
@@ -134,7 +135,24 @@ static void end_fatally(void)
     vxc_fatal("the disk is gone");
 }
 
-static char text[1024 * 1024];
+enum { AUDIT_LINES = 60000 }; /* more than their reserve holds */
+
+static void audit_behind_a_full_queue(void)
+{
+    struct vxc_logger logger;
+
+    vxc_logger_init(&logger, VXC_LOG_INFO);
+    for (unsigned i = 0; i < 10000; i++) {
+        vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "number=%u end", i);
+    }
+    for (unsigned i = 0; i < AUDIT_LINES; i++) {
+        vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "number=%05u end", i);
+    }
+    (void)close(STDOUT_FILENO);
+    assert_true(vxc_say_rest(STDERR_FILENO, TEST_HANG_MS));
+}
+
+static char text[VXC_SAY_AUDIT_SIZE + 1024 * 1024];
 
 static void nobody_waits_for_the_reader_and_nothing_is_lost(void **state)
 {
@@ -169,7 +187,7 @@ static void what_has_no_room_is_counted(void **state)
     told = strstr(text, " warn log_left_out node=3 lines=");
     assert_non_null(told);
     left_out = strtoull(strchr(strstr(told, "lines="), '=') + 1, NULL, 10);
-    for (const char *at = text; (at = strstr(at, " info audit node=3 number=")) != NULL; at++) {
+    for (const char *at = text; (at = strstr(at, " info signal node=3 number=")) != NULL; at++) {
         assert_true(at < told);
         assert_int_equal(strtoull(strstr(at, "number=") + 7, NULL, 10), lines);
         lines++;
@@ -177,6 +195,29 @@ static void what_has_no_room_is_counted(void **state)
     assert_true(lines > 1000);
     assert_int_equal(lines + left_out, 100000);
     assert_non_null(strstr(told, " info ready "));
+}
+
+static void audit_lines_have_a_reserve_and_a_count_of_their_own(void **state)
+{
+    const size_t line_size =
+        strlen("2030-01-31T14:05:06.123Z info audit node=0 number=00000 end\n");
+    const char *count;
+    unsigned lines = 0;
+    struct child child;
+
+    (void)state;
+    run(audit_behind_a_full_queue, TEST_HANG_S, &child);
+    read_late(&child, text, sizeof text);
+    assert_int_equal(status_of(&child), 0);
+    for (const char *at = strstr(text, " info audit "); strncmp(at, " info audit ", 12) == 0;
+         at += line_size) {
+        assert_int_equal(strtoul(at + strlen(" info audit node=0 number="), NULL, 10), lines);
+        lines++;
+    }
+    assert_true(lines >= VXC_SAY_AUDIT_SIZE / line_size);
+    count = strstr(text, " audit_lines=");
+    assert_non_null(count);
+    assert_int_equal(lines + strtoul(count + strlen(" audit_lines="), NULL, 10), AUDIT_LINES);
 }
 
 static void a_fatal_end_gives_its_reason_behind_a_full_queue(void **state)
@@ -235,6 +276,7 @@ static void a_full_disk_is_told_of_when_there_is_room(void **state)
     text[size] = '\0';
     assert_null(strstr(text, "lost"));
     assert_non_null(strstr(text, "log_left_out node=0 lines=2 "));
+    assert_non_null(strstr(text, " audit_lines=2\n"));
     assert_true(strstr(text, "log_left_out") < strstr(text, "kept"));
     (void)unlink(path);
     (void)close(file);
@@ -247,6 +289,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nobody_waits_for_the_reader_and_nothing_is_lost),
         cmocka_unit_test(what_has_no_room_is_counted),
+        cmocka_unit_test(audit_lines_have_a_reserve_and_a_count_of_their_own),
         cmocka_unit_test(a_fatal_end_gives_its_reason_behind_a_full_queue),
         cmocka_unit_test(a_fatal_end_waits_for_no_reader),
         cmocka_unit_test(a_full_disk_is_told_of_when_there_is_room),
