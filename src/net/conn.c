@@ -43,6 +43,11 @@ const void *vxc_conn_shown(const struct vxc_conn *conn)
     return conn->peer.shown;
 }
 
+const char *vxc_conn_source(const struct vxc_conn *conn)
+{
+    return conn->peer.source;
+}
+
 /* ---- what it holds ---- */
 
 void vxc_conn_count_held(struct vxc_conn *conn)
@@ -319,7 +324,8 @@ int vxc_conn_start_local(struct vxc_listener *l, const struct vxc_conn_peer *pee
         l->uncounted++;
     }
     conn->id = ++l->next_id;
-    (void)snprintf(conn->address, sizeof conn->address, "local");
+    (void)snprintf(conn->address, sizeof conn->address, "%s",
+                   peer->address != NULL ? peer->address : "local");
     conn->peer = *peer;
     rv = open_up(conn);
     if (rv == 0) {

@@ -65,6 +65,8 @@ struct vxc_conn_peer {
     void (*on_close)(void *data, int code, const char *reason);
     const char *acts_as; /* the user that it stands for; NULL: this process; until on_close */
     const void *shown;   /* or what the one shows for whom it speaks: the owner's; until on_close */
+    const char *address; /* of the remote client that it speaks for; NULL: "local"; copied */
+    const char *source;  /* the part of this process that opened it; static; may be NULL */
     bool takes_no_place; /* it is there also when all of connections_max are taken */
 };
 
@@ -86,6 +88,7 @@ const struct vxc_tls_stream *vxc_conn_tls(const struct vxc_conn *conn);
 bool vxc_conn_is_local(const struct vxc_conn *conn);
 const char *vxc_conn_acts_as(const struct vxc_conn *conn); /* of such a peer, or NULL */
 const void *vxc_conn_shown(const struct vxc_conn *conn);   /* the same */
+const char *vxc_conn_source(const struct vxc_conn *conn);  /* the same */
 
 /* Where replies are appended; whole frames only. Mark with vxc_conn_touch() after appending. NULL
  * when the connection is being closed and nothing more will leave. */
