@@ -1,78 +1,284 @@
-/* Audit lines: who did what to users, members, snapshots and others' sessions, who cleared or
- * destroyed an object, and who was refused.
- *
- *     audit node=1 user=shop-ops address=10.0.0.7:51234 what=user_set name=shop-app result=ok
- *
- * Other reads and writes are not among them. Refusals come by the thousand when an application
- * has a wrong token: one a second is logged, and the others are counted. */
+/* Audit lines for operator requests, clears and destroys. */
+#include "base/check.h"
 #include "base/memory.h"
-#include "base/unicode.h"
 #include "fsm/user.h"
 #include "gateway/gateway_internal.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-static const char *address_of(const struct vxc_caller *caller)
-{
-    return caller->conn != NULL ? vxc_conn_address(caller->conn) : "-"; /* gone meanwhile */
-}
-
-static const char *name_of(const struct vxc_caller *caller)
-{
-    return caller->user != NULL ? caller->user : caller->is_admin ? "(admin)" : "(local)";
-}
-
-void vxc_audit(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice name, int code)
-{
-    const bool shown = vxc_user_name_is_valid(name); /* else it could feign another field */
-
-    vxc_logger_event(caller->gateway->options.logger, VXC_LOGGED_AUDIT,
-                     "user=%s address=%s what=%s name=%.*s result=%s", name_of(caller),
-                     address_of(caller), vxc_message_schema(kind)->name, shown ? (int)name.size : 1,
-                     shown ? (const char *)name.data : "-",
-                     code == 0 ? "ok" : vxc_error_name(code));
-}
-
-void vxc_audit_denied(struct vxc_caller *caller, uint16_t kind)
-{
-    struct vxc_gateway *g = caller->gateway;
-    uint64_t left_out = 0;
-
-    if (vxc_logger_pace_take(&g->denied, vxc_gateway_now_ms(g), &left_out)) {
-        vxc_logger_event_at(g->options.logger, VXC_LOG_WARN, VXC_LOGGED_AUDIT,
-                            "user=%s address=%s what=%s name=- result=EDENIED left_out=%llu",
-                            name_of(caller), address_of(caller), vxc_message_schema(kind)->name,
-                            (unsigned long long)left_out);
-    }
-}
-
-/* ---- clears and destroys ----
- *
- * The line is written when the result is known. By then the command is gone, and the connection may
- * be closed, so everything else is recorded when the command is proposed. */
-
 enum {
-    SHOWN_SIZE_MAX = 160, /* bytes of a name: two escaped ones and a user's fit into a log line */
-    SHOWN_TEXT_SIZE = 4 * SHOWN_SIZE_MAX + sizeof "...",
+    DETAILS_SIZE = 1150,      /* bytes that a log line has left besides two user names */
+    GRANT_NAME_SIZE_MAX = 128 /* bytes of a namespace or prefix: one escaped grant fits into that */
 };
 
 enum branch { ALWAYS, THEN, ELSE };
 
-struct removal {
-    struct removal *next;
+struct line {
+    struct line *next;
     enum branch branch;
     const char *what;
+    const char *details; /* further fields, each behind a space; in `name`'s allocation */
     char name[];
 };
 
 struct vxc_audit_record {
-    struct removal *first, **end;
+    struct line *first, **end;
     char *user;
     char *address;
-    char space[SHOWN_TEXT_SIZE];
+    const char *source; /* static; NULL = a client */
+    uint64_t member;    /* replaces the name; 0 = it does not */
+    bool has_namespace;
+    char space[VXC_AUDIT_TEXT_SIZE];
 };
+
+/* ---- records ---- */
+
+static void free_record(struct vxc_pending *r)
+{
+    struct vxc_audit_record *record = r->audit;
+
+    while (record->first != NULL) {
+        struct line *next = record->first->next;
+
+        vxc_free(record->first);
+        record->first = next;
+    }
+    vxc_free(record->user);
+    vxc_free(record->address);
+    vxc_free(record);
+    r->audit = NULL;
+}
+
+static int begin_record(struct vxc_pending *r)
+{
+    const struct vxc_caller *caller = r->caller;
+    struct vxc_audit_record *record = vxc_calloc(1, sizeof *record);
+
+    if (record == NULL) {
+        return VXC_ENOMEM;
+    }
+    r->audit = record;
+    record->end = &record->first;
+    record->user = vxc_strdup(vxc_identity_name(caller));
+    record->address = vxc_strdup(caller->conn != NULL ? vxc_conn_address(caller->conn) : "-");
+    record->source = caller->conn != NULL ? vxc_conn_source(caller->conn) : NULL;
+    if (record->user == NULL || record->address == NULL) {
+        free_record(r);
+        return VXC_ENOMEM;
+    }
+    return 0;
+}
+
+static void set_namespace(struct vxc_pending *r, uint64_t id)
+{
+    r->audit->has_namespace = true;
+    vxc_audit_namespace(r->caller->gateway, id, r->audit->space);
+}
+
+static int add_line(struct vxc_audit_record *record, enum branch branch, const char *what,
+                    const char *name, const char *details)
+{
+    const size_t name_size = strlen(name) + 1;
+    const size_t details_size = strlen(details) + 1;
+    struct line *line = vxc_malloc(sizeof *line + name_size + details_size);
+
+    if (line == NULL) {
+        return VXC_ENOMEM;
+    }
+    *line = (struct line){.branch = branch, .what = what};
+    memcpy(line->name, name, name_size);
+    line->details = memcpy(line->name + name_size, details, details_size);
+    *record->end = line;
+    record->end = &line->next;
+    return 0;
+}
+
+/* ---- operator requests ---- */
+
+/* The fields of a request. Those that do not fit into one line continue on the next. */
+struct details {
+    struct vxc_audit_record *record;
+    const char *what;
+    char name[VXC_AUDIT_TEXT_SIZE];
+    char text[DETAILS_SIZE];
+    size_t used;
+    unsigned lines;
+    int rv;
+};
+
+static void put(struct details *d, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void put(struct details *d, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(d->text + d->used, sizeof d->text - d->used, format, args);
+    va_end(args);
+    d->used += strlen(d->text + d->used);
+}
+
+static void end_line(struct details *d)
+{
+    d->rv = d->rv != 0 ? d->rv : add_line(d->record, ALWAYS, d->what, d->name, d->text);
+    d->used = 0;
+    d->lines++;
+}
+
+/* The syntax of vxc user set --grant. */
+static void format_grant(struct vxc_slice item, char text[DETAILS_SIZE])
+{
+    static const char *const levels[] = {
+#define X(NAME, number, name) [number] = (name),
+        VXC_LEVEL_MAP(X)
+#undef X
+    };
+    char space[VXC_AUDIT_TEXT_SIZE];
+    char prefix[VXC_AUDIT_TEXT_SIZE];
+    struct vxc_grant grant;
+    size_t used;
+
+    if (vxc_grant_decode(item, &grant) != 0) {
+        (void)snprintf(text, DETAILS_SIZE, "?");
+        return;
+    }
+    used = (size_t)snprintf(text, DETAILS_SIZE, "%s", levels[grant.level]);
+    if (grant.level == VXC_LEVEL_OPERATOR || grant.level == VXC_LEVEL_MONITOR) {
+        return;
+    }
+    vxc_audit_escape(grant.namespace_name, GRANT_NAME_SIZE_MAX, space);
+    vxc_audit_escape(grant.prefix, GRANT_NAME_SIZE_MAX, prefix);
+    text[used++] = ':';
+    for (const char *c = space; *c != '\0'; c++) {
+        if (*c == '/') {
+            text[used++] = '\\';
+        }
+        text[used++] = *c;
+    }
+    (void)snprintf(text + used, DETAILS_SIZE - used, "%s%s", prefix[0] != '\0' ? "/" : "", prefix);
+}
+
+static void format_certificate(struct vxc_slice item, char text[DETAILS_SIZE])
+{
+    if (vxc_certificate_name_is_valid(item)) {
+        (void)snprintf(text, DETAILS_SIZE, "%.*s", (int)item.size, (const char *)item.data);
+    } else {
+        vxc_audit_escape(item, VXC_AUDIT_NAME_SIZE_MAX, text);
+    }
+}
+
+/* key="first second" */
+static void put_list(struct details *d, const char *key, struct vxc_list list,
+                     void (*format)(struct vxc_slice item, char text[DETAILS_SIZE]))
+{
+    enum { FRAME_SIZE = 48 }; /* bytes for this key and its quotes, and an empty list behind it */
+    struct vxc_slice item;
+    bool is_open = false;
+
+    if (list.raw.size > VXC_USER_SIZE_MAX) {
+        return; /* the request fails */
+    }
+    if (list.count == 0) {
+        put(d, " %s=\"\"", key);
+    }
+    while (vxc_list_next_item(&list, &item)) {
+        char text[DETAILS_SIZE];
+
+        format(item, text);
+        if (d->used + strlen(text) + FRAME_SIZE > sizeof d->text) {
+            put(d, "%s", is_open ? "\"" : "");
+            end_line(d);
+            put(d, " part=%u", d->lines + 1);
+            is_open = false;
+        }
+        if (is_open) {
+            put(d, " %s", text);
+        } else {
+            put(d, " %s=\"%s", key, text);
+        }
+        is_open = true;
+    }
+    put(d, "%s", is_open ? "\"" : "");
+}
+
+/* A list that the request leaves unchanged has no field. */
+static void put_user(struct details *d, const struct vxc_msg_user_set *set)
+{
+    put(d, " tokens_issued=%u", (unsigned)set->tokens.count);
+    if ((set->flags & VXC_USER_NEW) == 0) {
+        put(d, " old_tokens=%s", (set->flags & VXC_USER_KEEP_TOKENS) != 0 ? "kept" : "revoked");
+    }
+    if (!vxc_user_name_is_valid(set->name)) {
+        return; /* the request fails, and the escaped name may need the line */
+    }
+    if ((set->flags & VXC_USER_KEEP_GRANTS) == 0) {
+        put_list(d, "grants", set->grants, format_grant);
+    }
+    if ((set->flags & VXC_USER_KEEP_CERTIFICATES) == 0) {
+        put_list(d, "certificates", set->certificates, format_certificate);
+    }
+}
+
+static void put_name(struct details *d, const char *key, struct vxc_slice name)
+{
+    char text[VXC_AUDIT_TEXT_SIZE];
+
+    vxc_audit_escape(name, GRANT_NAME_SIZE_MAX, text);
+    if (name.size > 0) {
+        put(d, " %s=\"%s\"", key, text);
+    }
+}
+
+static void put_session(struct details *d, struct vxc_pending *r, uint64_t session)
+{
+    struct vxc_fsm *fsm = r->caller->gateway->options.fsm;
+    struct vxc_session_view view;
+
+    if (vxc_fsm_session(fsm, session, &view) == 0) {
+        put_name(d, "node_id", view.node_id);
+        set_namespace(r, view.namespace_id);
+    }
+}
+
+int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
+{
+    const struct vxc_message_schema *schema = vxc_message_schema(m->kind);
+    VXC_UNINITIALIZED struct details d;
+
+    if (schema->right != VXC_LEVEL_BIT(VXC_LEVEL_ADMIN) &&
+        schema->right != VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) {
+        return 0;
+    }
+    if (begin_record(r) != 0) {
+        return VXC_ENOMEM;
+    }
+    d = (struct details){.record = r->audit, .what = schema->name};
+    vxc_audit_object(m, d.name);
+    switch (m->kind) {
+    case VXC_KIND_USER_SET:
+        put_user(&d, &m->user_set);
+        break;
+    case VXC_KIND_SESSION_EXPIRE:
+        put_session(&d, r, m->session_expire.session);
+        break;
+    case VXC_KIND_MEMBER_ADD:
+        put_name(&d, "member_address", m->member_add.address);
+        break;
+    default:
+        break;
+    }
+    end_line(&d);
+    return d.rv;
+}
+
+void vxc_audit_name_member(struct vxc_pending *r, uint64_t id)
+{
+    r->audit->member = id;
+}
+
+/* ---- clears and destroys ---- */
 
 /* NULL for an operation that is not audited. */
 static const char *removal_name(uint16_t op)
@@ -99,72 +305,24 @@ static const char *removal_name(uint16_t op)
     }
 }
 
-/* Writes the name as one word that cannot be mistaken for another field. */
-static void escape(struct vxc_slice name, char text[SHOWN_TEXT_SIZE])
-{
-    const bool is_text = vxc_utf8_is_valid(name);
-    size_t size = name.size < SHOWN_SIZE_MAX ? name.size : SHOWN_SIZE_MAX;
-
-    while (is_text && size < name.size && (name.data[size] & 0xc0) == 0x80) {
-        size--; /* not within a character */
-    }
-    for (size_t i = 0; i < size; i++) {
-        const uint8_t byte = name.data[i];
-
-        if (byte <= ' ' || byte == 0x7f || (byte > 0x7f && !is_text) ||
-            strchr("\"\\=;", byte) != NULL) {
-            text += snprintf(text, sizeof "\\x00", "\\x%02x", byte);
-        } else {
-            *text++ = (char)byte;
-        }
-    }
-    (void)snprintf(text, sizeof "...", "%s", size < name.size ? "..." : "");
-}
-
-static int begin_record(struct vxc_pending *r, uint64_t namespace_id)
-{
-    struct vxc_audit_record *record = vxc_calloc(1, sizeof *record);
-    struct vxc_slice space;
-
-    if (record == NULL) {
-        return VXC_ENOMEM;
-    }
-    r->audit = record;
-    record->end = &record->first;
-    if (vxc_gateway_namespace_name(r->caller->gateway, namespace_id, &space)) {
-        escape(space, record->space);
-    } else {
-        (void)snprintf(record->space, sizeof record->space, "#%" PRIu64, namespace_id);
-    }
-    record->user = vxc_strdup(name_of(r->caller));
-    record->address = vxc_strdup(address_of(r->caller));
-    return record->user == NULL || record->address == NULL ? VXC_ENOMEM : 0;
-}
-
 static int add_removal(struct vxc_pending *r, uint64_t namespace_id,
                        const struct vxc_command *command, enum branch branch)
 {
     const char *what = removal_name(command->op);
-    struct removal *removal;
 
     if (what == NULL) {
         return 0;
     }
-    if (r->audit == NULL && begin_record(r, namespace_id) != 0) {
-        return VXC_ENOMEM;
+    if (r->audit == NULL) {
+        if (begin_record(r) != 0) {
+            return VXC_ENOMEM;
+        }
+        set_namespace(r, namespace_id);
     }
-    char name[SHOWN_TEXT_SIZE];
+    char name[VXC_AUDIT_TEXT_SIZE];
 
-    escape(command->name, name);
-    removal = vxc_malloc(sizeof *removal + strlen(name) + 1);
-    if (removal == NULL) {
-        return VXC_ENOMEM;
-    }
-    *removal = (struct removal){.branch = branch, .what = what};
-    memcpy(removal->name, name, strlen(name) + 1);
-    *r->audit->end = removal;
-    r->audit->end = &removal->next;
-    return 0;
+    vxc_audit_escape(command->name, VXC_AUDIT_NAME_SIZE_MAX, name);
+    return add_line(r->audit, branch, what, name, "");
 }
 
 static bool next_command(struct vxc_slice *rest, struct vxc_command *command)
@@ -217,32 +375,119 @@ int vxc_audit_prepare(struct vxc_pending *r, const struct vxc_command *command)
     }
 }
 
-void vxc_audit_result(const struct vxc_pending *r, const struct vxc_result *result)
+/* ---- outcomes ---- */
+
+static const char *outcome(int code)
+{
+    return code == 0 ? "ok" : vxc_error_name(code);
+}
+
+/* Whether the user or session existed before the request. */
+static const char *found_field(uint16_t kind, const struct vxc_result *result)
+{
+    if (result->code != 0 || (kind != VXC_KIND_USER_SET && kind != VXC_KIND_USER_REMOVE &&
+                              kind != VXC_KIND_SESSION_EXPIRE)) {
+        return "";
+    }
+    /* The result of a user_set says that the user is new. */
+    return result->found != (kind == VXC_KIND_USER_SET) ? " found=yes" : " found=no";
+}
+
+static void log_line(const struct vxc_pending *r, const struct line *line,
+                     const struct vxc_result *result)
 {
     const struct vxc_audit_record *record = r->audit;
+    char space[VXC_AUDIT_TEXT_SIZE + sizeof "namespace=\"\" "] = "";
+    char rest[sizeof space + DETAILS_SIZE + 96];
+    char member[24];
+
+    if (record->has_namespace) {
+        (void)snprintf(space, sizeof space, "namespace=\"%s\" ", record->space);
+    }
+    (void)snprintf(member, sizeof member, "%" PRIu64, record->member);
+    (void)snprintf(rest, sizeof rest, "%sindex=%" PRIu64 "%s%s%s%s", space,
+                   result->code == 0 ? result->index : 0, found_field(r->kind, result),
+                   line->details, record->source != NULL ? " source=" : "",
+                   record->source != NULL ? record->source : "");
+    vxc_logger_event(r->caller->gateway->options.logger, VXC_LOGGED_AUDIT,
+                     "user=%s address=%s what=%s name=%s result=%s %s", record->user,
+                     record->address, line->what, record->member != 0 ? member : line->name,
+                     outcome(result->code), rest);
+}
+
+void vxc_audit_result(struct vxc_pending *r, const struct vxc_result *result)
+{
     const enum branch skipped = result->found ? ELSE : THEN;
 
-    for (const struct removal *x = record->first; x != NULL; x = x->next) {
-        if (result->code != 0 || x->branch != skipped) {
-            vxc_logger_event(r->caller->gateway->options.logger, VXC_LOGGED_AUDIT,
-                             "user=%s address=%s what=%s name=%s result=%s namespace=\"%s\" "
-                             "index=%" PRIu64,
-                             record->user, record->address, x->what, x->name,
-                             result->code == 0 ? "ok" : vxc_error_name(result->code), record->space,
-                             result->code == 0 ? result->index : 0);
+    if (r->audit == NULL) {
+        return;
+    }
+    for (const struct line *line = r->audit->first; line != NULL; line = line->next) {
+        if (result->code != 0 || line->branch != skipped) {
+            log_line(r, line, result);
         }
+    }
+    free_record(r);
+}
+
+void vxc_audit_abandon(struct vxc_pending *r)
+{
+    const struct vxc_result result = {.code =
+                                          r->state == VXC_PENDING_REFUSED ? r->code : VXC_EUNKNOWN};
+
+    vxc_audit_result(r, &result);
+}
+
+/* ---- reads ---- */
+
+/* A listing is logged once, not for each page. The client chooses the cursor, so the first page of
+ * a connection counts as a beginning whatever its cursor is. */
+static bool begins_listing(bool *has_listed, bool has_cursor)
+{
+    const bool begins = !*has_listed || !has_cursor;
+
+    *has_listed = true;
+    return begins;
+}
+
+static bool is_audited(struct vxc_caller *caller, const struct vxc_message *m, int code)
+{
+    switch (m->kind) {
+    case VXC_KIND_DUMP:
+        return code != 0 || begins_listing(&caller->has_dumped, m->dump.cursor.present);
+    case VXC_KIND_USER_LIST:
+        return code != 0 || begins_listing(&caller->has_listed_users, m->user_list.cursor.present);
+    case VXC_KIND_SNAPSHOT_BEGIN:
+    case VXC_KIND_SNAPSHOT_END:
+        return true;
+    case VXC_KIND_SNAPSHOT_GET:
+    case VXC_KIND_SNAPSHOT_READ: /* only the connection that began it can read it */
+        return code != 0 && code != VXC_EBUSY;
+    default:
+        return false;
     }
 }
 
-void vxc_audit_free(struct vxc_audit_record *record)
+void vxc_audit_read(struct vxc_caller *caller, const struct vxc_message *m, uint64_t snapshot,
+                    int code)
 {
-    while (record->first != NULL) {
-        struct removal *next = record->first->next;
+    const char *source;
 
-        vxc_free(record->first);
-        record->first = next;
+    if (!is_audited(caller, m, code)) {
+        return;
     }
-    vxc_free(record->user);
-    vxc_free(record->address);
-    vxc_free(record);
+    char name[24] = "-";
+    char rest[64];
+
+    if (snapshot != 0) {
+        (void)snprintf(name, sizeof name, "%" PRIu64, snapshot);
+    }
+    source = vxc_conn_source(caller->conn);
+    (void)snprintf(rest, sizeof rest, "index=%" PRIu64 "%s%s",
+                   code == 0 ? vxc_gateway_applied_index(caller->gateway) : 0,
+                   source != NULL ? " source=" : "", source != NULL ? source : "");
+    vxc_logger_event(caller->gateway->options.logger, VXC_LOGGED_AUDIT,
+                     "user=%s address=%s what=%s name=%s result=%s %s", vxc_identity_name(caller),
+                     vxc_conn_address(caller->conn), vxc_message_schema(m->kind)->name, name,
+                     outcome(code), rest);
 }

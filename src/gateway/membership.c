@@ -116,25 +116,12 @@ bool vxc_membership_is_change(uint16_t kind)
     return kind >= VXC_KIND_MEMBER_ADD && kind <= VXC_KIND_CHECKPOINT;
 }
 
-static void audit(const struct vxc_pending *r, int code)
-{
-    char id[24] = "";
-
-    if (r->kind == VXC_KIND_CHECKPOINT) {
-        return; /* it changes nothing */
-    }
-    if (r->payload_size == 8) {
-        (void)snprintf(id, sizeof id, "%" PRIu64, vxc_load_u64(r->payload));
-    }
-    vxc_audit(r->caller, r->kind, vxc_slice_of_string(id), code);
-}
-
 /* It was answered, one way or the other; its caller's frames are taken again. */
-static void release(struct vxc_pending *r, int code)
+static void release(struct vxc_pending *r, int code, uint64_t index)
 {
     struct vxc_gateway *g = r->caller->gateway;
 
-    audit(r, code);
+    vxc_audit_result(r, &(struct vxc_result){.code = code, .index = index});
     if (g->change == r) {
         g->change = NULL;
     }
@@ -144,7 +131,7 @@ static void release(struct vxc_pending *r, int code)
 static void fail(struct vxc_pending *r, int code, const char *text)
 {
     vxc_reply_error(r->caller, r->kind, r->request_id, code, text);
-    release(r, code);
+    release(r, code, 0);
 }
 
 static void answer_done(struct vxc_pending *r, uint64_t index)
@@ -153,7 +140,7 @@ static void answer_done(struct vxc_pending *r, uint64_t index)
 
     m.done_reply.index = index;
     vxc_reply_message(r->caller, r->request_id, 0, &m);
-    release(r, 0);
+    release(r, 0, index);
 }
 
 static void answer_added(struct vxc_pending *r, uint64_t index)
@@ -164,7 +151,7 @@ static void answer_added(struct vxc_pending *r, uint64_t index)
     m.number_reply.number = (int64_t)vxc_load_u64(r->payload);
     m.number_reply.found = true;
     vxc_reply_message(r->caller, r->request_id, 0, &m);
-    release(r, 0);
+    release(r, 0, index);
 }
 
 /* A step was handed to the replica, or refused by it: true when its result will come. */
@@ -291,6 +278,7 @@ static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *ad
         refuse_taken(r, neighbour);
         return;
     }
+    vxc_audit_name_member(r, (uint64_t)set.a);
     if (keep_id(r, (uint64_t)set.a)) {
         (void)stepped(r, vxc_replica_propose(g->options.replica, &set, &r->proposal), NULL);
     }
@@ -342,8 +330,9 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
-    int rv = vxc_gateway_serves(g);
+    int rv = vxc_audit_request(r, m);
 
+    rv = rv != 0 ? rv : vxc_gateway_serves(g);
     if (rv != 0) {
         fail(r, rv, NULL);
         return;
