@@ -149,7 +149,7 @@ static void recycle(struct vxc_pending *r)
     g->stats.inflight_bytes -= r->cost;
     forget_payload(r);
     if (r->audit != NULL) {
-        vxc_audit_free(r->audit);
+        vxc_audit_abandon(r);
     }
     r->next = g->free_requests;
     g->free_requests = r;
@@ -559,7 +559,7 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
     struct vxc_buffer early = {0};
     bool front = caller->head == r;
 
-    if (r->audit != NULL) {
+    if (r->audit != NULL && !vxc_membership_is_change(r->kind)) { /* those take several steps */
         vxc_audit_result(r, result);
     }
     if (result->code == VXC_EUNKNOWN && (r->flags & VXC_FRAME_SEQUENCED) != 0) {

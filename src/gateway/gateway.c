@@ -38,6 +38,7 @@ void vxc_gateway_free(struct vxc_gateway *g)
     if (g == NULL) {
         return;
     }
+    vxc_audit_flush(g);
     vxc_leases_free(g);
     vxc_user_changes_free(g);
     while (g->free_requests != NULL) {
@@ -198,7 +199,8 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (r == NULL) {
         return;
     }
-    rv = vxc_route(m, &g->scratch, &command, &text);
+    rv = vxc_audit_request(r, m);
+    rv = rv != 0 ? rv : vxc_route(m, &g->scratch, &command, &text);
     if (rv == 0 && m->kind == VXC_KIND_TRANSACTION) {
         struct vxc_buffer kinds = {0};
         rv = vxc_route_transaction_kinds(m, &kinds);
@@ -207,8 +209,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     if (rv == 0 && is_user_change(m->kind)) {
         text = unsupported_user_change(g, &command);
-        rv =
-            text != NULL ? VXC_EUNSUPPORTED : vxc_pending_keep(r, command.name); /* for the audit */
+        rv = text != NULL ? VXC_EUNSUPPORTED : 0;
     }
     if (rv == 0 && m->kind == VXC_KIND_SESSION_EXPIRE) {
         struct vxc_session_view view;
@@ -464,6 +465,7 @@ void vxc_gateway_log_rest(struct vxc_gateway *g, uint64_t now_ms)
     const uint64_t cuts = vxc_logger_pace_rest(&g->cuts, now_ms);
     const uint64_t expired = vxc_logger_pace_rest(&g->expired, now_ms);
 
+    vxc_audit_turn(g, now_ms);
     if (cuts > 0) {
         vxc_logger_event(g->options.logger, VXC_LOGGED_CONN_CUT, "left_out=%llu",
                          (unsigned long long)cuts);

@@ -139,6 +139,16 @@ bool vxc_gateway_full(const struct vxc_gateway *gateway);
  * one. Earlier requests are still answered. */
 void vxc_gateway_close(struct vxc_gateway *gateway);
 
+/* The `source` of audit lines about the HTTP port of vxcd. */
+#define VXC_SOURCE_ADMIN_PORT "admin_port"
+
+struct vxc_http_denial {
+    const char *user; /* NULL: not authenticated */
+    const char *address, *path, *cause;
+};
+/* Writes a denial of that port to the audit log, rate-limited like those of the gateway. */
+void vxc_gateway_audit_http(struct vxc_gateway *gateway, const struct vxc_http_denial *denial);
+
 /* The work that is left for clients. */
 struct vxc_gateway_work {
     uint64_t requests; /* not answered yet … */

@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "fsm/feed.h"
 #include "fsm/session_access.h"
+#include "gateway/audit.h"
 #include "gateway/gateway.h"
 #include "gateway/slow.h"
 
@@ -78,7 +79,7 @@ struct vxc_pending {
     uint32_t cost;           /* bytes counted against the in-flight bounds */
     uint32_t close_grace_ms; /* of session_open and session_resume */
     uint8_t *payload;        /* owned, or `small`; WAITING, READY, or what a later stage needs */
-    struct vxc_audit_record *audit; /* owned; NULL unless it clears or destroys something */
+    struct vxc_audit_record *audit; /* owned; NULL unless it has yet to be audited */
     uint32_t payload_size;
     uint32_t name_size;                    /* PROPOSED: of the object, for the log */
     uint8_t small[VXC_PENDING_SMALL_SIZE]; /* most payloads that are kept, without an allocation */
@@ -168,6 +169,8 @@ struct vxc_caller {
     bool is_refused;          /* its certificate */
     bool is_listed;           /* it is open, and has a user or a certificate */
     bool is_outdated;         /* its identity has changed (revocation.c) */
+    bool has_dumped;          /* and the audit log says so */
+    bool has_listed_users;    /* the same */
     int leave_code;           /* … with this code … */
     const char *leave_reason; /* … and reason, which is static */
 };
@@ -204,9 +207,9 @@ struct vxc_gateway {
     uint64_t turn_us;      /* the clock, as it was when this turn first asked for it; 0 = not yet */
     uint64_t result_index; /* of the entry whose results come */
     struct vxc_slow slow;
-    struct vxc_logger_pace cuts;    /* of connections … */
-    struct vxc_logger_pace expired; /* … and sessions, in the log */
-    struct vxc_logger_pace denied;  /* requests, in the audit */
+    struct vxc_logger_pace cuts;     /* of connections … */
+    struct vxc_logger_pace expired;  /* … and sessions, in the log */
+    struct vxc_audit_client *denied; /* counters of audit_denial.c; owned */
     struct {
         LIST_HEAD(, vxc_caller) callers;       /* that have a user or a certificate */
         TAILQ_HEAD(, vxc_caller) denied;       /* by close_due_ms */
@@ -377,17 +380,6 @@ bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_event *e
 /* Is the caller to see the namespace in a list, or a session of that namespace? */
 bool vxc_rights_show_namespace(const struct vxc_caller *caller, struct vxc_slice name);
 bool vxc_rights_show_session(const struct vxc_caller *caller, uint64_t namespace_id);
-
-/* ---- audit.c ---- */
-
-/* `name`: whom or what it was done to; size 0 = nobody. */
-void vxc_audit(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice name, int code);
-void vxc_audit_denied(struct vxc_caller *caller, uint16_t kind);
-/* Sets request->audit if the command clears or destroys objects. VXC_ENOMEM. */
-int vxc_audit_prepare(struct vxc_pending *request, const struct vxc_command *command);
-/* Logs one line per object; request->audit is not NULL. */
-void vxc_audit_result(const struct vxc_pending *request, const struct vxc_result *result);
-void vxc_audit_free(struct vxc_audit_record *record);
 
 /* ---- guest.c ---- */
 

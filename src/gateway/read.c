@@ -91,12 +91,12 @@ static void answer(struct vxc_caller *caller, uint32_t request_id, const struct 
         vxc_reply_error(caller, m->kind, request_id, rv, text);
         return;
     }
-    if (m->kind == VXC_KIND_DUMP && !m->dump.cursor.present) {
-        vxc_audit(caller, m->kind, vxc_slice(NULL, 0), 0);
-    }
     query.namespace_id = caller->namespace_id;
     query.session = vxc_caller_session(caller);
     vxc_fsm_query(g->options.fsm, &query, &result);
+    if (m->kind == VXC_KIND_DUMP) {
+        vxc_audit_read(caller, m, 0, result.code);
+    }
     asked.kind = m->kind;
     asked.request_id = request_id;
     asked.stage =

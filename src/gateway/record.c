@@ -262,6 +262,7 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
         rv = row(caller, first, second, &spare, &out);
         reply.page_reply.rows.count += out.size > before;
     }
+    vxc_audit_read(caller, m, 0, rv);
     if (rv == 0) {
         reply.page_reply.index = result.index;
         reply.page_reply.next.present = result.next.data != NULL;
@@ -408,12 +409,11 @@ static void answer_snapshot(struct vxc_caller *caller, uint32_t request_id,
     struct vxc_gateway *g = caller->gateway;
     struct vxc_snapshot_view view;
     struct vxc_error err = {0};
-    uint64_t id = m->snapshot_get.id;
+    uint64_t id = m->kind == VXC_KIND_SNAPSHOT_BEGIN ? 0 : m->snapshot_get.id;
     int rv = 0;
 
     if (m->kind == VXC_KIND_SNAPSHOT_BEGIN) {
         rv = begin_snapshot(caller, m->snapshot_begin.compression, &id, &err);
-        vxc_audit(caller, m->kind, vxc_slice(NULL, 0), rv);
     }
     if (m->kind == VXC_KIND_SNAPSHOT_READ) {
         rv = vxc_snapshots_read(g->options.snapshots, caller, m->snapshot_read.id,
@@ -422,6 +422,7 @@ static void answer_snapshot(struct vxc_caller *caller, uint32_t request_id,
         rv = rv != 0 ? rv : vxc_snapshots_look(g->options.snapshots, caller, id, &view, &err);
         rv = rv != 0 ? rv : put_snapshot(&view, &g->scratch);
     }
+    vxc_audit_read(caller, m, id, rv);
     if (rv != 0) {
         vxc_reply_error(caller, m->kind, request_id, rv, err.text[0] != '\0' ? err.text : NULL);
         return;
@@ -476,6 +477,7 @@ bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id, const struc
         answer_snapshot(caller, request_id, m);
         return true;
     case VXC_KIND_SNAPSHOT_END:
+        vxc_audit_read(caller, m, m->snapshot_end.id, 0);
         answer_snapshot_end(caller, request_id, m->snapshot_end.id);
         return true;
     case VXC_KIND_NODE_GET:

@@ -165,7 +165,6 @@ static void deny(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (r == NULL) {
         return;
     }
-    vxc_audit_denied(caller, schema->kind);
     say_denied(caller, schema, text, sizeof text);
     vxc_pending_refuse(r, VXC_EDENIED, NULL);
     if (vxc_pending_keep(r, vxc_slice((const uint8_t *)text, strlen(text) + 1)) == 0) {
@@ -228,7 +227,8 @@ static bool name_of(const struct vxc_message *m, const struct vxc_message_schema
     return true;
 }
 
-static bool may_all(struct vxc_caller *caller, struct vxc_list list)
+/* *name: the last one that was checked. */
+static bool may_all(struct vxc_caller *caller, struct vxc_list list, struct vxc_slice *name)
 {
     struct vxc_slice payload;
     uint16_t kind;
@@ -236,25 +236,25 @@ static bool may_all(struct vxc_caller *caller, struct vxc_list list)
     while (vxc_list_next_message(&list, &kind, &payload)) {
         const struct vxc_message_schema *schema = vxc_message_schema(kind);
         struct vxc_message m;
-        struct vxc_slice name;
 
         if (schema == NULL || vxc_message_decode(kind, payload, &m) != 0) {
             return false;
         }
         if (kind == VXC_KIND_COMPARE) {
-            if (!may_with(caller, false, m.compare.name, VXC_LEVEL_BIT(VXC_LEVEL_READ))) {
+            *name = m.compare.name;
+            if (!may_with(caller, false, *name, VXC_LEVEL_BIT(VXC_LEVEL_READ))) {
                 return false;
             }
-        } else if (!name_of(&m, schema, &name) || !may_with(caller, false, name, schema->right)) {
+        } else if (!name_of(&m, schema, name) || !may_with(caller, false, *name, schema->right)) {
             return false;
         }
     }
     return true;
 }
 
-/* For who has grants for some names only. */
+/* For who has grants for some names only. *denied: the name at which a transaction fails. */
 static bool may_by_name(struct vxc_caller *caller, const struct vxc_message *m,
-                        const struct vxc_message_schema *schema)
+                        const struct vxc_message_schema *schema, struct vxc_slice *denied)
 {
     struct vxc_slice name;
 
@@ -268,9 +268,9 @@ static bool may_by_name(struct vxc_caller *caller, const struct vxc_message *m,
         return m->watch_add.kind <= VXC_WATCH_LOCK &&
                may_with(caller, false, m->watch_add.name, schema->right);
     case VXC_KIND_TRANSACTION:
-        return may_all(caller, m->transaction.compares) &&
-               may_all(caller, m->transaction.then_operations) &&
-               may_all(caller, m->transaction.else_operations);
+        return may_all(caller, m->transaction.compares, denied) &&
+               may_all(caller, m->transaction.then_operations, denied) &&
+               may_all(caller, m->transaction.else_operations, denied);
     default:
         return name_of(m, schema, &name) &&
                may_with(caller, m->kind < VXC_KIND_ERROR_REPLY, name, schema->right);
@@ -282,11 +282,13 @@ bool vxc_rights_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
 {
     const struct vxc_levels levels =
         m->kind < VXC_KIND_ERROR_REPLY ? caller->legacy : caller->levels;
+    struct vxc_slice denied = {0};
 
     if (m->kind == VXC_KIND_HELLO || m->kind == VXC_KIND_PING ||
-        ((levels.may_some & schema->right) != 0 && may_by_name(caller, m, schema))) {
+        ((levels.may_some & schema->right) != 0 && may_by_name(caller, m, schema, &denied))) {
         return true;
     }
+    vxc_audit_denied(caller, m, denied);
     deny(caller, frame, schema);
     return false;
 }

@@ -276,6 +276,8 @@ static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
     char text[VXC_ERROR_TEXT_MAX];
 
     if (!vxc_levels_are_some(vxc_levels_at(caller, lease->namespace_id))) {
+        vxc_audit_refused(caller, r->kind, lease->session, VXC_EDENIED,
+                          "no permission in the namespace of the session");
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EDENIED,
                         "this user has no right to the namespace of the session");
         return false;
@@ -287,6 +289,7 @@ static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
                        "the session cannot be resumed: it has %s for which user %s has no "
                        "permission; open a new session",
                        what, vxc_identity_name(caller));
+        vxc_audit_refused(caller, r->kind, lease->session, VXC_ESESSION, text);
         vxc_reply_error(caller, r->kind, r->request_id, VXC_ESESSION, text);
     }
     return what == NULL;
@@ -312,6 +315,7 @@ void vxc_session_resumed(struct vxc_pending *r)
         return;
     }
     if (!is_secret_of(&view, vxc_slice(r->payload + 8, SECRET_SIZE))) {
+        vxc_audit_refused(caller, r->kind, session, VXC_ESECRET, "wrong session secret");
         vxc_reply_error(caller, r->kind, r->request_id, VXC_ESECRET, NULL);
         return;
     }
@@ -349,9 +353,15 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
             r->caller->features = m->hello.features & VXC_FEATURE_DELTAS;
         }
         vxc_identity_hello(r->caller, m->hello.token);
+        if (r->caller->refusal != NULL) {
+            vxc_audit_denied(r->caller, m, vxc_slice(NULL, 0));
+        }
         enter_namespace(r, m->hello.namespace_name);
     } else if (m->kind == VXC_KIND_USE_NAMESPACE) {
         enter_namespace(r, m->use_namespace.namespace_name);
+        if (r->state == VXC_PENDING_REFUSED && r->code == VXC_EDENIED) {
+            vxc_audit_denied(r->caller, m, vxc_slice(NULL, 0));
+        }
     } else if (m->kind == VXC_KIND_SESSION_OPEN) {
         open_session(r, &m->session_open);
     } else {
@@ -374,10 +384,6 @@ bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
     default:
         if (vxc_membership_is_change(r->kind)) {
             return vxc_membership_result(r, result);
-        }
-        if (r->kind == VXC_KIND_USER_SET || r->kind == VXC_KIND_USER_REMOVE ||
-            r->kind == VXC_KIND_SESSION_EXPIRE) {
-            vxc_audit(caller, r->kind, vxc_slice(r->payload, r->payload_size), result->code);
         }
         vxc_reply_result(caller, r, result);
         return false;
