@@ -18,8 +18,10 @@ struct vxc_connection {
     struct vxc_mailbox *mailbox; /* kept */
     struct vxc_listener *listener;
     struct vxc_connection_options options;
-    char *user;          /* NULL: the program, or … */
-    struct shown *shown; /* … who has shown that; NULL = nobody */
+    char *user;                                /* NULL: the program, or … */
+    struct shown *shown;                       /* … who has shown that; NULL = nobody */
+    char address[VXC_CONNECTION_ADDRESS_SIZE]; /* "" = none */
+    const char *source;
     bool takes_no_place;
     pthread_mutex_t lock;
     /* under the lock: */
@@ -133,6 +135,8 @@ static void open_letter(struct vxc_letter *letter)
                                        .on_close = on_close,
                                        .acts_as = c->user,
                                        .shown = c->shown == NULL ? NULL : &c->shown->certificate,
+                                       .address = c->address[0] != '\0' ? c->address : NULL,
+                                       .source = c->source,
                                        .takes_no_place = c->takes_no_place};
     bool let_go;
     bool ended;
@@ -211,6 +215,8 @@ int vxc_connection_open(struct vxc_mailbox *mailbox, struct vxc_listener *listen
     c->mailbox = vxc_mailbox_keep(mailbox);
     c->listener = listener;
     c->options = own;
+    (void)snprintf(c->address, sizeof c->address, "%s", who->address != NULL ? who->address : "");
+    c->source = who->source;
     c->takes_no_place = who->takes_no_place;
     (void)pthread_mutex_lock(&c->lock);
     sent = send_letter(c);

@@ -16,11 +16,15 @@
 #include "node/mailbox.h"
 #include "vxc/node.h"
 
+enum { VXC_CONNECTION_ADDRESS_SIZE = 64 }; /* bytes of "[IPv6]:port" */
+
 /* For whom a connection speaks; all 0: for this program, which may do everything. Copied. */
 struct vxc_connection_who {
     const char *user; /* with the rights of that user */
     /* or of whoever has shown this to the program: the gateway judges it as that of any client */
     const struct vxc_certificate_shown *shown;
+    const char *address; /* of the remote client that it speaks for; NULL = none */
+    const char *source;  /* the part of the program, for the audit log; static; may be NULL */
     bool takes_no_place; /* it is there also when all connections are taken */
 };
 

@@ -88,6 +88,22 @@ static void end(struct vxc_local_client *t, int code, const char *why)
 
 /* ---- on the thread that drives the node ---- */
 
+static void read_hello(struct vxc_slice payload, struct vxc_reply *reply, struct vxc_error *text)
+{
+    struct vxc_message m;
+    const struct vxc_msg_hello_reply *hello = &m.hello_reply;
+
+    reply->code = vxc_message_decode(VXC_KIND_HELLO_REPLY, payload, &m);
+    if (reply->code == 0 && hello->refusal.size > 0) {
+        reply->code = vxc_error_set(text, VXC_EDENIED, "%.*s", (int)hello->refusal.size,
+                                    (const char *)hello->refusal.data);
+        reply->message = text->text;
+    } else if (reply->code == 0) {
+        reply->value = vxc_bytes(hello->user.data, hello->user.size);
+        reply->number = hello->levels;
+    }
+}
+
 static void on_frame(void *data, const void *bytes, size_t size)
 {
     struct vxc_reply reply = {.message = ""};
@@ -99,7 +115,9 @@ static void on_frame(void *data, const void *bytes, size_t size)
         (frame.flags & VXC_FRAME_RESPONSE) == 0) {
         return; /* an event: nobody asked for one */
     }
-    if (frame.kind != VXC_KIND_HELLO_REPLY) {
+    if (frame.kind == VXC_KIND_HELLO_REPLY) {
+        read_hello(frame.payload, &reply, &text);
+    } else {
         vxc_payload_read_reply(frame.kind, frame.payload, &reply, &text);
     }
     take_answer(data, frame.request_id, &reply);

@@ -31,7 +31,8 @@ void vxc_local_client_close(struct vxc_local_client *client);
 /* Adds a question and returns its number; -1: there are VXC_LOCAL_CLIENT_REQUESTS_MAX. */
 int vxc_local_client_request(struct vxc_local_client *client, const struct vxc_request *request);
 /* The same; what is asked behind it is about this namespace, and for whoever has the token (size 0:
- * for the same as before). */
+ * for the same as before). The reply has the user as `value` and its VXC_LEVEL_BIT set as `number`,
+ * or VXC_EDENIED and the reason if authentication failed. */
 int vxc_local_client_hello(struct vxc_local_client *client, struct vxc_bytes token,
                            struct vxc_bytes namespace_name);
 
