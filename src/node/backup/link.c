@@ -113,7 +113,7 @@ int vxc_backup_link_connect(struct vxc_backup_link *link, struct vxc_local_clien
                             struct vxc_error *err)
 {
     /* Backups continue when clients have taken all connections. */
-    const struct vxc_connection_who who = {.takes_no_place = true};
+    const struct vxc_connection_who who = {.source = "backup", .takes_no_place = true};
     int rv = 0;
 
     (void)pthread_mutex_lock(&link->lock);
