@@ -2,7 +2,8 @@ pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls) # what libmicrohttpd speaks TLS by
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 vxc_layer(admin
-    SOURCES admin/admin.c admin/guard.c admin/listen.c admin/page.c admin/visitors.c
+    SOURCES admin/access.c admin/admin.c admin/credentials.c admin/https.c admin/listen.c
+        admin/page.c admin/visitors.c
     LINK vxc_node PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::JANSSON)
 vxc_program(vxcd SOURCES main.c notify.c reload.c signals.c surroundings.c
     LINK vxc_node vxc_admin)

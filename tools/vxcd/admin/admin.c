@@ -1,10 +1,10 @@
 #include "admin.h"
 
+#include "access.h"
 #include "base/bytes.h"
-#include "base/endpoint.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "guard.h"
+#include "https.h"
 #include "listen.h"
 #include "node/monitor/checks.h"
 #include "node/monitor/probe.h"
@@ -13,13 +13,16 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 struct admin {
     struct vxc_node *node; /* borrowed */
     struct MHD_Daemon *daemon;
-    struct guard *guard; /* NULL: only this machine gets here, in clear text */
+    struct https *https; /* NULL: only this machine gets here, in clear text */
+    struct access access;
     /* of its thread: */
+    struct access_decision decision; /* on the request that is being answered */
     struct visitors visitors;
     struct vxc_buffer status; /* of the node, as JSON */
     struct vxc_error why;     /* there is none */
@@ -35,6 +38,7 @@ static const char json[] = "application/json";
 
 struct page {
     const char *path;
+    enum access_need need;
     const char *type;
     unsigned (*write)(struct admin *admin, struct MHD_Connection *connection); /* → HTTP status */
 };
@@ -208,7 +212,7 @@ static unsigned write_page_data(struct admin *a, struct MHD_Connection *connecti
         (void)vxc_error_set(&a->why, VXC_ENOMEM, "out of memory");
         return say_silent(a);
     }
-    page_write_data(a->node, status, &a->out);
+    page_write_data(a->node, status, a->decision.token, &a->out);
     json_decref(status);
     return MHD_HTTP_OK;
 }
@@ -220,20 +224,31 @@ static unsigned write_nothing(struct admin *a, struct MHD_Connection *connection
     return MHD_HTTP_NOT_FOUND;
 }
 
+/* Container runtimes send probes with neither certificate nor token. */
 static const struct page pages[] = {
-    {"/page.css", "text/css; charset=utf-8", write_page_style},
-    {"/page.js", "text/javascript; charset=utf-8", write_page_script},
-    {"/metrics", "text/plain; version=0.0.4; charset=utf-8", write_metrics},
-    {"/livez", plain, write_live},
-    {"/readyz", plain, write_ready},
-    {"/startupz", plain, write_started},
-    {"/v1/status", json, write_status},
-    {"/", "text/html; charset=utf-8", write_page},
-    {"/v1/page", json, write_page_data},
-    {NULL, plain, write_nothing},
+    {"/page.css", ACCESS_OPERATOR, "text/css; charset=utf-8", write_page_style},
+    {"/page.js", ACCESS_OPERATOR, "text/javascript; charset=utf-8", write_page_script},
+    {"/metrics", ACCESS_MONITOR, "text/plain; version=0.0.4; charset=utf-8", write_metrics},
+    {"/livez", ACCESS_OPEN, plain, write_live},
+    {"/readyz", ACCESS_OPEN, plain, write_ready},
+    {"/startupz", ACCESS_OPEN, plain, write_started},
+    {"/v1/status", ACCESS_MONITOR, json, write_status},
+    {"/", ACCESS_OPERATOR, "text/html; charset=utf-8", write_page},
+    {"/v1/page", ACCESS_OPERATOR, json, write_page_data},
+    {NULL, ACCESS_MONITOR, plain, write_nothing},
 };
 
 /* ---- requests ---- */
+
+/* A basic challenge makes a browser ask its user, which the page's polling must not cause. */
+static void challenge(struct MHD_Connection *connection, struct MHD_Response *response)
+{
+    if (MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "X-Requested-With") == NULL) {
+        (void)MHD_add_response_header(response, "WWW-Authenticate",
+                                      "Basic realm=\"vertx-cluster: the token as password\"");
+    }
+    (void)MHD_add_response_header(response, "WWW-Authenticate", "Bearer realm=\"vertx-cluster\"");
+}
 
 static enum MHD_Result answer(struct admin *a, struct MHD_Connection *connection, unsigned status)
 {
@@ -252,42 +267,63 @@ static enum MHD_Result answer(struct admin *a, struct MHD_Connection *connection
     if (status == MHD_HTTP_METHOD_NOT_ALLOWED) {
         (void)MHD_add_response_header(response, "Allow", "GET, HEAD");
     }
-    if (status == MHD_HTTP_UNAUTHORIZED) { /* a browser asks its user */
-        (void)MHD_add_response_header(response, "WWW-Authenticate",
-                                      "Basic realm=\"vertx-cluster: the token as password\"");
+    if (status == MHD_HTTP_UNAUTHORIZED) {
+        challenge(connection, response);
+        (void)MHD_add_response_header(response, "Connection", "close"); /* no pipelined guesses */
     }
     rv = MHD_queue_response(connection, status, response);
     MHD_destroy_response(response);
     return rv;
 }
 
-/* A page of somebody else may let its name stand for this machine, and read along: it says that
- * name. */
-static bool is_meant(struct MHD_Connection *connection)
+static enum MHD_Result look_at_header(void *data, enum MHD_ValueKind kind, const char *key,
+                                      const char *value)
 {
-    const char *host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Host");
-    struct vxc_endpoint endpoint;
-    char text[VXC_ENDPOINT_HOST_MAX + 16];
+    struct access_request *request = data;
 
-    if (host == NULL) {
-        return true; /* no browser */
+    (void)kind;
+    if (strcasecmp(key, MHD_HTTP_HEADER_AUTHORIZATION) == 0) {
+        request->authorization = value != NULL ? value : "";
+        request->authorization_count++;
     }
-    (void)snprintf(text, sizeof text, strrchr(host, ':') > strrchr(host, ']') ? "%s" : "%s:80",
-                   host);
-    return vxc_endpoint_parse(text, strlen(text), &endpoint) == 0 &&
-           vxc_host_is_loopback(endpoint.host);
+    return MHD_YES;
 }
 
-/* Whatever runs containers asks these, and can show neither certificate nor token. */
-static bool is_probe(const char *url)
+/* 0: the request may read the page. Else the HTTP status, and why is said. */
+static unsigned check_access(struct admin *a, struct MHD_Connection *connection,
+                             const struct page *page, const char *url)
 {
-    return strcmp(url, "/livez") == 0 || strcmp(url, "/readyz") == 0 ||
-           strcmp(url, "/startupz") == 0;
+    struct visitor *visitor =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    struct access_request request = {
+        .need = page->need,
+        .path = url,
+        .host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Host")};
+    struct https_peer peer;
+
+    if (visitor == NULL) {
+        say(a, "out of memory\n");
+        return MHD_HTTP_SERVICE_UNAVAILABLE;
+    }
+    request.address = visitor_address(visitor);
+    (void)MHD_get_connection_values(connection, MHD_HEADER_KIND, look_at_header, &request);
+    if (page->need != ACCESS_OPEN && a->https != NULL && https_peer(a->https, connection, &peer)) {
+        request.shown = &peer.certificate;
+    }
+    access_decide(&a->access, &request, &a->decision);
+    if (a->decision.is_authenticated) {
+        visitor_set_authenticated(visitor);
+    }
+    if (a->decision.status == ACCESS_GRANTED) {
+        return 0;
+    }
+    say(a, a->decision.why.text);
+    say(a, "\n");
+    return a->decision.status;
 }
 
-/* 0: this request is served. Else the HTTP status, and why is said. */
-static unsigned refuse(struct admin *a, struct MHD_Connection *connection, const char *url,
-                       const char *method)
+/* 0: it is a plain GET or HEAD. Else the HTTP status, and why is said. */
+static unsigned check_form(struct admin *a, struct MHD_Connection *connection, const char *method)
 {
     const char *size = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
 
@@ -299,16 +335,6 @@ static unsigned refuse(struct admin *a, struct MHD_Connection *connection, const
         MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Transfer-Encoding") != NULL) {
         say(a, "this address is for reading: a request has no body\n");
         return MHD_HTTP_BAD_REQUEST;
-    }
-    if (a->guard != NULL && !is_probe(url)) { /* a node that is silent judges nobody */
-        return ask(a) ? guard_refuse(a->guard, connection, &a->out) : say_silent(a);
-    }
-    if (a->guard != NULL) {
-        return 0;
-    }
-    if (!is_meant(connection)) {
-        say(a, "ask for it by an address of loopback, as 127.0.0.1\n");
-        return MHD_HTTP_FORBIDDEN;
     }
     return 0;
 }
@@ -328,15 +354,37 @@ static enum MHD_Result on_request(void *data, struct MHD_Connection *connection,
     a->type = plain;
     if (*state == NULL) { /* the headers are there, and nothing else: nobody waits for a body */
         *state = a;
-        status = refuse(a, connection, url, method);
+        status = check_form(a, connection, method);
         return status == 0 ? MHD_YES : answer(a, connection, status);
     }
     while (page->path != NULL && strcmp(page->path, url) != 0) {
         page++;
     }
-    a->type = page->type;
-    status = page->write(a, connection);
+    status = check_access(a, connection, page, url);
+    if (status == 0) {
+        a->type = page->type;
+        status = page->write(a, connection);
+    }
+    explicit_bzero(a->decision.token, sizeof a->decision.token);
     return answer(a, connection, status);
+}
+
+static void on_connection(void *data, struct MHD_Connection *connection, void **context,
+                          enum MHD_ConnectionNotificationCode what)
+{
+    struct admin *a = data;
+
+    if (what == MHD_CONNECTION_NOTIFY_CLOSED) {
+        visitors_remove(&a->visitors, *context);
+        *context = NULL;
+        return;
+    }
+    const int fd =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+
+    *context = visitors_add(
+        &a->visitors, fd,
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr);
 }
 
 /* ---- birth and death ---- */
@@ -345,14 +393,14 @@ static struct MHD_Daemon *start_daemon(struct admin *a, int fd)
 {
     static struct MHD_OptionItem none[] = {{MHD_OPTION_END, 0, NULL}};
     const unsigned flags =
-        MHD_USE_EPOLL_INTERNAL_THREAD | (a->guard != NULL ? (unsigned)MHD_USE_TLS : 0u);
+        MHD_USE_EPOLL_INTERNAL_THREAD | (a->https != NULL ? (unsigned)MHD_USE_TLS : 0u);
 
     return MHD_start_daemon(
         flags, 0, NULL, NULL, on_request, a, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)(VISITORS_MAX + VISITORS_LEAVING),
-        MHD_OPTION_NOTIFY_CONNECTION, visitors_notify, &a->visitors, MHD_OPTION_CONNECTION_TIMEOUT,
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection, a, MHD_OPTION_CONNECTION_TIMEOUT,
         (unsigned)ADMIN_IDLE_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)ADMIN_REQUEST_SIZE,
-        MHD_OPTION_ARRAY, a->guard != NULL ? guard_options(a->guard) : none, MHD_OPTION_END);
+        MHD_OPTION_ARRAY, a->https != NULL ? https_options(a->https) : none, MHD_OPTION_END);
 }
 
 int admin_start(struct vxc_node *node, const struct vxc_config *config, struct admin **out,
@@ -361,7 +409,7 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
     const char *address = config->admin;
     struct admin *a;
     int fd = -1;
-    int rv = listen_on(address, config->tls[0] != '\0', VISITORS_MAX, &fd, err);
+    int rv = listen_on(address, config->tls[0] != '\0', SOMAXCONN, &fd, err);
 
     if (rv != 0) {
         return rv;
@@ -369,9 +417,11 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
     a = vxc_calloc(1, sizeof *a);
     if (a != NULL) {
         a->node = node;
+        a->access = (struct access){
+            .node = node, .is_implicit = listen_is_local(address) && !config->require_auth};
     }
     if (a != NULL && !listen_is_local(address)) {
-        rv = guard_create(node, config->tls, &a->guard, err);
+        rv = https_create(config->tls, &a->https, err);
     }
     if (rv == 0 && a != NULL) {
         a->daemon = start_daemon(a, fd);
@@ -393,7 +443,7 @@ void admin_stop(struct admin *a)
         if (a->daemon != NULL) {
             MHD_stop_daemon(a->daemon); /* waits for its thread */
         }
-        guard_free(a->guard);
+        https_free(a->https);
         vxc_buffer_free(&a->status);
         vxc_buffer_free(&a->out);
         vxc_free(a);

@@ -24,7 +24,7 @@ enum {
 struct admin;
 
 /* Serves where --admin says: clear text on loopback, elsewhere TLS with the files of --tls, for
- * operators alone (guard.h). VXC_EINVAL: it is no such address, or has no TLS; VXC_EADDRINUSE,
+ * those that access.h lets in. VXC_EINVAL: it is no such address, or has no TLS; VXC_EADDRINUSE,
  * VXC_EADDRESS, VXC_ENOMEM. */
 int admin_start(struct vxc_node *node, const struct vxc_config *config, struct admin **admin,
                 struct vxc_error *err);

@@ -40,14 +40,14 @@ void page_write_script(struct vxc_buffer *out)
 /* ---- the data ---- */
 
 /* All members as this node knows them, each with what it says of itself. */
-static json_t *members_json(const json_t *status)
+static json_t *members_json(const json_t *status, const char *token)
 {
     const json_int_t own = json_integer_value(json_object_get(status, "node_id"));
     json_t *members = json_deep_copy(json_object_get(status, "members"));
     json_t *m;
     size_t i;
 
-    page_others_look(members, own);
+    page_others_look(members, own, token);
     json_array_foreach(members, i, m)
     {
         if (json_integer_value(json_object_get(m, "id")) == own) {
@@ -93,7 +93,8 @@ static int append(const char *text, size_t size, void *data)
     return vxc_buffer_append(data, text, size);
 }
 
-void page_write_data(struct vxc_node *node, const json_t *status, struct vxc_buffer *out)
+void page_write_data(struct vxc_node *node, const json_t *status, const char *token,
+                     struct vxc_buffer *out)
 {
     static const char *const numbers[][2] = {
         {"node_id", "node_id"},   {"primary_id", "primary_id"}, {"total_sessions", "sessions"},
@@ -104,7 +105,7 @@ void page_write_data(struct vxc_node *node, const json_t *status, struct vxc_buf
         (void)json_object_set(data, numbers[i][0], json_object_get(status, numbers[i][1]));
     }
     (void)json_object_set_new(data, "now_ms", json_integer((json_int_t)time(NULL) * 1000));
-    (void)json_object_set_new(data, "members", members_json(status));
+    (void)json_object_set_new(data, "members", members_json(status, token));
     (void)json_object_set_new(data, "backup", backup_json(node));
     (void)json_object_set_new(data, "events", events_json());
     page_lists_add(node, status, data);

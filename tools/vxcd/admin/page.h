@@ -22,7 +22,9 @@ void page_write(struct vxc_buffer *out);
 void page_write_style(struct vxc_buffer *out);
 void page_write_script(struct vxc_buffer *out);
 
-/* Appends what the page shows as JSON. `status`: of the node, of now. From one thread at a time. */
-void page_write_data(struct vxc_node *node, const json_t *status, struct vxc_buffer *out);
+/* Appends what the page shows as JSON. `status`: of the node, of now. `token`: of the
+ * viewer, "" = none. From one thread at a time. */
+void page_write_data(struct vxc_node *node, const json_t *status, const char *token,
+                     struct vxc_buffer *out);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/thread.h"
+#include "credentials.h"
 #include "page_figures.h"
 #include "page_sessions.h"
 #include "vxc/client.h"
@@ -13,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 /* One member. The thread alone has its client; all else is for who has the lock. */
@@ -23,10 +25,13 @@ struct other {
     bool is_primary;
     struct vxc_client *client;
     char client_address[VXC_MEMBER_ADDRESS_SIZE_MAX + 1]; /* where that one goes */
-    uint64_t asked_ms;                                    /* 0 = never */
-    bool is_asked;                                        /* and has not answered yet */
-    json_t *status;                                       /* what it answered last; owned */
-    json_t *sessions; /* the same, of the primary; NULL = it was not asked, or does not tell us */
+    int token_fd; /* the token file of that client, in memory; -1 = none */
+    bool
+        may_not_list; /* that client was denied the sessions: asking again only fills the audit log */
+    uint64_t asked_ms; /* 0 = never */
+    bool is_asked;     /* and has not answered yet */
+    json_t *status;    /* what it answered last; owned */
+    json_t *sessions;  /* the same, of the primary; NULL = it was not asked, or does not tell us */
     uint64_t answered_ms;
     char why[VXC_ERROR_TEXT_MAX];
 };
@@ -40,6 +45,7 @@ static struct {
     int wake; /* eventfd, -1 = none */
     uint64_t looked_ms;
     char tls[4096];
+    char token[CREDENTIALS_SIZE]; /* "" = none; erased when the thread ends */
     struct other others[PAGE_OTHERS_MAX];
 } all = {.lock = PTHREAD_MUTEX_INITIALIZER, .answered = PTHREAD_COND_INITIALIZER, .wake = -1};
 
@@ -79,6 +85,7 @@ static void on_sessions(void *data, const struct vxc_reply *reply)
 {
     struct other *o = data;
 
+    o->may_not_list = reply->code == VXC_EDENIED;
     (void)pthread_mutex_lock(&all.lock);
     json_decref(o->sessions);
     o->sessions = reply->code == 0 ? page_sessions(reply) : NULL;
@@ -91,6 +98,30 @@ static void forget_client(struct other *o)
 
     o->client = NULL;
     vxc_client_free(client); /* on_status says that the request is over */
+    if (o->token_fd >= 0) {
+        (void)close(o->token_fd); /* it is in memory */
+        o->token_fd = -1;
+    }
+    o->may_not_list = false;
+}
+
+/* A client reads its token from a file. It sends it in clear text to loopback only. */
+static int use_token(struct other *o)
+{
+    char path[32];
+    size_t size;
+    bool is_written;
+
+    (void)pthread_mutex_lock(&all.lock);
+    size = strlen(all.token);
+    o->token_fd = size > 0 ? memfd_create("token", MFD_CLOEXEC) : -1;
+    is_written = o->token_fd >= 0 && write(o->token_fd, all.token, size) == (ssize_t)size;
+    (void)pthread_mutex_unlock(&all.lock);
+    if (!is_written) {
+        return size == 0 ? 0 : VXC_ENOMEM;
+    }
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", o->token_fd);
+    return vxc_client_use_token(o->client, path);
 }
 
 static int make_client(struct other *o, const char *address)
@@ -107,7 +138,7 @@ static int make_client(struct other *o, const char *address)
         vxc_client_stay(o->client);
         rv = vxc_client_use_tls(o->client, all.tls, getenv("VERTX_CLUSTER_TLS_NAME"));
     }
-    return rv;
+    return rv != 0 ? rv : use_token(o);
 }
 
 /* Without the lock: a client calls back while it is driven or freed. */
@@ -123,7 +154,8 @@ static void ask(struct other *o, const char *address, bool is_primary, bool anew
     if (o->client == NULL) {
         rv = make_client(o, address);
     }
-    if (rv == 0 && is_primary) { /* before the status: who waits for that has both */
+    if (rv == 0 && is_primary &&
+        !o->may_not_list) { /* before the status: who waits for that has both */
         (void)vxc_client_submit(o->client, &sessions, o, on_sessions);
     }
     rv = rv != 0 ? rv : vxc_client_submit(o->client, &request, o, on_status);
@@ -198,6 +230,9 @@ static bool goes_on(void)
     (void)pthread_mutex_lock(&all.lock);
     runs = !all.ends && vxc_clock_now_ms() - all.looked_ms < PAGE_OTHERS_IDLE_MS;
     all.runs = runs;
+    if (!runs) {
+        explicit_bzero(all.token, sizeof all.token);
+    }
     (void)pthread_mutex_unlock(&all.lock);
     return runs;
 }
@@ -336,7 +371,7 @@ static void add(json_t *member, const struct other *o)
     }
 }
 
-void page_others_look(json_t *members, json_int_t own)
+void page_others_look(json_t *members, json_int_t own, const char *token)
 {
     json_t *m;
     size_t i;
@@ -345,6 +380,9 @@ void page_others_look(json_t *members, json_int_t own)
         return;
     }
     (void)pthread_mutex_lock(&all.lock);
+    if (all.tls[0] == '\0' && token[0] != '\0') {
+        (void)snprintf(all.token, sizeof all.token, "%s", token);
+    }
     want(members, own);
     (void)pthread_mutex_unlock(&all.lock);
     if (!start()) {
@@ -370,6 +408,9 @@ void page_others_look(json_t *members, json_int_t own)
 void page_others_begin(const char *tls)
 {
     (void)snprintf(all.tls, sizeof all.tls, "%s", tls);
+    for (int i = 0; i < PAGE_OTHERS_MAX; i++) {
+        all.others[i].token_fd = -1;
+    }
     all.wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 }
 

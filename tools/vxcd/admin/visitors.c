@@ -1,14 +1,19 @@
 #include "visitors.h"
 
 #include "base/memory.h"
+#include "node/connection.h"
 
-#include <stdbool.h>
-#include <sys/socket.h>
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <string.h>
 
 struct visitor {
     struct visitor *before, *after;
     int socket;
+    char host[INET6_ADDRSTRLEN];
+    char address[VXC_CONNECTION_ADDRESS_SIZE];
     bool is_listed;
+    bool is_authenticated;
 };
 
 static void strike(struct visitors *all, struct visitor *v)
@@ -31,30 +36,83 @@ static void enlist(struct visitors *all, struct visitor *v)
     all->count++;
 }
 
-void visitors_notify(void *data, struct MHD_Connection *connection, void **context,
-                     enum MHD_ConnectionNotificationCode what)
+static unsigned count_unauthenticated(const struct visitor *first)
 {
-    struct visitors *all = data;
-    struct visitor *v = *context;
+    unsigned count = 0;
 
-    if (what == MHD_CONNECTION_NOTIFY_CLOSED) {
-        if (v != NULL) {
-            strike(all, v);
-            vxc_free(v);
-            *context = NULL;
+    for (const struct visitor *v = first; v != NULL; v = v->after) {
+        count += !v->is_authenticated && strcmp(v->host, first->host) == 0;
+    }
+    return count;
+}
+
+static struct visitor *choose_victim(const struct visitors *all)
+{
+    struct visitor *victim = NULL, *oldest_authenticated = NULL;
+    unsigned most = 0, authenticated = 0, unseen = all->count;
+
+    for (struct visitor *v = all->oldest; v != NULL; v = v->after, unseen--) {
+        if (v->is_authenticated) {
+            oldest_authenticated = authenticated++ == 0 ? v : oldest_authenticated;
+        } else if (unseen > most) { /* otherwise its host cannot have more */
+            const unsigned count = count_unauthenticated(v);
+
+            victim = count > most ? v : victim;
+            most = count > most ? count : most;
         }
-        return;
     }
-    v = vxc_calloc(1, sizeof *v);
+    return authenticated > VISITORS_MAX / 2 ? oldest_authenticated : victim;
+}
+
+static void name_peer(struct visitor *v, const struct sockaddr *peer)
+{
+    struct sockaddr_in6 v6;
+    struct sockaddr_in v4;
+
+    if (peer->sa_family == AF_INET6) {
+        memcpy(&v6, peer, sizeof v6);
+        (void)inet_ntop(AF_INET6, &v6.sin6_addr, v->host, sizeof v->host); /* it fits */
+        (void)snprintf(v->address, sizeof v->address, "[%s]:%u", v->host, ntohs(v6.sin6_port));
+    } else {
+        memcpy(&v4, peer, sizeof v4);
+        (void)inet_ntop(AF_INET, &v4.sin_addr, v->host, sizeof v->host);
+        (void)snprintf(v->address, sizeof v->address, "%s:%u", v->host, ntohs(v4.sin_port));
+    }
+}
+
+struct visitor *visitors_add(struct visitors *all, int socket, const struct sockaddr *peer)
+{
+    struct visitor *v = vxc_calloc(1, sizeof *v);
+
     if (v == NULL) {
-        return; /* it ends by its timeout */
+        return NULL;
     }
-    v->socket = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-    *context = v;
+    v->socket = socket;
+    name_peer(v, peer);
     enlist(all, v);
     if (all->count > VISITORS_MAX) {
-        v = all->oldest;
-        strike(all, v);
-        (void)shutdown(v->socket, SHUT_RDWR); /* the library notices, and closes it */
+        struct visitor *victim = choose_victim(all);
+
+        strike(all, victim);
+        (void)shutdown(victim->socket, SHUT_RDWR); /* the HTTP server notices, and closes it */
     }
+    return v;
+}
+
+void visitors_remove(struct visitors *all, struct visitor *v)
+{
+    if (v != NULL) {
+        strike(all, v);
+        vxc_free(v);
+    }
+}
+
+const char *visitor_address(const struct visitor *v)
+{
+    return v->address;
+}
+
+void visitor_set_authenticated(struct visitor *v)
+{
+    v->is_authenticated = true;
 }

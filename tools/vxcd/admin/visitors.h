@@ -1,10 +1,12 @@
-/* The connections to the HTTP side, in the order of their coming. There is always a place for the
- * next one: whoever has been there longest leaves for it. So nobody keeps monitoring out by slow or
- * silent connections, however many. */
+/* The connections to the admin port. There is always a place for the next one: another is closed
+ * for it. That is the oldest unauthenticated connection of the host that has the most of them, so a
+ * flood from one host displaces only itself. Authenticated connections are safe for as long as they
+ * take at most half of the places; the other half remains for probes and for new clients. */
 #ifndef VXC_TOOLS_VXCD_VISITORS_H
 #define VXC_TOOLS_VXCD_VISITORS_H
 
-#include <microhttpd.h>
+#include <stdbool.h>
+#include <sys/socket.h>
 
 enum {
     VISITORS_MAX = 128,   /* some scrapers and some open pages, each with six connections */
@@ -18,8 +20,12 @@ struct visitors {
     unsigned count;
 };
 
-/* For MHD_OPTION_NOTIFY_CONNECTION, with a struct visitors. */
-void visitors_notify(void *visitors, struct MHD_Connection *connection, void **context,
-                     enum MHD_ConnectionNotificationCode what);
+/* Lists a new connection, and may shut another one down. NULL: out of memory. */
+struct visitor *visitors_add(struct visitors *all, int socket, const struct sockaddr *peer);
+/* Its socket is closed. NULL is fine. */
+void visitors_remove(struct visitors *all, struct visitor *visitor);
+
+const char *visitor_address(const struct visitor *visitor); /* "HOST:PORT" */
+void visitor_set_authenticated(struct visitor *visitor);
 
 #endif

@@ -58,13 +58,22 @@ function showSilence(why) {
     showVerdict([{ look: "bad", title: "This node does not answer", text }]);
 }
 
+/* Asking again would only fill the audit log, so the page stops until it is reloaded. */
+function showDenial(status, why) {
+    const title = status === 401 ? "Authentication failed" : "Permission denied";
+    const remedy = status === 401 ? "Reload the page to enter a valid token." : "Reload it as an operator.";
+    showLife("old", "not updated");
+    showVerdict([{ look: "bad", title, text: `${why} The page is no longer updated. ${remedy}` }]);
+}
+
 /* What there is to show, or why there is nothing. */
 async function look() {
     try {
-        const answer = await fetch("v1/page", { cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MS) });
+        const headers = { "X-Requested-With": "fetch" }; // a 401 then opens no password dialog
+        const answer = await fetch("v1/page", { cache: "no-store", headers, signal: AbortSignal.timeout(PATIENCE_MS) });
         if (answer.ok) return { data: await answer.json() };
         const said = (await answer.text()).trim().split("\n");
-        return { why: `It says: ${said.at(-1)}.` };
+        return { why: `It says: ${said.at(-1)}.`, status: answer.status };
     } catch {
         return { why: "It has ended, or cannot be reached." };
     }
@@ -72,8 +81,9 @@ async function look() {
 
 async function ask() {
     const began = performance.now();
-    const { data, why } = await look();
+    const { data, why, status } = await look();
     clearTimeout(timer);
+    if (status === 401 || status === 403) return showDenial(status, why);
     if (!document.hidden) timer = setTimeout(ask, Math.max(0, EVERY_MS - (performance.now() - began)));
     if (data) {
         heard = Date.now();

@@ -1,11 +1,6 @@
-#include "guard.h"
+#include "https.h"
 
-#include "base/clock.h"
 #include "base/memory.h"
-#include "gateway/gateway.h"
-#include "node/local_client.h"
-#include "node/monitor/probe.h"
-#include "tls/shown.h"
 
 #include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
@@ -22,8 +17,7 @@ struct own {
     gnutls_privkey_t key;
 };
 
-struct guard {
-    struct vxc_node *node; /* borrowed */
+struct https {
     char *dir;
     struct vxc_tls_context *context; /* judges the files, and what others show */
     struct own *own;
@@ -32,7 +26,7 @@ struct guard {
     struct MHD_OptionItem options[4];
 };
 
-static struct guard *only; /* the library's callback knows nothing else */
+static struct https *only; /* the library's callback knows nothing else */
 
 /* ---- the files ---- */
 
@@ -47,7 +41,7 @@ static void free_own(struct own *own)
     }
 }
 
-static int load(const struct guard *g, const char *name, gnutls_datum_t *text)
+static int load(const struct https *g, const char *name, gnutls_datum_t *text)
 {
     char path[4096];
 
@@ -55,7 +49,7 @@ static int load(const struct guard *g, const char *name, gnutls_datum_t *text)
     return gnutls_load_file(path, text);
 }
 
-static int read_own(const struct guard *g, struct own *own)
+static int read_own(const struct https *g, struct own *own)
 {
     gnutls_datum_t chain = {0}, key = {0};
     int rv = load(g, "tls.crt", &chain);
@@ -79,7 +73,7 @@ static int read_own(const struct guard *g, struct own *own)
 }
 
 /* Files that do not fit each other change nothing. */
-static int read_files(struct guard *g, struct vxc_error *err)
+static int read_files(struct https *g, struct vxc_error *err)
 {
     struct vxc_tls_context *context = NULL;
     struct own *own = vxc_calloc(1, sizeof *own);
@@ -108,21 +102,26 @@ static int read_files(struct guard *g, struct vxc_error *err)
     return 0;
 }
 
+static void reload(struct https *g)
+{
+    struct vxc_error err;
+
+    if (!vxc_tls_context_is_current(g->context)) {
+        (void)read_files(g, &err); /* the node looks at the same files, and tells of trouble */
+    }
+}
+
 /* At each handshake. The names of our authorities are not sent: a client shows what it has. */
 static int give_own(gnutls_session_t session, const gnutls_datum_t *authorities, int count,
                     const gnutls_pk_algorithm_t *algorithms, int algorithms_count,
                     gnutls_pcert_st **chain, unsigned *chain_count, gnutls_privkey_t *key)
 {
-    struct vxc_error err;
-
     (void)authorities;
     (void)count;
     (void)algorithms;
     (void)algorithms_count;
     gnutls_certificate_send_x509_rdn_sequence(session, 1);
-    if (!vxc_tls_context_is_current(only->context)) {
-        (void)read_files(only, &err); /* the node looks at the same files, and tells of trouble */
-    }
+    reload(only);
     *chain = only->own->chain;
     *chain_count = only->own->count;
     *key = only->own->key;
@@ -131,9 +130,7 @@ static int give_own(gnutls_session_t session, const gnutls_datum_t *authorities,
 
 /* ---- who asks ---- */
 
-/* The certificate of the other side; false: it has shown none. */
-static bool take_certificate(const struct guard *g, struct MHD_Connection *connection,
-                             struct vxc_tls_shown *shown)
+bool https_peer(struct https *g, struct MHD_Connection *connection, struct https_peer *peer)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
@@ -146,87 +143,21 @@ static bool take_certificate(const struct guard *g, struct MHD_Connection *conne
     for (unsigned i = 0; i < count; i++) {
         chain[i] = vxc_slice(list[i].data, list[i].size);
     }
-    if (count > 0) {
-        vxc_tls_look_at(g->context, chain, count, shown);
+    if (count == 0) {
+        return false;
     }
-    return count > 0;
-}
-
-/* Programs send it as a bearer's, browsers as a password. To be freed by MHD_free(). */
-static char *take_token(struct MHD_Connection *connection)
-{
-    static const char bearer[] = "Bearer ";
-    const char *given =
-        MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_AUTHORIZATION);
-    char *password = NULL;
-
-    if (given != NULL && strncasecmp(given, bearer, strlen(bearer)) == 0) {
-        return strdup(given + strlen(bearer));
-    }
-    MHD_free(MHD_basic_auth_get_username_password(connection, &password));
-    return password;
-}
-
-static unsigned say(struct vxc_buffer *out, unsigned status, const char *text)
-{
-    (void)vxc_buffer_append(out, text, strlen(text)); /* without memory there is less */
-    (void)vxc_buffer_append(out, "\n", 1);
-    return status;
-}
-
-/* The list of users is for operators alone, and any node has one: who may read it is one. */
-static unsigned ask(struct guard *g, const struct vxc_connection_who *who, struct vxc_bytes token,
-                    struct vxc_buffer *out)
-{
-    struct vxc_request request = vxc_request(VXC_CALL_USER_LIST);
-    struct vxc_local_client *talk = vxc_local_client_open(g->node, who, NULL);
-    const struct vxc_reply *reply;
-    unsigned status = 0;
-    int number;
-
-    if (talk == NULL) {
-        return say(out, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
-    }
-    request.limit_rows = 1;
-    (void)vxc_local_client_hello(talk, token, vxc_text(""));
-    number = vxc_local_client_request(talk, &request);
-    (void)vxc_local_client_wait(talk, vxc_clock_now_ms() + VXC_PROBE_TIMEOUT_MS);
-    reply = vxc_local_client_reply(talk, number);
-    if (reply->code != 0) {
-        status =
-            say(out, reply->code == VXC_EDENIED ? MHD_HTTP_FORBIDDEN : MHD_HTTP_SERVICE_UNAVAILABLE,
-                reply->message);
-    }
-    vxc_local_client_close(talk);
-    return status;
-}
-
-unsigned guard_refuse(struct guard *g, struct MHD_Connection *connection, struct vxc_buffer *out)
-{
-    struct vxc_certificate_shown certificate = {.problem = ""};
-    struct vxc_connection_who who = {.takes_no_place = true};
-    char *token = take_token(connection);
-    struct vxc_tls_shown shown;
-    unsigned status;
-
-    if (take_certificate(g, connection, &shown)) {
-        memcpy(certificate.names, shown.names, sizeof certificate.names);
-        memcpy(certificate.fingerprint, shown.fingerprint, sizeof certificate.fingerprint);
-        certificate.problem = shown.problem;
-        who.shown = &certificate;
-    }
-    status = who.shown == NULL && (token == NULL || token[0] == '\0')
-                 ? say(out, MHD_HTTP_UNAUTHORIZED,
-                       "this is for operators: show a certificate, or a token as a bearer's or as "
-                       "a password")
-                 : ask(g, &who, vxc_text(token == NULL ? "" : token), out);
-    MHD_free(token);
-    return status;
+    reload(g);
+    vxc_tls_look_at(g->context, chain, count, &peer->shown);
+    peer->certificate = (struct vxc_certificate_shown){.problem = peer->shown.problem};
+    memcpy(peer->certificate.names, peer->shown.names, sizeof peer->certificate.names);
+    memcpy(peer->certificate.fingerprint, peer->shown.fingerprint,
+           sizeof peer->certificate.fingerprint);
+    return true;
 }
 
 /* ---- birth and death ---- */
 
-struct MHD_OptionItem *guard_options(struct guard *g)
+struct MHD_OptionItem *https_options(struct https *g)
 {
     static char priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3"; /* as on the other port */
 
@@ -240,29 +171,28 @@ struct MHD_OptionItem *guard_options(struct guard *g)
     return g->options;
 }
 
-int guard_create(struct vxc_node *node, const char *dir, struct guard **out, struct vxc_error *err)
+int https_create(const char *dir, struct https **out, struct vxc_error *err)
 {
-    struct guard *g = vxc_calloc(1, sizeof *g);
+    struct https *g = vxc_calloc(1, sizeof *g);
     int rv;
 
     if (g == NULL || (g->dir = vxc_strdup(dir)) == NULL) {
         vxc_free(g);
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    g->node = node;
     rv = read_files(g, err);
     if (rv == 0 && load(g, "ca.crt", &g->authorities) != 0) {
         rv = vxc_error_set(err, VXC_EINVAL, "%s/ca.crt cannot be read", dir);
     }
     if (rv != 0) {
-        guard_free(g);
+        https_free(g);
         return rv;
     }
     *out = only = g;
     return 0;
 }
 
-void guard_free(struct guard *g)
+void https_free(struct https *g)
 {
     if (g != NULL) {
         vxc_tls_context_free(g->context);

@@ -1,0 +1,132 @@
+#include "access.h"
+
+#include "base/endpoint.h"
+#include "base/json_view.h"
+#include "node/monitor/probe.h"
+#include "node/visitor.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* A foreign web page can make its own name resolve to this machine (DNS rebinding). The browser
+ * then sends that name. Where credentials are needed this gains nothing: they stay with their
+ * origin. */
+static bool names_loopback(const char *host)
+{
+    struct vxc_endpoint endpoint;
+    char text[VXC_ENDPOINT_HOST_MAX + 16];
+
+    if (host == NULL) {
+        return true; /* no browser */
+    }
+    (void)snprintf(text, sizeof text, strrchr(host, ':') > strrchr(host, ']') ? "%s" : "%s:80",
+                   host);
+    return vxc_endpoint_parse(text, strlen(text), &endpoint) == 0 &&
+           vxc_host_is_loopback(endpoint.host);
+}
+
+static enum access_status refuse(const struct access *a, const struct access_request *request,
+                                 enum access_status status, const char *user,
+                                 const struct vxc_error *why)
+{
+    const struct vxc_http_denial denial = {
+        .user = user, .address = request->address, .path = request->path, .cause = why->text};
+
+    vxc_visitor_audit(a->node, &denial);
+    return status;
+}
+
+/* 0 when the node's loop turns. Otherwise nothing may be queued for it, or the queue would grow. */
+static int probe(const struct access *a, bool *has_state, struct vxc_error *why)
+{
+    struct vxc_buffer status = {0};
+    double delay_s;
+    const int rv = vxc_node_probe(a->node, &status, &delay_s, why);
+
+    if (rv == 0) {
+        *has_state = !vxc_json_member_is(vxc_buffer_slice(&status), "role", "\"repairing\"");
+    } else {
+        const struct vxc_error cause = *why;
+
+        (void)vxc_error_set(why, rv, "the node does not answer: %s", cause.text);
+    }
+    vxc_buffer_free(&status);
+    return rv;
+}
+
+static enum access_status authorize(const struct access *a, const struct access_request *request,
+                                    bool has_state, struct access_decision *d)
+{
+    const struct vxc_visitor visitor = {
+        .address = request->address, .shown = request->shown, .token = d->token};
+    const bool needs_operator = request->need == ACCESS_OPERATOR;
+    const unsigned bit = VXC_LEVEL_BIT(needs_operator ? VXC_LEVEL_OPERATOR : VXC_LEVEL_MONITOR);
+    struct vxc_visitor_identity identity;
+    const int rv = vxc_visitor_authenticate(a->node, &visitor, &identity, &d->why);
+
+    if (rv != 0) { /* a node without its state cannot tell whether credentials are wrong */
+        return rv == VXC_EDENIED && has_state ? ACCESS_UNAUTHENTICATED : ACCESS_UNDECIDED;
+    }
+    if ((identity.levels & bit) == 0) {
+        (void)vxc_error_set(&d->why, VXC_EDENIED,
+                            needs_operator
+                                ? "user %s is no operator: this page needs the operator permission"
+                                : "user %s is no operator and lacks the monitor permission",
+                            identity.user);
+        return refuse(a, request, ACCESS_FORBIDDEN, identity.user, &d->why);
+    }
+    d->is_authenticated = true;
+    return ACCESS_GRANTED;
+}
+
+/* A reverse proxy in front of an open port forwards its own login, which is not meant for us. */
+static bool is_anonymous(const struct access_request *request, enum credentials_kind kind)
+{
+    return request->authorization_count == 0 || kind == CREDENTIALS_PASSWORD ||
+           kind == CREDENTIALS_FOREIGN;
+}
+
+static enum access_status decide(const struct access *a, const struct access_request *request,
+                                 struct access_decision *d)
+{
+    const enum credentials_kind kind = request->authorization_count == 1
+                                           ? credentials_parse(request->authorization, d->token)
+                                           : CREDENTIALS_MALFORMED;
+    bool has_state = false;
+
+    if (a->is_implicit && !names_loopback(request->host)) {
+        (void)vxc_error_set(&d->why, VXC_EDENIED,
+                            "ask for it by an address of loopback, as 127.0.0.1");
+        return probe(a, &has_state, &(struct vxc_error){0}) == 0
+                   ? refuse(a, request, ACCESS_FORBIDDEN, NULL, &d->why)
+                   : ACCESS_FORBIDDEN;
+    }
+    if (request->need == ACCESS_OPEN || (a->is_implicit && is_anonymous(request, kind))) {
+        d->token[0] = '\0';
+        return ACCESS_GRANTED;
+    }
+    if (probe(a, &has_state, &d->why) != 0) {
+        return ACCESS_UNDECIDED;
+    }
+    if (request->authorization_count > 0 &&
+        (kind == CREDENTIALS_MALFORMED || kind == CREDENTIALS_FOREIGN)) {
+        (void)vxc_error_set(&d->why, VXC_EDENIED,
+                            "the Authorization header is empty or malformed: send one, with a "
+                            "token as bearer token or as basic password");
+        return refuse(a, request, ACCESS_UNAUTHENTICATED, NULL, &d->why);
+    }
+    if (request->authorization_count == 0 && request->shown == NULL) {
+        (void)vxc_error_set(&d->why, VXC_EDENIED,
+                            "authentication required: send a client certificate, or a token as "
+                            "bearer token or as basic password");
+        return refuse(a, request, ACCESS_UNAUTHENTICATED, NULL, &d->why);
+    }
+    return authorize(a, request, has_state, d);
+}
+
+void access_decide(const struct access *a, const struct access_request *request,
+                   struct access_decision *d)
+{
+    *d = (struct access_decision){0};
+    d->status = decide(a, request, d);
+}

@@ -1,0 +1,86 @@
+#include "credentials.h"
+
+#include "base/base64.h"
+#include "base/limits.h"
+
+#include <stdbool.h>
+#include <string.h>
+#include <strings.h>
+
+static bool is_space(uint8_t c)
+{
+    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+static struct vxc_slice trim(struct vxc_slice text)
+{
+    while (text.size > 0 && is_space(text.data[0])) {
+        text = vxc_slice(text.data + 1, text.size - 1);
+    }
+    while (text.size > 0 && is_space(text.data[text.size - 1])) {
+        text.size--;
+    }
+    return text;
+}
+
+/* False: it is empty, too long, or no text. */
+static bool copy_token(struct vxc_slice text, char token[CREDENTIALS_SIZE])
+{
+    static const char bom[] = "\xef\xbb\xbf";
+
+    text = trim(text);
+    if (text.size >= strlen(bom) && memcmp(text.data, bom, strlen(bom)) == 0) {
+        text = trim(vxc_slice(text.data + strlen(bom), text.size - strlen(bom)));
+    }
+    if (text.size == 0 || text.size >= CREDENTIALS_SIZE ||
+        memchr(text.data, 0, text.size) != NULL) {
+        return false;
+    }
+    memcpy(token, text.data, text.size);
+    token[text.size] = '\0';
+    return true;
+}
+
+/* base64("LOGIN:PASSWORD"). The login is ignored: a token names its user. */
+static enum credentials_kind parse_basic(struct vxc_slice encoded, char token[CREDENTIALS_SIZE])
+{
+    enum credentials_kind kind = CREDENTIALS_MALFORMED;
+    struct vxc_buffer pair = {0};
+    const uint8_t *colon = NULL;
+
+    if (vxc_base64_decode(encoded, &pair) == 0 && pair.size > 0) {
+        colon = memchr(pair.data, ':', pair.size);
+    }
+    if (colon != NULL &&
+        copy_token(vxc_slice(colon + 1, pair.size - (size_t)(colon + 1 - pair.data)), token)) {
+        const char *dot = strrchr(token, '.');
+
+        kind = dot != NULL && strlen(dot + 1) == VXC_TOKEN_SECRET_SIZE ? CREDENTIALS_TOKEN
+                                                                       : CREDENTIALS_PASSWORD;
+    }
+    if (pair.size > 0) {
+        explicit_bzero(pair.data, pair.size);
+    }
+    vxc_buffer_free(&pair);
+    return kind;
+}
+
+static bool is_scheme(const char *header, size_t size, const char *scheme)
+{
+    return size == strlen(scheme) && strncasecmp(header, scheme, size) == 0;
+}
+
+enum credentials_kind credentials_parse(const char *header, char token[CREDENTIALS_SIZE])
+{
+    const char *scheme = header + strspn(header, " \t");
+    const size_t size = strcspn(scheme, " \t");
+    const struct vxc_slice rest = trim(vxc_slice_of_string(scheme + size));
+
+    if (rest.size == 0) {
+        return CREDENTIALS_MALFORMED;
+    }
+    if (is_scheme(scheme, size, "Bearer")) {
+        return copy_token(rest, token) ? CREDENTIALS_TOKEN : CREDENTIALS_MALFORMED;
+    }
+    return is_scheme(scheme, size, "Basic") ? parse_basic(rest, token) : CREDENTIALS_FOREIGN;
+}

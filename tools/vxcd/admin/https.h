@@ -1,0 +1,29 @@
+/* TLS of the admin port off loopback, with the files of the node's --tls. New files are used under
+ * the same rule as on the main port: for new connections, and ca.crt for every request. */
+#ifndef VXC_TOOLS_VXCD_HTTPS_H
+#define VXC_TOOLS_VXCD_HTTPS_H
+
+#include "base/error.h"
+#include "gateway/gateway.h"
+#include "tls/shown.h"
+
+#include <microhttpd.h>
+
+struct https;
+
+struct https_peer {
+    struct vxc_certificate_shown certificate; /* borrows from `shown` */
+    struct vxc_tls_shown shown;
+};
+
+/* VXC_EINVAL, VXC_ENOMEM: the directory cannot be used, and why. There is one in a process. */
+int https_create(const char *dir, struct https **https, struct vxc_error *err);
+void https_free(struct https *https); /* after the daemon; NULL is fine */
+
+/* What MHD_start_daemon() needs beside MHD_USE_TLS, for MHD_OPTION_ARRAY. */
+struct MHD_OptionItem *https_options(struct https *https);
+
+/* Verifies the client's certificate against the current authorities. False: it has sent none. */
+bool https_peer(struct https *https, struct MHD_Connection *connection, struct https_peer *peer);
+
+#endif
