@@ -89,6 +89,8 @@ struct vxc_node {
         uint64_t told_ms;                /* when the certificate ends */
         char misfit[VXC_ERROR_TEXT_MAX]; /* that was told last */
         atomic_bool asked;               /* to look now; from any thread */
+        void (*on_reload)(void *data);   /* see visitor.h; may be NULL */
+        void *on_reload_data;
     } tls;
     bool warned_of_access;
     struct vxc_buffer secret;

@@ -128,6 +128,9 @@ static void renew(struct vxc_node *n)
     }
     n->tls.server = c.server;
     n->tls.client = c.client;
+    if (n->tls.on_reload != NULL) {
+        n->tls.on_reload(n->tls.on_reload_data);
+    }
     vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_READ, "folder=%s", n->options.tls);
     (void)vxc_node_secure_listener(n, &err); /* there is a thread already: it cannot fail */
     n->tls.misfit[0] = '\0';
