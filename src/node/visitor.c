@@ -40,6 +40,12 @@ int vxc_visitor_authenticate(struct vxc_node *node, const struct vxc_visitor *vi
     return rv;
 }
 
+void vxc_visitor_on_tls_reload(struct vxc_node *node, void *data, void (*on_reload)(void *data))
+{
+    node->tls.on_reload_data = data;
+    node->tls.on_reload = on_reload;
+}
+
 /* ---- the audit log ---- */
 
 enum { TEXT_SIZE = 256 }; /* bytes of a path or cause: more than the log shows */

@@ -27,4 +27,8 @@ int vxc_visitor_authenticate(struct vxc_node *node, const struct vxc_visitor *vi
 /* Queues a denial for the audit log. Everything is copied. */
 void vxc_visitor_audit(struct vxc_node *node, const struct vxc_http_denial *denial);
 
+/* The driver calls on_reload (NULL: nothing) after the node has taken new TLS files. Only while no
+ * other thread drives the node. */
+void vxc_visitor_on_tls_reload(struct vxc_node *node, void *data, void (*on_reload)(void *data));
+
 #endif

@@ -8,6 +8,7 @@
 #include "listen.h"
 #include "node/monitor/checks.h"
 #include "node/monitor/probe.h"
+#include "node/visitor.h"
 #include "page.h"
 #include "visitors.h"
 
@@ -433,6 +434,9 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
                    ? rv
                    : vxc_error_set(err, VXC_ENOMEM, "--admin %s: no memory or no thread", address);
     }
+    if (a->https != NULL) {
+        vxc_visitor_on_tls_reload(node, a->https, https_reload);
+    }
     *out = a;
     return 0;
 }
@@ -443,6 +447,7 @@ void admin_stop(struct admin *a)
         if (a->daemon != NULL) {
             MHD_stop_daemon(a->daemon); /* waits for its thread */
         }
+        vxc_visitor_on_tls_reload(a->node, NULL, NULL);
         https_free(a->https);
         vxc_buffer_free(&a->status);
         vxc_buffer_free(&a->out);

@@ -4,8 +4,7 @@
 
 #include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include <pthread.h>
 #include <string.h>
 
 enum { CHAIN_MAX = 8 }; /* certificates that one side shows */
@@ -18,11 +17,12 @@ struct own {
 };
 
 struct https {
-    char *dir;
+    pthread_mutex_t lock;            /* for the next two */
     struct vxc_tls_context *context; /* judges the files, and what others show */
+    struct own *next;                /* of that context, until a handshake takes it */
     struct own *own;
     struct own *before; /* a handshake may still have it */
-    gnutls_datum_t authorities;
+    char *authorities;  /* ca.crt as it was at the start */
     struct MHD_OptionItem options[4];
 };
 
@@ -41,74 +41,63 @@ static void free_own(struct own *own)
     }
 }
 
-static int load(const struct https *g, const char *name, gnutls_datum_t *text)
+static gnutls_datum_t pem_of(const struct vxc_tls_context *context, enum vxc_tls_file file)
 {
-    char path[4096];
+    const struct vxc_slice pem = vxc_tls_context_pem(context, file);
 
-    (void)snprintf(path, sizeof path, "%s/%s", g->dir, name);
-    return gnutls_load_file(path, text);
+    return (gnutls_datum_t){(unsigned char *)(uintptr_t)pem.data, (unsigned)pem.size};
 }
 
-static int read_own(const struct https *g, struct own *own)
+/* 0 or an error of GnuTLS. */
+static int import_own(const struct vxc_tls_context *context, struct own *own)
 {
-    gnutls_datum_t chain = {0}, key = {0};
-    int rv = load(g, "tls.crt", &chain);
+    const gnutls_datum_t chain = pem_of(context, VXC_TLS_FILE_CERTIFICATE);
+    const gnutls_datum_t key = pem_of(context, VXC_TLS_FILE_KEY);
+    unsigned count = CHAIN_MAX;
+    int rc = gnutls_pcert_list_import_x509_raw(own->chain, &count, &chain, GNUTLS_X509_FMT_PEM, 0);
 
-    rv = rv != 0 ? rv : load(g, "tls.key", &key);
-    if (rv == 0) {
-        own->count = CHAIN_MAX;
-        rv = gnutls_pcert_list_import_x509_raw(own->chain, &own->count, &chain, GNUTLS_X509_FMT_PEM,
-                                               0);
-        own->count = rv != 0 ? 0 : own->count;
-    }
-    rv = rv != 0 ? rv : gnutls_privkey_init(&own->key);
-    rv =
-        rv != 0 ? rv : gnutls_privkey_import_x509_raw(own->key, &key, GNUTLS_X509_FMT_PEM, NULL, 0);
-    if (key.data != NULL) {
-        gnutls_memset(key.data, 0, key.size);
-    }
-    gnutls_free(key.data);
-    gnutls_free(chain.data);
-    return rv;
+    own->count = rc != 0 ? 0 : count;
+    rc = rc != 0 ? rc : gnutls_privkey_init(&own->key);
+    return rc != 0 ? rc
+                   : gnutls_privkey_import_x509_raw(own->key, &key, GNUTLS_X509_FMT_PEM, NULL, 0);
 }
 
-/* Files that do not fit each other change nothing. */
-static int read_files(struct https *g, struct vxc_error *err)
+/* Takes the context over; on failure it is freed, and nothing changes. */
+static int use(struct https *g, struct vxc_tls_context *context, struct vxc_error *err)
 {
-    struct vxc_tls_context *context = NULL;
     struct own *own = vxc_calloc(1, sizeof *own);
-    int failure;
-    int rv;
+    const int rc = own == NULL ? GNUTLS_E_MEMORY_ERROR : import_own(context, own);
 
-    if (own == NULL) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
-    }
-    rv = vxc_tls_context_create(g->dir, VXC_TLS_SERVER, &context, err);
-    failure = rv != 0 ? 0 : read_own(g, own);
-    if (failure != 0) {
-        rv = vxc_error_set(err, VXC_EINVAL, "%s/tls.crt, tls.key: %s", g->dir,
-                           gnutls_strerror(failure));
-    }
-    if (rv != 0) {
+    if (rc != 0) {
         vxc_tls_context_free(context);
         free_own(own);
-        return rv;
+        return vxc_error_set(err, VXC_EINVAL, "tls.crt, tls.key: %s", gnutls_strerror(rc));
     }
     vxc_tls_context_free(g->context);
-    free_own(g->before);
+    free_own(g->next);
     g->context = context;
-    g->before = g->own;
-    g->own = own;
+    g->next = own;
     return 0;
 }
 
+/* With the lock. The node reads the same files, and logs why they are refused. */
 static void reload(struct https *g)
 {
+    struct vxc_tls_context *next;
     struct vxc_error err;
 
-    if (!vxc_tls_context_is_current(g->context)) {
-        (void)read_files(g, &err); /* the node looks at the same files, and tells of trouble */
+    if (vxc_tls_context_reload(g->context, &next, &err) == 0 && next != NULL) {
+        (void)use(g, next, &err);
     }
+}
+
+void https_reload(void *data)
+{
+    struct https *g = data;
+
+    (void)pthread_mutex_lock(&g->lock);
+    reload(g);
+    (void)pthread_mutex_unlock(&g->lock);
 }
 
 /* At each handshake. The names of our authorities are not sent: a client shows what it has. */
@@ -121,7 +110,15 @@ static int give_own(gnutls_session_t session, const gnutls_datum_t *authorities,
     (void)algorithms;
     (void)algorithms_count;
     gnutls_certificate_send_x509_rdn_sequence(session, 1);
+    (void)pthread_mutex_lock(&only->lock);
     reload(only);
+    if (only->next != NULL) {
+        free_own(only->before);
+        only->before = only->own;
+        only->own = only->next;
+        only->next = NULL;
+    }
+    (void)pthread_mutex_unlock(&only->lock);
     *chain = only->own->chain;
     *chain_count = only->own->count;
     *key = only->own->key;
@@ -146,12 +143,15 @@ bool https_peer(struct https *g, struct MHD_Connection *connection, struct https
     if (count == 0) {
         return false;
     }
+    (void)pthread_mutex_lock(&g->lock);
     reload(g);
     vxc_tls_look_at(g->context, chain, count, &peer->shown);
+    (void)pthread_mutex_unlock(&g->lock);
     peer->certificate = (struct vxc_certificate_shown){.problem = peer->shown.problem};
     memcpy(peer->certificate.names, peer->shown.names, sizeof peer->certificate.names);
     memcpy(peer->certificate.fingerprint, peer->shown.fingerprint,
            sizeof peer->certificate.fingerprint);
+    memcpy(peer->certificate.key, peer->shown.key, sizeof peer->certificate.key);
     return true;
 }
 
@@ -165,8 +165,7 @@ struct MHD_OptionItem *https_options(struct https *g)
         (struct MHD_OptionItem){MHD_OPTION_HTTPS_CERT_CALLBACK, 0, (void *)(intptr_t)give_own};
     g->options[1] = (struct MHD_OptionItem){MHD_OPTION_HTTPS_PRIORITIES, 0, priorities};
     /* It makes the library ask for a certificate; the judgement is ours. */
-    g->options[2] =
-        (struct MHD_OptionItem){MHD_OPTION_HTTPS_MEM_TRUST, 0, (char *)g->authorities.data};
+    g->options[2] = (struct MHD_OptionItem){MHD_OPTION_HTTPS_MEM_TRUST, 0, g->authorities};
     g->options[3] = (struct MHD_OptionItem){MHD_OPTION_END, 0, NULL};
     return g->options;
 }
@@ -174,15 +173,18 @@ struct MHD_OptionItem *https_options(struct https *g)
 int https_create(const char *dir, struct https **out, struct vxc_error *err)
 {
     struct https *g = vxc_calloc(1, sizeof *g);
+    struct vxc_tls_context *context;
     int rv;
 
-    if (g == NULL || (g->dir = vxc_strdup(dir)) == NULL) {
-        vxc_free(g);
+    if (g == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    rv = read_files(g, err);
-    if (rv == 0 && load(g, "ca.crt", &g->authorities) != 0) {
-        rv = vxc_error_set(err, VXC_EINVAL, "%s/ca.crt cannot be read", dir);
+    (void)pthread_mutex_init(&g->lock, NULL); /* cannot fail on Linux */
+    rv = vxc_tls_context_create(dir, VXC_TLS_SERVER, &context, err);
+    rv = rv != 0 ? rv : use(g, context, err);
+    if (rv == 0) {
+        g->authorities = vxc_strdup((const char *)pem_of(context, VXC_TLS_FILE_CA).data);
+        rv = g->authorities != NULL ? 0 : vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     if (rv != 0) {
         https_free(g);
@@ -198,8 +200,9 @@ void https_free(struct https *g)
         vxc_tls_context_free(g->context);
         free_own(g->before);
         free_own(g->own);
-        gnutls_free(g->authorities.data);
-        vxc_free(g->dir);
+        free_own(g->next);
+        vxc_free(g->authorities);
+        (void)pthread_mutex_destroy(&g->lock);
         vxc_free(g);
     }
 }
