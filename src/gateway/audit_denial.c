@@ -38,7 +38,6 @@ struct vxc_audit_client {
     char group[VXC_USER_NAME_SIZE_MAX + 1];   /* the user if authenticated, else the host */
     char variant[VXC_USER_NAME_SIZE_MAX + 1]; /* the other of the two */
     struct vxc_logger_pace pace;
-    uint64_t namespace_id; /* that last.space names; VXC_NAMESPACE_NONE = unknown */
     struct denial last;
 };
 
@@ -113,7 +112,6 @@ static struct vxc_audit_client *client_of(struct vxc_gateway *g, bool is_authent
         c->is_authenticated = is_authenticated;
         (void)snprintf(c->group, sizeof c->group, "%s", group);
         (void)snprintf(c->variant, sizeof c->variant, "%s", variant);
-        c->namespace_id = VXC_NAMESPACE_NONE;
         c->next = g->denied;
         g->denied = c;
     }
@@ -162,11 +160,9 @@ struct context {
     struct vxc_slice namespace_name;
 };
 
-static void describe(const struct vxc_gateway *g, struct vxc_audit_client *c,
-                     const struct context *x, const char *name)
+static void describe(const struct vxc_gateway *g, const struct context *x, const char *name,
+                     struct denial *d)
 {
-    struct denial *d = &c->last;
-
     (void)snprintf(d->user, sizeof d->user, "%s", x->user);
     (void)snprintf(d->address, sizeof d->address, "%s", x->address);
     (void)snprintf(d->name, sizeof d->name, "%s", name);
@@ -183,20 +179,19 @@ static void describe(const struct vxc_gateway *g, struct vxc_audit_client *c,
     }
     if (x->namespace_id == VXC_NAMESPACE_NONE) {
         vxc_audit_escape(x->namespace_name, VXC_AUDIT_NAME_SIZE_MAX, d->space);
-    } else if (x->namespace_id != c->namespace_id) { /* the lookup is a scan */
+    } else {
         vxc_audit_namespace(g, x->namespace_id, d->space);
     }
-    c->namespace_id = x->namespace_id;
 }
 
 static void deny(struct vxc_gateway *g, const struct context *x, const char *name)
 {
     struct vxc_audit_client *c = client_of(g, x->is_authenticated, x->user, x->address);
-    struct vxc_audit_client uncounted = {.namespace_id = VXC_NAMESPACE_NONE};
+    struct vxc_audit_client uncounted = {0};
     uint64_t left_out = 0;
 
     c = c != NULL ? c : &uncounted;
-    describe(g, c, x, name);
+    describe(g, x, name, &c->last);
     if (vxc_logger_pace_take(&c->pace, vxc_gateway_now_ms(g), &left_out)) {
         log_denial(g, &c->last, left_out);
     }
