@@ -2,8 +2,8 @@
  *
  *   with a secret      the proof of the secret decides, on any address
  *   without a secret   only loopback, in both directions. A node certificate authenticates a peer.
- *                      Any other peer is anonymous, and is admitted only where an anonymous client is
- *                      the operator.
+ *                      A peer without TLS, or with another certificate of a trusted authority, is
+ *                      anonymous: it is admitted only where an anonymous client is the operator.
  *
  * Anonymous peers may be nodes of another cluster that reuses a port. They cannot stop this node by
  * dialing it, and once it has a cluster id, they must have the same id to stop it at all. */
@@ -12,42 +12,20 @@
 
 #include <string.h>
 
-enum { NAMES_SIZE_MAX = 2048 }; /* bytes of a certificate's names that are examined */
-
 bool vxc_cluster_has_secret(const struct vxc_cluster *c)
 {
     return c->secrets.of[VXC_SECRET_OWN].bytes.size > 0;
 }
 
-static bool has_node_name(const struct vxc_tls_stream *tls)
+/* Is the certificate missing or of an unknown authority, rather than just not one for a node? */
+static bool is_untrusted(const struct vxc_tls_stream *tls, const char *problem)
 {
-    char names[NAMES_SIZE_MAX];
-    char *rest = NULL;
-
-    vxc_tls_stream_names(tls, names, sizeof names);
-    for (char *name = strtok_r(names, " ", &rest); name != NULL;
-         name = strtok_r(NULL, " ", &rest)) {
-        if (strcmp(name, VXC_TLS_NODE_NAME) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* NULL: the peer has shown a valid node certificate. */
-static const char *certificate_problem(const struct vxc_tls_stream *tls)
-{
-    if (tls == NULL || !vxc_tls_stream_has_peer(tls)) {
-        return "it has no certificate";
-    }
-    if (vxc_tls_stream_problem(tls)[0] != '\0') {
-        return vxc_tls_stream_problem(tls);
-    }
-    return has_node_name(tls) ? NULL : "its certificate is not for " VXC_TLS_NODE_NAME;
+    return !vxc_tls_stream_has_peer(tls) || strcmp(problem, vxc_tls_stream_problem(tls)) == 0;
 }
 
 int vxc_link_check_trust(struct link *link, struct vxc_error *err)
 {
+    const struct vxc_tls_stream *tls;
     const char *problem;
 
     if (vxc_cluster_has_secret(link->cluster)) {
@@ -59,8 +37,10 @@ int vxc_link_check_trust(struct link *link, struct vxc_error *err)
                              "a node without a secret accepts peers only on loopback: give all "
                              "nodes the same --secret-file");
     }
-    problem = certificate_problem(vxc_conn_tls(link->conn));
-    if (problem != NULL && link->cluster->refuses_anonymous) {
+    tls = vxc_conn_tls(link->conn);
+    problem = tls == NULL ? "it does not use TLS" : vxc_tls_stream_node_problem(tls);
+    if (problem != NULL &&
+        (link->cluster->refuses_anonymous || (tls != NULL && is_untrusted(tls, problem)))) {
         return vxc_error_set(
             err, VXC_ESECRET,
             "the peer is not authenticated (%.300s): give all nodes the same "

@@ -101,10 +101,11 @@ survives() { # WHAT PATTERN OPTION…
 launch single --port 7411 --tls certs/node
 check 'the dialer checks the certificate too' logs f2 'not authenticated .*authority'
 halt "$launched" "$second"
+cat certs/node/ca.crt >>others/node/ca.crt # so that the dialer is not the one to refuse
 launch f2 --node-id 2 --port 7412 --tls others/node
 survives 'a node with --require-auth' 'peer refused .*not authenticated .*authority' --require-auth
 survives 'a node on all addresses' 'peer refused .*not authenticated' --host 0.0.0.0
-survives 'a node on loopback' 'cluster_conflict '
+survives 'a node on loopback' 'peer refused .*not authenticated'
 
 launch n1 --node-id 1 --port 7421 --tls certs/node --require-auth
 launch n2 --node-id 2 --port 7422 --tls certs/client --join 127.0.0.1:7421

@@ -439,7 +439,7 @@ static void a_member_is_welcome(void **state)
     end_world();
 }
 
-/* Says hello and proves it in version 2 or 4; `sent` follows the proof, made of `proved`. */
+/* Says hello and proves it in version 2 or later; `sent` follows the proof, made of `proved`. */
 static int enter_2(struct person *p, const char *proved, const char *sent)
 {
     struct vxc_message proof = caller_message(VXC_KIND_PEER_PROOF);
@@ -452,7 +452,7 @@ static int enter_2(struct person *p, const char *proved, const char *sent)
     assert_true(caller_dial(&c, world.ports[0], PATIENCE_S));
     assert_true(caller_post(&c, hello_of(p), false) > 0);
     assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &m, p), 0);
-    assert_int_equal(m.peer_challenge.version, p->hello.peer_hello.version_max == 2 ? 2 : 4);
+    assert_int_equal(m.peer_challenge.version, p->hello.peer_hello.version_max);
     hmac_2(SECRET, false, &p->hello, &m, vxc_slice(NULL, 0), "", expected);
     assert_true(vxc_slice_equal(m.peer_challenge.proof, vxc_slice(expected, 32)));
     hmac_2(SECRET, true, &p->hello, &m, vxc_slice(NULL, 0), proved, expected);
