@@ -110,6 +110,8 @@ int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token);
 /* The token or certificate has changed. Earlier refusals no longer count, and an open connection is
  * dropped once it owes no answer. */
 void vxc_core_renew(struct vxc_core *core, uint64_t now_ms);
+/* Has the server confirmed the credential? Earlier releases never do. */
+bool vxc_core_is_authenticated(const struct vxc_core *core);
 /* Has the server answered anything with VXC_EDENIED since the last call? */
 bool vxc_core_take_denied(struct vxc_core *core);
 /* Without a connection: fails all requests, and the wait for a session, with VXC_EDENIED. A write

@@ -16,6 +16,11 @@ void vxc_core_renew(struct vxc_core *core, uint64_t now_ms)
     }
 }
 
+bool vxc_core_is_authenticated(const struct vxc_core *core)
+{
+    return core->authenticated;
+}
+
 bool vxc_core_take_denied(struct vxc_core *core)
 {
     const bool denied = core->denied;

@@ -71,6 +71,7 @@ static int on_hello_reply(struct vxc_core *core, const struct vxc_message *m, ui
         return vxc_core_on_refusal(core, h->refusal, now_ms, err);
     }
     core->refused_ms = 0;
+    core->authenticated = h->user.size > 0;
     if (!h->primary && vxc_core_needs_primary(core)) {
         core->searching = true;
         return vxc_core_not_primary(core, err);

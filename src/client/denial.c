@@ -87,6 +87,9 @@ void vxc_denial_on_input(struct vxc_client *client)
     /* A connection that may still serve other calls is not given up for a half-written file. */
     if (vxc_core_take_denied(client->core) && vxc_identity_has_changed(client) &&
         (client->token_path == NULL || vxc_token_file_check(client->token_path, NULL) == 0)) {
+        if (!vxc_core_is_authenticated(client->core)) {
+            vxc_tls_context_mark_denied(client->tls.context);
+        }
         vxc_core_renew(client->core, vxc_client_now_ms(client));
     }
 }

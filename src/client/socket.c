@@ -147,6 +147,7 @@ static bool take(struct vxc_client *client, struct vxc_slice bytes)
 
     if (rv == VXC_EDENIED) {
         disconnect_because(client, rv, err.text);
+        vxc_tls_context_mark_denied(client->tls.context);
         vxc_denial_begin(client, err.text);
         return false;
     }

@@ -163,7 +163,7 @@ static void session_lock_and_watch_survive_a_renewal(void **state)
     assert_int_equal(vxc_unlock(client, "l"), 0);
 }
 
-static void a_removed_user_loses_its_locks_with_the_reason(void **state)
+static void a_denial_for_a_whole_lease_loses_the_locks_with_the_reason(void **state)
 {
     (void)state;
     assert_int_equal(vxc_client_session_open(client, 2000, vxc_text("")), 0);
@@ -172,6 +172,19 @@ static void a_removed_user_loses_its_locks_with_the_reason(void **state)
     await_notices(VXC_NOTICE_SESSION_EXPIRED, 1);
     assert_non_null(strstr(loss, "access was denied"));
     assert_non_null(strstr(loss, "token"));
+}
+
+static void a_narrowed_grant_ends_the_session_with_the_reason(void **state)
+{
+    (void)state;
+    assert_int_equal(vxc_client_session_open(client, LEASE_MS, vxc_text("")), 0);
+    assert_int_equal(vxc_lock(client, "narrowed", 0, NULL), 0);
+    run("vxc user set shop --grant read:");
+    await_notices(VXC_NOTICE_SESSION_EXPIRED, 1);
+    assert_int_equal(notices[VXC_NOTICE_LOCK_LOST], 1);
+    assert_int_equal(vxc_lock(client, "narrowed", 0, NULL), VXC_ESESSION);
+    assert_non_null(strstr(loss, "permi"));
+    assert_non_null(strstr(vxc_client_message(client), loss));
 }
 
 static void calls_of_a_denied_client_do_not_each_connect(void **state)
@@ -238,7 +251,8 @@ int main(void)
         RENEWAL(BY_THREAD),
         RENEWAL(BY_LOOP),
         RENEWAL(BY_KEEPER),
-        TEST(a_removed_user_loses_its_locks_with_the_reason),
+        TEST(a_denial_for_a_whole_lease_loses_the_locks_with_the_reason),
+        TEST(a_narrowed_grant_ends_the_session_with_the_reason),
         TEST(calls_of_a_denied_client_do_not_each_connect),
         TEST(a_missing_permission_reconnects_only_for_a_new_token),
         TEST(a_token_from_a_pipe_serves_later_connections),
