@@ -125,15 +125,16 @@ time.sleep(600)' >silent.port 2>&1 3>&- &
     vxc user list | grep "$user.*key:"
 }
 
-@test "refuse does not take the caller's key, a node's certificate or an authority by mistake" {
+@test "refuse does not take the caller's key or an authority by mistake, and warns of a node's" {
     export VERTX_CLUSTER_CLIENT_TLS=$CERTS/admin
     before=$(vxc user list)
     cp "$CERTS/admin/tls.crt" earlier.crt
     exits 0 vxc cert issue "$CERTS" admin
     exits 7 vxc cert refuse earlier.crt
     says 'would lock itself out'
-    exits 7 vxc cert refuse "$CERTS/node/tls.crt"
+    exits 0 vxc cert refuse "$CERTS/node/tls.crt"
     says 'this is a node certificate'
+    exits 0 vxc --yes user remove "$(grep -o 'refused:[0-9a-f]*' <<<"$errors")"
     cp "$CERTS/ca/ca.crt" root.pem
     exits 2 vxc cert refuse root.pem
     says 'an authority is not refused'

@@ -149,27 +149,24 @@ static bool has_name(const struct vxc_tls_certificate *one, const char *name)
     return strcasestr(all, word) != NULL;
 }
 
-/* Two mistakes would lock the operator out, or give a false sense of security. */
+/* A renewal keeps the key, so refusing the previous certificate would lock its owner out. */
 static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate *one)
 {
+    static const char risk[] =
+        "this command authenticates with another certificate for the same key, and would lock "
+        "itself out; switch to a new key first (vxc cert issue --new-key)";
     const char *own_dir = getenv("VERTX_CLUSTER_CLIENT_TLS"); /* --tls is put there too */
     const char *node_name = getenv("VERTX_CLUSTER_TLS_NAME");
     struct vxc_tls_certificate own = {.file = NULL};
     char question[256];
-    const char *risk;
 
-    if (own_dir != NULL && vxc_tls_describe(own_dir, &own, keep_first, NULL) == 0 &&
-        strcmp(own.key, one->key) == 0) {
-        risk = "this command authenticates with the same key, and would lock itself out; switch "
-               "to a new key first (vxc cert issue --new-key)";
-    } else if (has_name(one, VXC_TLS_NODE_NAME) ||
-               (node_name != NULL && has_name(one, node_name))) {
-        risk = "this is a node certificate: clients would still trust it, and nodes could no "
-               "longer query each other with its key; replace the authority instead";
-    } else {
-        return 0;
+    if (has_name(one, VXC_TLS_NODE_NAME) || (node_name != NULL && has_name(one, node_name))) {
+        vxc_cli_warn("this is a node certificate: clients still trust it, and nodes can no longer "
+                     "query each other with its key; to revoke it, replace the authority");
     }
-    if (vxc_cli_has(cli, VXC_OPTION_YES)) {
+    if (vxc_cli_has(cli, VXC_OPTION_YES) || own_dir == NULL ||
+        vxc_tls_describe(own_dir, &own, keep_first, NULL) != 0 || strcmp(own.key, one->key) != 0 ||
+        strcmp(own.fingerprint, one->fingerprint) == 0) {
         return 0;
     }
     (void)snprintf(question, sizeof question, "%s. Refuse it anyway?", risk);
@@ -217,7 +214,7 @@ static void record_refusal(struct vxc_cli *cli, const char *key)
     const int rv = vxc_tls_authority_record_refusal(cli->argv[0], key, &err);
 
     if (rv != 0 && rv != VXC_ENOTFOUND) {
-        (void)vxc_cli_fail(cli, 0, "warning: cannot record the refused key: %s", err.text);
+        vxc_cli_warn("cannot record the refused key: %s", err.text);
     }
     if (rv != 0) {
         vxc_cli_say(cli, "its replacement needs a new key: vxc cert issue DIR NAME --new-key");
@@ -251,10 +248,9 @@ static int run_refuse(struct vxc_cli *cli)
         vxc_cli_say(cli, "its key is already refused by another entry of vxc user list: %s%s",
                     VXC_USER_KEY, first.key);
     } else if (without_key != 0) { /* also when quiet */
-        (void)vxc_cli_fail(cli, 0,
-                           "warning: other certificates for the same key are still accepted, "
-                           "because refusing a key needs state format 3; run this command again "
-                           "when all members are upgraded");
+        vxc_cli_warn("other certificates for the same key are still accepted, "
+                     "because refusing a key needs state format 3; run this command again "
+                     "when all members are upgraded");
     }
     vxc_cli_say(cli,
                 "the certificate %s is refused from now on%s; to take that back: vxc user "
