@@ -148,7 +148,7 @@ run_in_missing_namespace() {
     [ "$1" != debug ] || return 0 # takes seconds, and connects as doctor does
     attempt '*' vxc --context operator -n ghost --yes "$@"
     case $class in
-    any | operator) says '--namespace is ignored' ;;
+    any | operator) if [ "$1" = dump ]; then says 'no such namespace'; else says '--namespace is ignored'; fi ;;
     filters) attempt '[05]' vxc --context tenant -n ghost --yes "$@" ;;
     esac
 }

@@ -382,3 +382,22 @@ watches() {
     exits 0 vxc multimap put AP8= k v --name64
     exits 2 vxc map get '?' k --name64
 }
+
+@test "dump with -n prints the rows of that namespace, also from the files" {
+    for namespace in dumped dumped-too; do
+        exits 0 vxc -n $namespace map put m k "in-$namespace"
+        exits 0 vxc -n $namespace counter add c 1
+    done
+    for source in '' "--data=$BATS_FILE_TMPDIR/data"; do
+        exits 0 vxc -n dumped -o jsonl dump ${source:+"$source"}
+        [ "$(jq -r .db <<<"$output" | xargs)" = 'namespaces maps maps counters' ]
+        [ "$(jq -r 'select(.key) | .value' <<<"$output")" = in-dumped ]
+        exits 0 vxc -n dumped-too -o json dump --limit 3 ${source:+"$source"}
+        [ "$(jq -r '.[2].value' <<<"$output")" = in-dumped-too ]
+        exits 0 vxc -n dump dump ${source:+"$source"}
+        prints ''
+        says 'no such namespace'
+    done
+    exits 0 vxc -n '' dump
+    [[ $output != *in-dumped* ]]
+}

@@ -360,7 +360,11 @@ extern const struct vxc_cli_command vxc_help_commands[];
 int vxc_run_map_import(struct vxc_cli *cli);
 int vxc_run_map_export(struct vxc_cli *cli);
 int vxc_run_lock_run(struct vxc_cli *cli);
-int vxc_run_dump_offline(struct vxc_cli *cli);
+struct vxc_dump_filter;
+int vxc_run_dump_offline(struct vxc_cli *cli, struct vxc_dump_filter *filter);
+/* Prints a row unless the filter excludes it; a vxc_cli_select_cb. */
+bool vxc_dump_select(struct vxc_cli *cli, void *filter, struct vxc_bytes database,
+                     struct vxc_bytes line);
 /* One row of a dump: the name of its database, and the row as JSON. */
 void vxc_cli_dump_row(struct vxc_cli *cli, struct vxc_bytes database, struct vxc_bytes line);
 

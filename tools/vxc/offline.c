@@ -30,6 +30,7 @@
 
 struct offline {
     struct vxc_cli *cli;
+    struct vxc_dump_filter *filter;
     const char *data;
     char state_path[1024];
     char log_path[1024];
@@ -161,9 +162,8 @@ static int show_page(struct offline *o, struct vxc_slice rows, uint64_t *left)
         return vxc_cli_fail_code(o->cli, VXC_EPROTO, "a page of rows cannot be read");
     }
     while (*left > 0 && vxc_list_next_item(&list, &database) && vxc_list_next_item(&list, &line)) {
-        vxc_cli_dump_row(o->cli, vxc_bytes(database.data, database.size),
-                         vxc_bytes(line.data, line.size));
-        (*left)--;
+        *left -= vxc_dump_select(o->cli, o->filter, vxc_bytes(database.data, database.size),
+                                 vxc_bytes(line.data, line.size));
     }
     return 0;
 }
@@ -311,7 +311,7 @@ static int dump_log(struct offline *o, uint64_t left)
     return rv;
 }
 
-int vxc_run_dump_offline(struct vxc_cli *cli)
+int vxc_run_dump_offline(struct vxc_cli *cli, struct vxc_dump_filter *filter)
 {
     struct offline *o = calloc(1, sizeof *o);
     uint64_t left;
@@ -321,6 +321,7 @@ int vxc_run_dump_offline(struct vxc_cli *cli)
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
     o->cli = cli;
+    o->filter = filter;
     rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
     rv = rv != 0 ? rv : find_folders(o, cli->value[VXC_OPTION_DATA]);
     if (rv == 0) {

@@ -37,7 +37,7 @@ const struct vxc_family vxc_families[] = {
     {"registration", "event-bus registrations", vxc_registration_commands, VXC_SCOPE_DATA},
     {"watch", "changes as they happen", vxc_watch_commands, VXC_SCOPE_DATA},
     {"txn", "several operations, all or none", vxc_txn_commands, VXC_SCOPE_DATA},
-    {"dump", "the whole state, or the log, decoded", vxc_dump_commands, VXC_SCOPE_CLUSTER},
+    {"dump", "the whole state, or the log, decoded", vxc_dump_commands, VXC_SCOPE_FORWARD},
     {"snapshot", "files that hold a whole state", vxc_snapshot_commands, VXC_SCOPE_CLUSTER},
     {"check", "is the node well? for monitoring systems and containers", vxc_check_commands,
      VXC_SCOPE_CLUSTER},
