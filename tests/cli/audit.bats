@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Clears and destroys in the audit log.
+# The audit log: operator requests, clears and destroys, and denials.
 load helper
 
 logged() { # PATTERN
@@ -38,4 +38,51 @@ logged() { # PATTERN
     logged ".* name=$name result=ok"
     exits 0 vxc --yes map clear "${name}x"
     logged ".* name=$name\.\.\. result=ok"
+}
+
+@test "a change of a user says what changed" {
+    local ok='name=ann result=ok index=[1-9][0-9]*'
+    exits 0 vxc user add ann --grant 'read:a\/b/p' --grant monitor --certificate ann.example --token-out ann.token
+    logged ".* what=user_set $ok"' found=no tokens_issued=1 grants="read:a\\/b/p monitor" certificates="ann.example"$'
+    exits 0 vxc user set ann --token-out ann.token
+    logged ".* what=user_set $ok found=yes tokens_issued=1 old_tokens=kept$"
+    exits 0 vxc user set ann --revoke
+    logged ".* what=user_set $ok found=yes tokens_issued=0 old_tokens=revoked$"
+    exits 4 vxc user add ann
+    logged '.* what=user_set name=ann result=EEXISTS index=0'
+    exits 0 vxc --yes user remove ann
+    logged ".* what=user_remove $ok found=yes$"
+    exits 0 vxc user list
+    logged '.* what=user_list name=- result=ok'
+}
+
+@test "sessions, snapshots, dumps and members are named" {
+    local session
+    exits 0 vxc -n audited lock acquire l --lease 5m
+    session=$(vxc -n audited session list -o json | jq -rs 'flatten | .[0].session')
+    exits 0 vxc --yes session expire "$session"
+    logged ".* what=session_expire name=$session result=ok namespace=\"audited\" index=[0-9]* found=yes"
+    exits 0 vxc snapshot save audited.snapshot
+    logged '.* what=snapshot_begin name=[1-9][0-9]* result=ok index=[1-9]'
+    exits 0 vxc dump
+    logged '.* what=dump name=- result=ok index=[1-9]'
+    vxc --yes member remove 9 || true
+    logged '.* what=member_remove name=9 result=E'
+}
+
+@test "a denial names its namespace and object, also in a transaction" {
+    exits 0 vxc user add bob --grant write:shop/bob- --token-out bob.token
+    vxc --token-file bob.token -n shop txn - \
+        <<<'{"then": [{"op": "map clear", "map": "bob-1"}, {"op": "map clear", "map": "ann-1"}]}' || true
+    logged 'user=bob address=127.0.0.1:[0-9]* what=transaction name=ann-1 result=EDENIED left_out=0 namespace="shop"$'
+    vxc --token-file bob.token -n bank map put accounts hidden-key hidden-value || true
+    logged 'user=bob .* what=map_put name=accounts result=EDENIED left_out=0 namespace="bank"$'
+    exits 1 grep hidden- "$BATS_FILE_TMPDIR/node.log"
+}
+
+@test "a failed authentication is logged with its cause, and without the secret" {
+    echo "carl.$(printf 'S%.0s' {1..43})" >carl.token
+    vxc --token-file carl.token -n shop map get m k || true
+    logged 'user=carl address=127.0.0.1:[0-9]* what=hello name=- result=EDENIED left_out=0 .*cause="no user has this'
+    exits 1 grep SSSS "$BATS_FILE_TMPDIR/node.log"
 }

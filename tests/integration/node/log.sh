@@ -51,6 +51,22 @@ closed=$(grep -c conn_closed "$node_log")
 vxc status >"$work/ping" 2>&1
 vxc status >"$work/ping" 2>&1
 equal 'and they are told no more' "$closed" "$(grep -c conn_closed "$node_log")"
+printf 'log-level = error\n' >"$work/conf"
+kill -HUP "$node"
+is_quiet() {
+    local before
+    before=$(grep -c SIGUSR2 "$node_log")
+    kill -USR2 "$node"
+    vxc -q --yes map clear "after-$before"
+    wait_until "$hang_seconds" log_says "after-$before" && [ "$(grep -c SIGUSR2 "$node_log")" = "$before" ]
+}
+check 'the level error leaves out all but the audit log' wait_until "$hang_seconds" is_quiet
+vxc -q user add 7 --grant write:8 --token-out "$work/token"
+check 'its fields are members' wait_until "$hang_seconds" has_event '.event == "audit" and .what == "user_set" and
+    .name == "7" and .index > 0 and .tokens_issued == 1 and .grants == "write:8"'
+vxc --token-file "$work/token" -n 9 map get m k 2>"$work/ping"
+check 'so are those of a denial' wait_until "$hang_seconds" has_event \
+    '.event == "audit" and .level == "warn" and .user == "7" and .name == "m" and .namespace == "9" and .left_out == 0'
 node_stop
 check 'every line is one object' test "$(wc -l <"$node_log")" = "$(jq -c 'select(.time and .level and .event)' "$node_log" | wc -l)"
 check 'and none has a control character' test "$(tr -d '\n' <"$node_log" | LC_ALL=C tr -dc '\000-\037\177' | wc -c)" = 0
@@ -83,10 +99,12 @@ journal() { # INODE-OFFSET: 0 = that file
     wait_until "$hang_seconds" grep -q ready "$work/out"
     kill -USR2 "$node"
     wait_until "$hang_seconds" log_says SIGUSR2 "$work/journal"
+    vxc -q --yes -e "$(cat "$work/data/endpoint")" map clear m
     node_stop
 }
 journal 0
 check 'for the journal a line has its priority, and no time' log_says '^<6>info signal node=1 signal=SIGUSR2' "$work/journal"
+check 'so has an audit line' log_says '^<6>info audit node=1 .* what=map_clear name=m ' "$work/journal"
 journal 1
 check 'elsewhere it has its time' log_says '^2.*Z info signal node=1 signal=SIGUSR2' "$work/journal"
 stream=$(stat -c %d:%i "$work/journal")
