@@ -66,6 +66,14 @@ get /v1/status
 equal 'the status is that of vxc status' "$(vxc status -o json | jq -r .cluster_id)" "$(jq -r .cluster_id <<<"$body")"
 check 'other paths are told what there is' answers /metric 404 /metrics
 
+# ---- credentials, where none are required ----
+
+vxc -q user add shop --grant write:shop --token-out "$work/shop"
+check 'a token is not widened to implicit access' answers /metrics 403 'is no operator' -u "any:$(cat "$work/shop")"
+check 'nor is an empty one' answers /metrics 401 'empty or malformed' -H 'Authorization: Bearer'
+check 'nor a wrong one' answers /metrics 401 'the token is not one' -H 'Authorization: Bearer x'
+check "a reverse proxy's own login is ignored" answers /metrics 200 vxc_up -u proxy:password
+
 # ---- a loop that stands still ----
 
 touch "$STAND_STILL" # what the loop said before is good for 0.2 s

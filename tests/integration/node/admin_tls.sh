@@ -1,6 +1,6 @@
 #!/bin/bash
-# The HTTP side of a node where others reach it: TLS, for operators alone, by the rules of the node's other port. Probes
-# are answered anyway. It listens on all addresses, so it has a network of its own.
+# The HTTP side of a node where others reach it: TLS, for operators and monitors, by the rules of the node's other port.
+# Probes are answered anyway. It listens on all addresses, so it has a network of its own.
 if [ "${1:-}" != alone ]; then
     exec unshare --net "$0" alone
 fi
@@ -9,6 +9,7 @@ ip link set lo up
 . "$(dirname "$0")/helper.bash"
 
 port=$(free_port)
+cases=$(realpath "$(dirname "$0")/../../lib/certificate_cases.py")
 cd "$work" || exit 1
 for folder in certs strangers; do
     vxc -q cert init $folder || give_up 'there are certificates'
@@ -40,23 +41,54 @@ for probe in /livez /readyz /startupz; do
     check "$probe needs nobody's name" answers $probe 200 ''
 done
 for path in /metrics /v1/status / /v1/page /nothing; do
-    check "a stranger does not get $path" answers $path 401 'this is for operators'
+    check "a stranger does not get $path" answers $path 401 'authentication required'
 done
 # shellcheck disable=SC2046 # several words
 check 'an administrator does' answers /metrics 200 vxc_up $(as certs/admin)
 check 'so does the token of an operator' answers /metrics 200 vxc_up -H "Authorization: Bearer $(cat watcher)"
 check 'and a browser, as a password' answers /v1/status 200 cluster_id -u "any:$(cat watcher)"
 check 'another user does not' answers /metrics 403 'shop is no operator' -H "Authorization: Bearer $(cat shop)"
-check 'nor a token that is none' answers /metrics 403 'the token is not one' -H 'Authorization: Bearer x'
-check 'nor one of somebody else' answers /metrics 403 'no user has this token' \
+check 'nor a token that is none' answers /metrics 401 'the token is not one' -H 'Authorization: Bearer x'
+check 'nor one of somebody else' answers /metrics 401 'no user has this token' \
     -H "Authorization: Bearer watcher.$(cut -d. -f2 shop)"
 # shellcheck disable=SC2046
 check "nor an application's certificate" answers /metrics 403 'is no operator' $(as certs/client)
 # shellcheck disable=SC2046
-check 'nor an administrator of others' answers /metrics 403 'not in ca.crt' $(as strangers/admin)
-vxc -q --yes cert refuse certs/admin/tls.crt
+check 'nor an administrator of others' answers /metrics 401 'not in ca.crt' $(as strangers/admin)
 # shellcheck disable=SC2046
-check 'a refused certificate is refused here, too' answers /metrics 403 'has refused this certificate' $(as certs/admin)
+check 'an empty header does not fall back to the certificate' answers /metrics 401 'empty or malformed' \
+    -H 'Authorization;' $(as certs/admin)
+
+# Two requests on one connection with COMMAND between them; prints their statuses.
+around() { # DIRECTORY COMMAND
+    python3 - "$port" "$@" <<'END'
+import http.client, ssl, subprocess, sys
+port, directory, command = sys.argv[1:]
+context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+context.load_cert_chain(directory + "/tls.crt", directory + "/tls.key")
+connection = http.client.HTTPSConnection("127.0.0.1", int(port), context=context)
+connection.connect()
+connection.auto_open = 0
+def status():
+    for _ in range(60):  # 503: the machine has stalled
+        connection.request("GET", "/metrics")
+        response = connection.getresponse()
+        response.read()
+        if response.status != 503:
+            break
+    return response.status
+before = status()
+subprocess.run(command, shell=True, check=True, stdout=sys.stderr)
+print(before, status())
+END
+}
+cp -r certs/admin earlier
+vxc -q cert issue certs admin
+equal 'a refused key is refused on an open connection' '200 401' \
+    "$(around earlier 'vxc -q --yes cert refuse certs/admin/tls.crt')"
+# shellcheck disable=SC2046
+check 'a refused certificate is refused here, too' answers /metrics 401 'has refused this certificate' $(as certs/admin)
 check 'clear text is not answered' eval "! curl -sS --max-time $hang_seconds http://127.0.0.1:$port/livez"
 
 # ---- a loop that stands still judges nobody ----
@@ -69,13 +101,43 @@ check 'until it goes on' wait_until "$hang_seconds" answers /metrics 200 vxc_up 
 
 # ---- new files count for new connections ----
 
-cp strangers/node/* certs/node/
+cp certs/node/ca.crt own.crt
+{ printf '\xef\xbb\xbf'; sed 's/$/\r/' strangers/node/ca.crt own.crt; } >certs/node/ca.crt
+equal 'an authority counts for as long as it is in ca.crt' '200 401' \
+    "$(around strangers/admin 'cp own.crt certs/node/ca.crt')"
+for file in ca.crt tls.crt tls.key; do
+    { printf '\xef\xbb\xbf'; cat strangers/node/$file; } >certs/node/$file
+done
 CA=strangers/admin/ca.crt
-check 'a new certificate is shown at once' answers /livez 200 alive
+check 'a new certificate is shown at once, also with a byte order mark' answers /livez 200 alive
 # shellcheck disable=SC2046
 check 'and new authorities count' answers /metrics 200 vxc_up $(as strangers/admin)
 echo broken >certs/node/tls.crt
 check 'files that do not fit change nothing' answers /livez 200 alive
 node_stop
 equal 'it stops cleanly' 0 "$node_status"
+
+# ---- a valid certificate is never replaced by an invalid one ----
+
+shows() { # DIRECTORY
+    [ "$(openssl s_client -connect "127.0.0.1:$port" </dev/null 2>/dev/null | openssl x509)" = \
+        "$(openssl x509 -in "$1/tls.crt")" ]
+}
+directory_of() { # CASE
+    awk -F '\t' -v name="$1" '$1 == "reload-node" && $2 == "reload-node-" name { print "cases/" $2 }' cases/cases.tsv
+}
+python3 "$cases" cases
+renewed=$(directory_of renewed)
+cp -r "$renewed/node" files
+node_start other --tls files --admin "0.0.0.0:$port"
+for case in expired not-yet-valid missing-intermediate another-name client-usage wrong-key truncated-tls.crt; do
+    cp "$(directory_of $case)"/next/* files || give_up "there is a case $case"
+    check "$case: the certificate in use stays" shows "$renewed/node"
+done
+cp "$renewed"/next/* files
+kill -HUP "$node"
+wait_until "$hang_seconds" grep -q tls_files_read "$node_log"
+cp "$(directory_of expired)"/next/* files
+check 'files that the node has taken count without a visitor in between' shows "$renewed/next"
+node_stop
 finish

@@ -295,6 +295,24 @@ async function rest(page) {
     });
 }
 
+/* The node's own 401 and 403: the page's requests get a header, as if a proxy added it. */
+async function denial(page) {
+    for (const [headers, title] of [
+        [{ authorization: "Bearer revoked" }, "Authentication failed"],
+        [{ host: "elsewhere.example" }, "Permission denied"],
+    ]) {
+        await check(`a refused page says "${title}"`, async () => {
+            await page.route("**/v1/page", async (route) =>
+                route.fulfill({ response: await route.fetch({ headers }) }),
+            );
+            await says(page, title);
+            await page.unroute("**/v1/page");
+            await page.reload();
+            await until(page, () => document.getElementById("live").textContent.trim() === "live");
+        });
+    }
+}
+
 async function silence(page) {
     await check("when its node ends, the page says so", async () => {
         process.kill(other.pid, "SIGKILL");
@@ -331,6 +349,7 @@ async function main() {
         equal([strangers, complaints], [[], []]),
     );
     await rest(page);
+    await denial(page);
     await silence(page);
     await browser.close();
     process.exitCode = failed > 0 ? 1 : 0;
