@@ -6,6 +6,7 @@ static bool only_removes(uint16_t op)
     case VXC_OP_MEMBER_FORGET:
     case VXC_OP_USER_SET: /* revokes tokens, grants and certificates; administrators only */
     case VXC_OP_USER_REMOVE:
+    case VXC_OP_LIMIT_SET: /* stops the tenant that has filled the disk; operators only */
     case VXC_OP_SESSION_CLOSE:
     case VXC_OP_SESSION_EXPIRE:
     case VXC_OP_MAP_REMOVE:

@@ -35,10 +35,11 @@
     X(USER_SET, 8, "user set")           /* name, a flags, b guard, value (user.c) */              \
     X(USER_REMOVE, 9, "user remove")     /* name */                                                \
     X(SESSION_OPEN, 10,                                                                            \
-      "session open") /* value secret (16), a timeout ms, name, key node id if legacy */           \
+      "session open") /* value secret (16), a timeout ms, name, key legacy node, expect user */    \
     X(SESSION_CLOSE, 11, "session close")   /* session */                                          \
     X(SESSION_EXPIRE, 12, "session expire") /* a session id, b last-heard guard */                 \
     X(UPGRADE, 13, "upgrade")               /* a state format to migrate to */                     \
+    X(LIMIT_SET, 14, "limit set")           /* a resource, name, b limit (limit.c) */              \
     X(MAP_CREATE, 20, "map create")         /* name */                                             \
     X(MAP_PUT, 21, "map put")               /* name key value, a ttl ms, flag WANT_OLD */          \
     X(MAP_PUT_IF_ABSENT, 22, "map put-if-absent")                                                  \
@@ -110,8 +111,9 @@
     X(NAMESPACE_FIND, 280, "namespace find") /* name → found, number */                          \
     X(NAMESPACE_LIST, 281, "namespace list")                                                       \
     X(WATCH_LIST, 290, "watch list")                                                               \
-    X(DUMP, 300, "dump")           /* key cursor, b limits → pairs (database, JSON line) */      \
-    X(USER_LIST, 310, "user list") /* key cursor, b limits → pairs (name, row) */
+    X(DUMP, 300, "dump")             /* key cursor, b limits → pairs (database, JSON line) */    \
+    X(USER_LIST, 310, "user list")   /* key cursor, b limits → pairs (name, row) */              \
+    X(LIMIT_LIST, 311, "limit list") /* key cursor, b limits → pairs (name, record) */
 
 enum vxc_op {
 #define X(name, number, text) VXC_OP_##name = (number),

@@ -156,3 +156,33 @@ void vxc_deadlines_reap(struct vxc_fsm *fsm)
         fsm->time_ms = next_ms;
     }
 }
+
+/* The row 'd' of `cluster` has the key of the last deadline checked; empty = start at the first. */
+void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
+{
+    const struct vxc_slice position = vxc_slice_of_string("d");
+    struct vxc_row_key from = {0};
+    struct vxc_row_key last = {0};
+    struct vxc_table_scan *scan;
+    struct vxc_slice key, body;
+
+    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, position, &body) == 0 && body.size != 0 &&
+        body.size <= sizeof from.data) {
+        memcpy(from.data, body.data, body.size);
+        from.size = (uint16_t)body.size;
+    }
+    scan = vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
+                               vxc_row_key_slice(&from), from.size != 0);
+    for (; count > 0 && vxc_table_scan_next(scan, &key, &body); count--) {
+        memcpy(last.data, key.data, key.size);
+        last.size = (uint16_t)key.size;
+        if (last.size > HEAD_SIZE && last.data[DUE_SIZE] == VXC_DEADLINE_MAP_ENTRY &&
+            !vxc_map_entry_is_current(fsm,
+                                      vxc_slice(last.data + HEAD_SIZE, key.size - HEAD_SIZE))) {
+            remove_row(fsm, &last);
+        }
+    }
+    vxc_table_scan_close(scan);
+    vxc_table_put(fsm->table, VXC_DB_CLUSTER, position,
+                  vxc_slice(last.data, count == 0 ? last.size : 0), vxc_slice(NULL, 0));
+}

@@ -46,6 +46,7 @@ int vxc_event_describe_row(struct vxc_slice key, struct vxc_slice body, struct v
 int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 /* Rows of users, which are among those of the cluster; never their hashes. */
 int vxc_user_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
+int vxc_limit_describe_row(struct vxc_slice body, struct vxc_json *json);
 
 struct vxc_command;
 /* The members of a USER_SET; never its hashes. */

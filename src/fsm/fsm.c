@@ -12,6 +12,7 @@
 #include "fsm/objects/element.h"
 #include "fsm/state.h"
 #include "fsm/task.h"
+#include "fsm/usage.h"
 
 /* ---- birth and death ---- */
 
@@ -28,6 +29,9 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
     rv = vxc_meta_load(fsm, err);
     if (rv == 0 && (vxc_objects_create(fsm) != 0 || vxc_address_edit_create(fsm) != 0)) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory for object headers");
+    }
+    if (rv == 0) {
+        rv = vxc_limits_create(fsm, err);
     }
     if (rv == 0) {
         rv = vxc_sessions_create(fsm, err);
@@ -70,6 +74,7 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_cluster_members_free(fsm);
     vxc_watches_free(fsm);
     vxc_sessions_free(fsm);
+    vxc_limits_free(fsm);
     vxc_address_edit_free(fsm);
     vxc_objects_free(fsm);
     vxc_namespaces_free(fsm);
@@ -151,6 +156,8 @@ static void carry_out(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_state_sync_apply(fsm, command, result);
     } else if (op == VXC_OP_USER_SET || op == VXC_OP_USER_REMOVE) {
         vxc_user_apply(fsm, command, result);
+    } else if (op == VXC_OP_LIMIT_SET) {
+        vxc_limit_apply(fsm, command, result);
     } else if (op == VXC_OP_UPGRADE) {
         vxc_upgrade_apply(fsm, command, result);
     } else if (op == VXC_OP_BOOTSTRAP) {
@@ -451,6 +458,9 @@ bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command)
         command->op == VXC_OP_SESSION_EXPIRE ? (uint64_t)command->a : command->session;
     uint64_t items = command->value.size / BYTES_PER_ITEM;
 
+    if (command->op == VXC_OP_LIMIT_SET) { /* it may have to measure a namespace */
+        return fsm->work_limit != 0 && command->a == VXC_RESOURCE_NAMESPACE_BYTES;
+    }
     if (command->op != VXC_OP_SESSION_CLOSE && command->op != VXC_OP_SESSION_EXPIRE &&
         command->op != VXC_OP_NODE_LEAVE && command->op != VXC_OP_REGISTRATION_RESYNC) {
         return false;
@@ -498,6 +508,8 @@ static void answer(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
         vxc_dump_query(fsm, query, result);
     } else if (op == VXC_OP_USER_LIST) {
         vxc_user_query(fsm, query, result);
+    } else if (op == VXC_OP_LIMIT_LIST) {
+        vxc_limit_query(fsm, query, result);
     } else {
         vxc_result_fail(result, VXC_EINVAL, "not a query");
     }
@@ -550,6 +562,7 @@ void vxc_fsm_write_back(struct vxc_fsm *fsm)
     vxc_watches_flush(fsm);
     vxc_objects_flush(fsm);
     vxc_sessions_flush(fsm);
+    vxc_limits_flush(fsm);
     vxc_meta_flush(fsm);
 }
 

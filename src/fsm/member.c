@@ -365,6 +365,12 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
     if (key.size > 0 && key.data[0] == SYNC_TAG) {
         return describe_sync(key, body, json);
     }
+    if (key.size > 0 && key.data[0] == 'l') {
+        return vxc_limit_describe_row(body, json);
+    }
+    if (key.size == 1 && key.data[0] == 'd') {
+        return VXC_ENOTFOUND; /* the position of the deadline sweep */
+    }
     if (key.size > 0 && key.data[0] != TAG) {
         return vxc_user_describe_row(key, body, json);
     }

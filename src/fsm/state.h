@@ -31,6 +31,8 @@
  *                  's' order(8)                    id of a state sync that was applied
  *                  'u' name                        a user: grants, hashes of tokens, certificates
  *                  'c' name of a certificate       name of its user
+ *                  'l' resource(1) subject         a tenant limit and its usage
+ *                  'd'                             the last deadline that was swept
  *   events         namespace(8) index(8) ordinal(8)  membership and registration events
  *                  namespace(8)                    index of the last one that is no longer kept
  */
@@ -50,6 +52,7 @@ struct vxc_node_registry;   /* src/fsm/sessions/node_registry.c; made and freed 
 struct vxc_cluster_members; /* src/fsm/member.c */
 struct vxc_state_syncs;     /* src/fsm/state_sync.c */
 struct vxc_users;           /* src/fsm/user.c */
+struct vxc_limits;          /* src/fsm/limit.c */
 struct vxc_address_edit;    /* src/fsm/sessions/address.h */
 struct vxc_task;            /* src/fsm/task.h */
 struct vxc_watch;           /* src/fsm/sessions/watch_internal.h */
@@ -105,6 +108,7 @@ struct vxc_fsm {
     struct vxc_buffer scratch; /* result lists and copies; cleared before each command and query */
     struct vxc_cursor cursor;  /* of the next page, given by vxc_page_end() */
     struct vxc_buffer head;    /* head of the row being written */
+    bool usage_admitted;       /* a transaction runs that fits its namespace's limit as a whole */
 
     /* resident, not replicated */
     struct vxc_entry_progress entry;
@@ -128,6 +132,8 @@ struct vxc_fsm {
     struct vxc_cluster_members *cluster_members;
     struct vxc_state_syncs *state_syncs;
     struct vxc_users *users;
+    struct vxc_limits *limits;
+    uint32_t limited_namespaces; /* while 0, usage.h does nothing */
 
     /* Counts kept by the modules. The meta row keeps (so that a restart need not count rows):
      * objects, counters, locks, locks_held, locks_waiting, nodes, registrations; whoever changes
@@ -306,6 +312,8 @@ void vxc_deadline_add(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_ki
                       struct vxc_slice key);
 void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_kind kind,
                          struct vxc_slice key);
+/* False when the map of this entry was cleared or destroyed since its deadline was added. */
+bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key);
 /* Called by the reaper of deadline.c for rows that are due; the row itself is already gone. */
 void vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);
 void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms);

@@ -17,6 +17,7 @@
 #include "fsm/describe.h"
 #include "fsm/memory.h"
 #include "fsm/state.h"
+#include "fsm/usage.h"
 
 enum { USER_TAG = 'u', CERTIFICATE_TAG = 'c', ITEM_HEAD_SIZE = 4 };
 
@@ -476,6 +477,7 @@ static void apply_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     row_key_of(USER_TAG, command->name, &key);
     vxc_table_del(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key));
+    vxc_limits_drop_user(fsm, command->name);
     fsm->users->count--;
     fsm->users->changes++;
     result->found = true;

@@ -82,11 +82,17 @@ static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, st
         .version = fsm->index, .key = command->name, .value = {raw, sizeof raw}};
 
     if (!place->found) {
+        const int64_t usage = vxc_usage_cost(counter_cost(command->name));
+
+        if (!vxc_usage_admit(fsm, command->namespace_id, usage, result)) {
+            return false;
+        }
         if (!vxc_quota_has_room(fsm, counter_cost(command->name))) {
             vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
             return false;
         }
         vxc_quota_move(fsm, (int64_t)counter_cost(command->name));
+        vxc_usage_move(fsm, command->namespace_id, usage);
         fsm->stats.counters++;
     }
     vxc_store_u64(raw, value);
@@ -141,6 +147,7 @@ static void apply_destroy(struct vxc_fsm *fsm, const struct vxc_command *command
     }
     vxc_table_del(fsm->table, VXC_DB_COUNTERS, vxc_row_key_slice(&place->key));
     vxc_quota_move(fsm, -(int64_t)counter_cost(command->name));
+    vxc_usage_move(fsm, command->namespace_id, -vxc_usage_cost(counter_cost(command->name)));
     fsm->stats.counters--;
     result->found = true;
     result->number = (int64_t)place->value;
@@ -172,6 +179,17 @@ void vxc_counter_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         apply_destroy(fsm, command, &place, result);
         break;
     }
+}
+
+int64_t vxc_counter_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
+                              struct vxc_slice body)
+{
+    struct vxc_element element;
+
+    (void)fsm, (void)namespace_id;
+    return vxc_element_decode(key, NAME_OFFSET, body, &element) == 0
+               ? vxc_usage_cost(counter_cost(element.key))
+               : -1;
 }
 
 static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body,

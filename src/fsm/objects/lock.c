@@ -39,6 +39,22 @@ enum { CREATED_COST = 96 }; /* bytes of a lock's row beside its name */
 
 #define TEXT_TAKEN "the lock is held; it can only be destroyed when it is free"
 
+/* What the lock, and each of its waiters, counts against the limit of the namespace. */
+static int64_t usage_of(const struct vxc_lock *lock)
+{
+    return vxc_usage_cost(lock->name.size);
+}
+
+int64_t vxc_lock_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
+                           struct vxc_slice body)
+{
+    struct vxc_lock lock;
+
+    (void)fsm, (void)namespace_id, (void)key;
+    return vxc_lock_decode(body, &lock) == 0 ? usage_of(&lock) * ((int64_t)lock.waiter_count + 1)
+                                             : -1;
+}
+
 /* ---- the queue ---- */
 
 static void queue_append(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc_waiter *waiter)
@@ -56,6 +72,7 @@ static void queue_append(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc_
     }
     lock->last = waiter->ref;
     lock->waiter_count++;
+    vxc_usage_move(fsm, lock->namespace_id, usage_of(lock));
     vxc_waiter_put(fsm, waiter);
 }
 
@@ -78,6 +95,7 @@ static void queue_unlink(struct vxc_fsm *fsm, struct vxc_lock *lock,
         vxc_waiter_put(fsm, &neighbour);
     }
     lock->waiter_count--;
+    vxc_usage_move(fsm, lock->namespace_id, -usage_of(lock));
     vxc_waiter_del(fsm, waiter);
 }
 
@@ -183,6 +201,7 @@ static void lock_settle(struct vxc_fsm *fsm, const struct vxc_lock *lock)
         return;
     }
     vxc_table_del(fsm->table, VXC_DB_LOCKS, vxc_row_key_slice(&lock->key));
+    vxc_usage_move(fsm, lock->namespace_id, -usage_of(lock));
     fsm->stats.locks--;
     fsm->meta_dirty = true;
 }
@@ -204,6 +223,7 @@ static void give_birth(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     if (lock->id == 0) {
         lock->id = vxc_fsm_take_id(fsm);
+        vxc_usage_move(fsm, lock->namespace_id, usage_of(lock));
         fsm->stats.locks++;
         fsm->meta_dirty = true;
     }
@@ -339,6 +359,10 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
         vxc_result_fail(result, rv, text);
         return;
     }
+    if ((lock->id == 0 || lock->holder != 0) &&
+        !vxc_usage_admit(fsm, lock->namespace_id, usage_of(lock), result)) {
+        return;
+    }
     give_birth(fsm, lock);
     if (lock->holder != 0) {
         enqueue(fsm, command, lock, result);
@@ -362,6 +386,9 @@ static uint64_t created_cost(const struct vxc_lock *lock)
 
 static void apply_create(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc_result *result)
 {
+    if (lock->id == 0 && !vxc_usage_admit(fsm, lock->namespace_id, usage_of(lock), result)) {
+        return;
+    }
     if (!lock->created && !vxc_quota_has_room(fsm, created_cost(lock))) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;

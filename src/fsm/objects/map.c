@@ -54,6 +54,11 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                                   .value = command->value};
     uint64_t old_due_ms = place->found ? place->old.expires_at_ms : 0;
 
+    if (!vxc_object_admit(fsm, command, place->object,
+                          place->found ? (int64_t)(size - old_size) : vxc_usage_cost(size),
+                          result)) {
+        return;
+    }
     if (size > old_size && !vxc_quota_has_room(fsm, size - old_size + name_cost)) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;
@@ -75,6 +80,9 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     vxc_element_put(fsm, VXC_DB_MAPS, &place->key, &element);
     vxc_object_changed(fsm, place->object, place->found ? 0 : 1, (int64_t)(size - old_size));
     vxc_object_notify(fsm, VXC_EVENT_PUT, VXC_WATCH_MAP, command, command->key, command->value);
+    if (due_ms != 0 && old_due_ms == 0) {
+        vxc_usage_note_ttl(fsm, command->namespace_id);
+    }
 }
 
 /* Removes what was found at the place. */
@@ -156,6 +164,23 @@ void vxc_map_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
+/* The map of an entry's row key; NULL when it was cleared or destroyed since. */
+static struct vxc_object *map_of(struct vxc_fsm *fsm, struct vxc_slice row_key)
+{
+    struct vxc_object *map = vxc_object_find_by_id(fsm, VXC_WATCH_MAP, vxc_load_be64(row_key.data));
+
+    return map != NULL &&
+                   map->header.generation == vxc_load_be64(row_key.data + VXC_ROW_OBJECT_ID_SIZE)
+               ? map
+               : NULL;
+}
+
+bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key)
+{
+    /* A malformed key is reported when it falls due. */
+    return row_key.size < VXC_ROW_ELEMENT_KEY_MIN || map_of(fsm, row_key) != NULL;
+}
+
 void vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t due_ms)
 {
     struct vxc_command command = {.op = VXC_OP_MAP_REMOVE};
@@ -166,10 +191,9 @@ void vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
         vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "row key of a map entry");
         return;
     }
-    place.object = vxc_object_find_by_id(fsm, VXC_WATCH_MAP, vxc_load_be64(row_key.data));
-    if (place.object == NULL ||
-        place.object->header.generation != vxc_load_be64(row_key.data + VXC_ROW_OBJECT_ID_SIZE)) {
-        return; /* the map was cleared or destroyed meanwhile */
+    place.object = map_of(fsm, row_key);
+    if (place.object == NULL) {
+        return;
     }
     memcpy(place.key.data, row_key.data, row_key.size);
     place.key.size = (uint16_t)row_key.size;

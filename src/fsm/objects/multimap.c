@@ -203,6 +203,9 @@ static void put_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
             return;
         }
     }
+    if (!vxc_object_admit(fsm, command, place->object, vxc_usage_cost(size), result)) {
+        return;
+    }
     if (!vxc_quota_has_room(fsm, size + name_cost)) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;

@@ -356,6 +356,7 @@ struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind ki
                   vxc_slice(NULL, 0));
     write_header(fsm, object); /* so that every name has its header row at any time */
     vxc_quota_move(fsm, (int64_t)vxc_object_cost(name));
+    vxc_usage_move(fsm, namespace_id, vxc_usage_cost(name.size));
     fsm->stats.objects++;
     return object;
 }
@@ -375,6 +376,7 @@ void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t 
     object->header.count += (uint64_t)count;
     object->header.bytes += (uint64_t)bytes;
     vxc_quota_move(fsm, bytes);
+    vxc_usage_move(fsm, object->header.namespace_id, bytes + count * VXC_USAGE_ITEM_BYTES);
     mark_dirty(fsm->objects, object);
 }
 
@@ -398,6 +400,8 @@ void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object)
     vxc_row_key_u64(&key, object->id);
     vxc_table_del(fsm->table, vxc_object_database(header->kind), vxc_row_key_slice(&key));
     vxc_quota_move(fsm, -(int64_t)(header->bytes + vxc_object_cost(header->name)));
+    vxc_usage_move(fsm, header->namespace_id,
+                   -(vxc_object_elements_cost(header) + vxc_usage_cost(header->name.size)));
     fsm->stats.objects--;
     unmark_dirty(fsm->objects, object);
     forget(fsm->objects, object);
@@ -438,7 +442,8 @@ void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 {
     struct vxc_object *object;
 
-    if (!find_for(fsm, kind, command, result, &object) || object != NULL) {
+    if (!find_for(fsm, kind, command, result, &object) || object != NULL ||
+        !vxc_object_admit(fsm, command, NULL, 0, result)) {
         return;
     }
     if (!vxc_quota_has_room(fsm, vxc_object_cost(command->name))) {
@@ -492,13 +497,32 @@ void vxc_object_query_size(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     }
 }
 
-/* Count and bytes as of now: the resident header is newer than its row. */
-static void current_sizes(struct vxc_fsm *fsm, const struct vxc_object_header *header,
-                          uint8_t sizes[16])
+/* The resident header is newer than its row. */
+static const struct vxc_object_header *current(struct vxc_fsm *fsm,
+                                               const struct vxc_object_header *header)
 {
     const struct vxc_object *object =
         vxc_object_resident(fsm, header->kind, header->namespace_id, header->name);
-    const struct vxc_object_header *newest = object != NULL ? &object->header : header;
+
+    return object != NULL ? &object->header : header;
+}
+
+int64_t vxc_object_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
+                             struct vxc_slice body)
+{
+    struct vxc_object_header header;
+
+    (void)namespace_id;
+    if (body.size != 8 || !read_header(fsm, key.data[0], vxc_load_u64(body.data), &header)) {
+        return -1;
+    }
+    return vxc_usage_cost(header.name.size) + vxc_object_elements_cost(current(fsm, &header));
+}
+
+static void current_sizes(struct vxc_fsm *fsm, const struct vxc_object_header *header,
+                          uint8_t sizes[16])
+{
+    const struct vxc_object_header *newest = current(fsm, header);
 
     vxc_store_u64(sizes, newest->count);
     vxc_store_u64(sizes + 8, newest->bytes);

@@ -15,6 +15,7 @@
 #define VXC_FSM_OBJECTS_OBJECT_H
 
 #include "fsm/state.h"
+#include "fsm/usage.h"
 
 /* Headers kept in memory: about 200 bytes each with their names. */
 #define VXC_OBJECTS_RESIDENT_MAX 65536u
@@ -77,7 +78,23 @@ static inline uint64_t vxc_object_cost(struct vxc_slice name)
     return name.size;
 }
 
-/* To be called after every change of an element: moves count, bytes and quota, marks the header. */
+/* What its elements count against the limit of the namespace. */
+static inline int64_t vxc_object_elements_cost(const struct vxc_object_header *header)
+{
+    return (int64_t)(header->bytes + header->count * VXC_USAGE_ITEM_BYTES);
+}
+/* Checks the limit of the namespace for a write that adds `growth` to `object`, or creates the
+ * object for it when that is NULL. False: *result is the error. */
+static inline bool vxc_object_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                    const struct vxc_object *object, int64_t growth,
+                                    struct vxc_result *result)
+{
+    return vxc_usage_admit(fsm, command->namespace_id,
+                           growth + (object == NULL ? vxc_usage_cost(command->name.size) : 0),
+                           result);
+}
+
+/* To be called after every change of an element: moves count, bytes, quota and usage, and marks the header. */
 void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t count,
                         int64_t bytes);
 /* Removes all elements, in one step. */

@@ -16,6 +16,9 @@ static void add_member(struct vxc_fsm *fsm, const struct vxc_command *command,
     uint64_t name_cost = place->object == NULL ? vxc_object_cost(command->name) : 0;
     struct vxc_element element = {.version = fsm->index, .key = command->key};
 
+    if (!vxc_object_admit(fsm, command, place->object, vxc_usage_cost(command->key.size), result)) {
+        return;
+    }
     if (!vxc_quota_has_room(fsm, command->key.size + name_cost)) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;

@@ -9,7 +9,7 @@
  * session and sequence are those of the transaction, whatever they say themselves.
  *
  * Wholly or not at all: everything that could refuse an operation is looked at before the first
- * write — kinds, times to live, the sum of what the writes add against the quota, room for the
+ * write — kinds, times to live, the sum of what the writes add against the quota, their net growth against the limit of the namespace, room for the
  * answers, and long keys whose hashes collide with rows or with each other. After that nothing can
  * fail.
  *
@@ -18,6 +18,7 @@
 #include "base/check.h"
 #include "base/order.h"
 #include "fsm/objects/element.h"
+#include "fsm/objects/net_growth.h"
 
 enum {
     HASH_SIZE = 16,
@@ -26,9 +27,11 @@ enum {
 
 /* What the operations of a list will take at most. */
 struct survey {
-    uint64_t growth;       /* bytes of quota */
-    uint64_t answer_size;  /* bytes of results */
-    size_t value_size_max; /* bytes; largest value put so far */
+    uint64_t growth;          /* bytes of quota */
+    uint64_t answer_size;     /* bytes of results */
+    size_t value_size_max;    /* bytes; largest value put so far */
+    bool limited;             /* the namespace has a limit */
+    struct vxc_buffer writes; /* for vxc_net_growth(), if so */
 };
 
 struct long_key {
@@ -393,6 +396,9 @@ static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *comm
         return false;
     }
     survey->growth += growth_of(fsm, command, &before);
+    if (survey->limited) {
+        vxc_net_growth_add(&survey->writes, command, &before);
+    }
     survey->answer_size += ANSWER_SIZE_FIXED;
     if (gives_value) {
         survey->answer_size +=
@@ -437,16 +443,14 @@ static bool long_keys_collide(const struct vxc_fsm *fsm)
     return false;
 }
 
-static bool survey_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
-                        struct vxc_slice list, struct vxc_result *result)
+static bool survey_operations(struct vxc_fsm *fsm, struct walk walk, struct survey *survey,
+                              struct vxc_result *result)
 {
-    struct walk walk = walk_of(transaction, list);
-    struct survey survey = {0};
     struct vxc_command command;
 
     vxc_buffer_clear(&fsm->work);
     while (walk_next(&walk, &command)) {
-        if (!survey_operation(fsm, &command, &survey, result)) {
+        if (!survey_operation(fsm, &command, survey, result)) {
             return false;
         }
         note_long_key(fsm, command.name, VXC_ROW_KEY_PLAIN_MAX);
@@ -454,6 +458,23 @@ static bool survey_list(struct vxc_fsm *fsm, const struct vxc_command *transacti
         if (is_of_multimaps(command.op)) {
             note_long_key(fsm, command.value, HASH_SIZE); /* a long key leaves it little more */
         }
+    }
+    return !survey->limited ||
+           vxc_usage_admit(fsm, walk.namespace_id,
+                           vxc_net_growth(fsm, walk.namespace_id, &survey->writes), result);
+}
+
+static bool survey_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
+                        struct vxc_slice list, struct vxc_result *result)
+{
+    struct vxc_limit_view limit;
+    struct survey survey = {.limited =
+                                vxc_fsm_namespace_limit(fsm, transaction->namespace_id, &limit)};
+    const bool passed = survey_operations(fsm, walk_of(transaction, list), &survey, result);
+
+    vxc_buffer_free(&survey.writes);
+    if (!passed) {
+        return false;
     }
     if (survey.growth != 0 && !vxc_quota_has_room(fsm, survey.growth)) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
@@ -505,6 +526,7 @@ static void run_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
     if (vxc_buffer_put_u32(out, walk.left) != 0) {
         vxc_fatal("out of memory for the results of a transaction");
     }
+    fsm->usage_admitted = true;
     while (walk_next(&walk, &command)) {
         struct vxc_result outcome = {0};
         size_t start = out->size;
@@ -514,6 +536,7 @@ static void run_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
         }
         vxc_store_u32(out->data + start, (uint32_t)(out->size - start - 4));
     }
+    fsm->usage_admitted = false;
     result->value = vxc_buffer_slice(out);
 }
 

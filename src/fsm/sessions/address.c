@@ -1,6 +1,7 @@
 #include "fsm/sessions/address.h"
 
 #include "fsm/memory.h"
+#include "fsm/usage.h"
 
 #include <stdlib.h>
 
@@ -435,6 +436,29 @@ bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
     return true;
 }
 
+int64_t vxc_address_item_cost(const struct vxc_fsm *fsm, const struct vxc_address_item *item)
+{
+    return vxc_usage_cost(fsm->address->name.size + item->node_id.size + item->data.size);
+}
+
+int64_t vxc_address_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
+                              struct vxc_slice body)
+{
+    const int64_t framing = (int64_t)vxc_address_item_size(vxc_slice(NULL, 0), vxc_slice(NULL, 0));
+    int64_t count, view_size;
+
+    (void)fsm, (void)namespace_id;
+    if (vxc_address_key_of(key).size != key.size) {
+        return 0;
+    }
+    if (body.size <= HEADER_HEAD_SIZE) {
+        return -1;
+    }
+    count = vxc_load_u32(body.data + 8);
+    view_size = vxc_load_u32(body.data + 12);
+    return view_size - 4 + count * (vxc_usage_cost(body.size - HEADER_HEAD_SIZE) - framing);
+}
+
 static void disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice row_key)
 {
     vxc_session_disown(fsm, session, VXC_OWNED_REGISTRATION, row_key);
@@ -459,6 +483,9 @@ void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
         edit->view_size -= (uint32_t)vxc_address_item_size(old->node_id, old->data);
     }
     edit->view_size += (uint32_t)vxc_address_item_size(item.node_id, item.data);
+    vxc_usage_move(fsm, namespace_of(edit),
+                   vxc_address_item_cost(fsm, &item) -
+                       (old != NULL ? vxc_address_item_cost(fsm, old) : 0));
     edit->changed = edit->changed || changed;
     if (changed && edit->watched) {
         list_add(&edit->added, &item, item.data);
@@ -486,6 +513,7 @@ void vxc_address_remove(struct vxc_fsm *fsm, struct vxc_slice row_key,
 
     edit->count--;
     edit->view_size -= (uint32_t)vxc_address_item_size(item->node_id, item->data);
+    vxc_usage_move(fsm, namespace_of(edit), -vxc_address_item_cost(fsm, item));
     edit->changed = true;
     if (edit->watched) {
         list_add(&edit->removed, item, vxc_slice(NULL, 0));

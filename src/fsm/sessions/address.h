@@ -110,6 +110,8 @@ void vxc_address_close(struct vxc_fsm *fsm);
 /* True while the rows of this address are partly changed. */
 bool vxc_address_is_open(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
 
+/* What a registration at the open address counts against the limit of its namespace. */
+int64_t vxc_address_item_cost(const struct vxc_fsm *fsm, const struct vxc_address_item *item);
 /* The row key of a registration at the open address. */
 void vxc_address_item_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
                           struct vxc_slice node_id, uint64_t seq);

@@ -32,6 +32,7 @@
 #include "fsm/memory.h"
 #include "fsm/sessions/node_list.h"
 #include "fsm/state.h"
+#include "fsm/usage.h"
 
 /* The encoded list of node ids of one namespace: it must fit a reply or an event. */
 #define NODE_VIEW_SIZE_MAX (4u * VXC_MIB)
@@ -109,6 +110,34 @@ static bool row_get(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice
         vxc_fsm_damaged(fsm, VXC_DB_NODES, "a node cannot be read");
         return false;
     }
+    return true;
+}
+
+static int64_t usage_of(const struct node_row *row)
+{
+    return vxc_usage_cost(row->node_id.size + row->info.size);
+}
+
+int64_t vxc_node_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
+                           struct vxc_slice body)
+{
+    struct node_row row;
+
+    (void)fsm, (void)namespace_id;
+    if (key.size == EPOCH_KEY_SIZE) {
+        return 0;
+    }
+    return row_decode(body, &row) == 0 ? usage_of(&row) : -1;
+}
+
+/* Adds `growth` to the usage of the namespace. False, with *result set, when it does not fit. */
+static bool charge(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
+                   struct vxc_result *result)
+{
+    if (!vxc_usage_admit(fsm, namespace_id, growth, result)) {
+        return false;
+    }
+    vxc_usage_move(fsm, namespace_id, growth);
     return true;
 }
 
@@ -214,6 +243,7 @@ static void leave(struct vxc_fsm *fsm, struct vxc_session *session, struct node_
     vxc_check(space != NULL);
     row->node_id = vxc_fsm_keep(fsm, row->node_id);
     vxc_table_del(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&row->key));
+    vxc_usage_move(fsm, namespace_id, -usage_of(row));
     vxc_node_list_remove(space, row->order);
     space->epoch++;
     vxc_node_list_add_departed(fsm->nodes, space, row->order, space->epoch, row->node_id);
@@ -346,9 +376,18 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
         return;
     }
     if (!row_get(fsm, command->namespace_id, command->key, &row)) {
+        if (!charge(fsm, command->namespace_id,
+                    vxc_usage_cost(command->key.size + command->value.size), result)) {
+            return;
+        }
         join_new(fsm, command, session, &row);
         result->found = true;
     } else if (vxc_slice_equal(row.node_id, command->key)) {
+        if (command->value.size != 0 &&
+            !charge(fsm, command->namespace_id,
+                    (int64_t)command->value.size - (int64_t)row.info.size, result)) {
+            return;
+        }
         join_again(fsm, command, session, &row);
     } else {
         vxc_result_fail(result, VXC_EEXISTS, "another node id has the same hash; use another one");
@@ -426,6 +465,10 @@ static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *comman
     space = vxc_node_list_find(fsm->nodes, vxc_session_node_namespace(session));
     if (!row_get(fsm, vxc_session_node_namespace(session), node_id, &row)) {
         vxc_fsm_damaged(fsm, VXC_DB_NODES, "a session owns a node entry that is not there");
+        return;
+    }
+    if (!charge(fsm, vxc_session_node_namespace(session),
+                (int64_t)command->value.size - (int64_t)row.info.size, result)) {
         return;
     }
     result->found = true;

@@ -20,6 +20,7 @@
 #include "fsm/describe.h"
 #include "fsm/memory.h"
 #include "fsm/sessions/format1.h"
+#include "fsm/usage.h"
 
 /* ---- checks ---- */
 
@@ -82,6 +83,12 @@ static int change_one(struct vxc_fsm *fsm, const struct vxc_command *command, co
     size -= exists ? vxc_address_item_size(old.node_id, old.data) : 0;
     rv = vxc_registration_check_limits(fsm, item.session, !exists || old.session != item.session,
                                        size, text);
+    if (rv == 0 && !vxc_usage_fits(fsm, command->namespace_id,
+                                   vxc_address_item_cost(fsm, &item) -
+                                       (exists ? vxc_address_item_cost(fsm, &old) : 0))) {
+        *text = vxc_text_namespace_bytes;
+        rv = VXC_ELIMIT;
+    }
     if (rv == 0) {
         vxc_address_put(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
     }

@@ -5,6 +5,7 @@
 #include "fsm/memory.h"
 #include "fsm/sessions/format1.h"
 #include "fsm/task.h"
+#include "fsm/usage.h"
 
 #include <stdlib.h>
 
@@ -12,6 +13,7 @@ enum phase {
     PARSE,        /* the request, into a heap */
     SORT,         /* the heap */
     CHECK,        /* each wanted address, by a dry run */
+    CHECK_USAGE,  /* credits the surplus until the growth fits the namespace's limit */
     DROP_SURPLUS, /* addresses where nothing is wanted */
     APPLY,        /* each wanted address */
     DONE,
@@ -29,6 +31,7 @@ struct resync {
     size_t next; /* in wanted.adds; while sorting, the size of the heap */
     struct vxc_owned_cursor owned;
     uint64_t view_size; /* that the address being checked would get */
+    int64_t growth;     /* of the namespace's usage, as far as it has been checked */
     bool changed;
     int code;
     const char *text;
@@ -150,6 +153,7 @@ static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_sl
     }
     if (r->phase == CHECK) {
         r->view_size -= vxc_address_item_size(item.node_id, item.data);
+        r->growth -= vxc_address_item_cost(fsm, &item);
     } else {
         vxc_address_remove(fsm, key, &item);
     }
@@ -168,6 +172,8 @@ static void put_wanted(struct vxc_fsm *fsm, struct resync *r, const struct vxc_w
     if (r->phase == CHECK) {
         r->view_size += vxc_address_item_size(add->node_id, add->data);
         r->view_size -= exists ? vxc_address_item_size(old.node_id, old.data) : 0;
+        r->growth +=
+            vxc_address_item_cost(fsm, &item) - (exists ? vxc_address_item_cost(fsm, &old) : 0);
     } else {
         vxc_address_put(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
     }
@@ -191,7 +197,7 @@ static void visit_wanted(struct vxc_fsm *fsm, struct resync *r)
 
     if (r->next == r->wanted.count) {
         r->next = 0;
-        r->phase = r->phase == CHECK ? DROP_SURPLUS : DONE;
+        r->phase = r->phase == CHECK ? CHECK_USAGE : DONE;
         vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
     } else if (fsm->address->key.size == 0) {
         open_wanted(fsm, r, adds[r->next].name);
@@ -211,9 +217,40 @@ static void visit_wanted(struct vxc_fsm *fsm, struct resync *r)
 
 /* ---- other addresses ---- */
 
+static bool is_in_namespace(const struct resync *r, struct vxc_slice key)
+{
+    return vxc_load_be64(key.data + 1) == r->wanted.namespace_id;
+}
+
+/* Opens the address of a registration of the session. True when nothing is wanted there. */
+static bool is_surplus(struct vxc_fsm *fsm, const struct resync *r, struct vxc_slice key)
+{
+    const struct vxc_wanted_add add = {.name =
+                                           vxc_buffer_slice(&vxc_address_open_row(fsm, key)->name)};
+
+    return !is_in_namespace(r, key) ||
+           bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_names) == NULL;
+}
+
+static void check_usage(struct vxc_fsm *fsm, struct resync *r)
+{
+    struct vxc_address_item item;
+    struct vxc_slice key;
+
+    if (vxc_usage_fits(fsm, r->wanted.namespace_id, r->growth)) {
+        vxc_address_close(fsm);
+        vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
+        r->phase = DROP_SURPLUS;
+    } else if (!vxc_owned_next(fsm, &r->owned, &key)) {
+        fail(r, VXC_ELIMIT, vxc_text_namespace_bytes);
+    } else if (is_in_namespace(r, key) && is_surplus(fsm, r, key) &&
+               vxc_address_get(fsm, key, &item)) {
+        r->growth -= vxc_address_item_cost(fsm, &item);
+    }
+}
+
 static void drop_surplus(struct vxc_fsm *fsm, struct resync *r)
 {
-    struct vxc_wanted_add add = {0};
     struct vxc_slice key;
 
     if (!vxc_owned_next(fsm, &r->owned, &key)) {
@@ -221,9 +258,7 @@ static void drop_surplus(struct vxc_fsm *fsm, struct resync *r)
         r->phase = APPLY;
         return;
     }
-    add.name = vxc_buffer_slice(&vxc_address_open_row(fsm, key)->name);
-    if (vxc_load_be64(key.data + 1) != r->wanted.namespace_id ||
-        bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_names) == NULL) {
+    if (is_surplus(fsm, r, key)) {
         vxc_registration_disown(fsm, r->wanted.session, key);
         r->changed = true;
     }
@@ -246,6 +281,9 @@ static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
     case CHECK:
     case APPLY:
         visit_wanted(fsm, r);
+        break;
+    case CHECK_USAGE:
+        check_usage(fsm, r);
         break;
     case DROP_SURPLUS:
         drop_surplus(fsm, r);

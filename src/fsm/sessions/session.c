@@ -2,8 +2,9 @@
  *
  * All leases are resident, found by id and, for legacy clients, by (namespace, node id).
  *
- *   SESSION_OPEN    value secret (16 bytes), a timeout ms, name client name; with the flag LEGACY
- *                   also key node id → token session id, number timeout ms,
+ *   SESSION_OPEN    value secret (16 bytes), a timeout ms, name client name, expect its user
+ *                   (ignored before format 3); with the flag LEGACY also key node id
+ *                   → token session id, number timeout ms,
  *                   found = it was open already
  *   SESSION_CLOSE   session → found
  *   SESSION_EXPIRE  a session id, b guard → found; a guard other than 0 is a log index: a session
@@ -24,6 +25,7 @@
 #include "fsm/sessions/session_internal.h"
 
 #include "base/memory.h"
+#include "fsm/usage.h"
 
 /* Names and node ids of all sessions together: they stay resident, so they need a bound of their
  * own. */
@@ -131,6 +133,7 @@ void vxc_session_attach(struct vxc_fsm *fsm, struct vxc_session *session)
     }
     set->name_bytes += resident_name_bytes(session);
     fsm->stats.sessions++;
+    vxc_limit_count_session(fsm, session->user, 1);
 }
 
 static void session_free(struct vxc_session *session)
@@ -138,6 +141,7 @@ static void session_free(struct vxc_session *session)
     vxc_reply_window_deinit(&session->replies);
     vxc_slice_free(&session->node_id);
     vxc_slice_free(&session->name);
+    vxc_slice_free(&session->user);
     vxc_slice_free(&session->legacy_key);
     vxc_free(session);
 }
@@ -159,6 +163,7 @@ static void detach(struct vxc_fsm *fsm, struct vxc_session *session)
     }
     set->name_bytes -= resident_name_bytes(session);
     fsm->stats.sessions--;
+    vxc_limit_count_session(fsm, session->user, -1);
 }
 
 int vxc_sessions_create(struct vxc_fsm *fsm, struct vxc_error *err)
@@ -270,6 +275,8 @@ void vxc_session_set_notified(struct vxc_fsm *fsm, struct vxc_session *session, 
 static int check_open(struct vxc_fsm *fsm, const struct vxc_command *command, bool legacy,
                       const char **text)
 {
+    struct vxc_limit_view limit;
+
     if (command->value.size != VXC_SECRET_SIZE) {
         *text = "a session needs a secret of 16 bytes";
         return VXC_EINVAL;
@@ -281,6 +288,11 @@ static int check_open(struct vxc_fsm *fsm, const struct vxc_command *command, bo
     if (legacy && command->key.size == 0) {
         *text = "a client of the kinds 1-74 needs a node id";
         return VXC_EINVAL;
+    }
+    if (vxc_fsm_user_limit(fsm, VXC_RESOURCE_USER_SESSIONS, command->expect, &limit) &&
+        limit.used >= limit.limit) {
+        *text = vxc_text_user_sessions;
+        return VXC_ELIMIT;
     }
     if (fsm->stats.sessions >= VXC_SESSIONS_MAX) {
         *text = "too many sessions; close some or wait until they expire";
@@ -318,6 +330,9 @@ static void apply_open(struct vxc_fsm *fsm, const struct vxc_command *command,
         session->legacy = legacy;
         memcpy(session->secret, command->value.data, VXC_SECRET_SIZE);
         session->name = vxc_must_copy(command->name);
+        if (fsm->format >= VXC_FORMAT_ACCESS) {
+            session->user = vxc_must_copy(command->expect);
+        }
         if (legacy) {
             session->legacy_key = vxc_session_legacy_key(command->namespace_id, command->key);
         }

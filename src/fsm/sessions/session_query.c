@@ -13,6 +13,7 @@ static void view_of(const struct vxc_session *session, struct vxc_session_view *
         .legacy = session->legacy,
         .secret = vxc_slice(session->secret, VXC_SECRET_SIZE),
         .node_id = session->node_id,
+        .user = session->user,
         .locks_held = session->owned[VXC_OWNED_LOCK],
         .locks_waiting = session->owned[VXC_OWNED_WAIT],
         .registrations = session->registrations,

@@ -1,10 +1,10 @@
 /* Rows of the sessions.
  *
  *   's' session(8)   lease: opened index u64 | namespace u64 | timeout ms u32 |
- *                    flags u8 (1 legacy) | secret (16) | owned counts, 5 × u64
+ *                    flags u8 (1 legacy, 2 has user) | secret (16) | owned counts, 5 × u64
  *                    (enum vxc_owned_kind) | registrations u64 | notified index u64 |
  *                    node namespace u64 | node id of its entry | client name |
- *                    node id of a legacy client (u32 length + bytes each)
+ *                    node id of a legacy client | user, if flagged (u32 length + bytes each)
  *   'r' session(8)   reply window (session_reply.h)
  *   'o' session(8) kind(1) key
  *                    empty: it owns the row of that key
@@ -17,7 +17,7 @@
 
 #include "fsm/describe.h"
 
-enum { LEASE_LEGACY = 1 };
+enum { LEASE_LEGACY = 1, LEASE_USER = 2 };
 
 /* ---- keys and marks ---- */
 
@@ -62,7 +62,8 @@ static void lease_encode(const struct vxc_session *session, struct vxc_buffer *o
     vxc_must(vxc_buffer_put_u64(out, session->opened_index));
     vxc_must(vxc_buffer_put_u64(out, session->namespace_id));
     vxc_must(vxc_buffer_put_u32(out, session->timeout_ms));
-    vxc_must(vxc_buffer_put_u8(out, session->legacy ? LEASE_LEGACY : 0));
+    vxc_must(vxc_buffer_put_u8(out, (session->legacy ? LEASE_LEGACY : 0) |
+                                        (session->user.size != 0 ? LEASE_USER : 0)));
     vxc_must(vxc_buffer_append(out, session->secret, VXC_SECRET_SIZE));
     for (int kind = 1; kind <= VXC_OWNED_KINDS; kind++) {
         vxc_must(vxc_buffer_put_u64(out, session->owned[kind]));
@@ -73,6 +74,9 @@ static void lease_encode(const struct vxc_session *session, struct vxc_buffer *o
     vxc_must(vxc_buffer_put_bytes(out, session->node_id));
     vxc_must(vxc_buffer_put_bytes(out, session->name));
     vxc_must(vxc_buffer_put_bytes(out, legacy_node_id(session)));
+    if (session->user.size != 0) {
+        vxc_must(vxc_buffer_put_bytes(out, session->user));
+    }
 }
 
 /* The slices of *session borrow from `body`; *legacy_id is the node id of a legacy client. */
@@ -97,10 +101,13 @@ static int lease_decode(struct vxc_slice body, struct vxc_session *session,
     session->node_id = vxc_reader_bytes(&reader);
     session->name = vxc_reader_bytes(&reader);
     *legacy_id = vxc_reader_bytes(&reader);
-    if (!vxc_reader_at_end(&reader) || flags > LEASE_LEGACY) {
+    if ((flags & LEASE_USER) != 0) {
+        session->user = vxc_reader_bytes(&reader);
+    }
+    if (!vxc_reader_at_end(&reader) || flags > (LEASE_LEGACY | LEASE_USER)) {
         return VXC_ECORRUPT;
     }
-    session->legacy = flags == LEASE_LEGACY;
+    session->legacy = (flags & LEASE_LEGACY) != 0;
     memcpy(session->secret, secret.data, VXC_SECRET_SIZE);
     return 0;
 }
@@ -158,6 +165,7 @@ static int load_lease(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice body)
     *session = read;
     session->node_id = vxc_must_copy(read.node_id);
     session->name = vxc_must_copy(read.name);
+    session->user = vxc_must_copy(read.user);
     if (session->legacy) {
         session->legacy_key = vxc_session_legacy_key(session->namespace_id, legacy_id);
     }
@@ -224,6 +232,9 @@ static int describe_lease(struct vxc_slice body, struct vxc_json *json)
     vxc_json_u64(json, "locks_waiting", session.owned[VXC_OWNED_WAIT]);
     vxc_json_u64(json, "registrations", session.registrations);
     vxc_json_u64(json, "watches", session.owned[VXC_OWNED_WATCH]);
+    if (session.user.size != 0) {
+        vxc_json_bytes(json, "user", session.user);
+    }
     return json->code;
 }
 

@@ -22,6 +22,7 @@
 #include "base/memory.h"
 #include "fsm/describe.h"
 #include "fsm/memory.h"
+#include "fsm/usage.h"
 
 /* Names and keys of all watches together: they stay resident, so they need a bound of their own. */
 #define WATCH_NAME_BYTES_MAX (256ull * VXC_MIB)
@@ -163,6 +164,18 @@ static int row_decode(struct vxc_slice body, struct watch_row *row)
     return 0;
 }
 
+int64_t vxc_watch_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
+                            struct vxc_slice body)
+{
+    struct watch_row row;
+
+    (void)fsm, (void)key;
+    if (row_decode(body, &row) != 0) {
+        return -1;
+    }
+    return row.namespace_id == namespace_id ? vxc_usage_cost(row.name.size + row.filter.size) : 0;
+}
+
 static int load_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
 {
     struct watch_row row;
@@ -291,6 +304,7 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
                             .kind = (enum vxc_watch_kind)command->a,
                             .name = command->name,
                             .filter = command->key};
+    const int64_t usage = vxc_usage_cost(command->name.size + command->key.size);
     const char *text = NULL;
     int rv = check_add(fsm, command, &text);
     struct vxc_row_key key;
@@ -300,6 +314,10 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_result_fail(result, rv, text);
         return;
     }
+    if (!vxc_usage_admit(fsm, command->namespace_id, usage, result)) {
+        return;
+    }
+    vxc_usage_move(fsm, command->namespace_id, usage);
     if (row.kind == VXC_WATCH_REGISTRATIONS) {
         row.filter = row.name.size != 0 ? row.name : vxc_slice(NULL, 0);
         row.name = vxc_slice(NULL, 0);
@@ -324,6 +342,7 @@ static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
     row_key(&key, watch->session, watch->id);
     vxc_table_del(fsm->table, VXC_DB_WATCHES, vxc_row_key_slice(&key));
     vxc_session_disown(fsm, watch->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
+    vxc_usage_move(fsm, namespace_id, -vxc_usage_cost(resident_bytes(watch->topic)));
     detach(fsm, watch);
     if (was_state && !vxc_watched(fsm, VXC_WATCH_MEMBERS, namespace_id, no_name) &&
         !vxc_watched(fsm, VXC_WATCH_REGISTRATIONS, namespace_id, no_name)) {
