@@ -197,10 +197,14 @@ enum vxc_operation {
     VXC_CALL_MEMBER_TRANSFER = 275, /* id of the next primary, 0: the best there is */
     VXC_CALL_CHECKPOINT = 276,      /* → index at which every node writes its state */
     /* Users. Lists have their count (u32, little-endian) before them (docs/protocol.md). */
-    VXC_CALL_USER_LIST = 280,  /* cursor limit_rows → rows of (name, user_info) */
-    VXC_CALL_USER_SET = 283,   /* name, id: flags, key: grants, value: tokens, expected:
+    VXC_CALL_USER_LIST = 280,   /* cursor limit_rows → rows of (name, user_info) */
+    VXC_CALL_USER_SET = 283,    /* name, id: flags, key: grants, value: tokens, expected:
                                   certificates, expected_number: if_index → found: it is new */
-    VXC_CALL_USER_REMOVE = 284 /* name → found: there was one */
+    VXC_CALL_USER_REMOVE = 284, /* name → found: there was one */
+
+    /* Tenant limits (docs/protocol.md). */
+    VXC_CALL_LIMIT_SET = 285, /* id: resource, name, number: limit, 0 removes it → number: usage */
+    VXC_CALL_LIMIT_LIST = 286 /* cursor limit_rows → rows of (name, limit_info) */
 };
 
 enum vxc_request_flags {
