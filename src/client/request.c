@@ -52,6 +52,8 @@ SAME(CHECKPOINT)
 SAME(USER_LIST)
 SAME(USER_SET)
 SAME(USER_REMOVE)
+SAME(LIMIT_SET)
+SAME(LIMIT_LIST)
 #undef SAME
 
 bool vxc_operation_is_read(int operation)
@@ -413,6 +415,15 @@ static bool fill_other(const struct vxc_request *r, struct vxc_message *m)
                 vxc_list_read_items(vxc_slice_of(r->expected), &m->user_set.certificates) == 0);
     case VXC_CALL_USER_REMOVE:
         m->user_remove = (struct vxc_msg_user_remove){.name = vxc_slice_of(r->name)};
+        return true;
+    case VXC_CALL_LIMIT_SET:
+        m->limit_set = (struct vxc_msg_limit_set){.resource = (uint8_t)r->id,
+                                                  .name = vxc_slice_of(r->name),
+                                                  .limit = (uint64_t)r->number};
+        return r->id <= UINT8_MAX;
+    case VXC_CALL_LIMIT_LIST:
+        m->limit_list =
+            (struct vxc_msg_limit_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
         return true;
     default:
         return false;

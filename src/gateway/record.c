@@ -17,6 +17,7 @@ static int session_info(struct vxc_gateway *g, struct vxc_slice record, struct v
 {
     struct vxc_reader r = vxc_reader(record);
     struct vxc_msg_session_info *info = &m->session_info;
+    struct vxc_session_view view;
     struct vxc_lease *lease;
 
     *m = vxc_message_of(VXC_KIND_SESSION_INFO);
@@ -39,6 +40,9 @@ static int session_info(struct vxc_gateway *g, struct vxc_slice record, struct v
         if (lease->callers != NULL) {
             info->address = vxc_slice_of_string(vxc_conn_address(lease->callers->conn));
         }
+    }
+    if (vxc_fsm_session(g->options.fsm, info->session, &view) == 0) {
+        info->user = view.user;
     }
     return vxc_reader_ok(&r) ? 0 : VXC_ECORRUPT;
 }
@@ -228,6 +232,60 @@ static int user_row(struct vxc_caller *caller, struct vxc_slice first, struct vx
     m.user_info.tokens = tokens.count; /* the hashes stay where they are */
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
     return rv != 0 ? rv : vxc_record_put(&m, out);
+}
+
+static int put_limit(const struct vxc_gateway *g, struct vxc_limit_view *view,
+                     struct vxc_buffer *out)
+{
+    struct vxc_message m = vxc_message_of(VXC_KIND_LIMIT_INFO);
+    const int rv = vxc_buffer_put_bytes(out, view->name);
+
+    vxc_limit_complete(g, view);
+    m.limit_info.resource = (uint8_t)view->resource;
+    m.limit_info.limit = view->limit;
+    m.limit_info.used = view->used;
+    return rv != 0 ? rv : vxc_record_put(&m, out);
+}
+
+static int limit_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
+                     struct vxc_buffer *spare, struct vxc_buffer *out)
+{
+    struct vxc_limit_view view;
+
+    (void)first;
+    (void)spare;
+    return vxc_limit_decode(second, &view) ? put_limit(caller->gateway, &view, out) : VXC_ECORRUPT;
+}
+
+/* A tenant gets the limits of its namespace and its user in one page. Filtering the whole list
+ * would disclose other tenants' names in the cursor. */
+static void answer_own_limits(struct vxc_caller *caller, uint32_t request_id)
+{
+    struct vxc_gateway *g = caller->gateway;
+    const struct vxc_slice user = vxc_slice_of_string(vxc_identity_name(caller));
+    struct vxc_message reply = vxc_message_of(VXC_KIND_PAGE_REPLY);
+    struct vxc_buffer out = {0};
+    int rv = 0;
+
+    for (enum vxc_resource r = VXC_RESOURCE_NAMESPACE_BYTES; rv == 0 && r < VXC_RESOURCE_END; r++) {
+        struct vxc_limit_view view;
+
+        if (r == VXC_RESOURCE_NAMESPACE_BYTES
+                ? vxc_levels_are_some(caller->levels) &&
+                      vxc_fsm_namespace_limit(g->options.fsm, caller->namespace_id, &view)
+                : vxc_fsm_user_limit(g->options.fsm, r, user, &view)) {
+            rv = put_limit(g, &view, &out);
+            reply.page_reply.rows.count++;
+        }
+    }
+    if (rv == 0) {
+        reply.page_reply.index = vxc_gateway_applied_index(g);
+        reply.page_reply.rows.raw = vxc_buffer_slice(&out);
+        vxc_reply_message(caller, request_id, 0, &reply);
+    } else {
+        vxc_reply_error(caller, VXC_KIND_LIMIT_LIST, request_id, rv, NULL);
+    }
+    vxc_buffer_free(&out);
 }
 
 /* Runs the query and answers its page, row by row; `pairs` says which list the result is. */
@@ -454,6 +512,13 @@ bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id, const struc
         return true;
     case VXC_KIND_USER_LIST:
         answer_page(caller, request_id, m, true, user_row);
+        return true;
+    case VXC_KIND_LIMIT_LIST:
+        if ((caller->levels.may & VXC_LEVEL_BIT(VXC_LEVEL_MONITOR)) != 0) {
+            answer_page(caller, request_id, m, true, limit_row);
+        } else {
+            answer_own_limits(caller, request_id);
+        }
         return true;
     case VXC_KIND_SESSION_LIST:
         answer_page(caller, request_id, m, false, session_row);

@@ -120,6 +120,8 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
         text = code == VXC_EBUSY && g->options.replica == NULL
                    ? "this node is getting its state from a peer; try again"
                    : vxc_strerror(code);
+    } else {
+        text = vxc_limit_explain(caller, kind, text, refusal, sizeof refusal);
     }
     if (kind >= VXC_KIND_ERROR_REPLY) {
         m.kind = VXC_KIND_ERROR_REPLY;

@@ -335,6 +335,14 @@ static int route_members(const struct vxc_message *m, struct vxc_buffer *scratch
         IS(NAMESPACE_LIST), c->key = cursor(m->namespace_list.cursor);
         c->b = limits(m->namespace_list.limit, 0);
         return 0;
+    case VXC_KIND_LIMIT_SET:
+        IS(LIMIT_SET), c->a = m->limit_set.resource, c->name = m->limit_set.name;
+        c->b = m->limit_set.limit;
+        return 0;
+    case VXC_KIND_LIMIT_LIST:
+        IS(LIMIT_LIST), c->key = cursor(m->limit_list.cursor);
+        c->b = limits(m->limit_list.limit, 0);
+        return 0;
     case VXC_KIND_DUMP:
         IS(DUMP), c->key = cursor(m->dump.cursor), c->b = limits(m->dump.limit, 0);
         return 0;

@@ -181,7 +181,7 @@ static const struct vector all_vectors[] = {
     REQUEST("session_close", SESSION_CLOSE, session_close),
     REQUEST("session_list", SESSION_LIST, session_list, .cursor = NONE, .limit = 100),
     REQUEST("session_get", SESSION_GET, session_get, .session = 16),
-    RECORD("session_info", SESSION_INFO, session_info, .session = 16, .name = S("worker-1"), .namespace_name = S(""), .timeout_ms = 20000, .node_id = S("n1"), .opened_index = 16, .locks_held = 1, .locks_waiting = 2, .registrations = 3, .watches = 4, .connected = true, .idle_ms = 120, .address = S("127.0.0.1:40000")),
+    RECORD("session_info", SESSION_INFO, session_info, .session = 16, .name = S("worker-1"), .namespace_name = S(""), .timeout_ms = 20000, .node_id = S("n1"), .opened_index = 16, .locks_held = 1, .locks_waiting = 2, .registrations = 3, .watches = 4, .connected = true, .idle_ms = 120, .address = S("127.0.0.1:40000"), .user = S("shop-app")),
     REQUEST("session_expire", SESSION_EXPIRE, session_expire, .session = 16),
 
     /* ---- maps ---- */
@@ -309,6 +309,10 @@ static const struct vector all_vectors[] = {
     RECORD("user_grant", USER_GRANT, user_grant, .level = 2, .namespace_name = S("shop"), .prefix = S("c")),
     REQUEST("user_set", USER_SET, user_set, .name = S("shop-app"), .flags = 1, .grants = LIST(1, "\16\0\0\0" GRANT_SHOP), .tokens = LIST(1, "\40\0\0\0" ID_16 ID_16), .certificates = EMPTY),
     REQUEST("user_remove", USER_REMOVE, user_remove, .name = S("shop-app")),
+    /* ---- tenant limits ---- */
+    REQUEST("limit_set", LIMIT_SET, limit_set, .resource = 1, .name = S("shop"), .limit = 1048576),
+    REQUEST("limit_list", LIMIT_LIST, limit_list, .limit = 100),
+    RECORD("limit_info", LIMIT_INFO, limit_info, .resource = 1, .limit = 1048576, .used = 4096),
     /* ---- between the nodes of a cluster ---- */
     REQUEST("peer_hello", PEER_HELLO, peer_hello, .version_min = 1, .version_max = 1, .cluster_id = S(ID_16), .node_id = 1, .target_id = 2, .incarnation = 77, .life = 3, .last_index = 1000, .address = S("10.0.0.1:7400"), .nonce = S(ID_16)),
     REPLY("peer_challenge", PEER_CHALLENGE, peer_challenge, .version = 1, .cluster_id = S(ID_16), .node_id = 2, .incarnation = 78, .life = 1, .nonce = S(ID_16), .proof = S(ID_16 ID_16)),

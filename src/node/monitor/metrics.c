@@ -1,6 +1,7 @@
 #include "node/monitor/metrics.h"
 
 #include "base/json_view.h"
+#include "node/monitor/metrics_limits.h"
 #include "node/monitor/metrics_process.h"
 #include "node/monitor/metrics_text.h"
 
@@ -308,6 +309,7 @@ static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *
                 "Entries that the member lacks; the primary alone knows.", read_lag);
     put_voters(out, status);
     put_bounds(out, status);
+    vxc_metrics_put_limits(out, status);
     put_latencies(out, vxc_json_member(status, "latency"));
 }
 

@@ -153,6 +153,15 @@ tests:
       - {expr: 'count(ALERTS{alertname="VertxClusterBoundNearlyTaken",alertstate="firing"})', eval_time: 60m, exp_samples: []}
   - interval: 1m
     input_series:
+      - {series: 'vxc_limit_used{job="vertx-cluster",instance="a",resource="namespace-bytes",name="shop"}', values: '95+0x30 90+0x30'}
+      - {series: 'vxc_limit_used{job="vertx-cluster",instance="b",resource="namespace-bytes",name="shop"}', values: '95+0x30 90+0x30'}
+      - {series: 'vxc_limit{job="vertx-cluster",instance="a",resource="namespace-bytes",name="shop"}', values: '100+0x61'}
+      - {series: 'vxc_limit{job="vertx-cluster",instance="b",resource="namespace-bytes",name="shop"}', values: '100+0x61'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterTenantNearLimit",alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterTenantNearLimit",alertstate="firing"})', eval_time: 60m, exp_samples: []}
+  - interval: 1m
+    input_series:
       - {series: 'vxc_state_pinned_bytes{job="vertx-cluster",instance="a"}', values: '2000000000+0x30 0+0x30'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VertxClusterStatePinned",alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 1}]}

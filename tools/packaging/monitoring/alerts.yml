@@ -124,6 +124,13 @@ groups:
         annotations:
           summary: '{{ $labels.bound }}: {{ $value | humanizePercentage }} of the limit is taken on {{ $labels.instance }}.'
           description: 'Beyond it clients are refused. Who has them: vxc session list, vxc namespace list'
+      - alert: VertxClusterTenantNearLimit
+        expr: max without (instance) (vxc_limit_used / vxc_limit) > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '"{{ $labels.name }}" uses {{ $value | humanizePercentage }} of its {{ $labels.resource }} limit.'
+          description: 'Requests above the limit are rejected. Reduce the usage, or raise the limit: vxc limit list, vxc limit set'
       # A timestamp, because increase() misses corruption that was found before the first scrape. changes() covers
       # a node whose clock is wrong.
       - alert: VertxClusterCorruption
