@@ -211,6 +211,9 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         text = unsupported_user_change(g, &command);
         rv = text != NULL ? VXC_EUNSUPPORTED : 0;
     }
+    if (rv == 0 && m->kind == VXC_KIND_LIMIT_SET) {
+        rv = vxc_limit_prepare(g, &command, &text);
+    }
     if (rv == 0 && m->kind == VXC_KIND_SESSION_EXPIRE) {
         struct vxc_session_view view;
         if (vxc_fsm_session(g->options.fsm, m->session_expire.session, &view) == 0 &&
@@ -412,9 +415,10 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     if (rv != 0) {
         g->stats.frames_refused_total++;
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
-    } else if (((kind < VXC_KIND_ERROR_REPLY ? caller->legacy : caller->levels).may &
-                schema->right) == 0 &&
-               !vxc_rights_allow(caller, frame, &m, schema)) {
+    } else if ((((kind < VXC_KIND_ERROR_REPLY ? caller->legacy : caller->levels).may &
+                 schema->right) == 0 &&
+                !vxc_rights_allow(caller, frame, &m, schema)) ||
+               (caller->slot.is_excess && !vxc_slot_admit(caller, frame, &m))) {
         return;
     } else if (vxc_read_request(caller, frame, &m)) {
         return;

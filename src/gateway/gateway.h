@@ -30,6 +30,7 @@
  *   identity.c    who asks                      right.c       and may he?
  *   audit.c       who did what, in the log      slow.c        what took long, in the log
  *   backlog.c     watchers that fall behind     revocation.c  changes of users
+ *   limit.c       tenant limits
  *
  * Loop thread only.
  */

@@ -7,6 +7,7 @@
 #include "fsm/session_access.h"
 #include "gateway/audit.h"
 #include "gateway/gateway.h"
+#include "gateway/limit.h"
 #include "gateway/slow.h"
 
 #include <sys/queue.h>
@@ -151,6 +152,7 @@ struct vxc_caller {
     uint32_t scans;    /* reads of many rows that were queued since the last proposal */
     uint64_t bytes;
     struct vxc_buffer *early; /* where a reply goes that comes before its turn; NULL: to conn */
+    struct vxc_slot slot;
     struct vxc_outbound outbound;
     LIST_ENTRY(vxc_caller) of_subscribers; /* valid while outbound.subscriber != NULL */
     uint64_t features;                     /* agreed in its hello */
@@ -206,6 +208,7 @@ struct vxc_gateway {
     uint64_t last_turn_ms;
     uint64_t turn_us;      /* the clock, as it was when this turn first asked for it; 0 = not yet */
     uint64_t result_index; /* of the entry whose results come */
+    struct vxc_slots slots;
     struct vxc_slow slow;
     struct vxc_logger_pace cuts;     /* of connections … */
     struct vxc_logger_pace expired;  /* … and sessions, in the log */

@@ -42,6 +42,8 @@ static bool is_operators_work(const struct vxc_frame *frame)
     case VXC_KIND_USER_LIST:
     case VXC_KIND_USER_SET:
     case VXC_KIND_USER_REMOVE:
+    case VXC_KIND_LIMIT_SET:
+    case VXC_KIND_LIMIT_LIST:
         return true;
     default:
         return (frame->flags & VXC_FRAME_PING) != 0;

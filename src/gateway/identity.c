@@ -303,6 +303,7 @@ void vxc_identity_begin(struct vxc_caller *caller)
     }
     caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
     caller->levels = caller->legacy; /* until it enters another one */
+    vxc_slot_take(caller);
 }
 
 void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
@@ -311,6 +312,7 @@ void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
         caller->is_admin = false;
         caller->has_token = true;
         take_token(caller, token);
+        vxc_slot_take(caller);
         caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
         /* Nothing of the previous identity stays, even if this hello then fails. */
         caller->levels = vxc_levels_at(caller, caller->namespace_id);
@@ -329,6 +331,7 @@ const char *vxc_identity_name(const struct vxc_caller *caller)
 
 void vxc_identity_disconnect(struct vxc_caller *caller)
 {
+    vxc_slot_release(caller);
     vxc_denied_remove(caller);
     if (caller->is_listed) {
         caller->is_listed = false;

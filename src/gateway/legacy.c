@@ -87,6 +87,7 @@ void vxc_legacy_join(struct vxc_pending *r, struct vxc_slice node_id)
         .a = (int64_t)g->options.timeout_ms + g->options.ping_interval_ms,
         .name = node_id,
         .key = node_id,
+        .expect = vxc_slice_of_string(vxc_identity_name(r->caller)),
         .value = vxc_slice(secret, sizeof secret),
     };
 

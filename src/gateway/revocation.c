@@ -56,6 +56,10 @@ void vxc_denied_remove(struct vxc_caller *caller)
 static void close_denied(struct vxc_caller *caller)
 {
     vxc_denied_remove(caller);
+    if (caller->slot.is_excess) {
+        vxc_delivery_cut(caller, VXC_ELIMIT, "its user has reached the connection limit");
+        return;
+    }
     vxc_delivery_cut(caller, VXC_EDENIED,
                      caller->is_outdated ? caller->leave_reason : "authentication failed");
 }
@@ -171,6 +175,7 @@ static void outdate(struct vxc_caller *caller, const char *why)
         vxc_lease_detach(caller);
     }
     caller->is_outdated = true;
+    vxc_slot_release(caller);
     caller->levels = caller->legacy = (struct vxc_levels){0};
     vxc_denied_add(caller);
     vxc_caller_leave_because(caller, VXC_EDENIED, why);

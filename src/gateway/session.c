@@ -136,6 +136,7 @@ static void open_session(struct vxc_pending *r, const struct vxc_msg_session_ope
         .namespace_id = r->caller->namespace_id,
         .a = open->timeout_ms == 0 ? g->options.timeout_ms : open->timeout_ms,
         .name = open->name,
+        .expect = vxc_slice_of_string(vxc_identity_name(r->caller)),
         .value = vxc_slice(secret, sizeof secret),
     };
 

@@ -26,7 +26,7 @@ vxc_layer(cli
         text/encoding.c text/entry_line.c text/json_place.c text/lines.c text/output.c
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/trouble.c
         text/txn_text.c
-        user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
+        limit.c user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
     LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::SMARTCOLS
         PkgConfig::ZLIB PkgConfig::EDIT)
 vxc_program(vxc SOURCES main.c LINK vxc_cli)

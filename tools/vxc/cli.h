@@ -334,6 +334,7 @@ extern const struct vxc_cli_command vxc_lock_commands[];
 extern const struct vxc_cli_command vxc_node_commands[];
 extern const struct vxc_cli_command vxc_member_commands[];
 extern const struct vxc_cli_command vxc_user_commands[];
+extern const struct vxc_cli_command vxc_limit_commands[];
 extern const struct vxc_cli_command vxc_session_commands[];
 extern const struct vxc_cli_command vxc_namespace_commands[];
 extern const struct vxc_cli_command vxc_registration_commands[];

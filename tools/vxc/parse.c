@@ -32,6 +32,7 @@ const struct vxc_family vxc_families[] = {
     {"node", "nodes that joined", vxc_node_commands, VXC_SCOPE_DATA},
     {"member", "nodes that make up the cluster", vxc_member_commands, VXC_SCOPE_CLUSTER},
     {"user", "who may do what", vxc_user_commands, VXC_SCOPE_CLUSTER},
+    {"limit", "limits of namespaces and users", vxc_limit_commands, VXC_SCOPE_FORWARD},
     {"session", "sessions of clients", vxc_session_commands, VXC_SCOPE_FILTER},
     {"namespace", "namespaces", vxc_namespace_commands, VXC_SCOPE_CLUSTER},
     {"registration", "event-bus registrations", vxc_registration_commands, VXC_SCOPE_DATA},

@@ -1,6 +1,7 @@
 #include "node/monitor/probe.h"
 
 #include "base/clock.h"
+#include "node/monitor/metrics_limits.h"
 #include "node/node_internal.h"
 
 #include <inttypes.h>
@@ -27,6 +28,7 @@ static void build(struct vxc_probe *p, struct vxc_buffer *status)
 {
     if (vxc_buffer_reserve(status, STATUS_RESERVE) == 0) {
         vxc_node_status(p->node, status);
+        vxc_metrics_gather_limits(p->node->gateway, status);
     }
 }
 
