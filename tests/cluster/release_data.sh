@@ -124,6 +124,8 @@ opens_complete() {
         "$(client -n second map export map | jq -r 'select(.ttl_ms > 23 * 3600000) | .key')"
     check "$release, $1: fencing tokens rise" test "$(token)" -gt "$old_token"
     equal "$release, $1: writes succeed" 43 "$(client -n first counter add counter 1)"
+    client limit set namespace-bytes first 1 || give_up "$release, $1: a limit is set"
+    equal "$release, $1: the existing data counts against a limit" 369462 "$(client limit list -o json | jq '.[].used')"
     node_stop
     equal "$release, $1: the node stops cleanly" 0 "$node_status"
     rm -r "$2"

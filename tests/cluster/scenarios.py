@@ -308,12 +308,16 @@ def upgrade(t):
         *most, last = t.random.sample(nodes, len(nodes))
         change_in_turn(t, most, new, [last])
         t.check("a mixed cluster keeps state format 1", t.cluster.status_of(most[0])["state_format"] == 1)
+        limited = t.cluster.client("limit", "set", "namespace-bytes", "", "1T", programs=new)
+        t.check("a mixed cluster rejects limits", limited.returncode != 0, limited.stderr)
         change_in_turn(t, most, old, [last])
         serves_client_of(t, new)
     change_in_turn(t, t.random.sample(nodes, len(nodes)), new, [])
     for node in nodes:
         eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == 3,
                    "node %d migrates to state format 2" % node.number)
+    eventually(lambda: t.cluster.client("limit", "set", "namespace-bytes", "", "1T", programs=new).returncode == 0,
+               "an upgraded cluster accepts limits")
     serves_client_of(t, old)
     refuses_migrated_state(t, t.random.choice(nodes))
 

@@ -1,14 +1,30 @@
 #include "users.h"
 
+#include "fsm/limit.h"
 #include "fsm/user.h"
 #include "world.h"
 
 enum { BETWEEN_MS = 200 }; /* two changes, on average */
 
+static const char *const names[] = {"u1", "u2", "u3", "u4", "u5", "u6"};
+
+/* Sets or removes a limit. It is never reached, but the usage is in the digest: each node must
+ * measure and maintain the same, whether it was restarted, paused or rebuilt from an image. */
+static void change_limit(struct node *primary, struct stream *s)
+{
+    const bool of_user = sim_chance(s, 250);
+    const struct vxc_command c = {.op = VXC_OP_LIMIT_SET,
+                                  .a = of_user ? VXC_RESOURCE_USER_SESSIONS
+                                               : VXC_RESOURCE_NAMESPACE_BYTES,
+                                  .name = vxc_slice_of_string(of_user ? names[sim_draw(s, 6)] : ""),
+                                  .b = sim_chance(s, 250) ? 0 : INT64_MAX};
+
+    (void)vxc_replica_propose(primary->replica, &c, NULL); /* busy, or no space: another time */
+}
+
 /* One of a few names, each with one of a few grants, so that changes meet. */
 static void change(struct node *primary, void *data)
 {
-    static const char *const names[] = {"u1", "u2", "u3", "u4", "u5", "u6"};
     static const int64_t flags[] = {0, VXC_USER_NEW, VXC_USER_KNOWN};
     struct stream *s = data;
     const struct vxc_grant grant = {sim_chance(s, 500) ? VXC_LEVEL_READ : VXC_LEVEL_WRITE,
@@ -29,6 +45,9 @@ static void change(struct node *primary, void *data)
         c.value = vxc_buffer_slice(&value);
     }
     (void)vxc_replica_propose(primary->replica, &c, NULL); /* busy, or no space: another time */
+    if (sim_chance(s, 500)) {
+        change_limit(primary, s);
+    }
     vxc_buffer_free(&item);
     vxc_buffer_free(&grants);
     vxc_buffer_free(&value);

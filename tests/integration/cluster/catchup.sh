@@ -36,6 +36,7 @@ damage_state() {
 members_begin 3
 backup=$(member_beside "$primary")
 vxc map put m k v || give_up "a write"
+eventually vxc limit set namespace-bytes '' 1T || give_up "a limit, whose usage is part of the digest"
 
 # ---- too far behind ----
 

@@ -30,6 +30,7 @@ check 'the refusal says that there is no space' grep -qi 'space' "$work/err"
 check 'the node lives' kill -0 "$node"
 check 'it answers reads' test "$(vxc map get kept first)" = value
 check 'it tells its status' vxc status -o json
+check 'it still sets a limit' vxc limit set namespace-bytes tenant 1MiB
 check 'it still removes' vxc map clear bulk0 --yes
 says() { # EVENT TIMES
     [ "$(grep -c " $1 " "$node_log")" = "$2" ]
