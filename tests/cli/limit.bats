@@ -19,7 +19,7 @@ limit_is() {
     says 'the current usage of 140 exceeds the limit of 100'
     exits 5 vxc -n shop map put m b v
     says 'namespace "shop" uses 140 of its limit of 100 bytes'
-    [[ $errors != *disk* ]]
+    [[ ${errors:?} != *disk* ]]
     exits 5 vxc -n shop lock run l -- true
     says 'namespace "shop" uses 140'
     exits 0 vxc -n shop map put m a 1
