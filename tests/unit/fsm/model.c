@@ -666,6 +666,7 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
         out->result = *real;
         break;
     case VXC_OP_UPGRADE:
+    case VXC_OP_LIMIT_SET:
     case VXC_OP_WATCH_ADD:
     case VXC_OP_WATCH_REMOVE:
     case VXC_OP_NODE_JOIN:

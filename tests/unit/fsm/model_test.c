@@ -18,6 +18,7 @@
 #include <cmocka.h>
 
 #include "fsm/fsm.h"
+#include "fsm/limit.h"
 #include "fsm/user.h"
 #include "lib/environment.h"
 #include "model.h"
@@ -33,6 +34,7 @@ enum {
     STEPS_MAX = 1000000,
     SESSIONS_MAX = 10, /* open at a time, about */
     SYNC_IDS = 900,
+    LIMIT_ENTRIES = 17, /* between two changes of a limit */
     UPGRADE_ENTRIES = 1000,
     CLEAN_BYTES =
         64 * 1024, /* of rows that a node keeps in memory; and one that keeps next to none */
@@ -859,6 +861,14 @@ static void step(struct world *w)
         const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST};
 
         assert_int_equal(vxc_entry_add(&record->entry, &upgrade), 0);
+        count++;
+    }
+    if (w->index % LIMIT_ENTRIES == 0) { /* never reached, but its usage is in the digests */
+        const struct vxc_command limit = {.op = VXC_OP_LIMIT_SET,
+                                          .a = VXC_RESOURCE_NAMESPACE_BYTES,
+                                          .b = w->index / LIMIT_ENTRIES % 4 == 0 ? 0 : INT64_MAX};
+
+        assert_int_equal(vxc_entry_add(&record->entry, &limit), 0);
         count++;
     }
     vxc_entry_finish(&record->entry, w->stamp_ms, count);
