@@ -45,8 +45,8 @@ limit_is() {
     says 'not a wildcard'
     exits 1 vxc limit set user-sessions nobody 1
     says 'no such user'
-    exits 2 vxc -n shop limit set namespace-bytes other 1G
-    says 'omit it'
+    exits 1 vxc -n shop limit remove namespace-bytes other
+    says '--namespace is ignored'
     exits 1 vxc -n shpo limit list
     says 'there is no namespace "shpo"'
     exits 0 vxc limit set namespace-bytes shpo 1G
@@ -59,6 +59,8 @@ limit_is() {
     exits 0 vxc limit set user-sessions app 1
     exits 5 vxc --token-file app.token -n app lock run a -- vxc --token-file app.token -n app lock run b -- true
     says 'user app has 1 session(s) and a limit of 1'
+    exits 0 vxc --token-file app.token -n app lock run a -- vxc -n app session list -o json
+    holds '.[0].user == "app"'
     exits 0 vxc --token-file app.token -n app limit list -o raw
     prints $'namespace-bytes\tapp\t1048576\t0\nuser-sessions\tapp\t1\t0'
     exits 0 vxc limit set user-connections app 1

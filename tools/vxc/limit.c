@@ -11,19 +11,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* NAME says what a limit applies to, so --namespace can only repeat it. */
-static int leave_namespace(struct vxc_cli *cli, enum vxc_resource resource)
+/* NAME says what a limit applies to. Entering the namespace of -n could create it. */
+static void leave_namespace(struct vxc_cli *cli)
 {
-    for (int i = 0; i < cli->all_count; i++) {
-        if (cli->all[i].id == VXC_OPTION_NAMESPACE && cli->keep == NULL &&
-            (resource != VXC_RESOURCE_NAMESPACE_BYTES ||
-             strcmp(cli->all[i].value, cli->argv[1]) != 0)) {
-            return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                                "the limit applies to NAME, not to --namespace: omit it");
-        }
+    if (vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) != NULL) {
+        vxc_cli_say(cli, "--namespace is ignored: the limit applies to the argument NAME");
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
-    return 0;
 }
 
 /* The first two arguments: RESOURCE NAME. */
@@ -43,7 +37,8 @@ static int read_subject(struct vxc_cli *cli, struct vxc_request *request)
     *request = vxc_request(VXC_CALL_LIMIT_SET);
     request->id = resource;
     request->name = vxc_text(cli->argv[1]);
-    return leave_namespace(cli, resource);
+    leave_namespace(cli);
+    return 0;
 }
 
 static int read_limit(const struct vxc_cli *cli, struct vxc_request *request)
@@ -132,8 +127,10 @@ static int run_list(struct vxc_cli *cli)
     static const char *const columns[] = {"resource", "name", "limit", "used", NULL};
     struct vxc_request request = vxc_request(VXC_CALL_LIMIT_LIST);
     bool nowhere;
-    int rv = vxc_namespace_look(cli, &nowhere);
+    int rv;
 
+    cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
+    rv = vxc_namespace_require(cli, &nowhere);
     if (rv != 0 || nowhere) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;
     }
