@@ -11,8 +11,9 @@
 /* ---- sessions ---- */
 
 static const char *const session_columns[] = {
-    "session", "name",          "namespace", "timeout_ms", "idle_ms", "connected", "locks_held",
-    "waiting", "registrations", "watches",   "node",       "kind",    "address",   NULL};
+    "session",   "name",       "namespace", "timeout_ms",    "idle_ms",
+    "connected", "locks_held", "waiting",   "registrations", "watches",
+    "node",      "kind",       "address",   "user",          NULL};
 
 /* The namespace to which the command is limited; NULL = none. The server limits all users but
  * operators, and an earlier release does not report a session's namespace. */
@@ -40,7 +41,18 @@ static bool is_in(const struct vxc_session_record *s, const char *filter)
            vxc_slice_equal(vxc_slice_of(s->namespace_name), vxc_slice_of_string(filter));
 }
 
-static void show_session(struct vxc_cli *cli, const struct vxc_session_record *s)
+/* The public struct vxc_session_record cannot grow, so the user is read from the record itself. */
+static struct vxc_slice user_of(struct vxc_bytes record)
+{
+    struct vxc_message m;
+
+    return vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(record), &m) == 0
+               ? m.session_info.user
+               : vxc_slice(NULL, 0);
+}
+
+static void show_session(struct vxc_cli *cli, const struct vxc_session_record *s,
+                         struct vxc_bytes record)
 {
     vxc_out_u64(&cli->out, s->session);
     vxc_out_bytes(&cli->out, vxc_slice_of(s->name));
@@ -55,6 +67,7 @@ static void show_session(struct vxc_cli *cli, const struct vxc_session_record *s
     vxc_out_bytes(&cli->out, vxc_slice_of(s->node_id));
     vxc_out_text(&cli->out, s->legacy ? "legacy" : "managed");
     vxc_out_bytes(&cli->out, vxc_slice_of(s->address));
+    vxc_out_bytes(&cli->out, user_of(record));
     vxc_out_end_row(&cli->out);
 }
 
@@ -77,7 +90,7 @@ static bool on_session(struct vxc_cli *cli, void *data, struct vxc_bytes first,
         listing->hidden++;
         return false;
     }
-    show_session(cli, &s);
+    show_session(cli, &s, second.size > 0 ? second : first);
     return true;
 }
 
@@ -102,7 +115,7 @@ static int run_session_list(struct vxc_cli *cli)
 }
 
 /* The session of the argument, valid until the next call. VXC_EXIT_FALSE: there is none. */
-static int find_session(struct vxc_cli *cli, struct vxc_session_record *s)
+static int find_session(struct vxc_cli *cli, struct vxc_session_record *s, struct vxc_bytes *record)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SESSION_GET);
     struct vxc_reply reply;
@@ -117,6 +130,7 @@ static int find_session(struct vxc_cli *cli, struct vxc_session_record *s)
     if (rv != 0 || !reply.found) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;
     }
+    *record = reply.value;
     if (vxc_session_record_read(reply.value, s) != VXC_OK) {
         return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "this version cannot read the session record");
     }
@@ -129,11 +143,12 @@ static int find_session(struct vxc_cli *cli, struct vxc_session_record *s)
 static int run_session_get(struct vxc_cli *cli)
 {
     struct vxc_session_record s = {0};
-    const int rv = find_session(cli, &s);
+    struct vxc_bytes record = {0};
+    const int rv = find_session(cli, &s, &record);
 
     if (rv == 0) {
         vxc_out_begin_single(&cli->out, session_columns);
-        show_session(cli, &s);
+        show_session(cli, &s, record);
         vxc_out_end(&cli->out);
     }
     return rv;
@@ -142,7 +157,8 @@ static int run_session_get(struct vxc_cli *cli)
 static int run_session_expire(struct vxc_cli *cli)
 {
     struct vxc_session_record s;
-    const int rv = cli->value[VXC_OPTION_NAMESPACE] != NULL ? find_session(cli, &s) : 0;
+    struct vxc_bytes record;
+    const int rv = cli->value[VXC_OPTION_NAMESPACE] != NULL ? find_session(cli, &s, &record) : 0;
 
     return rv != 0 ? rv : vxc_cli_run_simple(cli);
 }
