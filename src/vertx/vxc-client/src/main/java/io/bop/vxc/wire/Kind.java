@@ -119,7 +119,7 @@ public enum Kind {
     SESSION_INFO(126, RECORD, null,
             "session:U64 name:BYTES namespace_name:BYTES timeout_ms:U32 legacy:BOOL node_id:BYTES "
             + "opened_index:U64 locks_held:U64 locks_waiting:U64 registrations:U64 watches:U64 "
-            + "connected:BOOL idle_ms:U64 address:BYTES"),
+            + "connected:BOOL idle_ms:U64 address:BYTES user:BYTES"),
     SESSION_EXPIRE(127, WRITE, "truth_reply", "session:U64"),
     MAP_GET(130, READ, "value_reply", "map:BYTES key:BYTES"),
     MAP_CONTAINS(131, READ, "truth_reply", "map:BYTES key:BYTES"),
@@ -234,6 +234,9 @@ public enum Kind {
     USER_SET(283, WRITE, "truth_reply",
             "name:BYTES flags:U32 grants:ITEMS tokens:ITEMS certificates:ITEMS if_index:U64"),
     USER_REMOVE(284, WRITE, "truth_reply", "name:BYTES"),
+    LIMIT_SET(285, WRITE, "number_reply", "resource:U8 name:BYTES limit:U64"),
+    LIMIT_LIST(286, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
+    LIMIT_INFO(287, RECORD, null, "resource:U8 limit:U64 used:U64"),
     PEER_HELLO(300, WRITE, "peer_challenge",
             "version_min:U8 version_max:U8 cluster_id:BYTES node_id:U64 target_id:U64 "
             + "incarnation:U64 life:U64 last_index:U64 address:BYTES nonce:BYTES"),
