@@ -45,7 +45,8 @@ static void change(struct node *primary, void *data)
         c.value = vxc_buffer_slice(&value);
     }
     (void)vxc_replica_propose(primary->replica, &c, NULL); /* busy, or no space: another time */
-    if (sim_chance(s, 500)) {
+    /* A long command closes the open entry at once, which a paused node cannot do. */
+    if (sim_chance(s, 500) && primary->paused_until_ns <= primary->world->now_ns) {
         change_limit(primary, s);
     }
     vxc_buffer_free(&item);

@@ -15,6 +15,7 @@ const struct kind kinds[] = {
     {VXC_KIND_SESSION_CLOSE, LEVEL_ANY, SCOPE_NONE, false},
     {VXC_KIND_STATUS, LEVEL_ANY, SCOPE_NONE, false},
     {VXC_KIND_MEMBER_LIST, LEVEL_ANY, SCOPE_NONE, false},
+    {VXC_KIND_LIMIT_LIST, LEVEL_ANY, SCOPE_NONE, false},
 
     {VXC_KIND_USE_NAMESPACE, LEVEL_READ, SCOPE_SOME, false},
     {VXC_KIND_SESSION_OPEN, LEVEL_READ, SCOPE_SOME, false},
@@ -132,6 +133,7 @@ const struct kind kinds[] = {
     {VXC_KIND_USER_LIST, LEVEL_OPERATOR, SCOPE_NONE, false},
     {VXC_KIND_USER_SET, LEVEL_OPERATOR, SCOPE_NONE, false},
     {VXC_KIND_USER_REMOVE, LEVEL_OPERATOR, SCOPE_NONE, false},
+    {VXC_KIND_LIMIT_SET, LEVEL_OPERATOR, SCOPE_NONE, false},
     {VXC_KIND_MEMBER_TRANSFER, LEVEL_OPERATOR, SCOPE_NONE, false},
 
     /* Simulated nodes have no snapshot files, and members.c changes the members. */

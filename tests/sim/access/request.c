@@ -1,6 +1,7 @@
 #include "state.h"
 
 #include "base/check.h"
+#include "fsm/limit.h"
 #include "fsm/user.h"
 #include "storage/state/row.h"
 #include "wire/operations.h"
@@ -487,6 +488,10 @@ static void complete(struct draft *d, struct vxc_message *m)
         break;
     case VXC_KIND_USER_SET:
         fill_user_set(d, &m->user_set);
+        break;
+    case VXC_KIND_LIMIT_SET: /* of the default namespace, and never reached */
+        m->limit_set = (struct vxc_msg_limit_set){.resource = VXC_RESOURCE_NAMESPACE_BYTES,
+                                                  .limit = percent(d, 20) ? 0 : INT64_MAX};
         break;
     case VXC_KIND_USER_REMOVE:
         m->user_remove.name = percent(d, 50) ? refusal_name(d, draw(d, CERTIFICATES))

@@ -169,6 +169,15 @@ static void check_contents(const struct delivery *d, const struct request *r,
             require(d, "namespace shown", needs_of(LEVEL_READ, space_of(name), TARGET_SOME));
         }
         break;
+    case VXC_KIND_LIMIT_LIST:
+        while (vxc_list_next_pair(&rows, &name, &record)) {
+            const struct needs monitor = needs_of(LEVEL_MONITOR, SPACE_DEFAULT, TARGET_WHOLE);
+
+            if (!may(d, &monitor)) {
+                require(d, "limit shown", needs_of(LEVEL_READ, space_of(name), TARGET_SOME));
+            }
+        }
+        break;
     case VXC_KIND_SESSION_LIST:
         while (vxc_list_next_pair(&rows, &name, &record)) {
             check_session_info(d, record);
