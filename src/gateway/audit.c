@@ -263,6 +263,13 @@ int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
     case VXC_KIND_SESSION_EXPIRE:
         put_session(&d, r, m->session_expire.session);
         break;
+    case VXC_KIND_LIMIT_SET:
+        put(&d, " resource=%s limit=%" PRIu64,
+            vxc_resource_name(m->limit_set.resource) != NULL
+                ? vxc_resource_name(m->limit_set.resource)
+                : "-",
+            m->limit_set.limit);
+        break;
     case VXC_KIND_MEMBER_ADD:
         put_name(&d, "member_address", m->member_add.address);
         break;
