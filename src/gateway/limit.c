@@ -272,6 +272,7 @@ const char *vxc_limit_explain(struct vxc_caller *caller, uint16_t kind, const ch
     if (resource == VXC_RESOURCE_NAMESPACE_BYTES) {
         return explain_bytes(caller, kind, buffer, size) ? buffer : text;
     }
+    vxc_audit_refused(caller, kind, 0, VXC_ELIMIT, vxc_resource_name(resource));
     return explain_user(caller, resource, buffer, size) ? buffer : text;
 }
 

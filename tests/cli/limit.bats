@@ -10,6 +10,10 @@ limit_is() {
     prints "$3"
 }
 
+audited() {
+    grep -q "audit .*$1" "$BATS_FILE_TMPDIR/node.log"
+}
+
 @test "a byte limit counts existing data, and can be lowered, raised and removed" {
     exits 0 vxc -n shop map put m a 1234567890
     exits 0 vxc limit set namespace-bytes shop 1KiB
@@ -66,6 +70,8 @@ limit_is() {
     exits 0 vxc limit set user-connections app 1
     exits 5 vxc --token-file app.token -n app lock run a -- vxc --token-file app.token -n app map put m k v
     says 'user app has 1 connection(s) to this node and a limit of 1'
+    cli_wait_until audited 'what=limit_set name=app result=ok.* resource=user-sessions limit=1'
+    cli_wait_until audited 'user=app .*what=session_open .*result=ELIMIT'
     exits 0 vxc user remove app --yes
     limit_is user-sessions app ''
     limit_is namespace-bytes app '1048576 0'
@@ -85,4 +91,15 @@ limit_is() {
     cli_start_node
     limit_is namespace-bytes kept '200 131' # without the lock, which the restore has released
     limit_is user-sessions kept '3 0'
+}
+
+@test "the generic client certificate is limited, unless its connection has a token" {
+    exits 0 vxc cert init certs
+    cli_stop_node
+    VERTX_CLUSTER_TLS=$PWD/certs/node cli_start_node
+    exits 0 vxc --tls certs/admin user add named --grant write: --token-out named.token
+    exits 0 vxc --tls certs/admin limit set user-connections client.vxc.internal 1
+    exits 5 vxc --tls certs/client lock run a -- vxc --tls certs/client map put m k v
+    says 'user client.vxc.internal has 1 connection(s)'
+    exits 0 vxc --tls certs/client lock run a -- vxc --tls certs/client --token-file named.token map put m k v
 }
