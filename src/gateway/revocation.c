@@ -16,6 +16,7 @@
  * slot to any connection that needs one.
  */
 #include "base/memory.h"
+#include "base/planted.h"
 #include "fsm/user.h"
 #include "gateway/gateway_internal.h"
 
@@ -149,7 +150,8 @@ bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_mes
         hello != NULL ? vxc_identity_token_user(hello->hello.token) : vxc_slice(NULL, 0);
     const struct vxc_user_change *change;
 
-    if (caller->user == NULL && caller->certificate == NULL && claimed.size == 0) {
+    if (VXC_PLANTED(access_write_overtaken) ||
+        (caller->user == NULL && caller->certificate == NULL && claimed.size == 0)) {
         return false;
     }
     /* Hello does not wait for a new primary: the status of one that is stuck must be available. */
@@ -170,7 +172,7 @@ bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_mes
 
 static void outdate(struct vxc_caller *caller, const char *why)
 {
-    if (caller->lease != NULL) {
+    if (caller->lease != NULL && !VXC_PLANTED(access_watch_survives)) {
         vxc_session_note_permitted(caller);
         vxc_lease_detach(caller);
     }
