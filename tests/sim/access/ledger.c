@@ -184,7 +184,8 @@ static void note_session(struct access_state *access, uint64_t index, const stru
                                 .space = space_at(access, c->namespace_id),
                                 .opened_index = index,
                                 .ended_index = UINT64_MAX,
-                                .opener = opener};
+                                .opener = opener,
+                                .has_owner = opener != NULL && policy_has_format_3(access->policy)};
     memcpy(session->secret, c->value.data, SECRET_SIZE);
 }
 
@@ -203,6 +204,7 @@ void access_on_result(struct world *world, uint64_t index, const struct vxc_comm
         r->applied_index = index;
         r->applied_space = space_changed(access, c);
         r->applied_session = c->session;
+        r->applied_user = policy_user(access->policy, &r->credential, index);
         check_write(world, index, r, c);
     }
     if (c->op == VXC_OP_USER_SET ||

@@ -10,8 +10,8 @@
 enum {
     USER_CLIENT = 5, /* in user_names */
     USER_NODE = 6,
+    GENERIC_CLIENT = 1, /* in certificates */
     TOKENS_MAX = 4,
-    NOBODY = -1,
     /* of user_set (docs/protocol.md) */
     KEEP_GRANTS = 4,
     KEEP_TOKENS = 8,
@@ -61,14 +61,15 @@ struct owner {
 struct standing {
     bool is_refused, refuses_key;
     /* Removing a user never widens access, whatever the other rules say: the access from before a
-     * removal is a limit until an operator sets one of the certificate's users. */
+     * removal is a limit until an operator sets one of the certificate's users. Before state format
+     * 3, only the generic client certificate has this guarantee. */
     bool is_limited;
     struct access limit;
 };
 
 struct state {
     uint64_t index;
-    bool retires_names;
+    bool has_format_3;
     struct user users[USERS];
     struct owner owners[CERTIFICATE_NAMES];
     struct standing certificates[CERTIFICATES];
@@ -215,9 +216,10 @@ static bool covers_all(const struct access *access, const struct needs *needs)
 
 static const struct identity nobody = {.user = NOBODY};
 
-static struct identity implicit(enum level level)
+/* Access without a row of its user. */
+static struct identity implicit(int user, enum level level)
 {
-    return (struct identity){.user = NOBODY, .access = access_everywhere(level)};
+    return (struct identity){.user = user, .access = access_everywhere(level)};
 }
 
 static struct identity as_user(const struct state *state, int user)
@@ -252,18 +254,18 @@ static struct identity by_names(const struct policy *policy, const struct state 
         first.user == NOBODY || (first.is_retired && second.user != NOBODY) ? second : first;
 
     if (has_name(certificate, ADMIN_NAME)) {
-        return implicit(LEVEL_OPERATOR);
+        return implicit(NOBODY, LEVEL_OPERATOR);
     }
     if (first.user != NOBODY && second.user != NOBODY && first.user != second.user) {
         return nobody; /* the names belong to several users */
     }
     if (owner.user == NOBODY || owner.is_retired) {
         return has_name(certificate, NODE_NAME) && (owner.user == NOBODY || owner.user == USER_NODE)
-                   ? implicit(LEVEL_NONE)
+                   ? implicit(USER_NODE, LEVEL_NONE)
                    : nobody;
     }
     if (!state->users[owner.user].exists) {
-        return implicit(policy->options.require_auth ? LEVEL_NONE : LEVEL_WRITE);
+        return implicit(USER_CLIENT, policy->options.require_auth ? LEVEL_NONE : LEVEL_WRITE);
     }
     return as_user(state, owner.user);
 }
@@ -314,7 +316,7 @@ static struct identity identify(const struct policy *policy, const struct state 
     }
     return credential->transport == TRANSPORT_IN_PROCESS ||
                    !(policy->options.is_public || policy->options.require_auth)
-               ? implicit(LEVEL_OPERATOR)
+               ? implicit(NOBODY, LEVEL_OPERATOR)
                : nobody;
 }
 
@@ -353,8 +355,7 @@ static struct access read_grants(struct items grants)
 /* From state format 3 on, a name that its user loses stays retired. */
 static void drop_name(struct state *state, int name, int user)
 {
-    state->owners[name] =
-        (struct owner){state->retires_names ? user : NOBODY, state->retires_names};
+    state->owners[name] = (struct owner){state->has_format_3 ? user : NOBODY, state->has_format_3};
 }
 
 static void drop_names(struct state *state, int user)
@@ -428,7 +429,7 @@ static void change_user(const struct policy *policy, const struct state *before,
     for (unsigned i = 0; i < CERTIFICATES; i++) {
         struct standing *standing = &after->certificates[i];
 
-        if (is_removal) {
+        if (is_removal && (after->has_format_3 || i == GENERIC_CLIENT)) {
             standing->limit = by_certificate(policy, before, i).access;
             standing->is_limited = true;
         } else if (has_name_of(before, i, user) || has_name_of(after, i, user)) {
@@ -483,7 +484,7 @@ void policy_apply(struct policy *policy, uint64_t index, const struct vxc_comman
     *state = state[-1];
     state->index = index;
     if (command->op == VXC_OP_UPGRADE) {
-        state->retires_names |= command->a >= VXC_FORMAT_ACCESS;
+        state->has_format_3 |= command->a >= VXC_FORMAT_ACCESS;
     } else if (user != NOBODY) {
         change_user(policy, state - 1, state, user, command);
     } else {
@@ -525,18 +526,28 @@ bool policy_may(const struct policy *policy, const struct credential *credential
     return false;
 }
 
+/* The generic client has implicit access while it has no row. */
+static struct access access_of(const struct policy *policy, const struct state *state, int user)
+{
+    if (user == NOBODY) {
+        return access_everywhere(LEVEL_OPERATOR);
+    }
+    return user == USER_CLIENT && owner_of(state, CLIENT_NAME).user == USER_CLIENT
+               ? by_names(policy, state, GENERIC_CLIENT).access
+               : state->users[user].access;
+}
+
 bool policy_user_may(const struct policy *policy, const struct credential *credential,
                      struct window now, const struct needs *needs, struct window window)
 {
     for (size_t at = state_at(policy, now.first); at <= state_at(policy, now.last); at++) {
         const struct identity identity = identify(policy, &policy->states[at], credential);
 
-        for (size_t then = state_at(policy, window.first); then <= state_at(policy, window.last);
-             then++) {
-            if (covers_all(identity.user == NOBODY
-                               ? &identity.access
-                               : &policy->states[then].users[identity.user].access,
-                           needs)) {
+        for (size_t then = state_at(policy, window.first);
+             identity.access.is_authenticated && then <= state_at(policy, window.last); then++) {
+            const struct access access = access_of(policy, &policy->states[then], identity.user);
+
+            if (covers_all(&access, needs)) {
                 return true;
             }
         }
@@ -561,6 +572,16 @@ bool policy_must(const struct policy *policy, const struct credential *credentia
     return true;
 }
 
+int policy_user(const struct policy *policy, const struct credential *credential, uint64_t index)
+{
+    return identify(policy, &policy->states[state_at(policy, index)], credential).user;
+}
+
+bool policy_has_format_3(const struct policy *policy)
+{
+    return policy->states[policy->count - 1].has_format_3;
+}
+
 /* ---- reports ---- */
 
 const char *policy_describe(const struct policy *policy, const struct credential *credential,
@@ -582,7 +603,7 @@ const char *policy_describe(const struct policy *policy, const struct credential
                    has_token ? ", token of " : "",
                    has_token ? user_names[credential->token_user] : "",
                    !identity.access.is_authenticated ? "not authenticated"
-                   : identity.user == NOBODY         ? "implicit access"
+                   : identity.user == NOBODY         ? "operator"
                                                      : user_names[identity.user],
                    shown && !has_token && !is_refused(state, credential->certificate) &&
                            certificate->problem[0] == 0 &&

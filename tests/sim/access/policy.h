@@ -41,6 +41,7 @@ enum {
     CERTIFICATES = 12,
     NEEDS_MAX = 4,
     HEX_SIZE = 65,
+    NOBODY = -1, /* in place of a user */
 };
 
 #define ADMIN_NAME  "admin.vxc.internal"
@@ -108,13 +109,17 @@ bool policy_permits(const struct policy *policy, const struct credential *creden
 bool policy_may(const struct policy *policy, const struct credential *credential,
                 const struct needs *needs, struct window window);
 /* The same for the user that the credential identifies `now`, whatever its credentials were in the
- * window. Implicit access has no history. */
+ * window. */
 bool policy_user_may(const struct policy *policy, const struct credential *credential,
                      struct window now, const struct needs *needs, struct window window);
 /* True when all states in the window permit it, and the caller's identity and user do not change in
  * it: the caller must not be denied. */
 bool policy_must(const struct policy *policy, const struct credential *credential,
                  const struct needs *needs, struct window window);
+
+/* The user after the entry; NOBODY for the administrator and the local operator too. */
+int policy_user(const struct policy *policy, const struct credential *credential, uint64_t index);
+bool policy_has_format_3(const struct policy *policy); /* in the newest state */
 
 /* For violation reports. The texts are valid until the next call of the same function. */
 const char *policy_describe(const struct policy *policy, const struct credential *credential,

@@ -38,6 +38,7 @@ struct request {
     uint64_t applied_index; /* 0 = not applied */
     enum space applied_space;
     uint64_t applied_session;
+    int applied_user;
     uint64_t granted_index; /* of a queued lock */
 };
 
@@ -67,8 +68,9 @@ struct session {
     uint64_t id;
     enum space space;
     uint64_t opened_index;
-    uint64_t ended_index; /* UINT64_MAX while it lives */
-    const struct request *opener;
+    uint64_t ended_index;         /* UINT64_MAX while it lives */
+    const struct request *opener; /* NULL for a legacy join */
+    bool has_owner;               /* from state format 3 on: the user who opened it */
     uint8_t secret[SECRET_SIZE];
 };
 

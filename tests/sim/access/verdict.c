@@ -139,7 +139,21 @@ static void check_session_info(const struct delivery *d, struct vxc_slice record
                                                                            : TARGET_WHOLE));
 }
 
-/* A retry gets the reply to the first request with its sequence, whatever object it names itself. */
+/* The documented exceptions for the past of a session: its owner sees the outcome of what another
+ * user did in it, and in a session without an owner whoever has the secret does. */
+static bool inherits(const struct delivery *d, const struct request *earlier, struct window now)
+{
+    const struct session *session = ledger_session(d->world, earlier->applied_session);
+    const struct policy *policy = d->world->access->policy;
+    const int owner = session->has_owner ? session->opener->applied_user : NOBODY;
+
+    return !session->has_owner || (earlier->applied_user != owner &&
+                                   (policy_user(policy, d->credential, now.first) == owner ||
+                                    policy_user(policy, d->credential, now.last) == owner));
+}
+
+/* A retry gets the reply to the first request with its sequence, whatever object it names itself.
+ * The caller must be permitted to read that one's objects now, or its user at that one's index. */
 static void check_cached_reply(const struct delivery *d, const struct request *first)
 {
     struct needs needs = request_needs(first, first->applied_space);
@@ -147,7 +161,11 @@ static void check_cached_reply(const struct delivery *d, const struct request *f
     for (unsigned i = 0; i < needs.count; i++) {
         needs.all[i].level = LEVEL_READ;
     }
-    require(d, "cached reply about another object", needs);
+    if (!inherits(d, first, d->window) &&
+        !policy_user_may(d->world->access->policy, d->credential, d->window, &needs,
+                         within_entry(first->applied_index))) {
+        require(d, "cached reply about another object", needs);
+    }
 }
 
 /* What a reply reveals or affects beyond the namespace of its connection. */
@@ -352,8 +370,9 @@ void verdict_on_reply(struct request *r, const struct vxc_frame *frame,
     check_contents(&d, r, reply);
     if (request_is_retry(r)) {
         check_cached_reply(&d, request_find(d.world, r->sequence));
+    } else {
+        check_data(&d, frame->payload);
     }
-    check_data(&d, frame->payload);
     /* The next request may have been served earlier within the same entry. */
     connection->reply_index = vxc_max_u64(connection->reply_index + 1, index) - 1;
     d.world->counts.acknowledged++;
@@ -405,17 +424,28 @@ static uint64_t attached_index(const struct delivery *d, uint64_t session)
                   d->connection->caller->number, d->name, session);
 }
 
-/* The lock that a ticket of the session waited for. */
-static const struct holding *lock_of(const struct world *world, uint64_t ticket)
+/* The outcome of a queued acquire. The session no longer owns the lock request when it is replayed,
+ * so only its index counts. */
+static void check_lock_event(struct delivery *d, const struct vxc_msg_event_lock *event,
+                             uint64_t applied)
 {
-    for (size_t i = world->access->holdings.count; i-- > 0;) {
-        const struct holding *h = world->access->holdings.items[i];
+    const struct request *acquire = request_find(d->world, event->acquire_sequence);
+    struct window now;
+    struct needs needs;
 
-        if (h->type == HOLDING_LOCK && h->ticket == ticket) {
-            return h;
-        }
+    d->serial = event->acquire_sequence;
+    if (acquire == NULL || acquire->applied_index == 0) {
+        sim_violation(d->world,
+                      "access: event_lock for acquire %" PRIu64 ", which is not in the log",
+                      d->serial);
     }
-    return NULL;
+    now = (struct window){attached_index(d, acquire->applied_session), applied};
+    needs = request_needs(acquire, acquire->applied_space);
+    if (!inherits(d, acquire, now) &&
+        !policy_user_may(d->world->access->policy, d->credential, now, &needs, d->window)) {
+        require(d, "event", needs);
+    }
+    d->world->counts.lock_grants += event->type == VXC_EVENT_LOCK_GRANTED;
 }
 
 /* The caller needs the permission now. At the index of the event it is enough that its user had it,
@@ -432,42 +462,47 @@ static void check_replay(struct delivery *d, struct needs needs, struct window n
     d->world->counts.replayed_events++;
 }
 
+static void check_watch_event(struct delivery *d, const struct vxc_frame *frame,
+                              const struct vxc_message *event, uint64_t applied)
+{
+    /* All events of watches begin with the same fields. */
+    const struct holding *watch = ledger_watch(d->world, event->event_data.watch);
+    struct needs needs;
+    uint64_t attached;
+
+    d->serial = event->event_data.watch;
+    if (watch == NULL) {
+        sim_violation(d->world, "access: %s for watch %" PRIu64 ", which is not in the log",
+                      d->name, d->serial);
+    }
+    needs = (struct needs){1, {watch->need}};
+    attached = attached_index(d, watch->session);
+    if (d->window.last <= attached) {
+        check_replay(d, needs, (struct window){attached, applied});
+    } else {
+        require(d, "event", needs);
+    }
+    if (event->kind == VXC_KIND_EVENT_REGISTRATIONS) {
+        d->window.last = applied; /* the list may be newer than its index */
+    }
+    check_data(d, frame->payload);
+    d->world->counts.coverage.served[SIM_KINDS_MAX + watch->watch_kind]++;
+}
+
 void verdict_on_event(const struct connection *connection, const struct vxc_frame *frame,
                       const struct vxc_message *event, uint64_t applied)
 {
     struct delivery d = push_to(connection, vxc_message_schema(event->kind)->name);
-    struct sim_counts *counts = &d.world->counts;
-    const uint64_t index = index_of(event);
-    const struct holding *holding;
-    uint64_t attached;
 
-    counts->notices++;
-    counts->coverage.served[event->kind]++;
-    d.window = within_entry(index);
+    d.world->counts.notices++;
+    d.world->counts.coverage.served[event->kind]++;
+    d.window = within_entry(index_of(event));
     if (event->kind == VXC_KIND_EVENT_SESSION || event->kind == VXC_KIND_EVENT_RESYNC) {
         d.window.last += event->kind == VXC_KIND_EVENT_RESYNC; /* as the reply to its resume */
         require(&d, "event", needs_of(LEVEL_ANY, SPACE_DEFAULT, TARGET_WHOLE));
-        return;
-    }
-    /* All events of watches begin with the same fields. */
-    d.serial = event->kind == VXC_KIND_EVENT_LOCK ? event->event_lock.acquire_sequence
-                                                  : event->event_data.watch;
-    holding = event->kind == VXC_KIND_EVENT_LOCK ? lock_of(d.world, d.serial)
-                                                 : ledger_watch(d.world, d.serial);
-    if (holding == NULL) {
-        sim_violation(d.world, "access: %s for %" PRIu64 ", which is not in the log", d.name,
-                      d.serial);
-    }
-    attached = attached_index(&d, holding->session);
-    if (index <= attached) {
-        check_replay(&d, (struct needs){1, {holding->need}}, (struct window){attached, applied});
+    } else if (event->kind == VXC_KIND_EVENT_LOCK) {
+        check_lock_event(&d, &event->event_lock, applied);
     } else {
-        require(&d, "event", (struct needs){1, {holding->need}});
+        check_watch_event(&d, frame, event, applied);
     }
-    if (event->kind == VXC_KIND_EVENT_REGISTRATIONS) {
-        d.window.last = applied; /* the list may be newer than its index */
-    }
-    check_data(&d, frame->payload);
-    counts->lock_grants += event->kind == VXC_KIND_EVENT_LOCK;
-    counts->coverage.served[SIM_KINDS_MAX + holding->watch_kind]++;
 }
