@@ -23,7 +23,7 @@ struct vxc_index_range {
     uint64_t after, until;
 };
 
-/* True when a replay may have an event of the session's watches in this range. The search is
+/* True when a replay may have an event for the session in this range. The search is
  * bounded, and true is also the answer when it gives up. */
 bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t session,
                                  struct vxc_index_range range);

@@ -183,7 +183,7 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
         o->subscriber, has_replies ? vxc_load_u64(o->replies.data + o->replies_sent) : UINT64_MAX,
         &delivery);
 
-    if (status == VXC_FEED_EVENT && !vxc_rights_allow_event(caller, delivery.event)) {
+    if (status == VXC_FEED_EVENT && !vxc_rights_allow_event(caller, &delivery)) {
         *rv = VXC_EDENIED;
     } else if (status == VXC_FEED_EVENT) {
         caller->gateway->stats.events_total++;

@@ -144,6 +144,7 @@ struct vxc_caller {
     uint64_t close_due_ms;                      /* it is denied or outdated; 0 = it is not */
     TAILQ_ENTRY(vxc_caller) of_denied;          /* valid while close_due_ms != 0 */
     struct vxc_lease *lease;                    /* of its session; NULL without one */
+    uint64_t last_session; /* that it opened or resumed, for results that come after a detach */
     struct vxc_caller *next_of_lease;
     LIST_ENTRY(vxc_caller) of_waiting; /* valid while awaits_round */
     struct vxc_pending *head, *tail;
@@ -379,7 +380,9 @@ bool vxc_rights_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
                       const struct vxc_message *message, const struct vxc_message_schema *schema);
 /* What the session owns without the caller being permitted to ("a watch"); NULL = nothing. */
 const char *vxc_rights_forbid_session(struct vxc_caller *caller, uint64_t session);
-bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_event *event);
+bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_delivery *delivery);
+/* True when it has this level in every namespace. */
+bool vxc_rights_cover_all(const struct vxc_caller *caller, enum vxc_level level);
 /* Is the caller to see the namespace in a list, or a session of that namespace? */
 bool vxc_rights_show_namespace(const struct vxc_caller *caller, struct vxc_slice name);
 bool vxc_rights_show_session(const struct vxc_caller *caller, uint64_t namespace_id);

@@ -317,29 +317,35 @@ static bool allows(void *data, const struct vxc_holding *holding)
            ((r->levels.may_some & right) != 0 && may_at(r->caller, place, holding->name, right));
 }
 
+bool vxc_rights_cover_all(const struct vxc_caller *caller, enum vxc_level level)
+{
+    return (vxc_levels_in(caller, vxc_slice_of_string("*")).may & VXC_LEVEL_BIT(level)) != 0;
+}
+
 const char *vxc_rights_forbid_session(struct vxc_caller *caller, uint64_t session)
 {
     struct review review = {.caller = caller, .namespace_id = VXC_NAMESPACE_NONE};
 
-    if ((vxc_levels_in(caller, vxc_slice_of_string("*")).may & VXC_LEVEL_BIT(VXC_LEVEL_WRITE)) !=
-        0) {
+    if (vxc_rights_cover_all(caller, VXC_LEVEL_WRITE)) {
         return NULL;
     }
     return vxc_session_find_forbidden(caller->gateway->options.fsm, session, &review, allows);
 }
 
 /* A resume checks all watches, but the session's previous connection may have had one in flight. */
-bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_event *event)
+bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_delivery *delivery)
 {
+    const struct vxc_event *event = delivery->event;
     struct review review = {caller, caller->namespace_id, caller->levels};
     struct vxc_holding holding = {.level = VXC_LEVEL_READ, .namespace_id = event->namespace_id};
 
     if (event->kind <= VXC_WATCH_LOCK) {
         holding.name = event->name;
     }
-    /* What is queued for an outdated caller predates the change. */
-    return caller->user == NULL || caller->is_outdated || event->kind == 0 ||
-           allows(&review, &holding);
+    if (caller->is_outdated) { /* its queue predates the change, but such a list is built now */
+        return !delivery->as_list || event->kind != VXC_WATCH_REGISTRATIONS;
+    }
+    return caller->user == NULL || event->kind == 0 || allows(&review, &holding);
 }
 
 bool vxc_rights_show_namespace(const struct vxc_caller *caller, struct vxc_slice name)

@@ -185,6 +185,7 @@ static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
         }
     }
     vxc_lease_attach(lease, caller);
+    caller->last_session = lease->session;
     caller->namespace_id = lease->namespace_id;
     caller->levels = levels;
 }
@@ -254,6 +255,19 @@ void vxc_session_note_permitted(const struct vxc_caller *caller)
     lease->permitted = (struct vxc_index_range){caller->user_index, caller->gateway->result_index};
 }
 
+/* A session's missed events and cached replies belong to the user who opened it. Another user who
+ * has its secret may continue the session, but was perhaps never permitted that history. Sessions
+ * opened before state format 3 have no owner. */
+static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
+{
+    struct vxc_session_view view;
+
+    return vxc_fsm_session(caller->gateway->options.fsm, session, &view) != 0 ||
+           view.user.size == 0 ||
+           vxc_slice_equal(view.user, vxc_slice_of_string(vxc_identity_name(caller))) ||
+           vxc_rights_cover_all(caller, VXC_LEVEL_READ);
+}
+
 /* The user's present permissions say nothing about events before its last change. Those are
  * replayed only if its connection had the session, and so was permitted them, at that time. */
 static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *lease,
@@ -261,8 +275,10 @@ static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *
 {
     struct vxc_index_range unknown = {last_index, caller->user_index};
 
-    if (lease->permitted_user != NULL && last_index >= lease->permitted.after &&
-        strcmp(lease->permitted_user, vxc_identity_name(caller)) == 0) {
+    if (!may_see_history(caller, lease->session)) {
+        unknown.until = UINT64_MAX;
+    } else if (lease->permitted_user != NULL && last_index >= lease->permitted.after &&
+               strcmp(lease->permitted_user, vxc_identity_name(caller)) == 0) {
         unknown.after = vxc_max_u64(last_index, lease->permitted.until);
     }
     return !vxc_session_may_have_events(caller->gateway->options.fsm, lease->session, unknown);
@@ -386,7 +402,13 @@ bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
         if (vxc_membership_is_change(r->kind)) {
             return vxc_membership_result(r, result);
         }
-        vxc_reply_result(caller, r, result);
+        if (result->replayed && !may_see_history(caller, caller->last_session)) {
+            vxc_reply_error(
+                caller, r->kind, r->request_id, VXC_EDENIED,
+                "the earlier result of this request belongs to the user who opened the session");
+        } else {
+            vxc_reply_result(caller, r, result);
+        }
         return false;
     }
     if (result->code != 0) {

@@ -122,11 +122,14 @@ bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_in
     struct vxc_replay *replay;
     bool may = true;
 
-    if (range.after >= range.until || session == NULL || session->owned[VXC_OWNED_WATCH] == 0) {
+    if (range.after >= range.until || session == NULL) {
         return false;
     }
     if (vxc_replay_create(fsm, session, id, range.after, &replay) != 0) {
         return true;
+    }
+    if (replay == NULL) {
+        return false;
     }
     for (int step = 0; step < SEARCH_STEPS_MAX; step++) {
         struct vxc_event_record *record;
@@ -134,14 +137,9 @@ bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_in
         const enum vxc_feed_status status = vxc_replay_peek(replay, &record, &watch);
 
         fsm->extra_work++;
-        if (status == VXC_FEED_EVENT && watch != NULL) {
-            may = record->event.index <= range.until;
-            break;
-        }
-        if (status == VXC_FEED_EVENT) {
-            vxc_replay_pop(replay);
-        } else if (status != VXC_FEED_AGAIN) {
-            may = status != VXC_FEED_EMPTY;
+        if (status != VXC_FEED_AGAIN) {
+            may = status == VXC_FEED_EVENT ? record->event.index <= range.until
+                                           : status != VXC_FEED_EMPTY;
             break;
         }
     }

@@ -395,6 +395,43 @@ static void another_identity_does_not_inherit_a_watch(void **state)
     client_close(&admin);
 }
 
+static void only_its_owner_gets_the_history_of_a_session(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message put = message_of(VXC_KIND_MAP_PUT);
+    struct client c, heir, admin;
+    struct vxc_message m;
+    struct session s;
+    uint32_t id;
+
+    SET_USER(w, "heir", {VXC_LEVEL_WRITE, "shop", "public-"});
+    SET_USER(w, "shop", {VXC_LEVEL_WRITE, "shop", ""});
+    enter(w, &admin, "shop", "");
+    s = watch_map(w, &c, "public-1");
+    expect_put(&admin, "wages");
+    expect_put(&admin, "public-1");
+    put.map_put =
+        (struct vxc_msg_map_put){.map = text("wages"), .key = text("k"), .want_old = true};
+    (void)client_send_sequenced(&c, 1000, &put);
+    world_commit(w);
+
+    enter(w, &heir, "shop", "heir." SECRET);
+    expect_resumed(&heir, send_resume(&heir, &s), 0, true);
+    put.map_put.map = text("public-2");
+    id = client_send_sequenced(&heir, 1000, &put);
+    world_commit(w);
+    client_expect_error(&heir, id, VXC_EDENIED, "opened the session");
+
+    expect_resumed(&c, reconnect(&c, &s), 1, false);
+    id = client_send_sequenced(&c, 1000, &put);
+    world_commit(w);
+    client_expect(&c, id, VXC_KIND_VALUE_REPLY, &m);
+    assert_true(m.value_reply.value.present);
+    client_close(&c);
+    client_close(&heir);
+    client_close(&admin);
+}
+
 /* ---- certificates ---- */
 
 static void removing_a_user_gives_its_certificate_no_other_identity(void **state)
@@ -543,6 +580,7 @@ int main(void)
         TEST(a_change_that_keeps_the_permission_loses_no_event),
         TEST(events_from_a_time_without_permission_are_never_replayed),
         TEST(another_identity_does_not_inherit_a_watch),
+        TEST(only_its_owner_gets_the_history_of_a_session),
         TEST(removing_a_user_gives_its_certificate_no_other_identity),
         TEST(assigning_a_name_to_a_user_closes_its_connections),
         TEST(a_refusal_covers_every_certificate_of_the_key),
