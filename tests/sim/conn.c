@@ -437,6 +437,18 @@ const char *vxc_conn_acts_as(const struct vxc_conn *conn)
     return NULL;
 }
 
+const void *vxc_conn_shown(const struct vxc_conn *conn)
+{
+    (void)conn;
+    return NULL;
+}
+
+const char *vxc_conn_source(const struct vxc_conn *conn)
+{
+    (void)conn;
+    return NULL;
+}
+
 const struct vxc_tls_stream *vxc_conn_tls(const struct vxc_conn *conn)
 {
     (void)conn;
