@@ -20,8 +20,9 @@ struct https_peer {
 int https_create(const char *dir, struct https **https, struct vxc_error *err);
 void https_free(struct https *https); /* after the daemon; NULL is fine */
 
-/* Reads the files if they have changed, as each handshake does. Whether files are accepted depends on
- * those in use, so a port without visitors must not skip a step that the node takes. Any thread. */
+/* Reads the files if they have changed, as each handshake does. Whether files are accepted depends
+ * on those in use, so a port without visitors must not skip a step that the node takes. Any thread
+ * may call. */
 void https_reload(void *https);
 
 /* What MHD_start_daemon() needs beside MHD_USE_TLS, for MHD_OPTION_ARRAY. */

@@ -25,9 +25,8 @@ struct other {
     bool is_primary;
     struct vxc_client *client;
     char client_address[VXC_MEMBER_ADDRESS_SIZE_MAX + 1]; /* where that one goes */
-    int token_fd; /* the token file of that client, in memory; -1 = none */
-    bool
-        may_not_list; /* that client was denied the sessions: asking again only fills the audit log */
+    int token_fd;      /* the token file of that client, in memory; -1 = none */
+    bool may_not_list; /* that client was denied the sessions, and does not ask again */
     uint64_t asked_ms; /* 0 = never */
     bool is_asked;     /* and has not answered yet */
     json_t *status;    /* what it answered last; owned */

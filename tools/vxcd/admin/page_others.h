@@ -1,8 +1,9 @@
 /* What the other members say of themselves, for as long as somebody looks.
  *
  * Each is asked for its status by a client of its own, with the certificate of this node or,
- * without TLS, with the token of the last viewer that had one. The thread that does so begins with the first look and ends PAGE_OTHERS_IDLE_MS after the last one:
- * where no page is open nobody is asked. Like the signals of vxcd it exists once in a process. */
+ * without TLS, with the token of the last viewer that had one. The thread that does so begins with
+ * the first look and ends PAGE_OTHERS_IDLE_MS after the last one: where no page is open nobody is
+ * asked. Like the signals of vxcd it exists once in a process. */
 #ifndef VXC_TOOLS_VXCD_PAGE_OTHERS_H
 #define VXC_TOOLS_VXCD_PAGE_OTHERS_H
 
@@ -24,7 +25,8 @@ void page_others_end(void); /* waits for the thread */
 
 /* Adds to each member of `members`, which have "id" and "address", what it answered last as
  * "figures" (page_figures.h), or "why" there are none; to the primary also its "sessions". `own`:
- * the id of this node, which is left out. `token`: of the viewer, "" = none. From one thread at a time. */
+ * the id of this node, which is left out. `token`: of the viewer, "" = none. From one thread at a
+ * time. */
 void page_others_look(json_t *members, json_int_t own, const char *token);
 
 #endif
