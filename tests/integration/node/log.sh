@@ -85,6 +85,12 @@ wait "$node"
 node=''
 check 'so are last words' has_event '.event == "fatal" and .level == "error" and (.reason | startswith("vxc: fatal: "))'
 
+mkdir "$work/backups"
+node_start "$work/saved" --log-format json --backup "$work/backups" --backup-every 1s
+check 'a scheduled backup is audited' wait_until "$hang_seconds" has_event \
+    '.event == "audit" and .what == "snapshot_begin" and .result == "ok" and .source == "backup"'
+node_stop
+
 # ---- the journal ----
 
 # JOURNAL_STREAM names the file that stderr is, as systemd does it.
