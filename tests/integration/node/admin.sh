@@ -71,8 +71,9 @@ check 'other paths are told what there is' answers /metric 404 /metrics
 vxc -q user add shop --grant write:shop --token-out "$work/shop"
 check 'a token is not widened to implicit access' answers /metrics 403 'is no operator' -u "any:$(cat "$work/shop")"
 check 'nor is an empty one' answers /metrics 401 'empty or malformed' -H 'Authorization: Bearer'
-check 'nor a wrong one' answers /metrics 401 'the token is not one' -H 'Authorization: Bearer x'
+check 'nor a wrong one' answers /metrics 401 'no user has this token' -H "Authorization: Bearer shop.$(printf %043d 0)"
 check "a reverse proxy's own login is ignored" answers /metrics 200 vxc_up -u proxy:password
+check 'so is its bearer token' answers /metrics 200 vxc_up -H 'Authorization: Bearer of.the.proxy'
 
 # ---- a loop that stands still ----
 

@@ -41,6 +41,14 @@ static bool copy_token(struct vxc_slice text, char token[CREDENTIALS_SIZE])
     return true;
 }
 
+static enum credentials_kind kind_of(const char *text)
+{
+    const char *dot = strrchr(text, '.');
+
+    return dot != NULL && strlen(dot + 1) == VXC_TOKEN_SECRET_SIZE ? CREDENTIALS_TOKEN
+                                                                   : CREDENTIALS_PASSWORD;
+}
+
 /* base64("LOGIN:PASSWORD"). The login is ignored: a token names its user. */
 static enum credentials_kind parse_basic(struct vxc_slice encoded, char token[CREDENTIALS_SIZE])
 {
@@ -53,10 +61,7 @@ static enum credentials_kind parse_basic(struct vxc_slice encoded, char token[CR
     }
     if (colon != NULL &&
         copy_token(vxc_slice(colon + 1, pair.size - (size_t)(colon + 1 - pair.data)), token)) {
-        const char *dot = strrchr(token, '.');
-
-        kind = dot != NULL && strlen(dot + 1) == VXC_TOKEN_SECRET_SIZE ? CREDENTIALS_TOKEN
-                                                                       : CREDENTIALS_PASSWORD;
+        kind = kind_of(token);
     }
     if (pair.size > 0) {
         explicit_bzero(pair.data, pair.size);
@@ -80,7 +85,9 @@ enum credentials_kind credentials_parse(const char *header, char token[CREDENTIA
         return CREDENTIALS_MALFORMED;
     }
     if (is_scheme(scheme, size, "Bearer")) {
-        return copy_token(rest, token) ? CREDENTIALS_TOKEN : CREDENTIALS_MALFORMED;
+        return rest.size >= CREDENTIALS_SIZE ? CREDENTIALS_FOREIGN
+               : copy_token(rest, token)     ? kind_of(token)
+                                             : CREDENTIALS_MALFORMED;
     }
     return is_scheme(scheme, size, "Basic") ? parse_basic(rest, token) : CREDENTIALS_FOREIGN;
 }

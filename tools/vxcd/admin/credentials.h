@@ -5,9 +5,9 @@
 enum { CREDENTIALS_SIZE = 1024 }; /* bytes: a token has at most 297, and a login name precedes it */
 
 enum credentials_kind {
-    CREDENTIALS_TOKEN,    /* a bearer token, or a password that has the form of a token */
-    CREDENTIALS_PASSWORD, /* any other password */
-    CREDENTIALS_FOREIGN,  /* another scheme */
+    CREDENTIALS_TOKEN,    /* a bearer token or password that has the form of our tokens */
+    CREDENTIALS_PASSWORD, /* any other one */
+    CREDENTIALS_FOREIGN,  /* another scheme, or a bearer token that is too long */
     CREDENTIALS_MALFORMED /* also empty ones */
 };
 
