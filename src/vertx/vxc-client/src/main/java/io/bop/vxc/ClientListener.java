@@ -14,9 +14,9 @@ public interface ClientListener {
     }
 
     /**
-     * The cluster does not admit this client: authentication has failed (EDENIED), or its user is at the connection
-     * limit (ELIMIT). Calls fail with the same error until {@link #connected}. The client rereads its credentials and
-     * retries by itself. Called once, not for each attempt.
+     * The cluster does not admit this client: authentication has failed (EDENIED), or the user's connection limit
+     * keeps it from resuming its session (ELIMIT). Calls fail with the same error until {@link #connected}. The client
+     * rereads its credentials and retries by itself. Called once, not for each attempt.
      */
     default void denied(VxcException reason) {
     }

@@ -28,6 +28,11 @@ public final class SessionInfo {
         return info.text("node_id");
     }
 
+    /** The user who opened it; "" if that was not recorded. */
+    public String user() {
+        return info.text("user");
+    }
+
     /** Milliseconds. */
     public long leaseMs() {
         return info.number("timeout_ms");

@@ -1,7 +1,10 @@
 package io.bop.vxc;
 
+import static io.bop.vxc.Failure.failure;
 import static io.bop.vxc.testing.Wait.of;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Authority;
@@ -14,9 +17,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Against this version, with certificates too. */
+/** Against this version, with certificates and limits too. */
 class RenewalIT extends Renewal {
     private Authority authority;
 
@@ -72,6 +77,53 @@ class RenewalIT extends Renewal {
         startWithTls();
         VxcClient client = client(new VxcOptions(endpoints).sslContext(authority.context(authority.issue("DNS:shop"))));
         of(client.map("m").put(KEY, KEY));
+    }
+
+    private static void assertLimited(CompletionStage<?> call, String resource) {
+        VxcException failure = failure(call);
+        assertEquals(VxcError.ELIMIT, failure.error(), failure::getMessage);
+        assertFalse(failure.isUnknown());
+        assertTrue(failure.getMessage().contains(resource), failure::getMessage);
+    }
+
+    @Test
+    void namespaceAndSessionLimitsFailOnlyTheCall() {
+        start(1);
+        users.vxc("limit", "set", "namespace-bytes", "shop", "64KiB");
+        users.vxc("limit", "set", "user-sessions", "shop", "1");
+        VxcClient first = client();
+        VxcClient second = client();
+        of(first.openSession(Wait.NEVER_MS));
+        assertLimited(first.map("m").put(KEY, new byte[64 << 10]), "namespace-bytes");
+        assertLimited(second.openSession(Wait.NEVER_MS), "user-sessions");
+        assertEquals("shop", of(second.cluster().sessions()).get(0).user());
+        of(first.closeSession());
+        of(second.openSession(Wait.NEVER_MS));
+        assertEquals(2, connections.get());
+    }
+
+    @Test
+    void aClientOverTheConnectionLimitFailsCallsUntilASlotIsFree() {
+        start(1);
+        users.vxc("limit", "set", "user-connections", "shop", "1");
+        VxcClient first = client();
+        of(first.openSession(Wait.NEVER_MS));
+        SessionHandle session = of(first.sessionHandle());
+        VxcClient second = client();
+        assertLimited(second.map("m").get(KEY), "user-connections");
+        assertLimited(second.openSession(Wait.NEVER_MS), "user-connections");
+        of(first.abandon());
+        awaitAdmitted(() -> second.map("m").get(KEY));
+
+        VxcClient third = client();
+        assertLimited(third.resumeSession(session), "user-connections");
+        assertEquals(VxcError.ELIMIT, of(denied).error());
+        of(second.shutdown());
+        awaitAdmitted(() -> third.resumeSession(session));
+    }
+
+    private static void awaitAdmitted(Supplier<CompletionStage<?>> call) {
+        Wait.until("it is admitted", () -> of(call.get().handle((done, failure) -> failure == null)));
     }
 
     /** A learned address is probed without the token first, and that hello is refused. */

@@ -11,9 +11,12 @@ import io.bop.vxc.wire.Message;
  *
  * <p>EDENIED has two causes. A missing permission fails one request. Failed authentication ends the connection, and
  * the session is kept for a renewed credential. Servers of version 0.1 do not report it in the hello reply, so it is
- * recognized by the member list, which every authenticated client may read. So is the user's connection limit.
+ * recognized by the member list, which every authenticated client may read.
  */
 final class Refusals {
+    /** Named by the refusal of a resume, whose code is EBUSY so that clients of version 0.1 keep their session. */
+    private static final String CONNECTION_LIMIT = "user-connections";
+
     private final Core core;
     private String sessionDenial; // of a session request whose cause the member list will reveal; else null
     private boolean anyDenied; // since takeDenied
@@ -50,17 +53,15 @@ final class Refusals {
      * @throws VxcException the connection must be dropped
      */
     void ofMembers(Message m, long endOffset, boolean authenticated, long nowMs) {
-        VxcError error = Replies.error(m);
-        if (error == VxcError.EDENIED || error == VxcError.ELIMIT) {
+        if (Replies.error(m) == VxcError.EDENIED) {
             for (Pending p = core.pending.first(); p != null; p = p.next) {
-                if (p.state == State.SENT && p.endOffset > endOffset) { // refused as well, so not carried out
+                if (p.state == State.SENT && p.endOffset > endOffset) { // denied as well, so not carried out
                     core.pending.move(p, State.WAITING);
                     p.retryMs = 0;
                 }
             }
-            throw authenticated && error == VxcError.EDENIED
-                    ? VxcException.failed(VxcError.ECLOSED, "the user was changed")
-                    : notAdmitted(error, Replies.text(m));
+            throw authenticated ? VxcException.failed(VxcError.ECLOSED, "the user was changed")
+                    : notAdmitted(VxcError.EDENIED, Replies.text(m));
         }
         core.denial.end();
         if (sessionDenial != null && core.phase == Core.Phase.SESSION) {
@@ -74,6 +75,9 @@ final class Refusals {
         String text = Replies.text(m);
         if (error == VxcError.ENOTPRIMARY) {
             throw core.redirected(Replies.primary(m));
+        }
+        if (error == VxcError.EBUSY && text.contains(CONNECTION_LIMIT)) {
+            throw notAdmitted(VxcError.ELIMIT, text);
         }
         if (isForAWhile(error)) {
             throw VxcException.failed(error, "no session yet: " + text);
@@ -104,7 +108,6 @@ final class Refusals {
                 return true;
             case ENOSPC: // the lease goes on
             case ENOMEM:
-            case ELIMIT:
                 return core.session.isOpen();
             default:
                 return false;

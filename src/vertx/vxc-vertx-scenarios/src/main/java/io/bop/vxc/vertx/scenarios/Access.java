@@ -21,6 +21,7 @@ import io.vertx.ext.healthchecks.Status;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -159,6 +160,26 @@ public abstract class Access extends Scenario {
         FencedLock lock = of(shop.locking("l", 0));
         users.grant("shop", "write:other");
         of(lock.lost()); // so it was not the local operator's
+    }
+
+    @Test
+    void limitsReachTheApplication() {
+        start(Wait.NEVER_MS);
+        JsonObject second = config(server).put("namespace", "shop").put("token", token.toString());
+        for (String resource : Arrays.asList("user-sessions", "user-connections")) {
+            users.vxc("limit", "set", resource, "shop", "1");
+            failure(shop.locking("l", Wait.NEVER_MS), 0, "ELIMIT", resource);
+            failure(Node.joining(second), 0, "ELIMIT", resource);
+            users.vxc("limit", "remove", resource, "shop");
+        }
+        of(shop.locking("l", 0));
+        users.vxc("limit", "set", "namespace-bytes", "shop", "1");
+        failure(shop.putting("m", "k", "v"), 0, "ELIMIT", "namespace-bytes");
+        failure(shop.consuming("added"), 0, "ELIMIT");
+        failure(Node.joining(second), 0, "ELIMIT", "namespace-bytes");
+        users.vxc("limit", "remove", "namespace-bytes", "shop");
+        Wait.until("the registration is repeated", () -> other.isAnsweredBy(shop, "added"));
+        assertFalse(other.heard("left", shop));
     }
 
     @Test
