@@ -121,7 +121,10 @@ def payload(name, /, **given):
 def parse(kind, data):
     reader, message = Reader(data), Message(kind_name=NAMES[kind])
     for field_kind, field in FIELDS[NAMES[kind]]:
-        message[field] = reader.field(field_kind)
+        if kind >= 100 and reader.at == len(data):  # an earlier release lacks the trailing fields
+            message[field] = Reader(_encode(field_kind, None)).field(field_kind)
+        else:
+            message[field] = reader.field(field_kind)
     return message
 
 
