@@ -143,6 +143,15 @@ static uint64_t continued_session(struct vxc_fsm *fsm, const struct vxc_message 
     return view.id;
 }
 
+/* Its client must learn that, or it would retry for as long as no slot is free. */
+static bool resumes_ended_session(struct vxc_fsm *fsm, const struct vxc_message *m)
+{
+    struct vxc_session_view view;
+
+    return m->kind == VXC_KIND_SESSION_RESUME &&
+           vxc_fsm_session(fsm, m->session_resume.session, &view) != 0;
+}
+
 /* Moves the slot of the session's oldest connection of the same user to the caller. */
 static bool inherit_slot(struct vxc_caller *caller, uint64_t session)
 {
@@ -176,7 +185,8 @@ bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
     uint64_t session;
 
     vxc_slot_take(caller);
-    if (!caller->slot.is_excess || is_always_served(m->kind)) {
+    if (!caller->slot.is_excess || is_always_served(m->kind) ||
+        resumes_ended_session(caller->gateway->options.fsm, m)) {
         return true;
     }
     session = continued_session(caller->gateway->options.fsm, m);

@@ -10,7 +10,7 @@ import wire  # noqa: E402
 from daemon import Node, check, finish, pages, primary_of, start_cluster, until  # noqa: E402
 from ports import free_ports  # noqa: E402
 
-LIMIT, DENIED = -28, -34
+SESSION_ENDED, LIMIT, DENIED = -14, -28, -34
 BYTES, CONNECTIONS, SESSIONS = 1, 2, 3
 SECRET = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8"
 WRITE, OPERATOR = 2, 4
@@ -137,6 +137,8 @@ def a_session_is_resumed_while_its_old_connection_holds_the_last_slot():
     assert old.receive() is None
     assert enter(primary, "mobile", "app").receive() is None  # by now `new` would have been closed too
     assert put(new, "k", 1).kind_name == "value_reply"
+    new.ask("session_close")
+    assert resume(enter(primary, "mobile", "app"), old.session).code == SESSION_ENDED
 
 
 @check
