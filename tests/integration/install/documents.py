@@ -13,6 +13,8 @@ A comment before a block, which readers do not see, says what is special about i
     <!-- example run by PATH -->           that test runs it, and has its commands word by word
     <!-- example after: COMMANDS -->       what a reader has already, such as a file or a node; one a line
     <!-- example afresh -->                begins in an empty folder, without nodes
+
+A page with the comment <!-- examples run by PATH --> is skipped: that test reads and runs all of its blocks.
 """
 import os
 import re
@@ -31,6 +33,7 @@ READY_S = 60.0  # for a node, and for a primary
 NO_PRIMARY = 3  # status of vxc
 LANGUAGES = ("console", "sh", "bash", "shell")
 MARK = re.compile(r"<!-- example (.*?) -->", re.DOTALL)
+OWN_TEST = re.compile(r"<!-- examples run by (\S+) -->")
 NODE = re.compile(r"(?:\S*/)?vxcd [^;|&]*--data [^;|&]*?(&)?\s*(?:#.*)?")
 FENCE = re.compile(r"^( *)```(\S*).*$")
 
@@ -218,7 +221,8 @@ def run_block(block: Block, shell: Shell) -> list[str]:
     after = (block.mark("after:") or "").replace("\\\n", "").splitlines()
     for command in [*(Command(block.line, line.strip()) for line in after if line), *block.commands]:
         status, printed, goes_on = run_until_there_is_a_primary(command, shell)
-        may_fail = bool(command.prints) and command.prints[-1].startswith("vxc: ")
+        messages = [line for line in command.prints if not line.startswith(" ")]  # without a message's hints
+        may_fail = bool(messages) and messages[-1].startswith("vxc: ")
         if status is None:
             return [*wrong, f"{block.page}:{command.line}: does not end: {command.text}", *printed[-5:]]
         if status != 0 and not may_fail:
@@ -229,6 +233,9 @@ def run_block(block: Block, shell: Shell) -> list[str]:
 
 
 def run_page(name: str, repository: Path, work: Path) -> list[str]:
+    if own := OWN_TEST.search((repository / name).read_text()):
+        test = repository / own[1]
+        return [] if test.exists() and name in test.read_text() else [f"{own[1]} does not run {name}"]
     programs = Path(os.environ["VXC_BIN"]).resolve()
     shell: Shell | None = None
     wrong = []

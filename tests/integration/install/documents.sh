@@ -10,5 +10,5 @@ ip link set lo up || give_up 'a network of its own' 'this test needs root and ip
 for id in 1 2 3 4 5 9; do ip address add "10.0.0.$id/32" dev lo; done
 printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 host-a' '10.0.0.9 other' >"$work/hosts" # names that pages have
 mount --bind "$work/hosts" /etc/hosts
-python3 "$(dirname "$0")/documents.py" "$repository" "$work" "$@"
+python3 -B "$(dirname "$0")/${DOCUMENTS_PROGRAM:-documents.py}" "$repository" "$work" "$@"
 exit
