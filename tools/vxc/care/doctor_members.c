@@ -87,7 +87,7 @@ static bool judge_certificate(struct vxc_doctor *d, const char *whose, const cha
         "certificates", left_s < 0 ? "%s ended %lld days ago" : "%s ends in %lld days", whose,
         (long long)(left_s < 0 ? -left_s : left_s) / DAY_S);
     if (name == NULL) {
-        vxc_doctor_do(d, "docs/security.md, A new authority, has the steps; they begin with",
+        vxc_doctor_do(d, "docs/security.md, Rotate the CA, has the steps; they begin with",
                       "vxc cert init new");
     } else {
         vxc_doctor_do(d,
