@@ -9,6 +9,8 @@ fi
 
 page=$repository/docs/vertx.md
 command=$(sed -n '/^ *- exec vxcd/,/Probe:/{/Probe:/!{s/^ *//;s/^- //;p}}' "$page" | tr '\n' ' ')
+job=$(sed -n '/^ *- vxc /,/volumeMounts:/{/volumeMounts:/!{s/^ *//;s/^- //;p}}' "$page" | tr '\n' ' ')
+namespace=$(sed -n 's/.*VERTX_CLUSTER_NAMESPACE, value: \(.*\)}.*/\1/p' "$page")
 group=$(sed -n 's/^ *fsGroup: //p' "$page")
 probes=$(sed -n 's/.*Probe: {httpGet: {path: \([^,]*\), port: \([0-9]*\), scheme: HTTPS}.*/:\2\1/p' "$page" | sort -u)
 endpoints=$(sed -n 's/.*VERTX_CLUSTER_ENDPOINTS, value: "\(.*\)"}.*/\1/p' "$page")
@@ -18,7 +20,8 @@ if ! { ip link set lo up && mount -t tmpfs none "$pods"; }; then
     give_up 'a network and files of its own' 'this test needs root and ip'
 fi
 mkdir "$pods/bin" && cp "$VXC_BIN/vxcd" "$VXC_BIN/vxc" "$pods/bin"
-vxc -q cert init "$pods/certs"
+(cd "$pods" && eval "$(sed -n 's/^\$ \(vxc cert \)/\1/p' "$page")") 2>"$work/certs.log" ||
+    give_up 'the certificates are created' "$(cat "$work/certs.log")"
 (umask 077 && head -c 32 /dev/urandom | base64 >"$pods/cluster")
 echo '127.0.0.1 localhost' >"$work/hosts"
 for pod in 0 1 2; do
@@ -48,8 +51,10 @@ for probe in $probes; do
         ok "pod $pod passes the probe $probe"
     done
 done
-export VERTX_CLUSTER_ENDPOINTS=$endpoints VERTX_CLUSTER_CLIENT_TLS=$pods/certs/client
-check 'the application writes' vxc map put m k v
-equal 'and reads' v "$(vxc map get m k)"
-check 'the cluster is well' wait_until "$hang_seconds" vxc check
+check 'the job adds the user' sh -c "${job// \/tls/ $pods/certs/admin}"
+export VERTX_CLUSTER_ENDPOINTS=$endpoints VERTX_CLUSTER_CLIENT_TLS=$pods/certs/shop
+check 'the application writes' vxc -n "$namespace" map put m k v
+equal 'and reads' v "$(vxc -n "$namespace" map get m k)"
+check 'the generic client certificate is denied' grep -q 'may not' <(vxc --tls "$pods/certs/client" map put m k v 2>&1)
+check 'the cluster is well' wait_until "$hang_seconds" vxc --tls "$pods/certs/admin" check
 finish

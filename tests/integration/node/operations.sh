@@ -65,7 +65,7 @@ follow "LIST=1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400"
 follow "openssl rand -hex 32 >secret && chmod 600 secret"
 follow "vxc cert init certs"
 for id in 2 3 4 9; do cp -pr secret certs "$work/machine$id"; done
-first='vxcd --data d --node-id 1 --host 10.0.0.1 --tls certs/node --initial-cluster $LIST --secret-file secret'
+first='vxcd --data d --node-id 1 --host 10.0.0.1 --tls certs/node --initial-cluster $LIST --secret-file secret --require-auth'
 says "$first"
 command_of() { # ID: the same with its own id and host
     sed "s/--node-id 1/--node-id $1/; s/10\.0\.0\.1/10.0.0.$1/g" <<<"$first"
@@ -79,7 +79,7 @@ check 'three nodes are a cluster' wait_until "$hang_seconds" all_are_up 3
 # ---- Pin the cluster id ----
 
 follow 'ID=$(vxc -e 10.0.0.1:7400 --tls certs/admin status -o json | jq -r .cluster_id)'
-first='vxcd --data d --node-id 1 --host 10.0.0.1 --tls certs/node --initial-cluster $LIST --secret-file secret --cluster-id $ID'
+first='vxcd --data d --node-id 1 --host 10.0.0.1 --tls certs/node --initial-cluster $LIST --secret-file secret --require-auth --cluster-id $ID'
 says "$first"
 
 # ---- a restart, with the pin and without the list ----
@@ -115,6 +115,7 @@ check 'the third one is lost' wait_until "$hang_seconds" lost
 add=$!
 wait_until "$hang_seconds" test -s printed || give_up 'a command is printed' "$(cat said)"
 check 'the new member inherits the pin' grep -q -- "--cluster-id $ID" printed
+check 'and --require-auth' grep -q -- --require-auth printed
 begin 4 "$(cat printed)"
 wait "$add" || not_ok 'the new node becomes a voter' "$(cat said "$work/machine4/log")"
 check 'the old one is removed' follow 'vxc member remove 3'
@@ -130,8 +131,8 @@ check 'a backup is saved' follow 'vxc snapshot save backup-$(date +%F).snap'
 mv backup-*.snap backup-2030-01-31.snap
 check 'and verified' follow 'vxc snapshot verify backup-2030-01-31.snap'
 check 'and restored' follow 'vxc snapshot restore backup-2030-01-31.snap --data d2'
-says 'vxcd --data d2 --port 7410 --tls certs/node'
-begin 9 'vxcd --data d2 --port 7410 --tls certs/node'
+says 'vxcd --data d2 --port 7410 --tls certs/node --require-auth'
+begin 9 'vxcd --data d2 --port 7410 --tls certs/node --require-auth'
 check 'the restored node has it' test "$(vxc -e 127.0.0.1:7410 map get kept k)" = v
 vxc --yes map destroy sessions
 check 'one map comes out of the backup' \
@@ -165,7 +166,8 @@ for id in 1 4 5; do
     restore="vxc snapshot restore rest.snap --data /var/lib/vertx-cluster --node-id $id --initial-cluster \$LIST"
     if [ "$id" -eq 5 ]; then
         printf '%s\n' 'data = /var/lib/vertx-cluster' 'node-id = 5' 'host = 10.0.0.5' 'tls = certs/node' \
-            'secret-file = secret' "initial-cluster = $LIST" "cluster-id = $ID" >"$work/machine5/vxcd.conf"
+            'secret-file = secret' 'require-auth = true' "initial-cluster = $LIST" "cluster-id = $ID" \
+            >"$work/machine5/vxcd.conf"
         restore='vxc snapshot restore rest.snap --config vxcd.conf'
     fi
     says "$restore"
@@ -198,7 +200,8 @@ on_each() {
 for id in 1 4 5; do
     cp backup-2030-01-31.snap "$work/machine$id"
     printf '%s\n' 'data = /var/lib/vertx-cluster' "node-id = $id" "host = 10.0.0.$id" 'port = 7400' 'tls = certs/node' \
-        'secret-file = secret' "initial-cluster = $LIST" "cluster-id = $pinned" >"$work/machine$id/vxcd.conf"
+        'secret-file = secret' 'require-auth = true' "initial-cluster = $LIST" "cluster-id = $pinned" \
+        >"$work/machine$id/vxcd.conf"
 done
 check 'the backup is verified on each member' on_each 'vxc snapshot verify backup-2030-01-31.snap'
 says 'systemctl stop vertx-cluster'
