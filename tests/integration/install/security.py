@@ -6,6 +6,8 @@ The commands come from the page, and documents.py compares what they print with 
 only what the page says in prose: which machine runs a block, copying files, and stopping nodes. Each machine is a shell
 with its own directory. The test fails if the page has a shell block that was not run.
 """
+import contextlib
+import itertools
 import json
 import os
 import re
@@ -17,7 +19,6 @@ import subprocess
 import sys
 import threading
 import time
-from dataclasses import replace
 from pathlib import Path
 
 from documents import Shell, blocks_of, matches, run_block
@@ -30,6 +31,7 @@ LIST = "1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400"
 FIRST_NODE = re.compile(r"(--node-id |--(?:host|admin|i-accept-plaintext-on) 10\.0\.0\.)1\b")
 STABLE = "export VERTX_CLUSTER_ELECTION_TIMEOUT=2s VERTX_CLUSTER_HEARTBEAT=100ms"  # no election on a busy machine
 running = []  # machines and applications, to stop at the end
+application_numbers = itertools.count(1)
 
 
 class Failure(Exception):
@@ -151,22 +153,24 @@ class Cluster:
         self.admin, self.host = Machine(f"{name}-admin"), Machine(f"{name}-host")
         self.nodes = [Node(name, number) for number in (1, 2, 3)]
 
-    def wait_until_healthy(self, options=""):
-        def healthy():
-            status, printed, _ = self.admin.run(f"vxc {options} member list -o json")
-            members = json.loads("\n".join(printed)) if status == 0 else []
-            return (len(members) == 3 and len({member["match_index"] for member in members}) == 1 and
-                    all(member["role"] == "primary" or member["silent_ms"] in range(500) for member in members))
-        wait_for("all members have caught up", healthy)
+    def wait_until_healthy(self):
+        """Until every member has a write that is made now."""
+        def match_indexes():
+            status, printed, _ = self.admin.run("vxc member list -o json")
+            return [member["match_index"] or 0 for member in json.loads("\n".join(printed))] if status == 0 else [0]
 
-    def rolling_restart(self, block=None, options=""):
+        wait_for("the cluster accepts a write", lambda: self.admin.run("vxc counter add restarts 1")[0] == 0)
+        goal = int(self.admin.do("vxc status -o json | jq '[.members[].commit_index] | max'"))
+        wait_for("all members have caught up", lambda: min(match_indexes()) >= goal)
+
+    def rolling_restart(self, block=None):
         for node in self.nodes:
             node.stop()
             if block:
                 node.follow(block)
             else:
                 node.do(node.start_command)
-            self.wait_until_healthy(options)
+            self.wait_until_healthy()
 
 
 def stop_all():
@@ -175,40 +179,55 @@ def stop_all():
 
 
 class Application:
-    """Two long-running clients that hold a lock and write continuously. A failure of either is recorded."""
+    """Two long-running clients with sessions: one holds a lock, the other writes continuously. Both exit on failure."""
 
     def __init__(self, host, options):
+        name = f"application-{next(application_numbers)}"
         vxc = ["vxc", "-e", ENDPOINTS, "-n", "shop", "--timeout", f"{HANG_S}s", *options.split()]
-        self.errors = host.notes / f"application-{time.monotonic_ns()}"
+        self.errors, self.acked = host.notes / f"{name}.errors", host.notes / f"{name}.acked"
+        self.acked.touch()
         with self.errors.open("w") as errors:
             self.holder, self.writer = (
                 subprocess.Popen([*vxc, *words], cwd=host.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                 stderr=errors, text=True, bufsize=1)
-                for words in (["lock", "run", self.errors.name, "--", "sh", "-c", "echo held && cat"], ["shell"]))
-        self.writes, self.paused, self.ending = 0, threading.Lock(), False
+                                 stderr=errors, bufsize=0)
+                for words in (["lock", "run", name, "--", "sh", "-c", "echo held && cat"],
+                              ["map", "import", name, "-", "--acked", self.acked]))
+        self.sent, self.paused, self.ending = 0, threading.Lock(), threading.Event()
         self.thread = threading.Thread(target=self.write, daemon=True)
         running.append(self)
         self.thread.start()
-        check("the application holds its lock", self.holder.stdout.readline() == "held\n", self.errors.read_text())
+        if self.holder.stdout.readline() != b"held\n":
+            raise Failure(f"the application acquires its lock\n{self.errors.read_text()}")
+        self.check_running(f"an application runs with {options or 'no credentials'}")
 
     def write(self):
-        while not self.ending:
-            with self.paused:
-                print(f"counter add {self.errors.name} 1", file=self.writer.stdin)
-                if self.writer.stdout.readline() != f"{self.writes + 1}\n":
-                    return
-                self.writes += 1
-            time.sleep(0.05)
+        with contextlib.suppress(BrokenPipeError):  # check_running() reports it
+            while not self.ending.wait(0.02):
+                with self.paused:
+                    self.writer.stdin.write(b'{"key":"%d","value":"v"}\n' % self.sent)
+                    self.sent += 1
+
+    def is_running(self):
+        return self.holder.poll() is None and self.writer.poll() is None
+
+    def wait_for_writes(self, count):
+        wait_for("the application's writes are acknowledged",
+                 lambda: len(self.acked.read_text().splitlines()) >= count or not self.is_running())
+
+    @contextlib.contextmanager
+    def idle(self):
+        with self.paused:
+            self.wait_for_writes(self.sent)
+            yield
 
     def check_running(self, name):
-        goal = self.writes + 2
-        wait_for(name, lambda: self.writes >= goal or not self.thread.is_alive())
-        check(name, self.thread.is_alive() and self.holder.poll() is None, self.errors.read_text())
+        self.wait_for_writes(self.sent + 2)
+        check(name, self.is_running(), self.errors.read_text())
 
     def end(self):
-        self.ending = True
-        for process in (self.holder, self.writer):
-            process.terminate()
+        self.ending.set()
+        self.holder.terminate()  # releases the lock and ends its command
+        self.writer.kill()
         self.thread.join()
         for process in (self.holder, self.writer):
             process.communicate()
@@ -318,7 +337,7 @@ def revoke(c):
     c.application.check_running("the application is not disturbed by a token rotation")
 
     c.admin.do("cp shop.token second.token")
-    with c.application.paused:
+    with c.application.idle():
         follow("Revoke a token", c.admin)
         for token in ("first.token", "second.token"):
             c.admin.rejected(f"the revoked {token} is rejected", shop(token), BAD_TOKEN)
