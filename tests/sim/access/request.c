@@ -352,6 +352,24 @@ static void fill_user_set(struct draft *d, struct vxc_msg_user_set *set)
     }
 }
 
+/* The limits of users are reached, because a resume then takes over a connection's slot. That of a
+ * namespace is not, and names only one that exists. */
+static void fill_limit(struct draft *d, struct vxc_msg_limit_set *set)
+{
+    const enum space space = choose_space(d);
+
+    set->resource = (uint8_t)(1 + draw(d, VXC_RESOURCE_END - 1));
+    if (set->resource == VXC_RESOURCE_NAMESPACE_BYTES) {
+        set->name = vxc_slice_of_string(
+            d->world->access->space_indexes[space] != 0 ? space_names[space] : "");
+        set->limit = INT64_MAX;
+    } else {
+        set->name = vxc_slice_of_string(user_names[choose_user(d)]);
+        set->limit = 1 + draw(d, 3);
+    }
+    set->limit = percent(d, 20) ? 0 : set->limit;
+}
+
 /* ---- namespaces and sessions ---- */
 
 /* Mostly one in which the caller has a permission. */
@@ -489,9 +507,8 @@ static void complete(struct draft *d, struct vxc_message *m)
     case VXC_KIND_USER_SET:
         fill_user_set(d, &m->user_set);
         break;
-    case VXC_KIND_LIMIT_SET: /* of the default namespace, and never reached */
-        m->limit_set = (struct vxc_msg_limit_set){.resource = VXC_RESOURCE_NAMESPACE_BYTES,
-                                                  .limit = percent(d, 20) ? 0 : INT64_MAX};
+    case VXC_KIND_LIMIT_SET:
+        fill_limit(d, &m->limit_set);
         break;
     case VXC_KIND_USER_REMOVE:
         m->user_remove.name = percent(d, 50) ? refusal_name(d, draw(d, CERTIFICATES))

@@ -8,6 +8,7 @@
 #include "state.h"
 
 #include "base/order.h"
+#include "fsm/limit.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -139,6 +140,26 @@ static void check_session_info(const struct delivery *d, struct vxc_slice record
                                                                            : TARGET_WHOLE));
 }
 
+static void check_limit_info(const struct delivery *d, struct vxc_slice name,
+                             struct vxc_slice record)
+{
+    const struct needs monitor = needs_of(LEVEL_MONITOR, SPACE_DEFAULT, TARGET_WHOLE);
+    const int user = policy_user(d->world->access->policy, d->credential, d->window.last);
+    struct vxc_message m;
+
+    if (vxc_message_decode(VXC_KIND_LIMIT_INFO, record, &m) != 0) {
+        sim_violation(d->world, "access: the reply to %s has no limit_info", d->name);
+    }
+    if (may(d, &monitor)) {
+        return;
+    }
+    if (m.limit_info.resource == VXC_RESOURCE_NAMESPACE_BYTES) {
+        require(d, "limit shown", needs_of(LEVEL_READ, space_of(name), TARGET_SOME));
+    } else if (user == NOBODY || !vxc_slice_equal(name, vxc_slice_of_string(user_names[user]))) {
+        fail(d, "limit of another user shown", &monitor);
+    }
+}
+
 /* The documented exceptions for the past of a session: its owner sees the outcome of what another
  * user did in it, and in a session without an owner whoever has the secret does. */
 static bool inherits(const struct delivery *d, const struct request *earlier, struct window now)
@@ -189,11 +210,7 @@ static void check_contents(const struct delivery *d, const struct request *r,
         break;
     case VXC_KIND_LIMIT_LIST:
         while (vxc_list_next_pair(&rows, &name, &record)) {
-            const struct needs monitor = needs_of(LEVEL_MONITOR, SPACE_DEFAULT, TARGET_WHOLE);
-
-            if (!may(d, &monitor)) {
-                require(d, "limit shown", needs_of(LEVEL_READ, space_of(name), TARGET_SOME));
-            }
+            check_limit_info(d, name, record);
         }
         break;
     case VXC_KIND_SESSION_LIST:
@@ -261,7 +278,7 @@ static struct window window_of(const struct request *r, uint64_t index, uint64_t
 static bool is_transient(int64_t code)
 {
     return code == VXC_ENOTPRIMARY || code == VXC_EBUSY || code == VXC_ENOQUORUM ||
-           code == VXC_EUNKNOWN || code == VXC_ENOSPC || code == VXC_ETIMEOUT;
+           code == VXC_EUNKNOWN || code == VXC_ENOSPC || code == VXC_ETIMEOUT || code == VXC_ELIMIT;
 }
 
 /* A legacy error has no code. A denial ends with the name of the request (docs/security.md). */
