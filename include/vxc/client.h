@@ -32,8 +32,8 @@
  * leads to the same cluster as the configured endpoints.
  *
  * Failed authentication: the client disconnects, and calls fail at once with VXC_EDENIED and the
- * reason (VXC_EUNKNOWN for a write that may have been applied). It retries with backoff, and at once
- * when its token or certificate file changes. A session survives if that is within its lease.
+ * reason (VXC_EUNKNOWN for a write that may have been applied). It retries with backoff, and at
+ * once when its token or certificate file changes. A session survives if that is within its lease.
  *
  * Driving: some thread has to read and write the socket and to look at the clock. There are three
  * ways:
@@ -465,12 +465,12 @@ int vxc_client_create(const struct vxc_client_options *options, struct vxc_clien
  * names it; VXC_ENOMEM. */
 int vxc_client_use_tls(struct vxc_client *client, const char *dir, const char *name);
 
-/* Makes the client say who it is: `file` has the token of a user, as `vxc user add --token-out` makes
- * it. It is read again for each connection, and is sent over TLS or to loopback alone. While the
- * file is missing, empty or malformed, the client does not connect, and calls fail with VXC_EDENIED.
- * A pipe blocks the driving thread for up to 2 s, and its token is kept. NULL or "": no token.
- * Without this call it is what VERTX_CLUSTER_TOKEN_FILE says. Call it before anything else.
- * VXC_ENOMEM. */
+/* Makes the client say who it is: `file` has the token of a user, as `vxc user add --token-out`
+ * makes it. It is read again for each connection, and is sent over TLS or to loopback alone. While
+ * the file is missing, empty or malformed, the client does not connect, and calls fail with
+ * VXC_EDENIED. A pipe blocks the driving thread for up to 2 s, and its token is kept. NULL or "":
+ * no token. Without this call it is what VERTX_CLUSTER_TOKEN_FILE says. Call it before anything
+ * else. VXC_ENOMEM. */
 int vxc_client_use_token(struct vxc_client *client, const char *file);
 
 /* Makes the client use only the endpoints that it was given: not the primary that a server names,

@@ -1,4 +1,5 @@
-/* Credentials in the core: when a refusal is final, and what it does to requests and the session. */
+/* Credentials in the core: when a refusal is final, and what it does to requests and the
+ * session. */
 #include "client/core_internal.h"
 
 int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token)

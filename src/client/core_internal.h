@@ -204,7 +204,8 @@ void vxc_core_leave(struct vxc_core *core);
 void vxc_core_enter(struct vxc_core *core);
 
 /* core_denial.c */
-/* The hello reply of core->server has a refusal. VXC_EDENIED, or VXC_ENOTPRIMARY: ask the primary. */
+/* The hello reply of core->server has a refusal. VXC_EDENIED, or VXC_ENOTPRIMARY: ask the
+ * primary. */
 int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
                         struct vxc_error *err);
 /* Fails it with VXC_EDENIED, or with VXC_EUNKNOWN if an earlier attempt may have been applied. */

@@ -369,7 +369,8 @@ static int on_session_refused(struct vxc_core *core, const struct vxc_message *m
         return vxc_core_not_primary(core, err);
     }
     if (reply.code == VXC_EDENIED && core->session.id != 0 && core->session.on_done == NULL) {
-        /* Earlier releases report failed authentication only here. The session itself may be intact. */
+        /* Earlier releases report failed authentication only here. The session itself may be
+         * intact. */
         core->searching = false;
         return vxc_error_set(err, VXC_EDENIED, "%s", reply.message);
     }

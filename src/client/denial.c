@@ -1,10 +1,12 @@
 /* A client whose authentication has failed, or whose token file is unusable.
  *
- * It holds no connection and backs off. Meanwhile calls fail at once with the reason. It tries again
- * when the delay is over, or as soon as a credential file changes; calls wait for that attempt.
+ * It holds no connection and backs off. Meanwhile calls fail at once with the reason. It tries
+ * again when the delay is over, or as soon as a credential file changes; calls wait for that
+ * attempt.
  *
- * Servers of earlier releases keep such a connection open and answer each request with EDENIED, as they do
- * for a missing permission. So EDENIED replaces the connection only if the files have changed. */
+ * Servers of earlier releases keep such a connection open and answer each request with EDENIED, as
+ * they do for a missing permission. So EDENIED replaces the connection only if the files have
+ * changed. */
 #include "client/client_internal.h"
 
 #include "base/order.h"

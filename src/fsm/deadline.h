@@ -1,5 +1,5 @@
-/* Deadlines: the part that only fsm.c and limit.c call; modules use vxc_deadline_add() and _remove() of
- * state.h. */
+/* Deadlines: the part that only fsm.c and limit.c call; modules use vxc_deadline_add() and
+ * _remove() of state.h. */
 #ifndef VXC_FSM_DEADLINE_H
 #define VXC_FSM_DEADLINE_H
 

@@ -8,8 +8,8 @@
  * Rows.  'u' name          index u64 of its last change | grants | tokens | certificates (`bytes`)
  *        'c' certificate   name of the user; of a retired name a zero byte, then its last user
  *
- * In format 3 a name is retired when its user is removed or drops it. Otherwise its certificate could
- * become another identity with more permissions.
+ * In format 3 a name is retired when its user is removed or drops it. Otherwise its certificate
+ * could become another identity with more permissions.
  */
 #include "fsm/user.h"
 

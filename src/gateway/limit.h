@@ -3,8 +3,8 @@
  *
  * An authenticated connection takes one of its user's slots on this node. One that finds no slot is
  * an excess connection: its requests fail, and like a denied connection it yields its client slot
- * and is soon closed (revocation.c). If it resumes a session, it takes the slot of that session's previous
- * connection, which may be half-open. */
+ * and is soon closed (revocation.c). If it resumes a session, it takes the slot of that session's
+ * previous connection, which may be half-open. */
 #ifndef VXC_GATEWAY_LIMIT_H
 #define VXC_GATEWAY_LIMIT_H
 
@@ -36,8 +36,8 @@ bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
 /* Completes the command of a limit_set. Returns 0, or a code with *text. */
 int vxc_limit_prepare(const struct vxc_gateway *gateway, struct vxc_command *command,
                       const char **text);
-/* If `text` says that a limit rejected the caller's request, counts and audits that, and returns a text with
- * the name and the figures, written to `buffer`. Otherwise returns `text`. */
+/* If `text` says that a limit rejected the caller's request, counts and audits that, and returns a
+ * text with the name and the figures, written to `buffer`. Otherwise returns `text`. */
 const char *vxc_limit_explain(struct vxc_caller *caller, uint16_t kind, const char *text,
                               char *buffer, size_t size);
 

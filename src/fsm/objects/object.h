@@ -94,7 +94,8 @@ static inline bool vxc_object_admit(struct vxc_fsm *fsm, const struct vxc_comman
                            result);
 }
 
-/* To be called after every change of an element: moves count, bytes, quota and usage, and marks the header. */
+/* To be called after every change of an element: moves count, bytes, quota and usage, and marks the
+ * header. */
 void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t count,
                         int64_t bytes);
 /* Removes all elements, in one step. */

@@ -9,9 +9,9 @@
  * session and sequence are those of the transaction, whatever they say themselves.
  *
  * Wholly or not at all: everything that could refuse an operation is looked at before the first
- * write — kinds, times to live, the sum of what the writes add against the quota, their net growth against the limit of the namespace, room for the
- * answers, and long keys whose hashes collide with rows or with each other. After that nothing can
- * fail.
+ * write — kinds, times to live, the sum of what the writes add against the quota, their net growth
+ * against the limit of the namespace, room for the answers, and long keys whose hashes collide with
+ * rows or with each other. After that nothing can fail.
  *
  * A state sync (state_sync.c) is a list of more kinds of writes, carried out in the same way.
  */

@@ -47,10 +47,12 @@ struct vxc_top_page {
 
 struct vxc_top_lists;
 
-/* NULL = out of memory. The endpoints are copied. `only`: the one namespace to show, borrowed; NULL = all. */
+/* NULL = out of memory. The endpoints are copied. `only`: the one namespace to show, borrowed; NULL
+ * = all. */
 struct vxc_top_lists *vxc_top_lists_new(const char *endpoints, const char *only);
 void vxc_top_lists_free(struct vxc_top_lists *lists);
-/* Begins to read, unless it does already. `is_upgraded`: the primary reports each session's namespace. */
+/* Begins to read, unless it does already. `is_upgraded`: the primary reports each session's
+ * namespace. */
 void vxc_top_lists_ask(struct vxc_top_lists *lists, enum vxc_top_order order, bool is_upgraded);
 /* Handles what has come; true when nothing is under way. */
 bool vxc_top_lists_turn(struct vxc_top_lists *lists);

@@ -2,8 +2,8 @@
  * SHA-256 alone.
  *
  * It is flushed to FILE.part before the cluster learns of it, and renamed to FILE afterwards. So
- * FILE is never partly written, and a token that the cluster may accept is always in one of the two.
- * FILE.part also excludes a second command. Symbolic links are followed. */
+ * FILE is never partly written, and a token that the cluster may accept is always in one of the
+ * two. FILE.part also excludes a second command. Symbolic links are followed. */
 #ifndef VXC_TOOLS_USER_TOKEN_H
 #define VXC_TOOLS_USER_TOKEN_H
 
