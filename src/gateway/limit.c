@@ -176,7 +176,7 @@ static bool inherit_slot(struct vxc_caller *caller, uint64_t session)
 static bool is_always_served(uint16_t kind)
 {
     return kind == VXC_KIND_HELLO || kind == VXC_KIND_PING || kind == VXC_KIND_MEMBER_LIST ||
-           kind == VXC_KIND_LIMIT_LIST || kind == VXC_KIND_LIMIT_SET;
+           kind == VXC_KIND_STATUS || kind == VXC_KIND_LIMIT_LIST || kind == VXC_KIND_LIMIT_SET;
 }
 
 bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,

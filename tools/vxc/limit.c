@@ -2,6 +2,8 @@
 #include "fsm/limit.h"
 #include "base/size.h"
 #include "client/payload.h"
+#include "fsm/command.h"
+#include "fsm/user.h"
 #include "wire/message.h"
 
 #include "tools/vxc/cli.h"
@@ -10,6 +12,17 @@
 
 #include <inttypes.h>
 #include <string.h>
+
+/* A primary of an earlier release would only say that it does not know the request. */
+static int require_format(struct vxc_cli *cli)
+{
+    uint64_t format = 0;
+    const int rv = vxc_cli_state_format(cli, &format);
+
+    return rv != 0 || format >= VXC_FORMAT_ACCESS
+               ? rv
+               : vxc_cli_fail_code(cli, VXC_EUNSUPPORTED, VXC_TEXT_NEEDS_FORMAT_3);
+}
 
 /* NAME says what a limit applies to. Entering the namespace of -n could create it. */
 static void leave_namespace(struct vxc_cli *cli)
@@ -67,6 +80,7 @@ static int run_set(struct vxc_cli *cli)
     int rv = read_subject(cli, &request);
 
     rv = rv != 0 ? rv : read_limit(cli, &request);
+    rv = rv != 0 ? rv : require_format(cli);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
     if (rv != 0) {
         return rv;
@@ -90,6 +104,7 @@ static int run_remove(struct vxc_cli *cli)
     struct vxc_reply reply;
     int rv = read_subject(cli, &request);
 
+    rv = rv != 0 ? rv : require_format(cli);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
     if (rv != 0) {
         return rv;
@@ -131,6 +146,7 @@ static int run_list(struct vxc_cli *cli)
 
     cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
     rv = vxc_namespace_require(cli, &nowhere);
+    rv = rv != 0 || nowhere ? rv : require_format(cli);
     if (rv != 0 || nowhere) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;
     }
