@@ -309,7 +309,7 @@ def upgrade(t):
         change_in_turn(t, most, new, [last])
         t.check("a mixed cluster keeps state format 1", t.cluster.status_of(most[0])["state_format"] == 1)
         limited = t.cluster.client("limit", "set", "namespace-bytes", "", "1T", programs=new)
-        t.check("a mixed cluster rejects limits", limited.returncode != 0, limited.stderr)
+        t.check("a mixed cluster rejects limits", "needs state format 3" in limited.stderr, limited.stderr)
         change_in_turn(t, most, old, [last])
         serves_client_of(t, new)
     change_in_turn(t, t.random.sample(nodes, len(nodes)), new, [])
