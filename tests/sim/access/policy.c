@@ -222,6 +222,11 @@ static struct identity implicit(int user, enum level level)
     return (struct identity){.user = user, .access = access_everywhere(level)};
 }
 
+static struct identity generic_client(const struct policy *policy)
+{
+    return implicit(USER_CLIENT, policy->options.require_auth ? LEVEL_NONE : LEVEL_WRITE);
+}
+
 static struct identity as_user(const struct state *state, int user)
 {
     return (struct identity){.user = user,
@@ -265,7 +270,7 @@ static struct identity by_names(const struct policy *policy, const struct state 
                    : nobody;
     }
     if (!state->users[owner.user].exists) {
-        return implicit(USER_CLIENT, policy->options.require_auth ? LEVEL_NONE : LEVEL_WRITE);
+        return generic_client(policy);
     }
     return as_user(state, owner.user);
 }
@@ -526,14 +531,14 @@ bool policy_may(const struct policy *policy, const struct credential *credential
     return false;
 }
 
-/* The generic client has implicit access while it has no row. */
+/* The generic client has implicit access until its user is created. */
 static struct access access_of(const struct policy *policy, const struct state *state, int user)
 {
     if (user == NOBODY) {
         return access_everywhere(LEVEL_OPERATOR);
     }
-    return user == USER_CLIENT && owner_of(state, CLIENT_NAME).user == USER_CLIENT
-               ? by_names(policy, state, GENERIC_CLIENT).access
+    return user == USER_CLIENT && state->users[user].changed_index == 0
+               ? generic_client(policy).access
                : state->users[user].access;
 }
 

@@ -425,11 +425,16 @@ void verdict_on_lock_grant(const struct connection *connection, const struct req
     d.world->counts.lock_grants++;
 }
 
-/* The index from which the connection has had the session. Replayed events precede the reply to
- * their resume. */
+/* Replayed events precede the reply to their resume. */
+static bool is_replayed(const struct delivery *d, uint64_t session)
+{
+    return session != d->connection->session;
+}
+
+/* The index from which the connection has had the session. */
 static uint64_t attached_index(const struct delivery *d, uint64_t session)
 {
-    if (session == d->connection->session) {
+    if (!is_replayed(d, session)) {
         return d->connection->attached_index;
     }
     for (const struct request *r = d->connection->head; r != NULL && r->has_arrived; r = r->next) {
@@ -441,8 +446,8 @@ static uint64_t attached_index(const struct delivery *d, uint64_t session)
                   d->connection->caller->number, d->name, session);
 }
 
-/* The outcome of a queued acquire. The session no longer owns the lock request when it is replayed,
- * so only its index counts. */
+/* The outcome of a queued acquire. When it is replayed, the session may no longer own the lock: then
+ * it is only data about that lock, and only its index counts. */
 static void check_lock_event(struct delivery *d, const struct vxc_msg_event_lock *event,
                              uint64_t applied)
 {
@@ -457,7 +462,8 @@ static void check_lock_event(struct delivery *d, const struct vxc_msg_event_lock
                       d->serial);
     }
     now = (struct window){attached_index(d, acquire->applied_session), applied};
-    needs = request_needs(acquire, acquire->applied_space);
+    needs = needs_of(is_replayed(d, acquire->applied_session) ? LEVEL_READ : LEVEL_WRITE,
+                     acquire->applied_space, acquire->objects[0]);
     if (!inherits(d, acquire, now) &&
         !policy_user_may(d->world->access->policy, d->credential, now, &needs, d->window)) {
         require(d, "event", needs);
@@ -494,7 +500,7 @@ static void check_watch_event(struct delivery *d, const struct vxc_frame *frame,
     }
     needs = (struct needs){1, {watch->need}};
     attached = attached_index(d, watch->session);
-    if (d->window.last <= attached) {
+    if (is_replayed(d, watch->session)) {
         check_replay(d, needs, (struct window){attached, applied});
     } else {
         require(d, "event", needs);
