@@ -17,6 +17,7 @@ enum {
     PENDING_MAX = 60, /* requests of a connection */
     LIVE_MS = 10000,  /* after healing, until a write succeeds */
     QUIET_MS = 30000,
+    MIX_SIZE = 12,
 };
 
 void *access_grow(void *items, size_t count)
@@ -283,21 +284,34 @@ static void connect_caller(struct caller *caller, struct vxc_buffer *out)
 
 /* ---- requests ---- */
 
-/* A third of the requests cause or watch events; the others are of any kind. */
+/* A session that owns much can rarely be resumed after a revocation, which hides what happens after
+ * such a resume. So in some seeds sessions mostly own locks, or nothing. */
+static uint16_t choose_frequent(struct world *world)
+{
+    static const uint16_t mixes[MIXES][MIX_SIZE] = {
+        [MIX_WATCHES] = {VXC_KIND_MAP_PUT, VXC_KIND_MAP_PUT, VXC_KIND_SET_ADD,
+                         VXC_KIND_MULTIMAP_PUT, VXC_KIND_COUNTER_ADD, VXC_KIND_LOCK_ACQUIRE,
+                         VXC_KIND_LOCK_RELEASE, VXC_KIND_REGISTRATION_ADD, VXC_KIND_NODE_JOIN,
+                         VXC_KIND_TRANSACTION, VXC_KIND_WATCH_ADD, VXC_KIND_WATCH_ADD},
+        [MIX_LOCKS] = {VXC_KIND_MAP_PUT, VXC_KIND_LOCK_ACQUIRE, VXC_KIND_LOCK_ACQUIRE,
+                       VXC_KIND_LOCK_ACQUIRE, VXC_KIND_LOCK_RELEASE, VXC_KIND_LOCK_RELEASE,
+                       VXC_KIND_LOCK_CANCEL, VXC_KIND_LOCK_GET, VXC_KIND_LOCK_GET, VXC_KIND_MAP_GET,
+                       VXC_KIND_MAP_GET, VXC_KIND_PING},
+        [MIX_DATA] = {VXC_KIND_MAP_PUT, VXC_KIND_MAP_PUT, VXC_KIND_MAP_PUT, VXC_KIND_MAP_REPLACE,
+                      VXC_KIND_MAP_REMOVE, VXC_KIND_MAP_GET, VXC_KIND_MAP_SCAN,
+                      VXC_KIND_LEGACY_MAP_GET, VXC_KIND_LEGACY_MAP_PUT, VXC_KIND_COUNTER_ADD,
+                      VXC_KIND_TRANSACTION, VXC_KIND_TRANSACTION}};
+
+    return mixes[world->access->mix][sim_draw(&world->load, MIX_SIZE)];
+}
+
 static void add_any(struct connection *connection, struct vxc_buffer *out)
 {
-    static const uint16_t frequent[] = {
-        VXC_KIND_MAP_PUT,      VXC_KIND_MAP_PUT,      VXC_KIND_MAP_PUT,
-        VXC_KIND_SET_ADD,      VXC_KIND_MULTIMAP_PUT, VXC_KIND_COUNTER_ADD,
-        VXC_KIND_LOCK_ACQUIRE, VXC_KIND_LOCK_RELEASE, VXC_KIND_REGISTRATION_ADD,
-        VXC_KIND_NODE_JOIN,    VXC_KIND_TRANSACTION,  VXC_KIND_WATCH_ADD,
-        VXC_KIND_WATCH_ADD,    VXC_KIND_WATCH_ADD};
     struct world *world = connection->caller->world;
     const bool is_trusted = connection->caller->number < TRUSTED;
-    const uint16_t kind =
-        percent(world, is_trusted ? 75 : 35)
-            ? frequent[sim_draw(&world->load, sizeof frequent / sizeof frequent[0])]
-            : kinds[sim_draw(&world->load, kind_count)].number;
+    const uint16_t kind = percent(world, is_trusted ? 75 : 40)
+                              ? choose_frequent(world)
+                              : kinds[sim_draw(&world->load, kind_count)].number;
 
     if (kind == VXC_KIND_HELLO) {
         request_add_hello(connection, is_trusted || percent(world, 30) ? NULL : token_choose(world),
@@ -325,8 +339,9 @@ static void add_burst(struct connection *connection, struct vxc_buffer *out)
 
     if (connection->session == 0 && connection->head == NULL && percent(world, 40)) {
         request_add(connection, VXC_KIND_SESSION_OPEN, out);
-        request_add(connection, VXC_KIND_WATCH_ADD, out);
-        request_add(connection, VXC_KIND_WATCH_ADD, out);
+        for (unsigned n = world->access->mix == MIX_WATCHES ? 2 : 0; n > 0; n--) {
+            request_add(connection, VXC_KIND_WATCH_ADD, out);
+        }
     }
     for (uint64_t n = sim_between(&world->load, 1, 5); n > 0 && pending(connection) < PENDING_MAX;
          n--) {
@@ -423,6 +438,7 @@ void access_begin(struct world *world)
     kinds_check_complete(world);
     access->options.require_auth = world->options.seed % 2 == 0;
     access->options.is_public = percent(world, 50);
+    access->mix = percent(world, 60) ? MIX_WATCHES : percent(world, 60) ? MIX_LOCKS : MIX_DATA;
     access->policy = policy_create(access->options);
     for (unsigned i = 0; i < CALLERS; i++) {
         struct caller *caller = &access->callers[i];

@@ -105,7 +105,11 @@ struct caller {
         size_t count;                                                                              \
     }
 
+/* The requests that are frequent in a seed. */
+enum mix { MIX_WATCHES, MIX_LOCKS, MIX_DATA, MIXES };
+
 struct access_state {
+    enum mix mix;
     struct policy_options options;
     struct policy *policy;
     struct caller callers[CALLERS];
