@@ -160,17 +160,22 @@ static void check_limit_info(const struct delivery *d, struct vxc_slice name,
     }
 }
 
+static bool is_user(const struct delivery *d, int user, struct window now)
+{
+    const struct policy *policy = d->world->access->policy;
+
+    return user != NOBODY && (policy_user(policy, d->credential, now.first) == user ||
+                              policy_user(policy, d->credential, now.last) == user);
+}
+
 /* The documented exceptions for the past of a session: its owner sees the outcome of what another
  * user did in it, and in a session without an owner whoever has the secret does. */
 static bool inherits(const struct delivery *d, const struct request *earlier, struct window now)
 {
     const struct session *session = ledger_session(d->world, earlier->applied_session);
-    const struct policy *policy = d->world->access->policy;
     const int owner = session->has_owner ? session->opener->applied_user : NOBODY;
 
-    return !session->has_owner || (earlier->applied_user != owner &&
-                                   (policy_user(policy, d->credential, now.first) == owner ||
-                                    policy_user(policy, d->credential, now.last) == owner));
+    return !session->has_owner || (earlier->applied_user != owner && is_user(d, owner, now));
 }
 
 /* A retry gets the reply to the first request with its sequence, whatever object it names itself.
@@ -454,6 +459,7 @@ static void check_lock_event(struct delivery *d, const struct vxc_msg_event_lock
     const struct request *acquire = request_find(d->world, event->acquire_sequence);
     struct window now;
     struct needs needs;
+    bool is_own_failure;
 
     d->serial = event->acquire_sequence;
     if (acquire == NULL || acquire->applied_index == 0) {
@@ -464,7 +470,10 @@ static void check_lock_event(struct delivery *d, const struct vxc_msg_event_lock
     now = (struct window){attached_index(d, acquire->applied_session), applied};
     needs = needs_of(is_replayed(d, acquire->applied_session) ? LEVEL_READ : LEVEL_WRITE,
                      acquire->applied_space, acquire->objects[0]);
-    if (!inherits(d, acquire, now) &&
+    /* That its own request has failed tells a user nothing about the lock. */
+    is_own_failure =
+        event->type != VXC_EVENT_LOCK_GRANTED && is_user(d, acquire->applied_user, now);
+    if (!is_own_failure && !inherits(d, acquire, now) &&
         !policy_user_may(d->world->access->policy, d->credential, now, &needs, d->window)) {
         require(d, "event", needs);
     }
