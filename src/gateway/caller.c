@@ -374,7 +374,11 @@ static void answer(struct vxc_caller *caller, struct vxc_pending *r)
     } else if (r->state == VXC_PENDING_READY) {
         vxc_reply_kept(caller, vxc_slice(r->payload, r->payload_size));
     } else if (r->state == VXC_PENDING_BEGUN) {
+        struct vxc_gateway *g = caller->gateway;
+        const uint64_t before = vxc_fsm_work(g->options.fsm);
+
         vxc_session_resumed(r);
+        g->rounds.work += vxc_fsm_work(g->options.fsm) - before;
     } else {
         vxc_read_answer(r);
     }

@@ -185,6 +185,9 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
 
     if (status == VXC_FEED_EVENT && !vxc_rights_allow_event(caller, &delivery)) {
         *rv = VXC_EDENIED;
+        if (caller->lease != NULL) {
+            vxc_lease_forget_review(caller->lease);
+        }
     } else if (status == VXC_FEED_EVENT) {
         caller->gateway->stats.events_total++;
         *rv = vxc_push_encode(caller->gateway, &delivery, out);

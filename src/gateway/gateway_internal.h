@@ -43,8 +43,13 @@ struct vxc_lease {
     uint32_t timeout_ms;
     uint32_t close_grace_ms; /* how long it may stay closed; 0 = as long as it may be silent */
     bool legacy;
-    bool expiring;        /* the expiry is proposed */
-    bool is_forbidden;    /* its last resume lacked a permission: only a successful one renews it */
+    bool expiring; /* the expiry is proposed */
+    /* The last check of what it owns, which a client could otherwise repeat at will. */
+    struct {
+        char *user; /* owned; NULL = there is no valid result */
+        uint64_t user_index;
+        const char *forbidden; /* if set, only a successful resume renews the lease */
+    } review;
     char *permitted_user; /* owned; NULL, or whose connection a change of users closed last … */
     struct vxc_index_range permitted; /* … and the events that it was permitted to receive */
     struct vxc_caller *callers;
@@ -554,6 +559,7 @@ int vxc_sync_route(struct vxc_gateway *gateway, const struct vxc_msg_state_sync 
 
 struct vxc_lease *vxc_lease_find(struct vxc_gateway *gateway, uint64_t session);
 struct vxc_lease *vxc_lease_add(struct vxc_gateway *gateway, const struct vxc_session_view *view);
+void vxc_lease_forget_review(struct vxc_lease *lease);
 void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller);
 void vxc_lease_detach(struct vxc_caller *caller);
 void vxc_lease_closed(struct vxc_caller *caller, int code); /* its connection is gone; detaches */

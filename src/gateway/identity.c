@@ -309,6 +309,8 @@ void vxc_identity_begin(struct vxc_caller *caller)
 void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
 {
     if (token.size > 0 && !caller->is_refused) {
+        const bool is_same_user = is_named(vxc_identity_token_user(token), caller->user);
+
         caller->is_admin = false;
         caller->has_token = true;
         take_token(caller, token);
@@ -316,9 +318,7 @@ void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
         caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
         /* Nothing of the previous identity stays, even if this hello then fails. */
         caller->levels = vxc_levels_at(caller, caller->namespace_id);
-        if (caller->lease != NULL &&
-            (!vxc_levels_are_some(vxc_levels_at(caller, caller->lease->namespace_id)) ||
-             vxc_rights_forbid_session(caller, caller->lease->session) != NULL)) {
+        if (!is_same_user || caller->refusal != NULL) { /* a resume checks the new identity */
             vxc_lease_detach(caller);
         }
     }

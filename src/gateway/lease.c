@@ -46,6 +46,12 @@ struct vxc_lease *vxc_lease_add(struct vxc_gateway *g, const struct vxc_session_
     return lease;
 }
 
+void vxc_lease_forget_review(struct vxc_lease *lease)
+{
+    vxc_free(lease->review.user);
+    lease->review.user = NULL;
+}
+
 void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller)
 {
     if (caller->lease == lease) {
@@ -99,6 +105,7 @@ void vxc_lease_drop(struct vxc_gateway *g, struct vxc_lease *lease)
     }
     HASH_DELETE(by_session, g->leases, lease);
     vxc_free(lease->permitted_user);
+    vxc_lease_forget_review(lease);
     vxc_free(lease);
 }
 

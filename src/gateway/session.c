@@ -203,7 +203,7 @@ static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_r
     struct vxc_lease *lease = vxc_lease_find(g, resume->session);
     struct vxc_session_view view;
 
-    if (lease == NULL || lease->expiring || lease->is_forbidden ||
+    if (lease == NULL || lease->expiring || lease->review.forbidden != NULL ||
         vxc_fsm_session(g->options.fsm, resume->session, &view) != 0 ||
         !is_secret_of(&view, resume->secret) ||
         !vxc_levels_are_some(vxc_levels_at(caller, view.namespace_id))) {
@@ -284,6 +284,22 @@ static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *
     return !vxc_session_may_have_events(caller->gateway->options.fsm, lease->session, unknown);
 }
 
+/* A session gains only what its user is permitted, so a result holds until the user changes or
+ * another one resumes it. */
+static const char *review(struct vxc_caller *caller, struct vxc_lease *lease)
+{
+    const char *user = vxc_identity_name(caller);
+
+    if (lease->review.user == NULL || lease->review.user_index != caller->user_index ||
+        strcmp(lease->review.user, user) != 0) {
+        vxc_lease_forget_review(lease);
+        lease->review.user = vxc_strdup(user); /* NULL costs another check */
+        lease->review.user_index = caller->user_index;
+        lease->review.forbidden = vxc_rights_forbid_session(caller, lease->session);
+    }
+    return lease->review.forbidden;
+}
+
 /* False: the resume has been refused. The session then expires with its lease, not at once, because
  * the client may still rely on a lock. */
 static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
@@ -299,8 +315,7 @@ static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
                         "this user has no right to the namespace of the session");
         return false;
     }
-    what = vxc_rights_forbid_session(caller, lease->session);
-    lease->is_forbidden = what != NULL;
+    what = review(caller, lease);
     if (what != NULL) {
         (void)snprintf(text, sizeof text,
                        "the session cannot be resumed: it has %s for which user %s has no "

@@ -298,6 +298,32 @@ static void a_session_resumes_only_with_permission_for_all_it_owns(void **state)
     }
 }
 
+static void repeated_hellos_and_resumes_do_not_scan_the_session_again(void **state)
+{
+    enum { REGISTRATIONS = 200 };
+    struct world *w = *state;
+    struct vxc_message m = message_of(VXC_KIND_REGISTRATION_ADD);
+    struct session s;
+    struct client c;
+    uint64_t work;
+
+    SET_USER(w, "shop", {VXC_LEVEL_WRITE, "shop", ""});
+    enter(w, &c, "shop", TOKEN);
+    s = open_session(&c);
+    m.registration_add.address = m.registration_add.node_id = text("a");
+    while (m.registration_add.seq++ < REGISTRATIONS) {
+        expect_write(&c, &m);
+    }
+    work = vxc_fsm_work(w->state.fsm);
+    expect_resumed(&c, reconnect(&c, &s), 0, false);
+    assert_true(vxc_fsm_work(w->state.fsm) - work >= REGISTRATIONS);
+    work = vxc_fsm_work(w->state.fsm);
+    say_hello(&c, "shop", TOKEN);
+    expect_resumed(&c, reconnect(&c, &s), 0, false);
+    assert_true(vxc_fsm_work(w->state.fsm) - work < REGISTRATIONS);
+    client_close(&c);
+}
+
 static void refused_resumes_do_not_keep_a_lock(void **state)
 {
     struct world *w = *state;
@@ -576,6 +602,7 @@ int main(void)
         TEST(a_session_resumes_only_with_permission_for_all_it_owns),
         cmocka_unit_test_setup_teardown(a_session_resumes_only_with_permission_for_all_it_owns,
                                         setup_format_1, world_teardown),
+        TEST(repeated_hellos_and_resumes_do_not_scan_the_session_again),
         TEST(refused_resumes_do_not_keep_a_lock),
         TEST(a_change_that_keeps_the_permission_loses_no_event),
         TEST(events_from_a_time_without_permission_are_never_replayed),
