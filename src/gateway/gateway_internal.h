@@ -386,6 +386,8 @@ bool vxc_rights_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
 /* What the session owns without the caller being permitted to ("a watch"); NULL = nothing. */
 const char *vxc_rights_forbid_session(struct vxc_caller *caller, uint64_t session);
 bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_delivery *delivery);
+/* True when it has no permission beyond that of every user. */
+bool vxc_rights_are_none(const struct vxc_caller *caller);
 /* True when it has this level in every namespace. */
 bool vxc_rights_cover_all(const struct vxc_caller *caller, enum vxc_level level);
 /* Is the caller to see the namespace in a list, or a session of that namespace? */

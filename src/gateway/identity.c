@@ -88,7 +88,7 @@ static void become(struct vxc_caller *caller, struct vxc_slice name, const char 
     enlist(caller);
     if (refusal != NULL) {
         vxc_denied_add(caller);
-    } else {
+    } else if (!vxc_rights_are_none(caller)) {
         vxc_denied_remove(caller);
     }
 }
@@ -286,6 +286,16 @@ static void look_at(struct vxc_caller *caller, const struct vxc_certificate_show
     }
 }
 
+/* A user without any grant can still ask for the status, but keeps no client slot. That includes
+ * the generic client certificate under --require-auth, which every tenant has. */
+static void limit_if_powerless(struct vxc_caller *caller)
+{
+    if (!vxc_conn_is_local(caller->conn) && vxc_rights_are_none(caller) &&
+        !is_named(vxc_slice_of_string(caller->user), caller->gateway->options.node_name)) {
+        vxc_denied_add(caller);
+    }
+}
+
 void vxc_identity_begin(struct vxc_caller *caller)
 {
     const struct vxc_gateway *g = caller->gateway;
@@ -303,6 +313,7 @@ void vxc_identity_begin(struct vxc_caller *caller)
     }
     caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
     caller->levels = caller->legacy; /* until it enters another one */
+    limit_if_powerless(caller);
     vxc_slot_take(caller);
 }
 
@@ -314,6 +325,7 @@ void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
         caller->is_admin = false;
         caller->has_token = true;
         take_token(caller, token);
+        limit_if_powerless(caller);
         vxc_slot_take(caller);
         caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
         /* Nothing of the previous identity stays, even if this hello then fails. */

@@ -11,9 +11,9 @@
  * - The client reconnects, authenticates again and resumes its session, which session.c allows only
  *   if the user is permitted all that the session owns.
  *
- * A connection that is outdated or failed authentication is closed after DENIED_CLOSE_MS at the
- * latest, so that clients of any release reread their credentials. Until then it yields its client
- * slot to any connection that needs one.
+ * A connection that is outdated, failed authentication or has no permissions is closed after
+ * DENIED_CLOSE_MS at the latest, so that clients of any release reread their credentials. Until
+ * then it yields its client slot to any connection that needs one.
  */
 #include "base/memory.h"
 #include "base/planted.h"
@@ -62,7 +62,9 @@ static void close_denied(struct vxc_caller *caller)
         return;
     }
     vxc_delivery_cut(caller, VXC_EDENIED,
-                     caller->is_outdated ? caller->leave_reason : "authentication failed");
+                     caller->is_outdated       ? caller->leave_reason
+                     : caller->refusal != NULL ? "authentication failed"
+                                               : "its user has no permissions");
 }
 
 bool vxc_denied_yield_place(struct vxc_gateway *g, struct vxc_conn *guest)

@@ -317,6 +317,11 @@ static bool allows(void *data, const struct vxc_holding *holding)
            ((r->levels.may_some & right) != 0 && may_at(r->caller, place, holding->name, right));
 }
 
+bool vxc_rights_are_none(const struct vxc_caller *caller)
+{
+    return !vxc_levels_are_some(least(caller)) && grants_of(caller).count == 0;
+}
+
 bool vxc_rights_cover_all(const struct vxc_caller *caller, enum vxc_level level)
 {
     return (vxc_levels_in(caller, vxc_slice_of_string("*")).may & VXC_LEVEL_BIT(level)) != 0;

@@ -81,7 +81,10 @@ def the_flag_overrides_the_variable_and_a_typo_is_an_error():
 @check
 def denied_connections_yield_their_slots_and_are_closed():
     restart(node, "--require-auth", "--connections-max", "4")
-    denied = [enter(node, "removed")[0] for _ in range(12)]
+    c = enter(node, "ops")[0]
+    assert code(c, "user_set", name="powerless", tokens=[hashlib.sha256(SECRET.encode()).digest()]) == 0
+    c.close()
+    denied = [enter(node, user)[0] for user in ["removed"] * 8 + ["powerless"] * 4]
     served = [enter(node, "ops")[0] for _ in range(4)]
     assert [code(c, "map_put", map="m", key="k", value="v") for c in served] == [0] * 4
     assert all(c.receive() is None for c in denied)
