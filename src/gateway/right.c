@@ -124,6 +124,19 @@ struct vxc_levels vxc_levels_at(const struct vxc_caller *caller, uint64_t namesp
 
 /* ---- requests ---- */
 
+/* Where its requests look for objects. */
+static struct place place_of(const struct vxc_caller *caller, bool legacy)
+{
+    struct place place = {.has_number = false}; /* the default namespace */
+
+    if (!legacy && caller->namespace_id == VXC_NAMESPACE_NONE) {
+        place.name = vxc_slice(caller->namespace_name, caller->namespace_name_size);
+    } else if (!legacy) {
+        place = (struct place){.has_number = true, .number = caller->namespace_id};
+    }
+    return place;
+}
+
 /* Who may not do what, as a sentence. */
 static void say_denied(const struct vxc_caller *caller, const struct vxc_message_schema *schema,
                        char *text, size_t size)
@@ -144,17 +157,23 @@ static void say_denied(const struct vxc_caller *caller, const struct vxc_message
                        caller->refusal);
         return;
     }
-    if (schema->right != VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR) && caller->namespace_name != NULL) {
-        const uint32_t shown = caller->namespace_name_size;
+    if (schema->right != VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) {
+        const struct place place = place_of(caller, schema->kind < VXC_KIND_ERROR_REPLY);
+        struct vxc_slice name = place.name;
 
-        (void)snprintf(where, sizeof where, " in namespace \"%.*s\"",
-                       shown < NAMESPACE_SHOWN_MAX ? (int)shown : NAMESPACE_SHOWN_MAX,
-                       (const char *)caller->namespace_name);
+        if (place.has_number) {
+            (void)vxc_gateway_namespace_name(caller->gateway, place.number, &name); /* else empty */
+        }
+        if (name.size > 0) {
+            (void)snprintf(where, sizeof where, " in namespace \"%.*s\"",
+                           name.size < NAMESPACE_SHOWN_MAX ? (int)name.size : NAMESPACE_SHOWN_MAX,
+                           (const char *)name.data);
+        } else {
+            (void)snprintf(where, sizeof where, " in the default namespace");
+        }
     }
-    (void)snprintf(
-        text, size, "user %s %s%s (%s)", caller->user, needs[schema->right],
-        caller->namespace_name_size == 0 && where[0] != '\0' ? " in the default namespace" : where,
-        schema->name);
+    (void)snprintf(text, size, "user %s %s%s (%s)", caller->user, needs[schema->right], where,
+                   schema->name);
 }
 
 static void deny(struct vxc_caller *caller, const struct vxc_frame *frame,
@@ -177,19 +196,6 @@ static void deny(struct vxc_caller *caller, const struct vxc_frame *frame,
 static bool begins_with(struct vxc_slice name, struct vxc_slice prefix)
 {
     return name.size >= prefix.size && memcmp(name.data, prefix.data, prefix.size) == 0;
-}
-
-/* Where its requests look for objects. */
-static struct place place_of(const struct vxc_caller *caller, bool legacy)
-{
-    struct place place = {.has_number = false}; /* the default namespace */
-
-    if (!legacy && caller->namespace_id == VXC_NAMESPACE_NONE) {
-        place.name = vxc_slice(caller->namespace_name, caller->namespace_name_size);
-    } else if (!legacy) {
-        place = (struct place){.has_number = true, .number = caller->namespace_id};
-    }
-    return place;
 }
 
 /* May it do that with objects of this name? */

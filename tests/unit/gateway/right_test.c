@@ -90,7 +90,7 @@ static void a_prefix_is_for_names_that_begin_so(void **state)
     expect_get(&c, "cart-1", true);
     expect_get(&c, "price-1", false);
     expect_denied(&c, send_put(&c, "price-1"), "may not write");
-    expect_denied(&c, send_get(&c, "car"), "may not read");
+    expect_denied(&c, send_get(&c, "car"), "may not read that in namespace \"shop\"");
     expect_denied(&c, send_kind(&c, VXC_KIND_MAP_LIST), "may not read");
     expect_denied(&c, send_kind(&c, VXC_KIND_NODE_LIST), "may not read");
     expect_denied(&c, send_kind(&c, VXC_KIND_REGISTRATION_LIST), "may not read");
