@@ -412,6 +412,8 @@
 #define VXC_SAY_QUEUE_SIZE (256u * VXC_KIB)
 /* bytes beyond that for audit lines alone: over 10,000 of them; touched only when needed */
 #define VXC_SAY_AUDIT_SIZE (2u * VXC_MIB)
+/* bytes beyond those for the requests of operators, whose lines no tenant may displace */
+#define VXC_SAY_OPERATOR_SIZE (1u * VXC_MIB)
 #define VXC_SAY_SIZE_MAX                                                                           \
     4096u /* bytes of one line, and of one write: a pipe takes them as a whole */
 #define VXC_SETTINGS_SIZE_MAX VXC_MIB /* bytes of a file with options; more is another file */

@@ -159,7 +159,7 @@ static size_t shape_last(char *out, size_t size, const char *line, size_t line_s
     return used + line_size + 1;
 }
 
-void vxc_log_stderr(enum vxc_log_level level, bool is_audit, bool json,
+void vxc_log_stderr(enum vxc_log_level level, enum vxc_log_rank rank, bool json,
                     const struct vxc_log_head *head, const char *line, const char *format,
                     va_list args)
 {
@@ -167,8 +167,8 @@ void vxc_log_stderr(enum vxc_log_level level, bool is_audit, bool json,
     const size_t size = shape(whole, sizeof whole, level, json, head, line, format, args);
 
     atomic_store(&speaker, head->node_id);
-    if (is_audit) {
-        vxc_say_audit(whole, size, tell_left_out);
+    if (rank != VXC_LOG_ORDINARY) {
+        vxc_say_audit(whole, size, rank == VXC_LOG_OPERATOR_AUDIT, tell_left_out);
     } else {
         vxc_say(STDERR_FILENO, whole, size, tell_left_out);
     }

@@ -20,9 +20,11 @@ void vxc_log_text(char line[VXC_LOG_LINE_SIZE], char time[VXC_LOG_TIME_SIZE],
 /* The level of a logger that was made with this one. */
 enum vxc_log_level vxc_log_stderr_level(enum vxc_log_level made_with);
 
+enum vxc_log_rank { VXC_LOG_ORDINARY, VXC_LOG_AUDIT, VXC_LOG_OPERATOR_AUDIT };
+
 /* Writes an event. `line` is its text, which begins with the time and a blank; the rest makes the
  * JSON object. */
-void vxc_log_stderr(enum vxc_log_level level, bool is_audit, bool json,
+void vxc_log_stderr(enum vxc_log_level level, enum vxc_log_rank rank, bool json,
                     const struct vxc_log_head *head, const char *line, const char *format,
                     va_list args) __attribute__((format(printf, 6, 0)));
 

@@ -72,11 +72,15 @@ void vxc_logger_init(struct vxc_logger *logger, enum vxc_log_level level)
 }
 
 static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum vxc_logged event,
-                 const char *format, va_list args) __attribute__((format(printf, 4, 0)));
+                 bool is_of_operator, const char *format, va_list args)
+    __attribute__((format(printf, 5, 0)));
 
 static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum vxc_logged event,
-                 const char *format, va_list args)
+                 bool is_of_operator, const char *format, va_list args)
 {
+    const enum vxc_log_rank rank = is_of_operator              ? VXC_LOG_OPERATOR_AUDIT
+                                   : event == VXC_LOGGED_AUDIT ? VXC_LOG_AUDIT
+                                                               : VXC_LOG_ORDINARY;
     char line[VXC_LOG_LINE_SIZE];
     char time[VXC_LOG_TIME_SIZE];
     struct vxc_log_head head;
@@ -85,7 +89,7 @@ static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum
     if (logger == NULL || logger->sink == NULL) {
         return;
     }
-    if (event != VXC_LOGGED_AUDIT &&
+    if (rank == VXC_LOG_ORDINARY &&
         level > (logger->sink == to_stderr ? vxc_log_stderr_level(logger->level) : logger->level)) {
         return;
     }
@@ -95,7 +99,7 @@ static void tell(const struct vxc_logger *logger, enum vxc_log_level level, enum
         vxc_recent_add(level, line);
     }
     if (logger->sink == to_stderr) {
-        vxc_log_stderr(level, event == VXC_LOGGED_AUDIT, logger->json, &head, line, format, again);
+        vxc_log_stderr(level, rank, logger->json, &head, line, format, again);
     } else {
         if (logger->json) {
             line[vxc_log_json(line, sizeof line - 1, &head, format, again)] = '\0';
@@ -111,7 +115,7 @@ void vxc_logger_event(const struct vxc_logger *logger, enum vxc_logged event, co
     va_list args;
 
     va_start(args, format);
-    tell(logger, events[event].level, event, format, args);
+    tell(logger, events[event].level, event, false, format, args);
     va_end(args);
 }
 
@@ -121,7 +125,16 @@ void vxc_logger_event_at(const struct vxc_logger *logger, enum vxc_log_level lev
     va_list args;
 
     va_start(args, format);
-    tell(logger, level, event, format, args);
+    tell(logger, level, event, false, format, args);
+    va_end(args);
+}
+
+void vxc_logger_audit(const struct vxc_logger *logger, bool is_of_operator, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    tell(logger, events[VXC_LOGGED_AUDIT].level, VXC_LOGGED_AUDIT, is_of_operator, format, args);
     va_end(args);
 }
 

@@ -45,6 +45,10 @@ void vxc_logger_event_at(const struct vxc_logger *logger, enum vxc_log_level lev
                          enum vxc_logged event, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
+/* The audit event. Lines about operators' requests are the last to be dropped from a full queue. */
+void vxc_logger_audit(const struct vxc_logger *logger, bool is_of_operator, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
 enum { VXC_LOGGER_PACE_MS = 1000 };
 
 /* For events that may come by the thousand: one a second is logged, the others are counted. */

@@ -20,7 +20,8 @@ enum {
 enum fill {
     FILL_ORDINARY = VXC_SAY_QUEUE_SIZE,
     FILL_AUDIT = FILL_ORDINARY + VXC_SAY_AUDIT_SIZE,
-    FILL_LAST_WORDS = FILL_AUDIT + VXC_SAY_SIZE_MAX,
+    FILL_OPERATOR = FILL_AUDIT + VXC_SAY_OPERATOR_SIZE,
+    FILL_LAST_WORDS = FILL_OPERATOR + VXC_SAY_SIZE_MAX,
     RING_SIZE = FILL_LAST_WORDS
 };
 
@@ -260,6 +261,7 @@ static void put(struct stream *s, const char *lines, size_t size, enum fill fill
                 vxc_say_left_out_cb left_out)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
+    const bool is_audit = fill == FILL_AUDIT || fill == FILL_OPERATOR;
 
     (void)pthread_once(&once, begin);
     (void)pthread_mutex_lock(&s->lock);
@@ -270,8 +272,8 @@ static void put(struct stream *s, const char *lines, size_t size, enum fill fill
         for (size_t i = 0; i < size; i++) {
             s->left_out.lines += lines[i] == '\n';
         }
-        s->left_out.audit_lines += fill == FILL_AUDIT;
-    } else if (fill == FILL_AUDIT) {
+        s->left_out.audit_lines += is_audit;
+    } else if (is_audit) {
         push(s, lines, size - 1);
         push(s, &(char){AUDIT_END}, 1);
     } else {
@@ -286,9 +288,10 @@ void vxc_say(int stream, const char *lines, size_t size, vxc_say_left_out_cb lef
     put(stream_of(stream), lines, size, FILL_ORDINARY, left_out);
 }
 
-void vxc_say_audit(const char *line, size_t size, vxc_say_left_out_cb left_out)
+void vxc_say_audit(const char *line, size_t size, bool is_of_operator, vxc_say_left_out_cb left_out)
 {
-    put(stream_of(STDERR_FILENO), line, size, FILL_AUDIT, left_out);
+    put(stream_of(STDERR_FILENO), line, size, is_of_operator ? FILL_OPERATOR : FILL_AUDIT,
+        left_out);
 }
 
 bool vxc_say_rest(int stream, unsigned patience_ms)

@@ -21,8 +21,9 @@ typedef size_t (*vxc_say_left_out_cb)(char *line, size_t size, uint64_t lines,
 void vxc_say(int stream, const char *lines, size_t size, vxc_say_left_out_cb left_out);
 
 /* The same for one line of the audit log, on stderr. When the queue is full, these lines have
- * another VXC_SAY_AUDIT_SIZE bytes. */
-void vxc_say_audit(const char *line, size_t size, vxc_say_left_out_cb left_out);
+ * another VXC_SAY_AUDIT_SIZE bytes, and those of operators' requests VXC_SAY_OPERATOR_SIZE more. */
+void vxc_say_audit(const char *line, size_t size, bool is_of_operator,
+                   vxc_say_left_out_cb left_out);
 
 /* Waits until all is written, or until nothing more was taken for this time; false: something is
  * left. A normal end of the process does this by itself. */

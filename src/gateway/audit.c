@@ -416,7 +416,8 @@ static void log_line(const struct vxc_pending *r, const struct line *line,
                    result->code == 0 ? result->index : 0, found_field(r->kind, result),
                    line->details, record->source != NULL ? " source=" : "",
                    record->source != NULL ? record->source : "");
-    vxc_logger_event(r->caller->gateway->options.logger, VXC_LOGGED_AUDIT,
+    vxc_logger_audit(r->caller->gateway->options.logger,
+                     vxc_message_schema(r->kind)->right == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR),
                      "user=%s address=%s what=%s name=%s result=%s %s", record->user,
                      record->address, line->what, record->member != 0 ? member : line->name,
                      outcome(result->code), rest);
@@ -493,7 +494,7 @@ void vxc_audit_read(struct vxc_caller *caller, const struct vxc_message *m, uint
     (void)snprintf(rest, sizeof rest, "index=%" PRIu64 "%s%s",
                    code == 0 ? vxc_gateway_applied_index(caller->gateway) : 0,
                    source != NULL ? " source=" : "", source != NULL ? source : "");
-    vxc_logger_event(caller->gateway->options.logger, VXC_LOGGED_AUDIT,
+    vxc_logger_audit(caller->gateway->options.logger, true,
                      "user=%s address=%s what=%s name=%s result=%s %s", vxc_identity_name(caller),
                      vxc_conn_address(caller->conn), vxc_message_schema(m->kind)->name, name,
                      outcome(code), rest);

@@ -148,6 +148,7 @@ static void audit_behind_a_full_queue(void)
     for (unsigned i = 0; i < AUDIT_LINES; i++) {
         vxc_logger_event(&logger, VXC_LOGGED_AUDIT, "number=%05u end", i);
     }
+    vxc_logger_audit(&logger, true, "what=user_set");
     (void)close(STDOUT_FILENO);
     assert_true(vxc_say_rest(STDERR_FILENO, TEST_HANG_MS));
 }
@@ -209,12 +210,13 @@ static void audit_lines_have_a_reserve_and_a_count_of_their_own(void **state)
     run(audit_behind_a_full_queue, TEST_HANG_S, &child);
     read_late(&child, text, sizeof text);
     assert_int_equal(status_of(&child), 0);
-    for (const char *at = strstr(text, " info audit "); strncmp(at, " info audit ", 12) == 0;
-         at += line_size) {
+    for (const char *at = strstr(text, " info audit ");
+         strncmp(at, " info audit node=0 n", 20) == 0; at += line_size) {
         assert_int_equal(strtoul(at + strlen(" info audit node=0 number="), NULL, 10), lines);
         lines++;
     }
     assert_true(lines >= VXC_SAY_AUDIT_SIZE / line_size);
+    assert_non_null(strstr(text, " what=user_set\n"));
     count = strstr(text, " audit_lines=");
     assert_non_null(count);
     assert_int_equal(lines + strtoul(count + strlen(" audit_lines="), NULL, 10), AUDIT_LINES);
