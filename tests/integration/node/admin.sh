@@ -73,7 +73,7 @@ check 'a token is not widened to implicit access' answers /metrics 403 'is no op
 check 'nor is an empty one' answers /metrics 401 'empty or malformed' -H 'Authorization: Bearer'
 check 'nor a wrong one' answers /metrics 401 'no user has this token' -H "Authorization: Bearer shop.$(printf %043d 0)"
 check "a reverse proxy's own login is ignored" answers /metrics 200 vxc_up -u proxy:password
-check 'so is its bearer token' answers /metrics 200 vxc_up -H 'Authorization: Bearer of.the.proxy'
+check 'so is its bearer token' answers /metrics 200 vxc_up -H "Authorization: Bearer eyJhbGc.eyJzdWI.$(printf %043d 0)"
 
 # ---- a loop that stands still ----
 

@@ -44,9 +44,12 @@ static bool copy_token(struct vxc_slice text, char token[CREDENTIALS_SIZE])
 static enum credentials_kind kind_of(const char *text)
 {
     const char *dot = strrchr(text, '.');
+    /* An HS256 JWT ends like a token. */
+    const bool is_jwt = strncmp(text, "eyJ", 3) == 0 && dot != strchr(text, '.');
 
-    return dot != NULL && strlen(dot + 1) == VXC_TOKEN_SECRET_SIZE ? CREDENTIALS_TOKEN
-                                                                   : CREDENTIALS_PASSWORD;
+    return !is_jwt && dot != NULL && strlen(dot + 1) == VXC_TOKEN_SECRET_SIZE
+               ? CREDENTIALS_TOKEN
+               : CREDENTIALS_PASSWORD;
 }
 
 /* base64("LOGIN:PASSWORD"). The login is ignored: a token names its user. */
