@@ -140,6 +140,10 @@ authenticates() {
     cli_wait_until grep -q 'user=dan .*what=user_set name=gus' "$BATS_FILE_TMPDIR/node.log"
     exits 0 vxc --token-file dan.token shell <<<'user set dan --grant operator'
     exits 5 vxc --token-file notes user set eva --grant operator
+    exits 3 vxc --token-file typo.token user set eva --grant operator
+    [ ! -e typo.token ]
+    sed 's/^dan/new/' dan.token >elsewhere.token
+    exits 4 vxc user add new --token-file elsewhere.token
     has eva grants read:eva
     sha256sum -c --quiet sums
     for file in '' - . /dev/stdout absent/token; do

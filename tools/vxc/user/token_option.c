@@ -4,10 +4,11 @@
  * token. Unless an option of the newer syntax is present, the file and the position decide:
  *
  *   the file                 before the command    after the command
- *   absent, or NAME's token  output                output
- *   another user's token     caller                caller for a change of grants or certificates
- *                                                  without --revoke, else output
+ *   absent, or NAME's token  caller*, else output  output
+ *   another user's token     caller                caller*, else output
  *   anything else            caller                output
+ *
+ *   * for a change of grants or certificates without --revoke
  *
  * An output is checked like --token-out, so no combination overwrites anything of value. */
 #include "tools/vxc/user/user.h"
@@ -44,7 +45,7 @@ static bool is_output(const struct vxc_cli *cli, const struct vxc_given *option)
     switch (vxc_token_inspect(option->value, cli->argv[0])) {
     case VXC_TOKEN_ABSENT:
     case VXC_TOKEN_OWN:
-        return true;
+        return option->origin == VXC_ORIGIN_AFTER_COMMAND || !needs_no_token(cli);
     case VXC_TOKEN_FOREIGN:
         return option->origin == VXC_ORIGIN_AFTER_COMMAND && !needs_no_token(cli);
     default:

@@ -138,6 +138,14 @@ static int read_output(struct change *c, const char *path)
     if (path[0] == '\0' || strcmp(path, "-") == 0) {
         return vxc_cli_fail(c->cli, VXC_EXIT_USAGE, "--token-out \"%s\": expected a file", path);
     }
+    if (c->cli->command->run == vxc_run_user_add && !vxc_cli_has(c->cli, VXC_OPTION_TOKEN_OUT) &&
+        vxc_token_inspect(path, c->cli->argv[0]) == VXC_TOKEN_OWN) {
+        (void)vxc_error_set(&err, VXC_EEXISTS,
+                            "%s is not overwritten: it may have the token of somebody else, "
+                            "in another cluster; use --token-out to replace it",
+                            path);
+        return vxc_cli_fail_code(c->cli, err.code, err.text);
+    }
     c->has_token = true;
     if (vxc_token_init(&c->token, c->cli->argv[0], path, &err) == 0) {
         return 0;
