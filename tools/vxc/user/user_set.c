@@ -98,6 +98,24 @@ static int out_of_memory_if(const struct change *c, int code)
 
 /* ---- options ---- */
 
+/* These are valid names, but rarely the intended ones. */
+static void warn_of_likely_mistake(const char *grant)
+{
+    const size_t size = strlen(grant);
+    const char *why = NULL;
+
+    if (strchr(grant, ',') != NULL && strchr(strchr(grant, ','), ':') != NULL) {
+        why = "a comma is part of the name; repeat the option for each grant";
+    } else if (size >= 2 && grant[size - 1] == '*' && grant[size - 2] != ':') {
+        why = "* is a wildcard only as the whole namespace; a prefix needs none";
+    } else if (size > 0 && (unsigned char)grant[size - 1] <= ' ') {
+        why = "white space at its end is part of the name";
+    }
+    if (why != NULL) {
+        vxc_cli_warn("a grant may not permit what you expect: %s", why);
+    }
+}
+
 static int read_grant(struct change *c, const struct vxc_given *option, struct vxc_buffer *to,
                       const struct vxc_buffer *opposite)
 {
@@ -114,6 +132,9 @@ static int read_grant(struct change *c, const struct vxc_given *option, struct v
         rv =
             vxc_cli_fail(c->cli, VXC_EXIT_USAGE, "\"%s\" is both added and removed", option->value);
     } else {
+        if (option->id != VXC_OPTION_REMOVE_GRANT) {
+            warn_of_likely_mistake(option->value);
+        }
         rv = out_of_memory_if(c, rv != 0 ? rv : put_once(to, vxc_buffer_slice(&item)));
     }
     vxc_buffer_free(&item);
