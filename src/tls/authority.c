@@ -320,17 +320,15 @@ static int certify_old_key(const struct authority *ca, const char *folder, const
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-/* The previous key stays valid until its certificate is refused, and that takes the file. */
-static int keep_replaced(const struct authority *ca, const char *folder,
-                         struct vxc_tls_issue *order, struct vxc_error *err)
+/* Refusing the previous key takes its certificate, and a restore can undo an earlier refusal. */
+static int keep_replaced(const char *folder, struct vxc_tls_issue *order, struct vxc_error *err)
 {
     STACK_OF(X509) *list = NULL;
     char key[VXC_TLS_FINGERPRINT_TEXT];
     char name[32];
     int rv = 0;
 
-    if (vxc_tls_load_certificates(folder, "tls.crt", &list, NULL) == 0 &&
-        !is_refused(ca, sk_X509_value(list, 0))) {
+    if (vxc_tls_load_certificates(folder, "tls.crt", &list, NULL) == 0) {
         rv = vxc_tls_key_fingerprint(sk_X509_value(list, 0), key) ? 0 : failed(err);
         (void)snprintf(name, sizeof name, "replaced-%.8s.crt", key);
         (void)snprintf(order->replaced, sizeof order->replaced, "%s/%s", folder, name);
@@ -382,7 +380,7 @@ static int issue(const struct authority *ca, const char *folder, const char *nam
     if (rv == 0 && certificate == NULL) {
         key = EVP_EC_gen("P-256");
         certificate = key == NULL ? NULL : make_certificate(ca, name, key, order->days);
-        rv = certificate == NULL ? failed(err) : keep_replaced(ca, folder, order, err);
+        rv = certificate == NULL ? failed(err) : keep_replaced(folder, order, err);
         rv = rv != 0 ? rv : stage_pem(&files[1], folder, "tls.key", NULL, key, err);
     }
     rv = rv != 0 ? rv : stage_pem(&files[2], folder, "tls.crt", certificate, NULL, err);

@@ -38,7 +38,7 @@ struct vxc_tls_issue {
     bool key_is_kept;
     bool key_was_refused;    /* and was replaced for that reason */
     bool authority_is_added; /* to a ca.crt that had only others */
-    char replaced[4160];     /* where the certificate of a replaced, unrefused key is; "" = none */
+    char replaced[4160];     /* where the certificate of a replaced key is; "" = none */
 };
 
 /* The same with options and results. */

@@ -68,10 +68,11 @@ static int run_issue(struct vxc_cli *cli)
         vxc_cli_say(cli, "the previous key is refused, so there is a new one: deploy tls.key "
                          "together with tls.crt");
     } else if (order.replaced[0] != '\0') {
-        vxc_cli_say(cli,
-                    "deploy tls.key together with tls.crt; the previous key stays valid until: "
-                    "vxc cert refuse %s",
-                    order.replaced);
+        vxc_cli_say(
+            cli,
+            "deploy tls.key together with tls.crt; the previous key is valid unless you have run: "
+            "vxc cert refuse %s",
+            order.replaced);
     }
     if (order.authority_is_added) {
         vxc_cli_say(cli, "ca.crt did not have the issuing authority: it was appended");
@@ -153,8 +154,8 @@ static bool has_name(const struct vxc_tls_certificate *one, const char *name)
 static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate *one)
 {
     static const char risk[] =
-        "this command authenticates with another certificate for the same key, and would lock "
-        "itself out; switch to a new key first (vxc cert issue --new-key)";
+        "this command authenticates with the same key, and would lock itself out; switch to a new "
+        "key first (vxc cert issue --new-key)";
     const char *own_dir = getenv("VERTX_CLUSTER_CLIENT_TLS"); /* --tls is put there too */
     const char *node_name = getenv("VERTX_CLUSTER_TLS_NAME");
     struct vxc_tls_certificate own = {.file = NULL};
@@ -164,10 +165,17 @@ static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate
         vxc_cli_warn("this is a node certificate: clients still trust it, and nodes can no longer "
                      "query each other with its key; to revoke it, replace the authority");
     }
+    if (has_name(one, "client.vxc.internal")) {
+        vxc_cli_warn(
+            "applications that share this certificate are rejected even with a valid token");
+    }
     if (vxc_cli_has(cli, VXC_OPTION_YES) || own_dir == NULL ||
-        vxc_tls_describe(own_dir, &own, keep_first, NULL) != 0 || strcmp(own.key, one->key) != 0 ||
-        strcmp(own.fingerprint, one->fingerprint) == 0) {
+        vxc_tls_describe(own_dir, &own, keep_first, NULL) != 0 || strcmp(own.key, one->key) != 0) {
         return 0;
+    }
+    if (strcmp(own.fingerprint, one->fingerprint) == 0 && !vxc_cli_can_ask()) {
+        vxc_cli_warn("this is the caller's own certificate: it needs a new key to connect again");
+        return 0; /* as released */
     }
     (void)snprintf(question, sizeof question, "%s. Refuse it anyway?", risk);
     return vxc_cli_can_ask() ? vxc_cli_ask(cli, question)
