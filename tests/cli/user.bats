@@ -254,3 +254,13 @@ teardown() {
     cli_stop_node
     cli_start_node
 }
+
+@test "lock run says that a revocation cost it the lock" {
+    vxc user add holder --grant write:held --token-out holder.token
+    vxc --token-file holder.token -n held lock run l -- sh -c 'touch started; exec sleep 600' 2>run.errors 3>&- &
+    local pid=$!
+    cli_wait_until test -e started
+    vxc user set holder --grant read:held
+    run wait "$pid"
+    cli_wait_until grep -q 'it has a lock for which user holder has no permission' run.errors
+}

@@ -125,6 +125,9 @@ static const char *advice(const struct vxc_cli *cli, int status, const char *tex
         return "is vxcd running there? name another place with -e HOST:PORT or "
                "VERTX_CLUSTER_ENDPOINTS";
     case VXC_EXIT_TIMEOUT:
+        if (strstr(text, " is denied") != NULL) {
+            return NULL;
+        }
         return "allow more time with --timeout, and look with: vxc status";
     default:
         return NULL;

@@ -31,6 +31,7 @@ struct keeper {
     uint64_t heard_ms;      /* when the server last said something … */
     uint64_t heard_mono_ms; /* … by the clock that stands still while the machine sleeps */
     bool session_lost;
+    char loss_reason[VXC_ERROR_TEXT_MAX]; /* of the session; "" = unknown */
 
     bool ended; /* the command, with this status */
     int status;
@@ -156,6 +157,8 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 
     if (notice->type == VXC_NOTICE_SESSION_EXPIRED || notice->type == VXC_NOTICE_SESSION_CLOSED) {
         k->session_lost = true;
+        (void)snprintf(k->loss_reason, sizeof k->loss_reason, "%s",
+                       notice->text != NULL ? notice->text : "");
     }
 }
 
@@ -199,11 +202,16 @@ static void judge(struct keeper *k, uint64_t now_ms)
 {
     k->session_lost = k->session_lost || vxc_client_session(k->cli->client) == 0;
     if (!k->lost && (k->session_lost || now_ms >= doubt_ms(k))) {
+        const char *cause = k->session_lost ? k->loss_reason : vxc_client_message(k->cli->client);
+
         k->lost = true;
         atomic_store(&k->page->ending, true);
         (void)fprintf(stderr, "vxc: %s: the lock is lost: %s; sending SIGTERM to the command\n",
                       k->cli->doing,
                       k->session_lost ? "the session has ended" : "the server is silent");
+        if (cause[0] != '\0') {
+            (void)fprintf(stderr, "  %s\n", cause);
+        }
         end_all(k, now_ms, k->session_lost ? now_ms + VXC_LOCK_KILL_MS : expiry_ms(k));
     }
     if (!k->deserted && getppid() != k->front) {
