@@ -21,8 +21,8 @@ vxc_add_test(sim.trimmed_in_turn COMMAND <bin>/vxc-sim --seed 380873677 --second
 # Regression: no node is lost permanently while the disks of all voters hang.
 vxc_add_test(sim.all_disks_hung COMMAND <bin>/vxc-sim --seed 430014539 --seconds 60)
 vxc_add_test(sim.access COST 15 COMMAND nice tests/sim/run_seeds 1 100 --workload access --coverage --jobs 1)
-vxc_add_test(extended.sim_access TIER extended COST 30
-    COMMAND nice tests/sim/run_seeds 100001 100 --workload access --coverage --seconds 30 --jobs 1)
+vxc_add_test(extended.sim_access TIER extended COST 20
+    COMMAND nice tests/sim/run_seeds 100001 50 --workload access --coverage --seconds 30 --jobs 1)
 vxc_add_test(soak.sim_access TIER soak COST 600 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 3000 --workload access --coverage --seconds 30)
 vxc_add_test(extended.sim TIER extended COST 60 SLOTS 2

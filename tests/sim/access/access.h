@@ -1,5 +1,5 @@
 /* The access workload (vxc-sim --workload access): callers with random credentials send every
- * request kind while users change and faults occur. No reply, event or write may get past the model.
+ * request kind while users change and faults occur. A model checks each reply, event and write.
  *
  *   policy.c   the model: what a credential permits at each log index
  *   kinds.c    what each request kind needs

@@ -37,7 +37,7 @@ enum target watch_target(unsigned watch_kind, struct vxc_slice name);
 
 /* Reports a violation when message.def has a request or event that the model does not know. */
 void kinds_check_complete(struct world *world);
-/* True when each kind was both permitted and denied, and each scenario occurred. Prints the gaps. */
+/* True when each kind was both permitted and denied, and each scenario occurred. Prints gaps. */
 bool kinds_are_covered(const struct sim_counts *counts);
 
 #endif

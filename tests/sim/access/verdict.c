@@ -451,8 +451,8 @@ static uint64_t attached_index(const struct delivery *d, uint64_t session)
                   d->connection->caller->number, d->name, session);
 }
 
-/* The outcome of a queued acquire. When it is replayed, the session may no longer own the lock: then
- * it is only data about that lock, and only its index counts. */
+/* The outcome of a queued acquire. When it is replayed, the session may no longer own the lock:
+ * then it is only data about that lock, and only its index counts. */
 static void check_lock_event(struct delivery *d, const struct vxc_msg_event_lock *event,
                              uint64_t applied)
 {
