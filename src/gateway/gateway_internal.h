@@ -291,7 +291,7 @@ void vxc_caller_update_pause(struct vxc_caller *caller);
 void vxc_caller_block(struct vxc_caller *caller);
 /* Precedes the handling of a write's frame. False: the frame was put back, and arrives again after
  * the requests in front of it are answered. */
-bool vxc_caller_admit_write(struct vxc_caller *caller, uint64_t size);
+bool vxc_caller_admit_write(struct vxc_caller *caller, uint16_t kind, uint64_t size);
 /* Reads nothing more from the connection, and closes it once all its replies are sent. */
 void vxc_caller_leave(struct vxc_caller *caller);
 /* The same for another reason than that this node is no longer the primary. `reason` is static. */
@@ -361,6 +361,8 @@ void vxc_user_change_returned(const struct vxc_pending *request);
 /* True while the caller must not propose anything. `hello`: its request, if that is a hello. The
  * callers in rounds.callers are resumed when that may have changed. */
 bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_message *hello);
+/* True while vxc_identity_removal_widens() could miss a change that is still in the log. */
+bool vxc_user_removal_must_wait(const struct vxc_gateway *gateway);
 /* Outdates the callers whose identity has changed. Precedes any answer after an apply. */
 void vxc_user_changes_review(struct vxc_gateway *gateway);
 void vxc_user_changes_free(struct vxc_gateway *gateway);

@@ -539,10 +539,11 @@ static void a_mixed_cluster_refuses_what_needs_format_3(void **state)
 {
     struct world *w = *state;
     const struct granted monitor = {VXC_LEVEL_MONITOR, "*", ""};
-    struct client admin;
+    struct client admin, other;
 
     enter(w, &admin, "", "");
-    change(&admin, VXC_KIND_USER_SET, "client.vxc.internal", NULL);
+    enter(w, &other, "", "");
+    (void)ask_user(&other, "client.vxc.internal", NULL, 0, SECRET); /* still in the log */
     client_expect_error(&admin,
                         send_change(&admin, VXC_KIND_USER_REMOVE, "client.vxc.internal", NULL),
                         VXC_EUNSUPPORTED, "vxc user set");
@@ -553,6 +554,7 @@ static void a_mixed_cluster_refuses_what_needs_format_3(void **state)
     change(&admin, VXC_KIND_USER_SET, "a", "b");
     change(&admin, VXC_KIND_USER_REMOVE, "a", NULL);
     client_close(&admin);
+    client_close(&other);
 }
 
 /* ---- denied connections ---- */
