@@ -278,7 +278,7 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, uint16_t kind, uint64_t s
     struct vxc_gateway *g = caller->gateway;
 
     if (vxc_user_change_holds(caller, NULL) ||
-        (kind == VXC_KIND_USER_REMOVE && vxc_user_removal_must_wait(g))) {
+        (vxc_is_user_change(kind) && vxc_user_change_must_wait(g))) {
         await(caller);
     } else if (g->options.write_must_wait != NULL &&
                g->options.write_must_wait(g->options.data, size)) {

@@ -163,26 +163,20 @@ void vxc_gateway_upgrade(struct vxc_gateway *g)
     g->upgrade_due_ms = vxc_gateway_now_ms(g) + UPGRADE_RETRY_MS;
 }
 
-static bool is_user_change(uint16_t kind)
-{
-    return kind == VXC_KIND_USER_SET || kind == VXC_KIND_USER_REMOVE;
-}
-
 /* Why the members cannot apply this change of a user yet; NULL = they can. */
-static const char *unsupported_user_change(const struct vxc_gateway *g, const struct vxc_command *c)
+static const char *unsupported_user_change(const struct vxc_gateway *g, const struct vxc_message *m,
+                                           const struct vxc_command *c)
 {
     if (!all_know_users(g)) {
         return "not all members of the cluster are known to be of a release that has users: "
                "start or upgrade them first";
     }
-    if (c->op == VXC_OP_USER_REMOVE) {
-        return vxc_identity_removal_widens(g, c->name)
-                   ? "until all members are upgraded, removing this user would restore the "
-                     "implicit "
-                     "write access of client.vxc.internal; revoke its grants with vxc user set"
-                   : NULL;
+    if (vxc_identity_change_widens(g, m)) {
+        return "until all members are upgraded, this would restore the implicit write access of "
+               "client.vxc.internal; revoke the grants of its user with vxc user set instead";
     }
-    return vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS && vxc_user_set_needs_format_3(c)
+    return vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS && c->op == VXC_OP_USER_SET &&
+                   vxc_user_set_needs_format_3(c)
                ? VXC_TEXT_NEEDS_FORMAT_3
                : NULL;
 }
@@ -207,8 +201,8 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         rv = rv != 0 ? rv : vxc_pending_keep(r, vxc_buffer_slice(&kinds));
         vxc_buffer_free(&kinds);
     }
-    if (rv == 0 && is_user_change(m->kind)) {
-        text = unsupported_user_change(g, &command);
+    if (rv == 0 && vxc_is_user_change(m->kind)) {
+        text = unsupported_user_change(g, m, &command);
         rv = text != NULL ? VXC_EUNSUPPORTED : 0;
     }
     if (rv == 0 && m->kind == VXC_KIND_LIMIT_SET) {
@@ -242,7 +236,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (m->kind == VXC_KIND_LOCK_ACQUIRE) {
         command.b = frame->sequence; /* the ticket by which its outcome is known */
     }
-    if (is_user_change(m->kind)) {
+    if (vxc_is_user_change(m->kind)) {
         vxc_user_change_propose(r, m, &command);
     } else {
         vxc_pending_propose(r, &command);
@@ -524,7 +518,7 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     if (result->code == 0 && (r->kind == VXC_KIND_SESSION_OPEN || r->kind == VXC_KIND_JOIN)) {
         vxc_session_opened(g, result->token);
     }
-    if (is_user_change(r->kind)) {
+    if (vxc_is_user_change(r->kind)) {
         vxc_user_change_returned(r);
     }
     vxc_pending_returned(r, result,

@@ -337,8 +337,10 @@ struct vxc_slice vxc_identity_token_user(struct vxc_slice token);
 bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice name);
 /* Why the caller's identity is no longer that of the state, static; NULL = it still is. */
 const char *vxc_identity_change(const struct vxc_caller *caller);
-/* True when removing this user would give a certificate the generic client's implicit access. */
-bool vxc_identity_removal_widens(const struct vxc_gateway *gateway, struct vxc_slice user);
+/* True when a user_set or user_remove would restore the implicit access of the generic client
+ * certificate, which is possible only before state format 3. */
+bool vxc_identity_change_widens(const struct vxc_gateway *gateway,
+                                const struct vxc_message *message);
 /* The connection is closed. The name stays for the audit of requests that are still in the log. */
 void vxc_identity_disconnect(struct vxc_caller *caller);
 void vxc_identity_free(struct vxc_caller *caller);
@@ -353,6 +355,10 @@ bool vxc_denied_yield_place(struct vxc_gateway *gateway, struct vxc_conn *guest)
 /* Returns ms until it wants to be called again. */
 uint64_t vxc_denied_turn(struct vxc_gateway *gateway);
 
+static inline bool vxc_is_user_change(uint16_t kind)
+{
+    return kind == VXC_KIND_USER_SET || kind == VXC_KIND_USER_REMOVE;
+}
 /* vxc_pending_propose() for user_set and user_remove. */
 void vxc_user_change_propose(struct vxc_pending *request, const struct vxc_message *message,
                              const struct vxc_command *command);
@@ -361,8 +367,8 @@ void vxc_user_change_returned(const struct vxc_pending *request);
 /* True while the caller must not propose anything. `hello`: its request, if that is a hello. The
  * callers in rounds.callers are resumed when that may have changed. */
 bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_message *hello);
-/* True while vxc_identity_removal_widens() could miss a change that is still in the log. */
-bool vxc_user_removal_must_wait(const struct vxc_gateway *gateway);
+/* True while vxc_identity_change_widens() could miss a change that is still in the log. */
+bool vxc_user_change_must_wait(const struct vxc_gateway *gateway);
 /* Outdates the callers whose identity has changed. Precedes any answer after an apply. */
 void vxc_user_changes_review(struct vxc_gateway *gateway);
 void vxc_user_changes_free(struct vxc_gateway *gateway);

@@ -170,7 +170,7 @@ bool vxc_user_change_holds(const struct vxc_caller *caller, const struct vxc_mes
     return false;
 }
 
-bool vxc_user_removal_must_wait(const struct vxc_gateway *g)
+bool vxc_user_change_must_wait(const struct vxc_gateway *g)
 {
     return vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS &&
            (g->access.change_count > 0 || !g->leading);

@@ -557,6 +557,18 @@ static void a_mixed_cluster_refuses_what_needs_format_3(void **state)
     client_close(&other);
 }
 
+static void a_mixed_cluster_keeps_the_generic_name_with_its_user(void **state)
+{
+    struct client admin;
+
+    enter(*state, &admin, "", "");
+    change(&admin, VXC_KIND_USER_SET, "owner", "client.vxc.internal");
+    client_expect_error(&admin, send_change(&admin, VXC_KIND_USER_SET, "owner", "another"),
+                        VXC_EUNSUPPORTED, "implicit write access");
+    change(&admin, VXC_KIND_USER_SET, "owner", "client.vxc.internal");
+    client_close(&admin);
+}
+
 /* ---- denied connections ---- */
 
 static void a_denied_connection_is_closed_after_a_second(void **state)
@@ -615,6 +627,8 @@ int main(void)
         TEST(a_refusal_covers_every_certificate_of_the_key),
         cmocka_unit_test_setup_teardown(a_mixed_cluster_refuses_what_needs_format_3, setup_format_1,
                                         world_teardown),
+        cmocka_unit_test_setup_teardown(a_mixed_cluster_keeps_the_generic_name_with_its_user,
+                                        setup_format_1, world_teardown),
         TEST(a_denied_connection_is_closed_after_a_second),
     };
 
