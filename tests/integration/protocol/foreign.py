@@ -20,7 +20,7 @@ with open(wire._definition, encoding="utf-8") as definition:
     ROLES = re.findall(r"\bM\((\d+), \w+, (\w+), (\w+),\s+\w+\)", definition.read().replace("\\\n", " "))
 REQUESTS = [name for _, name, role in ROLES if role in ("READ", "WRITE") and wire.KINDS[name] < 300]
 # Answered to whoever is known, with nothing of a namespace; the checks below look at what they say.
-FOR_ANYBODY = {"ping", "hello", "namespace_list", "status", "member_list"}
+FOR_ANYBODY = {"ping", "hello", "namespace_list", "status", "member_list", "limit_list"}
 
 
 def grant(level, namespace, prefix=""):

@@ -308,6 +308,7 @@ static void only_growth_past_the_limit_is_rejected_and_usage_matches_the_rows(vo
         assert_int_equal(measure_again(h, AMPLE), after);
     }
     assert_true(rejected > 500);
+    vxc_buffer_free(&c.list);
 }
 
 /* ---- users ---- */
