@@ -329,7 +329,10 @@ void vxc_identity_hello(struct vxc_caller *caller, struct vxc_slice token)
         vxc_slot_take(caller);
         caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
         /* Nothing of the previous identity stays, even if this hello then fails. */
-        caller->levels = vxc_levels_at(caller, caller->namespace_id);
+        caller->levels = caller->namespace_id == VXC_NAMESPACE_NONE
+                             ? vxc_levels_in(caller, vxc_slice(caller->namespace_name,
+                                                               caller->namespace_name_size))
+                             : vxc_levels_at(caller, caller->namespace_id);
         if (!is_same_user || caller->refusal != NULL) { /* a resume checks the new identity */
             vxc_lease_detach(caller);
         }

@@ -258,7 +258,7 @@ void vxc_session_note_permitted(const struct vxc_caller *caller)
 /* A session's missed events and cached replies belong to the user who opened it. Another user who
  * has its secret may continue the session, but was perhaps never permitted that history. Sessions
  * opened before state format 3 have no owner. */
-static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
+bool vxc_session_may_see_history(const struct vxc_caller *caller, uint64_t session)
 {
     struct vxc_session_view view;
 
@@ -275,7 +275,7 @@ static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *
 {
     struct vxc_index_range unknown = {last_index, caller->user_index};
 
-    if (!may_see_history(caller, lease->session)) {
+    if (!vxc_session_may_see_history(caller, lease->session)) {
         unknown.until = UINT64_MAX;
     } else if (lease->permitted_user != NULL && last_index >= lease->permitted.after &&
                strcmp(lease->permitted_user, vxc_identity_name(caller)) == 0) {
@@ -417,7 +417,7 @@ bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
         if (vxc_membership_is_change(r->kind)) {
             return vxc_membership_result(r, result);
         }
-        if (result->replayed && !may_see_history(caller, caller->last_session)) {
+        if (result->replayed && !vxc_session_may_see_history(caller, caller->last_session)) {
             vxc_reply_error(
                 caller, r->kind, r->request_id, VXC_EDENIED,
                 "the earlier result of this request belongs to the user who opened the session");
