@@ -583,6 +583,7 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
     }
     caller->proposed--;
     caller->gateway->proposed--;
+    caller->gateway->returned_total++;
     if (front) {
         pop_head(caller);
         vxc_caller_drain(caller);

@@ -183,11 +183,10 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
         o->subscriber, has_replies ? vxc_load_u64(o->replies.data + o->replies_sent) : UINT64_MAX,
         &delivery);
 
-    if (status == VXC_FEED_EVENT && !vxc_rights_allow_event(caller, &delivery)) {
+    /* The queue of an outdated caller predates the change, but such a list would be built now. */
+    if (status == VXC_FEED_EVENT && caller->is_outdated && delivery.as_list &&
+        delivery.event->kind == VXC_WATCH_REGISTRATIONS) {
         *rv = VXC_EDENIED;
-        if (caller->lease != NULL) {
-            vxc_lease_forget_review(caller->lease);
-        }
     } else if (status == VXC_FEED_EVENT) {
         caller->gateway->stats.events_total++;
         *rv = vxc_push_encode(caller->gateway, &delivery, out);
@@ -221,9 +220,8 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
     }
     g->delivery.work += work + (start == 0 && out->size > 0 ? WRITE_WORK : 0);
     if (rv != 0) {
-        vxc_delivery_cut(caller, rv,
-                         rv == VXC_EDENIED ? "its session has a watch that its user may not read"
-                                           : "an event could not be encoded");
+        vxc_delivery_cut(
+            caller, rv, rv == VXC_EDENIED ? caller->leave_reason : "an event could not be encoded");
         return VXC_FEED_LOST;
     }
     if (status == VXC_FEED_LOST) {

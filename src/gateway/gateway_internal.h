@@ -50,6 +50,11 @@ struct vxc_lease {
         uint64_t user_index;
         const char *forbidden; /* if set, only a successful resume renews the lease */
     } review;
+    /* The last connection that left it with writes in the log. */
+    struct {
+        char *user;     /* owned; NULL = unknown */
+        uint64_t until; /* they have been applied when returned_total reaches this */
+    } unsettled;
     char *permitted_user; /* owned; NULL, or whose connection a change of users closed last … */
     struct vxc_index_range permitted; /* … and the events that it was permitted to receive */
     struct vxc_caller *callers;
@@ -190,6 +195,7 @@ struct vxc_gateway {
     uint64_t sockets;         /* connections of other processes */
     bool closed;              /* takes no more requests */
     uint64_t proposed;        /* requests in the log's hands */
+    uint64_t returned_total;  /* of those, since the start */
     uint64_t heard_ms;        /* when a turn last had a request … */
     uint64_t heard_total;     /* … and how many there had been by then */
 
@@ -393,7 +399,6 @@ bool vxc_rights_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
                       const struct vxc_message *message, const struct vxc_message_schema *schema);
 /* What the session owns without the caller being permitted to ("a watch"); NULL = nothing. */
 const char *vxc_rights_forbid_session(struct vxc_caller *caller, uint64_t session);
-bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_delivery *delivery);
 /* True when it has no permission beyond that of every user. */
 bool vxc_rights_are_none(const struct vxc_caller *caller);
 /* True when it has this level in every namespace. */
@@ -532,7 +537,6 @@ void vxc_session_resumed(struct vxc_pending *request);
 /* Answers any request from kind 100 up; true when instead a next stage was proposed. */
 bool vxc_session_result(struct vxc_pending *request, const struct vxc_result *result);
 
-bool vxc_session_may_see_history(const struct vxc_caller *caller, uint64_t session);
 /* Notes in the caller's lease that all its events up to now were permitted. */
 void vxc_session_note_permitted(const struct vxc_caller *caller);
 

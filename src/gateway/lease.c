@@ -82,6 +82,11 @@ void vxc_lease_detach(struct vxc_caller *caller)
     *at = caller->next_of_lease;
     caller->next_of_lease = NULL;
     caller->lease = NULL;
+    if (caller->proposed > 0) {
+        vxc_free(lease->unsettled.user);
+        lease->unsettled.user = vxc_strdup(vxc_identity_name(caller));
+        lease->unsettled.until = caller->gateway->returned_total + caller->gateway->proposed;
+    }
     vxc_delivery_stop(caller);
 }
 
@@ -105,6 +110,7 @@ void vxc_lease_drop(struct vxc_gateway *g, struct vxc_lease *lease)
     }
     HASH_DELETE(by_session, g->leases, lease);
     vxc_free(lease->permitted_user);
+    vxc_free(lease->unsettled.user);
     vxc_lease_forget_review(lease);
     vxc_free(lease);
 }

@@ -301,7 +301,7 @@ bool vxc_rights_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
     return false;
 }
 
-/* ---- sessions and events ---- */
+/* ---- sessions ---- */
 
 struct review {
     const struct vxc_caller *caller;
@@ -341,29 +341,6 @@ const char *vxc_rights_forbid_session(struct vxc_caller *caller, uint64_t sessio
         return NULL;
     }
     return vxc_session_find_forbidden(caller->gateway->options.fsm, session, &review, allows);
-}
-
-/* A resume checks what the session owns, but its previous connection may have had a watch or a lock
- * request in flight. */
-bool vxc_rights_allow_event(struct vxc_caller *caller, const struct vxc_delivery *delivery)
-{
-    const struct vxc_event *event = delivery->event;
-    struct review review = {caller, caller->namespace_id, caller->levels};
-    struct vxc_holding holding = {.level = VXC_LEVEL_READ, .namespace_id = event->namespace_id};
-
-    if (event->kind <= VXC_WATCH_LOCK) {
-        holding.name = event->name;
-    }
-    if (caller->is_outdated) { /* its queue predates the change, but such a list is built now */
-        return !delivery->as_list || event->kind != VXC_WATCH_REGISTRATIONS;
-    }
-    if (event->kind == 0) { /* of a lock request, or the end of the session */
-        holding.level = VXC_LEVEL_WRITE;
-        return event->type == VXC_EVENT_SESSION_EXPIRED ||
-               event->type == VXC_EVENT_SESSION_CLOSED ||
-               vxc_session_may_see_history(caller, event->session) || allows(&review, &holding);
-    }
-    return caller->user == NULL || allows(&review, &holding);
 }
 
 bool vxc_rights_show_namespace(const struct vxc_caller *caller, struct vxc_slice name)

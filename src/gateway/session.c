@@ -168,11 +168,9 @@ static void answer_session(struct vxc_caller *caller, uint32_t request_id,
     vxc_reply_message(caller, request_id, 0, &m);
 }
 
-/* The connection takes the session over; another connection of it is closed. */
-static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
+static void cut_others(struct vxc_lease *lease, const struct vxc_caller *caller)
 {
     static const char resumed_elsewhere[] = "its session was resumed on another connection";
-    const struct vxc_levels levels = vxc_levels_at(caller, lease->namespace_id);
 
     while (lease->callers != NULL && lease->callers != caller) {
         struct vxc_caller *old = lease->callers;
@@ -184,10 +182,16 @@ static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
             vxc_conn_cut(old->conn, VXC_ECLOSED, resumed_elsewhere, true);
         }
     }
+}
+
+/* The connection takes the session over; another connection of it is closed. */
+static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
+{
+    cut_others(lease, caller);
     vxc_lease_attach(lease, caller);
     caller->last_session = lease->session;
     caller->namespace_id = lease->namespace_id;
-    caller->levels = levels;
+    caller->levels = vxc_levels_at(caller, lease->namespace_id);
 }
 
 static bool is_secret_of(const struct vxc_session_view *view, struct vxc_slice secret)
@@ -258,7 +262,7 @@ void vxc_session_note_permitted(const struct vxc_caller *caller)
 /* A session's missed events and cached replies belong to the user who opened it. Another user who
  * has its secret may continue the session, but was perhaps never permitted that history. Sessions
  * opened before state format 3 have no owner. */
-bool vxc_session_may_see_history(const struct vxc_caller *caller, uint64_t session)
+static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
 {
     struct vxc_session_view view;
 
@@ -275,7 +279,7 @@ static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *
 {
     struct vxc_index_range unknown = {last_index, caller->user_index};
 
-    if (!vxc_session_may_see_history(caller, lease->session)) {
+    if (!may_see_history(caller, lease->session)) {
         unknown.until = UINT64_MAX;
     } else if (lease->permitted_user != NULL && last_index >= lease->permitted.after &&
                strcmp(lease->permitted_user, vxc_identity_name(caller)) == 0) {
@@ -327,6 +331,14 @@ static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
     return what == NULL;
 }
 
+/* True while writes of another user may still add something that the caller is not permitted. */
+static bool is_unsettled(const struct vxc_lease *lease, const struct vxc_caller *caller)
+{
+    return caller->gateway->returned_total < lease->unsettled.until &&
+           (lease->unsettled.user == NULL ||
+            strcmp(lease->unsettled.user, vxc_identity_name(caller)) != 0);
+}
+
 void vxc_session_resumed(struct vxc_pending *r)
 {
     struct vxc_caller *caller = r->caller;
@@ -352,6 +364,13 @@ void vxc_session_resumed(struct vxc_pending *r)
         return;
     }
     if (!permit_resume(r, lease)) {
+        return;
+    }
+    cut_others(lease, caller);
+    if (is_unsettled(lease, caller)) {
+        vxc_lease_forget_review(lease);
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
+                        "writes of the session's previous user are still in the log; try again");
         return;
     }
     resync = caller->lease != lease; /* the connection that has the session has missed nothing */
@@ -417,7 +436,7 @@ bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
         if (vxc_membership_is_change(r->kind)) {
             return vxc_membership_result(r, result);
         }
-        if (result->replayed && !vxc_session_may_see_history(caller, caller->last_session)) {
+        if (result->replayed && !may_see_history(caller, caller->last_session)) {
             vxc_reply_error(
                 caller, r->kind, r->request_id, VXC_EDENIED,
                 "the earlier result of this request belongs to the user who opened the session");

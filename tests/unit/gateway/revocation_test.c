@@ -412,10 +412,8 @@ static void another_identity_does_not_inherit_a_watch(void **state)
     enter(w, &heir, "shop", "heir." SECRET);
     s = open_session(&c);
     (void)client_send(&c, &m);
-    expect_resumed(&heir, send_resume(&heir, &s), 0, false);
-    expect_put(&admin, "wages");
-    client_expect_nothing(&heir);
-    assert_int_equal(heir.close_code, VXC_EDENIED);
+    client_expect_error(&heir, send_resume(&heir, &s), VXC_EBUSY, "previous user");
+    client_expect_error(&heir, send_resume(&heir, &s), VXC_ESESSION, "it has a watch");
     client_close(&c);
     client_close(&heir);
     client_close(&admin);
