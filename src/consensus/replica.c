@@ -518,6 +518,11 @@ bool vxc_replica_is_primary(const struct vxc_replica *replica)
     return vxc_engine_role(replica->engine) == VXC_ENGINE_LEADER;
 }
 
+bool vxc_replica_awaits_image(const struct vxc_replica *replica)
+{
+    return vxc_engine_installing(replica->engine) && !replica->restart_engine;
+}
+
 bool vxc_replica_is_ready(const struct vxc_replica *replica)
 {
     return replica->ready;

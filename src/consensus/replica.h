@@ -148,6 +148,10 @@ void vxc_replica_disconnected(struct vxc_replica *replica, uint64_t peer);
  * the primary, another one is elected without waiting for the election timeout. */
 void vxc_replica_peer_gone(struct vxc_replica *replica, uint64_t peer);
 
+/* False once the image of on_install must not be installed any more. The engine was restarted, as
+ * after a vote that found no disk space, and may have caught up by the log since. */
+bool vxc_replica_awaits_image(const struct vxc_replica *replica);
+
 /* The image that this node was sent for finds no room (VXC_ENOSPC, VXC_ENOMEM): the primary counts
  * the node among those that can take no entry. 0: there is room again. */
 void vxc_replica_lack_image(struct vxc_replica *replica, int lack);

@@ -301,6 +301,13 @@ static void go_on_with_install(struct vxc_node *n)
         repair_while_running(n);
         return;
     }
+    if (n->replica != NULL && !vxc_replica_awaits_image(n->replica)) {
+        n->install.asked = false;
+        n->install.again_ms = 0;
+        if (vxc_fetch_state(n->fetch) != VXC_FETCH_NONE) {
+            vxc_fetch_end(n->fetch);
+        }
+    }
     if (n->install.asked ||
         (n->install.again_ms != 0 && vxc_clock_ms(n->clock) >= n->install.again_ms)) {
         n->install.asked = false;

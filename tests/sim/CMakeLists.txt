@@ -18,6 +18,8 @@ vxc_add_test(sim.short COST 20 SLOTS 2 COMMAND nice tests/sim/run_seeds 1 150)
 vxc_add_test(sim.interrupted_turn COMMAND <bin>/vxc-sim --seed 794272642 --seconds 60)
 # Regression: the turn that first applies an entry also trims it from the log.
 vxc_add_test(sim.trimmed_in_turn COMMAND <bin>/vxc-sim --seed 380873677 --seconds 60)
+# Regression: a follower whose engine restarts during a fetch catches up, and drops the old image.
+vxc_add_test(sim.obsolete_image COMMAND <bin>/vxc-sim --seed 194 --workload access)
 # Regression: no node is lost permanently while the disks of all voters hang.
 vxc_add_test(sim.all_disks_hung COMMAND <bin>/vxc-sim --seed 430014539 --seconds 60)
 vxc_add_test(sim.access COST 15 COMMAND nice tests/sim/run_seeds 1 100 --workload access --coverage --jobs 1)

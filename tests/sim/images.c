@@ -176,7 +176,8 @@ static void on_fetched(struct world *world, void *subject, uint64_t number)
     struct node *node = subject;
     struct image *image = world->images;
 
-    if (!node->up || number != node->life * (uint64_t)LIVES_MAX + node->installs) {
+    if (!node->up || number != node->life * (uint64_t)LIVES_MAX + node->installs ||
+        !vxc_replica_awaits_image(node->replica)) {
         return;
     }
     while (image != NULL && (image->peer != node->id || image->maker != node->install_from ||
