@@ -298,7 +298,7 @@ async function rest(page) {
 /* The node's own 401 and 403: the page's requests get a header, as if a proxy added it. */
 async function denial(page) {
     for (const [headers, title] of [
-        [{ authorization: "Bearer revoked" }, "Authentication failed"],
+        [{ authorization: "Bearer revoked." + "A".repeat(43) }, "Authentication failed"],
         [{ host: "elsewhere.example" }, "Permission denied"],
     ]) {
         await check(`a refused page says "${title}"`, async () => {
