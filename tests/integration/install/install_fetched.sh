@@ -6,7 +6,8 @@
 
 # The files as they are now, committed or not; only those that a library needs.
 mkdir "$work/origin" "$work/user"
-tar -C "$repository" --exclude=target -c CMakeLists.txt include src storage tools | tar -C "$work/origin" -x
+tar -C "$repository" --exclude=target -c CMakeLists.txt LICENSE-APACHE LICENSE-MIT include src storage tools |
+    tar -C "$work/origin" -x
 git -C "$work/origin" init -q -b main
 git -C "$work/origin" add -A
 git -C "$work/origin" -c user.name=test -c user.email=test@localhost commit -q -m state
