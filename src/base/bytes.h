@@ -42,6 +42,11 @@ static inline bool vxc_slice_equal(struct vxc_slice a, struct vxc_slice b)
     return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
 }
 
+static inline bool vxc_slice_has_prefix(struct vxc_slice s, struct vxc_slice prefix)
+{
+    return s.size >= prefix.size && vxc_slice_equal(vxc_slice(s.data, prefix.size), prefix);
+}
+
 /* memcmp order, a prefix before what it begins. */
 int vxc_slice_compare(struct vxc_slice a, struct vxc_slice b);
 

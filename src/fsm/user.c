@@ -313,21 +313,14 @@ static bool is_empty(struct vxc_slice list)
     return is_list_of(list, 0, is_hash);
 }
 
-static bool has_prefix(struct vxc_slice name, const char *text)
-{
-    const struct vxc_slice prefix = vxc_slice_of_string(text);
-
-    return name.size >= prefix.size && memcmp(name.data, prefix.data, prefix.size) == 0;
-}
-
 bool vxc_user_is_refusal(struct vxc_slice name)
 {
-    return has_prefix(name, VXC_USER_REFUSED);
+    return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_REFUSED));
 }
 
 static bool is_key_name(struct vxc_slice name)
 {
-    return has_prefix(name, VXC_USER_KEY);
+    return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_KEY));
 }
 
 static bool is_format_1_grant(struct vxc_slice item)

@@ -193,11 +193,6 @@ static void deny(struct vxc_caller *caller, const struct vxc_frame *frame,
     vxc_caller_drain(caller);
 }
 
-static bool begins_with(struct vxc_slice name, struct vxc_slice prefix)
-{
-    return name.size >= prefix.size && memcmp(name.data, prefix.data, prefix.size) == 0;
-}
-
 /* May it do that with objects of this name? */
 static bool may_at(const struct vxc_caller *caller, struct place place, struct vxc_slice name,
                    uint8_t right)
@@ -206,7 +201,8 @@ static bool may_at(const struct vxc_caller *caller, struct place place, struct v
     struct vxc_grant grant;
 
     while (next_grant(&grants, &grant)) {
-        if ((vxc_level_bits(grant.level) & right) != 0 && begins_with(name, grant.prefix) &&
+        if ((vxc_level_bits(grant.level) & right) != 0 &&
+            vxc_slice_has_prefix(name, grant.prefix) &&
             is_for(caller->gateway->options.fsm, &grant, &place)) {
             return true;
         }

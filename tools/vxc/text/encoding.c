@@ -3,20 +3,15 @@
 #include "base/error.h"
 #include "base/unicode.h"
 
-static bool begins_with(struct vxc_slice text, const char *bytes, size_t size)
-{
-    return text.size >= size && memcmp(text.data, bytes, size) == 0;
-}
-
 enum vxc_encoding vxc_encoding_of(struct vxc_slice beginning, bool end)
 {
     if (beginning.size < 2) {
         return end ? VXC_ENCODING_UTF8 : VXC_ENCODING_UNKNOWN;
     }
-    if (begins_with(beginning, "\xff\xfe", 2)) {
+    if (vxc_slice_has_prefix(beginning, vxc_slice_of_string("\xff\xfe"))) {
         return VXC_ENCODING_UTF16LE;
     }
-    if (begins_with(beginning, "\xfe\xff", 2)) {
+    if (vxc_slice_has_prefix(beginning, vxc_slice_of_string("\xfe\xff"))) {
         return VXC_ENCODING_UTF16BE;
     }
     if (beginning.data[0] != 0 && beginning.data[0] < 0x80 && beginning.data[1] == 0) {
@@ -57,7 +52,8 @@ int vxc_encoding_convert(enum vxc_encoding from, struct vxc_slice text, size_t *
 
 struct vxc_slice vxc_encoding_skip_mark(struct vxc_slice text)
 {
-    while (begins_with(text, "\xef\xbb\xbf", 3)) { /* converting a file may have added another */
+    while (vxc_slice_has_prefix(
+        text, vxc_slice_of_string("\xef\xbb\xbf"))) { /* converting a file may have added another */
         text = vxc_slice(text.data + 3, text.size - 3);
     }
     return text;

@@ -88,6 +88,5 @@ bool vxc_grant_covers(struct vxc_slice wide_item, struct vxc_slice narrow_item)
            (vxc_level_bits(wide.level) & VXC_LEVEL_BIT(narrow.level)) != 0 &&
            (vxc_grant_is_of_all(&wide) ||
             vxc_slice_equal(wide.namespace_name, narrow.namespace_name)) &&
-           wide.prefix.size <= narrow.prefix.size &&
-           vxc_slice_equal(wide.prefix, vxc_slice(narrow.prefix.data, wide.prefix.size));
+           vxc_slice_has_prefix(narrow.prefix, wide.prefix);
 }
