@@ -6,6 +6,19 @@
 
 enum { BUFFER_SIZE_FIRST = 256 };
 
+struct vxc_slice vxc_slice_trim(struct vxc_slice s, const char *set)
+{
+    const size_t count = strlen(set);
+
+    while (s.size > 0 && memchr(set, s.data[0], count) != NULL) {
+        s = vxc_slice(s.data + 1, s.size - 1);
+    }
+    while (s.size > 0 && memchr(set, s.data[s.size - 1], count) != NULL) {
+        s.size--;
+    }
+    return s;
+}
+
 int vxc_slice_compare(struct vxc_slice a, struct vxc_slice b)
 {
     size_t shared = a.size < b.size ? a.size : b.size;

@@ -50,6 +50,9 @@ static inline bool vxc_slice_has_prefix(struct vxc_slice s, struct vxc_slice pre
 /* memcmp order, a prefix before what it begins. */
 int vxc_slice_compare(struct vxc_slice a, struct vxc_slice b);
 
+/* The slice without the leading and trailing bytes that are in the string `set`. */
+struct vxc_slice vxc_slice_trim(struct vxc_slice s, const char *set);
+
 /* ---- little-endian words at an address, aligned or not ---- */
 
 static inline void vxc_store_u16(uint8_t *p, uint16_t v)

@@ -19,6 +19,16 @@ size_t vxc_utf8_encode(uint32_t point, uint8_t *out);
 
 bool vxc_utf8_is_valid(struct vxc_slice bytes);
 
+/* The text without one leading byte order mark. */
+static inline struct vxc_slice vxc_utf8_skip_bom(struct vxc_slice text)
+{
+    const struct vxc_slice mark = vxc_slice_of_string("\xef\xbb\xbf");
+
+    return vxc_slice_has_prefix(text, mark)
+               ? vxc_slice(text.data + mark.size, text.size - mark.size)
+               : text;
+}
+
 /* Decodes the character at `at`, where `left` >= 2 bytes are readable. Returns its size, 2 or 4, or
  * 0 if a surrogate pair is truncated. For an unpaired surrogate it returns 2 and that surrogate. */
 size_t vxc_utf16_decode(const uint8_t *at, size_t left, bool big_endian, uint32_t *point);

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/unicode.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,10 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define WHITE_SPACE     " \t\r\n\v\f"
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
-#define ALPHANUMERIC    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-#define REMEDY          "an operator issues one with vxc user set NAME --token-out FILE"
+#define WHITE_SPACE  " \t\r\n\v\f"
+#define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define REMEDY       "an operator issues one with vxc user set NAME --token-out FILE"
 
 struct contents {
     char text[VXC_TOKEN_FILE_SIZE_MAX + 2]; /* one byte too many, and a NUL */
@@ -104,9 +104,7 @@ static int parse(const struct contents *contents, struct vxc_token_file *token,
         return vxc_error_set(err, VXC_EINVAL,
                              "the token file is UTF-16 or binary; save it as UTF-8");
     }
-    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0) {
-        text += strlen(BYTE_ORDER_MARK);
-    }
+    text = (const char *)vxc_utf8_skip_bom(vxc_slice(text, contents->size)).data;
     text += strspn(text, WHITE_SPACE);
     size = strcspn(text, "\r\n");
     while (size > 0 && strchr(WHITE_SPACE, text[size - 1]) != NULL) {

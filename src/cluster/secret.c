@@ -1,6 +1,7 @@
 #include "cluster/secret.h"
 
 #include "base/limits.h"
+#include "base/unicode.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -45,25 +46,9 @@ static size_t without_line_end(const uint8_t *bytes, size_t size)
     return size;
 }
 
-static bool is_white_space(uint8_t byte)
-{
-    return byte == ' ' || (byte >= '\t' && byte <= '\r');
-}
-
 struct vxc_slice vxc_secret_trim(struct vxc_slice secret)
 {
-    static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
-
-    if (secret.size >= sizeof mark && memcmp(secret.data, mark, sizeof mark) == 0) {
-        secret = vxc_slice(secret.data + sizeof mark, secret.size - sizeof mark);
-    }
-    while (secret.size > 0 && is_white_space(secret.data[0])) {
-        secret = vxc_slice(secret.data + 1, secret.size - 1);
-    }
-    while (secret.size > 0 && is_white_space(secret.data[secret.size - 1])) {
-        secret.size--;
-    }
-    return secret;
+    return vxc_slice_trim(vxc_utf8_skip_bom(secret), " \t\n\v\f\r");
 }
 
 int vxc_secret_read(const char *path, struct vxc_buffer *secret, struct vxc_error *err)

@@ -151,10 +151,20 @@ static void reader_refuses_lengths_beyond_what_is_left(void **state)
     }
 }
 
+static void trimming_removes_only_the_given_bytes_at_both_ends(void **state)
+{
+    (void)state;
+    assert_true(vxc_slice_equal(vxc_slice_trim(vxc_slice_of_string(" \ta b\n "), " \t"),
+                                vxc_slice_of_string("a b\n")));
+    assert_int_equal(vxc_slice_trim(vxc_slice_of_string("  "), " ").size, 0);
+    assert_int_equal(vxc_slice_trim(vxc_slice("\0a\0", 3), " ").size, 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slices_order_by_bytes_and_prefixes_come_first),
+        cmocka_unit_test(trimming_removes_only_the_given_bytes_at_both_ends),
         cmocka_unit_test(words_are_little_endian_and_sort_keys_big_endian),
         cmocka_unit_test(buffer_keeps_what_is_appended),
         cmocka_unit_test(buffer_refuses_what_cannot_be_allocated),

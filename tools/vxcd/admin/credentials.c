@@ -2,36 +2,21 @@
 
 #include "base/base64.h"
 #include "base/limits.h"
+#include "base/unicode.h"
 
 #include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 
-static bool is_space(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
 static struct vxc_slice trim(struct vxc_slice text)
 {
-    while (text.size > 0 && is_space(text.data[0])) {
-        text = vxc_slice(text.data + 1, text.size - 1);
-    }
-    while (text.size > 0 && is_space(text.data[text.size - 1])) {
-        text.size--;
-    }
-    return text;
+    return vxc_slice_trim(text, " \t\r\n");
 }
 
 /* False: it is empty, too long, or no text. */
 static bool copy_token(struct vxc_slice text, char token[CREDENTIALS_SIZE])
 {
-    static const char bom[] = "\xef\xbb\xbf";
-
-    text = trim(text);
-    if (text.size >= strlen(bom) && memcmp(text.data, bom, strlen(bom)) == 0) {
-        text = trim(vxc_slice(text.data + strlen(bom), text.size - strlen(bom)));
-    }
+    text = trim(vxc_utf8_skip_bom(trim(text)));
     if (text.size == 0 || text.size >= CREDENTIALS_SIZE ||
         memchr(text.data, 0, text.size) != NULL) {
         return false;
