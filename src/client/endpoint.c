@@ -5,6 +5,7 @@
 #include "base/limits.h"
 
 #include <errno.h>
+#include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
@@ -62,6 +63,22 @@ int vxc_address_connect(const union vxc_address *address, const char *port)
     (void)close(fd); /* nothing was sent through it */
     errno = saved;
     return -1;
+}
+
+bool vxc_socket_is_loopback(int fd)
+{
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    } peer;
+    socklen_t size = sizeof peer;
+
+    if (getpeername(fd, &peer.any, &size) != 0) {
+        return false;
+    }
+    return (peer.any.sa_family == AF_INET && ntohl(peer.v4.sin_addr.s_addr) >> 24 == 127) ||
+           (peer.any.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&peer.v6.sin6_addr));
 }
 
 int vxc_connect_result(int fd, int timeout_ms)

@@ -21,6 +21,8 @@ int vxc_address_connect(const union vxc_address *address, const char *port);
 /* Waits so many ms for the connection. Returns 0, an errno, or EINPROGRESS when it is still under
  * way. */
 int vxc_connect_result(int fd, int timeout_ms);
+/* True when the socket is connected to a loopback address. */
+bool vxc_socket_is_loopback(int fd);
 
 /* Connects, for programs that may wait: looks the name up and tries its addresses one after the
  * other. Gives a non-blocking connection; poll it for POLLOUT. VXC_EADDRESS, VXC_ECLOSED. */

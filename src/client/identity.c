@@ -5,12 +5,9 @@
 #include "base/memory.h"
 #include "base/path.h"
 
-#include <arpa/inet.h>
 #include <limits.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 
 #define FILE_VARIABLE "VERTX_CLUSTER_TOKEN_FILE"
@@ -33,25 +30,10 @@ int vxc_identity_set_environment(struct vxc_client *client)
     return vxc_identity_set(client, getenv(FILE_VARIABLE));
 }
 
-static bool is_on_this_machine(int fd)
-{
-    union {
-        struct sockaddr any;
-        struct sockaddr_in v4;
-        struct sockaddr_in6 v6;
-    } peer;
-    socklen_t size = sizeof peer;
-
-    if (getpeername(fd, &peer.any, &size) != 0) {
-        return false;
-    }
-    return (peer.any.sa_family == AF_INET && ntohl(peer.v4.sin_addr.s_addr) >> 24 == 127) ||
-           (peer.any.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&peer.v6.sin6_addr));
-}
-
 int vxc_identity_check_transport(struct vxc_client *client)
 {
-    if (client->token_path != NULL && client->tls.dir == NULL && !is_on_this_machine(client->fd)) {
+    if (client->token_path != NULL && client->tls.dir == NULL &&
+        !vxc_socket_is_loopback(client->fd)) {
         return vxc_error_set(&client->error, VXC_EDENIED,
                              "the token does not leave this machine in the clear: speak TLS");
     }

@@ -5,7 +5,6 @@
 #include "wire/message.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -311,23 +310,11 @@ static int read_conn(struct load *l, struct load_conn *c)
                           : take_sealed(l, c, vxc_slice(to, (size_t)got));
 }
 
-static bool is_loopback(int fd)
-{
-    struct sockaddr_storage peer;
-    socklen_t size = sizeof peer;
-    char host[NI_MAXHOST];
-
-    return getpeername(fd, (struct sockaddr *)&peer, &size) == 0 &&
-           getnameinfo((struct sockaddr *)&peer, size, host, sizeof host, NULL, 0,
-                       NI_NUMERICHOST) == 0 &&
-           vxc_host_is_loopback(host);
-}
-
 static int send_hello(struct load *l, struct load_conn *c)
 {
     struct vxc_message m = {.kind = VXC_KIND_HELLO};
 
-    if (l->token.size > 0 && c->tls == NULL && !is_loopback(c->fd)) {
+    if (l->token.size > 0 && c->tls == NULL && !vxc_socket_is_loopback(c->fd)) {
         return vxc_error_set(l->err, VXC_EDENIED,
                              "a token is sent to another machine only over TLS: use --tls");
     }
