@@ -537,6 +537,9 @@ void vxc_session_resumed(struct vxc_pending *request);
 /* Answers any request from kind 100 up; true when instead a next stage was proposed. */
 bool vxc_session_result(struct vxc_pending *request, const struct vxc_result *result);
 
+/* Compares in constant time. */
+bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret);
+
 /* Notes in the caller's lease that all its events up to now were permitted. */
 void vxc_session_note_permitted(const struct vxc_caller *caller);
 

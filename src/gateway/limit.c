@@ -5,7 +5,6 @@
 #include "gateway/gateway_internal.h"
 
 #include <inttypes.h>
-#include <openssl/crypto.h>
 #include <stdio.h>
 
 enum { NAME_SHOWN_MAX = 200 }; /* bytes of a namespace's name in an error */
@@ -136,8 +135,7 @@ static uint64_t continued_session(struct vxc_fsm *fsm, const struct vxc_message 
     }
     if (m->kind != VXC_KIND_SESSION_RESUME ||
         vxc_fsm_session(fsm, m->session_resume.session, &view) != 0 ||
-        view.secret.size != m->session_resume.secret.size ||
-        CRYPTO_memcmp(view.secret.data, m->session_resume.secret.data, view.secret.size) != 0) {
+        !vxc_session_has_secret(&view, m->session_resume.secret)) {
         return 0;
     }
     return view.id;

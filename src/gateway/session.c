@@ -194,7 +194,7 @@ static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
     caller->levels = vxc_levels_at(caller, lease->namespace_id);
 }
 
-static bool is_secret_of(const struct vxc_session_view *view, struct vxc_slice secret)
+bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret)
 {
     return view->secret.size == SECRET_SIZE && secret.size == SECRET_SIZE &&
            CRYPTO_memcmp(view->secret.data, secret.data, SECRET_SIZE) == 0;
@@ -209,7 +209,7 @@ static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_r
 
     if (lease == NULL || lease->expiring || lease->review.forbidden != NULL ||
         vxc_fsm_session(g->options.fsm, resume->session, &view) != 0 ||
-        !is_secret_of(&view, resume->secret) ||
+        !vxc_session_has_secret(&view, resume->secret) ||
         !vxc_levels_are_some(vxc_levels_at(caller, view.namespace_id))) {
         return false;
     }
@@ -358,7 +358,7 @@ void vxc_session_resumed(struct vxc_pending *r)
                         "no such session: it has expired or was closed; open a new one");
         return;
     }
-    if (!is_secret_of(&view, vxc_slice(r->payload + 8, SECRET_SIZE))) {
+    if (!vxc_session_has_secret(&view, vxc_slice(r->payload + 8, SECRET_SIZE))) {
         vxc_audit_refused(caller, r->kind, session, VXC_ESECRET, "wrong session secret");
         vxc_reply_error(caller, r->kind, r->request_id, VXC_ESECRET, NULL);
         return;
