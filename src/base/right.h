@@ -1,8 +1,8 @@
 /* Levels of rights: what a request asks for, and what a user is granted.
  *
  * Levels up to operator include those below them. Monitor stands apart: it includes only "any", and
- * operator includes it. As a set of bits, what somebody may do is compared with what a
- * request asks for by one AND. The numbers are stored and travel, so they never change meaning.
+ * operator includes it. A caller's permissions are a set of bits, so a request is checked by one
+ * AND. The numbers are stored and sent, so they never change meaning.
  */
 #ifndef VXC_BASE_RIGHT_H
 #define VXC_BASE_RIGHT_H

@@ -54,7 +54,7 @@ struct stream {
     bool ending; /* the thread is not to linger */
 };
 
-static char rings[2][RING_SIZE]; /* apart from the streams, so that they take no room in the file */
+static char rings[2][RING_SIZE]; /* separate, so that they take no space in the executable */
 
 #define STREAM(number)                                                                             \
     {                                                                                              \
