@@ -4,29 +4,31 @@ pkg_check_modules(SMARTCOLS REQUIRED IMPORTED_TARGET smartcols)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 vxc_layer(cli
     SOURCES
-        cert.c cli.c counter.c dump.c export.c help.c installed.c keep.c map.c member.c member_add.c
-        members.c multimap.c namespace.c node.c offline.c parse.c session.c set.c simple.c status.c
-        credentials.c replace.c source.c transfer.c txn.c wait.c watch.c
-        care/candidates.c care/check.c care/check_cluster.c care/completion.c care/config.c
-        care/config_page.c care/debug.c care/debug_archive.c care/debug_files.c care/debug_log.c
-        care/debug_machine.c care/debug_options.c care/doctor.c care/doctor_apart.c
-        care/doctor_ask.c care/doctor_cluster.c care/doctor_disk.c care/doctor_flush.c
-        care/doctor_limits.c care/doctor_members.c care/doctor_memory.c care/doctor_place.c
-        care/explain.c care/live_names.c care/shell.c care/shell_history.c care/shell_line.c
-        care/shell_place.c care/shell_words.c care/shell_worker.c care/top.c care/top_figures.c
-        care/top_frame.c care/top_json.c care/top_lists.c care/top_look.c care/top_screen.c
-        care/top_view.c
+        cert.c cli.c counter.c credentials.c dump.c explain.c export.c help.c installed.c keep.c
+        limit.c map.c member.c member_add.c members.c multimap.c namespace.c node.c offline.c
+        parse.c replace.c session.c set.c simple.c source.c transfer.c txn.c wait.c watch.c
+        check/check.c check/check_cluster.c
+        completion/candidates.c completion/completion.c completion/live_names.c
+        config/config.c config/config_page.c
         context/context.c context/context_commands.c context/context_file.c
-        load/bench.c load/census.c load/load.c load/load_conn.c load/load_ops.c load/load_tls.c
+        debug/debug.c debug/debug_archive.c debug/debug_files.c debug/debug_log.c
+        debug/debug_machine.c debug/debug_options.c
+        doctor/doctor.c doctor/doctor_apart.c doctor/doctor_ask.c doctor/doctor_cluster.c
+        doctor/doctor_disk.c doctor/doctor_flush.c doctor/doctor_limits.c doctor/doctor_members.c
+        doctor/doctor_memory.c doctor/doctor_place.c
+        load/bench.c load/load.c load/load_conn.c load/load_ops.c load/load_tls.c
         lock/descendants.c lock/lock.c lock/lock_keeper.c lock/lock_run.c lock/lock_wait.c
-        snapshot/restore_owner.c snapshot/restore_target.c
-        snapshot/snapshot.c snapshot/snapshot_input.c snapshot/snapshot_offline.c
-        snapshot/snapshot_pipe.c snapshot/snapshot_restore.c snapshot/snapshot_save.c
-        snapshot/snapshot_show.c
+        shell/shell.c shell/shell_history.c shell/shell_line.c shell/shell_place.c
+        shell/shell_words.c shell/shell_worker.c
+        snapshot/restore_owner.c snapshot/restore_target.c snapshot/snapshot.c
+        snapshot/snapshot_input.c snapshot/snapshot_offline.c snapshot/snapshot_pipe.c
+        snapshot/snapshot_restore.c snapshot/snapshot_save.c snapshot/snapshot_show.c
+        status/census.c status/status.c status/trouble.c
         text/encoding.c text/entry_line.c text/json_place.c text/lines.c text/output.c
-        text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/trouble.c
-        text/txn_text.c
-        limit.c user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
+        text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/txn_text.c
+        top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c
+        top/top_screen.c top/top_view.c
+        user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
     LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::SMARTCOLS
         PkgConfig::ZLIB PkgConfig::EDIT)
 vxc_program(vxc SOURCES main.c LINK vxc_cli)

@@ -6,7 +6,7 @@
 #include "tools/vxc/context/context.h"
 #include "tools/vxc/credentials.h"
 #include "tools/vxc/installed.h"
-#include "tools/vxc/load/census.h"
+#include "tools/vxc/status/census.h"
 #include "tools/vxc/text/text.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* Connections that outlive one command, for a process that runs many (care/shell.c).
+/* Connections that outlive one command, for a process that runs many (shell/shell.c).
  *
  * Most commands ask something and leave no trace: they share these connections. The others block
  * signals, open sessions or start processes. They get connections of their own, as if they ran

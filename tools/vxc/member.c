@@ -4,8 +4,8 @@
 #include "base/clock.h"
 #include "base/error.h"
 
+#include "tools/vxc/status/trouble.h"
 #include "tools/vxc/text/text.h"
-#include "tools/vxc/text/trouble.h"
 
 #include <inttypes.h>
 

@@ -4,8 +4,8 @@
 #include "client/endpoint.h"
 #include "cluster/cluster.h"
 
-#include "tools/vxc/load/census.h"
 #include "tools/vxc/member.h"
+#include "tools/vxc/status/census.h"
 #include "tools/vxc/text/progress.h"
 #include "tools/vxc/text/start_line.h"
 

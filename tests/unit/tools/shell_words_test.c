@@ -1,8 +1,8 @@
-#include "tools/vxc/care/shell_words.h"
+#include "tools/vxc/shell/shell_words.h"
 
 #include "base/error.h"
-#include "tools/vxc/care/shell_history.h"
-#include "tools/vxc/care/shell_place.h"
+#include "tools/vxc/shell/shell_history.h"
+#include "tools/vxc/shell/shell_place.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "tools/vxc/care/top_frame.h"
+#include "tools/vxc/top/top_frame.h"
 
 #include "tools/vxc/text/text.h"
 

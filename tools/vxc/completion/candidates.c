@@ -1,0 +1,415 @@
+#include "tools/vxc/completion/candidates.h"
+
+#include "tools/vxc/completion/live_names.h"
+#include "tools/vxc/context/context_file.h"
+#include "tools/vxc/credentials.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+enum {
+    ARGUMENTS_MAX = 8, /* of which the place depends */
+    LISTED_MAX = 16,   /* values that the help of an option lists */
+};
+
+/* Where the last word stands. */
+struct place {
+    struct vxc_cli *cli;
+    const char *last;
+    const struct vxc_family *family;
+    const struct vxc_cli_command *command;
+    const char *argv[ARGUMENTS_MAX];
+    int argc;                 /* may be more than are kept */
+    int option;               /* that waits for its value; -1 = none */
+    bool options_end;         /* "--" stands before */
+    vxc_candidate_cb on_word; /* NULL: there is nothing to say */
+    void *data;
+};
+
+static void offer(const struct place *p, const char *word, const char *help)
+{
+    if (strncmp(word, p->last, strlen(p->last)) == 0) {
+        p->on_word(p->data, VXC_CANDIDATE_WORD, word, help);
+    }
+}
+
+/* ---- the words before ---- */
+
+static bool is_own(const struct place *p, size_t id)
+{
+    return vxc_options[id].global || (p->command != NULL && (p->command->options >> id & 1) != 0);
+}
+
+static void take_long(struct place *p, const char *name)
+{
+    const size_t size = strcspn(name, "=");
+
+    for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
+        if (strlen(vxc_options[id].name) != size ||
+            strncmp(vxc_options[id].name, name, size) != 0) {
+            continue;
+        }
+        if (name[size] == '=') {
+            p->cli->value[id] = name + size + 1;
+        } else if (vxc_options[id].argument != NULL) {
+            p->option = (int)id;
+        }
+    }
+}
+
+static void take_letters(struct place *p, const char *letters)
+{
+    for (; *letters != '\0'; letters++) {
+        for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
+            if (vxc_options[id].letter != *letters || vxc_options[id].argument == NULL) {
+                continue;
+            }
+            if (letters[1] != '\0') {
+                p->cli->value[id] = letters + 1;
+            } else {
+                p->option = (int)id;
+            }
+            return;
+        }
+    }
+}
+
+static void take_argument(struct place *p, const char *word)
+{
+    if (p->family == NULL) {
+        p->family = vxc_family_find(word);
+        if (p->family == NULL) {
+            p->on_word = NULL; /* it is no command of ours */
+        } else if (p->family->commands[0].name[0] == '\0') {
+            p->command = &p->family->commands[0];
+        }
+    } else if (p->command == NULL) {
+        p->command = vxc_command_find(p->family, word);
+        p->on_word = p->command == NULL ? NULL : p->on_word;
+    } else {
+        if (p->argc < ARGUMENTS_MAX) {
+            p->argv[p->argc] = word;
+        }
+        p->argc++;
+    }
+}
+
+static bool takes_options(const struct place *p)
+{
+    return !p->options_end &&
+           !(p->command != NULL && p->command->stop_after > 0 && p->argc >= p->command->stop_after);
+}
+
+static void take_word(struct place *p, const char *word)
+{
+    if (p->option >= 0) {
+        p->cli->value[p->option] = word;
+        p->option = -1;
+    } else if (!takes_options(p) || word[0] != '-' || word[1] == '\0' ||
+               isdigit((unsigned char)word[1])) {
+        take_argument(p, word);
+    } else if (strcmp(word, "--") == 0) {
+        p->options_end = true;
+    } else if (word[1] == '-') {
+        take_long(p, word + 2);
+    } else {
+        take_letters(p, word + 1);
+    }
+}
+
+/* ---- names that the cluster knows ---- */
+
+/* What stands for a name in the arguments of a family's commands, and who lists them. */
+static const struct source {
+    const char *subject; /* the family, or the first word after "watch" */
+    const char *word;
+    int operation;
+} sources[] = {
+    {"map", "MAP", VXC_CALL_MAP_LIST},
+    {"map", "KEY", VXC_CALL_MAP_SCAN},
+    {"set", "SET", VXC_CALL_SET_LIST},
+    {"multimap", "MULTIMAP", VXC_CALL_MULTIMAP_LIST},
+    {"multimap", "KEY", VXC_CALL_MULTIMAP_SCAN},
+    {"counter", "COUNTER", VXC_CALL_COUNTER_LIST},
+    {"lock", "LOCK", VXC_CALL_LOCK_LIST},
+    {"node", "NODE", VXC_CALL_NODE_LIST},
+    {"member", "ID", VXC_CALL_MEMBER_LIST},
+    {"session", "ID", VXC_CALL_SESSION_LIST},
+    {"user", "NAME", VXC_CALL_USER_LIST},
+    {"registration", "ADDRESS", VXC_CALL_REGISTRATION_LIST},
+    {"namespace", "NAME", VXC_CALL_NAMESPACE_LIST},
+};
+
+static const struct source *find_source(const char *subject, const char *word, size_t size)
+{
+    for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
+        const struct source *s = &sources[i];
+
+        /* "watch registrations", and "watch map NAME" */
+        if (strncmp(subject, s->subject, strlen(s->subject)) == 0 &&
+            ((strlen(s->word) == size && memcmp(s->word, word, size) == 0) ||
+             (size == 4 && memcmp(word, "NAME", 4) == 0))) {
+            return s;
+        }
+    }
+    return NULL;
+}
+
+static void on_name(void *data, const char *name)
+{
+    offer(data, name, "");
+}
+
+static void offer_names(const struct place *p, const struct source *source, const char *object)
+{
+    struct place place = *p;
+
+    vxc_live_names(p->cli, source->operation, object, p->last, on_name, &place);
+}
+
+static void offer_contexts(const struct place *p)
+{
+    struct vxc_contexts contexts;
+
+    if (vxc_contexts_read(&contexts, NULL) == 0) {
+        for (size_t i = 0; i < contexts.count; i++) {
+            offer(p, contexts.list[i].name, contexts.list[i].value[VXC_CONTEXT_ENDPOINTS]);
+        }
+    }
+    vxc_contexts_free(&contexts);
+}
+
+/* ---- arguments ---- */
+
+/* One of the forms in which a place may be filled: a word as it is ("map"), or what stands for
+ * something ("MAP"). `names` are the arguments before that are not words of the command. */
+static void offer_form(const struct place *p, const char *subject, const char *const *names,
+                       const char *form, size_t size)
+{
+    const struct source *source = find_source(subject, form, size);
+    char text[64];
+
+    if (source != NULL) {
+        const bool is_key = strcmp(source->word, "KEY") == 0;
+
+        offer_names(p, source, is_key ? names[0] : "");
+    } else if (strncmp(form, "CONTEXT", 7) == 0) {
+        offer_contexts(p);
+    } else if (strncmp(form, "FILE", 4) == 0) {
+        p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
+    } else if (strncmp(form, "DIR", 3) == 0) {
+        p->on_word(p->data, VXC_CANDIDATE_FOLDERS, "", "");
+    } else if (strncmp(form, "COMMAND", 7) == 0) {
+        p->on_word(p->data, VXC_CANDIDATE_COMMANDS, "", "");
+    } else if (strncmp(form, "ARGUMENT", 8) == 0) {
+        p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
+    } else if (size < sizeof text && (islower((unsigned char)form[0]) || form[0] == '-')) {
+        (void)snprintf(text, sizeof text, "%.*s", (int)size, form);
+        if (strcmp(text, "-") != 0) {
+            offer(p, text, "");
+        }
+    }
+}
+
+static bool has_form(const char *token, size_t size, const char *word)
+{
+    const char *const end = token + size;
+
+    for (const char *form = token; form < end; form += strcspn(form, "|") + 1) {
+        const size_t length = strcspn(form, "| ");
+        if (strlen(word) == length && memcmp(form, word, length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* One of the ways to write a command's arguments: "map|set|multimap NAME [KEY]". */
+static void offer_argument(const struct place *p, const char *way, size_t way_size)
+{
+    const char *const end = way + way_size;
+    const char *subject = p->family->name;
+    const char *const *names = p->argv;
+    const char *token = way;
+    int at = 0;
+
+    while (token < end) {
+        const size_t size = strcspn(token, " ") < (size_t)(end - token) ? strcspn(token, " ")
+                                                                        : (size_t)(end - token);
+        const size_t begin = token[0] == '[' ? 1 : 0;
+        const char *form = token + begin;
+        const bool is_separator = size == 2 && memcmp(token, "--", 2) == 0;
+
+        if (strncmp(form, "--", 2) == 0 && !is_separator) {
+            return; /* options; they are offered as such */
+        }
+        if (is_separator && p->options_end) {
+            token += size + 1;
+            continue;
+        }
+        /* "ARGUMENT…" stands for all that follow */
+        if (at == p->argc || (at < p->argc && token + size == end && size > 4 &&
+                              memcmp(token + size - 4, "…]", 4) == 0)) {
+            while (form < token + size && *form != ']') {
+                const size_t length = strcspn(form, "| ]");
+                offer_form(p, subject, names, form, length);
+                form += length + (form[length] == '|' ? 1 : 0);
+                if (length == 0) {
+                    break;
+                }
+            }
+            return;
+        }
+        if (islower((unsigned char)form[0]) && at < ARGUMENTS_MAX) {
+            if (!has_form(form, size - begin, p->argv[at])) {
+                return;
+            }
+            subject = p->argv[at];
+            names++;
+        }
+        at++;
+        token += size + 1;
+    }
+}
+
+static void offer_arguments(const struct place *p)
+{
+    const char *way = p->command->arguments;
+
+    for (;;) {
+        const char *next = strstr(way, " | ");
+
+        offer_argument(p, way, next == NULL ? strlen(way) : (size_t)(next - way));
+        if (next == NULL) {
+            return;
+        }
+        way = next + 3;
+    }
+}
+
+/* "vxc help" is followed by what "vxc" is followed by. */
+static void offer_commands(const struct place *p, const struct vxc_family *family)
+{
+    if (family == NULL) {
+        for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+            offer(p, f->name, f->help);
+        }
+        return;
+    }
+    for (const struct vxc_cli_command *c = family->commands; c->name != NULL; c++) {
+        if (c->name[0] != '\0') {
+            offer(p, c->name, c->help);
+        }
+    }
+}
+
+static void offer_help(const struct place *p)
+{
+    const struct vxc_family *family = p->argc > 0 ? vxc_family_find(p->argv[0]) : NULL;
+
+    if (p->argc == 0 || (p->argc == 1 && family != NULL)) {
+        offer_commands(p, family);
+    }
+}
+
+/* ---- options ---- */
+
+static void offer_options(const struct place *p)
+{
+    char word[64];
+
+    for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
+        if (is_own(p, id)) {
+            (void)snprintf(word, sizeof word, "--%s", vxc_options[id].name);
+            offer(p, word, vxc_options[id].help);
+        }
+    }
+}
+
+/* An option that takes one of a few words has a help that begins with them: "lz4 or none; …". */
+static void offer_listed(const struct place *p, const char *help)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-";
+    char words[LISTED_MAX][32];
+    bool has_or = false;
+    int count = 0;
+
+    for (;;) {
+        const size_t size = strspn(help, letters);
+
+        if (size == 0 || size >= sizeof words[0] || count == LISTED_MAX) {
+            return;
+        }
+        (void)snprintf(words[count++], sizeof words[0], "%.*s", (int)size, help);
+        help += size;
+        if (help[0] == '\0' || help[0] == ';') {
+            break;
+        }
+        if (strncmp(help, ", ", 2) != 0 && strncmp(help, " or ", 4) != 0) {
+            return; /* it is a sentence */
+        }
+        has_or |= help[0] == ' ';
+        help += help[0] == ' ' ? 4 : 2;
+    }
+    for (int i = 0; has_or && i < count; i++) {
+        offer(p, words[i], "");
+    }
+}
+
+static void offer_grants(const struct place *p)
+{
+    static const char *const words[] = {"read:", "write:", "admin:", "monitor", "operator"};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        offer(p, words[i], "");
+    }
+}
+
+static void offer_value(const struct place *p)
+{
+    const struct vxc_option *option = &vxc_options[p->option];
+
+    if (p->option == VXC_OPTION_NAMESPACE) {
+        offer_names(p, find_source("namespace", "NAME", 4), "");
+    } else if (p->option == VXC_OPTION_CONTEXT) {
+        offer_contexts(p);
+    } else if (strcmp(option->argument, "GRANT") == 0) {
+        offer_grants(p);
+    } else if (strcmp(option->argument, "FILE") == 0) {
+        p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
+    } else if (strcmp(option->argument, "DIR") == 0) {
+        p->on_word(p->data, VXC_CANDIDATE_FOLDERS, "", "");
+    } else {
+        offer_listed(p, option->help);
+    }
+}
+
+/* ---- all of it ---- */
+
+void vxc_candidates(struct vxc_cli *cli, char *const *words, int count, vxc_candidate_cb on_word,
+                    void *data)
+{
+    struct place p = {.cli = cli, .option = -1, .on_word = on_word, .data = data, .last = ""};
+
+    for (int i = 0; i < count - 1 && p.on_word != NULL; i++) {
+        take_word(&p, words[i]);
+    }
+    if (p.on_word == NULL) {
+        return;
+    }
+    p.last = count > 0 ? words[count - 1] : "";
+    if (vxc_credentials_export(cli) != 0) {
+        return;
+    }
+    if (p.option >= 0) {
+        offer_value(&p);
+    } else if (p.last[0] == '-' && takes_options(&p)) {
+        offer_options(&p);
+    } else if (p.family == NULL || p.command == NULL) {
+        offer_commands(&p, p.family);
+    } else if (p.command->run == vxc_help_commands[0].run) {
+        offer_help(&p);
+    } else {
+        offer_arguments(&p);
+    }
+}

@@ -1,0 +1,220 @@
+/* Completion in shells. Their scripts know nothing of vxc: they ask it what may stand where the
+ * cursor is. */
+#include "tools/vxc/cli.h"
+#include "tools/vxc/completion/candidates.h"
+
+#include <stdlib.h>
+
+enum {
+    PATIENCE_MS = 500, /* of a person who has pressed Tab */
+    WORDS_MAX = 256,
+};
+
+/* ---- the scripts ---- */
+
+/* bash breaks words at ":" and "=" too, and replaces only what stands behind the last of them.
+ * Inside quotes it takes a name as it is: one that would not stay a name there is left out. */
+static const char bash[] =
+    "# bash completion for vxc, which says itself what may stand where the cursor is\n"
+    "_vxc() {\n"
+    "    local line=${COMP_LINE:0:COMP_POINT} candidate word quoted\n"
+    "    word=${line##*[[:space:]]}\n"
+    "    COMPREPLY=()\n"
+    "    while IFS= read -r candidate; do\n"
+    "        case $candidate in\n"
+    "        $'\\tfiles') compopt -o default ;;\n"
+    "        $'\\tfolders') compopt -o dirnames ;;\n"
+    "        $'\\tcommands') mapfile -t COMPREPLY < <(compgen -c -- \"$word\") ;;\n"
+    "        *)\n"
+    "            candidate=${candidate%%$'\\t'*}\n"
+    "            printf -v quoted %q \"$candidate\"\n"
+    "            if [[ ${COMP_WORDS[COMP_CWORD]} == [\\\"\\']* ]]; then\n"
+    "                [[ $candidate != *[\\\"\\'\\$\\`\\\\!]* ]] || continue\n"
+    "                quoted=$candidate\n"
+    "            elif [[ $word == *[:=]* ]]; then\n"
+    "                quoted=${quoted#*\"${word%\"${word##*[:=]}\"}\"}\n"
+    "            fi\n"
+    "            COMPREPLY+=(\"$quoted\")\n"
+    "            ;;\n"
+    "        esac\n"
+    "    done < <(vxc completion line \"$line\" 2>/dev/null)\n"
+    "}\n"
+    "complete -F _vxc vxc\n";
+
+static const char zsh[] =
+    "#compdef vxc\n"
+    "# zsh completion for vxc, which says itself what may stand where the cursor is\n"
+    "_vxc() {\n"
+    "    local candidate\n"
+    "    local -a found\n"
+    "    for candidate in \"${(@f)$(vxc completion words -- \"${(@Q)words[2,CURRENT]}\" "
+    "2>/dev/null)}\"; do\n"
+    "        case $candidate in\n"
+    "        '') ;;\n"
+    "        $'\\tfiles') _files ;;\n"
+    "        $'\\tfolders') _files -/ ;;\n"
+    "        $'\\tcommands') _command_names -e ;;\n"
+    "        *$'\\t'*) found+=(\"${${candidate%%$'\\t'*}//:/\\\\:}:${candidate#*$'\\t'}\") ;;\n"
+    "        *) found+=(\"${candidate//:/\\\\:}\") ;;\n"
+    "        esac\n"
+    "    done\n"
+    "    (( ! $#found )) || _describe vxc found\n"
+    "}\n"
+    "if [ \"$funcstack[1]\" = _vxc ]; then\n"
+    "    _vxc \"$@\"\n"
+    "else\n"
+    "    compdef _vxc vxc\n"
+    "fi\n";
+
+static const char fish[] =
+    "# fish completion for vxc, which says itself what may stand where the cursor is\n"
+    "function __vxc_candidates\n"
+    "    set -l words (commandline -opc) (commandline -ct)\n"
+    "    for candidate in (vxc completion words -- $words[2..] 2>/dev/null)\n"
+    "        switch $candidate\n"
+    "            case \\tfiles\n"
+    "                __fish_complete_path (commandline -ct)\n"
+    "            case \\tfolders\n"
+    "                __fish_complete_directories (commandline -ct)\n"
+    "            case \\tcommands\n"
+    "                __fish_complete_command\n"
+    "            case '*'\n"
+    "                echo $candidate\n"
+    "        end\n"
+    "    end\n"
+    "end\n"
+    "complete -c vxc -f -a '(__vxc_candidates)'\n";
+
+static int show(const char *script)
+{
+    (void)fputs(script, stdout); /* the end of the run looks whether all was written */
+    return VXC_EXIT_DONE;
+}
+
+static int run_bash(struct vxc_cli *cli)
+{
+    (void)cli;
+    return show(bash);
+}
+
+static int run_zsh(struct vxc_cli *cli)
+{
+    (void)cli;
+    return show(zsh);
+}
+
+static int run_fish(struct vxc_cli *cli)
+{
+    (void)cli;
+    return show(fish);
+}
+
+/* ---- what they ask ---- */
+
+/* "word", or "word<TAB>help"; "<TAB>files" when the shell knows better. */
+static void print(void *data, enum vxc_candidate_kind kind, const char *word, const char *help)
+{
+    static const char *const kinds[] = {
+        [VXC_CANDIDATE_WORD] = "",
+        [VXC_CANDIDATE_FILES] = "files",
+        [VXC_CANDIDATE_FOLDERS] = "folders",
+        [VXC_CANDIDATE_COMMANDS] = "commands",
+    };
+
+    (void)data;
+    if (kind != VXC_CANDIDATE_WORD) {
+        help = kinds[kind];
+    }
+    (void)printf("%s%s%s\n", word, help[0] == '\0' ? "" : "\t", help);
+}
+
+static int answer(struct vxc_cli *cli, char *const *words, int count)
+{
+    if (!vxc_cli_has(cli, VXC_OPTION_TIMEOUT)) {
+        cli->timeout_ms = PATIENCE_MS;
+    }
+    vxc_candidates(cli, words, count, print, NULL);
+    return VXC_EXIT_DONE;
+}
+
+static int run_words(struct vxc_cli *cli)
+{
+    return answer(cli, cli->argv, cli->argc);
+}
+
+/* Splits a line as a shell does that expands nothing. A quote may still be open at its end. Writes
+ * over the line; the last word may be "". */
+static int split(char *line, char *words[WORDS_MAX])
+{
+    char *out = line;
+    char quote = '\0';
+    int count = 0;
+
+    words[count++] = out;
+    for (char *in = line; *in != '\0'; in++) {
+        if (quote == '\0' && (*in == ' ' || *in == '\t' || *in == '\n')) {
+            if (out != words[count - 1]) {
+                *out++ = '\0';
+                count -= count == WORDS_MAX; /* nobody types so many */
+                words[count++] = out;
+            }
+        } else if (*in == quote && quote != '\0') {
+            quote = '\0';
+        } else if (quote == '\0' && (*in == '\'' || *in == '"')) {
+            quote = *in;
+        } else {
+            in += *in == '\\' && quote != '\'' && in[1] != '\0';
+            *out++ = *in;
+        }
+    }
+    *out = '\0';
+    return count;
+}
+
+/* The line may begin with variables, and with the program's path. */
+static int run_line(struct vxc_cli *cli)
+{
+    char *words[WORDS_MAX];
+    const int count = split(cli->argv[0], words);
+    int first = 0;
+
+    while (first < count && strchr(words[first], '=') != NULL) {
+        char *value = strchr(words[first], '=');
+
+        *value++ = '\0';
+        /* They select cluster and caller. A shell's worker must keep its environment. */
+        if (cli->keep == NULL && strncmp(words[first], "VERTX_CLUSTER_", 14) == 0 &&
+            setenv(words[first], value, 1) != 0) {
+            return VXC_EXIT_DONE;
+        }
+        first++;
+    }
+    return first + 1 < count ? answer(cli, words + first + 1, count - first - 1) : VXC_EXIT_DONE;
+}
+
+const struct vxc_cli_command vxc_completion_commands[] = {
+    {.name = "bash",
+     .arguments = "",
+     .help = "script for bash: source <(vxc completion bash)",
+     .run = run_bash},
+    {.name = "zsh",
+     .arguments = "",
+     .help = "script for zsh: source <(vxc completion zsh), behind compinit",
+     .run = run_zsh},
+    {.name = "fish",
+     .arguments = "",
+     .help = "script for fish: vxc completion fish | source",
+     .run = run_fish},
+    {.name = "words",
+     .arguments = "-- [WORD…]",
+     .help = "what may stand in place of the last word, one a line, with its help behind a tab",
+     .args_max = -1,
+     .run = run_words},
+    {.name = "line",
+     .arguments = "LINE",
+     .help = "the same for a line up to the cursor, with the quotes of a shell",
+     .args_min = 1,
+     .args_max = 1,
+     .run = run_line},
+    {0},
+};

@@ -1,0 +1,104 @@
+#include "tools/vxc/completion/live_names.h"
+
+#include "base/clock.h"
+#include "tools/vxc/context/context.h"
+#include "tools/vxc/namespace.h"
+#include "tools/vxc/text/text.h"
+
+#include <inttypes.h>
+
+enum {
+    NAMES_MAX = 200,     /* nobody reads more */
+    NAME_SIZE_MAX = 256, /* nobody completes to a longer one */
+    CURSOR_SIZE_MAX = 4096,
+};
+
+struct search {
+    struct vxc_cli *cli;
+    struct vxc_request request;
+    const char *beginning;
+    vxc_live_name_cb on_name;
+    void *data;
+    int found;
+    uint8_t cursor[CURSOR_SIZE_MAX]; /* of the next page */
+};
+
+static void look_at(struct search *s, struct vxc_bytes name)
+{
+    const int operation = s->request.operation;
+    char text[NAME_SIZE_MAX];
+
+    if (operation == VXC_CALL_MEMBER_LIST || operation == VXC_CALL_SESSION_LIST) {
+        (void)snprintf(text, sizeof text, "%" PRIu64,
+                       name.size == 8 ? vxc_load_be64((const uint8_t *)name.data) : 0);
+    } else if (name.size == 0 || name.size >= sizeof text ||
+               !vxc_text_is_printable(vxc_slice(name.data, name.size))) {
+        return;
+    } else {
+        (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.data);
+    }
+    if (strncmp(text, s->beginning, strlen(s->beginning)) == 0) {
+        s->on_name(s->data, text);
+        s->found++;
+    }
+}
+
+/* False: there is no page behind this one, or there was no answer. */
+static bool look_at_page(struct search *s)
+{
+    struct vxc_bytes name, rest;
+    struct vxc_reply reply;
+    bool goes_on = vxc_client_call(s->cli->client, &s->request, &reply) == VXC_OK;
+
+    while (goes_on && s->found < NAMES_MAX && vxc_rows_next(&reply.rows, &name, &rest)) {
+        look_at(s, name);
+    }
+    goes_on = goes_on && s->found < NAMES_MAX && reply.next.data != NULL &&
+              reply.next.size <= sizeof s->cursor;
+    if (goes_on) {
+        memcpy(s->cursor, reply.next.data, reply.next.size);
+        s->request.cursor = vxc_bytes(s->cursor, reply.next.size);
+    }
+    vxc_reply_free(&reply);
+    return goes_on;
+}
+
+void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, const char *beginning,
+                    vxc_live_name_cb on_name, void *data)
+{
+    const struct vxc_clock *clock = vxc_clock_system();
+    const uint64_t patience_ms = cli->timeout_ms; /* whatever the context says */
+    const uint64_t deadline_ms = vxc_clock_ms(clock) + patience_ms;
+    struct search s = {.cli = cli,
+                       .request = vxc_request(operation),
+                       .beginning = beginning,
+                       .on_name = on_name,
+                       .data = data};
+    uint64_t now_ms = vxc_clock_ms(clock);
+    bool nowhere;
+
+    s.request.flags = VXC_REQUEST_STALE; /* any node's answer will do */
+    s.request.name = vxc_text(object);
+    s.request.what = object[0] != '\0' ? VXC_ROWS_KEYS : 0;
+    if (vxc_context_enter(cli) != 0) {
+        return;
+    }
+    cli->timeout_ms = patience_ms;
+    /* To complete a line does not make the namespace that it names. */
+    if (operation == VXC_CALL_MEMBER_LIST || operation == VXC_CALL_USER_LIST ||
+        operation == VXC_CALL_NAMESPACE_LIST) {
+        cli->value[VXC_OPTION_NAMESPACE] = NULL;
+    } else if (operation == VXC_CALL_SESSION_LIST) {
+        cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
+    }
+    if (vxc_namespace_require(cli, &nowhere) != 0 || nowhere || vxc_cli_client(cli) != 0) {
+        return;
+    }
+    do {
+        s.request.timeout_ms = (int64_t)(deadline_ms - now_ms);
+        if (!look_at_page(&s)) {
+            return;
+        }
+        now_ms = vxc_clock_ms(clock);
+    } while (now_ms < deadline_ms);
+}

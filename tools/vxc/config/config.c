@@ -1,0 +1,190 @@
+/* vxc config: the options of a node, without a server. What vxcd would make of them is asked of the
+ * code that vxcd reads them with. */
+#include "tools/vxc/cli.h"
+#include "tools/vxc/config/config_page.h"
+
+#include "base/say.h"
+#include "node/config_view.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Where the packages put the file of the service. */
+#define SERVICE_FILE "/etc/vertx-cluster/vxcd.conf"
+
+struct look {
+    struct vxc_cli *cli;
+    bool with_origin;
+    bool as_rows; /* troubles are what is asked for, in a form for programs */
+    unsigned warnings;
+};
+
+/* ---- what is wrong ---- */
+
+static void on_trouble(void *data, bool is_fatal, const char *text)
+{
+    struct look *look = data;
+    char line[2 * VXC_ERROR_TEXT_MAX];
+
+    look->warnings += !is_fatal;
+    if (look->as_rows) {
+        vxc_out_text(&look->cli->out, is_fatal ? "error" : "warning");
+        vxc_out_text(&look->cli->out, text);
+        vxc_out_end_row(&look->cli->out);
+        return;
+    }
+    if (is_fatal || !look->cli->quiet) {
+        (void)snprintf(line, sizeof line, "%s%s", is_fatal ? "" : "warning: ", text);
+        vxc_say_tame(line); /* it may quote the file */
+        (void)fprintf(stderr, "%s\n", line);
+    }
+}
+
+/* ---- the arguments of vxcd ---- */
+
+/* vxcd --config FILE and what follows; the words are borrowed, the array is the caller's. */
+static char **arguments_of(const char *file, int count, char **words, int *argc)
+{
+    static char program[] = "vxcd";
+    static char flag[] = "--config";
+    char **argv = calloc((size_t)count + 4, sizeof *argv);
+
+    if (argv == NULL) {
+        return NULL;
+    }
+    *argc = 0;
+    argv[(*argc)++] = program;
+    if (file != NULL) {
+        argv[(*argc)++] = flag;
+        argv[*argc] = strdup(strcmp(file, "-") == 0 ? "/dev/stdin" : file);
+        if (argv[(*argc)++] == NULL) {
+            free(argv);
+            return NULL;
+        }
+    }
+    memcpy(argv + *argc, words, (size_t)count * sizeof *argv);
+    *argc += count;
+    return argv;
+}
+
+static int view(struct look *look, const char *file, int count, char **words,
+                void (*on_value)(void *data, const struct vxc_config_value *value), bool *good)
+{
+    const struct vxc_config_viewer viewer = {look, on_value, on_trouble};
+    char **argv;
+    int argc;
+
+    argv = arguments_of(file, count, words, &argc);
+    if (argv == NULL) {
+        return vxc_cli_fail(look->cli, VXC_EXIT_REFUSED, "out of memory");
+    }
+    *good = vxc_config_view(argc, argv, &viewer);
+    if (file != NULL) {
+        free(argv[2]);
+    }
+    free(argv);
+    return 0;
+}
+
+/* ---- show ---- */
+
+static void on_value(void *data, const struct vxc_config_value *value)
+{
+    struct look *look = data;
+    struct vxc_out *out = &look->cli->out;
+    const bool for_programs = out->mode == VXC_OUT_JSON || out->mode == VXC_OUT_JSONL;
+
+    vxc_out_text(out, value->name);
+    if (for_programs && value->is_number) {
+        vxc_out_u64(out, value->number);
+    } else if (for_programs && value->text[0] == '\0') {
+        vxc_out_null(out);
+    } else {
+        vxc_out_text(out, value->text);
+    }
+    if (look->with_origin) {
+        vxc_out_text(out, value->origin);
+    }
+    vxc_out_end_row(out);
+}
+
+static int run_show(struct vxc_cli *cli)
+{
+    static const char *const columns[] = {"option", "value", NULL};
+    static const char *const with_origin[] = {"option", "value", "origin", NULL};
+    struct look look = {.cli = cli, .with_origin = vxc_cli_has(cli, VXC_OPTION_ORIGIN)};
+    const char *file = cli->value[VXC_OPTION_CONFIG];
+    bool good = false;
+    int rv;
+
+    vxc_out_begin(&cli->out, look.with_origin ? with_origin : columns);
+    rv = view(&look, file, cli->argc, cli->argv, on_value, &good);
+    vxc_out_end(&cli->out);
+    if (rv != 0) {
+        return rv;
+    }
+    if (!good) {
+        (void)fprintf(stderr, "vxc: vxcd would refuse to start with this\n");
+        return VXC_EXIT_USAGE;
+    }
+    if (file == NULL && cli->argc == 0 && access(SERVICE_FILE, R_OK) == 0) {
+        vxc_cli_say(cli, "the service of this machine has a file: --config " SERVICE_FILE);
+    }
+    return VXC_EXIT_DONE;
+}
+
+/* ---- check ---- */
+
+static void ignore_value(void *data, const struct vxc_config_value *value)
+{
+    (void)data;
+    (void)value;
+}
+
+static int run_check(struct vxc_cli *cli)
+{
+    static const char *const columns[] = {"kind", "text", NULL};
+    struct look look = {.cli = cli,
+                        .as_rows = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL};
+    const bool names_file = cli->argc > 0 && strncmp(cli->argv[0], "--", 2) != 0;
+    const char *file = names_file ? cli->argv[0] : cli->value[VXC_OPTION_CONFIG];
+    bool good = false;
+    int rv;
+
+    if (look.as_rows) {
+        vxc_out_begin(&cli->out, columns);
+    }
+    rv = view(&look, file, cli->argc - names_file, cli->argv + names_file, ignore_value, &good);
+    if (look.as_rows) {
+        vxc_out_end(&cli->out);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    if (good && !look.as_rows) {
+        vxc_cli_say(cli, "%s: vxcd takes it%s", file == NULL ? "the environment" : file,
+                    look.warnings == 0 ? "" : ", but see above");
+    }
+    return good ? VXC_EXIT_DONE : VXC_EXIT_USAGE;
+}
+
+const struct vxc_cli_command vxc_config_commands[] = {
+    {.name = "show",
+     .arguments = "[-- OPTIONS OF VXCD]",
+     .help = "what a node would run with here: of the file, the environment and the defaults",
+     .args_max = -1,
+     .options = VXC_OPTION_BIT(CONFIG) | VXC_OPTION_BIT(ORIGIN),
+     .run = run_show},
+    {.name = "check",
+     .arguments = "[FILE] [-- OPTIONS OF VXCD]",
+     .help = "all that is wrong with a configuration file; exit 2 when vxcd would refuse it",
+     .args_max = -1,
+     .options = VXC_OPTION_BIT(CONFIG),
+     .run = run_check},
+    {.name = "default",
+     .arguments = "",
+     .help = "a configuration file with every option, its meaning and its default",
+     .run = vxc_config_run_default},
+    {0},
+};

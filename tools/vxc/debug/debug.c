@@ -1,0 +1,268 @@
+/* vxc debug: gathers, packs, and says what people are about to send. */
+#include "tools/vxc/debug/debug.h"
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "storage/image/aside.h"
+#include "tools/vxc/text/terminal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+    PATIENCE_MS = 4000, /* for each part that asks the machine */
+    BETWEEN_MS = 3000,  /* from one status to the next: what stands still is seen by that */
+};
+
+/* What asks the machine, each in a process of its own: a disk that hangs costs one part. */
+static const struct part {
+    const char *name;
+    const char *what;
+    void (*write)(void *data, FILE *out);
+} parts[] = {
+    {"options.txt", "options of the node, and where each comes from", vxc_debug_write_options},
+    {"process.txt", "its process: threads, limits, memory", vxc_debug_write_process},
+    {"log.txt", "its newest log lines, without names and keys", vxc_debug_write_log},
+    {"files.txt", "files of the data directory: sizes and times", vxc_debug_write_files},
+    {"state.txt", "what LMDB says of the state: pages, rows, readers", vxc_debug_write_state},
+    {"machine.txt", "versions, limits and memory of this machine", vxc_debug_write_machine},
+};
+
+enum { PARTS = sizeof parts / sizeof parts[0], FILES_MAX = PARTS + 4 };
+
+struct debug {
+    struct vxc_cli *cli;
+    struct vxc_doctor doctor;
+    const char *path; /* "-" = standard output */
+    char own_path[64];
+    char folder[48];
+    struct {
+        const char *name, *what;
+        struct vxc_buffer bytes;
+    } files[FILES_MAX];
+    size_t count;
+};
+
+/* ---- gathering ---- */
+
+static struct vxc_buffer *add(struct debug *g, const char *name, const char *what)
+{
+    g->files[g->count].name = name;
+    g->files[g->count].what = what;
+    return &g->files[g->count++].bytes;
+}
+
+/* Out of memory leaves a part out. */
+static void add_json(struct debug *g, const char *name, const char *what, json_t *value)
+{
+    char *text = json_dumps(value, JSON_INDENT(1));
+    struct vxc_buffer *bytes = add(g, name, what);
+
+    if (text != NULL) {
+        (void)vxc_buffer_append(bytes, text, strlen(text));
+        (void)vxc_buffer_put_u8(bytes, '\n');
+    }
+    free(text);
+    json_decref(value);
+}
+
+/* All that each member says of itself. */
+static json_t *status_json(const struct vxc_census *census)
+{
+    json_t *list = json_array();
+    char time_text[VXC_UTC_TEXT];
+
+    vxc_utc_text((int64_t)time(NULL), time_text);
+    for (size_t i = 0; i < census->count; i++) {
+        const struct vxc_census_row *row = &census->rows[i];
+
+        (void)json_array_append_new(list,
+                                    json_pack("{s:I, s:s, s:O?}", "id", (json_int_t)row->id,
+                                              "address", row->address, "status", row->status));
+    }
+    return json_pack("{s:s, s:o}", "time", time_text, "members", list);
+}
+
+static void add_parts(struct debug *g)
+{
+    for (size_t i = 0; i < PARTS; i++) {
+        struct vxc_buffer *bytes = add(g, parts[i].name, parts[i].what);
+        const enum vxc_apart end = vxc_apart(parts[i].write, &g->doctor, PATIENCE_MS, bytes);
+
+        if (end != VXC_APART_DONE) {
+            static const char hangs[] = "\nthe rest did not come within 4 s: the disk hangs\n";
+            static const char crashed[] = "\nreading the rest ended by a signal: it is damaged\n";
+            const char *why = end == VXC_APART_HANGS ? hangs : crashed;
+
+            (void)vxc_buffer_append(bytes, why, strlen(why));
+            vxc_cli_say(g->cli, "%s is not whole: %s", parts[i].name,
+                        end == VXC_APART_HANGS ? "what it asks does not answer"
+                                               : "reading ended by a signal");
+        }
+    }
+}
+
+static int gather(struct debug *g)
+{
+    struct vxc_census *census = &g->doctor.census;
+    int rv = vxc_doctor_examine(&g->doctor, g->cli);
+    const uint64_t began_ms = vxc_clock_now_ms();
+
+    if (rv != 0) {
+        return rv;
+    }
+    add_json(g, "status-1.json", "status of all members", status_json(census));
+    add_json(g, "doctor.json", "what vxc doctor finds", vxc_doctor_json(&g->doctor));
+    add_parts(g);
+    if (g->cli->client != NULL) {
+        const uint64_t took_ms = vxc_clock_now_ms() - began_ms;
+
+        if (g->doctor.status != NULL || g->doctor.members.count > 0) {
+            (void)poll(NULL, 0, took_ms < BETWEEN_MS ? (int)(BETWEEN_MS - took_ms) : 0);
+        }
+        vxc_census_free(census);
+        g->doctor.status = NULL; /* it was part of that */
+        rv = vxc_census_take(g->cli, &g->doctor.members, census);
+        add_json(g, "status-2.json", "the same some seconds later", status_json(census));
+    }
+    return rv;
+}
+
+/* ---- writing ---- */
+
+static int open_archive(const struct debug *g, struct vxc_aside *file, int *fd)
+{
+    struct vxc_error err = {0};
+    struct stat status;
+
+    if (strcmp(g->path, "-") != 0) {
+        if (lstat(g->path, &status) == 0) {
+            return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED,
+                                "%s: %s; name another file, or remove that", g->path,
+                                strerror(EEXIST));
+        }
+        if (vxc_aside_open_destination(file, g->path, &err) != 0) {
+            return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s", err.text);
+        }
+        *fd = fcntl(file->fd, F_DUPFD_CLOEXEC, 0);
+    } else if (vxc_terminal_is(stdout)) {
+        return vxc_cli_fail(
+            g->cli, VXC_EXIT_USAGE,
+            "an archive is nothing for a terminal: name a file, or leave \"-\" out");
+    } else {
+        *fd = dup(STDOUT_FILENO);
+    }
+    if (*fd < 0) {
+        return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s: %s", g->path, strerror(errno));
+    }
+    return 0;
+}
+
+static int write_archive(struct debug *g, int fd)
+{
+    struct vxc_archive *archive = vxc_archive_begin(fd, g->folder);
+    int failed;
+
+    if (archive == NULL) {
+        return vxc_cli_fail_code(g->cli, VXC_ENOMEM, "");
+    }
+    for (size_t i = 0; i < g->count; i++) {
+        vxc_archive_add(archive, g->files[i].name, vxc_buffer_slice(&g->files[i].bytes));
+    }
+    failed = vxc_archive_end(archive);
+    return failed == 0
+               ? 0
+               : vxc_cli_fail(g->cli, VXC_EXIT_REFUSED, "%s: %s", g->path, strerror(failed));
+}
+
+/* To whom it may go is decided by who reads this. */
+static void describe(const struct debug *g)
+{
+    for (size_t i = 0; i < g->count; i++) {
+        vxc_cli_say(g->cli, "  %-14s %8zu bytes  %s", g->files[i].name, g->files[i].bytes.size,
+                    g->files[i].what);
+    }
+    vxc_cli_say(g->cli, "names and addresses of machines and paths of files are in it; keys, "
+                        "values, names of maps, locks and users, and secrets are not");
+    if (access(g->doctor.data, X_OK) != 0) {
+        vxc_cli_say(g->cli,
+                    "%s is closed to this user: root, or the user that vxcd runs as, gets "
+                    "more into it",
+                    g->doctor.data);
+    }
+    if (strcmp(g->path, "-") != 0) {
+        vxc_cli_say(g->cli, "look at it before you send it: tar -xzf %s && less %s/*", g->path,
+                    g->folder);
+    }
+}
+
+static void name_files(struct debug *g)
+{
+    const time_t now = time(NULL);
+    struct tm utc;
+
+    (void)gmtime_r(&now, &utc);
+    (void)strftime(g->folder, sizeof g->folder, "vxc-debug-%Y%m%dT%H%M%SZ", &utc);
+    (void)snprintf(g->own_path, sizeof g->own_path, "%s.tar.gz", g->folder);
+    g->path = g->cli->argc > 0 ? g->cli->argv[0] : g->own_path;
+}
+
+static int run(struct vxc_cli *cli)
+{
+    struct debug *g = vxc_calloc(1, sizeof *g);
+    struct vxc_aside file = {.fd = -1};
+    struct vxc_error err = {0};
+    int fd = -1;
+    int rv;
+
+    if (g == NULL) {
+        return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
+    }
+    g->cli = cli;
+    name_files(g);
+    rv = open_archive(g, &file, &fd); /* a file that cannot be made is told at once */
+    if (rv == 0) {
+        rv = gather(g);
+        if (rv == 0) {
+            rv = write_archive(g, fd);
+        } else {
+            (void)close(fd); /* nothing was written */
+        }
+    }
+    if (rv == 0 && file.fd >= 0 &&
+        (vxc_aside_flush(&file, &err) != 0 || vxc_aside_publish(&file, &err) != 0)) {
+        rv = vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", err.text);
+    }
+    vxc_aside_close(&file);
+    if (rv == 0) {
+        describe(g);
+        if (strcmp(g->path, "-") != 0) {
+            vxc_out_plain(&cli->out, vxc_slice_of_string(g->path));
+            vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
+        }
+        rv = vxc_doctor_exit(&g->doctor, rv);
+    }
+    vxc_doctor_free(&g->doctor);
+    for (size_t i = 0; i < g->count; i++) {
+        vxc_buffer_free(&g->files[i].bytes);
+    }
+    vxc_free(g);
+    return rv;
+}
+
+const struct vxc_cli_command vxc_debug_commands[] = {
+    {.name = "",
+     .arguments = "[FILE]",
+     .help = "one archive for a bug report, without keys, values and secrets; \"-\" is standard "
+             "output",
+     .args_max = 1,
+     .options = VXC_OPTION_BIT(DATA),
+     .run = run},
+    {0},
+};

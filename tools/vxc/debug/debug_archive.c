@@ -1,0 +1,84 @@
+#include "tools/vxc/debug/debug.h"
+
+#include "base/memory.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <time.h>
+#include <unistd.h>
+#include <zlib.h>
+
+enum { BLOCK_SIZE = 512 }; /* bytes, of the format */
+
+struct vxc_archive {
+    gzFile file;
+    char folder[64];
+    int failed; /* errno of the first write that failed */
+};
+
+/* The header of POSIX.1-1988 (ustar): texts and octal numbers at fixed places. */
+struct header {
+    char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8], type;
+    char link[100], magic[6], version[2], user[32], group[32], major[8], minor[8], prefix[155];
+    char rest[12];
+};
+static_assert(sizeof(struct header) == BLOCK_SIZE, "a header is a block");
+
+struct vxc_archive *vxc_archive_begin(int fd, const char *folder)
+{
+    struct vxc_archive *archive = vxc_calloc(1, sizeof *archive);
+    gzFile file = archive == NULL ? NULL : gzdopen(fd, "wb");
+
+    if (file == NULL) {
+        (void)close(fd); /* nothing was written */
+        vxc_free(archive);
+        return NULL;
+    }
+    archive->file = file;
+    (void)snprintf(archive->folder, sizeof archive->folder, "%s", folder);
+    return archive;
+}
+
+static void put(struct vxc_archive *archive, const void *bytes, size_t size)
+{
+    if (archive->failed == 0 && size > 0 && gzwrite(archive->file, bytes, (unsigned)size) <= 0) {
+        archive->failed = errno != 0 ? errno : EIO;
+    }
+}
+
+void vxc_archive_add(struct vxc_archive *archive, const char *name, struct vxc_slice bytes)
+{
+    static const char nothing[BLOCK_SIZE];
+    struct header h = {.type = '0', .magic = "ustar", .version = {'0', '0'}};
+    unsigned sum = 0;
+
+    (void)snprintf(h.name, sizeof h.name, "%s/%s", archive->folder, name);
+    (void)snprintf(h.mode, sizeof h.mode, "%07o", 0600u);
+    (void)snprintf(h.uid, sizeof h.uid, "%07o", 0u);
+    (void)snprintf(h.gid, sizeof h.gid, "%07o", 0u);
+    (void)snprintf(h.size, sizeof h.size, "%011llo", (unsigned long long)bytes.size);
+    (void)snprintf(h.mtime, sizeof h.mtime, "%011llo", (unsigned long long)time(NULL));
+    memset(h.checksum, ' ', sizeof h.checksum); /* as it is counted */
+    for (size_t i = 0; i < sizeof h; i++) {
+        sum += ((const unsigned char *)&h)[i];
+    }
+    (void)snprintf(h.checksum, sizeof h.checksum, "%06o", sum);
+    put(archive, &h, sizeof h);
+    put(archive, bytes.data, bytes.size);
+    put(archive, nothing, (BLOCK_SIZE - bytes.size % BLOCK_SIZE) % BLOCK_SIZE);
+}
+
+int vxc_archive_end(struct vxc_archive *archive)
+{
+    static const char nothing[2 * BLOCK_SIZE]; /* the format's end */
+    int failed;
+
+    put(archive, nothing, sizeof nothing);
+    errno = 0;
+    if (gzclose(archive->file) != Z_OK && archive->failed == 0) {
+        archive->failed = errno != 0 ? errno : EIO;
+    }
+    failed = archive->failed;
+    vxc_free(archive);
+    return failed;
+}

@@ -1,0 +1,105 @@
+/* The data directory: names, sizes and times of its files, and what LMDB says of the state. */
+#include "tools/vxc/debug/debug.h"
+
+#include "base/clock.h"
+#include "storage/state/store_figures.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { DEPTH_MAX = 3, FILES_MAX = 5000 };
+
+/* What a node makes. Names of other files are their owner's business. */
+static const char *const known[] = {
+    "node",     "lock",   "endpoint", "port",      "peers",   "alone",    "restored", "clean",
+    "log",      "vote",   "state",    "snapshots", "install", "outgoing", "incoming", "data.mdb",
+    "lock.mdb", "base-a", "base-b",   "spare",     "vote-a",  "vote-b",   "old",      "image.part"};
+
+static bool is_known(const char *name)
+{
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+        if (strcmp(known[i], name) == 0) {
+            return true;
+        }
+    }
+    return strncmp(name, "state.damaged-", 14) == 0 ||
+           strcmp(name + strspn(name, "0123456789-"), ".log") == 0; /* a segment */
+}
+
+static void write_one(const char *folder, const char *name, const struct stat *st, FILE *out)
+{
+    char time[VXC_UTC_TEXT];
+
+    vxc_utc_text(st->st_mtim.tv_sec, time);
+    (void)fprintf(out, "%06o %5u %14lld %14lld %s %s%s\n", (unsigned)st->st_mode,
+                  (unsigned)st->st_uid, (long long)st->st_size, (long long)st->st_blocks * 512,
+                  time, folder, name);
+}
+
+static void write_folder(int folder, const char *path, int depth, unsigned *files, FILE *out)
+{
+    DIR *stream = fdopendir(folder);
+    const struct dirent *entry;
+
+    if (stream == NULL) {
+        (void)fprintf(out, "%s: %s\n", path, strerror(errno));
+        (void)close(folder); /* nothing was read */
+        return;
+    }
+    while ((entry = readdir(stream)) != NULL && *files < FILES_MAX) {
+        const char *name = entry->d_name;
+        struct stat st;
+        const bool shown = is_known(name);
+
+        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
+            fstatat(dirfd(stream), name, &st, AT_SYMLINK_NOFOLLOW) != 0) {
+            continue;
+        }
+        ++*files;
+        write_one(path, shown ? name : "(another name)", &st, out);
+        if (S_ISDIR(st.st_mode) && shown && depth < DEPTH_MAX) {
+            char below[PATH_MAX];
+            const int fd = openat(dirfd(stream), name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+            (void)snprintf(below, sizeof below, "%.1000s%s/", path, name);
+            if (fd >= 0) {
+                write_folder(fd, below, depth + 1, files, out);
+            }
+        }
+    }
+    (void)closedir(stream); /* was only read */
+}
+
+void vxc_debug_write_files(void *data, FILE *out)
+{
+    const struct vxc_doctor *d = data;
+    const int folder = open(d->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    unsigned files = 0;
+
+    (void)fprintf(out, "%s\n%6s %5s %14s %14s %-20s %s\n", d->data, "mode", "owner", "bytes",
+                  "on the disk", "changed", "name");
+    if (folder < 0) {
+        (void)fprintf(out, "%s\n", strerror(errno));
+    } else if (d->has_data) {
+        write_folder(folder, "", 0, &files, out);
+    } else {
+        (void)fprintf(out, "there are no data of a node\n");
+        (void)close(folder); /* nothing was read */
+    }
+}
+
+void vxc_debug_write_state(void *data, FILE *out)
+{
+    const struct vxc_doctor *d = data;
+    char path[PATH_MAX + 16];
+
+    (void)snprintf(path, sizeof path, "%s/state", d->data);
+    if (access(path, F_OK) != 0) {
+        (void)fprintf(out, "there is no state: %s\n", strerror(errno));
+        return;
+    }
+    vxc_store_write_figures(path, out);
+}

@@ -1,0 +1,265 @@
+/* The newest lines of the node's log, from the file or the journal that its errors go to.
+ *
+ * Events name users, objects and keys here and there, and a file may have the words of other
+ * programs. So a line is kept as far as each field in it is known to be harmless, and one that no
+ * node has written is counted only. */
+#include "tools/vxc/debug/debug.h"
+
+#include <ctype.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    LINE_SIZE_MAX = 16 * 1024, /* bytes: more than any line that vxcd writes */
+    TAIL_SIZE = 1024 * 1024,   /* bytes: some hours of a busy node */
+    FIELD_SIZE = 48,
+};
+
+/* Fields whose texts are ours: places, roles, codes. Of all others numbers are kept. */
+static const char *const harmless[] = {
+    "address", "before", "code",    "data",    "digest",     "direction", "do",
+    "during",  "event",  "file",    "folder",  "its_digest", "known",     "level",
+    "node",    "result", "role",    "reason",  "signal",     "state",     "time",
+    "ts",      "type",   "unit",    "version", "what",       "why",       "damaged_state",
+    "after",   "go_on",  "program", "host",    "peer",       "member",
+};
+/* Fields that are somebody's name or key, also when that is a number. */
+static const char *const somebodys[] = {"name",  "user", "key",   "map",    "lock",     "object",
+                                        "value", "info", "owner", "client", "namespace"};
+
+static bool is_among(const char *const *names, size_t count, const char *name, size_t size)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strlen(names[i]) == size && strncmp(names[i], name, size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+#define IS_AMONG(names, name, size) is_among(names, sizeof(names) / sizeof(names)[0], name, size)
+
+static bool is_number(const char *value, size_t size)
+{
+    return size > 0 && strspn(value, "0123456789.") >= size;
+}
+
+static bool may_stay(const char *name, size_t name_size, const char *value, size_t value_size)
+{
+    return !IS_AMONG(somebodys, name, name_size) &&
+           (IS_AMONG(harmless, name, name_size) || is_number(value, value_size));
+}
+
+/* Bytes of the name that stands before "=" at the beginning of the text; 0 = there is none. */
+static size_t field_at(const char *text)
+{
+    const size_t size = strspn(text, "abcdefghijklmnopqrstuvwxyz_0123456789");
+
+    return size > 0 && size < FIELD_SIZE && text[size] == '=' ? size : 0;
+}
+
+/* With its quotes. A quote within a text stands behind a backslash. */
+static size_t value_size(const char *value)
+{
+    size_t size = 1;
+
+    if (value[0] != '"') {
+        return strcspn(value, " \n");
+    }
+    while (value[size] != '\0' && value[size] != '"') {
+        size += value[size] == '\\' && value[size + 1] != '\0' ? 2 : 1;
+    }
+    return size + (value[size] == '"');
+}
+
+/* Some reasons name the row that is damaged: "…, key 0000…". */
+static void put_value(const char *value, size_t size, FILE *out)
+{
+    static const char mark[] = "key ";
+    const char *key = memmem(value, size, mark, strlen(mark));
+
+    if (key == NULL) {
+        (void)fwrite(value, 1, size, out);
+    } else {
+        (void)fprintf(out, "%.*s" VXC_DEBUG_LEFT_OUT "%s", (int)(key - value + 4), value,
+                      value[0] == '"' ? "\"" : "");
+    }
+}
+
+/* Up to the first field that may not be shown: a name with blanks could look like more fields. */
+static void put_line(const char *line, FILE *out)
+{
+    const char *at = line;
+
+    while (*at != '\0') {
+        const size_t name = at == line || at[-1] == ' ' ? field_at(at) : 0;
+
+        if (name == 0) {
+            (void)fputc(*at++, out);
+            continue;
+        }
+        const char *value = at + name + 1;
+        const size_t size = value_size(value);
+
+        if (!may_stay(at, name, value, size)) {
+            (void)fprintf(out, "%.*s=" VXC_DEBUG_LEFT_OUT, (int)name, at);
+            break;
+        }
+        (void)fwrite(at, 1, name + 1, out);
+        put_value(value, size, out);
+        at = value + size;
+    }
+    (void)fputc('\n', out);
+}
+
+static void put_json(const char *line, FILE *out)
+{
+    json_t *event = json_loads(line, 0, NULL), *value;
+    const char *name;
+    void *next;
+    char *text;
+
+    json_object_foreach_safe(event, next, name, value)
+    {
+        const char *words = json_string_value(value);
+
+        if (IS_AMONG(somebodys, name, strlen(name)) ||
+            (!json_is_number(value) && !IS_AMONG(harmless, name, strlen(name))) ||
+            (words != NULL && strstr(words, "key ") != NULL)) {
+            (void)json_object_set_new(event, name, json_string(VXC_DEBUG_LEFT_OUT));
+        }
+    }
+    text = json_dumps(event, JSON_COMPACT);
+    (void)fprintf(out, "%s\n", text == NULL ? VXC_DEBUG_LEFT_OUT : text);
+    free(text);
+    json_decref(event);
+}
+
+/* "2026-03-01T12:00:00.000Z warn …", "time=…", or an object. */
+static bool is_event(const char *line)
+{
+    return (isdigit((unsigned char)line[0]) && line[4] == '-' && strlen(line) > 24 &&
+            line[10] == 'T') ||
+           strncmp(line, "time=", 5) == 0 || strncmp(line, "ts=", 3) == 0 ||
+           strncmp(line, "level=", 6) == 0 || line[0] == '{';
+}
+
+/* What vxcd says when it starts, or why it does not. */
+static bool is_ours(const char *line)
+{
+    return strncmp(line, "vxcd: ", 6) == 0 || strncmp(line, "listening on ", 13) == 0 ||
+           (strncmp(line, "vxcd ", 5) == 0 && isdigit((unsigned char)line[5])) ||
+           (strncmp(line, "state: ", 7) == 0 && isdigit((unsigned char)line[7]));
+}
+
+/* Quotes have what was given: an option with a wrong value, say. */
+static void put_saying(const char *line, FILE *out)
+{
+    const char *key = strstr(line, "key ");
+    const size_t quote = strcspn(line, "\"");
+    const size_t size =
+        key != NULL && (size_t)(key - line) < quote ? (size_t)(key - line) + 4 : quote;
+
+    (void)fprintf(out, "%.*s%s\n", (int)size, line, line[size] != '\0' ? VXC_DEBUG_LEFT_OUT : "");
+}
+
+/* Reads a line without its line feed, and drops what does not fit. False at the end of the log. */
+static bool read_line(FILE *log, char line[LINE_SIZE_MAX])
+{
+    size_t size = 0;
+    int c;
+
+    while ((c = getc(log)) != EOF && c != '\n') {
+        if (size < LINE_SIZE_MAX - 1) {
+            line[size++] = (char)c;
+        }
+    }
+    line[size] = '\0';
+    return c != EOF || size > 0;
+}
+
+static void put_lines(FILE *log, FILE *out)
+{
+    unsigned long others = 0;
+    char line[LINE_SIZE_MAX] = "";
+
+    while (read_line(log, line)) {
+        const char *at = line;
+
+        if (at[0] == '<' && isdigit((unsigned char)at[1]) && at[2] == '>') {
+            at += 3; /* the priority, for the journal */
+        }
+        if (is_ours(at)) {
+            put_saying(at, out);
+        } else if (strlen(at) < 12 || !is_event(at)) {
+            others++;
+        } else if (at[0] == '{') {
+            put_json(at, out);
+        } else {
+            put_line(at, out);
+        }
+    }
+    (void)fprintf(out, "%lu other lines " VXC_DEBUG_LEFT_OUT "\n", others);
+}
+
+/* ---- where it is ---- */
+
+static FILE *open_stderr(int pid)
+{
+    char path[64];
+    struct stat st;
+    FILE *file;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/fd/2", pid);
+    if (pid == 0 || stat(path, &st) != 0 || !S_ISREG(st.st_mode)) {
+        return NULL;
+    }
+    file = fopen(path, "re");
+    if (file != NULL && st.st_size > TAIL_SIZE && fseek(file, -TAIL_SIZE, SEEK_END) == 0) {
+        while (!feof(file) && fgetc(file) != '\n') {
+            /* the rest of a line */
+        }
+    }
+    return file;
+}
+
+static FILE *open_journal(const char *unit)
+{
+    char command[400];
+    const char *name = unit[0] == '\0' ? "vertx-cluster.service" : unit;
+
+    if (name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@:._-")] !=
+        '\0') {
+        return NULL; /* it would need quotes; no package has such a one */
+    }
+    (void)snprintf(command, sizeof command,
+                   "journalctl -q --no-pager -o cat -n 5000 -u %s 2>/dev/null", name);
+    return popen(command, "re"); /* NOLINT(cert-env33-c): the words are ours */
+}
+
+void vxc_debug_write_log(void *data, FILE *out)
+{
+    const struct vxc_doctor *d = data;
+    FILE *log = open_stderr(d->pid);
+    int first;
+
+    if (log != NULL) {
+        put_lines(log, out);
+        (void)fclose(log); /* opened for reading */
+        return;
+    }
+    log = open_journal(d->unit);
+    first = log == NULL ? EOF : fgetc(log);
+    if (first == EOF) {
+        (void)fprintf(out, "There is no log to be had: neither a file that the node writes to, nor "
+                           "a journal of it. Add its last lines by hand.\n");
+    } else {
+        (void)ungetc(first, log);
+        put_lines(log, out);
+    }
+    if (log != NULL) {
+        (void)pclose(log); /* was only read */
+    }
+}

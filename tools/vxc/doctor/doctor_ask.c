@@ -1,0 +1,169 @@
+/* Which cluster vxc doctor asks, and how it is asked. */
+#include "tools/vxc/doctor/doctor.h"
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "tools/vxc/context/context.h"
+#include "tools/vxc/status/trouble.h"
+#include "tools/vxc/text/start_line.h"
+
+#include <poll.h>
+#include <stdlib.h>
+
+enum { ELECTION_MS = 1500 }; /* members find another primary within that */
+
+/* The address of the node there, and where the other members were last ("1=host:port,2=…"): they
+ * may know more of a node that is down than it does. */
+static bool read_endpoints(const char *data, char *list, size_t size)
+{
+    char own[VXC_MEMBER_ADDRESS_SIZE], peers[4096];
+    size_t used = 0;
+
+    if (vxc_doctor_read_line(data, "endpoint", own, sizeof own)) {
+        used = (size_t)snprintf(list, size, "%s", own);
+    }
+    (void)vxc_doctor_read_line(data, "peers", peers, sizeof peers);
+    for (char *rest = peers, *one; (one = strsep(&rest, ",")) != NULL;) {
+        const char *address = strchr(one, '=');
+
+        if (address != NULL && strcmp(address + 1, own) != 0 && used + strlen(address) + 1 < size) {
+            used += (size_t)snprintf(list + used, size - used, "%s%s", used == 0 ? "" : ",",
+                                     address + 1);
+        }
+    }
+    return used > 0;
+}
+
+static bool has_variable(void)
+{
+    const char *variable = getenv("VERTX_CLUSTER_ENDPOINTS");
+
+    return variable != NULL && variable[0] != '\0';
+}
+
+/* Names a server to the client: with --data the node of that directory, which need not belong to
+ * the cluster that the shell is used to. Where nothing is named, one that runs in a usual place. */
+static bool find_server(struct vxc_doctor *d)
+{
+    const char *data = d->cli->value[VXC_OPTION_DATA];
+    bool found = vxc_cli_has(d->cli, VXC_OPTION_ENDPOINTS);
+
+    if (!found && data != NULL) {
+        found = read_endpoints(data, d->endpoints, sizeof d->endpoints);
+    }
+    found = found || has_variable() || vxc_context_says_where(d->cli);
+    for (size_t i = 0; !found && data == NULL && vxc_doctor_usual[i] != NULL; i++) {
+        found = read_endpoints(vxc_doctor_usual[i], d->endpoints, sizeof d->endpoints);
+    }
+    if (d->endpoints[0] != '\0') {
+        d->cli->value[VXC_OPTION_ENDPOINTS] = d->endpoints;
+    }
+    return found;
+}
+
+static int put_option(struct vxc_buffer *out, const char *option, const char *value)
+{
+    int rv = vxc_buffer_append(out, option, strlen(option));
+
+    return rv != 0 ? rv : vxc_start_put_word(out, value);
+}
+
+/* How another command reaches the same cluster. */
+static int name_vxc(struct vxc_doctor *d)
+{
+    const struct vxc_cli *cli = d->cli;
+    struct vxc_buffer line = {0};
+    int rv = vxc_buffer_append(&line, "vxc", 3);
+
+    if (rv == 0 && cli->value[VXC_OPTION_ENDPOINTS] != NULL) {
+        rv = put_option(&line, " -e ", cli->value[VXC_OPTION_ENDPOINTS]);
+    }
+    if (rv == 0 && cli->value[VXC_OPTION_TLS] != NULL) {
+        rv = put_option(&line, " --tls ", cli->value[VXC_OPTION_TLS]);
+    }
+    if (rv == 0 && cli->value[VXC_OPTION_TLS_NAME] != NULL) {
+        rv = put_option(&line, " --tls-name ", cli->value[VXC_OPTION_TLS_NAME]);
+    }
+    if (rv == 0 && cli->value[VXC_OPTION_TOKEN_FILE] != NULL) {
+        rv = put_option(&line, " --token-file ", cli->value[VXC_OPTION_TOKEN_FILE]);
+    }
+    if (rv == 0 && cli->value[VXC_OPTION_CONTEXT] != NULL) {
+        rv = put_option(&line, " --context ", cli->value[VXC_OPTION_CONTEXT]);
+    }
+    rv = rv != 0 ? rv : vxc_buffer_put_u8(&line, 0);
+    d->vxc = rv == 0 ? vxc_strdup((const char *)line.data) : NULL;
+    vxc_buffer_free(&line);
+    return d->vxc != NULL ? 0 : vxc_cli_fail_code(cli, VXC_ENOMEM, "");
+}
+
+static int take_census(struct vxc_doctor *d)
+{
+    const uint64_t began_ms = vxc_clock_now_ms();
+    const int rv = vxc_census_take(d->cli, &d->members, &d->census);
+
+    d->asked_ms = vxc_clock_now_ms() - began_ms;
+    return rv;
+}
+
+static bool anybody_answers(const struct vxc_doctor *d)
+{
+    for (size_t i = 0; i < d->census.count; i++) {
+        if (d->census.rows[i].status != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int vxc_doctor_ask_cluster(struct vxc_doctor *d)
+{
+    struct vxc_cli *cli = d->cli;
+    const bool found = find_server(d);
+    int rv = name_vxc(d);
+    int code;
+
+    if (rv != 0) {
+        return rv;
+    }
+    if (!found) {
+        vxc_doctor_unknown(d, "server",
+                           "there is none: no -e HOST:PORT, no VERTX_CLUSTER_ENDPOINTS, and no "
+                           "node on %s; only this machine was looked at",
+                           cli->value[VXC_OPTION_DATA] != NULL ? cli->value[VXC_OPTION_DATA]
+                                                               : "./vxc-data");
+        return 0;
+    }
+    cli->timeout_ms = cli->timeout_ms < VXC_CENSUS_MS ? cli->timeout_ms : VXC_CENSUS_MS;
+    rv = vxc_cli_client(cli);
+    if (rv != 0) {
+        return rv;
+    }
+    code = vxc_members_ask(cli, true, cli->timeout_ms, &d->members);
+    d->members.count = code == VXC_OK ? d->members.count : 0;
+    (void)vxc_error_set(&d->answer, code, "%s", vxc_client_message(cli->client));
+    rv = take_census(d);
+    if (rv == 0 && anybody_answers(d) && !vxc_trouble_has_primary(&d->census, &d->members)) {
+        (void)poll(NULL, 0, ELECTION_MS);
+        vxc_census_free(&d->census);
+        rv = take_census(d);
+    }
+    if (rv == 0 && !anybody_answers(d) && code == VXC_EDENIED) {
+        vxc_doctor_unknown(d, "server", "%s denies access; only this machine was looked at",
+                           cli->endpoints);
+    } else if (rv == 0 && !anybody_answers(d)) {
+        const char *why = vxc_client_message(cli->client);
+
+        vxc_doctor_unknown(d, "server",
+                           "nobody answers at %s (%s); only this machine was looked at",
+                           cli->endpoints, why[0] != '\0' ? why : vxc_strerror(code));
+    }
+    return rv;
+}
+
+int vxc_doctor_exit(const struct vxc_doctor *d, int status)
+{
+    return d->answer.code == VXC_EDENIED && !anybody_answers(d)
+               ? vxc_cli_fail_code(d->cli, VXC_EDENIED, d->answer.text)
+               : status;
+}

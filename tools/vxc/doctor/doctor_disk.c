@@ -1,0 +1,233 @@
+/* The volume of the data directory: what kind it is, and how long its room lasts. */
+#include "tools/vxc/doctor/doctor.h"
+
+#include "base/clock.h"
+#include "base/limits.h"
+#include "storage/disk/volume.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+enum {
+    PATIENCE_MS = 3000,  /* for the volume to answer: a dead server of files never does */
+    DAY_S = 24 * 3600,   /* growth within a day says nothing of the next one */
+    LASTS_DAYS_MIN = 14, /* time to buy a disk */
+    YEARS_DAYS = 730,    /* nobody plans for longer */
+    INODES_MIN = 100,    /* a node has some thirty files */
+};
+
+/* Some segments of the log: below that, writes are refused at any moment … */
+#define ROOM_CRITICAL (4ull * VXC_LOG_SEGMENT_SIZE)
+/* … and within this a load that the state cannot follow uses it up in a minute. */
+#define ROOM_LOW (1024ull * VXC_MIB)
+
+struct sight {
+    int error; /* errno of what failed */
+    enum vxc_volume kind;
+    char type[VXC_VOLUME_TYPE_SIZE];
+    char options[256]; /* of the mount */
+    bool read_only;
+    uint64_t free_bytes;
+    uint64_t files, free_files; /* 0, 0 = it does not count them */
+    uint64_t state_bytes;       /* on the disk */
+    int64_t age_s;              /* of the data; 0 = not known */
+};
+
+/* ---- what there is to see; in a process of its own ---- */
+
+/* The options with which the device is mounted: the first and the last of a line such as
+ * "36 35 98:0 / /srv rw,noatime shared:1 - ext4 /dev/sdb1 rw,nobarrier". */
+static void find_options(dev_t device, char *options, size_t size)
+{
+    FILE *mounts = fopen("/proc/self/mountinfo", "re");
+    char line[8192];
+
+    while (mounts != NULL && fgets(line, sizeof line, mounts) != NULL) {
+        const char *last = strrchr(line, ' ');
+        unsigned above, below;
+
+        /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
+        if (last != NULL && sscanf(line, "%*u %*u %u:%u", &above, &below) == 2 &&
+            makedev(above, below) == device) {
+            (void)snprintf(options, size, ",%.*s,", (int)strcspn(last + 1, "\n"), last + 1);
+        }
+    }
+    if (mounts != NULL) {
+        (void)fclose(mounts); /* opened for reading */
+    }
+}
+
+/* The folder of the log is made once, when the data begin. */
+static int64_t age_of(int folder)
+{
+    const struct vxc_clock *clock = vxc_clock_system();
+    struct statx st;
+
+    return statx(folder, "log", 0, STATX_BTIME, &st) == 0 && (st.stx_mask & STATX_BTIME) != 0
+               ? (int64_t)(clock->wall_us(clock->data) / 1000000) - st.stx_btime.tv_sec
+               : 0;
+}
+
+static void look(void *data, FILE *out)
+{
+    const char *path = data;
+    struct sight s = {0};
+    const int folder = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    struct statvfs fs;
+    struct stat st;
+
+    if (folder < 0 || fstatvfs(folder, &fs) != 0 || fstat(folder, &st) != 0) {
+        s.error = errno;
+    } else {
+        s.kind = vxc_volume_of(folder, s.type);
+        find_options(st.st_dev, s.options, sizeof s.options);
+        s.read_only = (fs.f_flag & ST_RDONLY) != 0;
+        s.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+        s.files = fs.f_files;
+        s.free_files = fs.f_favail;
+        s.state_bytes =
+            fstatat(folder, "state/data.mdb", &st, 0) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
+        s.age_s = age_of(folder);
+    }
+    (void)fwrite(&s, sizeof s, 1, out);
+}
+
+/* ---- the kind ---- */
+
+static bool is_type(const struct sight *s, const char *names)
+{
+    return s->type[0] != '\0' && strstr(names, s->type) != NULL;
+}
+
+static void advise_to_move(struct vxc_doctor *d)
+{
+    if (d->has_data) {
+        vxc_doctor_do(d, "stop the node, copy its directory as a whole, and start it there",
+                      "cp -a %s /ANOTHER/DISK/", d->word);
+    } else {
+        vxc_doctor_do(d, "choose a disk of this machine, and ask about that",
+                      "df -hT -x tmpfs -x overlay; vxc doctor --data /ANOTHER/DISK");
+    }
+}
+
+static void judge_kind(struct vxc_doctor *d, const struct sight *s)
+{
+    if (s->kind == VXC_VOLUME_REMOTE) {
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+                        "%s lies on another machine (%s), which does not keep what a node needs of "
+                        "a disk",
+                        d->data, s->type);
+    } else if (is_type(s, "tmpfs ramfs")) {
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+                        "%s lies in memory (%s): it is gone when the machine restarts", d->data,
+                        s->type);
+    } else if (is_type(s, "overlay aufs fuse.fuse-overlayfs")) {
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+                        "%s is part of a container (%s): it is gone with it; mount a volume there",
+                        d->data, s->type);
+    } else if (s->kind == VXC_VOLUME_DOUBTFUL) {
+        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "file system",
+                        "%s lies on %s, which may lose what a node has flushed", d->data, s->type);
+    } else {
+        vxc_doctor_well(d, "file system", "%s", s->type[0] != '\0' ? s->type : "of this machine");
+        return;
+    }
+    advise_to_move(d);
+}
+
+static void judge_mount(struct vxc_doctor *d, const struct sight *s)
+{
+    if (s->read_only) {
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+                        "%s is mounted read-only; the kernel does that to a disk with errors",
+                        d->data);
+        vxc_doctor_do(d, "see why", "dmesg | grep -i -e error -e remount | tail -n 30");
+    }
+    if (strstr(s->options, ",nobarrier,") != NULL || strstr(s->options, ",barrier=0,") != NULL) {
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+                        "the volume of %s is mounted without barriers: a power cut takes writes "
+                        "that were acknowledged",
+                        d->data);
+        vxc_doctor_do(d, "mount it with barriers, in /etc/fstab too",
+                      "mount -o remount,barrier=1 \"$(findmnt -no TARGET -T %s)\"", d->word);
+    }
+}
+
+/* ---- the room ---- */
+
+/* Days until the state has filled the volume, if it goes on to grow as it did; -1 = nobody knows,
+ * or it does not grow. */
+static int64_t lasts_days(const struct sight *s)
+{
+    const uint64_t a_day = s->age_s < DAY_S ? 0 : s->state_bytes / (uint64_t)(s->age_s / DAY_S);
+
+    return a_day == 0 ? -1 : (int64_t)(s->free_bytes / a_day);
+}
+
+static void judge_room(struct vxc_doctor *d, const struct sight *s)
+{
+    const struct vxc_doctor_size room = vxc_doctor_size(s->free_bytes);
+    char lasts[64] = "";
+    const int64_t days = lasts_days(s);
+
+    if (days >= YEARS_DAYS) {
+        (void)snprintf(lasts, sizeof lasts, "; at the usual growth that lasts for years");
+    } else if (days >= 0) {
+        (void)snprintf(lasts, sizeof lasts, "; at the usual growth that lasts for %lld days",
+                       (long long)days);
+    }
+    if (s->free_bytes < ROOM_CRITICAL) {
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "room",
+                        "%s free for %s: writes that need room are refused, or will be soon%s",
+                        room.text, d->data, lasts);
+    } else if (s->free_bytes < ROOM_LOW || (days >= 0 && days < LASTS_DAYS_MIN)) {
+        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "room", "only %s free for %s%s", room.text, d->data,
+                        lasts);
+    } else if (d->members.count > 1 && s->free_bytes < 2 * s->state_bytes) {
+        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "room",
+                        "%s free for %s: a repair gets the state from another member, and needs "
+                        "room for two more of %s",
+                        room.text, d->data, vxc_doctor_size(s->state_bytes).text);
+    } else if (s->files > 0 && s->free_files < INODES_MIN) {
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "room",
+                        "the volume of %s has room for only %llu more files", d->data,
+                        (unsigned long long)s->free_files);
+    } else {
+        vxc_doctor_well(d, "room", "%s free%s", room.text, lasts);
+        return;
+    }
+    vxc_doctor_do(d, "see what takes the room",
+                  "du -xh \"$(findmnt -no TARGET -T %s)\" 2>/dev/null | sort -h | tail -n 20",
+                  d->word);
+}
+
+void vxc_doctor_check_disk(struct vxc_doctor *d)
+{
+    struct vxc_buffer got = {0};
+    struct sight s = {.error = EIO};
+    const enum vxc_apart end = vxc_apart(look, d->data, PATIENCE_MS, &got);
+
+    if (end == VXC_APART_DONE && got.size == sizeof s) {
+        memcpy(&s, got.data, sizeof s);
+    }
+    vxc_buffer_free(&got);
+    if (end == VXC_APART_HANGS) {
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+                        "the volume of %s does not answer within %d s", d->data,
+                        PATIENCE_MS / 1000);
+        vxc_doctor_do(d, "see what the kernel says of it", "dmesg | tail -n 30");
+    } else if (s.error != 0) {
+        vxc_doctor_unknown(d, "file system",
+                           "%s: %s; ask as the user that vxcd runs as, or as root", d->data,
+                           strerror(s.error));
+    } else {
+        judge_kind(d, &s);
+        judge_mount(d, &s);
+        judge_room(d, &s);
+    }
+}

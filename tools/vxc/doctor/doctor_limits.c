@@ -1,0 +1,142 @@
+/* What the system lets the node have: open files, address space, sizes of files, processor. Of the
+ * process that runs, else of one that would be started from here. */
+#include "tools/vxc/doctor/doctor.h"
+
+#include "base/limits.h"
+
+#include <stdlib.h>
+#include <sys/resource.h>
+
+enum {
+    THROTTLED_PERCENT =
+        5,             /* periods in which the node was stopped for a while: a heartbeat in 20 */
+    PERIODS_MIN = 600, /* a minute of them: a start may take all that there is */
+};
+
+#define FILES_NEEDED ((uint64_t)VXC_CONNECTIONS_MAX + VXC_DESCRIPTORS_RESERVED)
+
+static const char *process(const struct vxc_doctor *d, const char *name, char path[64])
+{
+    if (d->pid == 0) {
+        (void)snprintf(path, 64, "/proc/self/%s", name);
+    } else {
+        (void)snprintf(path, 64, "/proc/%d/%s", d->pid, name);
+    }
+    return path;
+}
+
+/* A row of …/limits: "Max open files    1024    20000    files". */
+static bool limit_of(const struct vxc_doctor *d, const char *name, uint64_t *soft, uint64_t *hard)
+{
+    char path[64], value[128], low[32], high[32];
+
+    if (!vxc_apart_line(process(d, "limits", path), name, value, sizeof value) ||
+        sscanf(value, "%31s %31s", low, high) != 2) {
+        return false;
+    }
+    *soft = strcmp(low, "unlimited") == 0 ? UINT64_MAX : strtoull(low, NULL, 10);
+    *hard = strcmp(high, "unlimited") == 0 ? UINT64_MAX : strtoull(high, NULL, 10);
+    return true;
+}
+
+/* The command that gives a node another limit: in its service, or in the shell that starts it. */
+static void advise(struct vxc_doctor *d, const char *directive, const char *letter,
+                   const char *value)
+{
+    if (d->unit[0] == '\0') {
+        vxc_doctor_do(d, "before vxcd is started, in the same shell, by root where it is refused",
+                      "ulimit -%s %s", letter, value);
+        return;
+    }
+    vxc_doctor_do(d, "in its service",
+                  "mkdir -p /etc/systemd/system/%s.d && printf '[Service]\\n%s=%s\\n' "
+                  ">/etc/systemd/system/%s.d/%s.conf && systemctl daemon-reload && systemctl "
+                  "restart %s",
+                  d->unit, directive, strcmp(value, "unlimited") == 0 ? "infinity" : value, d->unit,
+                  directive, d->unit);
+}
+
+/* vxcd takes all that its hard limit allows, and bounds its connections by it. A node that was told
+ * to take fewer connections needs no more. */
+static void check_files(struct vxc_doctor *d)
+{
+    const json_t *bound = json_object_get(json_object_get(d->status, "bounds"), "connections");
+    const uint64_t told = vxc_census_number(bound, "limit");
+    uint64_t soft, hard;
+    char value[32];
+
+    if (!limit_of(d, "Max open files", &soft, &hard)) {
+        return;
+    }
+    if (d->pid == 0) {
+        soft = hard;
+    }
+    if (soft >= FILES_NEEDED || (told > 0 && told + VXC_DESCRIPTORS_RESERVED < soft)) {
+        vxc_doctor_well(d, "open files", "%llu allowed", (unsigned long long)soft);
+        return;
+    }
+    vxc_doctor_find(
+        d, VXC_DOCTOR_WARNING, "open files",
+        "only %llu are allowed: the node takes at most %llu connections in place of %u",
+        (unsigned long long)soft,
+        (unsigned long long)(soft > VXC_DESCRIPTORS_RESERVED ? soft - VXC_DESCRIPTORS_RESERVED : 0),
+        VXC_CONNECTIONS_MAX);
+    (void)snprintf(value, sizeof value, "%llu", (unsigned long long)FILES_NEEDED);
+    advise(d, "LimitNOFILE", "n", value);
+}
+
+static void check_sizes(struct vxc_doctor *d)
+{
+    uint64_t soft, hard;
+
+    if (limit_of(d, "Max address space", &soft, &hard) && soft < VXC_LMDB_MAP_SIZE) {
+        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "address space",
+                        "it is limited to %s: the state can grow to a part of that only, and is "
+                        "mapped as a whole",
+                        vxc_doctor_size(soft).text);
+        advise(d, "LimitAS", "v", "unlimited");
+    }
+    if (limit_of(d, "Max file size", &soft, &hard) && soft != UINT64_MAX) {
+        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "file size",
+                        "files may have at most %s: the state ends there, and the node with it",
+                        vxc_doctor_size(soft).text);
+        advise(d, "LimitFSIZE", "f", "unlimited");
+    }
+}
+
+/* How often a node was stopped because its group had used up its share of the processor. */
+static void check_processor(struct vxc_doctor *d)
+{
+    char path[PATH_MAX], line[512], group[400] = "", value[64];
+    unsigned long long periods = 0, throttled = 0;
+
+    (void)process(d, "cgroup", line);
+    if (!vxc_apart_line(line, "0::", group, sizeof group)) {
+        return;
+    }
+    (void)snprintf(path, sizeof path, "/sys/fs/cgroup%s/cpu.stat", group);
+    periods =
+        vxc_apart_line(path, "nr_periods", value, sizeof value) ? strtoull(value, NULL, 10) : 0;
+    throttled =
+        vxc_apart_line(path, "nr_throttled", value, sizeof value) ? strtoull(value, NULL, 10) : 0;
+    if (d->pid != 0 && periods >= PERIODS_MIN && throttled * 100 > periods * THROTTLED_PERCENT) {
+        vxc_doctor_find(
+            d, VXC_DOCTOR_WARNING, "processor",
+            "the node was stopped in %llu %% of the time slices, for its group had used "
+            "up its share: others may take it for dead",
+            throttled * 100 / periods);
+        if (d->unit[0] != '\0') {
+            vxc_doctor_do(d, "take the bound away", "systemctl set-property %s CPUQuota=", d->unit);
+        } else {
+            vxc_doctor_do(d, "give its container more, or no bound, and look again", "cat %s",
+                          path);
+        }
+    }
+}
+
+void vxc_doctor_check_limits(struct vxc_doctor *d)
+{
+    check_files(d);
+    check_sizes(d);
+    check_processor(d);
+}

@@ -1,0 +1,110 @@
+/* Memory: does the node get what it was told to take, and is it memory? */
+#include "tools/vxc/doctor/doctor.h"
+
+#include "base/limits.h"
+#include "base/machine.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    SHARE_PERCENT = 80, /* of what there is; the rest is for connections and the files of LMDB */
+};
+
+#define SWAPPED_BYTES (16ull * VXC_MIB)   /* more than what a process never looks at again */
+#define ROWS_BYTES    (1024ull * VXC_MIB) /* a table on which huge pages are felt */
+
+/* What the machine, or the container or service of the node, has. */
+static uint64_t memory_there_is(const struct vxc_doctor *d)
+{
+    const uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    uint64_t limit;
+    char path[64];
+
+    if (d->pid == 0) {
+        return vxc_machine_memory();
+    }
+    (void)snprintf(path, sizeof path, "/proc/%d", d->pid);
+    limit = vxc_machine_memory_limit(path, "/sys/fs/cgroup");
+    return limit < machine ? limit : machine;
+}
+
+/* What the node means to take: rows are half of it. */
+static void check_share(struct vxc_doctor *d)
+{
+    const json_t *rows = json_object_get(json_object_get(d->status, "bounds"), "clean_rows");
+    const uint64_t takes = 2 * vxc_census_number(rows, "limit"), there_is = memory_there_is(d);
+
+    if (d->pid != 0 && takes > there_is / 100 * SHARE_PERCENT && takes > 2ull * VXC_MIB) {
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "memory",
+                        "the node may take %s, and there is %s: the kernel ends it when it has "
+                        "taken that",
+                        vxc_doctor_size(takes).text, vxc_doctor_size(there_is).text);
+        if (d->unit[0] != '\0') {
+            vxc_doctor_do(d, "leave --memory out there, and it takes half of what there is",
+                          "systemctl edit --full %s", d->unit);
+        } else {
+            vxc_doctor_do(d,
+                          "start it without --memory, and it takes half of what there is; this "
+                          "shows its command",
+                          "tr '\\0' ' ' </proc/%d/cmdline; echo", d->pid);
+        }
+        return;
+    }
+    if (takes > 0) {
+        vxc_doctor_well(d, "memory", "the node takes up to %s of %s", vxc_doctor_size(takes).text,
+                        vxc_doctor_size(there_is).text);
+    } else {
+        vxc_doctor_well(d, "memory", "%s", vxc_doctor_size(there_is).text);
+    }
+}
+
+static void check_swap(struct vxc_doctor *d)
+{
+    char path[64], value[64];
+    uint64_t swapped;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/status", d->pid);
+    if (d->pid == 0 || !vxc_apart_line(path, "VmSwap", value, sizeof value)) {
+        return;
+    }
+    swapped = strtoull(value, NULL, 10) * 1024; /* "0 kB" */
+    if (swapped >= SWAPPED_BYTES) {
+        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "swap",
+                        "%s of the node are swapped out: it stands still while it gets them back, "
+                        "and others may take it for dead",
+                        vxc_doctor_size(swapped).text);
+        if (d->unit[0] != '\0') {
+            vxc_doctor_do(d, "keep it in memory", "systemctl set-property %s MemorySwapMax=0",
+                          d->unit);
+        } else {
+            vxc_doctor_do(d, "let the system swap as a last resort only",
+                          "sysctl -w vm.swappiness=1");
+        }
+    }
+}
+
+static void check_pages(struct vxc_doctor *d)
+{
+    const json_t *bounds = json_object_get(d->status, "bounds");
+    const uint64_t used = vxc_census_number(json_object_get(bounds, "clean_rows"), "used");
+    char value[64];
+
+    if (used >= ROWS_BYTES &&
+        vxc_apart_line("/sys/kernel/mm/transparent_hugepage/enabled", "", value, sizeof value) &&
+        strstr(value, "[never]") != NULL) {
+        vxc_doctor_find(d, VXC_DOCTOR_NOTICE, "huge pages",
+                        "they are off, and the node has %s of rows: it would read them a third "
+                        "faster",
+                        vxc_doctor_size(used).text);
+        vxc_doctor_do(d, "allow them to who asks for them, and restart the node",
+                      "echo madvise >/sys/kernel/mm/transparent_hugepage/enabled");
+    }
+}
+
+void vxc_doctor_check_memory(struct vxc_doctor *d)
+{
+    check_share(d);
+    check_swap(d);
+    check_pages(d);
+}

@@ -1,0 +1,293 @@
+/* Where vxc doctor looks: the data directory, and the process of its node. */
+#include "tools/vxc/doctor/doctor.h"
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "tools/vxc/text/start_line.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Where packages keep the data, after the folder that vxcd takes by itself. */
+const char *const vxc_doctor_usual[] = {"vxc-data", "/var/lib/vertx-cluster", NULL};
+
+/* ---- a data directory ---- */
+
+bool vxc_doctor_read_line(const char *data, const char *name, char *line, size_t size)
+{
+    char path[PATH_MAX + 16];
+    FILE *file;
+
+    (void)snprintf(path, sizeof path, "%s/%s", data, name);
+    file = fopen(path, "re");
+    line[0] = '\0';
+    if (file != NULL) {
+        line[0] = fgets(line, (int)size, file) == NULL ? '\0' : line[0];
+        (void)fclose(file); /* opened for reading */
+    }
+    line[strcspn(line, "\r\n")] = '\0';
+    return line[0] != '\0';
+}
+
+/* The address that its node has written there. */
+static bool read_endpoint(const char *data, char address[VXC_MEMBER_ADDRESS_SIZE])
+{
+    return vxc_doctor_read_line(data, "endpoint", address, VXC_MEMBER_ADDRESS_SIZE);
+}
+
+/* One that only its owner may look into is one, too. */
+static bool is_data(const char *path)
+{
+    char lock[PATH_MAX + 16];
+
+    (void)snprintf(lock, sizeof lock, "%s/lock", path);
+    return access(lock, F_OK) == 0 || errno == EACCES;
+}
+
+/* The process that holds the lock of the directory, by its number here: a container has others. */
+static int find_holder(const char *data)
+{
+    char path[PATH_MAX + 16], line[256];
+    int holder = 0;
+    struct stat st;
+    FILE *locks;
+
+    (void)snprintf(path, sizeof path, "%s/lock", data);
+    locks = stat(path, &st) == 0 ? fopen("/proc/locks", "re") : NULL;
+    while (locks != NULL && holder == 0 && fgets(line, sizeof line, locks) != NULL) {
+        unsigned long long inode;
+        int pid;
+
+        /* "3: FLOCK  ADVISORY  WRITE 4711 08:02:131 0 EOF" */
+        /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
+        if (sscanf(line, "%*d: FLOCK %*s WRITE %d %*x:%*x:%llu", &pid, &inode) == 2 &&
+            inode == st.st_ino && pid > 0) {
+            holder = pid;
+        }
+    }
+    if (locks != NULL) {
+        (void)fclose(locks); /* opened for reading */
+    }
+    return holder;
+}
+
+/* The service that a process belongs to, from a line such as "0::/system.slice/x.service". */
+static void find_unit(int pid, char *unit, size_t size)
+{
+    char path[64], line[512];
+    FILE *file;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/cgroup", pid);
+    file = fopen(path, "re");
+    while (file != NULL && unit[0] == '\0' && fgets(line, sizeof line, file) != NULL) {
+        const char *name = strrchr(line, '/');
+        const size_t length = name == NULL ? 0 : strcspn(++name, "\n");
+
+        if (length > 8 && length < size && strncmp(name + length - 8, ".service", 8) == 0) {
+            (void)snprintf(unit, size, "%.*s", (int)length, name);
+        }
+    }
+    if (file != NULL) {
+        (void)fclose(file); /* opened for reading */
+    }
+}
+
+/* ---- the node of this machine ---- */
+
+/* Does the node with this address run on that directory? */
+static bool is_its_data(const char *data, const char *address)
+{
+    char written[VXC_MEMBER_ADDRESS_SIZE];
+
+    return read_endpoint(data, written) && strcmp(written, address) == 0;
+}
+
+/* Calls on_process for each vxcd of this machine, until it returns true. */
+static bool each_process(void *data, bool (*on_process)(void *data, int pid))
+{
+    DIR *processes = opendir("/proc");
+    const struct dirent *entry;
+    bool found = false;
+
+    while (processes != NULL && !found && (entry = readdir(processes)) != NULL) {
+        const int pid = (int)strtol(entry->d_name, NULL, 10);
+        char path[64], name[32];
+
+        (void)snprintf(path, sizeof path, "/proc/%d/comm", pid);
+        found = pid > 0 && vxc_apart_line(path, "", name, sizeof name) &&
+                strcmp(name, "vxcd") == 0 && on_process(data, pid);
+    }
+    if (processes != NULL) {
+        (void)closedir(processes); /* was only read */
+    }
+    return found;
+}
+
+struct search {
+    struct vxc_doctor *d;
+    const char *data;
+    const char *address;
+};
+
+static bool runs_there(void *data, int pid)
+{
+    const struct search *s = data;
+    char path[64], folder[PATH_MAX / 2];
+    ssize_t size;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/cwd", pid);
+    size = readlink(path, folder, sizeof folder - 1);
+    if (size <= 0) {
+        return false;
+    }
+    folder[size] = '\0';
+    (void)snprintf(s->d->data, sizeof s->d->data, "%s/%.2000s", folder, s->data);
+    return is_its_data(s->d->data, s->address);
+}
+
+/* Its directory, if it runs on this machine and lets us see it. */
+static bool find_data_of(struct vxc_doctor *d, const json_t *status)
+{
+    const char *data = json_string_value(json_object_get(status, "data"));
+    const char *address = json_string_value(json_object_get(status, "address"));
+
+    if (data == NULL || address == NULL) {
+        return false;
+    }
+    (void)snprintf(d->data, sizeof d->data, "%s", data);
+    if (d->census.count == 1 && data[0] == '/' && access(data, F_OK) == 0 &&
+        access(data, X_OK) != 0) {
+        return true; /* its owner's alone; another machine's would hardly be here */
+    }
+    /* a relative path is meant from where the node was started */
+    return is_its_data(data, address) ||
+           (data[0] != '/' && each_process(&(struct search){d, data, address}, runs_there));
+}
+
+/* The node that was reached first, else any other member. */
+static bool find_local_member(struct vxc_doctor *d)
+{
+    const char *reached = d->cli->client == NULL ? "" : vxc_client_endpoint(d->cli->client);
+    size_t first = 0;
+
+    while (first < d->census.count && strcmp(d->census.rows[first].address, reached) != 0) {
+        first++;
+    }
+    if (first < d->census.count && find_data_of(d, d->census.rows[first].status)) {
+        return true;
+    }
+    for (size_t i = 0; i < d->census.count; i++) {
+        if (find_data_of(d, d->census.rows[i].status)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int find_data(struct vxc_doctor *d)
+{
+    const char *given = d->cli->value[VXC_OPTION_DATA];
+    struct stat st;
+
+    if (given != NULL) {
+        if (strlen(given) >= sizeof d->data || stat(given, &st) != 0 || !S_ISDIR(st.st_mode)) {
+            return vxc_cli_fail(d->cli, VXC_EXIT_USAGE,
+                                "--data %s: %s; name a data directory, or a folder on the disk "
+                                "that one is to lie on",
+                                given, stat(given, &st) != 0 ? strerror(errno) : "not a folder");
+        }
+        (void)snprintf(d->data, sizeof d->data, "%s", given);
+        return 0;
+    }
+    if (find_local_member(d)) {
+        return 0;
+    }
+    for (size_t i = 0; vxc_doctor_usual[i] != NULL; i++) {
+        if (is_data(vxc_doctor_usual[i])) {
+            (void)snprintf(d->data, sizeof d->data, "%s", vxc_doctor_usual[i]);
+            return 0;
+        }
+    }
+    (void)snprintf(d->data, sizeof d->data, ".");
+    return 0;
+}
+
+/* Its own word for itself, when it was asked. Where its address cannot be read, a cluster of one is
+ * known by the folder that it names. */
+static void find_status(struct vxc_doctor *d)
+{
+    const bool alone = d->census.count == 1;
+    char address[VXC_MEMBER_ADDRESS_SIZE];
+    const bool known = read_endpoint(d->data, address);
+
+    for (size_t i = 0; i < d->census.count; i++) {
+        const json_t *status = d->census.rows[i].status;
+        const char *own = json_string_value(json_object_get(status, known ? "address" : "data"));
+
+        if (own != NULL && strcmp(own, known ? address : d->data) == 0 && (known || alone)) {
+            d->status = status;
+        }
+        d->was_asked = d->was_asked || (known && strcmp(d->census.rows[i].address, address) == 0);
+    }
+}
+
+static bool is_another(void *data, int pid)
+{
+    int *only = data;
+    const bool another = *only != 0;
+
+    *only = pid;
+    return another;
+}
+
+/* The node of a directory that we may not look into: the only one there is. */
+static int find_only_process(void)
+{
+    int only = 0;
+
+    return each_process(&only, is_another) ? 0 : only;
+}
+
+/* For messages and commands that people take elsewhere. */
+static int name_data(struct vxc_doctor *d)
+{
+    char whole[PATH_MAX];
+    struct vxc_buffer word = {0};
+    int rv;
+
+    if (realpath(d->data, whole) != NULL) {
+        (void)snprintf(d->data, sizeof d->data, "%s", whole);
+    }
+    rv = vxc_start_put_word(&word, d->data);
+    rv = rv != 0 ? rv : vxc_buffer_put_u8(&word, 0);
+    d->word = rv == 0 ? vxc_strdup((const char *)word.data) : NULL;
+    vxc_buffer_free(&word);
+    return d->word != NULL ? 0 : vxc_cli_fail_code(d->cli, VXC_ENOMEM, "");
+}
+
+int vxc_doctor_find_place(struct vxc_doctor *d)
+{
+    int rv = 0;
+
+    if (d->cli->value[VXC_OPTION_DATA] != NULL) {
+        rv = find_data(d); /* a wrong folder is told before anybody is asked */
+    }
+    rv = rv != 0 ? rv : vxc_doctor_ask_cluster(d);
+    rv = rv != 0 ? rv : find_data(d);
+    rv = rv != 0 ? rv : name_data(d);
+    if (rv != 0) {
+        return rv;
+    }
+    d->has_data = is_data(d->data);
+    if (d->has_data) {
+        d->pid = access(d->data, X_OK) == 0 ? find_holder(d->data) : find_only_process();
+        find_status(d);
+    }
+    if (d->pid != 0) {
+        find_unit(d->pid, d->unit, sizeof d->unit);
+    }
+    return 0;
+}

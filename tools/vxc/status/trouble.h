@@ -1,0 +1,18 @@
+/* What is wrong with a member, for the tables of status and member list. */
+#ifndef VXC_TOOLS_STATUS_TROUBLE_H
+#define VXC_TOOLS_STATUS_TROUBLE_H
+
+#include "tools/vxc/status/census.h"
+
+#define VXC_TROUBLE_SIZE 256u /* bytes with NUL */
+
+/* A full disk, slow flushes, silence, in a few words that it says itself or that the primary says
+ * of it; "" when nothing is wrong. */
+void vxc_trouble_text(const struct vxc_census *census, const struct vxc_census_row *row,
+                      char text[VXC_TROUBLE_SIZE]);
+
+/* Can anything be written? One of the nodes is the primary, or a majority of the voters knows one
+ * that we do not reach. */
+bool vxc_trouble_has_primary(const struct vxc_census *census, const struct vxc_members *members);
+
+#endif

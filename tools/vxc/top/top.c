@@ -1,0 +1,300 @@
+/* top: all members at once, live. */
+#include "base/clock.h"
+#include "base/error.h"
+
+#include "fsm/command.h"
+#include "tools/vxc/cli.h"
+#include "tools/vxc/namespace.h"
+#include "tools/vxc/text/terminal.h"
+#include "tools/vxc/top/top_screen.h"
+#include "tools/vxc/top/top_view.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    EVERY_MS = 1000,
+    EVERY_MS_MIN = 100, /* more often than anybody can read */
+    EVERY_MS_MAX = 3600000,
+    ONCE_MS = 500, /* between the two looks of --once, which rates need */
+    DRAW_MS = 300, /* who has not answered by then is drawn as he was */
+    FDS_MAX = VXC_CENSUS_MAX + VXC_TOP_LISTS_FDS + 2, /* signals and keys */
+};
+
+struct top {
+    struct vxc_cli *cli;
+    struct vxc_top_look look;
+    struct vxc_top_lists *lists;
+    struct vxc_top_frame frame;
+    uint64_t every_ms;
+    enum vxc_top_order order;
+    bool paused, on_screen;
+    uint64_t asked_ms;
+};
+
+static struct vxc_top_view view_of(const struct top *t)
+{
+    return (struct vxc_top_view){
+        .look = &t->look, .lists = t->lists, .order = t->order, .paused = t->paused};
+}
+
+/* ---- looking ---- */
+
+static void ask(struct top *t)
+{
+    const struct vxc_top_member *primary = vxc_top_primary(&t->look);
+    const bool is_upgraded =
+        primary == NULL || vxc_census_number(primary->now, "state_format") >= VXC_FORMAT_ACCESS;
+
+    t->asked_ms = vxc_clock_now_ms();
+    vxc_top_look_ask(&t->look);
+    vxc_top_lists_ask(t->lists, t->order, is_upgraded);
+}
+
+/* Handles what has come; true when all have answered. */
+static bool turn(struct top *t)
+{
+    const bool lists = vxc_top_lists_turn(t->lists);
+
+    t->look.others = vxc_top_lists_answers(t->lists);
+    return vxc_top_look_turn(&t->look) && lists;
+}
+
+/* Waits for answers, for signals and keys (on a screen), or until the time is over. */
+static void wait_for(const struct top *t, uint64_t timeout_ms, bool *signal, bool *key)
+{
+    struct pollfd fds[FDS_MAX];
+    int64_t wait_ms = (int64_t)timeout_ms;
+    nfds_t count = 2;
+
+    fds[0] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_signals() : -1, .events = POLLIN};
+    fds[1] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_keys() : -1, .events = POLLIN};
+    count += vxc_top_look_poll(&t->look, fds + count, &wait_ms);
+    count += vxc_top_lists_poll(t->lists, fds + count, &wait_ms);
+    const bool any = poll(fds, count, (int)wait_ms) > 0;
+    *signal = any && fds[0].revents != 0;
+    *key = any && fds[1].revents != 0;
+}
+
+/* One look: until all have answered, or as long as one who hangs is given. */
+static void look_once(struct top *t)
+{
+    bool signal, key;
+
+    ask(t);
+    while (!turn(t) && vxc_clock_now_ms() - t->asked_ms < VXC_TOP_PATIENCE_MS) {
+        wait_for(t, 100, &signal, &key);
+    }
+}
+
+/* ---- showing ---- */
+
+static int show_json(struct top *t)
+{
+    const struct vxc_top_view view = view_of(t);
+    json_t *object = vxc_top_json(&view);
+    char *text = json_dumps(object, JSON_COMPACT);
+
+    json_decref(object);
+    if (text == NULL) {
+        return vxc_cli_fail_code(t->cli, VXC_ENOMEM, "");
+    }
+    vxc_out_plain(&t->cli->out, vxc_slice_of_string(text));
+    vxc_out_plain(&t->cli->out, vxc_slice_of_string("\n"));
+    free(text);
+    return VXC_EXIT_DONE;
+}
+
+static int show(struct top *t)
+{
+    const enum vxc_out_mode mode = t->cli->out.mode;
+    const struct vxc_top_view view = view_of(t);
+
+    if (mode == VXC_OUT_JSON || mode == VXC_OUT_JSONL) {
+        return show_json(t);
+    }
+    t->frame.lines = SIZE_MAX;
+    t->frame.columns = t->cli->out.terminal ? (size_t)vxc_terminal_columns(stdout) : SIZE_MAX;
+    if (t->on_screen) {
+        vxc_top_screen_size(&t->frame.columns, &t->frame.lines);
+    }
+    vxc_top_draw(&view, &t->frame);
+    if (t->on_screen) {
+        vxc_top_screen_show(vxc_buffer_slice(&t->frame.text));
+    } else {
+        vxc_out_plain(&t->cli->out, vxc_buffer_slice(&t->frame.text));
+    }
+    return VXC_EXIT_DONE;
+}
+
+/* ---- living on ---- */
+
+/* True: quit. */
+static bool take_key(struct top *t)
+{
+    char keys[64];
+    const ssize_t count = read(STDIN_FILENO, keys, sizeof keys);
+
+    for (ssize_t i = 0; i < count; i++) {
+        switch (keys[i]) {
+        case 'q':
+        case 'Q':
+        case 4: /* Ctrl-D */
+            return true;
+        case ' ':
+            t->paused = !t->paused;
+            break;
+        case 's':
+            t->order = (t->order + 1) % VXC_TOP_ORDERS_COUNT;
+            t->asked_ms = 0; /* another order needs another list */
+            break;
+        case 27: /* the rest belongs to the key: an arrow, for one */
+            return false;
+        default:
+            break;
+        }
+    }
+    return count <= 0;
+}
+
+/* Until q or a signal; returns the exit status. */
+static int live(struct top *t)
+{
+    bool drawn = false, signal, key;
+
+    for (;;) {
+        if (!t->paused && vxc_clock_now_ms() - t->asked_ms >= t->every_ms) {
+            ask(t);
+            drawn = false;
+        }
+        const bool all = turn(t);
+        uint64_t since_ms = vxc_clock_now_ms() - t->asked_ms;
+        if (!drawn && (all || since_ms >= DRAW_MS)) {
+            const int rv = show(t);
+            drawn = true;
+            if (rv != 0 || (!t->on_screen && (fflush(stdout) != 0 || ferror(stdout)))) {
+                return rv; /* who reads has enough; finish tells */
+            }
+        }
+        const uint64_t next_ms = t->paused ? EVERY_MS_MAX : drawn ? t->every_ms : DRAW_MS;
+        since_ms = t->paused ? 0 : since_ms;
+        wait_for(t, next_ms > since_ms ? next_ms - since_ms : 0, &signal, &key);
+        const int number = signal ? vxc_top_screen_signal() : 0;
+        if (number != 0) {
+            return VXC_EXIT_SIGNAL + number;
+        }
+        if (key && take_key(t)) {
+            return VXC_EXIT_DONE;
+        }
+        drawn = drawn && !signal && !key;
+    }
+}
+
+static int live_on_screen(struct top *t)
+{
+    const int failed = vxc_top_screen_open();
+    int rv;
+
+    if (failed != 0) {
+        return vxc_cli_fail(t->cli, VXC_EXIT_REFUSED, "the terminal: %s", strerror(failed));
+    }
+    t->on_screen = t->frame.screen = true;
+    t->frame.color = t->cli->out.color;
+    rv = live(t);
+    vxc_top_screen_close();
+    return rv;
+}
+
+/* ---- the command ---- */
+
+static int read_options(struct top *t)
+{
+    struct vxc_cli *cli = t->cli;
+    const bool once = vxc_cli_has(cli, VXC_OPTION_ONCE);
+    int rv = vxc_cli_time(cli, VXC_OPTION_EVERY, once ? ONCE_MS : EVERY_MS, &t->every_ms);
+
+    if (rv == 0 && (t->every_ms < EVERY_MS_MIN || t->every_ms > EVERY_MS_MAX)) {
+        rv = vxc_cli_fail(cli, VXC_EXIT_USAGE, "--every \"%s\": expected 100ms to 1h",
+                          cli->value[VXC_OPTION_EVERY]);
+    }
+    return rv;
+}
+
+static int begin(struct top *t)
+{
+    int rv = vxc_cli_client(t->cli); /* it finds the endpoints, and is not used */
+
+    if (rv != 0) {
+        return rv;
+    }
+    t->lists = vxc_top_lists_new(t->cli->endpoints, vxc_namespace_filter(t->cli));
+    if (t->lists == NULL) {
+        return vxc_cli_fail_code(t->cli, VXC_ENOMEM, "");
+    }
+    vxc_top_look_begin(&t->look, t->cli->endpoints);
+    look_once(t);
+    if (vxc_top_answering(&t->look) == 0) {
+        const struct vxc_top_member *first = t->look.members[0];
+
+        return vxc_cli_fail_code(t->cli, first->is_denied ? VXC_EDENIED : VXC_ECLOSED, first->why);
+    }
+    look_once(t); /* rates begin here: to connect was load too */
+    if (vxc_namespace_filter(t->cli) != NULL && vxc_top_lists_why(t->lists)[0] != '\0') {
+        vxc_cli_say(t->cli, "no sessions or locks are shown: %s", vxc_top_lists_why(t->lists));
+    }
+    return 0;
+}
+
+static int show_once(struct top *t)
+{
+    bool signal, key;
+    int rv;
+
+    for (uint64_t now_ms = vxc_clock_now_ms(), began_ms = now_ms; now_ms - began_ms < t->every_ms;
+         now_ms = vxc_clock_now_ms()) {
+        wait_for(t, t->every_ms - (now_ms - began_ms), &signal, &key);
+        (void)turn(t);
+    }
+    look_once(t);
+    rv = show(t);
+    if (rv == 0 && vxc_top_primary(&t->look) == NULL) {
+        rv = vxc_cli_fail(
+            t->cli, VXC_EXIT_UNREACHED,
+            "there is no primary now: writes are refused, and reads may be out of date");
+    }
+    return rv;
+}
+
+static int run(struct vxc_cli *cli)
+{
+    static struct top top; /* the look alone is larger than a stack likes */
+    struct top *t = &top;
+    int rv;
+
+    *t = (struct top){.cli = cli};
+    rv = read_options(t);
+    if (rv == 0) {
+        rv = begin(t);
+    }
+    if (rv == 0) {
+        const bool json = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL;
+        rv = vxc_cli_has(cli, VXC_OPTION_ONCE) ? show_once(t)
+             : !json && vxc_top_screen_can()   ? live_on_screen(t)
+                                               : live(t);
+    }
+    vxc_top_look_end(&t->look);
+    vxc_top_lists_free(t->lists);
+    vxc_buffer_free(&t->frame.text);
+    return rv;
+}
+
+const struct vxc_cli_command vxc_top_commands[] = {
+    {.name = "",
+     .arguments = "",
+     .help = "all members, live: roles, indexes, lag, flushes, rates; locks that are waited for, "
+             "sessions. q ends it, space pauses",
+     .options = VXC_OPTION_BIT(ONCE) | VXC_OPTION_BIT(EVERY),
+     .run = run},
+    {0},
+};

@@ -1,0 +1,177 @@
+/* Figures of a member, out of its statuses. */
+#include "base/latency.h"
+
+#include "tools/vxc/status/trouble.h"
+#include "tools/vxc/top/top_look.h"
+
+#include <stdlib.h>
+
+static const char *text_of(const json_t *status, const char *name)
+{
+    const char *text = json_string_value(json_object_get(status, name));
+    return text == NULL ? "" : text;
+}
+
+const struct vxc_top_member *vxc_top_primary(const struct vxc_top_look *look)
+{
+    const struct vxc_top_member *primary = NULL;
+
+    for (size_t i = 0; i < look->count; i++) {
+        const struct vxc_top_member *m = look->members[i];
+        if (m->answers && strcmp(text_of(m->now, "role"), "primary") == 0 &&
+            (primary == NULL ||
+             vxc_census_number(m->now, "term") > vxc_census_number(primary->now, "term"))) {
+            primary = m;
+        }
+    }
+    return primary;
+}
+
+size_t vxc_top_answering(const struct vxc_top_look *look)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < look->count; i++) {
+        count += look->members[i]->answers;
+    }
+    return count;
+}
+
+bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_top_member *member,
+                    uint64_t *entries)
+{
+    const struct vxc_top_member *primary = vxc_top_primary(look);
+
+    *entries = 0;
+    if (primary == NULL || !member->answers) {
+        return false;
+    }
+    const uint64_t there = vxc_census_number(primary->now, "commit_index"),
+                   here = vxc_census_number(member->now, "applied_index");
+    *entries = there > here ? there - here : 0; /* it may have answered later */
+    return true;
+}
+
+/* ---- rates ---- */
+
+static const json_t *counts_of(const json_t *status, const char *what)
+{
+    return json_object_get(json_object_get(json_object_get(status, "latency"), what), "counts");
+}
+
+/* How many there were since `before` (NULL = the start), up to this step. */
+static uint64_t counted(const json_t *now, const json_t *before, const char *what, size_t steps)
+{
+    const json_t *new = counts_of(now, what), *old = counts_of(before, what);
+    json_int_t sum = 0;
+
+    for (size_t i = 0; i < steps && i < json_array_size(new); i++) {
+        sum += json_integer_value(json_array_get(new, i)) -
+               json_integer_value(json_array_get(old, i)); /* 0 of what is not there */
+    }
+    return sum < 0 ? 0 : (uint64_t)sum;
+}
+
+#define SECONDS_MIN 0.05 /* a rate of less is chance */
+
+static double grown(const struct vxc_top_member *m, const char *name)
+{
+    return (double)vxc_census_number(m->now, name) - (double)vxc_census_number(m->before, name);
+}
+
+struct vxc_top_rates vxc_top_rates_of(const struct vxc_top_member *m)
+{
+    struct vxc_top_rates rates = {.known = false};
+    const double seconds = m->before == NULL ? 0 : grown(m, "uptime_ms") / 1000;
+
+    if (!m->answers || seconds < SECONDS_MIN ||
+        strcmp(text_of(m->now, "role"), text_of(m->before, "role")) != 0) {
+        return rates;
+    }
+    const double writes = (double)counted(m->now, m->before, "write", SIZE_MAX);
+    /* Whatever else was answered is a read, but for what we have asked ourselves. */
+    const double reads =
+        grown(m, "replies_total") - writes - ((double)m->own_now - (double)m->own_before);
+    rates.known = true;
+    rates.writes = writes / seconds;
+    rates.reads = reads > 0 ? reads / seconds : 0;
+    return rates;
+}
+
+/* ---- flushes ---- */
+
+uint64_t vxc_top_flush_p99_us(const struct vxc_top_member *m)
+{
+    enum { ENOUGH = 100 }; /* of fewer, the 99th of a hundred is only the longest */
+    const json_t *steps = json_object_get(json_object_get(m->now, "latency"), "steps_us");
+    const json_t *before = m->window;
+    uint64_t all = counted(m->now, before, "flush", SIZE_MAX);
+
+    if (all < ENOUGH) {
+        before = NULL;
+        all = counted(m->now, before, "flush", SIZE_MAX);
+    }
+    if (all == 0) {
+        return 0;
+    }
+    for (size_t step = 0; step < json_array_size(steps); step++) {
+        if (counted(m->now, before, "flush", step + 1) * 100 >= all * 99) {
+            return (uint64_t)json_integer_value(json_array_get(steps, step));
+        }
+    }
+    return vxc_census_number(json_object_get(m->now, "log"), "flush_us_max");
+}
+
+/* ---- bounds ---- */
+
+/* Caches are meant to be full, and say nothing about what is left. */
+static bool is_cache(const char *name)
+{
+    return strcmp(name, "clean_rows") == 0 || strcmp(name, "lmdb_buffers") == 0 ||
+           strcmp(name, "event_history") == 0 || strcmp(name, "log_memory") == 0;
+}
+
+const char *vxc_top_fullest(const struct vxc_top_member *m, unsigned *percent)
+{
+    const char *fullest = NULL, *name;
+    double most = -1;
+    json_t *bound;
+
+    json_object_foreach(json_object_get(m->now, "bounds"), name, bound)
+    {
+        const uint64_t limit = vxc_census_number(bound, "limit");
+        const double part =
+            limit == 0 ? 0 : (double)vxc_census_number(bound, "used") / (double)limit;
+        if (!is_cache(name) && part > most) {
+            most = part;
+            fullest = name;
+        }
+    }
+    *percent = most < 0 ? 0 : (unsigned)(most * 100);
+    return fullest;
+}
+
+/* ---- what is wrong ---- */
+
+void vxc_top_trouble_of(const struct vxc_top_look *look, const struct vxc_top_member *member,
+                        char *text, size_t size)
+{
+    static struct vxc_census census; /* 30 KiB; what it points to is borrowed */
+    const struct vxc_census_row *row = &census.rows[0];
+    char trouble[VXC_TROUBLE_SIZE];
+
+    for (size_t i = 0; i < look->count; i++) {
+        const struct vxc_top_member *m = look->members[i];
+        census.rows[i] = (struct vxc_census_row){.id = m->id, .status = m->answers ? m->now : NULL};
+        row = m == member ? &census.rows[i] : row;
+    }
+    census.count = look->count;
+    vxc_trouble_text(&census, row, trouble);
+    if (member->answers || member->why[0] == '\0') {
+        (void)snprintf(text, size, "%s", trouble);
+    } else if (strcmp(trouble, "no answer") == 0) {
+        (void)snprintf(text, size, "%s", member->why);
+    } else {
+        (void)snprintf(text, size, "%s; %s", trouble, member->why);
+    }
+}

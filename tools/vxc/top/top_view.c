@@ -1,0 +1,299 @@
+#include "tools/vxc/top/top_view.h"
+
+#include "base/error.h"
+#include "client/payload.h"
+#include "tools/vxc/status/trouble.h"
+
+#include <inttypes.h>
+#include <time.h>
+
+enum { NUMBER_SIZE = 32 };
+
+/* ---- numbers as people read them ---- */
+
+static const char *rate_text(bool known, double rate, char text[NUMBER_SIZE])
+{
+    static const char units[] = " kMG";
+    size_t unit = 0;
+
+    while (rate >= 10000 && units[unit + 1] != '\0') {
+        rate /= 1000;
+        unit++;
+    }
+    if (!known) {
+        (void)snprintf(text, NUMBER_SIZE, "–");
+    } else if (unit == 0) {
+        (void)snprintf(text, NUMBER_SIZE, "%.0f", rate);
+    } else {
+        (void)snprintf(text, NUMBER_SIZE, "%.*f%c", rate < 100 ? 1 : 0, rate, units[unit]);
+    }
+    return text;
+}
+
+static const char *us_text(uint64_t us, char text[NUMBER_SIZE])
+{
+    if (us == 0) {
+        (void)snprintf(text, NUMBER_SIZE, "–");
+    } else if (us < 1000) {
+        (void)snprintf(text, NUMBER_SIZE, "%" PRIu64 "us", us);
+    } else if (us < 1000000) {
+        (void)snprintf(text, NUMBER_SIZE, "%.*fms", us < 10000 ? 1 : 0, (double)us / 1000);
+    } else {
+        (void)snprintf(text, NUMBER_SIZE, "%.1fs", (double)us / 1000000);
+    }
+    return text;
+}
+
+/* The largest unit is enough: "3d", "4h", "12s". */
+static const char *age_text(uint64_t ms, char text[NUMBER_SIZE])
+{
+    const uint64_t s = ms / 1000;
+
+    if (s < 120) {
+        (void)snprintf(text, NUMBER_SIZE, "%" PRIu64 "s", s);
+    } else if (s < 7200) {
+        (void)snprintf(text, NUMBER_SIZE, "%" PRIu64 "m", s / 60);
+    } else if (s < 172800) {
+        (void)snprintf(text, NUMBER_SIZE, "%" PRIu64 "h", s / 3600);
+    } else {
+        (void)snprintf(text, NUMBER_SIZE, "%" PRIu64 "d", s / 86400);
+    }
+    return text;
+}
+
+/* ---- the first line ---- */
+
+static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *frame)
+{
+    const struct vxc_top_member *primary = vxc_top_primary(view->look);
+    char line[256], clock[16] = "", writes[NUMBER_SIZE];
+    const time_t now = time(NULL);
+    struct tm tm;
+
+    if (localtime_r(&now, &tm) != NULL) {
+        (void)strftime(clock, sizeof clock, "%H:%M:%S", &tm);
+    }
+    if (primary == NULL) {
+        (void)snprintf(line, sizeof line, "%s  NO PRIMARY  %zu of %zu members answer%s", clock,
+                       vxc_top_answering(view->look), view->look->count,
+                       view->paused ? "  (paused)" : "");
+        vxc_top_frame_line(frame, VXC_TOP_RED, line);
+        return;
+    }
+    const struct vxc_top_rates rates = vxc_top_rates_of(primary);
+    (void)snprintf(
+        line, sizeof line,
+        "%s  primary %" PRIu64 "  term %" PRIu64 "  %s writes/s  %" PRIu64 " sessions  %" PRIu64
+        " locks held, %" PRIu64 " waited for%s",
+        clock, primary->id, vxc_census_number(primary->now, "term"),
+        rate_text(rates.known, rates.writes, writes), vxc_census_number(primary->now, "sessions"),
+        vxc_census_number(primary->now, "locks_held"),
+        vxc_census_number(primary->now, "locks_waiting"), view->paused ? "  (paused)" : "");
+    vxc_top_frame_line(frame, VXC_TOP_BOLD, line);
+}
+
+/* ---- members ---- */
+
+static void put_place(struct vxc_top_table *t, const struct vxc_top_member *m)
+{
+    if (m->id == 0) {
+        vxc_top_table_cell(t, "–");
+    } else {
+        vxc_top_table_cell(t, "%" PRIu64, m->id);
+    }
+    vxc_top_table_cell(t, "%s", m->address);
+}
+
+static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
+                       const struct vxc_top_member *m)
+{
+    const char *role = json_string_value(json_object_get(m->now, "role"));
+    const struct vxc_top_rates rates = vxc_top_rates_of(m);
+    char text[NUMBER_SIZE];
+    unsigned percent;
+    uint64_t lag;
+
+    vxc_top_table_cell(t, "%s", role == NULL ? "?" : role);
+    vxc_top_table_cell(t, "%" PRIu64, vxc_census_number(m->now, "term"));
+    vxc_top_table_cell(t, "%" PRIu64, vxc_census_number(m->now, "commit_index"));
+    vxc_top_table_cell(t, "%" PRIu64, vxc_census_number(m->now, "applied_index"));
+    if (vxc_top_lag_of(look, m, &lag)) {
+        vxc_top_table_cell(t, "%" PRIu64, lag);
+    } else {
+        vxc_top_table_cell(t, "–");
+    }
+    vxc_top_table_cell(t, "%s", us_text(vxc_census_number(m->now, "flush_us_recent"), text));
+    vxc_top_table_cell(t, "%s", us_text(vxc_top_flush_p99_us(m), text));
+    vxc_top_table_cell(t, "%s", rate_text(rates.known, rates.writes, text));
+    vxc_top_table_cell(t, "%s", rate_text(rates.known, rates.reads, text));
+    vxc_top_table_cell(t, "%" PRIu64, vxc_census_number(m->now, "connections"));
+    const char *fullest = vxc_top_fullest(m, &percent);
+    if (fullest != NULL && percent > 0) {
+        vxc_top_table_cell(t, "%u%% %s", percent, fullest);
+    } else {
+        vxc_top_table_cell(t, "0%%");
+    }
+    vxc_top_table_cell(t, "%s", age_text(vxc_census_number(m->now, "uptime_ms"), text));
+}
+
+static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *frame)
+{
+    static const struct vxc_top_column columns[] = {
+        {"ID", false, 0},      {"ADDRESS", true, 4},   {"ROLE", true, 0},     {"TERM", false, 5},
+        {"COMMIT", false, 6},  {"APPLIED", false, 9},  {"LAG", false, 1},     {"FLUSH", false, 7},
+        {"P99", false, 3},     {"WRITES/S", false, 2}, {"READS/S", false, 2}, {"CONNS", false, 8},
+        {"FULLEST", true, 10}, {"UP", false, 11},      {NULL, false, 0}};
+    const struct vxc_top_member *primary = vxc_top_primary(look);
+    struct vxc_top_table t;
+
+    vxc_top_table_begin(&t, columns, look->count);
+    for (size_t i = 0; i < look->count; i++) {
+        const struct vxc_top_member *m = look->members[i];
+        (void)vxc_top_table_row(&t, !m->answers    ? VXC_TOP_RED
+                                    : m == primary ? VXC_TOP_BOLD
+                                                   : VXC_TOP_PLAIN);
+        put_place(&t, m);
+        if (m->answers) {
+            put_member(&t, look, m);
+        } else {
+            vxc_top_table_cell(&t, "no answer");
+        }
+    }
+    vxc_top_table_end(&t, frame);
+}
+
+/* ---- what is wrong ---- */
+
+static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame *frame)
+{
+    char trouble[VXC_TROUBLE_SIZE + VXC_TOP_WHY_SIZE], line[sizeof trouble + 64];
+    const char *why = vxc_top_lists_why(view->lists);
+
+    if (vxc_top_primary(view->look) == NULL) {
+        vxc_top_frame_line(frame, VXC_TOP_RED,
+                           "there is no primary: writes are refused, reads may be out of date");
+    }
+    for (size_t i = 0; i < view->look->count; i++) {
+        const struct vxc_top_member *m = view->look->members[i];
+        vxc_top_trouble_of(view->look, m, trouble, sizeof trouble);
+        if (trouble[0] != '\0' && m->id == 0) {
+            (void)snprintf(line, sizeof line, "endpoint %.40s: %s", m->address, trouble);
+            vxc_top_frame_line(frame, VXC_TOP_RED, line);
+        } else if (trouble[0] != '\0') {
+            (void)snprintf(line, sizeof line, "member %" PRIu64 ": %s", m->id, trouble);
+            vxc_top_frame_line(frame, VXC_TOP_RED, line);
+        }
+    }
+    if (why[0] != '\0' && vxc_top_primary(view->look) != NULL) {
+        (void)snprintf(line, sizeof line, "sessions and locks could not be listed: %s", why);
+        vxc_top_frame_line(frame, VXC_TOP_RED, line);
+    }
+}
+
+/* ---- locks and sessions ---- */
+
+static void put_name(struct vxc_top_table *t, const struct vxc_top_name *name)
+{
+    vxc_top_table_bytes(t, vxc_slice(name->data, name->size), name->cut);
+}
+
+static void draw_locks(const struct vxc_top_page *page, struct vxc_top_frame *frame, size_t lines)
+{
+    static const struct vxc_top_column columns[] = {
+        {"LOCK", true, 0},   {"WAITING", false, 0},  {"HOLDER", true, 1}, {"SESSION", false, 2},
+        {"TOKEN", false, 3}, {"NAMESPACE", true, 4}, {NULL, false, 0}};
+    struct vxc_top_table t;
+
+    if (page->locks_count == 0 || lines < 3) {
+        return;
+    }
+    vxc_top_frame_line(frame, VXC_TOP_PLAIN, "");
+    vxc_top_table_begin(&t, columns, page->locks_count < lines - 2 ? page->locks_count : lines - 2);
+    for (size_t i = 0; i < page->locks_count; i++) {
+        const struct vxc_top_lock *l = &page->locks[i];
+        if (!vxc_top_table_row(&t, VXC_TOP_PLAIN)) {
+            break;
+        }
+        put_name(&t, &l->name);
+        vxc_top_table_cell(&t, "%" PRIu64, l->waiting);
+        put_name(&t, &l->owner);
+        vxc_top_table_cell(&t, "%" PRIu64, l->session);
+        vxc_top_table_cell(&t, "%" PRIu64, l->token);
+        put_name(&t, &l->place);
+    }
+    vxc_top_table_end(&t, frame);
+}
+
+static void draw_sessions(const struct vxc_top_page *page, struct vxc_top_frame *frame,
+                          size_t lines)
+{
+    static const struct vxc_top_column columns[] = {
+        {"SESSION", false, 0}, {"NAME", true, 0},   {"FROM", true, 3}, {"HEARD", false, 2},
+        {"HOLDS", false, 1},   {"WAITS", false, 1}, {NULL, false, 0}};
+    struct vxc_top_table t;
+    char text[NUMBER_SIZE];
+
+    if (page->sessions_count == 0 || lines < 3) {
+        return;
+    }
+    vxc_top_frame_line(frame, VXC_TOP_PLAIN, "");
+    vxc_top_table_begin(&t, columns,
+                        page->sessions_count < lines - 2 ? page->sessions_count : lines - 2);
+    for (size_t i = 0; i < page->sessions_count; i++) {
+        const struct vxc_top_session *s = &page->sessions[i];
+        if (!vxc_top_table_row(&t, s->connected ? VXC_TOP_PLAIN : VXC_TOP_DIM)) {
+            break;
+        }
+        vxc_top_table_cell(&t, "%" PRIu64, s->id);
+        put_name(&t, &s->name);
+        if (s->connected) {
+            put_name(&t, &s->address);
+        } else {
+            vxc_top_table_cell(&t, "not connected");
+        }
+        vxc_top_table_cell(&t, "%s", age_text(s->idle_ms, text));
+        vxc_top_table_cell(&t, "%" PRIu64, s->locks_held);
+        vxc_top_table_cell(&t, "%" PRIu64, s->locks_waiting);
+    }
+    vxc_top_table_end(&t, frame);
+}
+
+/* ---- all of it ---- */
+
+static void draw_keys(const struct vxc_top_view *view, struct vxc_top_frame *frame)
+{
+    static const char *const orders[] = {"locks", "silence", "name"};
+    char line[128];
+
+    while (vxc_top_frame_left(frame) > 1) {
+        vxc_top_frame_line(frame, VXC_TOP_PLAIN, "");
+    }
+    (void)snprintf(line, sizeof line, "q quit  space %s  s sessions by %s",
+                   view->paused ? "go on" : "pause", orders[view->order]);
+    vxc_top_frame_line(frame, VXC_TOP_DIM, line);
+}
+
+void vxc_top_draw(const struct vxc_top_view *view, struct vxc_top_frame *frame)
+{
+    const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
+    const size_t keys = frame->screen && frame->lines >= 8 ? 1 : 0;
+
+    vxc_top_frame_begin(frame);
+    draw_summary(view, frame);
+    draw_members(view->look, frame);
+    draw_troubles(view, frame);
+    if (frame->lines == SIZE_MAX) {
+        draw_locks(page, frame, SIZE_MAX);
+        draw_sessions(page, frame, SIZE_MAX);
+        return;
+    }
+    const size_t left = vxc_top_frame_left(frame), room = left > keys ? left - keys : 0;
+    /* Locks leave a third to the sessions, where both are long. */
+    const size_t third = page->sessions_count + 2 < room / 3 ? page->sessions_count + 2 : room / 3;
+    draw_locks(page, frame, room - third);
+    const size_t rest = vxc_top_frame_left(frame);
+    draw_sessions(page, frame, rest > keys ? rest - keys : 0);
+    if (keys > 0) {
+        draw_keys(view, frame);
+    }
+}

@@ -1,0 +1,21 @@
+/* What `vxc top` shows: the members, what is wrong, locks that somebody waits for, sessions. */
+#ifndef VXC_TOOLS_TOP_TOP_VIEW_H
+#define VXC_TOOLS_TOP_TOP_VIEW_H
+
+#include "tools/vxc/top/top_frame.h"
+#include "tools/vxc/top/top_lists.h"
+#include "tools/vxc/top/top_look.h"
+
+struct vxc_top_view {
+    const struct vxc_top_look *look;
+    const struct vxc_top_lists *lists;
+    enum vxc_top_order order; /* of the sessions */
+    bool paused;
+};
+
+/* For people. */
+void vxc_top_draw(const struct vxc_top_view *view, struct vxc_top_frame *frame);
+/* For programs: one object; NULL = out of memory. */
+json_t *vxc_top_json(const struct vxc_top_view *view);
+
+#endif
