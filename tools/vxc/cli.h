@@ -156,10 +156,24 @@ enum vxc_show {
     VXC_SHOW_COUNTERS, /* … of (name, value) */
 };
 
+/* Describes an option as one command uses it, in place of the shared text. A global option that is
+ * listed here is shown among the command's own. */
+struct vxc_option_help {
+    enum vxc_option_id id;
+    const char *text; /* NULL ends the list */
+};
+
+#define VXC_OPTION_HELP(...) ((const struct vxc_option_help[]){__VA_ARGS__, {0}})
+
+/* Help and manual pages wrap all texts except the examples. */
 struct vxc_cli_command {
     const char *name;      /* "put"; NULL ends a table */
     const char *arguments; /* "MAP KEY VALUE" */
-    const char *help;
+    const char *help;      /* a summary for lists: lower case, no final period */
+    const char *details;   /* optional sentences; "\n" separates paragraphs */
+    const char *example;   /* shell command lines, separated by "\n" */
+    const struct vxc_option_help *option_help; /* optional, from VXC_OPTION_HELP */
+    const char *exit_statuses; /* only if the common statuses do not apply: "0 ok, 1 warning" */
     int args_min;
     int args_max;     /* -1 = any number */
     uint64_t options; /* of its own, VXC_OPTION_BIT each */

@@ -24,7 +24,19 @@ static void print_exit_statuses(FILE *file)
     }
 }
 
-static void print_options(FILE *file, uint64_t set)
+const char *vxc_help_of_option(const struct vxc_cli_command *command, enum vxc_option_id id)
+{
+    const struct vxc_option_help *own = command != NULL ? command->option_help : NULL;
+
+    for (; own != NULL && own->text != NULL; own++) {
+        if (own->id == id) {
+            return own->text;
+        }
+    }
+    return vxc_options[id].help;
+}
+
+static void print_options(FILE *file, const struct vxc_cli_command *command, uint64_t set)
 {
     for (size_t i = 0; i < VXC_OPTIONS_COUNT; i++) {
         const struct vxc_option *o = &vxc_options[i];
@@ -35,7 +47,8 @@ static void print_options(FILE *file, uint64_t set)
         (void)snprintf(left, sizeof left, "%c%c%s --%s %s", o->letter != 0 ? '-' : ' ',
                        o->letter != 0 ? o->letter : ' ', o->letter != 0 ? "," : " ", o->name,
                        o->argument == NULL ? "" : o->argument);
-        (void)fprintf(file, "  %-32s %s\n", left, o->help);
+        (void)fprintf(file, "  %-32s %s\n", left,
+                      vxc_help_of_option(command, (enum vxc_option_id)i));
     }
 }
 
@@ -56,7 +69,7 @@ void vxc_help_program(FILE *file)
         (void)fprintf(file, "  %-14s %s\n", f->name, f->help);
     }
     (void)fprintf(file, "\noptions, before or after the command (-- ends them):\n");
-    print_options(file, vxc_global_options());
+    print_options(file, NULL, vxc_global_options());
     (void)fprintf(
         file, "\nWithout -e the cluster is where VERTX_CLUSTER_ENDPOINTS says, else the context, "
               "else\nthe file ./vxc-data/endpoint, else it is the node that is installed on this "
@@ -83,13 +96,21 @@ void vxc_help_command(FILE *file, const struct vxc_family *family,
     (void)fprintf(file, "usage: vxc %s%s%s %s\n\n%s%s\n", family->name,
                   command->name[0] != '\0' ? " " : "", command->name, command->arguments,
                   command->help, command->destructive ? " (asks first, or needs --yes)" : "");
+    if (command->details != NULL) {
+        (void)fprintf(file, "\n%s\n", command->details);
+    }
+    if (command->example != NULL) {
+        (void)fprintf(file, "\nExamples:\n%s\n", command->example);
+    }
     if (command->options != 0) {
         (void)fprintf(file, "\noptions:\n");
-        print_options(file, command->options);
+        print_options(file, command, command->options);
     }
     (void)fprintf(file, "\noptions of all commands:\n");
-    print_options(file, vxc_global_options());
-    if (strstr(command->help, "Exit status:") == NULL) { /* else it has its own */
+    print_options(file, command, vxc_global_options());
+    if (command->exit_statuses != NULL) {
+        (void)fprintf(file, "\nExit status: %s\n", command->exit_statuses);
+    } else {
         (void)fputc('\n', file);
         print_exit_statuses(file);
     }
