@@ -750,6 +750,48 @@ bool vxc_client_reached(struct vxc_client *client)
     return reached;
 }
 
+static enum vxc_failure_cause denial_cause(const struct vxc_client *client)
+{
+    const struct vxc_message_schema *denied =
+        vxc_message_schema(vxc_core_denied_kind(client->core));
+
+    if (client->denial.until_ms != 0 || !vxc_core_is_authenticated(client->core)) {
+        return VXC_FAILURE_CREDENTIALS;
+    }
+    return denied != NULL && denied->right == VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)
+               ? VXC_FAILURE_OPERATOR
+               : VXC_FAILURE_NAMESPACE;
+}
+
+static enum vxc_failure_cause failure_cause(const struct vxc_client *client, int code)
+{
+    struct vxc_error redirect;
+
+    if (code == VXC_EDENIED || client->denial.until_ms != 0) {
+        return denial_cause(client);
+    }
+    if (vxc_core_primary_is_unreachable(client->core, &redirect)) {
+        return VXC_FAILURE_REDIRECT;
+    }
+    if (client->refusal.code != 0) {
+        return client->refusal_cause;
+    }
+    return vxc_core_state(client->core) == VXC_CORE_READY ? VXC_FAILURE_OTHER
+                                                          : client->disconnect_cause;
+}
+
+enum vxc_failure_cause vxc_client_failure_cause(struct vxc_client *client, int code)
+{
+    enum vxc_failure_cause cause = VXC_FAILURE_OTHER;
+
+    if (client != NULL) {
+        lock(client);
+        cause = failure_cause(client, code);
+        unlock(client);
+    }
+    return cause;
+}
+
 int64_t vxc_client_silence_ms(struct vxc_client *client)
 {
     uint64_t heard_ms, now_ms;

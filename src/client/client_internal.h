@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/lookup.h"
 #include "client/core.h"
+#include "client/failure.h"
 #include "client/router.h"
 #include "client/token_file.h"
 #include "tls/context.h"
@@ -92,6 +93,8 @@ struct vxc_client {
     /* A server takes no clear text, one side not the other's TLS, or the token cannot be sent. This
      * is told although other servers are silent or gone, until one answers. Code 0: nothing. */
     struct vxc_error refusal;
+    enum vxc_failure_cause refusal_cause;
+    enum vxc_failure_cause disconnect_cause; /* of the last connection or attempt */
     bool heeds_refusals; /* until a server has served it: when all refuse, nobody waits on */
     char endpoint_text[VXC_ENDPOINT_TEXT_SIZE];
     uint8_t *read_buffer;

@@ -114,6 +114,8 @@ void vxc_core_renew(struct vxc_core *core, uint64_t now_ms);
 bool vxc_core_is_authenticated(const struct vxc_core *core);
 /* Has the server answered anything with VXC_EDENIED since the last call? */
 bool vxc_core_take_denied(struct vxc_core *core);
+/* The kind of the last request that was denied; 0 = none. */
+uint16_t vxc_core_denied_kind(const struct vxc_core *core);
 /* Without a connection: fails all requests, and the wait for a session, with VXC_EDENIED. A write
  * that may have been applied gets VXC_EUNKNOWN. An open session is kept until the client has been
  * denied for its whole timeout. */

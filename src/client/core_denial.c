@@ -30,6 +30,11 @@ bool vxc_core_take_denied(struct vxc_core *core)
     return denied;
 }
 
+uint16_t vxc_core_denied_kind(const struct vxc_core *core)
+{
+    return core->denied_kind;
+}
+
 /* ---- whose refusal counts ---- */
 
 bool vxc_core_can_appeal(const struct vxc_core *core)
@@ -64,6 +69,7 @@ void vxc_core_fail_denied(struct vxc_core *core, struct pending *p, const char *
 {
     struct vxc_error unknown = {0};
 
+    core->denied_kind = p->kind;
     if (p->read || !p->ever_sent) {
         vxc_core_fail(core, p, VXC_EDENIED, reason);
         return;

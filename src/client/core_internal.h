@@ -115,10 +115,11 @@ struct vxc_core {
     struct vxc_buffer namespace_name;
     struct vxc_buffer client_name;
     struct vxc_buffer token;
-    uint64_t refused_ms; /* since when followers have refused the credential; 0 = they have not */
-    bool authenticated;  /* the hello reply named the user */
-    bool denied;         /* see vxc_core_take_denied() */
-    bool renewing;       /* the connection is left for one with a new credential */
+    uint64_t refused_ms;  /* since when followers have refused the credential; 0 = they have not */
+    bool authenticated;   /* the hello reply named the user */
+    bool denied;          /* see vxc_core_take_denied() */
+    uint16_t denied_kind; /* see vxc_core_denied_kind() */
+    bool renewing;        /* the connection is left for one with a new credential */
 
     enum vxc_core_state state;
     bool was_ready;

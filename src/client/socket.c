@@ -2,6 +2,7 @@
 #include "client/client_internal.h"
 
 #include "base/order.h"
+#include "tls/stream.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -81,6 +82,20 @@ static const char *without_endpoint(const struct vxc_client *client, const char 
                : reason;
 }
 
+static enum vxc_failure_cause disconnect_cause(const struct vxc_client *client, int why)
+{
+    if (why == VXC_ETIMEOUT || why == VXC_ENOTPRIMARY) {
+        return VXC_FAILURE_OTHER;
+    }
+    if (client->tls.shaking) {
+        return vxc_tls_stream_problem(client->tls.stream)[0] != '\0' ? VXC_FAILURE_CERTIFICATE
+                                                                     : VXC_FAILURE_HANDSHAKE;
+    }
+    return why != VXC_ECLOSED && vxc_core_state(client->core) == VXC_CORE_HELLO
+               ? VXC_FAILURE_HANDSHAKE
+               : VXC_FAILURE_OTHER;
+}
+
 /* Drops the connection, or what was to become one; where the next one goes follows from why. The
  * reason stays in client->error. */
 static void disconnect(struct vxc_client *client, int why)
@@ -90,6 +105,7 @@ static void disconnect(struct vxc_client *client, int why)
     const bool denied_by_primary =
         why == VXC_EDENIED && !client->connecting && vxc_core_server(client->core)->primary;
 
+    client->disconnect_cause = disconnect_cause(client, why);
     if (why == VXC_ETIMEOUT) {
         forget_silent(client);
     }
@@ -124,6 +140,9 @@ static void disconnect_refused(struct vxc_client *client, int why)
     client->refusal = client->error;
     client->refusal.code = VXC_ECLOSED;
     disconnect(client, why);
+    client->refusal_cause = client->disconnect_cause == VXC_FAILURE_CERTIFICATE
+                                ? VXC_FAILURE_CERTIFICATE
+                                : VXC_FAILURE_HANDSHAKE;
     if (by_all && client->heeds_refusals) {
         vxc_core_hurry(client->core, vxc_client_now_ms(client));
     }

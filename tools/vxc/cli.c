@@ -103,48 +103,51 @@ int vxc_cli_exit_of(const struct vxc_cli *cli, int code)
     }
 }
 
-/* What a person can do about it; NULL when the text says it all. */
-static const char *advice(const struct vxc_cli *cli, int status, const char *text)
+static const char *connection_advice(const struct vxc_cli *cli, enum vxc_failure_cause cause)
 {
-    switch (status) {
-    case VXC_EXIT_UNREACHED:
-        if (strstr(text, "the certificate ") != NULL) {
-            return "whose certificate is whose: vxc cert show DIR, here and for the node's --tls";
-        }
-        if (strstr(text, " TLS") != NULL || strstr(text, "refused the hello") != NULL ||
-            strstr(text, " redirects to it") != NULL) {
-            return NULL;
-        }
-        if (vxc_installed_is_asked()) {
-            return "the node of this machine does not answer; start it: service vertx-cluster "
-                   "start";
-        }
-        if (vxc_context_says_where(cli)) {
-            return "is vxcd running there? the place comes from a context: vxc context list";
-        }
-        return "is vxcd running there? name another place with -e HOST:PORT or "
-               "VERTX_CLUSTER_ENDPOINTS";
-    case VXC_EXIT_TIMEOUT:
-        if (strstr(text, " is denied") != NULL) {
-            return NULL;
-        }
-        return "allow more time with --timeout, and look with: vxc status";
-    default:
+    if (cause == VXC_FAILURE_CERTIFICATE) {
+        return "compare vxc cert show DIR for your --tls directory and for the node's";
+    }
+    if (cause != VXC_FAILURE_OTHER) {
         return NULL;
     }
+    if (vxc_installed_is_asked()) {
+        return "the local node is not responding; start it: service vertx-cluster start";
+    }
+    if (vxc_context_says_where(cli)) {
+        return "is vxcd running there? the endpoints come from a context: vxc context list";
+    }
+    return "is vxcd running there? set other endpoints with -e HOST:PORT or "
+           "VERTX_CLUSTER_ENDPOINTS";
+}
+
+/* The remedy; NULL if the message already has one. */
+static const char *advice(const struct vxc_cli *cli, int code, int status)
+{
+    const enum vxc_failure_cause cause = vxc_client_failure_cause(cli->client, code);
+
+    if (code == VXC_EDENIED) {
+        return vxc_credentials_advice(cli, cause);
+    }
+    if (status == VXC_EXIT_UNREACHED) {
+        return connection_advice(cli, cause);
+    }
+    return status == VXC_EXIT_TIMEOUT && cause != VXC_FAILURE_CREDENTIALS
+               ? "increase --timeout, and check the cluster with: vxc status"
+               : NULL;
 }
 
 int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)
 {
     const int status = vxc_cli_exit_of(cli, code);
+    const char *remedy = cli->quiet ? NULL : advice(cli, code, status);
 
     (void)vxc_cli_fail(cli, status, "%s", text[0] != '\0' ? text : vxc_strerror(code));
     if (code == VXC_ENOSPC) {
-        (void)fprintf(stderr, "  remove something, or make room on the server's disk\n");
-    } else if (!cli->quiet && code == VXC_EDENIED) {
-        (void)fprintf(stderr, "  %s\n", vxc_credentials_advice(cli, text));
-    } else if (!cli->quiet && advice(cli, status, text) != NULL) {
-        (void)fprintf(stderr, "  %s\n", advice(cli, status, text));
+        remedy = "delete data, or free disk space on the server";
+    }
+    if (remedy != NULL) {
+        (void)fprintf(stderr, "  %s\n", remedy);
     }
     return status;
 }

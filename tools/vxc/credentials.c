@@ -114,17 +114,15 @@ int vxc_credentials_fail_client(const struct vxc_cli *cli, int code)
 
 /* ---- denied access ---- */
 
-const char *vxc_credentials_advice(const struct vxc_cli *cli, const char *text)
+const char *vxc_credentials_advice(const struct vxc_cli *cli, enum vxc_failure_cause cause)
 {
-    const bool is_authenticated = strncmp(text, "user ", 5) == 0;
-
-    if (!is_authenticated) {
+    if (cause == VXC_FAILURE_OPERATOR) {
+        return "use the --token-file or --tls of an operator";
+    }
+    if (cause != VXC_FAILURE_NAMESPACE) {
         return vxc_credentials_token_file() != NULL
                    ? "the token comes from --token-file, " TOKEN_VARIABLE " or the context"
                    : "authenticate with --token-file FILE, or with a client certificate: --tls DIR";
-    }
-    if (strstr(text, " namespace") == NULL) {
-        return "use the --token-file or --tls of an operator";
     }
     if (cli->value[VXC_OPTION_NAMESPACE] == NULL) {
         return "select a namespace with -n; vxc namespace list shows those that you can access";

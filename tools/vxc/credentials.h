@@ -5,6 +5,7 @@
 #ifndef VXC_TOOLS_CREDENTIALS_H
 #define VXC_TOOLS_CREDENTIALS_H
 
+#include "client/failure.h"
 #include "tools/vxc/cli.h"
 
 /* Puts --tls, --tls-name and --token-file into the environment. Returns 0, or an exit status after
@@ -20,8 +21,8 @@ int vxc_credentials_check(const struct vxc_cli *cli);
  * the exit status. */
 int vxc_credentials_fail_client(const struct vxc_cli *cli, int code);
 
-/* What to do about VXC_EDENIED with this message. */
-const char *vxc_credentials_advice(const struct vxc_cli *cli, const char *text);
+/* The remedy for VXC_EDENIED. */
+const char *vxc_credentials_advice(const struct vxc_cli *cli, enum vxc_failure_cause cause);
 
 /* Called after a command has run: reports connection options that had no effect. */
 void vxc_credentials_report_unused(const struct vxc_cli *cli);
