@@ -38,12 +38,12 @@ static int run_init(struct vxc_cli *cli)
         return fail(cli, rv, &err);
     }
     vxc_cli_say(cli,
-                "made %s/node for the nodes (vxcd --tls), %s/admin and %s/client for clients (vxc "
-                "--tls)",
+                "created %s/node for the nodes (vxcd --tls), and %s/admin and %s/client for "
+                "clients (vxc --tls)",
                 dir, dir, dir);
     vxc_cli_say(cli,
-                "%s/ca/ca.key makes further certificates: keep it safe, no server and no client "
-                "needs it",
+                "%s/ca/ca.key is the CA's private key: keep it safe; it is needed only to issue "
+                "certificates",
                 dir);
     return VXC_EXIT_DONE;
 }
@@ -62,20 +62,19 @@ static int run_issue(struct vxc_cli *cli)
         return fail(cli, rv, &err);
     }
     if (order.key_is_kept) {
-        vxc_cli_say(cli, "renewed with the same key; if that key is stolen or refused, run this "
-                         "again with --new-key");
+        vxc_cli_say(cli, "renewed the certificate with the same key; if that key is compromised or "
+                         "revoked, run this command again with --new-key");
     } else if (order.key_was_refused) {
-        vxc_cli_say(cli, "the previous key is refused, so there is a new one: deploy tls.key "
+        vxc_cli_say(cli, "generated a new key because the previous one is revoked: deploy tls.key "
                          "together with tls.crt");
     } else if (order.replaced[0] != '\0') {
-        vxc_cli_say(
-            cli,
-            "deploy tls.key together with tls.crt; the previous key is valid unless you have run: "
-            "vxc cert refuse %s",
-            order.replaced);
+        vxc_cli_say(cli,
+                    "deploy tls.key together with tls.crt; the previous key stays valid until you "
+                    "revoke it: vxc cert refuse %s",
+                    order.replaced);
     }
     if (order.authority_is_added) {
-        vxc_cli_say(cli, "ca.crt did not have the issuing authority: it was appended");
+        vxc_cli_say(cli, "appended the issuing CA to ca.crt, which did not contain it");
     }
     return VXC_EXIT_DONE;
 }
@@ -107,8 +106,8 @@ static void show_one(void *data, const struct vxc_tls_certificate *one)
         vxc_cli_say(cli, "%s: the certificate %s is not yet valid", one->file, one->names);
     } else if (one->limits_chain) {
         vxc_utc_text(one->until_s, until);
-        vxc_cli_say(cli, "%s: the chain expires with the authority %s, at %s", one->file,
-                    one->names, until);
+        vxc_cli_say(cli, "%s: the certificate chain is valid only until the CA %s expires, at %s",
+                    one->file, one->names, until);
     }
 }
 
@@ -163,7 +162,7 @@ static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate
 
     if (has_name(one, VXC_TLS_NODE_NAME) || (node_name != NULL && has_name(one, node_name))) {
         vxc_cli_warn("this is a node certificate: clients still trust it, and nodes can no longer "
-                     "query each other with its key; to revoke it, replace the authority");
+                     "query each other with its key; to revoke it fully, replace the CA");
     }
     if (has_name(one, "client.vxc.internal")) {
         vxc_cli_warn(
@@ -177,7 +176,7 @@ static int confirm_refusal(struct vxc_cli *cli, const struct vxc_tls_certificate
         vxc_cli_warn("this is the caller's own certificate: it needs a new key to connect again");
         return 0; /* as released */
     }
-    (void)snprintf(question, sizeof question, "%s. Refuse it anyway?", risk);
+    (void)snprintf(question, sizeof question, "%s. Revoke it anyway?", risk);
     return vxc_cli_can_ask() ? vxc_cli_ask(cli, question)
                              : vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s, or add --yes", risk);
 }
@@ -222,10 +221,12 @@ static void record_refusal(struct vxc_cli *cli, const char *key)
     const int rv = vxc_tls_authority_record_refusal(cli->argv[0], key, &err);
 
     if (rv != 0 && rv != VXC_ENOTFOUND) {
-        vxc_cli_warn("cannot record the refused key: %s", err.text);
+        vxc_cli_warn("cannot record the revoked key: %s", err.text);
     }
     if (rv != 0) {
-        vxc_cli_say(cli, "its replacement needs a new key: vxc cert issue DIR NAME --new-key");
+        vxc_cli_say(
+            cli,
+            "issue the replacement certificate with a new key: vxc cert issue DIR NAME --new-key");
     }
 }
 
@@ -241,9 +242,10 @@ static int run_refuse(struct vxc_cli *cli)
         return fail(cli, rv, &err);
     }
     if (first.is_authority || strcmp(first.file, "ca.crt") == 0) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "%s: an authority is not refused but taken out of ca.crt of the nodes",
-                            cli->argv[0]);
+        return vxc_cli_fail(
+            cli, VXC_EXIT_USAGE,
+            "%s: cannot revoke a CA certificate; remove it from ca.crt on every node instead",
+            cli->argv[0]);
     }
     (void)snprintf(name, sizeof name, "%s%s", VXC_USER_REFUSED, first.fingerprint);
     rv = confirm_refusal(cli, &first);
@@ -253,17 +255,17 @@ static int run_refuse(struct vxc_cli *cli)
     }
     record_refusal(cli, first.key);
     if (without_key == VXC_ECONFLICT) {
-        vxc_cli_say(cli, "its key is already refused by another entry of vxc user list: %s%s",
-                    VXC_USER_KEY, first.key);
+        vxc_cli_say(
+            cli, "the certificate's key is already revoked by another entry in vxc user list: %s%s",
+            VXC_USER_KEY, first.key);
     } else if (without_key != 0) { /* also when quiet */
-        vxc_cli_warn("other certificates for the same key are still accepted, "
-                     "because refusing a key needs state format 3; run this command again "
-                     "when all members are upgraded");
+        vxc_cli_warn(
+            "other certificates for the same key are still accepted, because revoking a key needs "
+            "state format 3; run this command again when all members are upgraded");
     }
-    vxc_cli_say(cli,
-                "the certificate %s is refused from now on%s; to take that back: vxc user "
-                "remove %s",
-                first.names, without_key == 0 ? ", with every other one for its key" : "", name);
+    vxc_cli_say(cli, "revoked the certificate %s%s; to undo this, run: vxc user remove %s",
+                first.names, without_key == 0 ? " and all other certificates for its key" : "",
+                name);
     return VXC_EXIT_DONE;
 }
 

@@ -78,7 +78,8 @@ static int dump(struct vxc_cli *cli, struct vxc_dump_filter *filter)
     }
     if (vxc_cli_has(cli, VXC_OPTION_LOG)) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "the log is read from files only; add --data DIR (the node may run)");
+                            "--log requires --data DIR, because the Raft log is read from files "
+                            "(the node may be running)");
     }
     vxc_out_begin(&cli->out, columns);
     cli->out.cuts_text = true;

@@ -56,7 +56,8 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
 static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
 {
     if (vxc_text_u64(text, id) != VXC_OK || *id == 0) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not the id of a member", text);
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "\"%s\" is not a valid member id (see vxc member list)", text);
     }
     return 0;
 }
@@ -109,7 +110,7 @@ static struct strength strength_of(const struct vxc_members *members, uint64_t w
     return s;
 }
 
-/* "3 voters, of which 1 may fail" */
+/* "3 voters, failure tolerance 1" */
 static const char *say_strength(const struct strength *s, char text[96])
 {
     char down[32] = "";
@@ -117,13 +118,8 @@ static const char *say_strength(const struct strength *s, char text[96])
     if (s->up < s->voters) {
         (void)snprintf(down, sizeof down, " (%d down)", s->voters - s->up);
     }
-    if (may_fail(s) > 0) {
-        (void)snprintf(text, 96, "%d voters%s, of which %d more may fail", s->voters, down,
-                       may_fail(s));
-    } else {
-        (void)snprintf(text, 96, "%d voters%s, of which %s may fail", s->voters, down,
-                       s->up < s->voters ? "no other one" : "none");
-    }
+    (void)snprintf(text, 96, "%d voters%s, failure tolerance %d", s->voters, down,
+                   may_fail(s) > 0 ? may_fail(s) : 0);
     return text;
 }
 
@@ -136,15 +132,15 @@ static int ask_about_voter(struct vxc_cli *cli, const struct vxc_member *member,
     if (vxc_cli_has(cli, VXC_OPTION_YES) || !vxc_cli_can_ask()) {
         return 0;
     }
-    (void)snprintf(question, sizeof question,
-                   "node %" PRIu64 " (%s) is a voter, and its id never comes back\n"
-                   "  now         %s\n"
-                   "  without it  %s%s\n"
-                   "  remove it?",
-                   member->id, member->address[0] == '\0' ? "address not known" : member->address,
-                   say_strength(now, before), say_strength(then, after),
-                   may_fail(then) < may_fail(now) ? "; to replace it, first: vxc member add ADDRESS"
-                                                  : "");
+    (void)snprintf(
+        question, sizeof question,
+        "node %" PRIu64 " (%s) is a voter, and its id cannot be reused after removal\n"
+        "  now         %s\n"
+        "  without it  %s%s\n"
+        "  remove it?",
+        member->id, member->address[0] == '\0' ? "address unknown" : member->address,
+        say_strength(now, before), say_strength(then, after),
+        may_fail(then) < may_fail(now) ? "; to replace it, first run: vxc member add ADDRESS" : "");
     return vxc_cli_ask(cli, question);
 }
 
@@ -178,7 +174,7 @@ static int run_remove(struct vxc_cli *cli)
     if (rv == 0) {
         vxc_cli_show_done(cli, &reply);
         if (voter) {
-            vxc_cli_say(cli, "node %" PRIu64 " is removed: before %s; now %s", request.id,
+            vxc_cli_say(cli, "removed node %" PRIu64 "; before: %s; now: %s", request.id,
                         say_strength(&now, before), say_strength(&then, after));
         }
     }
@@ -261,8 +257,9 @@ static int run_list(struct vxc_cli *cli)
     }
     rv = cli->out.mode == VXC_OUT_TABLE ? show_table(cli, &members) : show_rows(cli, &members);
     if (rv == 0 && !primary) {
-        rv = vxc_cli_fail(cli, VXC_EXIT_UNREACHED,
-                          "there is no primary now: this is what a backup knows");
+        rv = vxc_cli_fail(
+            cli, VXC_EXIT_UNREACHED,
+            "the cluster has no primary: this list comes from a follower and may be stale");
     }
     return rv;
 }

@@ -114,7 +114,7 @@ static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
     const bool named = dir != NULL && dir[0] != '\0';
 
     if (!named) {
-        vxc_cli_say(cli, "\"certs/node\" must be a copy of the other members' --tls");
+        vxc_cli_say(cli, "\"certs/node\" must be a copy of the other members' --tls directory");
     }
     return put_option(out, " --tls ", named ? dir : "certs/node");
 }
@@ -146,8 +146,8 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     rv = rv != 0 ? rv : put_option(out, " --join ", (const char *)places.data);
     if (rv == 0 && off_loopback && !exposed) {
         vxc_cli_say(cli,
-                    "%s is the address of the other members, and no other machine can reach it: "
-                    "start them with --host or --advertise first",
+                    "the existing members use the loopback address %s, which other machines cannot "
+                    "reach: restart them with --host or --advertise first",
                     (const char *)places.data);
     }
     if (rv == 0 && (off_loopback || exposed || habits.secret)) {
@@ -218,10 +218,9 @@ static void draw_beginning(struct vxc_cli *cli, struct joining *j, const char *a
 
     if (total == 0) {
         vxc_bar_draw(&j->bar, "waiting", 0,
-                     status == NULL ? "  for the node to be started"
-                                    : "  for the node to be heard");
+                     status == NULL ? "  for the node to start" : "  for the node to connect");
     } else {
-        (void)snprintf(text, sizeof text, "  %.0f of %.0f MB of the state", (double)done / 1e6,
+        (void)snprintf(text, sizeof text, "  %.0f of %.0f MB of the snapshot", (double)done / 1e6,
                        (double)total / 1e6);
         vxc_bar_draw(&j->bar, done < total ? "fetching" : "checking", (double)done / (double)total,
                      text);
@@ -239,7 +238,7 @@ static bool has_caught_up(struct vxc_cli *cli, struct joining *j)
     char text[64];
 
     if (vxc_members_ask(cli, false, ANSWER_MS, &members) != VXC_OK) {
-        vxc_bar_draw(&j->bar, "waiting", 0, "  no answer from a primary");
+        vxc_bar_draw(&j->bar, "waiting", 0, "  for a response from the primary");
         return false;
     }
     member = vxc_members_find(&members, j->id);
@@ -307,11 +306,15 @@ static int see_through(struct vxc_cli *cli, struct joining *j)
             continue;
         }
         vxc_bar_clear(&j->bar);
-        vxc_cli_say(cli, "node %" PRIu64 " stays a standby; later: vxc member promote %" PRIu64,
-                    j->id, j->id);
-        return signal_number != 0 ? VXC_EXIT_SIGNAL + signal_number
-                                  : vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
-                                                 "node %" PRIu64 " has not caught up yet", j->id);
+        vxc_cli_say(
+            cli,
+            "node %" PRIu64
+            " remains a standby; to make it a voter later, run: vxc member promote %" PRIu64,
+            j->id, j->id);
+        return signal_number != 0
+                   ? VXC_EXIT_SIGNAL + signal_number
+                   : vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
+                                  "timed out waiting for node %" PRIu64 " to catch up", j->id);
     }
 }
 
@@ -353,8 +356,8 @@ static int check_is_reached(struct vxc_cli *cli, const char *address,
         if (m->rank != VXC_RANK_STANDBY && read_place(m->address, &other) &&
             !vxc_host_is_loopback(other.host)) {
             return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                                "%s can be reached on its own machine only, and member %" PRIu64
-                                " is at %s: give the address that the new node has on that network",
+                                "%s is a loopback address, but member %" PRIu64
+                                " is at %s: specify the new node's address on that network",
                                 address, m->id, m->address);
         }
     }
@@ -383,8 +386,9 @@ static int check_place(struct vxc_cli *cli, const char *address)
     if (vxc_members_find(&members, id) != NULL &&
         json_equal(json_object_get(there, "cluster_id"), json_object_get(ours, "cluster_id"))) {
         rv = vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
-                          "member %" PRIu64 " answers at %s: give the new member another address, "
-                          "or remove that one first (vxc member remove %" PRIu64 ")",
+                          "member %" PRIu64 " is already running at %s: use another address, or "
+                                            "remove that member first (vxc member remove %" PRIu64
+                          ")",
                           id, address, id);
     }
     json_decref(ours);
@@ -411,10 +415,10 @@ int vxc_run_member_add(struct vxc_cli *cli)
     }
     if (vxc_endpoints_parse(node.address, endpoints, &count, NULL) != VXC_OK || count != 1 ||
         vxc_host_is_wildcard(endpoints[0].host)) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "\"%s\" is not an address of a node; expected HOST:PORT, as in "
-                            "127.0.0.1:7400",
-                            node.address);
+        return vxc_cli_fail(
+            cli, VXC_EXIT_USAGE,
+            "invalid node address \"%s\": expected HOST:PORT, such as 127.0.0.1:7400",
+            node.address);
     }
     rv = check_place(cli, node.address);
     if (rv != 0) {

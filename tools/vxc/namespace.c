@@ -83,7 +83,9 @@ static int find(struct vxc_cli *cli, struct vxc_slice wanted, struct names *name
             return 0;
         }
         if (reply.next.size > sizeof cursor) {
-            return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "a cursor of %zu bytes", reply.next.size);
+            return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
+                                "invalid response: the page cursor is too long (%zu bytes)",
+                                reply.next.size);
         }
         memcpy(cursor, reply.next.data, reply.next.size);
         request.cursor = vxc_bytes(cursor, reply.next.size);
@@ -96,7 +98,7 @@ static void say_missing(const struct vxc_cli *cli, const char *name, const struc
     struct vxc_buffer shown = {0};
 
     if (vxc_text_escape(&shown, vxc_slice_of_string(name)) == VXC_OK) {
-        vxc_cli_say(cli, "there is no namespace \"%.*s\"%s%s%s", (int)shown.size,
+        vxc_cli_say(cli, "namespace \"%.*s\" does not exist%s%s%s", (int)shown.size,
                     (const char *)shown.data, meant != NULL ? "; did you mean \"" : "",
                     meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
     }
@@ -206,7 +208,7 @@ int vxc_namespace_take_argument(struct vxc_cli *cli)
 
     if (name != NULL && strcmp(name, cli->argv[0]) != 0) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "--namespace names another namespace than the argument: omit it");
+                            "--namespace conflicts with the NAMESPACE argument: omit the option");
     }
     cli->value[VXC_OPTION_NAMESPACE] = cli->argv[0];
     return 0;

@@ -82,10 +82,13 @@ static int run_join(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    vxc_cli_say(cli, "joined; %u nodes; leaves on SIGINT or SIGTERM", reply.rows.count);
+    vxc_cli_say(cli, "joined the node registry (%u nodes); send SIGINT or SIGTERM to leave",
+                reply.rows.count);
     signal_number = stay(cli, signals);
     if (signal_number == 0) {
-        return vxc_cli_fail_code(cli, VXC_ESESSION, "the session has ended: the node has left");
+        return vxc_cli_fail_code(
+            cli, VXC_ESESSION,
+            "the session has expired or was closed, which removed the node from the registry");
     }
     rv = vxc_client_session_close(cli->client);
     return rv != VXC_OK ? vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client))

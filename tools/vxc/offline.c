@@ -51,7 +51,7 @@ static int find_folders(struct offline *o, const char *data)
     const int size = snprintf(o->state_path, sizeof o->state_path, "%s/state", data);
 
     if (size < 0 || (size_t)size >= sizeof o->state_path) {
-        return vxc_cli_fail(o->cli, VXC_EXIT_USAGE, "the name of the folder is too long");
+        return vxc_cli_fail(o->cli, VXC_EXIT_USAGE, "the path of the data directory is too long");
     }
     (void)snprintf(o->log_path, sizeof o->log_path, "%s/log", data);
     o->data = data;
@@ -60,7 +60,7 @@ static int find_folders(struct offline *o, const char *data)
     }
     if (stat(o->log_path, &st) != 0 || !S_ISDIR(st.st_mode)) {
         return vxc_cli_fail(o->cli, VXC_EXIT_USAGE,
-                            "%s: there is no log in it: is it the --data of a vxcd?", data);
+                            "%s is not a vxcd data directory: it contains no Raft log", data);
     }
     return 0;
 }
@@ -144,7 +144,8 @@ static int open_and_replay(struct offline *o)
     if (rv == VXC_OK && vxc_log_last_index(o->log) > vxc_fsm_applied_index(o->fsm) &&
         vxc_log_first_index(o->log) > vxc_fsm_applied_index(o->fsm) + 1) {
         return vxc_error_set(&o->err, VXC_ECORRUPT,
-                             "%s begins at entry %" PRIu64 ", but the state ends at entry %" PRIu64,
+                             "entries are missing: %s begins at entry %" PRIu64
+                             ", but the state ends at entry %" PRIu64,
                              o->log_path, vxc_log_first_index(o->log),
                              vxc_fsm_applied_index(o->fsm));
     }
@@ -159,7 +160,7 @@ static int show_page(struct offline *o, struct vxc_slice rows, uint64_t *left)
     struct vxc_list list;
 
     if (vxc_list_read_items(rows, &list) != VXC_OK) {
-        return vxc_cli_fail_code(o->cli, VXC_EPROTO, "a page of rows cannot be read");
+        return vxc_cli_fail_code(o->cli, VXC_EPROTO, "cannot decode a page of rows");
     }
     while (*left > 0 && vxc_list_next_item(&list, &database) && vxc_list_next_item(&list, &line)) {
         *left -= vxc_dump_select(o->cli, o->filter, vxc_bytes(database.data, database.size),
@@ -261,7 +262,7 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
     int rv = vxc_entry_read_head(entry->payload, &head, &rest);
 
     if (rv != VXC_OK) {
-        return fail_entry(o, entry->index, rv, "not an entry that this version knows");
+        return fail_entry(o, entry->index, rv, "this version cannot decode the entry");
     }
     if (head.count == 0) {
         show_line(o, entry, "tick", &head, 0, vxc_slice(NULL, 0));
@@ -279,7 +280,8 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
         }
     }
     vxc_buffer_free(&described);
-    return rv != VXC_OK ? fail_entry(o, entry->index, rv, "a command that cannot be decoded") : 0;
+    return rv != VXC_OK ? fail_entry(o, entry->index, rv, "cannot decode a command in the entry")
+                        : 0;
 }
 
 static int dump_log(struct offline *o, uint64_t left)

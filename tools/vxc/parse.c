@@ -111,7 +111,7 @@ static int unknown_family(const char *word)
     }
     (void)fprintf(stderr, "vxc: unknown command \"%s\"\n", word);
     say_suggestion(word, words, count, "vxc ");
-    (void)fprintf(stderr, "  all commands: vxc help\n");
+    (void)fprintf(stderr, "  to list the commands, run: vxc help\n");
     return VXC_EXIT_USAGE;
 }
 
@@ -128,7 +128,7 @@ static int unknown_command(const struct vxc_family *family, const char *word)
     (void)snprintf(before, sizeof before, "vxc %s ", family->name);
     (void)fprintf(stderr, "vxc: unknown command \"%s %s\"\n", family->name, word);
     say_suggestion(word, words, count, before);
-    (void)fprintf(stderr, "  all of them: vxc help %s\n", family->name);
+    (void)fprintf(stderr, "  to list the commands, run: vxc help %s\n", family->name);
     return VXC_EXIT_USAGE;
 }
 
@@ -154,10 +154,10 @@ static int unknown_option(const struct vxc_cli *cli, const char *word)
     }
     say_suggestion(bare, words, count, "--");
     if (cli->command != NULL) {
-        (void)fprintf(stderr, "  its options: vxc help %s%s%s\n", cli->family->name,
+        (void)fprintf(stderr, "  to list its options, run: vxc help %s%s%s\n", cli->family->name,
                       cli->command->name[0] != '\0' ? " " : "", cli->command->name);
     } else {
-        (void)fprintf(stderr, "  all options: vxc help\n");
+        (void)fprintf(stderr, "  to list the global options, run: vxc help\n");
     }
     return VXC_EXIT_USAGE;
 }
@@ -309,8 +309,7 @@ static int check_arguments(const struct vxc_cli *cli)
         return 0;
     }
     (void)fprintf(stderr, "vxc: %s%s%s: %s\n  usage: vxc %s%s%s %s\n", cli->family->name, space,
-                  c->name,
-                  cli->argc < c->args_min ? "an argument is missing" : "too many arguments",
+                  c->name, cli->argc < c->args_min ? "missing argument" : "too many arguments",
                   cli->family->name, space, c->name, c->arguments);
     return VXC_EXIT_USAGE;
 }

@@ -83,7 +83,7 @@ static bool on_session(struct vxc_cli *cli, void *data, struct vxc_bytes first,
     struct vxc_session_record s;
 
     if (vxc_session_record_read(second.size > 0 ? second : first, &s) != VXC_OK) {
-        vxc_cli_say(cli, "a session record that this version cannot read was left out");
+        vxc_cli_say(cli, "skipped a session record that this version cannot read");
         return false;
     }
     if (!is_in(&s, listing->filter)) {
@@ -123,7 +123,9 @@ static int find_session(struct vxc_cli *cli, struct vxc_session_record *s, struc
     int rv;
 
     if (vxc_text_u64(cli->argv[0], &request.id) != VXC_OK) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not the id of a session", cli->argv[0]);
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "\"%s\" is not a valid session id (see vxc session list)",
+                            cli->argv[0]);
     }
     rv = find_filter(cli, &filter);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);

@@ -16,7 +16,7 @@
 static int fill_number(struct vxc_cli *cli, const char *argument, int64_t *number)
 {
     if (vxc_text_i64(argument, number) != VXC_OK) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not a 64-bit number", argument);
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not a 64-bit integer", argument);
     }
     return 0;
 }
@@ -43,7 +43,8 @@ static int fill_field(struct vxc_cli *cli, char field, const char *argument,
         return fill_number(cli, argument, &request->expected_number);
     default: /* 'i' */
         if (vxc_text_u64(argument, &request->id) != VXC_OK) {
-            return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not an id", argument);
+            return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not a valid id: expected a number",
+                                argument);
         }
         return 0;
     }
@@ -63,15 +64,14 @@ static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
     }
     if (rv == 0 && !value_given) {
         if (cli->value[VXC_OPTION_FILE] == NULL) {
-            return vxc_cli_fail(
-                cli, VXC_EXIT_USAGE,
-                "a value is missing: give it as an argument, as - for standard input, or "
-                "with --file FILE");
+            return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                                "missing value: pass it as an argument, use - for standard input, "
+                                "or use --file FILE");
         }
         rv = vxc_cli_read_file(cli, cli->value[VXC_OPTION_FILE], &request->value);
     } else if (rv == 0 && strchr(fields, 'v') != NULL && vxc_cli_has(cli, VXC_OPTION_FILE)) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "a value is given twice: as argument and by --file");
+                            "the value is specified twice: use either the argument or --file");
     }
     return rv;
 }
@@ -88,7 +88,7 @@ static int write_file(struct vxc_cli *cli, const char *path, struct vxc_bytes by
     struct vxc_buffer shown = {0};
     if (vxc_terminal_is(file)) { /* /dev/tty, /dev/stdout */
         if (vxc_text_visible(&shown, vxc_slice_of(bytes), VXC_TEXT_ESCAPES_SOME) != VXC_OK) {
-            vxc_fatal("out of memory for the output");
+            vxc_fatal("out of memory while formatting the output");
         }
         bytes = vxc_bytes(shown.data, shown.size);
     }
@@ -118,7 +118,7 @@ static void show_text(struct vxc_cli *cli, struct vxc_slice value)
     }
     rv = rv != VXC_OK ? rv : vxc_buffer_put_u8(&text, '\n');
     if (rv != VXC_OK) {
-        vxc_fatal("out of memory for the output");
+        vxc_fatal("out of memory while formatting the output");
     }
     vxc_out_plain(&cli->out, vxc_buffer_slice(&text));
     vxc_buffer_free(&text);
@@ -245,13 +245,15 @@ static int show_reply(struct vxc_cli *cli, const struct vxc_reply *reply)
         break;
     case VXC_SHOW_HELD:
         if (!reply->found) {
-            return vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
-                                "the value is not the expected one; unchanged");
+            return vxc_cli_fail(
+                cli, VXC_EXIT_CONFLICT,
+                "the current value differs from the expected value; nothing was changed");
         }
         break;
     case VXC_SHOW_ABSENT:
         if (reply->found) {
-            return vxc_cli_fail(cli, VXC_EXIT_CONFLICT, "there is one already; unchanged");
+            return vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
+                                "the key already exists; nothing was changed");
         }
         break;
     case VXC_SHOW_NUMBER:
@@ -298,7 +300,9 @@ int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *
             return 0;
         }
         if (reply.next.size > sizeof cursor) {
-            return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "a cursor of %zu bytes", reply.next.size);
+            return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
+                                "invalid response: the page cursor is too long (%zu bytes)",
+                                reply.next.size);
         }
         memcpy(cursor, reply.next.data, reply.next.size);
         request->cursor = vxc_bytes(cursor, reply.next.size);

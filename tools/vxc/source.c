@@ -221,8 +221,8 @@ static int ask_page(struct vxc_source *s, struct vxc_request *request, struct vx
         }
         s->has_expiry = false;
         request->what = VXC_ROWS_ENTRIES;
-        vxc_cli_say(cli, "this server does not tell when entries expire: they are exported as if "
-                         "they lived for ever");
+        vxc_cli_say(cli, "this server's version does not report expiry times: entries are exported "
+                         "without their TTL");
     }
     return vxc_cli_call(cli, request, reply);
 }

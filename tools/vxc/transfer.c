@@ -179,7 +179,7 @@ static void on_put(void *data, const struct vxc_reply *reply)
         import->done += !entry->is_object;
         if (import->acked_fd >= 0 &&
             vxc_buffer_append(&import->acked, entry->acked.data, entry->acked.size) != VXC_OK) {
-            vxc_fatal("out of memory for the acknowledged keys");
+            vxc_fatal("out of memory while recording acknowledged keys");
         }
     } else if (import->status == 0 && reply->code != VXC_ECANCELED) {
         import->status = vxc_cli_exit_of(import->cli, reply->code);
@@ -366,14 +366,15 @@ static int fail_reading(struct import *import, int code)
     if (code == VXC_EIO) {
         return vxc_cli_fail(import->cli, VXC_EXIT_USAGE, "%s: %s",
                             from_stdin ? "standard input" : import->path,
-                            errno == EBADF ? "it is closed" : strerror(errno));
+                            errno == EBADF ? "the file descriptor is closed" : strerror(errno));
     }
     if (code == VXC_ENOMEM) {
         return vxc_cli_fail_code(import->cli, code, "");
     }
     import->lines.number++; /* it is the one behind the last */
-    return fail_line(import, code == VXC_EINVAL ? "the file is UTF-16, and broken here"
-                                                : "the line is too long for any key and value");
+    return fail_line(import, code == VXC_EINVAL
+                                 ? "invalid UTF-16"
+                                 : "the line exceeds the size limit for a key and value");
 }
 
 /* Existing data is removed only once the input has shown a valid line: the export in front of a
@@ -478,8 +479,8 @@ static void run_import(struct import *import)
         if (has_stalled(import)) {
             import->status = vxc_cli_fail(
                 import->cli, VXC_EXIT_TIMEOUT,
-                "nothing was acknowledged for %" PRIu64 " ms (%s); whether the last %zu entries "
-                "took effect is not known",
+                "no write was acknowledged for %" PRIu64
+                " ms (%s); the outcome of the last %zu entries is unknown",
                 import->cli->timeout_ms, vxc_client_message(client), vxc_client_pending(client));
             break;
         }
@@ -565,9 +566,9 @@ static void say_incomplete(const struct import *import)
 
     if (import->done > 0 || (replaces && import->has_begun)) {
         vxc_cli_say(import->cli,
-                    "%" PRIu64
-                    " entries were imported before%s; it is safe to run the import again",
-                    import->done, replaces ? ", and the previous data may be gone" : "");
+                    "the import stopped after %" PRIu64
+                    " entries%s; it is safe to run the import again",
+                    import->done, replaces ? ", and the previous data may have been removed" : "");
     }
 }
 

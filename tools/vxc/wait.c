@@ -59,5 +59,6 @@ int vxc_cli_signals(struct vxc_cli *cli, int more, int *fd)
             return 0;
         }
     }
-    return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "signals: %s", strerror(errno));
+    return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "cannot set up signal handling: %s",
+                        strerror(errno));
 }

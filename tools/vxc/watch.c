@@ -160,7 +160,7 @@ static void note_connection(struct watcher *w, const struct vxc_notice *notice)
         w->alone_since_ms = w->alone_since_ms != 0 ? w->alone_since_ms : vxc_clock_now_ms();
     } else if (notice->type == VXC_NOTICE_CONNECTED) {
         if (w->told) {
-            vxc_cli_say(w->cli, "a server answers again");
+            vxc_cli_say(w->cli, "reconnected to the cluster");
         }
         w->alone_since_ms = 0;
         w->told = false;
@@ -199,8 +199,9 @@ static int find_kind(struct vxc_cli *cli, size_t *kind)
                 return 0;
             }
             return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s",
-                                more < kinds[*kind].args_min ? "of what name?"
-                                                             : "too many arguments");
+                                more < kinds[*kind].args_min
+                                    ? "missing the name of the object to watch"
+                                    : "too many arguments");
         }
     }
     const char *meant = vxc_text_suggest(cli->argv[0], words, KINDS_COUNT);
@@ -241,7 +242,7 @@ static int64_t tell_absence(struct watcher *w)
     if (now_ms - w->alone_since_ms < ABSENCE_MS) {
         return (int64_t)(w->alone_since_ms + ABSENCE_MS - now_ms);
     }
-    vxc_cli_say(w->cli, "no server answers; changes come again when one does: %s", w->why);
+    vxc_cli_say(w->cli, "no server is reachable; the watch resumes after reconnecting: %s", w->why);
     w->told = true;
     return -1;
 }
@@ -262,7 +263,8 @@ static int watch(struct watcher *w, int signals)
         }
     }
     return w->lost ? vxc_cli_fail_code(w->cli, VXC_ESESSION,
-                                       "the session has ended; events may be missing from here on")
+                                       "the session has expired or was closed, so later events are "
+                                       "not delivered; restart the watch")
                    : VXC_EXIT_DONE;
 }
 
@@ -285,7 +287,7 @@ static int run_watch(struct vxc_cli *cli)
         rv = vxc_namespace_look(cli, &is_new);
     }
     if (rv == 0 && is_new) { /* a session lives in one, and may be there before the first writer */
-        vxc_cli_say(cli, "watching creates it, and it stays");
+        vxc_cli_say(cli, "creating the namespace for this watch; it remains after the watch exits");
     }
     if (rv == 0) {
         rv = vxc_cli_signals(cli, 0, &signals);

@@ -268,14 +268,15 @@ int vxc_context_missing(const struct vxc_cli *cli, const struct vxc_contexts *co
     struct vxc_buffer shown = {0};
 
     (void)vxc_text_escape(&shown, vxc_slice_of_string(name)); /* without memory: less of it */
-    (void)vxc_cli_fail(cli, status, "there is no context \"%.*s\"%s%s%s", (int)shown.size,
+    (void)vxc_cli_fail(cli, status, "context \"%.*s\" not found%s%s%s", (int)shown.size,
                        shown.size > 0 ? (const char *)shown.data : "",
                        meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",
                        meant != NULL ? "\"?" : "");
-    (void)fprintf(stderr, contexts->count > 0
-                              ? "  all of them: vxc context list\n"
-                              : "  there are none yet; make one: vxc context add NAME -e "
-                                "HOST:PORT\n");
+    (void)fprintf(
+        stderr,
+        contexts->count > 0
+            ? "  to list the contexts, run: vxc context list\n"
+            : "  no contexts are defined; to create one, run: vxc context add NAME -e HOST:PORT\n");
     vxc_buffer_free(&shown);
     return status;
 }
@@ -283,6 +284,6 @@ int vxc_context_missing(const struct vxc_cli *cli, const struct vxc_contexts *co
 int vxc_context_fail_file(const struct vxc_cli *cli, const struct vxc_error *err)
 {
     (void)vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s", err->text);
-    (void)fprintf(stderr, "  mend that file, or do without it: say -e HOST:PORT\n");
+    (void)fprintf(stderr, "  fix that file, or bypass it with -e HOST:PORT\n");
     return VXC_EXIT_USAGE;
 }

@@ -48,7 +48,7 @@ static void say_what_counts_more(const struct vxc_cli *cli)
         const char *value = getenv(variables[i]);
 
         if (value != NULL && value[0] != '\0') {
-            vxc_cli_say(cli, "%s is set (%s), and counts more than the context in use",
+            vxc_cli_say(cli, "%s is set (%s) and takes precedence over the current context",
                         variables[i], value);
         }
     }
@@ -96,8 +96,8 @@ static int take_options(struct vxc_cli *cli, struct vxc_context *context,
                                     strerror(errno));
             }
             if (access(value, F_OK) != 0) {
-                vxc_cli_say(cli, "--%s %s: %s; the context is kept all the same",
-                            vxc_options[option].name, value, strerror(errno));
+                vxc_cli_say(cli, "--%s %s: %s; saving the context anyway", vxc_options[option].name,
+                            value, strerror(errno));
             }
         }
         fault = vxc_context_value_fault(i, value);
@@ -117,9 +117,9 @@ static int add(struct vxc_cli *cli, struct vxc_contexts *contexts, const char *n
     int rv;
 
     if (vxc_contexts_find(contexts, name) != NULL) {
-        return vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
-                            "there is one already; to replace it, first: vxc context remove %s",
-                            name);
+        return vxc_cli_fail(
+            cli, VXC_EXIT_CONFLICT,
+            "the context already exists; to replace it, first run: vxc context remove %s", name);
     }
     context = vxc_contexts_add(contexts, name);
     if (context == NULL) {
@@ -128,7 +128,7 @@ static int add(struct vxc_cli *cli, struct vxc_contexts *contexts, const char *n
     rv = take_options(cli, context, paths);
     rv = rv != 0 ? rv : write_them(cli, contexts);
     if (rv == 0 && contexts->in_use[0] == '\0') {
-        vxc_cli_say(cli, "commands use it after: vxc context use %s", name);
+        vxc_cli_say(cli, "to make it the current context, run: vxc context use %s", name);
     }
     return rv;
 }
@@ -142,10 +142,11 @@ static int run_add(struct vxc_cli *cli)
     int rv;
 
     if (fault != NULL) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "this can be no name: %s", fault);
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "invalid context name: %s", fault);
     }
     if (cli->value[VXC_OPTION_ENDPOINTS] == NULL || cli->value[VXC_OPTION_ENDPOINTS][0] == '\0') {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "say where the cluster is: -e HOST:PORT");
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "a context needs the cluster's endpoints: add -e HOST:PORT");
     }
     rv = read_to_change(cli, &contexts);
     rv = rv != 0 ? rv : add(cli, &contexts, name, paths);
@@ -192,7 +193,7 @@ static int run_remove(struct vxc_cli *cli)
         contexts.in_use = was_in_use ? "" : contexts.in_use;
         rv = write_them(cli, &contexts);
         if (rv == 0 && was_in_use) {
-            vxc_cli_say(cli, "it was in use; now no context is");
+            vxc_cli_say(cli, "removed the current context; no context is selected now");
         }
     } else if (rv == 0) {
         rv = vxc_context_missing(cli, &contexts, name, VXC_EXIT_FALSE);
@@ -246,8 +247,7 @@ static int run_show(struct vxc_cli *cli)
         show_one(cli, context, wanted);
         vxc_out_end(&cli->out);
     } else if (rv == 0 && cli->argc == 0 && name[0] == '\0') {
-        rv = vxc_cli_fail(cli, VXC_EXIT_FALSE,
-                          "no context is in use; all of them: vxc context list");
+        rv = vxc_cli_fail(cli, VXC_EXIT_FALSE, "no context is selected (see vxc context list)");
     } else if (rv == 0) {
         rv = vxc_context_missing(cli, &contexts, name, VXC_EXIT_FALSE);
     }

@@ -30,19 +30,19 @@ const char *const vxc_context_settings[VXC_CONTEXT_SETTINGS] = {
 const char *vxc_context_name_fault(const char *name)
 {
     if (name[0] == '\0') {
-        return "it is empty";
+        return "the name is empty";
     }
     if (strlen(name) > VXC_CONTEXT_NAME_MAX) {
-        return "it is longer than 64 bytes";
+        return "the name is longer than 64 bytes";
     }
     if (strpbrk(name, " \t\r\n\v\f") != NULL || strstr(name, "\xc2\xa0") != NULL) {
-        return "it has a blank";
+        return "the name contains white space";
     }
     if (!vxc_text_is_printable(vxc_slice_of_string(name))) {
-        return "it has characters that cannot be seen";
+        return "the name contains unprintable characters";
     }
     if (name[0] == '-' || strpbrk(name, "\"'") != NULL) {
-        return "it begins as an option does, or has a quote";
+        return "the name starts with a hyphen or contains a quote";
     }
     return NULL;
 }
@@ -66,13 +66,13 @@ const char *vxc_context_value_fault(enum vxc_context_setting setting, const char
     uint64_t ms;
 
     if (setting == VXC_CONTEXT_ENDPOINTS && !are_endpoints(value)) {
-        return "expected HOST:PORT, several with commas between, as in 127.0.0.1:7400";
+        return "expected a comma-separated list of HOST:PORT, such as 127.0.0.1:7400";
     }
     if (setting == VXC_CONTEXT_TIMEOUT && vxc_text_duration(value, &ms) != VXC_OK) {
         return "expected a time such as 500ms, 2s or 1m30s";
     }
     if (strpbrk(value, "\r\n") != NULL || (strchr(value, '"') != NULL && strchr(value, '\''))) {
-        return "a line break, or both kinds of quotes, cannot be kept in a context";
+        return "a context setting cannot contain a line break, or both single and double quotes";
     }
     return NULL;
 }
@@ -138,7 +138,7 @@ static int find_path(struct vxc_contexts *contexts, struct vxc_error *err)
     }
     contexts->path[0] = '\0';
     return vxc_error_set(err, VXC_ENOTFOUND,
-                         "there is no place for contexts: HOME is not set, nor XDG_CONFIG_HOME");
+                         "cannot locate the contexts file: set HOME or XDG_CONFIG_HOME");
 }
 
 /* What `context = …` has begun is whole now. */
@@ -164,7 +164,7 @@ static int begin_context(struct vxc_contexts *contexts, unsigned line, const cha
         return rv;
     }
     if (fault == NULL && vxc_contexts_find(contexts, name) != NULL) {
-        fault = "there is another one of that name";
+        fault = "duplicate context name";
     }
     if (fault != NULL) {
         return vxc_error_set(err, VXC_EINVAL, "%s:%u: context = %s: %s", contexts->path, line, name,
@@ -194,12 +194,12 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
     }
     if (setting == VXC_CONTEXT_SETTINGS) {
         const char *meant = vxc_text_suggest(name, vxc_context_settings, VXC_CONTEXT_SETTINGS);
-        return vxc_error_set(err, VXC_EINVAL, "%s:%u: a context has no \"%s\"%s%s%s",
+        return vxc_error_set(err, VXC_EINVAL, "%s:%u: unknown context setting \"%s\"%s%s%s",
                              contexts->path, line, name, meant != NULL ? "; did you mean \"" : "",
                              meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
     }
     if (contexts->count == 0) {
-        return vxc_error_set(err, VXC_EINVAL, "%s:%u: \"%s\" stands before any \"context = NAME\"",
+        return vxc_error_set(err, VXC_EINVAL, "%s:%u: \"%s\" must follow a line \"context = NAME\"",
                              contexts->path, line, name);
     }
     fault = value[0] != '\0' ? vxc_context_value_fault(setting, value) : NULL;
@@ -222,7 +222,7 @@ static int read_file(struct vxc_contexts *contexts, struct vxc_error *err)
         return 0;
     }
     if (!S_ISREG(status.st_mode)) { /* reading a pipe would never end */
-        return vxc_error_set(err, VXC_EINVAL, "%s is not a file", contexts->path);
+        return vxc_error_set(err, VXC_EINVAL, "%s is not a regular file", contexts->path);
     }
     rv = vxc_settings_read(contexts->path, &contexts->text, on_setting, contexts, err);
     return rv != 0 ? rv : end_context(contexts, err);
@@ -352,8 +352,8 @@ int vxc_contexts_write(const struct vxc_contexts *contexts, struct vxc_error *er
     if (rv != 0) {
         rv = vxc_error_set(err, rv, "out of memory");
     } else if (text.size > VXC_SETTINGS_SIZE_MAX) { /* it could not be read again */
-        rv = vxc_error_set(err, VXC_ELIMIT, "%s would be longer than %u bytes", contexts->path,
-                           VXC_SETTINGS_SIZE_MAX);
+        rv = vxc_error_set(err, VXC_ELIMIT, "%s would exceed the size limit of %u bytes",
+                           contexts->path, VXC_SETTINGS_SIZE_MAX);
     } else {
         rv = replace_file(contexts->path, vxc_buffer_slice(&text), err);
     }

@@ -34,7 +34,7 @@ static void on_lock(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_byte
     struct vxc_lock_record l;
 
     if (vxc_lock_record_read(second, &l) != VXC_OK) {
-        vxc_cli_say(cli, "a lock record that this version cannot read was left out");
+        vxc_cli_say(cli, "skipped a lock record that this version cannot read");
         return;
     }
     put_lock(cli, first, &l);
@@ -104,7 +104,7 @@ static int run_info(struct vxc_cli *cli)
     if (vxc_lock_record_read(reply.value, &lock) != VXC_OK ||
         queue_json(lock.waiters, &queue) != VXC_OK) {
         vxc_buffer_free(&queue);
-        return vxc_cli_fail_code(cli, VXC_EPROTO, "the lock's record cannot be read");
+        return vxc_cli_fail_code(cli, VXC_EPROTO, "cannot decode the lock record in the response");
     }
     vxc_out_begin_single(&cli->out, columns);
     put_lock(cli, request.name, &lock);
@@ -166,7 +166,8 @@ static int run_acquire(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    vxc_cli_say(cli, "held until released, at most %u ms", wait.lease_ms);
+    vxc_cli_say(cli, "acquired the lock; it expires in %u ms unless it is released earlier",
+                wait.lease_ms);
     return put_handle(cli, wait.token);
 }
 
@@ -200,8 +201,10 @@ static int run_release(struct vxc_cli *cli)
 
     if (!read_numbers(&handle, numbers) ||
         vxc_text_hex_decode(handle, session.secret, SECRET_SIZE) != VXC_OK) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "\"%s\" is not a handle that `vxc lock acquire` printed", cli->argv[1]);
+        return vxc_cli_fail(
+            cli, VXC_EXIT_USAGE,
+            "invalid lock handle \"%s\": expected the handle that vxc lock acquire printed",
+            cli->argv[1]);
     }
     rv = vxc_cli_client(cli);
     if (rv != 0) {
@@ -211,7 +214,8 @@ static int run_release(struct vxc_cli *cli)
     session.next_sequence = numbers[1];
     rv = vxc_client_session_resume(cli->client, &session);
     if (rv == VXC_ESESSION) {
-        vxc_cli_say(cli, "the lease is over: the lock was lost before");
+        vxc_cli_say(cli,
+                    "the lock is no longer held: its lease has expired or it was already released");
         return VXC_EXIT_FALSE;
     }
     if (rv != VXC_OK) {

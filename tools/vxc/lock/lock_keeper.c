@@ -208,7 +208,8 @@ static void judge(struct keeper *k, uint64_t now_ms)
         atomic_store(&k->page->ending, true);
         (void)fprintf(stderr, "vxc: %s: the lock is lost: %s; sending SIGTERM to the command\n",
                       k->cli->doing,
-                      k->session_lost ? "the session has ended" : "the server is silent");
+                      k->session_lost ? "the session has expired or was closed"
+                                      : "the server is not responding");
         if (cause[0] != '\0') {
             (void)fprintf(stderr, "  %s\n", cause);
         }
@@ -224,8 +225,10 @@ static void judge(struct keeper *k, uint64_t now_ms)
         struct vxc_descendants left;
         k->left_behind = true;
         if (vxc_descendants_signal(getpid(), 0, NULL, &left) && left.told > 0) {
-            vxc_cli_say(k->cli, "%s: the command has ended; ending what it left running (%zu)",
-                        k->cli->doing, left.told);
+            vxc_cli_say(
+                k->cli,
+                "%s: the command has exited; terminating the processes that it left running (%zu)",
+                k->cli->doing, left.told);
         }
         end_all(k, now_ms, now_ms + VXC_LOCK_KILL_MS);
     }
@@ -257,8 +260,8 @@ static bool carry_out_the_end(struct keeper *k, uint64_t now_ms)
     if (!k->unkillable) {
         k->unkillable = true;
         tell_all(k, SIGKILL, &told);
-        (void)fprintf(stderr, "vxc: %s: %s%s cannot be ended, and goes on\n", k->cli->doing,
-                      told.refused != 0 ? told.name : "what is left of the command",
+        (void)fprintf(stderr, "vxc: %s: %s%s cannot be killed and is still running\n",
+                      k->cli->doing, told.refused != 0 ? told.name : "a process of the command",
                       told.refused != 0 ? ", which runs as another user," : "");
     }
     return !k->ended;
@@ -341,7 +344,8 @@ static int take_signals(const struct keeper *k, bool children, int *signals)
     }
     *signals = signalfd(*signals, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     return *signals >= 0 ? 0
-                         : vxc_cli_fail(k->cli, VXC_EXIT_REFUSED, "signals: %s", strerror(errno));
+                         : vxc_cli_fail(k->cli, VXC_EXIT_REFUSED,
+                                        "cannot set up signal handling: %s", strerror(errno));
 }
 
 static bool is_here(const char *address)
@@ -389,8 +393,8 @@ static int hold(struct keeper *k, struct vxc_lock_wait *wait, int gate, int *sig
         rv = run_guarded(k, wait, gate, signals);
     }
     if (cli->client != NULL && vxc_client_session_close(cli->client) != VXC_OK) {
-        vxc_cli_say(cli, "%s: the lock could not be given back; its lease ends it in %u ms",
-                    cli->doing, wait->lease_ms);
+        vxc_cli_say(cli, "%s: cannot release the lock; its lease expires within %u ms", cli->doing,
+                    wait->lease_ms);
     }
     return rv;
 }

@@ -45,7 +45,8 @@ static int take_signals(struct front *f, sigset_t *inherited)
         f->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     }
     return f->signals >= 0 ? 0
-                           : vxc_cli_fail(f->cli, VXC_EXIT_REFUSED, "signals: %s", strerror(errno));
+                           : vxc_cli_fail(f->cli, VXC_EXIT_REFUSED,
+                                          "cannot set up signal handling: %s", strerror(errno));
 }
 
 /* As Ctrl-Z does it: not at all where no shell could wake us up again. */
@@ -131,7 +132,8 @@ static int end_orphans(const struct front *f)
             break;
         }
         if (vxc_lock_now_ms(f->page) >= give_up_ms) {
-            (void)vxc_cli_fail(f->cli, result, "what is left of the command cannot be ended");
+            (void)vxc_cli_fail(f->cli, result,
+                               "cannot kill the remaining processes of the command");
             return result;
         }
         (void)poll(NULL, 0, 10);
@@ -174,8 +176,8 @@ static int watch_keeper(struct front *f)
     if (!f->told) {
         f->told = true;
         (void)vxc_cli_fail(f->cli, 0,
-                           "the lock is lost: its keeper is silent; sending SIGTERM to "
-                           "the command");
+                           "the lock is lost: the lock keeper process is not responding; sending "
+                           "SIGTERM to the command");
         (void)vxc_descendants_signal(f->keeper, SIGTERM, NULL, &told); /* SIGKILL follows */
     }
     return (int)(expiry_ms - now_ms) + 1;

@@ -14,7 +14,7 @@ int vxc_lock_wait_options(struct vxc_cli *cli, struct vxc_lock_wait *wait)
         rv = vxc_cli_lease(cli, &wait->lease_ms);
     }
     if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_WAIT) && vxc_cli_has(cli, VXC_OPTION_NO_WAIT)) {
-        rv = vxc_cli_fail(cli, VXC_EXIT_USAGE, "--wait and --no-wait exclude each other");
+        rv = vxc_cli_fail(cli, VXC_EXIT_USAGE, "--wait and --no-wait are mutually exclusive");
     }
     wait->wait_ms = vxc_cli_has(cli, VXC_OPTION_NO_WAIT) ? 0
                     : vxc_cli_has(cli, VXC_OPTION_WAIT)  ? (int64_t)wait_ms
@@ -47,7 +47,7 @@ static void on_queued(void *data, const struct vxc_notice *notice)
     const struct vxc_cli *cli = data;
 
     if (notice->type == VXC_NOTICE_LOCK_QUEUED) {
-        vxc_cli_say(cli, "%s: waiting, number %lld in the queue", cli->doing,
+        vxc_cli_say(cli, "%s: waiting for the lock, at position %lld in the queue", cli->doing,
                     (long long)notice->number);
     }
 }
@@ -89,8 +89,10 @@ int vxc_lock_wait_acquire(struct vxc_cli *cli, struct vxc_lock_wait *wait, const
             return give_up(cli, VXC_EXIT_SIGNAL + (int)info.ssi_signo);
         }
         if (!a.done && is_lost(cli, wait)) {
-            return give_up(cli, vxc_cli_fail(cli, VXC_EXIT_TIMEOUT, "the server is gone: %s",
-                                             vxc_client_message(cli->client)));
+            return give_up(
+                cli, vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
+                                  "the server stopped responding during the wait for the lock: %s",
+                                  vxc_client_message(cli->client)));
         }
     }
     cli->on_notice = NULL;
@@ -99,8 +101,9 @@ int vxc_lock_wait_acquire(struct vxc_cli *cli, struct vxc_lock_wait *wait, const
     }
     if (!a.found) {
         return vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
-                            wait->wait_ms == 0 ? "the lock is held; see: vxc lock info"
-                                               : "the lock was not free in time");
+                            wait->wait_ms == 0
+                                ? "the lock is held by another session (see vxc lock info)"
+                                : "timed out waiting for the lock (see vxc lock info)");
     }
     wait->token = a.token;
     return 0;

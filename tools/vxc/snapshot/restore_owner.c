@@ -101,7 +101,7 @@ static bool take_from_service(struct vxc_restore_target *t, const char *config)
     }
     t->user = user->pw_uid;
     t->group = user->pw_gid;
-    t->owner_source = "the account of the service";
+    t->owner_source = "the service account";
     return true;
 }
 

@@ -179,9 +179,10 @@ static int read_configuration(struct vxc_cli *cli, struct vxc_restore_target *ta
     memcpy(argv, words, sizeof argv); /* argv is not const, but it is only read */
     if (argc > 3) {
         if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode)) { /* it cannot be read twice */
-            return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                                "--config %s is a pipe: put %s into it, or name a regular file",
-                                path, words[3]);
+            return vxc_cli_fail(
+                cli, VXC_EXIT_USAGE,
+                "--config %s is a pipe: move %s into the configuration, or use a regular file",
+                path, words[3]);
         }
         (void)vxc_config_view(3, argv,
                               &(struct vxc_config_viewer){&r, check_value, ignore_trouble});
@@ -189,7 +190,7 @@ static int read_configuration(struct vxc_cli *cli, struct vxc_restore_target *ta
     if (r.status == 0 &&
         !vxc_config_view(argc, argv, &(struct vxc_config_viewer){&r, take_value, show_trouble})) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "vxcd would refuse this configuration: correct it first");
+                            "vxcd would reject this configuration: correct it first");
     }
     return r.status;
 }
@@ -231,7 +232,7 @@ int vxc_restore_target_read(struct vxc_cli *cli, struct vxc_restore_target *targ
                                              : read_flags(cli, target);
     if (rv == 0 && target->data == NULL) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "name the node's configuration with --config FILE, or the new data "
+                            "specify the node's configuration with --config FILE, or the new data "
                             "directory with --data DIR");
     }
     return rv != 0 ? rv : vxc_restore_choose_owner(cli, target);

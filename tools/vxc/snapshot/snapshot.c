@@ -106,7 +106,9 @@ static int run_extract(struct vxc_cli *cli)
     if (rv != VXC_OK) {
         return vxc_snapshot_fail(cli, &bar, rv, &err);
     }
-    vxc_cli_say(cli, "%s/data.mdb: %" PRIu64 " bytes, index %" PRIu64 "; look: mdb_stat -a %s",
+    vxc_cli_say(cli,
+                "%s/data.mdb: %" PRIu64 " bytes, index %" PRIu64
+                "; to inspect it, run: mdb_stat -a %s",
                 cli->argv[1], info.raw_bytes, info.applied_index, cli->argv[1]);
     return VXC_EXIT_DONE;
 }
@@ -181,7 +183,7 @@ static int run_diff(struct vxc_cli *cli)
     vxc_snapshot_name_input(&inputs[1], &err);
     if (rv == VXC_OK) {
         if (memcmp(before.info.cluster_id, after.info.cluster_id, 16) != 0) {
-            vxc_cli_say(cli, "the two snapshots are of different clusters");
+            vxc_cli_say(cli, "the two snapshots are from different clusters");
         }
         vxc_out_begin(&cli->out, columns);
         rv = vxc_image_diff(before.store, after.store, cli, show_difference, &err);
@@ -243,7 +245,7 @@ static int export_database(struct vxc_cli *cli, struct vxc_store *store, enum vx
             vxc_cli_dump_row(cli, vxc_bytes(name, strlen(name)), vxc_bytes(line.data, line.size));
             (*left)--;
         } else if (rv != VXC_ENOTFOUND) { /* a row that is not shown */
-            (void)vxc_error_set(err, rv, "%s: a row that this version cannot read", name);
+            (void)vxc_error_set(err, rv, "%s: this version cannot decode one of the rows", name);
             break;
         }
     }

@@ -25,7 +25,7 @@ struct vxc_snapshot_input {
 /* The file of this argument; "-" is what comes from standard input. 0, or an exit status after a
  * message. Good until the end of the run. */
 int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_snapshot_input *input);
-/* A message that begins with its path begins with its name. */
+/* Replaces the path of a temporary copy in a message with the name of the input. */
 void vxc_snapshot_name_input(const struct vxc_snapshot_input *input, struct vxc_error *err);
 
 /* ---- what a file says (snapshot_show.c) ---- */

@@ -8,6 +8,7 @@
 #include "storage/image/unnamed.h"
 #include "tools/vxc/snapshot/snapshot.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -43,7 +44,8 @@ static int copy(struct vxc_cli *cli, const char *name, int from, int to)
     }
     return size < 0 ? vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s: %s", name, strerror(error))
                     : vxc_cli_fail(cli, VXC_EXIT_REFUSED,
-                                   "%s: keep what came: %s; TMPDIR names a folder with more room",
+                                   "cannot copy %s to a temporary file: %s; set TMPDIR to a "
+                                   "directory with more free space",
                                    name, strerror(error));
 }
 
@@ -53,13 +55,13 @@ static int spool(struct vxc_cli *cli, int from, struct vxc_snapshot_input *input
 
     if (isatty(from) == 1) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "%s is a terminal: write \"< FILE\" behind it, or a command that gives "
-                            "the snapshot and \"|\" before it",
+                            "%s is a terminal: redirect the snapshot with \"< FILE\", or pipe it "
+                            "from another command",
                             input->name);
     }
     fd = vxc_unnamed_open_temporary();
     if (fd < 0) {
-        return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s: make a file for what comes: %s",
+        return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "cannot create a temporary file in %s: %s",
                             vxc_temporary_directory(), strerror(errno));
     }
     (void)snprintf(input->own, sizeof input->own, "/proc/self/fd/%d", fd); /* open until the end */
@@ -92,9 +94,12 @@ int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_sna
 
 void vxc_snapshot_name_input(const struct vxc_snapshot_input *input, struct vxc_error *err)
 {
-    const size_t size = strlen(input->path);
+    const char *path = input->own[0] != '\0' ? strstr(err->text, input->path) : NULL;
+    const char *rest = path != NULL ? path + strlen(input->path) : NULL;
 
-    if (input->own[0] != '\0' && strncmp(err->text, input->path, size) == 0) {
-        (void)vxc_error_set(err, err->code, "%s%s", input->name, err->text + size);
+    /* A digit would make it the path of another descriptor. */
+    if (rest != NULL && !isdigit((unsigned char)*rest)) {
+        (void)vxc_error_set(err, err->code, "%.*s%s%s", (int)(path - err->text), err->text,
+                            input->name, rest);
     }
 }

@@ -71,11 +71,10 @@ static int say_locked(struct work *w)
     char text[32] = {0};
     long pid = pread(w->lock, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
 
-    return vxc_error_set(
-        &w->err, VXC_ELOCKED,
-        "%s is in use by a node (pid %ld): stop that first, or leave --data out to "
-        "save from the running node",
-        w->data, pid);
+    return vxc_error_set(&w->err, VXC_ELOCKED,
+                         "%s is in use by a node (pid %ld): stop the node first, or omit --data to "
+                         "save from the running node",
+                         w->data, pid);
 }
 
 static int take_lock(struct work *w)
@@ -129,18 +128,18 @@ static int open_data(struct work *w)
         return errno == ENOENT || errno == ENOTDIR ? VXC_ENOTFOUND : rv;
     }
     if (!has(w, "state") && !has(w, "log")) {
-        return vxc_error_set(&w->err, VXC_ENOTFOUND,
-                             "%s: there is neither a state nor a log in it: is it the --data of a "
-                             "vxcd?",
-                             w->data);
+        return vxc_error_set(
+            &w->err, VXC_ENOTFOUND,
+            "%s is not a vxcd data directory: it contains neither a state nor a Raft log", w->data);
     }
     rv = take_lock(w);
     rv = rv != 0 ? rv : read_node_id(w);
     if (rv == 0 && has(w, "install")) {
-        rv = vxc_error_set(&w->err, VXC_EBUSY,
-                           "%s: the node ended while it put the state of another node in place: "
-                           "start vxcd on it, or on a copy, which finishes that, and stop it again",
-                           w->data);
+        rv = vxc_error_set(
+            &w->err, VXC_EBUSY,
+            "%s: the node stopped while installing a snapshot from another node: start vxcd on "
+            "this directory or on a copy to finish the installation, then stop it again",
+            w->data);
     }
     return rv;
 }
@@ -158,9 +157,10 @@ static int copy_bytes(struct work *w, int from, int to, uint64_t size)
         if (vxc_disk_read(from, at, piece, count) != 0) {
             rv = failed(w, "read", "state/data.mdb");
         } else if (vxc_disk_write(to, at, piece, count) != 0) {
-            rv = vxc_error_set(&w->err, vxc_error_from_errno(errno),
-                               "%s: a copy of the state: %s; TMPDIR names a folder with more room",
-                               w->scratch.parent, strerror(errno));
+            rv = vxc_error_set(
+                &w->err, vxc_error_from_errno(errno),
+                "cannot copy the state to %s: %s; set TMPDIR to a directory with more free space",
+                w->scratch.parent, strerror(errno));
         }
         at += count;
         if (rv == 0 &&
@@ -182,7 +182,7 @@ static int copy_state(struct work *w)
     if (from < 0) {
         return failed(w, "open", "state/data.mdb");
     }
-    rv = fstat(from, &status) != 0 ? failed(w, "look at", "state/data.mdb")
+    rv = fstat(from, &status) != 0 ? failed(w, "stat", "state/data.mdb")
                                    : copy_bytes(w, from, w->scratch.fd, (uint64_t)status.st_size);
     (void)close(from); /* only read from */
     return rv;
@@ -200,7 +200,8 @@ static int open_log(struct work *w)
     rv = has(w, "log") ? vxc_log_open(path, &options, &w->log, &w->err) : 0;
     vxc_free(path);
     if (rv == VXC_ECORRUPT) {
-        vxc_cli_say(w->cli, "a copy of %s without log/ gives the state alone, which ends earlier",
+        vxc_cli_say(w->cli,
+                    "to save the state without the latest writes, use a copy of %s without log/",
                     w->data);
     }
     return rv;
@@ -211,9 +212,11 @@ static int do_without_state(struct work *w, int rv)
 {
     if (rv != VXC_ECORRUPT || w->log == NULL || vxc_log_last_index(w->log) == 0 ||
         vxc_log_first_index(w->log) != 1) {
-        return vxc_error_prefix(&w->err, "%s/state, copied", w->data);
+        return vxc_error_prefix(&w->err, "temporary copy of %s/state", w->data);
     }
-    vxc_cli_say(w->cli, "%s/state is damaged; the log has all of it", w->data);
+    vxc_cli_say(w->cli,
+                "%s/state is corrupt; rebuilding the state from the Raft log, which is complete",
+                w->data);
     return VXC_ENOTFOUND;
 }
 
@@ -249,7 +252,7 @@ static int catch_up(struct work *w)
     }
     if (w->report.index == 0 || memcmp(w->report.cluster_id, none, sizeof none) == 0) {
         return vxc_error_set(&w->err, VXC_ENOTFOUND,
-                             "%s: its node never was in a cluster: there is nothing to save",
+                             "%s: nothing to save: this node was never a member of a cluster",
                              w->data);
     }
     return 0;
@@ -294,22 +297,25 @@ static void say_what_it_has(const struct work *w)
                 w->pipe.name != NULL ? w->pipe.name : w->cli->argv[0], w->info.file_bytes,
                 w->info.applied_index);
     if (w->log == NULL) {
-        vxc_cli_say(w->cli, "%s has no log: what that had behind entry %" PRIu64 " is missing",
+        vxc_cli_say(w->cli,
+                    "%s has no Raft log: writes after entry %" PRIu64
+                    " are missing from the snapshot",
                     w->data, w->info.applied_index);
     } else if (vxc_log_last_index(w->log) < w->report.state_index) {
         vxc_cli_say(w->cli,
-                    "the log of %s ends at entry %" PRIu64 ", before the state: its end was lost",
+                    "the Raft log in %s is truncated: it ends at entry %" PRIu64
+                    ", which is older than the state",
                     w->data, vxc_log_last_index(w->log));
     }
     if (vxc_configuration_decode(vxc_slice(w->info.configuration, w->info.configuration_size),
                                  &members) == 0 &&
         vxc_configuration_voters(&members) > 1) {
         vxc_cli_say(w->cli,
-                    "it has all that this node has, to entry %" PRIu64 " of term %" PRIu64
-                    "; the last entries may be some that no majority had",
+                    "the snapshot contains all of this node's entries, up to entry %" PRIu64
+                    " of term %" PRIu64 "; the last ones may not have been committed by a quorum",
                     w->info.applied_index, w->info.applied_term);
-        vxc_cli_say(w->cli, "if other nodes are left, too: save each, and restore the one with the "
-                            "highest term, and among these the highest entry");
+        vxc_cli_say(w->cli, "if other nodes survived, save a snapshot from each and restore the "
+                            "one with the highest term, then the highest entry");
     }
 }
 

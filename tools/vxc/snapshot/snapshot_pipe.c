@@ -62,8 +62,8 @@ int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_sna
     }
     if (isatty(p->fd) == 1) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "%s is a terminal, and a snapshot is no text: write \"> "
-                            "FILE\" or \"| COMMAND\" behind it, or name a file in place of \"%s\"",
+                            "%s is a terminal, and a snapshot is binary: redirect it with \"> "
+                            "FILE\" or \"| COMMAND\", or specify a file instead of \"%s\"",
                             p->name, path);
     }
     if (fstat(p->fd, &status) != 0) {
@@ -133,13 +133,13 @@ static int failed(const struct vxc_snapshot_pipe *p, struct vxc_error *err)
 {
     if (errno == EPIPE || errno == ECONNRESET) {
         return vxc_error_set(err, VXC_ECLOSED,
-                             "%s: its reader ended after %" PRIu64
-                             " bytes; what it got is no whole snapshot",
+                             "%s: the reader closed the pipe after %" PRIu64
+                             " bytes; the snapshot is incomplete",
                              p->name, p->written);
     }
     return vxc_error_set(err, errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno),
-                         "%s: %s after %" PRIu64 " bytes; what is there is no whole snapshot",
-                         p->name, strerror(errno), p->written);
+                         "%s: %s after %" PRIu64 " bytes; the snapshot is incomplete", p->name,
+                         strerror(errno), p->written);
 }
 
 static int write_some(struct vxc_snapshot_pipe *p, struct vxc_error *err)
@@ -228,11 +228,12 @@ int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *p, const uint8_t sha256[VXC_
         return failed(p, err);
     }
     if (EVP_DigestFinal_ex(p->sha, seen, NULL) != 1) {
-        return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
+        return vxc_error_set(err, VXC_ENOMEM, "cannot compute the SHA-256 of the snapshot");
     }
     if (memcmp(seen, sha256, sizeof seen) != 0 || memcmp(p->last, sha256, sizeof seen) != 0) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "what was written differs from what the node has: do not keep it");
+                             "checksum mismatch: the output differs from the node's snapshot; "
+                             "discard it and save again");
     }
     return drain(p, progress, err);
 }
@@ -247,7 +248,8 @@ static int put_piece(struct vxc_snapshot_pipe *p, int fd, uint64_t at, size_t si
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     rv = vxc_disk_read(fd, at, piece, size);
-    rv = rv != 0 ? vxc_error_set(err, rv, "read the image: %s", strerror(errno))
+    rv = rv != 0 ? vxc_error_set(err, rv, "cannot read the temporary snapshot file: %s",
+                                 strerror(errno))
                  : vxc_snapshot_pipe_put(p, piece, size, err);
     vxc_free(piece);
     return rv;

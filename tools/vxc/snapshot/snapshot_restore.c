@@ -73,12 +73,11 @@ static void say_pin(const struct restore *r, const uint8_t id[VXC_IMAGE_CLUSTER_
 /* Not subject to --quiet. A snapshot without users also undoes every later restriction. */
 static void warn_of_credentials(void)
 {
-    vxc_cli_warn("a restore brings back the users, grants and tokens of the snapshot: tokens, "
-                 "users and certificates that were revoked, removed or refused since then are "
-                 "accepted again\n"
-                 "  before clients reconnect, check vxc user list and repeat the later changes "
-                 "(see the audit log): vxc user set NAME --revoke, vxc user remove NAME, vxc cert "
-                 "refuse FILE");
+    vxc_cli_warn(
+        "a restore brings back the users, grants and tokens of the snapshot: tokens, users and "
+        "certificates that were revoked or removed since then are accepted again\n  before clients "
+        "reconnect, check vxc user list and repeat the later changes (see the audit log): vxc user "
+        "set NAME --revoke, vxc user remove NAME, vxc cert refuse FILE");
 }
 
 /* vxcd with the arguments that this command read the configuration with. */
@@ -110,18 +109,19 @@ static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *
              ? put_configured_start(cli, &line)
              : vxc_start_line(&line, t->data, t->node_id, list, &secret_is_new)) == 0) {
         if (secret_is_new) {
-            vxc_cli_say(cli, "nodes off loopback prove to each other who they are: make a secret "
-                             "once, and copy it to all: (umask 077; openssl rand -hex 32 >secret)");
+            vxc_cli_say(cli,
+                        "members on non-loopback addresses need a shared secret; create it once "
+                        "and copy it to every member: (umask 077; openssl rand -hex 32 >secret)");
         }
         vxc_cli_say(cli, "start it: %s", (const char *)line.data);
         if (!vxc_cli_has(cli, VXC_OPTION_CONFIG)) {
-            vxc_cli_say(cli, "a snapshot has no node options: add --require-auth if the old "
-                             "cluster had it");
+            vxc_cli_say(cli, "a snapshot does not contain node options: add --require-auth if the "
+                             "old cluster used it");
         }
     }
     vxc_buffer_free(&line);
     if (list != NULL && strchr(list, ',') != NULL) {
-        vxc_cli_say(cli, "restore the same file with the same list on each of the others, too");
+        vxc_cli_say(cli, "restore the same file with the same member list on every other member");
     }
 }
 
@@ -243,15 +243,16 @@ static int check_members(const struct restore *r)
     if (vxc_cli_has(r->cli, VXC_OPTION_CONFIG) &&
         (t->secret_file != NULL || t->node_id != 1 ||
          (t->cluster_id != NULL && strcasecmp(t->cluster_id, id_text(info.cluster_id, id)) == 0))) {
-        return vxc_cli_fail(r->cli, VXC_EXIT_USAGE,
-                            "the snapshot has %" PRIu32 " members, but %s has no initial-cluster, "
-                            "so this node would become a cluster of its own: list all members "
-                            "there, or only this node if that is intended",
-                            saved.count, r->cli->value[VXC_OPTION_CONFIG]);
+        return vxc_cli_fail(
+            r->cli, VXC_EXIT_USAGE,
+            "the snapshot has %" PRIu32
+            " members, but %s has no initial-cluster, so this node would become a single-node "
+            "cluster: list all members there, or only this node if that is intended",
+            saved.count, r->cli->value[VXC_OPTION_CONFIG]);
     }
     vxc_cli_say(r->cli,
-                "warning: the snapshot has %" PRIu32 " members, but without initial-cluster this "
-                "node becomes a cluster of its own",
+                "warning: the snapshot has %" PRIu32
+                " members, but without initial-cluster this node becomes a single-node cluster",
                 saved.count);
     return 0;
 }
@@ -269,8 +270,9 @@ static int check_space(const char *data, uint64_t bytes, struct vxc_error *err)
         return 0;
     }
     return vxc_error_set(err, VXC_ENOSPC,
-                         "%s: the state needs %" PRIu64 " MiB, and %" PRIu64 " MiB are free", data,
-                         bytes / VXC_MIB + 1, disk.free / VXC_MIB);
+                         "%s: not enough disk space: the state needs %" PRIu64 " MiB, and %" PRIu64
+                         " MiB are free",
+                         data, bytes / VXC_MIB + 1, disk.free / VXC_MIB);
 }
 
 /* Exits with the status that the restore would have, as far as that is known without writing. */

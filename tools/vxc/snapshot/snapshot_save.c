@@ -84,7 +84,9 @@ static int check_part(struct save *s)
     rv = vxc_image_inspect_aside(&s->aside, &s->bar.hooks, &info, &s->err);
     if (rv == 0 && (info.file_bytes != s->image.file_bytes ||
                     memcmp(info.sha256, s->sha256, sizeof info.sha256) != 0)) {
-        rv = vxc_error_set(&s->err, VXC_ECORRUPT, "%s: differs from what the node has", s->path);
+        rv = vxc_error_set(&s->err, VXC_ECORRUPT,
+                           "%s: checksum mismatch: the file differs from the node's snapshot",
+                           s->path);
     }
     return s->code = rv;
 }
@@ -120,7 +122,8 @@ static void on_image(void *data, const struct vxc_reply *reply)
         s->code = vxc_error_set(&s->err, reply->code, "%s", reply->message);
     } else if (vxc_snapshot_record_read(reply->value, image) != 0 ||
                (image->ready && image->sha256.size != sizeof s->sha256)) {
-        s->code = vxc_error_set(&s->err, VXC_EPROTO, "the node's answer is no snapshot");
+        s->code = vxc_error_set(&s->err, VXC_EPROTO,
+                                "the node sent an invalid response to the snapshot request");
     } else if (image->ready) {
         memcpy(s->sha256, image->sha256.data, sizeof s->sha256);
     }
@@ -179,7 +182,8 @@ static void on_piece(void *data, const struct vxc_reply *reply)
     if (reply->code != 0) {
         s->code = vxc_error_set(&s->err, reply->code, "%s", reply->message);
     } else if (reply->value.size != piece->size) {
-        s->code = vxc_error_set(&s->err, VXC_EPROTO, "the node gave %zu bytes instead of %" PRIu32,
+        s->code = vxc_error_set(&s->err, VXC_EPROTO,
+                                "the node sent %zu bytes of the snapshot instead of %" PRIu32,
                                 reply->value.size, piece->size);
     } else if (take(s, piece->offset, reply->value) == 0) {
         s->taken += piece->size; /* one connection's answers come in the order of the questions */
@@ -272,7 +276,7 @@ static int fail(struct save *s)
         return vxc_cli_fail(s->cli, VXC_EXIT_SIGNAL + SIGPIPE, "%s", s->err.text);
     }
     if (s->path == NULL && !s->local && s->taken > 0) {
-        (void)vxc_error_prefix(&s->err, "%s has no whole snapshot", s->pipe.name);
+        (void)vxc_error_prefix(&s->err, "the snapshot on %s is incomplete", s->pipe.name);
     }
     if (s->local || s->code == VXC_ECANCELED) {
         return vxc_snapshot_fail(s->cli, &s->bar, s->code, &s->err);
@@ -282,12 +286,13 @@ static int fail(struct save *s)
     }
     if (s->code == VXC_EKIND) {
         return vxc_cli_fail(s->cli, VXC_EXIT_REFUSED,
-                            "this node cannot save snapshots while it runs; it is too old");
+                            "this node's version cannot save a snapshot while running; upgrade it, "
+                            "or stop it and use --data DIR");
     }
     rv = vxc_cli_fail_code(s->cli, s->code, s->err.text);
     if (rv == VXC_EXIT_UNREACHED) {
-        vxc_cli_say(s->cli, "to save the files of a node that is stopped, or that has lost the "
-                            "others for good: --data DIR");
+        vxc_cli_say(s->cli, "if the node is stopped or its cluster has permanently lost quorum, "
+                            "save from its files with --data DIR");
     }
     return rv;
 }

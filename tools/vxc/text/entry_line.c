@@ -54,16 +54,16 @@ static int take_bytes(struct vxc_entry_line *entry, const json_t *member, const 
     const size_t size = strcspn(name, "6");
 
     if (bytes->data != NULL) {
-        return complain(entry, "the %.*s is given twice", (int)size, name);
+        return complain(entry, "the %.*s is specified twice", (int)size, name);
     }
     if (!json_is_string(member)) {
-        return complain(entry, "\"%s\" must be a string; jq -c '.%s |= tostring' makes it one",
+        return complain(entry, "\"%s\" must be a string; convert it with jq -c '.%s |= tostring'",
                         name, name);
     }
     *bytes = vxc_bytes(json_string_value(member), json_string_length(member));
     if (name[size] != '\0') {
         if (vxc_base64_decode(vxc_slice_of(*bytes), decoded) != VXC_OK) {
-            return complain(entry, "\"%s\" is not base64", name);
+            return complain(entry, "\"%s\" is not valid base64", name);
         }
         *bytes = vxc_bytes(decoded->data == NULL ? "" : (const void *)decoded->data, decoded->size);
     }
@@ -91,7 +91,7 @@ static int take_ttl(struct vxc_entry_line *entry, const json_t *member)
 static int take_number(struct vxc_entry_line *entry, const json_t *member)
 {
     if (!json_is_integer(member)) {
-        return complain(entry, "\"value\" must be a whole number");
+        return complain(entry, "\"value\" must be an integer");
     }
     entry->number = json_integer_value(member);
     entry->value = vxc_text(""); /* there is one */
@@ -110,7 +110,7 @@ static int refuse_member(struct vxc_entry_line *entry, const struct form *form, 
     }
     meant = vxc_text_suggest(name, form->members, count);
     if (vxc_text_escape(&shown, vxc_text_fit(vxc_slice_of_string(name), 40)) == VXC_OK) {
-        rv = complain(entry, "unknown member \"%.*s\"; %s%s", (int)shown.size,
+        rv = complain(entry, "unknown field \"%.*s\"; %s%s", (int)shown.size,
                       shown.data == NULL ? "" : (const char *)shown.data,
                       meant != NULL ? "did you mean " : "expected a line such as ",
                       meant != NULL ? meant : form->example);
@@ -150,7 +150,7 @@ static int refuse_text(struct vxc_entry_line *entry, const json_error_t *error)
     int rv = VXC_ENOMEM;
 
     if (vxc_text_escape(&shown, vxc_slice_of_string(error->text)) == VXC_OK) {
-        rv = complain(entry, "not JSON: %.*s (column %d)", (int)shown.size,
+        rv = complain(entry, "invalid JSON: %.*s (column %d)", (int)shown.size,
                       shown.data == NULL ? "" : (const char *)shown.data, error->column);
     }
     vxc_buffer_free(&shown);
@@ -198,8 +198,8 @@ static int take_type(struct vxc_entry_line *entry, const char **type)
         return VXC_OK;
     }
     return complain(entry,
-                    "it names no map, set, multimap or counter; expected a line of namespace "
-                    "export such as %s",
+                    "missing field map, set, multimap or counter; expected a line from namespace "
+                    "export, such as %s",
                     forms[VXC_ENTRY_OF_NAMESPACE].example);
 }
 
@@ -220,11 +220,11 @@ static int take_members(struct vxc_entry_line *entry, const char *type)
         }
     }
     if (entry->key.data == NULL) {
-        return complain(entry, "there is no %s (%s or %s)", members[0], members[0], members[1]);
+        return complain(entry, "missing %s (field %s or %s)", members[0], members[0], members[1]);
     }
     if (entry->value.data == NULL && of != VXC_ENTRY_OF_SET) {
-        return complain(entry, "there is no value%s",
-                        of == VXC_ENTRY_OF_COUNTERS ? "" : " (value or value64)");
+        return complain(entry, "missing value%s",
+                        of == VXC_ENTRY_OF_COUNTERS ? "" : " (field value or value64)");
     }
     return VXC_OK;
 }
@@ -236,7 +236,7 @@ int vxc_entry_line_read(enum vxc_entry_of of, struct vxc_slice line, struct vxc_
 
     *entry = (struct vxc_entry_line){.of = of};
     if (line.size > VXC_ENTRY_LINE_PUNCTUATION_MAX && vxc_entry_line_is_too_complex(line)) {
-        return complain(entry, "not an object such as %s", forms[of].example);
+        return complain(entry, "expected a JSON object such as %s", forms[of].example);
     }
     entry->object = json_loadb((const char *)line.data, line.size,
                                JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
@@ -244,7 +244,7 @@ int vxc_entry_line_read(enum vxc_entry_of of, struct vxc_slice line, struct vxc_
         return refuse_text(entry, &error);
     }
     if (!json_is_object(entry->object)) {
-        return complain(entry, "not an object such as %s", forms[of].example);
+        return complain(entry, "expected a JSON object such as %s", forms[of].example);
     }
     if (of == VXC_ENTRY_OF_NAMESPACE) {
         const int rv = take_type(entry, &type);

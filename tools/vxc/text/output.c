@@ -49,7 +49,7 @@ void vxc_out_init(struct vxc_out *out, FILE *file, enum vxc_out_mode mode, bool 
 static void keep(int rv)
 {
     if (rv != VXC_OK) {
-        vxc_fatal("out of memory for the output");
+        vxc_fatal("out of memory while formatting the output");
     }
 }
 
@@ -64,7 +64,7 @@ static void begin_table(struct vxc_out *out)
 {
     out->table = scols_new_table();
     if (out->table == NULL) {
-        vxc_fatal("out of memory for the output");
+        vxc_fatal("out of memory while formatting the output");
     }
     (void)scols_table_set_stream(out->table, out->file);
     /* The library would cut what does not fit, without a word: fit_last_column() does it better. */
@@ -81,7 +81,7 @@ static void begin_table(struct vxc_out *out)
         struct libscols_column *column = scols_table_new_column(out->table, heading, 0, 0);
         /* What cannot be printed is escaped before; the library shall not escape the escapes. */
         if (column == NULL || scols_column_set_safechars(column, "\\") != 0) {
-            vxc_fatal("out of memory for the output");
+            vxc_fatal("out of memory while formatting the output");
         }
     }
     out->table_rows = 0;

@@ -48,8 +48,8 @@ void vxc_bar_clear(struct vxc_bar *bar)
 
 static void draw(struct vxc_progress_bar *bar, uint64_t done, uint64_t total)
 {
-    static const char *const steps[] = {"beginning", "writing", "checking",
-                                        "unpacking", "walking", "fetching"};
+    static const char *const steps[] = {"starting",  "writing",  "checking",
+                                        "unpacking", "scanning", "fetching"};
     const double seconds = (double)(now_ns() - bar->began_ns) / 1e9;
     const double part = total == 0 ? 1 : (double)done / (double)total;
     char left[32] = "";

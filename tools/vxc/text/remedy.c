@@ -30,15 +30,17 @@ static bool is_compressed(struct vxc_slice text, struct vxc_remedy *remedy)
         const char *magic;
         const char *what, *command;
     } formats[] = {
-        {"\x1f\x8b", "it is compressed by gzip", "gzip -dc"},
-        {"\x28\xb5\x2f\xfd", "it is compressed by zstd", "zstd -dc"},
+        {"\x1f\x8b", "the input is compressed with gzip; decompress it:", "gzip -dc"},
+        {"\x28\xb5\x2f\xfd", "the input is compressed with zstd; decompress it:", "zstd -dc"},
         {"\xfd"
          "7zXZ",
-         "it is compressed by xz", "xz -dc"},
-        {"BZh", "it is compressed by bzip2", "bzip2 -dc"},
-        {"\x04\x22\x4d\x18", "it is compressed by lz4", "lz4 -dc"},
+         "the input is compressed with xz; decompress it:", "xz -dc"},
+        {"BZh", "the input is compressed with bzip2; decompress it:", "bzip2 -dc"},
+        {"\x04\x22\x4d\x18", "the input is compressed with lz4; decompress it:", "lz4 -dc"},
         {"PK\x03\x04",
-         "it is a ZIP archive, as spreadsheets are; of an archive with one file:", "funzip"},
+         "the input is a ZIP archive or a spreadsheet; if the archive contains one file, extract "
+         "it:",
+         "funzip"},
     };
 
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
@@ -57,7 +59,7 @@ bool vxc_remedy_of_text(struct vxc_slice text, struct vxc_remedy *remedy)
     }
     if (text.size > 0 && !vxc_utf8_is_valid(text)) {
         return tell(remedy,
-                    "it is not saved as UTF-8; of an older program of Windows in Western Europe:",
+                    "the input is not UTF-8; if it is Windows-1252 (Western European), convert it:",
                     "iconv -f WINDOWS-1252 -t UTF-8");
     }
     return false;
@@ -110,9 +112,9 @@ static bool is_table(struct vxc_slice rest, enum vxc_encoding encoding, struct v
         return false;
     }
     remedy->what =
-        headed ? "it is a table (CSV); its first two columns become keys and values by:"
-               : "it is a table (CSV); its first two columns, without a heading, become keys "
-                 "and values by:";
+        headed ? "the input looks like CSV; to import its first two columns as keys and values:"
+               : "the input looks like CSV without a header; to import its first two columns as "
+                 "keys and values:";
     (void)snprintf(remedy->command, sizeof remedy->command,
                    "python3 -c 'import csv,json; [print(json.dumps({\"key\":r[0],\"value\":r[1]})) "
                    "for r in list(csv.reader(open(0,encoding=\"%s\",newline=\"\"),"
@@ -136,22 +138,26 @@ bool vxc_remedy_of_lines(struct vxc_slice rest, enum vxc_encoding encoding, bool
         return true;
     }
     if (pairs && has(rest, "\"kvs\":")) {
-        return tell(remedy, "it is what etcdctl writes; its entries by:",
+        return tell(remedy, "the input looks like etcdctl output; to import its entries:",
                     "jq -c '.kvs[]? | {key64: .key, value64: (.value // \"\")}'");
     }
     if (pairs && line.data[0] == '[' && has(rest, "\"flags\":")) {
-        return tell(remedy, "it is what consul kv export writes; its entries by:",
+        return tell(remedy, "the input looks like consul kv export output; to import its entries:",
                     "jq -c '.[] | {key, value64: (.value // \"\")}'");
     }
     if (line.data[0] == '[') {
-        return tell(remedy, "it is a list, and an object per line is expected:", "jq -c '.[]'");
+        return tell(remedy,
+                    "the input is a JSON array; convert it to one object per line:", "jq -c '.[]'");
     }
     if (line.data[0] == '{' && memchr("{[,", line.data[line.size - 1], 3) != NULL) {
-        return tell(remedy,
-                    "its objects take several lines, and one per line is expected:", "jq -c .");
+        return tell(
+            remedy,
+            "the input has objects that span several lines; convert it to one object per line:",
+            "jq -c .");
     }
     if (memchr(line.data, '\r', line.size) != NULL) {
-        return tell(remedy, "its lines end as on an old Macintosh:", "tr '\\r' '\\n'");
+        return tell(remedy, "the input has CR line endings (classic Mac OS); convert them:",
+                    "tr '\\r' '\\n'");
     }
     return (pairs && is_table(rest, encoding, remedy)) || vxc_remedy_of_text(line, remedy);
 }

@@ -70,7 +70,7 @@ static int refuse_others(struct vxc_txn *t, struct place at, const json_t *objec
             i++;
         }
         if (i == words->count) {
-            return fail_with(t, at, name, "unknown member", name,
+            return fail_with(t, at, name, "unknown field", name,
                              vxc_text_suggest(name, words->list, words->count));
         }
     }
@@ -90,7 +90,10 @@ static int get_bytes(struct vxc_txn *t, struct place at, const json_t *object, c
     *bytes = vxc_bytes(NULL, 0);
     if (text != NULL) {
         if (!json_is_string(text) || coded != NULL) {
-            return fail_at(t, at, name, coded != NULL ? "given twice:" : "expected text as", name);
+            return fail_at(t, at, name,
+                           coded != NULL ? "both text and base64 are specified for"
+                                         : "expected a string in field",
+                           name);
         }
         *bytes = vxc_bytes(json_string_value(text), json_string_length(text));
     } else if (coded != NULL) {
@@ -98,7 +101,7 @@ static int get_bytes(struct vxc_txn *t, struct place at, const json_t *object, c
         if (!json_is_string(coded) ||
             vxc_base64_decode(vxc_slice(json_string_value(coded), json_string_length(coded)), to) !=
                 VXC_OK) {
-            return fail_at(t, at, name64, "expected base64 as", name64);
+            return fail_at(t, at, name64, "expected base64 in field", name64);
         }
         *bytes = vxc_bytes(to->data == NULL ? "" : (const void *)to->data, to->size);
     }
@@ -109,7 +112,7 @@ static int need_bytes(struct vxc_txn *t, struct place at, const json_t *object, 
                       struct vxc_bytes *bytes)
 {
     const int rv = get_bytes(t, at, object, name, bytes);
-    return rv == 0 && bytes->data == NULL ? fail_at(t, at, NULL, "there is no", name) : rv;
+    return rv == 0 && bytes->data == NULL ? fail_at(t, at, NULL, "missing field", name) : rv;
 }
 
 static int need_number(struct vxc_txn *t, struct place at, const json_t *object, const char *name,
@@ -118,7 +121,7 @@ static int need_number(struct vxc_txn *t, struct place at, const json_t *object,
     const json_t *member = json_object_get(object, name);
 
     if (!json_is_integer(member)) {
-        return fail_at(t, at, name, "expected a number as", name);
+        return fail_at(t, at, name, "expected an integer in field", name);
     }
     *number = json_integer_value(member);
     return 0;
@@ -163,7 +166,7 @@ static int read_relation(struct vxc_txn *t, struct place at, const json_t *objec
     if (c->condition == VXC_IF_EXISTS || c->condition == VXC_IF_ABSENT) {
         return json_is_true(json_object_get(object, relation->name))
                    ? 0
-                   : fail_at(t, at, relation->name, "expected true as", relation->name);
+                   : fail_at(t, at, relation->name, "expected true in field", relation->name);
     }
     return c->target == VXC_CALL_COUNTER_GET
                ? need_number(t, at, object, relation->name, &c->number)
@@ -181,7 +184,7 @@ static int read_relations(struct vxc_txn *t, struct place at, const json_t *obje
             continue;
         }
         if (t->compares_count == VXC_TRANSACTION_OPS_MAX) {
-            return vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "there are more than %u conditions",
+            return vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "too many conditions: the limit is %u",
                                 VXC_TRANSACTION_OPS_MAX);
         }
         t->compares[t->compares_count] = *of;
@@ -195,9 +198,11 @@ static int read_relations(struct vxc_txn *t, struct place at, const json_t *obje
         return 0;
     }
     return fail_at(t, at, NULL,
-                   of->target == VXC_CALL_MAP_GET        ? "expected equal, not_equal, exists or"
-                   : of->target == VXC_CALL_SET_CONTAINS ? "expected exists or"
-                                                         : "expected equal, not_equal, less or",
+                   of->target == VXC_CALL_MAP_GET
+                       ? "missing comparison: expected \"equal\", \"not_equal\", \"exists\" or"
+                   : of->target == VXC_CALL_SET_CONTAINS
+                       ? "missing comparison: expected \"exists\" or"
+                       : "missing comparison: expected \"equal\", \"not_equal\", \"less\" or",
                    of->target == VXC_CALL_COUNTER_GET ? "greater" : "absent");
 }
 
@@ -218,7 +223,7 @@ static int read_condition(struct vxc_txn *t, struct place at, const json_t *obje
     } else if (is_there(object, "counter")) {
         allow(&words, "counter"), allow(&words, "counter64");
     } else {
-        return fail_at(t, at, NULL, "its object is missing: there is no map, set or", "counter");
+        return fail_at(t, at, NULL, "missing field \"map\", \"set\" or", "counter");
     }
     for (size_t i = 0; i < RELATIONS_COUNT; i++) {
         if (is_of(&relations[i], of.target)) {
@@ -322,7 +327,7 @@ static int read_ttl(struct vxc_txn *t, struct place at, const json_t *object,
 
     if (ttl != NULL) {
         if (!json_is_integer(ttl) || json_integer_value(ttl) < 0) {
-            return fail_at(t, at, "ttl_ms", "expected a number as", "ttl_ms");
+            return fail_at(t, at, "ttl_ms", "expected a non-negative integer in field", "ttl_ms");
         }
         call->ttl_ms = (uint64_t)json_integer_value(ttl);
     }
@@ -340,7 +345,7 @@ static int read_operation(struct vxc_txn *t, struct place at, const json_t *obje
     int rv;
 
     if (!json_is_string(op)) {
-        return fail_at(t, at, "op", "there is no", "op");
+        return fail_at(t, at, "op", "missing field", "op");
     }
     command = find_operation(json_string_value(op), &family);
     if (command == NULL) {
@@ -384,7 +389,8 @@ static int read_list(struct vxc_txn *t, const char *name,
         return 0;
     }
     if (!json_is_array(list) || json_array_size(list) > VXC_TRANSACTION_OPS_MAX) {
-        return vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "\"%s\" must be a list of at most %u", name,
+        return vxc_cli_fail(t->cli, VXC_EXIT_USAGE,
+                            "\"%s\" must be an array of at most %u elements", name,
                             VXC_TRANSACTION_OPS_MAX);
     }
     json_array_foreach(list, index, object)
@@ -422,11 +428,12 @@ static int read_all(struct vxc_txn *t)
     {
         if (strcmp(name, "if") != 0 && strcmp(name, "then") != 0 && strcmp(name, "else") != 0) {
             const char *meant = vxc_text_suggest(name, lists, 3);
-            return vxc_cli_fail(t->cli, VXC_EXIT_USAGE,
-                                "line %zu: unknown member \"%.40s\"; expected if, then, else%s%s%s",
-                                vxc_json_line_of(t->text, name, SIZE_MAX, NULL), name,
-                                meant != NULL ? "; did you mean \"" : "",
-                                meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
+            return vxc_cli_fail(
+                t->cli, VXC_EXIT_USAGE,
+                "line %zu: unknown field \"%.40s\"; expected if, then or else%s%s%s",
+                vxc_json_line_of(t->text, name, SIZE_MAX, NULL), name,
+                meant != NULL ? "; did you mean \"" : "", meant != NULL ? meant : "",
+                meant != NULL ? "\"?" : "");
         }
     }
     rv = read_list(t, "if", read_condition);
@@ -484,7 +491,7 @@ int vxc_txn_load(struct vxc_txn *t, struct vxc_cli *cli, const char *path)
     rv = vxc_encoding_read(vxc_slice(file.data, file.size), &t->converted, &t->text);
     if (rv != VXC_OK) {
         return rv == VXC_EINVAL
-                   ? vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s is UTF-16, and broken", path)
+                   ? vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s contains invalid UTF-16", path)
                    : vxc_cli_fail_code(cli, rv, "");
     }
     t->root = json_loadb((const char *)t->text.data, t->text.size,
@@ -493,7 +500,7 @@ int vxc_txn_load(struct vxc_txn *t, struct vxc_cli *cli, const char *path)
         return fail_text(t, &error, vxc_slice(file.data, file.size), path);
     }
     if (!json_is_object(t->root)) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "line 1: expected an object");
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "line 1: expected a JSON object");
     }
     t->decoded = calloc(count_members(t->root) + 1, sizeof *t->decoded);
     return t->decoded == NULL ? vxc_cli_fail_code(cli, VXC_ENOMEM, "") : read_all(t);

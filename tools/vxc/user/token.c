@@ -56,12 +56,12 @@ static int check_replaceable(const struct vxc_token *token, struct vxc_error *er
     switch (vxc_token_inspect(token->path, token->user)) {
     case VXC_TOKEN_FOREIGN:
         return vxc_error_set(err, VXC_EEXISTS,
-                             "%s is not overwritten: it may have the token of somebody else",
+                             "refusing to overwrite %s: it may contain another user's token",
                              token->path);
     case VXC_TOKEN_UNKNOWN:
         return vxc_error_set(err, VXC_EEXISTS,
-                             "%s is not overwritten: it is unreadable, or holds something other "
-                             "than a token of this user",
+                             "refusing to overwrite %s: it is unreadable, or contains something "
+                             "other than this user's token",
                              token->path);
     default:
         return 0;
@@ -80,11 +80,11 @@ int vxc_token_init(struct vxc_token *token, const char *user, const char *path,
     if (destination.kind != VXC_DESTINATION_FILE) {
         return vxc_error_set(err, VXC_EINVAL,
                              "%s is a pipe, a device or a mount point, and cannot be replaced "
-                             "atomically; name a regular file",
+                             "atomically; specify a regular file",
                              path);
     }
     if (strlen(destination.path) + sizeof ".part" > sizeof token->path) {
-        return vxc_error_set(err, VXC_EINVAL, "the name of the file is too long");
+        return vxc_error_set(err, VXC_EINVAL, "the path of the token file is too long");
     }
     token->user = user;
     (void)stpcpy(token->path, destination.path);
@@ -170,8 +170,8 @@ static int write_part(const struct vxc_token *token, struct vxc_slice secret, st
         vxc_token_discard(token);
     } else if (errnum == EEXIST) {
         return vxc_error_set(err, VXC_EEXISTS,
-                             "%s belongs to a running or interrupted command: if vxc --token-file "
-                             "FILE ping accepts it, rename it, else remove it",
+                             "%s belongs to a running or interrupted command: rename it if vxc "
+                             "--token-file FILE ping accepts it, and remove it otherwise",
                              token->part_path);
     }
     /* Not VXC_ENOSPC, which stands for the server's disk. */
@@ -185,7 +185,7 @@ int vxc_token_write(struct vxc_token *token, struct vxc_error *err)
     int rv = make_secret(&secret);
 
     if (rv != 0) {
-        rv = vxc_error_set(err, rv, "no random bytes: %s", vxc_strerror(rv));
+        rv = vxc_error_set(err, rv, "cannot generate a random token: %s", vxc_strerror(rv));
     } else {
         vxc_sha256(vxc_buffer_slice(&secret), token->hash);
         rv = write_part(token, vxc_buffer_slice(&secret), err);
@@ -212,11 +212,12 @@ int vxc_token_publish(const struct vxc_token *token, struct vxc_error *err)
                              strerror(errno), token->part_path);
     }
     errnum = sync_directory(token);
-    return errnum == 0 ? 0
-                       : vxc_error_set(err, VXC_EIO,
-                                       "the directory of %s, which has the new token, could not be "
-                                       "flushed: %s",
-                                       token->path, strerror(errnum));
+    return errnum == 0
+               ? 0
+               : vxc_error_set(
+                     err, VXC_EIO,
+                     "fsync failed on the directory of %s, which contains the new token: %s",
+                     token->path, strerror(errnum));
 }
 
 void vxc_token_discard(const struct vxc_token *token)

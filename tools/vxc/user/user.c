@@ -23,11 +23,13 @@ static int report_generic_client(struct vxc_cli *cli, int status)
         vxc_cli_say(cli, "the certificate " GENERIC_CLIENT " is now denied and does not regain "
                          "write access; clients that also send a token keep that user's grants");
     } else if (rv == 0) {
-        vxc_cli_warn("%s" GENERIC_CLIENT " may write in every namespace; to end that, run vxc user "
-                     "add " GENERIC_CLIENT ", or start the nodes with --require-auth",
-                     status == VXC_EXIT_DONE ? "the certificate "
-                                             : "there is no such user; unless there was one "
-                                               "before, the certificate ");
+        vxc_cli_warn(
+            "%s" GENERIC_CLIENT
+            " can write to every namespace; to prevent that, run vxc user add " GENERIC_CLIENT
+            ", or start the nodes with --require-auth",
+            status == VXC_EXIT_DONE
+                ? "the certificate "
+                : "no such user; unless this user existed earlier, the certificate ");
     }
     return status;
 }

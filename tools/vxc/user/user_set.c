@@ -109,7 +109,7 @@ static void warn_of_likely_mistake(const char *grant)
     } else if (size >= 2 && grant[size - 1] == '*' && grant[size - 2] != ':') {
         why = "* is a wildcard only as the whole namespace; a prefix needs none";
     } else if (size > 0 && (unsigned char)grant[size - 1] <= ' ') {
-        why = "white space at its end is part of the name";
+        why = "trailing white space is part of the name";
     }
     if (why != NULL) {
         vxc_cli_warn("a grant may not permit what you expect: %s", why);
@@ -162,8 +162,8 @@ static int read_output(struct change *c, const char *path)
     if (c->cli->command->run == vxc_run_user_add && !vxc_cli_has(c->cli, VXC_OPTION_TOKEN_OUT) &&
         vxc_token_inspect(path, c->cli->argv[0]) == VXC_TOKEN_OWN) {
         (void)vxc_error_set(&err, VXC_EEXISTS,
-                            "%s is not overwritten: it may have the token of somebody else, "
-                            "in another cluster; use --token-out to replace it",
+                            "refusing to overwrite %s: it may contain the token of a user with the "
+                            "same name in another cluster; use --token-out to replace it",
                             path);
         return vxc_cli_fail_code(c->cli, err.code, err.text);
     }
@@ -191,9 +191,9 @@ static int read_options(struct change *c)
     int rv = 0;
 
     if (!vxc_user_name_is_valid(vxc_slice_of_string(cli->argv[0]))) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "\"%s\" is no name of a user: 1 to 253 letters, digits and -_.@:/",
-                            cli->argv[0]);
+        return vxc_cli_fail(
+            cli, VXC_EXIT_USAGE,
+            "invalid user name \"%s\": expected 1 to 253 letters, digits and -_.@:/", cli->argv[0]);
     }
     for (const struct vxc_given *o = cli->all; rv == 0 && o < cli->all + cli->all_count; o++) {
         if (o->id == VXC_OPTION_GRANT) {
@@ -319,7 +319,7 @@ static int fail_request(const struct change *c, int code)
     const char *text = c->cli->kept.code == code ? c->cli->kept.message : NULL;
 
     if (code == VXC_ENOTFOUND) {
-        text = "there is no user of this name";
+        text = "no such user (see vxc user list)";
     }
     return vxc_cli_fail_code(c->cli, code, text != NULL ? text : "");
 }
@@ -423,9 +423,9 @@ static int fail_change(const struct change *c, int code)
     const int status = fail_request(c, code);
 
     if (c->has_token && may_be_applied) {
-        vxc_cli_warn("the change may have been applied, so the new token is kept in %s\n"
-                     "  test it with vxc --token-file FILE ping; if it is accepted, rename it to "
-                     "%s, else remove it and repeat the command",
+        vxc_cli_warn("the change may have been applied, so the new token is kept in %s\n  test it "
+                     "with vxc --token-file FILE ping; if it is accepted, rename it to %s; "
+                     "otherwise remove it and repeat the command",
                      c->token.part_path, c->token.path);
     } else if (c->has_token) {
         vxc_token_discard(&c->token);
