@@ -21,7 +21,8 @@ static int refuse(struct vxc_client *client, const char *text)
 static int ask(struct vxc_client *client, const struct vxc_request *request,
                struct vxc_reply *reply)
 {
-    struct vxc_reply empty = {.code = VXC_EINVAL, .message = "the client or a name is NULL"};
+    struct vxc_reply empty = {.code = VXC_EINVAL,
+                              .message = "the client and the object name must not be NULL"};
 
     if (client != NULL && request->name.data != NULL) {
         return vxc_client_call(client, request, reply);
@@ -29,7 +30,7 @@ static int ask(struct vxc_client *client, const struct vxc_request *request,
     if (reply != NULL) {
         *reply = empty;
     }
-    return client == NULL ? VXC_EINVAL : refuse(client, "a name is NULL");
+    return client == NULL ? VXC_EINVAL : refuse(client, "the object name must not be NULL");
 }
 
 /* What is not wanted is NULL; after a failure it stays as it was. */
@@ -196,7 +197,7 @@ int vxc_lock(struct vxc_client *client, const char *lock, int64_t wait_ms, uint6
         rv = ask(client, &acquire, &reply);
     }
     if (rv == 0 && !reply.found) {
-        rv = fail(client, VXC_ETIMEOUT, lock, "the lock is held by somebody else");
+        rv = fail(client, VXC_ETIMEOUT, lock, "the lock is held by another session");
     } else if (rv == 0 && token != NULL) {
         *token = reply.token;
     }

@@ -90,8 +90,9 @@ static int check_options(const struct vxc_client_options *given, struct vxc_clie
 {
     *options = vxc_client_options();
     if (given != NULL && given->struct_size != sizeof *options) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "options without a size: begin with vxc_client_options()");
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "options.struct_size is not set; initialize the options with vxc_client_options()");
     }
     if (given != NULL) {
         *options = *given;
@@ -101,15 +102,16 @@ static int check_options(const struct vxc_client_options *given, struct vxc_clie
     }
     if (options->endpoints == NULL) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "option endpoints: is not set, nor is " ENDPOINTS_VARIABLE
-                             "; expected host:port, as in 127.0.0.1:7400");
+                             "option endpoints: not set, and neither is " ENDPOINTS_VARIABLE
+                             "; expected host:port, such as 127.0.0.1:7400");
     }
     if (options->namespace_name.size > VXC_NAME_SIZE_MAX) {
-        return vxc_error_set(err, VXC_EINVAL, "option namespace_name: %zu bytes; at most %u",
+        return vxc_error_set(err, VXC_EINVAL, "option namespace_name: %zu bytes; the limit is %u",
                              options->namespace_name.size, VXC_NAME_SIZE_MAX);
     }
     if (options->namespace_name.size > 0 && options->namespace_name.data == NULL) {
-        return vxc_error_set(err, VXC_EINVAL, "option namespace_name: a size without bytes");
+        return vxc_error_set(err, VXC_EINVAL,
+                             "option namespace_name: size is set but data is NULL");
     }
     if (options->timeout_ms > TIMEOUT_MS_MAX) {
         options->timeout_ms = TIMEOUT_MS_MAX;
@@ -383,7 +385,7 @@ int vxc_client_submit(struct vxc_client *client, const struct vxc_request *reque
     int rv;
 
     lock(client);
-    rv = request == NULL ? vxc_error_set(&client->error, VXC_EINVAL, "there is no request")
+    rv = request == NULL ? vxc_error_set(&client->error, VXC_EINVAL, "the request must not be NULL")
                          : submit(client, request, data, on_reply == NULL ? on_nothing : on_reply);
     if (rv == 0) {
         vxc_driver_wake(client); /* which sends all that is submitted until it runs */
@@ -460,7 +462,7 @@ static int refuse_in_callback(struct vxc_client *client)
                ? 0
                : vxc_error_set(
                      &client->error, VXC_EINVAL,
-                     "a callback must not wait for an answer: submit the request instead");
+                     "a blocking call is not allowed in a callback; use vxc_client_submit()");
 }
 
 /* With the lock. The value is lent: it is there as long as this function. */
@@ -472,7 +474,7 @@ static void call(struct vxc_client *client, const struct vxc_request *request,
     int rv = refuse_in_callback(client);
 
     if (rv == 0 && request == NULL) {
-        rv = vxc_error_set(&client->error, VXC_EINVAL, "there is no request");
+        rv = vxc_error_set(&client->error, VXC_EINVAL, "the request must not be NULL");
     }
     if (rv == 0) {
         lending = *request;
@@ -535,7 +537,7 @@ static int no_answer(struct vxc_client *client)
     }
     if (vxc_core_is_searching(client->core)) {
         return vxc_error_set(&client->error, VXC_ENOTPRIMARY,
-                             "the cluster has no primary now; asked last: %s",
+                             "the cluster has no primary; last node tried: %s",
                              client->endpoint_text);
     }
     if (!client->reached || client->refusal.code != 0) {
@@ -543,8 +545,9 @@ static int no_answer(struct vxc_client *client)
         return VXC_ECLOSED;
     }
     return trouble[0] != '\0'
-               ? vxc_error_set(&client->error, VXC_ETIMEOUT, "no answer in time: %s", trouble)
-               : vxc_error_set(&client->error, VXC_ETIMEOUT, "%s: no answer in time",
+               ? vxc_error_set(&client->error, VXC_ETIMEOUT, "timed out waiting for a response: %s",
+                               trouble)
+               : vxc_error_set(&client->error, VXC_ETIMEOUT, "%s: timed out waiting for a response",
                                client->endpoint_text);
 }
 
@@ -601,8 +604,9 @@ int vxc_client_session_resume(struct vxc_client *client, const struct vxc_sessio
     lock(client);
     if (handle == NULL || handle->session == 0 || handle->next_sequence == 0 ||
         handle->secret_size > sizeof handle->secret) {
-        rv = vxc_error_set(&client->error, VXC_EINVAL,
-                           "a session to be resumed has an id and a next sequence");
+        rv = vxc_error_set(
+            &client->error, VXC_EINVAL,
+            "cannot resume the session: the handle needs a session id and a next sequence number");
     } else {
         rv =
             want_session(client, handle->session, vxc_slice(handle->secret, handle->secret_size),
@@ -643,7 +647,7 @@ int vxc_client_need_session(struct vxc_client *client)
     lock(client);
     if (vxc_core_has_lost_session(client->core)) {
         rv = vxc_error_set(&client->error, VXC_ESESSION,
-                           "the session was lost, and its locks with it: open another one (%s)",
+                           "the session and its locks were lost; open a new session (%s)",
                            vxc_core_lost_reason(client->core));
     } else if (vxc_core_session(client->core, NULL) == 0) {
         rv = want_session(client, 0, vxc_slice(NULL, 0), 1, VXC_SESSION_TIMEOUT_MS_DEFAULT,

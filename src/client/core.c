@@ -271,11 +271,11 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
     int rv;
 
     if (vxc_core_pending(core) >= VXC_CLIENT_PENDING_MAX) {
-        return vxc_error_set(err, VXC_EBUSY, "%u requests are under way already",
+        return vxc_error_set(err, VXC_EBUSY, "too many requests in flight; the limit is %u",
                              VXC_CLIENT_PENDING_MAX);
     }
     if (!read && core->session.lost) {
-        return vxc_error_set(err, VXC_ESESSION, "the session is lost: open another one (%s)",
+        return vxc_error_set(err, VXC_ESESSION, "the session was lost; open a new session (%s)",
                              core->session.lost_reason);
     }
     rv = vxc_payload_write_around(request, &payload, &lent, &lent_at, err);
@@ -376,8 +376,7 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
     core->state = VXC_CORE_DOWN;
     vxc_core_output_clear(core); /* what was lent needs no copy now */
     (void)snprintf(text, sizeof text,
-                   "the connection broke before the answer (%s); whether it took "
-                   "effect is not known",
+                   "the connection was lost before the response (%s); the outcome is unknown",
                    reason);
     for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
@@ -466,7 +465,7 @@ int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err)
     }
     return vxc_error_set(err, VXC_ENOTPRIMARY, "node %llu is not the primary%s%s",
                          (unsigned long long)core->server.node_id,
-                         core->primary_address[0] == '\0' ? "" : "; it names ",
+                         core->primary_address[0] == '\0' ? "" : "; the primary is at ",
                          core->primary_address);
 }
 
@@ -487,8 +486,7 @@ int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_m
             break;
         }
         if (rv != 0) {
-            (void)vxc_error_set(err, rv, "the server sent bytes that are not a frame: %s",
-                                vxc_strerror(rv));
+            (void)vxc_error_set(err, rv, "the server sent an invalid frame: %s", vxc_strerror(rv));
             break;
         }
         at += frame.size;

@@ -74,10 +74,9 @@ void vxc_core_fail_denied(struct vxc_core *core, struct pending *p, const char *
         vxc_core_fail(core, p, VXC_EDENIED, reason);
         return;
     }
-    (void)vxc_error_set(&unknown, VXC_EUNKNOWN,
-                        "the answer was lost, and asking again is denied (%.400s); whether it took "
-                        "effect is not known",
-                        reason);
+    (void)vxc_error_set(
+        &unknown, VXC_EUNKNOWN,
+        "the response was lost and the retry was denied (%.400s); the outcome is unknown", reason);
     vxc_core_fail(core, p, unknown.code, unknown.text);
 }
 
@@ -111,7 +110,7 @@ void vxc_core_deny(struct vxc_core *core, const char *reason, uint64_t now_ms)
         s->denied_ms = now_ms;
     } else if (now_ms - s->denied_ms >= s->timeout_ms) {
         (void)vxc_error_set(&expired, VXC_ESESSION,
-                            "the session has expired while access was denied: %.400s", reason);
+                            "the session expired while access was denied: %.400s", reason);
         vxc_core_lose_session(core, expired.text);
     }
 }

@@ -145,7 +145,7 @@ bool vxc_core_has_held(const struct vxc_core *core)
 static void release_reply(struct vxc_core *core, struct pending *p)
 {
     static const struct vxc_reply no_memory = {.code = VXC_ENOMEM,
-                                               .message = "out of memory for the answer"};
+                                               .message = "out of memory for the response"};
     struct held_reply *copy = p->held.reply;
 
     core->held_replies--;

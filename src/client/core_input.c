@@ -37,10 +37,11 @@ static int on_hello_reply(struct vxc_core *core, const struct vxc_message *m, ui
 
     if (m->kind != VXC_KIND_HELLO_REPLY) {
         vxc_payload_reply_of(m, &reply, err);
-        return reply.code != 0
-                   ? vxc_error_prefix(err, "the server refused the hello")
-                   : vxc_error_set(err, VXC_EPROTO,
-                                   "the server answered hello with a message of kind %u", m->kind);
+        return reply.code != 0 ? vxc_error_prefix(err, "the server rejected the connection")
+                               : vxc_error_set(err, VXC_EPROTO,
+                                               "the server responded to the hello message with "
+                                               "unexpected message kind %u",
+                                               m->kind);
     }
     if (h->cluster_id.size == sizeof server.cluster_id) { /* a test's server has none */
         memcpy(server.cluster_id, h->cluster_id.data, h->cluster_id.size);
@@ -172,7 +173,7 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
     vxc_payload_reply_of(m, &reply, &text);
     if (reply.code == VXC_ETIMEOUT && p->kind == VXC_KIND_LOCK_ACQUIRE) {
         /* Asked again after the wait was over: the same answer as by event. */
-        reply = (struct vxc_reply){.message = "the wait for the lock is over"};
+        reply = (struct vxc_reply){.message = "timed out waiting for the lock"};
     }
     vxc_core_note_life(core, p->end_offset,
                        reply.code != VXC_ENOTPRIMARY && !p->any_node && !core->leaving, now_ms);
@@ -227,11 +228,11 @@ static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lo
         reply.token = e->token;
         break;
     case 41: /* the wait is over */
-        reply.message = "the wait for the lock is over";
+        reply.message = "timed out waiting for the lock";
         break;
     default:
         reply.code = VXC_ECANCELED;
-        reply.message = "the wait for the lock was canceled";
+        reply.message = "the lock request was canceled";
         break;
     }
     vxc_core_finish(core, p, &reply);
@@ -343,7 +344,7 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
         return 0; /* an event of a later version */
     }
     if (rv != 0) {
-        return vxc_error_set(err, rv, "the server sent a message of kind %u that cannot be read",
+        return vxc_error_set(err, rv, "the server sent a malformed message of kind %u",
                              frame->kind);
     }
     if ((frame->flags & VXC_FRAME_EVENT) != 0) {

@@ -62,8 +62,8 @@ void vxc_core_doubt_session(struct vxc_core *core, uint64_t now_ms)
         core->session.doubtful = true;
         vxc_core_notice(core, VXC_NOTICE_SESSION_DOUBTFUL, core->session.id, 0,
                         core->session.closed_ms != 0
-                            ? "the connection was closed and no new one resumed the session in "
-                              "time; it may be over"
-                            : "the server is silent; the session's lease may be over");
+                            ? "the connection was closed and the session was not resumed in time; "
+                              "it may have expired"
+                            : "the server is not responding; the session may have expired");
     }
 }

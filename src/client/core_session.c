@@ -296,11 +296,9 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
     struct vxc_error unknown = {0};
     struct pending *p, *next;
 
-    (void)vxc_error_set(
-        &unknown, VXC_EUNKNOWN,
-        "the session was lost before the answer (%.400s); whether it took effect is "
-        "not known",
-        text);
+    (void)vxc_error_set(&unknown, VXC_EUNKNOWN,
+                        "the session was lost before the response (%.400s); the outcome is unknown",
+                        text);
     (void)snprintf(core->session.lost_reason, sizeof core->session.lost_reason, "%s", text);
     core->session.wanted = false;
     core->session.lost = true;
@@ -353,9 +351,9 @@ static int on_session_refused(struct vxc_core *core, const struct vxc_message *m
 
     vxc_payload_reply_of(m, &reply, &text);
     if (reply.code == 0) {
-        return vxc_error_set(err, VXC_EPROTO,
-                             "the server answered a session request with a message of kind %u",
-                             m->kind);
+        return vxc_error_set(
+            err, VXC_EPROTO,
+            "the server responded to a session request with unexpected message kind %u", m->kind);
     }
     if (reply.code == VXC_ENOTPRIMARY) {
         vxc_core_note_primary(core, m->kind == VXC_KIND_ERROR_REPLY
@@ -375,7 +373,8 @@ static int on_session_refused(struct vxc_core *core, const struct vxc_message *m
         return vxc_error_set(err, VXC_EDENIED, "%s", reply.message);
     }
     if (is_for_a_while(core, reply.code)) {
-        return vxc_error_set(err, reply.code, "no session yet: %s", reply.message);
+        return vxc_error_set(err, reply.code, "cannot establish the session yet: %s",
+                             reply.message);
     }
     if (core->session.id != 0 && core->session.on_done == NULL) {
         vxc_core_lose_session(core, reply.message);
@@ -400,7 +399,7 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
     if (r->session == 0 || r->secret.size > sizeof s->secret) {
         return vxc_error_set(
             err, VXC_EPROTO,
-            "the server opened a session without an id, or with a secret of %zu bytes",
+            "invalid session response from the server: no session id, or a secret of %zu bytes",
             r->secret.size);
     }
     if (s->id == 0) {

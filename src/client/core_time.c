@@ -104,7 +104,7 @@ static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err
         core->silent_count = core->server.node_id == core->silent_node ? core->silent_count + 1 : 1;
         core->silent_node = core->server.node_id;
     }
-    return vxc_error_set(err, VXC_ETIMEOUT, "the server is silent for %llu ms",
+    return vxc_error_set(err, VXC_ETIMEOUT, "no response from the server for %llu ms",
                          (unsigned long long)(now_ms - core->heard_ms));
 }
 
@@ -120,14 +120,14 @@ static void fail_overdue(struct vxc_core *core, struct pending *p, uint64_t now_
     vxc_core_give_up_acquire(core, p, now_ms);
     if (unasked && core->searching) {
         vxc_core_fail(core, p, VXC_ENOTPRIMARY,
-                      is_unreachable ? cause : "the cluster has no primary now");
+                      is_unreachable ? cause : "the cluster has no primary");
     } else if (p->state == PENDING_WAITING && p->busy_count > 0 && !p->ever_sent) {
-        vxc_core_fail(core, p, VXC_EBUSY, "the server is busy: try again later");
+        vxc_core_fail(core, p, VXC_EBUSY, "the server is busy; retry later");
     } else {
         struct vxc_error late = {0};
 
-        (void)vxc_error_set(&late, VXC_ETIMEOUT, "no answer in time%s%s%s",
-                            unasked || p->read ? "" : "; it may still take effect",
+        (void)vxc_error_set(&late, VXC_ETIMEOUT, "timed out waiting for a response%s%s%s",
+                            unasked || p->read ? "" : "; the write may still take effect",
                             cause[0] == '\0' ? "" : ": ", cause);
         vxc_core_fail(core, p, late.code, late.text);
     }
@@ -179,7 +179,7 @@ int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
         return 0;
     }
     if (core->out_torn) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory for the rest of a value");
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory while copying a partly sent value");
     }
     if (core->leaving && (now_ms >= core->leave_ms || vxc_core_may_leave(core))) {
         return vxc_core_not_primary(core, err);

@@ -257,7 +257,9 @@ static int create_thread(struct vxc_client *client)
 {
     const int rv = vxc_thread_create(&client->thread, run, client);
 
-    return rv == 0 ? 0 : vxc_error_set(&client->error, VXC_ENOMEM, "a thread: %s", strerror(rv));
+    return rv == 0 ? 0
+                   : vxc_error_set(&client->error, VXC_ENOMEM, "cannot start the client thread: %s",
+                                   strerror(rv));
 }
 
 int vxc_client_start(struct vxc_client *client)

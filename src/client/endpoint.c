@@ -20,13 +20,14 @@ int vxc_endpoints_parse(const char *text, struct vxc_endpoint *endpoints, size_t
 
     for (*count = 0; vxc_text_list_next(&text, &word, &size); ++*count) {
         if (*count == VXC_ENDPOINTS_MAX) {
-            return vxc_error_set(err, VXC_EADDRESS, "more than %u endpoints", VXC_ENDPOINTS_MAX);
+            return vxc_error_set(err, VXC_EADDRESS, "too many endpoints; the limit is %u",
+                                 VXC_ENDPOINTS_MAX);
         }
         if (vxc_endpoint_parse(word, size, &endpoints[*count]) != 0) {
-            return vxc_error_set(err, VXC_EADDRESS,
-                                 "\"%.*s\" is not an endpoint; expected host:port, as in "
-                                 "127.0.0.1:7400",
-                                 size < 300 ? (int)size : 300, word);
+            return vxc_error_set(
+                err, VXC_EADDRESS,
+                "\"%.*s\" is not a valid endpoint; expected host:port, such as 127.0.0.1:7400",
+                size < 300 ? (int)size : 300, word);
         }
     }
     return 0;
@@ -122,7 +123,7 @@ static int wait_for_name(struct vxc_lookup *lookup, struct vxc_addresses *addres
 
     if (!vxc_lookup_is_over(lookup) && poll(&poller, 1, VXC_LOOKUP_WAIT_MS) == 0) {
         (void)vxc_lookup_end(lookup, NULL, NULL); /* whatever it would have found */
-        return vxc_error_set(err, VXC_EADDRESS, "its name could not be looked up in time");
+        return vxc_error_set(err, VXC_EADDRESS, "host name lookup timed out");
     }
     return vxc_lookup_end(lookup, addresses, err);
 }

@@ -34,8 +34,9 @@ int vxc_identity_check_transport(struct vxc_client *client)
 {
     if (client->token_path != NULL && client->tls.dir == NULL &&
         !vxc_socket_is_loopback(client->fd)) {
-        return vxc_error_set(&client->error, VXC_EDENIED,
-                             "the token does not leave this machine in the clear: speak TLS");
+        return vxc_error_set(
+            &client->error, VXC_EDENIED,
+            "refusing to send the token in plaintext to a non-loopback address; enable TLS");
     }
     return 0;
 }

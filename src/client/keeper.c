@@ -109,11 +109,11 @@ int vxc_keeper_begin(struct vxc_client *client)
         client->keeper.pid = rv == 0 ? getpid() : 0;
     }
     return rv == 0 ? 0
-                   : vxc_error_set(&client->error, VXC_ENOMEM,
-                                   "cannot start the thread that keeps the session alive (%s): "
-                                   "drive the client in a "
-                                   "loop of your own, and call vxc_client_fd() before this",
-                                   strerror(rv));
+                   : vxc_error_set(
+                         &client->error, VXC_ENOMEM,
+                         "cannot start the session keepalive thread (%s); to run without it, use "
+                         "your own event loop and call vxc_client_fd() before opening the session",
+                         strerror(rv));
 }
 
 void vxc_keeper_look(struct vxc_client *client)

@@ -25,7 +25,7 @@ void vxc_redirect_refused(struct vxc_redirect *redirect, const struct vxc_endpoi
     redirect->primary = *named;
     if (vxc_endpoints_equal(from, named)) {
         (void)snprintf(redirect->failure, sizeof redirect->failure,
-                       "the node that answers there is not the primary");
+                       "the node at that address is not the primary");
     }
 }
 

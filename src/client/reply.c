@@ -143,7 +143,8 @@ void vxc_payload_reply_of(const struct vxc_message *m, struct vxc_reply *reply,
         reply->rows = rows_of(m->transaction_reply.replies, ROWS_MESSAGES);
         return;
     default:
-        reply_error(reply, err, VXC_EPROTO, vxc_slice_of_string("a reply of an unexpected kind"));
+        reply_error(reply, err, VXC_EPROTO,
+                    vxc_slice_of_string("the server sent a response of an unexpected kind"));
     }
 }
 
@@ -155,7 +156,7 @@ void vxc_payload_read_reply(uint16_t kind, struct vxc_slice payload, struct vxc_
 
     if (rv != 0) {
         *reply = (struct vxc_reply){.code = rv, .message = vxc_strerror(rv)};
-        (void)vxc_error_set(err, rv, "the reply of kind %u cannot be read", kind);
+        (void)vxc_error_set(err, rv, "the server sent a malformed response of kind %u", kind);
         return;
     }
     vxc_payload_reply_of(&m, reply, err);

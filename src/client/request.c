@@ -464,7 +464,7 @@ static int fill(const struct vxc_request *r, struct vxc_message *m, struct vxc_e
         fill_lock(r, m) || fill_member(r, m) || fill_other(r, m)) {
         return 0;
     }
-    return vxc_error_set(err, VXC_EINVAL, "%d is not an operation", r->operation);
+    return vxc_error_set(err, VXC_EINVAL, "unknown operation %d", r->operation);
 }
 
 /* Lists of messages within a transaction: (u16 kind, bytes) each, in front of them their count. */
@@ -583,7 +583,7 @@ int vxc_payload_write_around(const struct vxc_request *request, struct vxc_buffe
     int rv;
 
     if (request->struct_size != sizeof *request) {
-        return vxc_error_set(err, VXC_EINVAL, "the request was not made by vxc_request()");
+        return vxc_error_set(err, VXC_EINVAL, "the request was not initialized with vxc_request()");
     }
     if (lent != NULL) {
         *lent = vxc_slice(NULL, 0);
@@ -592,7 +592,7 @@ int vxc_payload_write_around(const struct vxc_request *request, struct vxc_buffe
                                                     : write_one(request, out, lent, lent_at, err);
     size = out->size - before + (lent != NULL ? lent->size : 0);
     if (rv == 0 && size > VXC_FRAME_SIZE_MAX - VXC_FRAME_HEADER_SIZE - 16) {
-        rv = vxc_error_set(err, VXC_ETOOBIG, "the request has %zu bytes; a frame holds %u", size,
+        rv = vxc_error_set(err, VXC_ETOOBIG, "the request has %zu bytes; the limit is %u", size,
                            VXC_FRAME_SIZE_MAX);
     }
     if (rv != 0) {

@@ -262,7 +262,7 @@ static void finish_lookup(struct vxc_client *client)
             client->names_are_silent = true;
             /* It goes on, and its answer is there when we come back: this place costs no more
              * time. */
-            disconnect_because(client, VXC_ECLOSED, "its name could not be looked up in time");
+            disconnect_because(client, VXC_ECLOSED, "host name lookup timed out");
         }
         return;
     }
@@ -341,7 +341,7 @@ static void go_on_shaking(struct vxc_client *client)
     }
     if (rv == VXC_EBUSY) {
         client->tls.slow++;
-        disconnect_because(client, VXC_ETIMEOUT, "the handshake of TLS was not done in time");
+        disconnect_because(client, VXC_ETIMEOUT, "TLS handshake timed out");
     } else if (rv != 0) {
         (void)vxc_error_prefix(&client->error, "%s", client->endpoint_text);
         if (rv == VXC_EPROTO) {
@@ -394,7 +394,7 @@ static void finish_connect(struct vxc_client *client)
         vxc_socket_close(client);
         go_on_soon(client);
     } else if (error == EINPROGRESS) {
-        disconnect_because(client, VXC_ETIMEOUT, "no answer to the connection attempt");
+        disconnect_because(client, VXC_ETIMEOUT, "connection attempt timed out");
     } else {
         disconnect_because(client, VXC_ECLOSED, strerror(error));
     }
@@ -430,9 +430,9 @@ static void get_there(struct vxc_client *client)
 
 const char *vxc_socket_waits_for(const struct vxc_client *client)
 {
-    return client->looking_up    ? "its name is still being looked up"
-           : client->tls.shaking ? "no answer to the hello of TLS"
-           : client->connecting  ? "no answer to the connection attempt"
+    return client->looking_up    ? "host name lookup is still in progress"
+           : client->tls.shaking ? "no response to the TLS handshake"
+           : client->connecting  ? "no response to the connection attempt"
                                  : "";
 }
 

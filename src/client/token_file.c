@@ -14,7 +14,7 @@
 
 #define WHITE_SPACE  " \t\r\n\v\f"
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-#define REMEDY       "an operator issues one with vxc user set NAME --token-out FILE"
+#define REMEDY       "an operator can issue a token with vxc user set NAME --token-out FILE"
 
 struct contents {
     char text[VXC_TOKEN_FILE_SIZE_MAX + 2]; /* one byte too many, and a NUL */

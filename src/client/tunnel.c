@@ -140,7 +140,7 @@ int vxc_tunnel_shake(struct vxc_client *client, struct vxc_slice *rest)
 
         if (got == 0) {
             return vxc_error_set(&client->error, VXC_ECLOSED,
-                                 "the server closed the connection within the handshake of TLS");
+                                 "the server closed the connection during the TLS handshake");
         }
         if (got < 0 && errno != EAGAIN && errno != EINTR) {
             return vxc_error_set(&client->error, VXC_ECLOSED, "%s", strerror(errno));

@@ -344,13 +344,13 @@ void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms)
     }
     if (conn->dial != NULL) {
         if (now_ms - conn->waiting_since_ms > VXC_CONN_CONNECT_MS) {
-            vxc_conn_abort(conn, VXC_ETIMEOUT, "no connection in time");
+            vxc_conn_abort(conn, VXC_ETIMEOUT, "connection attempt timed out");
         }
         return;
     }
     if (conn->writing && now_ms - conn->writing_since_ms > VXC_CONN_FRAME_MS) {
         conn->listener->silent_total++;
-        vxc_conn_abort(conn, VXC_ETIMEOUT, "slow reader: a write did not finish in time");
+        vxc_conn_abort(conn, VXC_ETIMEOUT, "slow reader: timed out sending to the connection");
     } else if (conn->waiting_since_ms != 0 && conn->reading) {
         bool first = !conn->greeted;
         bool shakes = conn->place == PLACE_DIALED && conn->channel == CHANNEL_SHAKING;
@@ -361,9 +361,9 @@ void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms)
         if (now_ms - conn->waiting_since_ms > limit) {
             conn->listener->silent_total++;
             vxc_conn_cut(conn, VXC_ETIMEOUT,
-                         shakes  ? "the handshake of TLS was not done in time"
-                         : first ? "no first frame in time"
-                                 : "a frame was not finished in time",
+                         shakes  ? "TLS handshake timed out"
+                         : first ? "timed out waiting for the first frame"
+                                 : "timed out waiting for the rest of a frame",
                          false);
         }
     }

@@ -72,8 +72,7 @@ static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
         }
         if (rv != 0) {
             char reason[128];
-            (void)snprintf(reason, sizeof reason, "not a frame of this protocol: %s",
-                           vxc_strerror(rv));
+            (void)snprintf(reason, sizeof reason, "invalid protocol frame: %s", vxc_strerror(rv));
             vxc_conn_cut(conn, rv, reason, true);
             break;
         }
@@ -212,7 +211,8 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buf)
     }
     if (count < 0) {
         vxc_conn_abort(conn, VXC_ECLOSED,
-                       count == UV_EOF ? "the other side closed" : uv_strerror((int)count));
+                       count == UV_EOF ? "connection closed by the remote side"
+                                       : uv_strerror((int)count));
         return;
     }
     if (conn->channel != CHANNEL_CLEAR) {

@@ -156,7 +156,7 @@ void vxc_dial_open(struct vxc_conn *conn)
     conn->waiting_since_ms = vxc_loop_now_ms(conn->listener->loop);
     conn->user = conn->hooks->on_open(conn->hooks->data, conn);
     if (conn->user == NULL) {
-        vxc_conn_abort(conn, VXC_ECANCELED, "no longer wanted");
+        vxc_conn_abort(conn, VXC_ECANCELED, "connection attempt canceled");
         return;
     }
     vxc_conn_update_reading(conn);
@@ -213,7 +213,7 @@ static void on_found(uv_poll_t *poll, int status, int events)
         return;
     }
     if (end_search(conn->dial, &err) != 0) {
-        (void)snprintf(reason, sizeof reason, "cannot look the name up: %.120s", err.text);
+        (void)snprintf(reason, sizeof reason, "cannot resolve the host name: %.120s", err.text);
         vxc_conn_abort(conn, VXC_EADDRESS, reason);
         return;
     }
@@ -289,7 +289,7 @@ int vxc_listener_dial(struct vxc_listener *l, const char *address, uint32_t pati
     int rv;
 
     if (vxc_endpoint_parse(address, strlen(address), &endpoint) != 0) {
-        return vxc_error_set(err, VXC_EINVAL, "\"%s\" is not an address; expected host:port",
+        return vxc_error_set(err, VXC_EINVAL, "\"%s\" is not a valid address; expected host:port",
                              address);
     }
     if (l->closing) {

@@ -60,7 +60,7 @@ static void make_room_for_guest(struct vxc_listener *l)
     }
     l->refused_total++;
     vxc_conn_abort(oldest[oldest[0] == NULL || greeted > l->guests_max / 2], VXC_ELIMIT,
-                   "all connections are taken; closed to admit a newer one");
+                   "connection limit reached; closed to admit a newer connection");
 }
 
 bool vxc_guests_receive(struct vxc_conn *conn)

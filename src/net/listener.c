@@ -136,7 +136,7 @@ static int bind_and_listen(struct vxc_listener *l, const struct vxc_listener_opt
     if (rv == UV_EADDRINUSE) {
         return vxc_error_set(err, VXC_EADDRINUSE,
                              "cannot listen on %s:%u: the port is in use by another process; "
-                             "choose another --port or 0 for any free one",
+                             "choose another --port, or 0 for any free port",
                              options->host, options->port);
     }
     if (rv != 0) {
@@ -221,8 +221,8 @@ void vxc_listener_bound_held(struct vxc_listener *l)
         }
         vxc_check(stuck != NULL); /* somebody holds the average */
         vxc_conn_abort(stuck, VXC_ELIMIT,
-                       "all connections together hold too much memory; closed the one that was "
-                       "blocked longest");
+                       "connection buffers exceed their memory limit; closed the connection that "
+                       "was blocked longest");
     }
 }
 
@@ -294,7 +294,7 @@ void vxc_listener_stop(struct vxc_listener *l)
 static void cut_one(void *data, struct vxc_conn *conn)
 {
     (void)data;
-    vxc_conn_cut(conn, VXC_ECLOSED, "the node stops", false);
+    vxc_conn_cut(conn, VXC_ECLOSED, "the node is shutting down", false);
 }
 
 void vxc_listener_close(struct vxc_listener *l)

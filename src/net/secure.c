@@ -8,8 +8,8 @@
 #include <string.h>
 
 #define CLEAR_REFUSED                                                                              \
-    "this port speaks TLS: give the client the folder with ca.crt (vxc --tls DIR, "                \
-    "VERTX_CLUSTER_CLIENT_TLS)"
+    "this port requires TLS: configure the client with the directory that contains ca.crt (vxc "   \
+    "--tls DIR, VERTX_CLUSTER_CLIENT_TLS)"
 
 const struct vxc_tls_stream *vxc_conn_tls(const struct vxc_conn *conn)
 {
@@ -55,8 +55,8 @@ static void refuse_clear(struct vxc_conn *conn, struct vxc_slice all)
     }
     conn->channel = CHANNEL_CLEAR;
     rv = rv != 0 ? rv : put_refusal(conn, &frame, CLEAR_REFUSED);
-    vxc_conn_cut(conn, rv != 0 ? rv : VXC_EUNSUPPORTED, "clear text at a port that speaks TLS",
-                 rv == 0);
+    vxc_conn_cut(conn, rv != 0 ? rv : VXC_EUNSUPPORTED,
+                 "plaintext connection to a port that requires TLS", rv == 0);
 }
 
 /* ---- the handshake ---- */
@@ -69,14 +69,14 @@ static void take_step(struct vxc_conn *conn)
     const bool begins = conn->place == PLACE_DIALED && shake->steps == 0;
 
     if (conn->pending.size > VXC_TLS_HANDSHAKE_SIZE_MAX - shake->size) {
-        vxc_conn_abort(conn, VXC_ETOOBIG, "a handshake of TLS that is too long");
+        vxc_conn_abort(conn, VXC_ETOOBIG, "TLS handshake exceeds the size limit");
         return;
     }
     if (shake->place != SHAKE_IDLE || (whole == 0 && !begins)) {
         return;
     }
     if (shake->steps == VXC_TLS_HANDSHAKE_STEPS_MAX) {
-        vxc_conn_abort(conn, VXC_EPROTO, "a handshake of TLS in too many steps");
+        vxc_conn_abort(conn, VXC_EPROTO, "TLS handshake takes too many steps");
         return;
     }
     vxc_buffer_clear(&shake->in);
@@ -201,7 +201,7 @@ static void on_step(void *data, struct vxc_shake *shake)
     if (shake->code != 0 && shake->code != VXC_EBUSY) {
         vxc_conn_abort(conn, shake->code, shake->err.text);
     } else if (!sent) {
-        vxc_conn_abort(conn, VXC_ECLOSED, "the handshake of TLS could not be written");
+        vxc_conn_abort(conn, VXC_ECLOSED, "cannot send the TLS handshake");
     } else if (shake->code == 0) {
         finish_shake(conn);
     } else {
@@ -217,7 +217,7 @@ static void on_step(void *data, struct vxc_shake *shake)
 static void refuse_tls(struct vxc_conn *conn)
 {
     (void)send_step(conn, vxc_tls_refusal); /* it is gone in any case */
-    vxc_conn_abort(conn, VXC_EPROTO, "a hello of TLS at a port that speaks none");
+    vxc_conn_abort(conn, VXC_EPROTO, "TLS connection to a port without TLS");
 }
 
 /* The first bytes say what the connection is. */

@@ -168,7 +168,8 @@ int vxc_shaker_start(uv_loop_t *loop, const struct vxc_shaker_hooks *hooks, stru
     rv = vxc_thread_create(&shaker->thread, run, shaker);
     if (rv != 0) {
         vxc_free(shaker);
-        return vxc_error_set(err, vxc_error_from_errno(rv), "TLS: there is no thread for it");
+        return vxc_error_set(err, vxc_error_from_errno(rv),
+                             "TLS: cannot start the handshake thread");
     }
     vxc_check(uv_async_init(loop, &shaker->back, on_back) == 0); /* the loop has its own already */
     shaker->back.data = shaker;

@@ -40,7 +40,7 @@ static void free_authority(struct authority *ca)
 static int failed(struct vxc_error *err)
 {
     const int rv =
-        vxc_error_set(err, VXC_ENOMEM, "cannot make a certificate: %s", vxc_tls_reason());
+        vxc_error_set(err, VXC_ENOMEM, "cannot create the certificate: %s", vxc_tls_reason());
 
     ERR_clear_error();
     return rv;
@@ -258,7 +258,7 @@ static int read_authority(const char *dir, struct authority *ca, struct vxc_erro
     rv = vxc_tls_read_file(folder, "ca.crt", &ca->text, &seen, err);
     rv = rv != 0 ? rv : vxc_tls_read_file(folder, "ca.key", &key, &seen, err);
     if (rv == VXC_ENOTFOUND) {
-        rv = vxc_error_prefix(err, "no authority there (vxc cert init makes one)");
+        rv = vxc_error_prefix(err, "no CA found (create one with vxc cert init)");
     }
     rv = rv != 0
              ? rv
@@ -267,14 +267,14 @@ static int read_authority(const char *dir, struct authority *ca, struct vxc_erro
     if (rv == 0) {
         ca->certificate = sk_X509_shift(list);
         if (X509_check_private_key(ca->certificate, ca->key) != 1) {
-            rv = vxc_error_set(err, VXC_EINVAL, "%s/ca.key is not the key of ca.crt beside it",
-                               folder);
+            rv = vxc_error_set(err, VXC_EINVAL,
+                               "%s/ca.key does not match ca.crt in the same directory", folder);
         }
     }
     if (rv == 0 && vxc_tls_check_dates(ca->certificate, ca->now) == X509_V_ERR_CERT_HAS_EXPIRED) {
         rv = vxc_error_set(err, VXC_EINVAL,
-                           "%s/ca.crt: the authority has expired, so nothing that it signs is "
-                           "accepted; vxc cert init makes a new one",
+                           "%s/ca.crt: the CA has expired, so certificates that it signs are "
+                           "rejected; create a new CA with vxc cert init",
                            folder);
     }
     if (rv == 0) {
@@ -448,8 +448,8 @@ int vxc_tls_authority_issue_with(const char *dir, const char *name, struct vxc_t
 
     if (!is_name(name)) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "\"%s\" is no name for a certificate: 1 to %d letters, digits and "
-                             "\"-._\" between them, and not \"ca\"",
+                             "\"%s\" is not a valid certificate name: use 1 to %d letters and "
+                             "digits, with \"-._\" allowed between them; \"ca\" is reserved",
                              name, VXC_TLS_NAME_SIZE_MAX);
     }
     rv = read_authority(dir, &ca, err);
@@ -475,10 +475,10 @@ static int refuse_what_is_there(const char *dir, struct vxc_error *err)
 
         (void)snprintf(path, sizeof path, "%s/%s", dir, folders[i]);
         if (lstat(path, &seen) == 0) {
-            return vxc_error_set(err, VXC_EEXISTS,
-                                 "%s is there already, and nothing was changed; "
-                                 "for a further certificate: vxc cert issue",
-                                 path);
+            return vxc_error_set(
+                err, VXC_EEXISTS,
+                "%s already exists; nothing was changed; to add a certificate, use vxc cert issue",
+                path);
         }
     }
     return 0;

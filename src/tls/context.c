@@ -18,7 +18,8 @@ static int check_mode(const struct vxc_tls_context *context, struct vxc_error *e
 {
     return (context->seen[KEY].st_mode & S_IWOTH) == 0
                ? 0
-               : vxc_error_set(err, VXC_EINVAL, "%s/%s: everybody may write it: chmod 600",
+               : vxc_error_set(err, VXC_EINVAL,
+                               "%s/%s: the file is world-writable; run chmod 600 on it",
                                context->dir, names[KEY]);
 }
 
@@ -106,8 +107,8 @@ static int use_own(struct vxc_tls_context *context, EVP_PKEY *key, struct vxc_er
     int rv;
 
     if (X509_check_private_key(own, key) != 1) {
-        return vxc_error_set(err, VXC_EINVAL, "%s/%s is not the key of %s beside it", context->dir,
-                             names[KEY], names[OWN]);
+        return vxc_error_set(err, VXC_EINVAL, "%s/%s does not match %s in the same directory",
+                             context->dir, names[KEY], names[OWN]);
     }
     issuers = sk_X509_dup(context->own);
     if (issuers == NULL ||

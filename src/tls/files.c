@@ -138,11 +138,11 @@ int vxc_tls_read_certificates(const char *dir, const char *name, struct vxc_slic
             return vxc_error_set(err, VXC_ENOMEM, "%s/%s: out of memory", dir, name);
         }
         if (count == 0 && (text.size == 0 || ERR_GET_REASON(code) == PEM_R_NO_START_LINE)) {
-            return vxc_error_set(
-                err, VXC_EINVAL,
-                "%s/%s: there is no certificate in it (-----BEGIN CERTIFICATE-----)", dir, name);
+            return vxc_error_set(err, VXC_EINVAL,
+                                 "%s/%s: no PEM certificate found (-----BEGIN CERTIFICATE-----)",
+                                 dir, name);
         }
-        return vxc_error_set(err, VXC_EINVAL, "%s/%s: certificate %d is truncated or damaged (%s)",
+        return vxc_error_set(err, VXC_EINVAL, "%s/%s: certificate %d is truncated or corrupt (%s)",
                              dir, name, count + 1, vxc_tls_reason());
     }
     ERR_clear_error();
@@ -186,8 +186,8 @@ int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, E
     if (*key == NULL) {
         (void)vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", dir, name,
                             is_locked
-                                ? "the key has a password; give one without"
-                                : "there is no private key in it (-----BEGIN PRIVATE KEY-----)");
+                                ? "the private key is encrypted; provide one without a password"
+                                : "no PEM private key found (-----BEGIN PRIVATE KEY-----)");
     }
     ERR_clear_error();
     return *key == NULL ? VXC_EINVAL : 0;

@@ -116,7 +116,7 @@ static void put_subject(const X509 *leaf, const X509 *culprit, char text[SUBJECT
         (void)snprintf(text, SUBJECT_SIZE, "the certificate %s", own);
     } else {
         vxc_tls_label(culprit, issuer);
-        (void)snprintf(text, SUBJECT_SIZE, "the authority %s in the chain of %s", issuer, own);
+        (void)snprintf(text, SUBJECT_SIZE, "the CA %s in the chain of %s", issuer, own);
     }
 }
 
@@ -129,10 +129,10 @@ void vxc_tls_explain_dates(const X509 *leaf, const X509 *culprit, int verdict, c
     put_subject(leaf, culprit, subject);
     if (verdict == X509_V_ERR_CERT_HAS_EXPIRED) {
         vxc_tls_time_text(vxc_tls_time(X509_get0_notAfter(culprit)), date);
-        (void)snprintf(text, size, "%s was good until %s", subject, date);
+        (void)snprintf(text, size, "%s expired on %s", subject, date);
     } else {
         vxc_tls_time_text(vxc_tls_time(X509_get0_notBefore(culprit)), date);
-        (void)snprintf(text, size, "%s is good from %s on", subject, date);
+        (void)snprintf(text, size, "%s is not valid before %s", subject, date);
     }
 }
 
@@ -145,17 +145,17 @@ void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *te
     char now[VXC_TLS_TIME_TEXT];
 
     if (leaf == NULL) {
-        (void)snprintf(text, size, "no certificate was shown");
+        (void)snprintf(text, size, "no certificate was presented");
         return;
     }
     put_subject(leaf, leaf, subject);
     if (verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID) {
         vxc_tls_explain_dates(leaf, culprit != NULL ? culprit : leaf, verdict, text, size);
         vxc_tls_time_text((int64_t)time(NULL), now);
-        (void)snprintf(text + strlen(text), size - strlen(text), "; the clock here says %s", now);
+        (void)snprintf(text + strlen(text), size - strlen(text), "; the local time is %s", now);
     } else if (verdict == X509_V_ERR_HOSTNAME_MISMATCH ||
                verdict == X509_V_ERR_IP_ADDRESS_MISMATCH) {
-        (void)snprintf(text, size, "%s is not for %s%s", subject, expected,
+        (void)snprintf(text, size, "%s is not valid for %s%s", subject, expected,
                        X509_get_ext_by_NID(leaf, NID_subject_alt_name, -1) < 0
                            ? ": it has no subjectAltName, and the common name is not used"
                            : "");
@@ -166,7 +166,7 @@ void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *te
                verdict == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
                verdict == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
                verdict == X509_V_ERR_CERT_SIGNATURE_FAILURE) {
-        (void)snprintf(text, size, "%s is of an authority that is not in ca.crt", subject);
+        (void)snprintf(text, size, "%s was issued by a CA that is not in ca.crt", subject);
     } else {
         put_subject(leaf, culprit, subject);
         (void)snprintf(text, size, "%s: %s", subject, X509_verify_cert_error_string(verdict));

@@ -124,7 +124,7 @@ static int check_authorities(const struct vxc_tls_context *current,
     }
     vxc_tls_explain_dates(first, first, vxc_tls_check_dates(first, (int64_t)time(NULL)), why,
                           sizeof why);
-    return vxc_error_set(err, VXC_EINVAL, "%s/ca.crt has no valid authority: %s", next->dir, why);
+    return vxc_error_set(err, VXC_EINVAL, "%s/ca.crt contains no valid CA: %s", next->dir, why);
 }
 
 /* ---- the issuer ---- */

@@ -38,7 +38,7 @@ void vxc_tls_look_at(const struct vxc_tls_context *context, const struct vxc_sli
     STACK_OF(X509) *between = sk_X509_new_null();
     X509 *own = read_one(chain[0]);
 
-    *shown = (struct vxc_tls_shown){.problem = "the certificate cannot be read"};
+    *shown = (struct vxc_tls_shown){.problem = "the certificate cannot be parsed"};
     for (size_t i = 1; between != NULL && i < count; i++) {
         X509 *one = read_one(chain[i]);
 

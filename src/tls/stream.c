@@ -214,13 +214,13 @@ const char *vxc_tls_stream_node_problem(const struct vxc_tls_stream *stream)
     X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
 
     if (certificate == NULL) {
-        return "it has no certificate";
+        return "it presented no certificate";
     }
     if (stream->problem != NULL && !is_trusted_without_dates(stream->ssl)) {
         return stream->problem;
     }
     if (X509_check_host(certificate, VXC_TLS_NODE_NAME, 0, VXC_TLS_HOST_FLAGS, NULL) != 1) {
-        return "its certificate is not for " VXC_TLS_NODE_NAME;
+        return "its certificate is not valid for " VXC_TLS_NODE_NAME;
     }
     return vxc_tls_is_for_servers(certificate) ? NULL : "its certificate " VXC_TLS_NOT_FOR_SERVERS;
 }
@@ -297,13 +297,13 @@ static int fail(struct vxc_tls_stream *stream, struct vxc_error *err)
 
         return vxc_error_set(err, VXC_EPROTO, "%s (TLS alert: %s)",
                              alert == SSL_AD_PROTOCOL_VERSION
-                                 ? "the other side does not speak TLS 1.3, or no TLS at all"
-                                 : "the other side refused the connection",
+                                 ? "the remote side does not support TLS 1.3 or does not use TLS"
+                                 : "the remote side rejected the connection",
                              SSL_alert_desc_string_long(alert));
     }
     if (ERR_GET_LIB(code) == ERR_LIB_SSL &&
         (reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_PACKET_LENGTH_TOO_LONG)) {
-        return vxc_error_set(err, VXC_EPROTO, "the other side does not speak TLS");
+        return vxc_error_set(err, VXC_EPROTO, "the remote side does not use TLS");
     }
     return vxc_error_set(err, VXC_EPROTO, "TLS: %s", vxc_tls_reason());
 }
@@ -351,7 +351,7 @@ int vxc_tls_open(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, 
                 break;
             }
             rv = why == SSL_ERROR_ZERO_RETURN
-                     ? vxc_error_set(err, VXC_ECLOSED, "the other side closed")
+                     ? vxc_error_set(err, VXC_ECLOSED, "connection closed by the remote side")
                      : fail(stream, err);
         }
     }

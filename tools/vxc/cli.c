@@ -190,7 +190,7 @@ int vxc_cli_time(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t othe
     *ms = otherwise;
     if (text != NULL && vxc_text_duration(text, ms) != VXC_OK) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "--%s \"%s\": expected a time such as 500ms, 2s or 1m",
+                            "--%s \"%s\": expected a duration such as 500ms, 2s or 1m",
                             vxc_options[id].name, text);
     }
     return 0;
@@ -258,9 +258,10 @@ static int find_endpoints(struct vxc_cli *cli)
         vxc_installed_endpoint(cli->endpoints, sizeof cli->endpoints) == VXC_OK) {
         return 0;
     }
-    return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                        "no address of the cluster: give -e HOST:PORT or VERTX_CLUSTER_ENDPOINTS, "
-                        "or run vxc beside ./vxc-data, where vxcd keeps its data by default");
+    return vxc_cli_fail(
+        cli, VXC_EXIT_USAGE,
+        "no cluster address: set -e HOST:PORT or VERTX_CLUSTER_ENDPOINTS, or run vxc in the "
+        "directory that contains ./vxc-data, the default data directory of vxcd");
 }
 
 void vxc_cli_on_notice(void *data, const struct vxc_notice *notice)
@@ -303,8 +304,8 @@ int vxc_cli_client(struct vxc_cli *cli)
     }
     if (rv == VXC_EADDRESS) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "\"%s\" is not a list of endpoints; expected HOST:PORT, several with "
-                            "commas between, as in 127.0.0.1:7400",
+                            "\"%s\" is not a valid endpoint list; expected comma-separated "
+                            "HOST:PORT, such as 127.0.0.1:7400",
                             cli->endpoints);
     }
     if (rv != VXC_OK) {
@@ -327,7 +328,7 @@ int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct 
     if (rv != VXC_OK) {
         return vxc_cli_fail_code(cli, rv, reply->message);
     }
-    vxc_cli_detail(cli, "%s answered at index %llu", vxc_client_endpoint(cli->client),
+    vxc_cli_detail(cli, "%s responded at index %llu", vxc_client_endpoint(cli->client),
                    (unsigned long long)reply->index);
     return 0;
 }
@@ -378,7 +379,7 @@ int vxc_cli_ask(const struct vxc_cli *cli, const char *question)
         (strcmp(answer, "y\n") == 0 || strcmp(answer, "yes\n") == 0)) {
         return 0;
     }
-    return vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "not done");
+    return vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "canceled");
 }
 
 int vxc_cli_confirm(struct vxc_cli *cli)
@@ -389,11 +390,12 @@ int vxc_cli_confirm(struct vxc_cli *cli)
         return 0;
     }
     if (!vxc_cli_can_ask()) {
-        return vxc_cli_fail(cli, VXC_EXIT_UNSAFE,
-                            "this cannot be undone, and there is nobody to ask; add --yes");
+        return vxc_cli_fail(
+            cli, VXC_EXIT_UNSAFE,
+            "this cannot be undone, and there is no terminal to confirm on; add --yes");
     }
     rv = vxc_context_check(cli); /* nobody says yes to a cluster that is not known */
-    return rv != 0 ? rv : vxc_cli_ask(cli, "this cannot be undone. Go on?");
+    return rv != 0 ? rv : vxc_cli_ask(cli, "this cannot be undone. Continue?");
 }
 
 /* ---- input ---- */
@@ -401,7 +403,7 @@ int vxc_cli_confirm(struct vxc_cli *cli)
 static int new_input(struct vxc_cli *cli, struct vxc_buffer **input)
 {
     if (cli->inputs_count == sizeof cli->inputs / sizeof cli->inputs[0]) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "too many values from files");
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "too many values read from files");
     }
     *input = &cli->inputs[cli->inputs_count++];
     return 0;
@@ -428,9 +430,7 @@ static int read_stream(struct vxc_cli *cli, FILE *file, const char *name, struct
         got = fread(input->data + input->size, 1, 64u * VXC_KIB, file);
         input->size += got;
         if (input->size > VXC_VALUE_SIZE_MAX) {
-            return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                                "%s has more than %u bytes, which is the limit "
-                                "of a value",
+            return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s exceeds the value size limit of %u bytes",
                                 name, VXC_VALUE_SIZE_MAX);
         }
     } while (!feof(file) && !ferror(file)); /* a terminal would go on behind its end */
@@ -476,7 +476,7 @@ int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool s
         return rv;
     }
     if (vxc_base64_decode(vxc_slice_of_string(argument), input) != VXC_OK) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not base64", argument);
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not valid base64", argument);
     }
     *bytes = bytes_of(input);
     return 0;

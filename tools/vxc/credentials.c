@@ -68,7 +68,7 @@ static int keep_in_memory(const struct vxc_cli *cli, const struct vxc_token_file
     (void)snprintf(path, sizeof path, "/proc/%ld/fd/%d", (long)getpid(), fd);
     if (fd < 0 || write(fd, token->text, token->size) != (ssize_t)token->size ||
         setenv(TOKEN_VARIABLE, path, 1) != 0) {
-        return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "cannot keep the token of a pipe: %s",
+        return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "cannot store the token read from a pipe: %s",
                             strerror(errno));
     }
     return 0;
@@ -92,8 +92,8 @@ int vxc_credentials_check(const struct vxc_cli *cli)
         const bool is_readable = access(file, R_OK) == 0;
 
         return fail_file(cli, is_readable ? VXC_EXIT_REFUSED : VXC_EXIT_UNREACHED,
-                         is_readable ? "the token is not one that can be used: " : "",
-                         VXC_OPTION_TOKEN_FILE, TOKEN_VARIABLE, err.text);
+                         is_readable ? "invalid token: " : "", VXC_OPTION_TOKEN_FILE,
+                         TOKEN_VARIABLE, err.text);
     }
     rv = token.from_pipe ? keep_in_memory(cli, &token) : 0;
     vxc_token_file_wipe(&token);
