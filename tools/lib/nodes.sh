@@ -50,7 +50,7 @@ start_node() {
 await_node() {
     node_pid=$(pid_of "$1")
     waited=0
-    until grep -q 'ready' "$logs/vxcd-$1.log"; do
+    until grep -qE '^listening on .*, ready in|"event":"ready"' "$logs/vxcd-$1.log"; do
         if ! kill -0 "$node_pid" 2>/dev/null; then
             status=0
             wait "$node_pid" || status=$?
