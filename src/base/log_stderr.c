@@ -138,10 +138,11 @@ static size_t shape_own(char *out, size_t size, enum vxc_log_level level, enum v
 
 static size_t tell_left_out(char *line, size_t size, uint64_t lines, uint64_t audit_lines)
 {
-    return shape_own(line, size, VXC_LOG_WARN, VXC_LOGGED_LOG_LEFT_OUT, atomic_load(&speaker),
-                     "lines=%" PRIu64 " why=\"nobody read the log, or it could not be written\" "
-                     "audit_lines=%" PRIu64,
-                     lines, audit_lines);
+    return shape_own(
+        line, size, VXC_LOG_WARN, VXC_LOGGED_LOG_LEFT_OUT, atomic_load(&speaker),
+        "lines=%" PRIu64
+        " why=\"the log reader was too slow, or the write failed\" audit_lines=%" PRIu64,
+        lines, audit_lines);
 }
 
 static size_t shape_last(char *out, size_t size, const char *line, size_t line_size)

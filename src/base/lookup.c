@@ -166,8 +166,8 @@ static int start(struct slot *slot, const char *host, uint64_t now_ms, struct vx
     rv = vxc_thread_create(&thread, run, slot);
     if (rv != 0) {
         slot->state = SLOT_FREE;
-        return vxc_error_set(err, VXC_ENOMEM, "%s: cannot start a thread to look it up: %s", host,
-                             strerror(rv));
+        return vxc_error_set(err, VXC_ENOMEM, "%s: cannot start a thread for the DNS lookup: %s",
+                             host, strerror(rv));
     }
     slot->state = SLOT_RUNS;
     (void)pthread_detach(thread); /* it is joinable, and nobody joins it */
@@ -241,7 +241,7 @@ static int ask(struct vxc_lookup *lookup, const char *host, struct vxc_error *er
     if (slot == NULL || (now_ms - slot->since_ms >= VXC_CLIENT_LOOKUP_SHARED_MS &&
                          running < VXC_CLIENT_LOOKUPS_MAX / 2)) {
         rv = room == NULL
-                 ? vxc_error_set(err, VXC_EBUSY, "%s: %u names are being looked up already", host,
+                 ? vxc_error_set(err, VXC_EBUSY, "%s: too many DNS lookups in progress (%u)", host,
                                  VXC_CLIENT_LOOKUPS_MAX)
                  : start(room, host, now_ms, err);
         if (rv != 0) {

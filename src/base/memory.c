@@ -137,7 +137,7 @@ char *vxc_format(const char *format, ...)
 void vxc_need_memory(bool there, const char *what)
 {
     if (!there) {
-        vxc_fatal("out of memory for %s; give the node more memory and start it again", what);
+        vxc_fatal("out of memory for %s; give the node more memory and restart it", what);
     }
 }
 

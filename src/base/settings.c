@@ -36,8 +36,8 @@ static int read_all(int fd, const char *path, struct vxc_buffer *out, struct vxc
         out->size += (size_t)got;
         if (out->size > VXC_SETTINGS_SIZE_MAX) {
             return vxc_error_set(err, VXC_EINVAL,
-                                 "%s is longer than %u bytes: it is not a configuration file", path,
-                                 VXC_SETTINGS_SIZE_MAX);
+                                 "%s is too large for a configuration file (more than %u bytes)",
+                                 path, VXC_SETTINGS_SIZE_MAX);
         }
     }
 }
@@ -80,8 +80,8 @@ static int make_text(struct vxc_buffer *text, const char *path, struct vxc_error
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     if (strlen((const char *)text->data) + 1 != text->size) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "%s contains a zero byte: it is not a text file in UTF-8", path);
+        return vxc_error_set(err, VXC_EINVAL, "%s contains a NUL byte: it is not a UTF-8 text file",
+                             path);
     }
     return 0;
 }
@@ -133,12 +133,12 @@ static const char *take_value(char **value)
         char *end = strchr(s + 1, *s);
 
         if (end == NULL) {
-            return "a quote is opened and not closed";
+            return "missing closing quote";
         }
         *end = '\0';
         *value = s + 1;
         s = skip_blanks(end + 1);
-        return *s == '\0' || begins_comment(s) ? NULL : "there is text behind the closing quote";
+        return *s == '\0' || begins_comment(s) ? NULL : "unexpected text after the closing quote";
     }
     for (bool after_blank = s != *value; *s != '\0'; s++) {
         if (after_blank && begins_comment(s)) {
@@ -172,9 +172,9 @@ static int read_line(const char *path, unsigned number, char *line, bool all, vx
         return 0;
     }
     if (*name == '[') {
-        wrong = strchr(name, ']') == NULL ? "a section without its ]" : NULL;
+        wrong = strchr(name, ']') == NULL ? "missing ] after the section name" : NULL;
     } else if (*value == '\0' || value == name) {
-        wrong = "neither a section nor name = value";
+        wrong = "expected name = value or [section]";
     } else {
         *value++ = '\0';
         trim_end(name);

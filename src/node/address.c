@@ -192,17 +192,17 @@ static void guess_address(struct vxc_node *n, uint16_t port)
     guess_host(n->options.host, host);
     if (host[0] != '\0') {
         put(host, port, n->reached);
-        vxc_logger_event(
-            &n->logger, VXC_LOGGED_ADDRESS_GUESSED,
-            "address=%s why=\"it listens on all addresses\" do=\"--advertise HOST says "
-            "where others reach it\"",
-            n->reached);
+        vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_GUESSED,
+                         "address=%s why=\"the node listens on all interfaces\" do=\"to advertise "
+                         "a different address, pass --advertise HOST\"",
+                         n->reached);
         return;
     }
     n->reached[0] = '\0';
-    vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_UNKNOWN,
-                     "why=\"it listens on all addresses, and this machine has several networks\" "
-                     "do=\"give the address at which other members reach it: --advertise HOST\"");
+    vxc_logger_event(
+        &n->logger, VXC_LOGGED_ADDRESS_UNKNOWN,
+        "why=\"the node listens on all interfaces, and this machine is on several networks\" "
+        "do=\"pass --advertise HOST with the address that other members can reach\"");
 }
 
 /* The cluster looks for it on a network, and it listens for nobody but this machine: most likely
@@ -214,9 +214,8 @@ static void warn_if_hidden(struct vxc_node *n)
     if (has_others(n) && vxc_host_is_loopback(n->options.host) && read_own_entry(n, &own) &&
         vxc_host_is_numeric(own.host) && !vxc_host_is_loopback(own.host)) {
         vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_HIDDEN,
-                         "why=\"the cluster knows node %" PRIu64
-                         " at %s, but it listens on %s, where no "
-                         "other machine reaches it\" do=\"--host %s\"",
+                         "why=\"node %" PRIu64 " is registered at %s, but listens on %s, which "
+                         "other machines cannot reach\" do=\"--host %s\"",
                          n->options.node_id, own.host, n->options.host, own.host);
     }
 }

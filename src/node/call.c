@@ -136,19 +136,18 @@ static bool needs_connection(int operation)
 static int check(struct vxc_node *n, const struct vxc_request *request, struct vxc_error *err)
 {
     if (n == NULL || request == NULL) {
-        return vxc_error_set(err, VXC_EINVAL, "there is no %s", n == NULL ? "node" : "request");
+        return vxc_error_set(err, VXC_EINVAL, "the %s is NULL", n == NULL ? "node" : "request");
     }
     if (!n->started) {
-        return vxc_error_set(err, VXC_EINVAL, "the node was not started");
+        return vxc_error_set(err, VXC_EINVAL, "the node is not started");
     }
     if (n->dispatching || vxc_mailbox_is_driver(n->mailbox)) {
-        return vxc_error_set(err, VXC_EINVAL, "a callback cannot wait for an answer");
+        return vxc_error_set(err, VXC_EINVAL, "cannot wait for a response inside a callback");
     }
     if (needs_connection(request->operation)) {
         return vxc_error_set(
             err, VXC_EINVAL,
-            "operation %d belongs to a session or a connection: ask by a client, or "
-            "by vxc_node_connect()",
+            "operation %d requires a session or a connection: use a client, or vxc_node_connect()",
             request->operation);
     }
     return 0;
@@ -233,8 +232,8 @@ static int ask(struct vxc_node *n, const struct vxc_request *request, struct vxc
         (void)vxc_error_set(err, VXC_ECLOSED, "the node has been stopped");
     } else if (rv == 0 || rv == VXC_ECLOSED) {
         (void)vxc_error_set(
-            err, VXC_ETIMEOUT, "no answer in time%s",
-            vxc_operation_is_read(request->operation) ? "" : "; it may still take effect");
+            err, VXC_ETIMEOUT, "timed out waiting for a response%s",
+            vxc_operation_is_read(request->operation) ? "" : "; the request may still take effect");
     }
     let_go(call);
     return err->code;

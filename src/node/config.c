@@ -22,89 +22,96 @@ const struct vxc_option vxc_option_table[] = {
     {"data", "DIR", KIND_TEXT, ANYWHERE, AT(data), 0, 0, "./vxc-data",
      "data directory of this node", IN(node)},
     {"node-id", "ID", KIND_NUMBER, ANYWHERE, AT(node_id), 1, UINT32_MAX, "1",
-     "id of this node; a data directory keeps its id for ever", IN(node)},
+     "id of this node; it cannot be changed once the data directory exists", IN(node)},
     {"memory", "SIZE", KIND_SIZE, ANYWHERE, AT(memory_mib), 0, 16777216, "0",
-     "memory that the node may take, such as 512M or 4G; 0 = half of what the machine or the "
-     "container has",
+     "memory limit of the node, such as 512M or 4G; 0 = half of the machine's or container's "
+     "memory",
      IN(node)},
     {"clean-cache-mib", "MIB", KIND_NUMBER, ANYWHERE, AT(clean_cache_mib), 0, 1048576, "0",
-     "memory for unchanged rows; 0 = half of --memory", IN(node)},
+     "size of the cache of unmodified rows; 0 = half of --memory", IN(node)},
     {"state-quota", "SIZE", KIND_SIZE, ANYWHERE, AT(state_quota_mib), 1,
      VXC_QUOTA_BYTES_MAX / VXC_MIB, "64G",
-     "total size of keys, values and names above which a primary refuses writes that add to them",
+     "limit on the total size of keys, values and names; above it, the primary rejects writes that "
+     "add data",
      IN(node)},
     {"apply", "each|fast", KIND_APPLY, ANYWHERE, AT(apply_each), 0, 0, "fast",
-     "each = commit LMDB once per message: the reference mode, slow", IN(node)},
+     "how writes are applied to LMDB; each = one commit per message, a slow reference mode",
+     IN(node)},
 
     {"host", "ADDRESS", KIND_ADDRESS, ANYWHERE, AT(host), 0, 0, "127.0.0.1",
      "numeric address to listen on, or localhost", IN(listen)},
     {"port", "PORT", KIND_NUMBER, ANYWHERE, AT(port), 0, 65535, "0",
-     "port for clients and peers; 0 = that of this member, else any free one, printed and "
-     "written to DIR/endpoint",
+     "port for clients and peers; 0 = this member's recorded port, or else any free port, which is "
+     "printed and written to DIR/endpoint",
      IN(listen)},
     {"address-wait", "MS", KIND_NUMBER, ANYWHERE, AT(address_wait_ms), 0, 86400000, "0",
-     "how long startup waits for the addresses of host and admin to be assigned; 0 = fail at once",
+     "how long startup waits for the addresses of host and admin to be assigned; 0 = fail "
+     "immediately",
      IN(listen)},
     {"advertise", "HOST[:PORT]", KIND_TEXT, ANYWHERE, AT(advertise), 0, 0, "",
-     "where others reach this node, if it listens on all addresses or behind address translation",
+     "address that other members and clients use to reach this node, if it listens on all "
+     "interfaces or is behind NAT",
      IN(listen)},
     {"i-accept-plaintext-on", "ADDRESS", KIND_TEXT, NO_VARIABLE, AT(accept_plaintext_on), 0, 0, "",
-     "take clear text on exactly this address: off loopback, or beside TLS", IN(listen)},
+     "allow plaintext connections on exactly this address, if it is not loopback or if TLS is also "
+     "enabled",
+     IN(listen)},
     {"admin", "HOST:PORT", KIND_TEXT, ANYWHERE, AT(admin), 0, 0, "",
-     "serve health, metrics, status and a page by HTTP on this address; off loopback with TLS "
-     "alone",
+     "serve health checks, metrics, status and the web UI over HTTP on this address; a "
+     "non-loopback address requires TLS",
      IN(listen)},
 
     {"tls", "DIR", KIND_TEXT, ANYWHERE, AT(tls), 0, 0, "",
-     "speak TLS, with ca.crt, tls.crt and tls.key of this folder (see vxc cert)", IN(tls)},
+     "enable TLS with ca.crt, tls.crt and tls.key from this directory (see vxc cert)", IN(tls)},
     {"admin-name", "NAME", KIND_TEXT, ANYWHERE, AT(admin_name), 0, 0, "admin.vxc.internal",
-     "whose certificate may do everything", IN(tls)},
+     "name in the administrator's certificate, which has all permissions", IN(tls)},
     {"require-auth", "true|false", KIND_SWITCH, ANYWHERE, AT(require_auth), 0, 0, "false",
      "require a token or certificate on loopback too, and give client.vxc.internal no implicit "
      "permissions",
      IN(tls)},
 
     {"initial-cluster", "ID=ADDRESS,...", KIND_TEXT, ANYWHERE, AT(initial_cluster), 0, 0, "",
-     "all nodes of a new cluster, this one included, as 1=host:port,2=host:port,3=host:port",
+     "all members of a new cluster, including this node, as 1=host:port,2=host:port,3=host:port",
      IN(cluster)},
     {"join", "ADDRESS,...", KIND_TEXT, ANYWHERE, AT(join), 0, 0, "",
-     "nodes of a running cluster that this one joins (see vxc member add)", IN(cluster)},
+     "addresses of members of an existing cluster to join (see vxc member add)", IN(cluster)},
     {"cluster-id", "ID", KIND_TEXT, ANYWHERE, AT(cluster_id), 0, 0, "",
-     "cluster_id of vxc status: the node never founds a new cluster, and refuses the data and the "
-     "nodes of any other",
+     "expected cluster_id, as shown by vxc status; the node never creates a new cluster, and "
+     "rejects the data and nodes of other clusters",
      IN(cluster)},
     {"secret-file", "FILE", KIND_TEXT, ANYWHERE, AT(secret_file), 0, 0, "",
-     "file with the secret that all nodes of a cluster share; 16 to 4096 bytes, mode 0600",
+     "file with the cluster secret, which all members share; 16 to 4096 bytes, mode 0600",
      IN(cluster)},
     {"election-timeout", "MS", KIND_NUMBER, ANYWHERE, AT(election_timeout_ms), 50, 60000, "500",
-     "silence of the primary after which the others elect a new one", IN(cluster)},
+     "time without contact from the primary after which followers start a leader election",
+     IN(cluster)},
     {"heartbeat", "MS", KIND_NUMBER, ANYWHERE, AT(heartbeat_ms), 10, 10000, "100",
-     "pace at which the primary is heard; at most half of the election timeout, which it follows "
-     "unless it is given",
+     "interval between the primary's heartbeats; at most half of the election timeout, and lowered "
+     "to fit it unless set",
      IN(cluster)},
 
     {"timeout", "MS", KIND_NUMBER, ANYWHERE, AT(timeout_ms), VXC_SESSION_TIMEOUT_MS_MIN,
-     VXC_SESSION_TIMEOUT_MS_MAX, "20000",
-     "life of a session that nothing is heard of, unless its client says another", IN(clients)},
+     VXC_SESSION_TIMEOUT_MS_MAX, "20000", "default session timeout; clients can override it",
+     IN(clients)},
     {"ping-interval", "MS", KIND_NUMBER, ANYWHERE, AT(ping_interval_ms), 10, 3600000, "20000",
-     "pace at which nodes of the original protocol ping", IN(clients)},
+     "ping interval of legacy protocol clients; added to their session timeout", IN(clients)},
     {"connections-max", "N", KIND_NUMBER, ANYWHERE, AT(connections_max), 1, VXC_CONNECTIONS_MAX,
-     "16384", "most client connections at a time; members and vxc come in beside them",
+     "16384", "maximum number of client connections; a few more are reserved for members and vxc",
      IN(clients)},
 
     {"log-level", "LEVEL", KIND_LEVEL, ANYWHERE, AT(log_level), 0, 0, "info",
-     "error, warn, info or debug", IN(log)},
+     "minimum severity to log: error, warn, info or debug", IN(log)},
     {"log-format", "text|json", KIND_CHOICE, ANYWHERE, AT(log_format), 0, 0, "text",
-     "how events are written on stderr", IN(log)},
+     "format of the server log on stderr", IN(log)},
     {"slow-request", "MS", KIND_NUMBER, ANYWHERE, AT(slow_request_ms), 0, 3600000, "1000",
-     "log requests that take longer; 0 = none", IN(log)},
+     "log requests that take longer than this; 0 = disabled", IN(log)},
 
     {"backup", "DIR", KIND_TEXT, ANYWHERE, AT(backup), 0, 0, "",
-     "keep backups of the state in this folder", IN(backup)},
+     "write scheduled backups to this directory", IN(backup)},
     {"backup-every", "MS", KIND_NUMBER, ANYWHERE, AT(backup_every_ms), 1000,
-     31ull * 24 * 3600 * 1000, "3600000", "how often a backup is made, such as 1h", IN(backup)},
+     31ull * 24 * 3600 * 1000, "3600000", "interval between backups, such as 1h", IN(backup)},
     {"backup-keep", "N", KIND_NUMBER, ANYWHERE, AT(backup_keep), 1, 100000, "24",
-     "so many backups stay; older ones are removed", IN(backup)},
+     "number of recent backups to keep; older ones are deleted", IN(backup)},
     {"backup-keep-daily", "N", KIND_NUMBER, ANYWHERE, AT(backup_keep_daily), 0, 3660, "0",
      "also keep the last backup of each of N days", IN(backup)},
     {"backup-keep-weekly", "N", KIND_NUMBER, ANYWHERE, AT(backup_keep_weekly), 0, 530, "0",
@@ -228,11 +235,12 @@ int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const 
         /* fall through */
     case KIND_TEXT:
         if (value[0] == '\0' && o->initial[0] != '\0') {
-            return vxc_error_set(err, VXC_EINVAL, "%s: is empty; give a value, or none at all",
+            return vxc_error_set(err, VXC_EINVAL,
+                                 "%s: the value is empty; specify a value or omit the option",
                                  where);
         }
         if (strlen(value) >= VXC_CONFIG_TEXT_MAX) {
-            return vxc_error_set(err, VXC_EINVAL, "%s: longer than %d bytes", where,
+            return vxc_error_set(err, VXC_EINVAL, "%s: the value is longer than %d bytes", where,
                                  VXC_CONFIG_TEXT_MAX - 1);
         }
         *(const char **)at = value;

@@ -25,9 +25,9 @@ static int check_address(const struct vxc_config *config, struct vxc_error *err)
     if (strcmp(config->host, config->accept_plaintext_on) != 0) {
         return vxc_error_set(
             err, VXC_EINVAL,
-            "refusing to listen on %s: without TLS everybody on that network could "
-            "read and change everything; make certificates by vxc cert init certs and say "
-            "--tls certs/node, stay on 127.0.0.1, or say --i-accept-plaintext-on %s",
+            "refusing to listen on %s without TLS: anyone on that network could read and change "
+            "all data; create certificates with vxc cert init certs and pass --tls certs/node, "
+            "listen on 127.0.0.1, or pass --i-accept-plaintext-on %s",
             config->host, config->host);
     }
     return 0;
@@ -47,15 +47,16 @@ static int check_exposure(const struct vxc_config *config, const struct vxc_clus
         }
         if (!is_given(config->secret_file)) {
             return vxc_error_set(err, VXC_EINVAL,
-                                 "%s is off loopback: whoever reaches this port could take part in "
-                                 "the cluster; give all nodes the same --secret-file",
+                                 "%s is not a loopback address, so members must authenticate each "
+                                 "other: use the same --secret-file on all nodes",
                                  address);
         }
         if (!is_given(config->tls) && !is_given(config->accept_plaintext_on)) {
-            return vxc_error_set(err, VXC_EINVAL,
-                                 "%s is off loopback, and nodes talk without TLS: give them --tls "
-                                 "DIR, or say so by --host ADDRESS --i-accept-plaintext-on ADDRESS",
-                                 address);
+            return vxc_error_set(
+                err, VXC_EINVAL,
+                "%s is not a loopback address, and TLS is not enabled: pass --tls DIR, or allow "
+                "plaintext with --host ADDRESS --i-accept-plaintext-on ADDRESS",
+                address);
         }
     }
     return 0;
@@ -72,19 +73,19 @@ int vxc_config_check_own_address(const struct vxc_config *config,
     }
     (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* it was parsed before */
     if (config->port != 0 && config->port != strtoull(endpoint.port, NULL, 10)) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "--port %" PRIu64 ", but --initial-cluster says that node %" PRIu64
-            " listens on %s; if others reach it there all the same: --advertise %s",
-            config->port, config->node_id, address, address);
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--port is %" PRIu64 ", but --initial-cluster lists node %" PRIu64
+                             " at %s; correct one of them, or pass --advertise %s if that address "
+                             "is forwarded to this node",
+                             config->port, config->node_id, address, address);
     }
     if (vxc_host_is_numeric(endpoint.host) && !vxc_host_is_wildcard(config->host) &&
         strcmp(endpoint.host, config->host) != 0) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "--host %s, but --initial-cluster says that node %" PRIu64
-            " listens on %s; if others reach it there all the same: --advertise %s",
-            config->host, config->node_id, address, address);
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--host is %s, but --initial-cluster lists node %" PRIu64
+                             " at %s; correct one of them, or pass --advertise %s if that address "
+                             "is forwarded to this node",
+                             config->host, config->node_id, address, address);
     }
     return 0;
 }
@@ -100,12 +101,13 @@ int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec 
     }
     if (is_given(config->initial_cluster) && is_given(config->join)) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "--initial-cluster makes a new cluster and --join takes part in one "
-                             "that runs: give one of them");
+                             "--initial-cluster creates a new cluster and --join joins an existing "
+                             "one: specify only one of them");
     }
     if (config->host == NULL) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "a node of a cluster has to listen: option host is not set");
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "option host is not set, but a cluster member must listen on an address");
     }
     rv = is_given(config->join) ? vxc_cluster_parse_join(config->join, spec, err)
                                 : vxc_cluster_parse_initial(config->initial_cluster, spec, err);
@@ -115,15 +117,14 @@ int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec 
     if (is_given(config->initial_cluster) &&
         vxc_cluster_spec_address(spec, config->node_id) == NULL) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "--initial-cluster does not name node %" PRIu64
-                             ", which this one is (--node-id)",
+                             "--initial-cluster does not list this node (--node-id %" PRIu64 ")",
                              config->node_id);
     }
     if (config->require_auth && !is_given(config->secret_file) && !is_given(config->tls) &&
         (is_given(config->join) || spec->count > 1)) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "--require-auth: the members cannot authenticate each other: give all "
-                             "nodes the same --secret-file, or --tls");
+                             "--require-auth: the members cannot authenticate each other: use the "
+                             "same --secret-file on all nodes, or --tls");
     }
     return check_exposure(config, spec, err);
 }
@@ -142,15 +143,15 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
     }
     if (!vxc_host_is_loopback(endpoint.host) && !has_tls) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "--admin %s: others could read along: add --tls DIR (vxc cert init "
-                             "makes one), or serve this machine alone, on 127.0.0.1:%s",
+                             "--admin %s: a non-loopback address requires TLS: add --tls DIR (see "
+                             "vxc cert init), or use 127.0.0.1:%s",
                              address, endpoint.port);
     }
     if (!vxc_host_is_numeric(endpoint.host) && strcasecmp(endpoint.host, "localhost") != 0) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "--admin %s: expected a numeric address of this machine, or 0.0.0.0 "
-                             "for all of them",
-                             address);
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "--admin %s: expected a numeric address of this machine, or 0.0.0.0 for all interfaces",
+            address);
     }
     return 0;
 }
@@ -177,8 +178,8 @@ static int judge_option(const struct vxc_option *o, const struct vxc_config *con
     if (strcmp(o->name, "admin-name") == 0 && is_given(config->admin_name) &&
         !vxc_user_name_is_valid(vxc_slice_of_string(config->admin_name))) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "--admin-name: \"%.100s\" is no name of an administrator: 1 to 253 "
-                             "letters, digits and -_.@:/, as in its certificate",
+                             "--admin-name: \"%.100s\" is not a valid certificate name: expected 1 "
+                             "to 253 letters, digits and -_.@:/",
                              config->admin_name);
     }
     return 0;
@@ -212,9 +213,9 @@ static int check_heartbeat(const struct vxc_config *config, struct vxc_error *er
         return 0;
     }
     return vxc_error_set(err, VXC_EINVAL,
-                         "--heartbeat %" PRIu64 " does not fit --election-timeout %" PRIu64
-                         ": the others would elect a new primary between two heartbeats; give "
-                         "--heartbeat %" PRIu64 ", or none",
+                         "--heartbeat %" PRIu64 " is more than half of --election-timeout %" PRIu64
+                         ", which would cause needless leader elections; use --heartbeat %" PRIu64
+                         ", or omit it",
                          config->heartbeat_ms, config->election_timeout_ms,
                          good_heartbeat_ms(config->election_timeout_ms));
 }

@@ -141,12 +141,11 @@ int vxc_given_apply(const struct vxc_given *given, const struct vxc_option *o,
         if (config->port != 0) {
             return 0; /* an explicit port takes precedence */
         }
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "%s: \"%.100s\" is not a number from %" PRIu64 " to %" PRIu64
-            ". Kubernetes sets it beside a service of that name: give --%s, or the "
-            "pod enableServiceLinks: false",
-            where, value, o->low, o->high, o->name);
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%s: \"%.100s\" is not a number from %" PRIu64 " to %" PRIu64
+                             "; Kubernetes sets this variable for a service of the same name: pass "
+                             "--%s, or set enableServiceLinks: false on the pod",
+                             where, value, o->low, o->high, o->name);
     }
     config->given_by[at] = (uint8_t)given->of[at].rank;
     config->lacks_unit[at] = value[strspn(value, "0123456789")] == '\0';
@@ -200,12 +199,12 @@ static int check_acceptance(const struct vxc_given *given, const struct vxc_conf
         strcmp(config->host, config->accept_plaintext_on) != 0) {
         return 0;
     }
-    return vxc_error_set(
-        err, VXC_EINVAL,
-        "VERTX_CLUSTER_HOST: refusing to listen on %s: the file accepts clear text "
-        "there, but no variable opens a node to a network; write host = %s into "
-        "%s, or say --host %s",
-        config->host, config->host, given->path != NULL ? given->path : "the file", config->host);
+    return vxc_error_set(err, VXC_EINVAL,
+                         "VERTX_CLUSTER_HOST: refusing to listen on %s: the configuration file "
+                         "allows plaintext there, but the address must not come from an "
+                         "environment variable; set host = %s in %s, or pass --host %s",
+                         config->host, config->host, given->path != NULL ? given->path : "the file",
+                         config->host);
 }
 
 int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, struct vxc_error *err)

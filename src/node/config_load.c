@@ -52,7 +52,8 @@ int vxc_given_note_flags(struct vxc_given *given, int argc, char **argv, struct 
         if (is_word(name, size, "help") || is_word(name, size, "version")) {
             if (!config->is_vxcd) {
                 return vxc_error_set(err, VXC_EINVAL,
-                                     "--%s is not an option of a node; only vxcd has it", name);
+                                     "--%s is available only in vxcd, not in an embedded node",
+                                     name);
             }
             *(name[0] == 'h' ? &config->help : &config->version) = true;
             continue;
@@ -224,31 +225,62 @@ int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc
     return vxc_config_check_all(config, NULL, err);
 }
 
+/* Prints one row of the option list, and wraps its text at spaces. */
+static void print_help_row(FILE *out, const char *flag, const char *text)
+{
+    enum { FLAG_WIDTH = 34, TEXT_WIDTH = 63 }; /* 100 columns in all */
+
+    while (*text != '\0') {
+        size_t size = strcspn(text, " ");
+
+        while (text[size] != '\0' && size + 1 + strcspn(text + size + 1, " ") <= TEXT_WIDTH) {
+            size += 1 + strcspn(text + size + 1, " ");
+        }
+        fprintf(out, "  %-*s %.*s\n", FLAG_WIDTH, flag, (int)size, text);
+        text += size + strspn(text + size, " ");
+        flag = "";
+    }
+}
+
 void vxc_config_help(FILE *out)
 {
-    fprintf(out,
-            "Usage: vxcd [options]\n\n"
-            "Runs one durable node in the foreground. Flags beat environment variables, which\n"
-            "beat the file given with --config (INI, the same names), which beats defaults.\n"
-            "Times are in ms, or have a unit, such as 1m30s.\n\n");
+    fputs("Usage: vxcd [options]\n\n"
+          "Runs one vertx-cluster node in the foreground. Flags override environment variables,\n"
+          "which override the --config file (INI format, same option names). Durations are in\n"
+          "milliseconds unless they have a unit, such as 1m30s.\n\n"
+          "Options:\n",
+          out);
     for (size_t i = 0; i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
         char flag[80];
         char name[64];
+        char source[160];
 
         (void)snprintf(flag, sizeof flag, "--%s %s", o->name,
                        o->kind == KIND_SWITCH ? "" : o->value);
         vxc_option_variable(o, name);
-        fprintf(out, "  %-34s %s\n", flag, o->help);
+        print_help_row(out, flag, o->help);
         if (o->origin == ANYWHERE) {
-            fprintf(out, "  %-34s [%s, default %s]\n", "", name,
-                    o->initial[0] != '\0' ? o->initial : "none");
+            (void)snprintf(source, sizeof source, "[%s, default %s]", name,
+                           o->initial[0] != '\0' ? o->initial : "none");
+            print_help_row(out, "", source);
         }
     }
-    fprintf(out, "  %-34s %s\n  %-34s %s\n  %-34s %s\n", "--config FILE",
-            "read options from a file", "--version", "print the version", "--help", "print this");
-    fprintf(out,
-            "\nExit status: 0 stopped, 2 configuration or port in use, 5 data directory locked,\n"
-            "read-only or full, 6 damaged or foreign data, or refused by its cluster, 70 a failed "
-            "flush or lost invariant.\n");
+    print_help_row(out, "--config FILE", "read options from this file");
+    print_help_row(out, "--version", "print the version");
+    print_help_row(out, "--help", "print this help");
+    fputs("\nExamples:\n"
+          "  # a single node\n"
+          "  vxcd --data ./vxc-data --port 7400\n"
+          "  # the first member of a three-node cluster on one machine\n"
+          "  vxcd --data ./node1 --node-id 1 \\\n"
+          "      --initial-cluster 1=127.0.0.1:7411,2=127.0.0.1:7412,3=127.0.0.1:7413\n"
+          "\nExit status:\n"
+          "  0   clean shutdown\n"
+          "  1   other startup failure, such as an I/O error\n"
+          "  2   invalid configuration, or the port is in use\n"
+          "  5   the data directory is locked, read-only or full\n"
+          "  6   the data is corrupt or belongs to another node, or the cluster rejects this node\n"
+          "  70  fatal error: fsync failed, out of memory, or an internal check failed\n",
+          out);
 }

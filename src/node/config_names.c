@@ -109,8 +109,8 @@ static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TE
 
     if (o != NULL && o->origin == NO_VARIABLE) {
         (void)snprintf(text, VXC_ERROR_TEXT_MAX,
-                       PREFIX "%s counts for nothing: say --%s, or write it into the file of "
-                              "--config; no variable opens a node to a network",
+                       PREFIX "%s is ignored: plaintext cannot be allowed by an environment "
+                              "variable; pass --%s, or set it in the --config file",
                        name, o->name);
         return true;
     }
@@ -126,8 +126,8 @@ static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TE
     if (guess.distance == 0 || is_of_service(name, value)) {
         return false;
     }
-    (void)snprintf(text, VXC_ERROR_TEXT_MAX, PREFIX "%.100s is no variable of vxcd%s%s%s", name,
-                   guess.best == NULL ? " and counts for nothing" : "; did you mean " PREFIX,
+    (void)snprintf(text, VXC_ERROR_TEXT_MAX, PREFIX "%.100s is not a vxcd variable%s%s%s", name,
+                   guess.best == NULL ? " and is ignored" : "; did you mean " PREFIX,
                    guess.best == NULL ? "" : guess.best, guess.best == NULL ? "" : "?");
     return true;
 }

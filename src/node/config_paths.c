@@ -23,12 +23,12 @@ int vxc_config_check_backup_directory(const char *backup, const char *data, stru
     int rv = 0;
 
     if (stat(backup, &status) == 0 && !S_ISDIR(status.st_mode)) {
-        rv = vxc_error_set(err, VXC_EINVAL, "--backup: %s is no folder", backup);
+        rv = vxc_error_set(err, VXC_EINVAL, "--backup: %s is not a directory", backup);
     } else if (real_backup != NULL && real_data != NULL &&
                vxc_config_path_is_within(real_backup, real_data)) {
         rv = vxc_error_set(err, VXC_EINVAL,
-                           "--backup: %s lies in the data directory, and would be lost with it: "
-                           "name a folder elsewhere, best on another disk",
+                           "--backup: %s is inside the data directory and would be lost with it; "
+                           "choose another directory, preferably on another disk",
                            backup);
     }
     free(real_backup);

@@ -75,7 +75,7 @@ static int from_struct(const struct vxc_node_options *options, struct vxc_config
 {
     if (options == NULL || options->struct_size < sizeof options->struct_size) {
         (void)vxc_error_set(err, VXC_EINVAL,
-                            "options without a size: begin with vxc_node_options()");
+                            "the options are not initialized: call vxc_node_options() first");
         return VXC_EINVAL;
     }
     for (size_t i = 0; i < FIELD_COUNT && has_field(options, i); i++) {
@@ -132,7 +132,7 @@ static int check_field(struct vxc_config *config, const struct vxc_option *o, st
         (void)snprintf(number, sizeof number, "%" PRIu64, *(const uint64_t *)field);
         value = number;
     } else if (o->kind == KIND_LEVEL && (unsigned)config->log_level > VXC_LOG_DEBUG) {
-        return vxc_error_set(err, VXC_EINVAL, "%s: %d is not a level", where,
+        return vxc_error_set(err, VXC_EINVAL, "%s: %d is not a valid log level", where,
                              (int)config->log_level);
     }
     return value == NULL ? 0 : vxc_option_set(config, o, where, value, err);
@@ -149,7 +149,7 @@ int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,
         return rv;
     }
     if (config.data == NULL || config.data[0] == '\0') {
-        return vxc_error_set(err, VXC_EINVAL, "option data: a node needs a data directory");
+        return vxc_error_set(err, VXC_EINVAL, "option data: a data directory is required");
     }
     if ((options->struct_size & READS_ENVIRONMENT) != 0) {
         vxc_given_note_environment(&given, true);
@@ -183,13 +183,13 @@ int vxc_node_name_admin(struct vxc_node *n, const char *name, struct vxc_error *
 
     if (n->begun) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "the node was started already: name the administrator before that");
+                             "cannot set the administrator's name: the node is already started");
     }
     next.admin_name = name == NULL ? "" : name;
     if (!vxc_user_name_is_valid(vxc_slice_of_string(next.admin_name))) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "\"%.100s\" is no name of an administrator: 1 to 253 letters, digits "
-                             "and -_.@:/, as in its certificate",
+                             "\"%.100s\" is not a valid certificate name for the administrator: "
+                             "expected 1 to 253 letters, digits and -_.@:/",
                              next.admin_name);
     }
     return vxc_config_assign(&n->options, &next, err);
@@ -204,7 +204,7 @@ int vxc_node_advertise(struct vxc_node *n, const char *address, struct vxc_error
 
     if (n->begun) {
         return vxc_error_set(err, VXC_EEXISTS,
-                             "the node was started already: advertise its address before that");
+                             "cannot set the advertised address: the node is already started");
     }
     next.advertise = address == NULL ? "" : address;
     if (next.advertise[0] != '\0') {
@@ -217,10 +217,10 @@ int vxc_node_limit_memory(struct vxc_node *n, uint64_t mib, struct vxc_error *er
 {
     if (n->begun) {
         return vxc_error_set(err, VXC_EEXISTS,
-                             "the node was started already: limit its memory before that");
+                             "cannot set the memory limit: the node is already started");
     }
     if (mib > MEMORY_MIB_MAX) {
-        return vxc_error_set(err, VXC_EINVAL, "%" PRIu64 " MiB of memory are no number of bytes",
+        return vxc_error_set(err, VXC_EINVAL, "the memory limit of %" PRIu64 " MiB is too large",
                              mib);
     }
     n->options.memory_mib = mib;

@@ -186,7 +186,7 @@ static int on_line(void *data, unsigned line, const char *name, const char *valu
     }
     at = (size_t)(o - vxc_option_table);
     if (v->lines[at] != 0) {
-        tell(v, false, "%s: %s: stands in line %u, too; this one counts", where, o->name,
+        tell(v, false, "%s: %s: also set on line %u; this line takes precedence", where, o->name,
              v->lines[at]);
     }
     v->lines[at] = line;
@@ -219,7 +219,7 @@ static void read_all(struct view *v, int argc, char **argv, struct vxc_buffer *t
     if (vxc_settings_read_all(v->given.path, text, on_line, v, &err) != 0) {
         tell(v, true, "%s", err.text);
     } else if (text->size == 1 && strcmp(v->given.path, "/dev/null") != 0) { /* only its end */
-        tell(v, false, "%s: is empty; something may have cut it off", v->given.path);
+        tell(v, false, "%s: the file is empty; it may have been truncated", v->given.path);
     }
 }
 
@@ -297,7 +297,7 @@ static void look_at_directories(struct view *v)
     (void)snprintf(parent, sizeof parent, "%s", data);
     if (stat(data, &status) == 0 ? !S_ISDIR(status.st_mode)
                                  : errno == ENOTDIR || errno == ENAMETOOLONG) {
-        tell(v, true, "data: %.200s is not a directory and cannot become one", data);
+        tell(v, true, "data: %.200s is not a directory and cannot be created", data);
     } else if (access(dirname(parent), F_OK) != 0 && errno == ENOENT) {
         (void)vxc_error_set(&err, VXC_EINVAL, "the parent directory of %.200s does not exist",
                             data);

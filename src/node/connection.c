@@ -196,8 +196,9 @@ int vxc_connection_open(struct vxc_mailbox *mailbox, struct vxc_listener *listen
     bool sent;
 
     if (options == NULL || options->struct_size < sizeof options->struct_size) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "options without a size: begin with vxc_connection_options()");
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "the options are not initialized: call vxc_connection_options() first");
     }
     memcpy(&own, options, options->struct_size < sizeof own ? options->struct_size : sizeof own);
     if (own.on_frame == NULL || own.on_close == NULL) {

@@ -152,8 +152,8 @@ int vxc_node_spawn(struct vxc_node *n, struct vxc_error *err)
     }
     if (!n->started || n->dispatching || n->spawned || !vxc_mailbox_begin_run(n->mailbox)) {
         return vxc_error_set(err, VXC_EINVAL,
-                             n->started ? "a thread drives the node already"
-                                        : "the node was not started");
+                             n->started ? "the node is already driven by a thread"
+                                        : "the node is not started");
     }
     rv = vxc_thread_create(&n->thread, run, n);
     if (rv != 0) {

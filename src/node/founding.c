@@ -186,7 +186,7 @@ int vxc_node_check_pin(const struct vxc_node *n, struct vxc_error *err)
                          restored_index(n) != 0
                              ? "a restore creates a new cluster; if this is the intended one, set "
                                "on all members: cluster-id = "
-                             : "mount the right disk, or move the directory away and replace the "
+                             : "mount the correct disk, or move the directory away and replace the "
                                "member (vxc member add, vxc member remove)",
                          restored_index(n) != 0 ? text : "");
 }
@@ -201,9 +201,9 @@ static int check_pin_without_id(const struct vxc_node *n, const struct vxc_confi
 
     if (!has_others) {
         return vxc_error_set(err, VXC_EFOREIGN,
-                             "%s holds no data of cluster %s, and --cluster-id forbids founding a "
-                             "new cluster: mount the disk, restore a snapshot, or give --join; to "
-                             "found a new cluster, remove --cluster-id",
+                             "%s holds no data of cluster %s, and --cluster-id prevents creating a "
+                             "new cluster: mount the disk, restore a snapshot, or pass --join; to "
+                             "create a new cluster, remove --cluster-id",
                              n->options.data, n->options.cluster_id);
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_AWAITING_CLUSTER, "cluster_id=%s data=\"%s\"",
@@ -218,14 +218,14 @@ static int reject_restored(const struct vxc_node *n, const char *stored, const c
 {
     const char *list = n->options.initial_cluster;
 
-    return vxc_error_set(err, VXC_EINVAL,
-                         "%s was restored with the members %s, but --initial-cluster names %s: on "
-                         "every member stop vxcd, move the directory away and run vxc snapshot "
-                         "restore FILE --config vxcd.conf (here the same as: vxc snapshot restore "
-                         "FILE --data %s --node-id %" PRIu64 " --initial-cluster %s); or correct "
-                         "--initial-cluster",
-                         n->options.data, stored, listed, n->options.data, n->options.node_id,
-                         strlen(list) <= QUOTED_LIST_MAX ? list : "LIST");
+    return vxc_error_set(
+        err, VXC_EINVAL,
+        "%s was restored with the members %s, but --initial-cluster lists %s: on every member stop "
+        "vxcd, move the directory away and run vxc snapshot restore FILE --config vxcd.conf (on "
+        "this node equivalent to: vxc snapshot restore FILE --data %s --node-id %" PRIu64
+        " --initial-cluster %s); or correct --initial-cluster",
+        n->options.data, stored, listed, n->options.data, n->options.node_id,
+        strlen(list) <= QUOTED_LIST_MAX ? list : "LIST");
 }
 
 static int check_list(const struct vxc_node *n, const struct vxc_configuration *stored,
@@ -247,23 +247,24 @@ static int check_list(const struct vxc_node *n, const struct vxc_configuration *
         return reject_restored(n, stored_ids, listed_ids, err);
     }
     if (stored->count == 1) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "--initial-cluster names other members (%s) than %s, which holds a "
-                             "cluster of node %s alone: to keep its data, start it without "
-                             "--initial-cluster and run vxc member add for each other node; to "
-                             "drop its data, move the directory away",
-                             listed_ids, n->options.data, stored_ids);
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "--initial-cluster lists the members %s, but %s holds a single-node cluster (node %s): "
+            "to keep its data, start without --initial-cluster and run vxc member add for each "
+            "other node; to discard its data, move the directory away",
+            listed_ids, n->options.data, stored_ids);
     }
     if (index == 1) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "--initial-cluster names other members (%s) than %s was made with "
-                             "(%s): give the same as then, or none, and change members with vxc "
-                             "member; if that cluster was a mistake, move the directory away",
-                             listed_ids, n->options.data, stored_ids);
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "--initial-cluster lists the members %s, but %s was created with %s: pass the original "
+            "list or omit it, and change the membership with vxc member; if that cluster was "
+            "created by mistake, move the directory away",
+            listed_ids, n->options.data, stored_ids);
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_INITIAL_CLUSTER_IGNORED,
-                     "reason=\"the data directory knows the members\" members=%u; its addresses "
-                     "are looked at",
+                     "reason=\"the membership is stored in the data directory\" members=%u; only "
+                     "the addresses in the list are used",
                      stored->count);
     return 0;
 }
@@ -274,13 +275,14 @@ static int check_join(const struct vxc_node *n, const struct vxc_configuration *
     if (stored->count == 1) {
         return vxc_error_set(
             err, VXC_EINVAL,
-            "%s holds a cluster of its own, whose only member is node %" PRIu64
-            ": --join needs an empty --data (and takes all data from the cluster "
-            "it joins); move the directory away, or remove --join to keep its data",
+            "%s holds a single-node cluster (node %" PRIu64
+            "), but --join needs an empty --data and receives all data from the cluster it joins; "
+            "move the directory away, or remove --join to keep its data",
             n->options.data, n->options.node_id);
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_JOIN_IGNORED,
-                     "reason=\"the data directory knows the members\" members=%u", stored->count);
+                     "reason=\"the membership is stored in the data directory\" members=%u",
+                     stored->count);
     return 0;
 }
 
@@ -292,10 +294,11 @@ static int check_peer_authentication(const struct vxc_node *n,
         vxc_node_is_secure(n)) {
         return 0;
     }
-    return vxc_error_set(err, VXC_EINVAL,
-                         "--require-auth: %s belongs to a cluster of %u members, which cannot "
-                         "authenticate each other: give all nodes the same --secret-file, or --tls",
-                         n->options.data, stored->count);
+    return vxc_error_set(
+        err, VXC_EINVAL,
+        "--require-auth: %s belongs to a cluster of %u members, which cannot authenticate each "
+        "other: use the same --secret-file on all nodes, or --tls",
+        n->options.data, stored->count);
 }
 
 int vxc_node_check_directory(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error *err)

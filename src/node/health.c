@@ -54,8 +54,9 @@ static void judge_space(struct vxc_health *h, const struct vxc_health_sight *s, 
     switch (vxc_episode_follow(&h->full, lacks, now_ms, 0, VXC_HEALTH_QUIET_MS)) {
     case VXC_NEWS_BEGINS:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_FULL,
-                         "data=\"%s\" free_bytes=%" PRIu64 " code=%s; writes that need room are "
-                         "refused, reads and removals go on; make room: no restart is needed",
+                         "data=\"%s\" free_bytes=%" PRIu64
+                         " code=%s; writes that add data are rejected, reads and deletes continue; "
+                         "free disk space (no restart is needed)",
                          s->data, s->free_bytes, vxc_error_name(s->lack));
         break;
     case VXC_NEWS_ENDS:
@@ -73,11 +74,11 @@ static void judge_flushes(struct vxc_health *h, const struct vxc_health_sight *s
 {
     switch (vxc_episode_follow(&h->slow, s->flush_us >= VXC_HEALTH_FLUSH_SLOW_US, now_ms, 0, 0)) {
     case VXC_NEWS_BEGINS:
-        vxc_logger_event(h->logger, VXC_LOGGED_DISK_SLOW,
-                         "data=\"%s\" flush_ms=%" PRIu64
-                         "; every write waits for that: look at what "
-                         "else the disk has to do, and at its health",
-                         s->data, s->flush_us / 1000);
+        vxc_logger_event(
+            h->logger, VXC_LOGGED_DISK_SLOW,
+            "data=\"%s\" flush_ms=%" PRIu64
+            "; slow fsync delays every write: check the health of the disk and other load on it",
+            s->data, s->flush_us / 1000);
         break;
     case VXC_NEWS_ENDS:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_WELL,
@@ -120,11 +121,11 @@ static void judge_reader(struct vxc_health *h, const struct vxc_health_sight *s,
     if (!e->told && s->pinned_bytes >= VXC_HEALTH_PINNED_BYTES) {
         e->told = true;
         h->reader.process = s->reader_process != 0 ? s->reader_process : s->reader_pid;
-        vxc_logger_event(h->logger, VXC_LOGGED_READER_PINS,
-                         "pid=%d program=\"%s\" pinned_bytes=%" PRIu64 " reads_ms=%" PRIu64
-                         "; %s/state grows until that process ends or goes on",
-                         h->reader.process, s->reader_name, s->pinned_bytes,
-                         vxc_episode_ms(e, now_ms), s->data);
+        vxc_logger_event(
+            h->logger, VXC_LOGGED_READER_PINS,
+            "pid=%d program=\"%s\" pinned_bytes=%" PRIu64 " reads_ms=%" PRIu64
+            "; %s/state grows until that process exits or finishes its read transaction",
+            h->reader.process, s->reader_name, s->pinned_bytes, vxc_episode_ms(e, now_ms), s->data);
     }
 }
 
@@ -162,14 +163,14 @@ bool vxc_health_is_silent(const struct vxc_health *h, uint64_t member_id)
 
 void vxc_health_describe(const struct vxc_health *h, char *text, size_t size)
 {
-    const char *room = h->full.told ? "no space" : h->low.told ? "little room" : "";
+    const char *room = h->full.told ? "no space" : h->low.told ? "low disk space" : "";
     char slow[64] = "";
 
     if (h->state_stalled_ms != 0) {
         (void)snprintf(slow, sizeof slow, "state file hangs for %" PRIu64 " s",
                        h->state_stalled_ms / 1000);
     } else if (h->slow.told) {
-        (void)snprintf(slow, sizeof slow, "slow disk: %" PRIu64 ".%" PRIu64 " s a flush",
+        (void)snprintf(slow, sizeof slow, "slow disk: %" PRIu64 ".%" PRIu64 " s per fsync",
                        h->flush_us / 1000000, h->flush_us / 100000 % 10);
     }
     (void)snprintf(text, size, "%s%s%s", room, room[0] != '\0' && slow[0] != '\0' ? "; " : "",

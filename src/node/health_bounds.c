@@ -25,7 +25,7 @@ static void judge_room(struct vxc_health *h, const struct vxc_health_sight *s, u
     case VXC_NEWS_BEGINS:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_LOW,
                          "data=\"%s\" free_bytes=%" PRIu64 " of_bytes=%" PRIu64
-                         "; make room before writes are refused",
+                         "; free disk space before writes are rejected",
                          s->data, s->free_bytes, s->volume_bytes);
         break;
     case VXC_NEWS_ENDS:

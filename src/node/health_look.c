@@ -237,11 +237,10 @@ static bool judge_volume(const struct vxc_node *n)
     }
     is_local = vxc_volume_of(folder, type) == VXC_VOLUME_LOCAL;
     if (!is_local) {
-        vxc_logger_event(
-            &n->logger, VXC_LOGGED_DISK_NOT_LOCAL,
-            "data=\"%s\" type=%s; such a file system may lose what a node has written, or "
-            "stand still: better is a disk of this machine",
-            n->options.data, type);
+        vxc_logger_event(&n->logger, VXC_LOGGED_DISK_NOT_LOCAL,
+                         "data=\"%s\" type=%s; this type of file system can lose writes or hang: "
+                         "use a local disk",
+                         n->options.data, type);
     }
     (void)close(folder); /* opened for reading */
     return is_local;
@@ -252,5 +251,6 @@ int vxc_health_begin(struct vxc_node *n, struct vxc_error *err)
     int rv = add(n, &n->logger, judge_volume(n));
 
     rv = rv != 0 ? rv : vxc_loop_every(n->loop, VXC_HEALTH_LOOK_MS, look, n);
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "cannot watch the disk: %s", vxc_strerror(rv));
+    return rv == 0 ? 0
+                   : vxc_error_set(err, rv, "cannot start the disk monitor: %s", vxc_strerror(rv));
 }

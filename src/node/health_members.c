@@ -90,8 +90,8 @@ static void judge_primary(struct vxc_health *h, const struct vxc_health_sight *s
     switch (vxc_episode_follow(e, s->leaderless, now_ms, VXC_HEALTH_SILENCE_MS, 0)) {
     case VXC_NEWS_BEGINS:
         vxc_logger_event(h->logger, VXC_LOGGED_NO_PRIMARY,
-                         "without_ms=%" PRIu64 "; nothing can be written until more than half of "
-                         "the voters reach each other",
+                         "without_ms=%" PRIu64
+                         "; writes are rejected until a majority of the voters can communicate",
                          vxc_episode_ms(e, now_ms));
         break;
     case VXC_NEWS_ENDS:

@@ -36,10 +36,11 @@ static int failed(struct vxc_error *err, const char *what, const char *path)
                    ? VXC_EINVAL
                    : vxc_error_from_errno(errno);
     const char *advice =
-        code == VXC_ENOSPC      ? "; make room or choose another --data"
+        code == VXC_ENOSPC      ? "; free disk space or choose another --data"
         : code == VXC_EREADONLY ? "; make it writable for this user or choose another --data"
-        : code == VXC_EINVAL ? "; --data names a directory, or a new one in a directory that exists"
-                             : "";
+        : code == VXC_EINVAL
+            ? "; --data must be a directory, or a new name in an existing directory"
+            : "";
 
     return vxc_error_set(err, code, "%s %s: %s%s", what, path, strerror(errno), advice);
 }
@@ -50,7 +51,7 @@ int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *er
     int rv = 0;
 
     if (dir < 0 || fsync(dir) != 0) {
-        rv = failed(err, "cannot flush", identity->path);
+        rv = failed(err, "cannot fsync", identity->path);
     }
     if (dir >= 0) {
         (void)close(dir); /* only read from */
@@ -148,7 +149,7 @@ static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
     vxc_identity_path(identity, "lock", path);
     fd = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT);
     if (fd < 0) {
-        return failed(err, "cannot open the lock", path);
+        return failed(err, "cannot open the lock file", path);
     }
     if (!lock_file(fd)) {
         int rv = errno == EWOULDBLOCK ? 0 : failed(err, "cannot lock", path);
@@ -226,17 +227,17 @@ static int take_node_file(struct vxc_identity *identity, const char *path, const
     }
     if (format == 0 || size != (format == 1 ? NODE_FILE_SIZE_1 : NODE_FILE_SIZE)) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "%s is damaged (offset 0, %zd of %d bytes): it says whose data this "
-                             "is; restore it from a copy",
+                             "%s is corrupt (offset 0, %zd of %d bytes): this file identifies the "
+                             "node that owns the data; restore it from a copy",
                              path, size, NODE_FILE_SIZE);
     }
     if (vxc_load_u64(raw + AT_NODE_ID) != identity->node_id) {
         unsigned long long owner = vxc_load_u64(raw + AT_NODE_ID);
 
-        return vxc_error_set(err, VXC_EFOREIGN,
-                             "%s belongs to node %llu, not to node %llu: give --node-id %llu or "
-                             "another --data",
-                             identity->path, owner, (unsigned long long)identity->node_id, owner);
+        return vxc_error_set(
+            err, VXC_EFOREIGN,
+            "%s belongs to node %llu, not to node %llu: pass --node-id %llu or another --data",
+            identity->path, owner, (unsigned long long)identity->node_id, owner);
     }
     if (format > 1) {
         identity->incarnation = vxc_load_u64(raw + AT_INCARNATION);
@@ -256,12 +257,11 @@ static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT) {
         if (holds_data(identity)) {
-            return vxc_error_set(
-                err, VXC_ECORRUPT,
-                "%s is missing beside a log, vote or state, as after an interrupted "
-                "restore: move the contents of the directory away, then restore a "
-                "snapshot or replace the member",
-                path);
+            return vxc_error_set(err, VXC_ECORRUPT,
+                                 "%s is missing although a log, vote or state exists, as after an "
+                                 "interrupted restore: move the contents of the directory away, "
+                                 "then restore a snapshot or replace the member",
+                                 path);
         }
         identity->fresh = true;
         return 0;

@@ -269,9 +269,10 @@ uint64_t vxc_local_client_wait(struct vxc_local_client *t, uint64_t until_ms)
 
 const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *t, int number)
 {
-    static const struct vxc_reply stopped = {.code = VXC_ECLOSED, .message = "the node stops"};
+    static const struct vxc_reply stopped = {.code = VXC_ECLOSED,
+                                             .message = "the node is stopping"};
     static const struct vxc_reply silent = {.code = VXC_ETIMEOUT,
-                                            .message = "the node does not answer"};
+                                            .message = "the node does not respond"};
     const struct vxc_reply *reply = has_stopped(t) ? &stopped : &silent;
 
     (void)pthread_mutex_lock(&t->lock); /* one that is late may just come */

@@ -126,8 +126,8 @@ static int get_ready(struct vxc_node *n, struct vxc_error *err)
         full_since_ms = full_since_ms == 0 ? now_ms : full_since_ms;
         if (now_ms - full_since_ms >= START_FULL_MS) {
             return vxc_error_set(err, stats.lack,
-                                 "%s/log: %s for the first entries of this start; make room and "
-                                 "start the node again",
+                                 "%s/log: %s while writing the first entries at startup; free disk "
+                                 "space and restart the node",
                                  n->options.data, vxc_strerror(stats.lack));
         }
         (void)poll(NULL, 0, 10);
@@ -262,8 +262,8 @@ static void log_role(struct vxc_node *n)
     n->told.primary_id = status.primary_id;
     if (status.primary_id == 0) {
         vxc_logger_event_at(&n->logger, VXC_LOG_WARN, VXC_LOGGED_ROLE,
-                            "role=%s term=%" PRIu64 " primary=0; there is none at present",
-                            status.role, status.term);
+                            "role=%s term=%" PRIu64 " primary=0; no primary is known", status.role,
+                            status.term);
     } else {
         vxc_logger_event(&n->logger, VXC_LOGGED_ROLE, "role=%s term=%" PRIu64 " primary=%" PRIu64,
                          status.role, status.term, status.primary_id);
@@ -314,7 +314,7 @@ static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_certifi
     shown->problem = vxc_tls_stream_problem(tls);
     if (!vxc_tls_stream_fingerprint(tls, shown->fingerprint) ||
         !vxc_tls_stream_key(tls, shown->key)) {
-        shown->problem = "the node has no memory left to look at it";
+        shown->problem = "the node ran out of memory while checking it";
     }
     return true;
 }
@@ -413,7 +413,7 @@ static void bound_connections(struct vxc_node *n)
     n->options.connections_max = limit.rlim_cur - VXC_DESCRIPTORS_RESERVED;
     vxc_logger_event(&n->logger, VXC_LOGGED_CONNECTIONS_BOUNDED,
                      "connections_max=%" PRIu64 " descriptors=%" PRIu64
-                     " why=\"the limit of open files\"",
+                     " why=\"the open file limit is too low\"",
                      n->options.connections_max, (uint64_t)limit.rlim_cur);
 }
 
@@ -441,8 +441,8 @@ static int listen_for_clients(struct vxc_node *n, struct vxc_error *err)
     if (rv != 0) {
         return rv == VXC_EADDRINUSE && n->options.port == 0
                    ? vxc_error_prefix(err,
-                                      "the others look for node %" PRIu64
-                                      " at the port that it had (--port gives another)",
+                                      "node %" PRIu64 " needs the port that the other members have "
+                                      "recorded for it (use --port to change it)",
                                       n->options.node_id)
                    : rv;
     }
@@ -547,7 +547,7 @@ int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
     int rv;
 
     if (n->begun) {
-        return vxc_error_set(err, VXC_EEXISTS, "the node was started before; create another one");
+        return vxc_error_set(err, VXC_EEXISTS, "a node can be started only once; create a new one");
     }
     n->begun = true;
     n->pid = getpid();
@@ -618,7 +618,7 @@ int vxc_node_connect_for(struct vxc_node *n, const struct vxc_connection_options
                          struct vxc_error *err)
 {
     if (!n->started) {
-        return vxc_error_set(err, VXC_EINVAL, "the node was not started");
+        return vxc_error_set(err, VXC_EINVAL, "the node is not started");
     }
     return vxc_connection_open(n->mailbox, n->listener, options, who, connection, err);
 }

@@ -95,8 +95,8 @@ int vxc_node_open_log(struct vxc_node *n, struct vxc_vote *vote, struct vxc_erro
                            vote, err);
         if (rv == VXC_ENOTFOUND) {
             rv = vxc_error_set(err, VXC_ECORRUPT,
-                               "%s: the vote is missing beside a log: this node may have forgotten "
-                               "whom it voted for",
+                               "%s: the vote is missing although the Raft log exists, so this node "
+                               "could vote twice in one term",
                                path);
         }
     }

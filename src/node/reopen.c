@@ -125,7 +125,8 @@ static int watch_storage(struct vxc_node *n, struct vxc_error *err)
     rv = rv != 0 ? rv : vxc_loop_watch(n->loop, vxc_store_fd(n->store), on_store, n);
     return rv == 0
                ? 0
-               : vxc_error_set(err, rv, "cannot watch the log's and the store's descriptors: %s",
+               : vxc_error_set(err, rv,
+                               "cannot poll the file descriptors of the Raft log and the state: %s",
                                vxc_strerror(rv));
 }
 
@@ -193,10 +194,10 @@ static void reopen(struct vxc_node *n)
     close_all(n);
     rv = open_all(n, &installed, &err);
     if (rv == VXC_ECORRUPT) {
-        vxc_fatal_damage("opening the state anew: %s", err.text);
+        vxc_fatal_damage("cannot reopen the state: %s", err.text);
     }
     if (rv != 0) {
-        vxc_fatal("opening the state anew: %s", err.text);
+        vxc_fatal("cannot reopen the state: %s", err.text);
     }
     vxc_loop_wake(n->loop); /* the new replica's first turn */
     if (installed) {
@@ -280,8 +281,8 @@ static void repair_while_running(struct vxc_node *n)
     struct vxc_error err = {0};
 
     (void)vxc_error_set(&err, VXC_ECORRUPT,
-                        "%s/state: its digest at entry %" PRIu64 " is %016" PRIx64
-                        ", that of the majority %016" PRIx64,
+                        "%s/state: the digest at entry %" PRIu64 " is %016" PRIx64
+                        ", but the majority has %016" PRIx64,
                         n->options.data, n->install.damaged_index, n->install.ours,
                         n->install.theirs);
     n->install.damaged_index = 0;

@@ -117,7 +117,7 @@ static int put_aside(struct vxc_node *n, struct vxc_error *err)
     if ((renameat(dirfd(folder), "state", dirfd(folder), n->repair.aside) != 0 &&
          errno != ENOENT) ||
         fsync(dirfd(folder)) != 0) {
-        rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s/state: put aside as %s: %s",
+        rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s/state: cannot rename to %s: %s",
                            n->options.data, n->repair.aside, strerror(errno));
     } else {
         remove_older(n, folder, number);
@@ -159,8 +159,8 @@ int vxc_node_begin_repair(struct vxc_node *n, struct vxc_error *err)
     n->repair.index = n->repair.index == 0 ? 1 : n->repair.index;
     n->repair.active = true;
     vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DAMAGED,
-                     "why=\"%s\" do=\"get one from a peer\" index=%" PRIu64, err->text,
-                     n->repair.index);
+                     "why=\"%s\" do=\"fetch a snapshot from another member\" index=%" PRIu64,
+                     err->text, n->repair.index);
     return clear_place(n, err);
 }
 
@@ -180,10 +180,10 @@ void vxc_node_explain_loss(const struct vxc_node *n, struct vxc_error *err)
         return;
     }
     (void)vxc_error_set(err, err->code,
-                        "%.250s. It may lack what it has acknowledged, so it can only come back "
-                        "under another id: vxc member remove %" PRIu64
-                        ", then start it with an empty --data, a new --node-id and --join, and vxc "
-                        "member add its address",
+                        "%.250s; this node may have lost acknowledged writes and must rejoin under "
+                        "a new id: run vxc member remove %" PRIu64
+                        ", start it with an empty --data, a new --node-id and --join, then run vxc "
+                        "member add with its address",
                         err->text, n->options.node_id);
 }
 

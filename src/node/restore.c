@@ -88,7 +88,8 @@ static int read_spec(struct life *life, const char *initial_cluster, struct vxc_
             .id = member->id, .address = vxc_slice_of_string(member->address)};
     }
     return found ? 0
-                 : vxc_error_set(err, VXC_EINVAL, "node %" PRIu64 " is not in the initial cluster",
+                 : vxc_error_set(err, VXC_EINVAL,
+                                 "node %" PRIu64 " is not listed in the initial cluster",
                                  life->node_id);
 }
 
@@ -175,7 +176,7 @@ static int encode_entry(struct life *life, uint64_t stamp_ms, struct vxc_error *
 
     rv = rv != 0 ? rv : vxc_entry_add(&life->entry, &command);
     if (rv != 0) {
-        return vxc_error_set(err, rv, "the first entry: %s", vxc_strerror(rv));
+        return vxc_error_set(err, rv, "cannot create the first log entry: %s", vxc_strerror(rv));
     }
     vxc_entry_finish(&life->entry, stamp_ms, 1);
     life->beginning.entry = vxc_buffer_slice(&life->entry);
@@ -269,7 +270,7 @@ int vxc_node_restore(const struct vxc_restore_options *options, struct vxc_resto
 
     if (options == NULL || options->struct_size < sizeof options->struct_size) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "options without a size: begin with vxc_restore_options()");
+                             "the options are not initialized: call vxc_restore_options() first");
     }
     memcpy(&o, options, options->struct_size < sizeof o ? options->struct_size : sizeof o);
     life.node_id = o.node_id;

@@ -50,10 +50,10 @@ static int order(struct vxc_node *n, const char *path, int compression, void *da
 
     if (!n->started || path == NULL || path[0] == '\0') {
         return vxc_error_set(err, VXC_EINVAL,
-                             n->started ? "a snapshot needs a path" : "the node was not started");
+                             n->started ? "a snapshot needs a path" : "the node is not started");
     }
     if (compression < 0 || compression >= VXC_IMAGE_COMPRESSIONS) {
-        return vxc_error_set(err, VXC_EINVAL, "there is no compression %d", compression);
+        return vxc_error_set(err, VXC_EINVAL, "unknown compression type %d", compression);
     }
     o.path = absolute = vxc_path_absolute(path); /* the save outlasts this call */
     if (absolute == NULL) {
@@ -172,7 +172,7 @@ int vxc_node_snapshot(struct vxc_node *n, const char *path, int compression,
     int rv;
 
     if (n->dispatching || vxc_mailbox_is_driver(n->mailbox)) {
-        return vxc_error_set(err, VXC_EINVAL, "a callback cannot wait for a snapshot");
+        return vxc_error_set(err, VXC_EINVAL, "cannot wait for a snapshot inside a callback");
     }
     (void)pthread_mutex_init(&w.lock, NULL); /* cannot fail on Linux */
     (void)pthread_cond_init(&w.changed, NULL);

@@ -71,16 +71,17 @@ static void tell_worries(struct vxc_node *n)
         vxc_logger_event(&n->logger, VXC_LOGGED_CERTIFICATE_ENDS,
                          "days=%" PRId64 " file=%s/%s certificate=\"%s\" do=\"%s\"", left_s / DAY_S,
                          n->options.tls, expiry->file, expiry->name,
-                         expiry->is_authority ? "renew or replace this authority"
-                                              : "vxc cert issue makes another one");
+                         expiry->is_authority ? "renew or replace this CA certificate"
+                                              : "issue a new certificate with vxc cert issue");
     }
     if (vxc_tls_context_check(n->tls.server, &err) != 0) {
         vxc_logger_event(&n->logger, VXC_LOGGED_CERTIFICATE_INVALID, "why=\"%s\"", err.text);
     }
     if (!vxc_tls_context_is_private(n->tls.server)) {
-        vxc_logger_event(&n->logger, VXC_LOGGED_KEY_NOT_PRIVATE,
-                         "file=%s/tls.key why=\"everybody on this machine may read it\"",
-                         n->options.tls);
+        vxc_logger_event(
+            &n->logger, VXC_LOGGED_KEY_NOT_PRIVATE,
+            "file=%s/tls.key why=\"the file is readable by all users of this machine\"",
+            n->options.tls);
     }
 }
 
@@ -107,7 +108,7 @@ static void tell_misfit(struct vxc_node *n, const struct vxc_error *err)
     if (strcmp(n->tls.misfit, err->text) != 0) {
         (void)snprintf(n->tls.misfit, sizeof n->tls.misfit, "%s", err->text);
         vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_REFUSED,
-                         "why=\"%s\" go_on=\"with those from before\"", err->text);
+                         "why=\"%s\" go_on=\"with the previous files\"", err->text);
     }
 }
 

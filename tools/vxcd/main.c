@@ -145,12 +145,12 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
             stats.members);
     }
     if (config->file_is_empty) {
-        say(STDOUT_FILENO, "warning: the file given by --config is empty: options that are given "
-                           "nowhere else have their defaults");
+        say(STDOUT_FILENO, "warning: the --config file is empty: options that are not set "
+                           "elsewhere use their defaults");
     }
     if (vxc_config_is_plaintext(config)) {
         say(STDOUT_FILENO,
-            "warning: plaintext on %s: everybody on that network can read and change everything",
+            "warning: plaintext on %s: anyone on that network can read and change all data",
             config->host);
     }
     if (config->admin[0] != '\0') {
@@ -223,7 +223,7 @@ int main(int argc, char **argv)
 
     vxc_logger_form(VXC_LOG_FORM_TEXT); /* until the options say more */
     if (rv != 0) {
-        return fail(rv, "cannot wait for signals: there is no thread for it");
+        return fail(rv, "cannot start the signal handling thread");
     }
     rv = vxc_config_load(argc, argv, &config, &err);
     if (rv != 0) {

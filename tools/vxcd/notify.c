@@ -115,7 +115,7 @@ static void describe(const struct notify *n, char line[MESSAGE_MAX / 2])
 
     (void)vxc_node_stats(n->node, &stats, sizeof stats); /* fails only before a start */
     (void)snprintf(line, MESSAGE_MAX / 2, "%s%s, node %" PRIu64 " of %" PRIu64 ", %.100s",
-                   stats.no_space ? "no space: writes are refused; " : "", stats.role,
+                   stats.no_space ? "no space: writes are rejected; " : "", stats.role,
                    stats.node_id, stats.members, vxc_node_address(n->node));
 }
 
@@ -231,7 +231,7 @@ struct notify *notify_start(struct vxc_node *node)
     (void)pthread_condattr_destroy(&attributes);
     (void)pthread_mutex_init(&n->lock, NULL);
     if (vxc_thread_create(&n->thread, run, n) != 0) {
-        log_failure(getenv("NOTIFY_SOCKET"), "there is no thread that feeds the watchdog");
+        log_failure(getenv("NOTIFY_SOCKET"), "cannot start the watchdog thread");
         vxc_free(n);
         return NULL;
     }
@@ -243,7 +243,7 @@ void notify_stop(struct notify *n)
     if (n == NULL) {
         return;
     }
-    (void)tell("STOPPING=1\nSTATUS=stopping: the state is brought up to date\n");
+    (void)tell("STOPPING=1\nSTATUS=stopping: writing the state to disk\n");
     (void)pthread_mutex_lock(&n->lock);
     n->stopping = true;
     (void)pthread_cond_signal(&n->changed);

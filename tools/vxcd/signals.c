@@ -67,16 +67,15 @@ static void on_signal(int number)
     if (number == SIGHUP && running != NULL) {
         const bool has_tls = vxc_node_reload(running);
 
-        vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGHUP; %s looked at",
-                         has_tls ? "options and the files of --tls are" : "options are");
+        vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGHUP; reloading %s",
+                         has_tls ? "the configuration and the TLS files" : "the configuration");
         reload_options(&logger);
     } else if (number == SIGUSR1 && running != NULL) {
-        vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGUSR1; the log's level is %s",
-                         reload_switch_debug() ? "debug until it comes again"
-                                               : "what the options say");
+        vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGUSR1; the log level is %s",
+                         reload_switch_debug() ? "debug until the next SIGUSR1"
+                                               : "back to its configured value");
     } else if (number == SIGHUP || number == SIGUSR1 || number == SIGUSR2) {
-        vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIG%s; it changes nothing",
-                         sigabbrev_np(number));
+        vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIG%s; ignored", sigabbrev_np(number));
     } else if (running != NULL) {
         const uint64_t now_ms = vxc_clock_ms(vxc_clock_system());
 

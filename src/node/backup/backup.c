@@ -357,7 +357,7 @@ int vxc_backups_start(struct vxc_node *node, struct vxc_error *err)
         vxc_backups_cancel(b);
         vxc_backup_report_stop_watching(&b->report);
         free_backups(b);
-        return vxc_error_set(err, vxc_error_from_errno(rc), "no thread for the backups");
+        return vxc_error_set(err, vxc_error_from_errno(rc), "cannot start the backup thread");
     }
     node->backups = b;
     return await_first_look(b, err);

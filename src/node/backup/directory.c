@@ -36,15 +36,16 @@ static int refuse(struct vxc_error *err, const char *path)
 {
     switch (errno) {
     case ENOENT:
-        return vxc_error_set(err, VXC_ENOTFOUND,
-                             "%s: there is no such folder: make it, or mount what belongs there",
-                             path);
+        return vxc_error_set(
+            err, VXC_ENOTFOUND,
+            "%s: the directory does not exist; create it, or mount its file system", path);
     case ENOTDIR:
-        return vxc_error_set(err, VXC_EINVAL, "%s: it is no folder", path);
+        return vxc_error_set(err, VXC_EINVAL, "%s: not a directory", path);
     case EACCES:
     case EPERM:
-        return vxc_error_set(err, VXC_EREADONLY, "%s: the user of this process (%u) may not use it",
-                             path, (unsigned)geteuid());
+        return vxc_error_set(err, VXC_EREADONLY,
+                             "%s: permission denied for the user of this process (uid %u)", path,
+                             (unsigned)geteuid());
     default:
         return failed(err, "open", path);
     }
@@ -341,7 +342,7 @@ int vxc_backup_dir_check_room(const char *path, uint64_t bytes, uint64_t stay_fr
     size_text(is_free, texts[1]);
     size_text(bytes + stay_free - is_free, texts[2]);
     return vxc_error_set(err, VXC_ENOSPC,
-                         "%s: no room for %s: %s have to be free, %s are, %s are lacking", path,
+                         "%s: not enough disk space for %s: %s required, %s free, %s missing", path,
                          what, texts[0], texts[1], texts[2]);
 }
 

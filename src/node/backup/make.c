@@ -47,7 +47,7 @@ static int ask_image(struct work *w, const struct vxc_request *request, struct v
     }
     if (vxc_snapshot_record_read(reply->value, &w->image) != 0 ||
         (w->image.ready && w->image.sha256.size != sizeof w->sha256)) {
-        rv = vxc_error_set(err, VXC_EPROTO, "the node's answer is no snapshot");
+        rv = vxc_error_set(err, VXC_EPROTO, "invalid response to the snapshot request");
     } else if (w->image.ready) {
         memcpy(w->sha256, w->image.sha256.data, sizeof w->sha256);
     }
@@ -58,7 +58,7 @@ static int ask_image(struct work *w, const struct vxc_request *request, struct v
 static int check_data(const struct work *w, uint64_t bytes, struct vxc_error *err)
 {
     return vxc_backup_dir_check_room(w->make->data, bytes, vxc_backup_dir_reserve(w->make->data),
-                                     "the image of a backup beside the data", err);
+                                     "the temporary snapshot of a backup", err);
 }
 
 static int wait_for_image(struct work *w, struct vxc_error *err)
@@ -94,7 +94,7 @@ static int read_piece(struct work *w, uint64_t at, const struct vxc_reply **repl
     rv = vxc_local_client_await(w->client, vxc_local_client_request(w->client, &request), reply,
                                 err);
     if (rv == 0 && (*reply)->value.size != request.limit_bytes) {
-        rv = vxc_error_set(err, VXC_EPROTO, "the node gave %zu bytes instead of %u",
+        rv = vxc_error_set(err, VXC_EPROTO, "reading the snapshot returned %zu bytes instead of %u",
                            (*reply)->value.size, request.limit_bytes);
     }
     return rv;
@@ -130,7 +130,9 @@ static int check(const struct work *w, struct vxc_aside *aside, struct vxc_error
 
     rv = rv != 0 ? rv : vxc_image_inspect(aside->part, &progress, info, err);
     if (rv == 0 && memcmp(info->sha256, w->sha256, sizeof info->sha256) != 0) {
-        rv = vxc_error_set(err, VXC_ECORRUPT, "%s: differs from what the node has", aside->part);
+        rv = vxc_error_set(err, VXC_ECORRUPT,
+                           "%s: verification failed: the file differs from the node's snapshot",
+                           aside->part);
     }
     if (rv == VXC_ECORRUPT) {
         vxc_backup_link_record_corruption(w->make->link);

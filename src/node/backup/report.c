@@ -130,7 +130,7 @@ static void *watch(void *data)
             struct vxc_error err = {0};
 
             told_ms = asked_ms;
-            (void)vxc_error_set(&err, VXC_ETIMEOUT, "%s: has not answered for %d s", r->path,
+            (void)vxc_error_set(&err, VXC_ETIMEOUT, "%s: unresponsive for %d s", r->path,
                                 HANGS_MS / 1000);
             vxc_backup_report_failure(r, VXC_BACKUP_TROUBLE_DIRECTORY, &err);
         }

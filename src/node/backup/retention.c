@@ -183,7 +183,7 @@ static int open_plan(struct plan *plan, const struct vxc_backup_retention *r, st
     for (size_t i = 0; i < plan->list.count; i++) {
         if (progress != NULL &&
             !progress->on_progress(progress->data, VXC_IMAGE_CHECKING, i, plan->list.count)) {
-            return vxc_error_set(err, VXC_ECANCELED, "the node stops");
+            return vxc_error_set(err, VXC_ECANCELED, "the node is stopping");
         }
         add_entry(plan, &plan->list.files[i]);
     }
