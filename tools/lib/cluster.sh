@@ -20,14 +20,14 @@ choose_ports() {
         read -r port_1 port_2 port_3 <"$cluster/ports"
         for port in "$port_1" "$port_2" "$port_3"; do
             ! port_is_taken "$port" ||
-                die 2 "port $port, which is one of $cluster, is taken: is this cluster running already?"
+                die 2 "port $port of the cluster in $cluster is in use: is the cluster already running?"
         done
         return 0
     fi
     port_1=7401
     while port_is_taken "$port_1" || port_is_taken $((port_1 + 1)) || port_is_taken $((port_1 + 2)); do
         port_1=$((port_1 + 10))
-        [ "$port_1" -lt 8400 ] || die 2 "no three free ports between 7401 and 8403"
+        [ "$port_1" -lt 8400 ] || die 2 "cannot find three consecutive free ports between 7401 and 8403"
     done
     port_2=$((port_1 + 1))
     port_3=$((port_1 + 2))
@@ -80,36 +80,36 @@ show_members() {
 }
 
 demonstrate_cluster() {
-    step "three nodes, one cluster"
+    step "starting a three-node cluster"
     start_cluster
     show vxc map put greetings hello world
     show vxc counter add visits 1
     show_members
     first=$(primary) || exit
-    step "kill -9 of the primary, node $first: the others go on"
+    step "kill -9 of the primary (node $first): the other two elect a new one"
     kill_node "$first"
     show vxc map put greetings again 'written after the kill'
     show vxc map get greetings hello
     show vxc map get greetings again
     show vxc counter get visits
     show_members
-    step "it comes back, catches up, and has the same state"
+    step "node $first restarts, catches up and reaches the same state"
     start_member "$first"
     await_node "$first"
     show_members --checkpoint
 }
 
 follow_cluster() {
-    step "running; stop with Ctrl-C (the data stay in $cluster)"
+    step "running; stop with Ctrl-C (the data is kept in $cluster)"
     say "in another terminal:  export PATH=$root/build/release:\$PATH" \
         "VERTX_CLUSTER_ENDPOINTS=$VERTX_CLUSTER_ENDPOINTS"
     say "then, for example:  vxc member list ; vxc member transfer ; vxc status --checkpoint ; vxc --help"
-    trap 'printf "\n"; stop_nodes; say "stopped; the data stay in $cluster"; exit 0' INT TERM HUP
+    trap 'printf "\n"; stop_nodes; say "stopped; the data is kept in $cluster"; exit 0' INT TERM HUP
     while :; do
         for number in 1 2 3; do
             kill -0 "$(pid_of "$number")" 2>/dev/null || {
                 tail -n 20 "$logs/vxcd-$number.log" >&2
-                die 1 "node $number has ended"
+                die 1 "node $number exited"
             }
         done
         sleep 1

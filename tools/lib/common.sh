@@ -43,7 +43,7 @@ quietly() {
     "$@" >"$quietly_log" 2>&1 </dev/null && return 0
     quietly_status=$?
     say "${red}failed (status $quietly_status): $*${plain}" >&2
-    say "the end of $quietly_log:" >&2
+    say "last lines of $quietly_log:" >&2
     tail -n 40 "$quietly_log" >&2
     return "$quietly_status"
 }

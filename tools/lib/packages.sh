@@ -50,8 +50,8 @@ install_packages() {
     for group in "$@"; do
         eval "wanted=\"\$wanted \${packages_$group?no such package group}\""
     done
-    command -v dpkg-query >/dev/null || die 2 "this is not a Debian system: install by hand" \
-        "what tools/lib/packages.sh lists, then use --no-install"
+    command -v dpkg-query >/dev/null || die 2 "this is not a Debian system: manually install" \
+        "the packages listed in tools/lib/packages.sh, then use --no-install"
     # shellcheck disable=SC2086 # a list of words
     missing=$(missing_packages $wanted)
     raft_installed || raft_missing=libraft-dev
@@ -96,7 +96,7 @@ install_missing() {
     become_root
     install_log=$(mktemp)
     started=$(now_ms)
-    apt_get update || die 2 "apt-get update failed: is the network there? (log: $install_log)"
+    apt_get update || die 2 "apt-get update failed: check the network connection (log: $install_log)"
     if [ -n "${raft_missing:-}" ]; then
         raft=$(raft_candidate)
         if [ -z "$raft" ]; then
@@ -145,7 +145,7 @@ raft_candidate() {
 # points to wherever this machine gets its packages. The pin lets nothing but libraft come from there.
 install_raft_source() {
     codename=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
-    [ -n "$codename" ] || die 2 "/etc/os-release names no VERSION_CODENAME: cannot find libraft $raft_version"
+    [ -n "$codename" ] || die 2 "/etc/os-release has no VERSION_CODENAME: cannot find libraft $raft_version"
     suite=$codename-backports
     entry=$(mktemp)
     if deb822_entry "$codename" "$suite" >"$entry" && [ -s "$entry" ]; then
@@ -153,9 +153,9 @@ install_raft_source() {
     elif list_entry "$codename" "$suite" >"$entry" && [ -s "$entry" ]; then
         raft_source=/etc/apt/sources.list.d/vertx-cluster-raft.list
     else
-        die 2 "no entry for the suite '$codename' in /etc/apt: add the suite '$suite' by hand"
+        die 2 "no entry for the suite '$codename' in /etc/apt: add the suite '$suite' manually"
     fi
-    say "adding the suite $suite, for libraft alone ($raft_source)"
+    say "adding the suite $suite, for libraft only ($raft_source)"
     pin=$(mktemp)
     cat >"$pin" <<PIN
 Package: *
@@ -168,7 +168,7 @@ Pin-Priority: 600
 PIN
     if ! $as_root install -m 644 "$entry" "$raft_source" ||
         ! $as_root install -m 644 "$pin" /etc/apt/preferences.d/vertx-cluster-raft; then
-        die 2 "cannot write below /etc/apt"
+        die 2 "cannot write to /etc/apt"
     fi
     rm -f "$entry" "$pin"
 }

@@ -9,7 +9,7 @@ build_java() {
     [ -n "$no_install" ] || install_packages java
     started=$(now_ms)
     quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" -pl example -am -DskipTests -DskipQuarkus install ||
-        die 1 "the Java modules do not build"
+        die 1 "the build of the Java modules failed"
     say "built the Java modules in $(seconds_since "$started")"
 }
 
@@ -26,17 +26,17 @@ stop_application() {
 await_line() {
     waited=0
     until grep -q "$1" "$logs/example.log"; do
-        kill -0 "$application" 2>/dev/null || { cat "$logs/example.log" >&2 && die 1 "the application has ended"; }
+        kill -0 "$application" 2>/dev/null || { cat "$logs/example.log" >&2 && die 1 "the application exited"; }
         waited=$((waited + 1))
-        [ "$waited" -lt 1200 ] || die 1 "the application does not say '$1' within 60 s: $logs/example.log"
+        [ "$waited" -lt 1200 ] || die 1 "the application did not print '$1' within 60 s: see $logs/example.log"
         sleep 0.05
     done
 }
 
 demonstrate_vertx() {
-    step "a durable node"
+    step "starting a node"
     start_single
-    step "a Vert.x application, and another one: they find each other by the node"
+    step "two Vert.x applications form a cluster through the node"
     printf '%s$ java -jar %s &%s\n' "$bold" "$example" "$plain"
     : >"$logs/example.log" # what an earlier run said is not waited for
     java -jar "$example" >"$logs/example.log" 2>&1 &
@@ -46,13 +46,13 @@ demonstrate_vertx() {
     show java -jar "$example" --once
     show vxc node list
     show vxc lock list
-    step "kill -9: the application is no member any more, and nothing is sent to it"
+    step "kill -9: the application is removed from the cluster and receives no more messages"
     printf '%s$ kill -9 %s%s\n' "$bold" "$application" "$plain"
     stop_application KILL
     waited=0
     until [ -z "$(vxc node list -o jsonl)" ]; do
         waited=$((waited + 1))
-        [ "$waited" -lt 1200 ] || die 1 "the killed application is a member still, after 60 s"
+        [ "$waited" -lt 1200 ] || die 1 "the killed application is still registered after 60 s"
         sleep 0.05
     done
     show vxc node list

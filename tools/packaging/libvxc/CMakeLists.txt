@@ -148,10 +148,10 @@ function(vxc_pkgconfig NAME DESCRIPTION)
     install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${NAME}.pc DESTINATION ${pkgconfig_dir})
 endfunction()
 
-vxc_pkgconfig(vxc-client "client of vertx-cluster, a durable coordination service"
+vxc_pkgconfig(vxc-client "client library for the vertx-cluster coordination service"
     libdeflate libssl libcrypto)
 if(VXC_NODE)
-    vxc_pkgconfig(vxc "client and embeddable node of vertx-cluster, a durable coordination service"
+    vxc_pkgconfig(vxc "client and embeddable node for the vertx-cluster coordination service"
         lmdb libuv libdeflate libxxhash libssl libcrypto liblz4 zlib liburing)
 endif()
 
