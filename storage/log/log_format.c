@@ -5,6 +5,7 @@
 #include "storage/log/log.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -274,23 +275,36 @@ static bool unit_is_possible(const struct vxc_log_unit_header *h)
     }
 }
 
+__attribute__((format(printf, 3, 4))) static int corrupt_at(struct vxc_log_fault *fault,
+                                                            size_t offset, const char *format, ...)
+{
+    va_list args;
+
+    if (fault != NULL) {
+        fault->offset = offset;
+        va_start(args, format);
+        (void)vsnprintf(fault->text, sizeof fault->text, format, args);
+        va_end(args);
+    }
+    return VXC_ECORRUPT;
+}
+
 int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *header,
-                        struct vxc_error *err)
+                        struct vxc_log_fault *fault)
 {
     struct vxc_log_unit_header got;
     struct vxc_reader r;
     uint32_t kind;
 
     if (bytes.size < VXC_LOG_UNIT_HEADER_SIZE) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %zu: a unit is cut short", bytes.size);
+        return corrupt_at(fault, bytes.size, "truncated write unit");
     }
     if (vxc_load_u32(bytes.data + UNIT_AT_MAGIC) != UNIT_MAGIC) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %d: not a unit", UNIT_AT_MAGIC);
+        return corrupt_at(fault, UNIT_AT_MAGIC, "missing write unit header");
     }
     if (vxc_load_u32(bytes.data + UNIT_AT_CRC) !=
         vxc_crc32(0, bytes.data + UNIT_AT_BODY, VXC_LOG_UNIT_HEADER_SIZE - UNIT_AT_BODY)) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %d: checksum mismatch in a unit header",
-                             UNIT_AT_CRC);
+        return corrupt_at(fault, UNIT_AT_CRC, "checksum mismatch in a write unit header");
     }
     r = vxc_reader(vxc_slice(bytes.data + UNIT_AT_BODY, VXC_LOG_UNIT_HEADER_SIZE - UNIT_AT_BODY));
     got.size = vxc_reader_u32(&r);
@@ -309,8 +323,7 @@ int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *head
     got.prev_chain = vxc_reader_u32(&r);
     vxc_check(vxc_reader_ok(&r)); /* the header's size is fixed */
     if (!unit_is_possible(&got)) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %d: impossible numbers in a unit header",
-                             UNIT_AT_BODY);
+        return corrupt_at(fault, UNIT_AT_BODY, "invalid values in a write unit header");
     }
     *header = got;
     return 0;
@@ -318,7 +331,7 @@ int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *head
 
 int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *header,
                        uint64_t *last_term, uint32_t *last_chain, vxc_log_record_cb visit,
-                       void *data, struct vxc_error *err)
+                       void *data, struct vxc_log_fault *fault)
 {
     uint64_t term = header->prev_term;
     uint32_t chain = header->prev_chain;
@@ -326,7 +339,7 @@ int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *
     uint32_t end = VXC_LOG_UNIT_HEADER_SIZE + header->body_size;
 
     if (unit.size < end) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %zu: a unit is cut short", unit.size);
+        return corrupt_at(fault, unit.size, "truncated write unit");
     }
     for (uint32_t i = 0; i < header->count; i++) {
         struct vxc_log_record record;
@@ -334,15 +347,14 @@ int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *
         int rv = vxc_log_record_decode(vxc_slice(unit.data + at, end - at), &record, &size, NULL);
 
         if (rv != 0) {
-            return vxc_error_set(err, rv, "offset %u: entry %" PRIu64 " is damaged", at,
-                                 header->first_index + i);
+            return corrupt_at(fault, at, "entry %" PRIu64 " is corrupt", header->first_index + i);
         }
         if (record.index != header->first_index + i || record.chain != chain ||
             record.term < term) {
-            return vxc_error_set(err, VXC_ECORRUPT,
-                                 "offset %u: entry %" PRIu64 " of term %" PRIu64
-                                 " does not follow entry %" PRIu64 " of term %" PRIu64,
-                                 at, record.index, record.term, header->first_index + i - 1, term);
+            return corrupt_at(fault, at,
+                              "entry %" PRIu64 " of term %" PRIu64 " does not follow entry %" PRIu64
+                              " of term %" PRIu64,
+                              record.index, record.term, header->first_index + i - 1, term);
         }
         if (visit != NULL) {
             visit(data, &record, at);
@@ -352,7 +364,7 @@ int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *
         at += size;
     }
     if (at != end) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %u: bytes behind a unit's last record", at);
+        return corrupt_at(fault, at, "unexpected data after the last record of a write unit");
     }
     *last_term = term;
     *last_chain = chain;

@@ -2,9 +2,8 @@
  *
  * A log is one base record and segments. A segment is one header block and then units, each at a
  * multiple of VXC_LOG_BLOCK_SIZE; a unit is a header and records, padded with zeros. All numbers
- * are little-endian. Decoders take any bytes: they answer VXC_ECORRUPT (the text begins with
- * "offset N", counted from the bytes given) or VXC_EVERSION and never read beyond what they were
- * given.
+ * are little-endian. Decoders accept arbitrary bytes and never read beyond them. They fail with
+ * VXC_EVERSION, or with VXC_ECORRUPT and an offset relative to those bytes.
  *
  *     base-a, base-b      the base record, 16 KiB, kept as a pair (storage/disk/pair.h)
  *     NNNNNNNNNN-IIII….log  segment N, whose first unit begins at entry I
@@ -95,6 +94,13 @@ struct vxc_log_record {
     struct vxc_slice payload;
 };
 
+/* Where and why a unit is corrupt. The offset is a field because only the caller knows where the
+ * unit is in its file. */
+struct vxc_log_fault {
+    size_t offset; /* from the start of the unit */
+    char text[160];
+};
+
 void vxc_log_base_encode(const struct vxc_log_base_record *record, uint8_t out[VXC_LOG_BASE_SIZE]);
 int vxc_log_base_decode(struct vxc_slice bytes, struct vxc_log_base_record *record,
                         struct vxc_error *err);
@@ -107,7 +113,7 @@ int vxc_log_segment_decode(struct vxc_slice bytes, struct vxc_log_segment_header
 void vxc_log_unit_encode(const struct vxc_log_unit_header *header,
                          uint8_t out[VXC_LOG_UNIT_HEADER_SIZE]);
 int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *header,
-                        struct vxc_error *err);
+                        struct vxc_log_fault *fault);
 
 /* Bytes that a record with this payload takes, padding included. */
 uint32_t vxc_log_record_size(size_t payload_size);
@@ -125,12 +131,12 @@ int vxc_log_record_decode(struct vxc_slice bytes, struct vxc_log_record *record,
 
 /* Checks a whole unit whose header was decoded: records intact, consecutive, chained, terms never
  * falling, count and size as the header says. On success *last_term and *last_chain are those of
- * its last record (of the header when it has none). `visit` may be NULL; it sees each record in
- * order. */
+ * its last record (of the header when it has none). `visit` sees each record in order. It and
+ * `fault` may be NULL. */
 typedef void (*vxc_log_record_cb)(void *data, const struct vxc_log_record *record, uint32_t offset);
 int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *header,
                        uint64_t *last_term, uint32_t *last_chain, vxc_log_record_cb visit,
-                       void *data, struct vxc_error *err);
+                       void *data, struct vxc_log_fault *fault);
 
 void vxc_log_segment_name(uint64_t number, uint64_t first_index,
                           char out[VXC_LOG_SEGMENT_NAME_SIZE]);

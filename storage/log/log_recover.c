@@ -52,8 +52,8 @@ struct scan {
     /* the first place without its unit */
     size_t hole_file;
     uint64_t hole_offset;
-    struct vxc_error hole_err;
-    uint64_t garbage_end; /* in the hole's file: end of what is not zero */
+    struct vxc_error hole_err; /* its offset is relative to the file */
+    uint64_t garbage_end;      /* in the hole's file: end of what is not zero */
     /* where a record visit adds to */
     int visit_rv;
 };
@@ -347,11 +347,17 @@ static void apply_truncation(struct vxc_log *log, const struct vxc_log_unit_head
     log->last_chain = h->prev_chain;
 }
 
+static void describe_hole(struct scan *s, uint64_t offset, const char *text)
+{
+    (void)vxc_error_set(&s->hole_err, VXC_ECORRUPT, "offset %" PRIu64 ": %s", offset, text);
+}
+
 /* Takes the unit at `offset` into the log. *bad: it is not a valid next unit (text in hole_err). */
 static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offset, bool *bad)
 {
     struct vxc_log *log = s->log;
     struct vxc_log_unit_header h;
+    struct vxc_log_fault fault;
     uint64_t term;
     uint32_t chain;
     int rv = fill(s, segment, offset, VXC_LOG_BLOCK_SIZE);
@@ -360,8 +366,9 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_log_unit_decode(vxc_slice(at(s, offset), VXC_LOG_BLOCK_SIZE), &h, &s->hole_err);
+    rv = vxc_log_unit_decode(vxc_slice(at(s, offset), VXC_LOG_BLOCK_SIZE), &h, &fault);
     if (rv != 0) {
+        describe_hole(s, offset + fault.offset, fault.text);
         return 0;
     }
     if (!is_in_place(s, segment, offset, &h) || h.sequence != s->sequence ||
@@ -369,8 +376,7 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
          (h.first_index != log->last_index + 1 || h.prev_term != log->last_term ||
           h.prev_chain != log->last_chain)) ||
         (h.kind == VXC_LOG_UNIT_TRUNCATE && h.first_index > log->last_index + 1)) {
-        (void)vxc_error_set(&s->hole_err, VXC_ECORRUPT,
-                            "offset 0: a unit that does not belong here");
+        describe_hole(s, offset, "misplaced or out-of-sequence write unit");
         return 0;
     }
     rv = fill(s, segment, offset, h.size);
@@ -379,8 +385,9 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
     }
     s->visit_rv = 0;
     rv = vxc_log_unit_check(vxc_slice(at(s, offset), h.size), &h, &term, &chain, add_record, s,
-                            &s->hole_err);
+                            &fault);
     if (rv != 0) { /* its first records may be whole, but a unit counts as one */
+        describe_hole(s, offset + fault.offset, fault.text);
         vxc_log_index_truncate(&log->index, h.first_index);
         return 0;
     }
@@ -445,21 +452,15 @@ static int judge_hole(struct scan *s, const struct log_segment *segment, bool he
 {
     bool damage = s->evidence >= s->sequence ||
                   (header_bad && segment->number <= s->log->record.head_segment);
-    uint64_t within = 0;
-    const char *text = s->hole_err.text;
 
     if (!damage) {
         return 0;
     }
-    if (strncmp(text, "offset ", 7) == 0 && strchr(text, ':') != NULL) {
-        within = strtoull(text + 7, NULL, 10); /* counted from the unit; below from the file */
-        text = strchr(text, ':') + 2;
-    }
     return vxc_error_set(s->err, VXC_ECORRUPT,
-                         "%s/%s: offset %" PRIu64 ": %s; entry %" PRIu64
-                         " or its neighbours were durable (unit %" PRIu64 ", marker %" PRIu64 ")",
-                         s->log->path, segment->name, s->hole_offset + within, text,
-                         s->log->last_index + 1, s->sequence, s->evidence);
+                         "%s/%s: %s; the Raft log is corrupt near entry %" PRIu64
+                         ", which was already durable (unit %" PRIu64 ", marker %" PRIu64 ")",
+                         s->log->path, segment->name, s->hole_err.text, s->log->last_index + 1,
+                         s->sequence, s->evidence);
 }
 
 /* All that is behind the end of segment `i`, in it and in later files. */
@@ -540,6 +541,9 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
         if (rv != 0) {
             return rv;
         }
+    }
+    if (!bad) {
+        describe_hole(s, segment->offset, "the segment is full and no valid segment follows it");
     }
     rv = goes_on(s, i, &bad);
     if (rv != 0 || bad) {

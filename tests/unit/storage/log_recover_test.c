@@ -254,6 +254,57 @@ static void every_block_of_a_closed_log_matters(void **state)
     folder_remove(path);
 }
 
+static void corruption_is_reported_with_its_file_offset(void **state)
+{
+    enum { UNIT = 2 * VXC_LOG_BLOCK_SIZE, RECORD = UNIT + VXC_LOG_UNIT_HEADER_SIZE };
+    static const struct {
+        int flipped, reported;
+        const char *cause;
+    } cases[] = {
+        {100, 8, "checksum mismatch in a segment header"},
+        {UNIT, UNIT, "missing write unit header"},
+        {UNIT + 20, UNIT + 4, "checksum mismatch in a write unit header"},
+        {RECORD + VXC_LOG_RECORD_HEADER_SIZE, RECORD, "entry 2 is corrupt"},
+    };
+    struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
+    char name[VXC_LOG_SEGMENT_NAME_SIZE];
+    char path[PATH_SIZE];
+    struct image whole;
+    struct vxc_log *log;
+    size_t file = 0;
+
+    (void)state;
+    folder_make_fast(path);
+    log = log_open_ok(path, &options);
+    for (int i = 0; i < 3; i++) { /* one block each */
+        entry_append(log, 1, 100);
+        assert_int_equal(vxc_log_flush(log), 0);
+    }
+    vxc_log_sync(log);
+    vxc_log_close(log);
+    image_load(&whole, path);
+    vxc_log_segment_name(1, 1, name);
+    while (strcmp(whole.file[file].name, name) != 0) {
+        assert_true(++file < whole.count);
+    }
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct vxc_error err = {0};
+        char expected[200];
+
+        whole.file[file].bytes[cases[i].flipped] ^= 1;
+        image_write(&whole, path);
+        whole.file[file].bytes[cases[i].flipped] ^= 1;
+        assert_int_equal(vxc_log_open(path, &options, &log, &err), VXC_ECORRUPT);
+        snprintf(expected, sizeof expected, "%s: offset %d: %s;", name, cases[i].reported,
+                 cases[i].cause);
+        if (strstr(err.text, expected) == NULL) {
+            fail_msg("expected \"%s\" in \"%s\"", expected, err.text);
+        }
+    }
+    image_free(&whole);
+    folder_remove(path);
+}
+
 static void a_missing_segment_is_damage_wherever_it_was(void **state)
 {
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
@@ -785,6 +836,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(damage_is_reported_or_harmless),
         cmocka_unit_test(every_block_of_a_closed_log_matters),
+        cmocka_unit_test(corruption_is_reported_with_its_file_offset),
         cmocka_unit_test(a_missing_segment_is_damage_wherever_it_was),
         cmocka_unit_test(a_newer_format_is_named_and_left_alone),
         cmocka_unit_test(a_segment_of_another_log_is_foreign),
