@@ -42,8 +42,8 @@ static void look_at_self(struct vxc_cluster *c)
     if (c->fsm != NULL && vxc_fsm_member(c->fsm, c->node_id, &member) == 0 && member.gone) {
         vxc_cluster_take_refusal(
             c, VXC_EFOREIGN, "the cluster",
-            "this node was removed, and its id never comes back: start it with an empty --data, a "
-            "new --node-id and --join, and add that with vxc member add");
+            "this node was removed and its id cannot be reused: start it with an empty --data, a "
+            "new --node-id and --join, then run vxc member add");
     }
 }
 
@@ -72,7 +72,7 @@ static void end_late_handshakes(struct vxc_cluster *c, uint64_t now_ms)
     for (struct link *link = c->links; link != NULL; link = link->next) {
         if (link->state != LINK_CLOSING && now_ms >= link->deadline_ms) {
             vxc_link_log_unproved(link, VXC_ETIMEOUT);
-            vxc_link_end(link, VXC_ETIMEOUT, "the handshake was not finished in time", false);
+            vxc_link_end(link, VXC_ETIMEOUT, "the peer handshake timed out", false);
         }
     }
 }
@@ -291,7 +291,7 @@ void vxc_cluster_free(struct vxc_cluster *c)
     }
     c->replica = NULL; /* it need not hear of the end */
     for (struct link *link = c->links; link != NULL; link = link->next) {
-        vxc_link_end(link, VXC_ECLOSED, "the node stops", false);
+        vxc_link_end(link, VXC_ECLOSED, "the node is shutting down", false);
         link->cluster = NULL; /* its last call comes when the connection has closed */
     }
     vxc_secrets_free(&c->secrets);

@@ -8,8 +8,7 @@
 enum { ANNOUNCE_AGAIN_MS = 1000, ANNOUNCE_LOOK_MS = 100 };
 
 #define START_ANEW                                                                                 \
-    "start it with an empty --data, a new --node-id and --join, and add that with vxc "            \
-    "member add"
+    "start it with an empty --data, a new --node-id and --join, then run vxc member add"
 #define COME_BACK START_ANEW "; remove the old id with vxc member remove"
 
 static uint64_t life_number(uint64_t life)
@@ -24,10 +23,10 @@ static int judge_life(const struct introduction *who, uint64_t seen, struct vxc_
         return 0;
     }
     return vxc_error_set(err, VXC_EFOREIGN,
-                         "node %" PRIu64 " runs on an older copy of its data directory (start "
-                         "%" PRIu64 ", but another start %" PRIu64
-                         " was seen); it may lack what it has acknowledged, so it can never take "
-                         "part again: " COME_BACK,
+                         "node %" PRIu64
+                         " uses an outdated copy of its data directory (start count %" PRIu64
+                         ", but a different run had count %" PRIu64
+                         "); it may have lost acknowledged writes and cannot rejoin: " COME_BACK,
                          who->id, life_number(who->life), life_number(seen));
 }
 
@@ -44,7 +43,7 @@ static int judge_by_table(struct vxc_cluster *c, const struct introduction *who,
         return vxc_error_set(
             err, VXC_EFOREIGN,
             "node %" PRIu64
-            " was removed from the cluster, and its id never comes back: " START_ANEW,
+            " was removed from the cluster and its id cannot be reused: " START_ANEW,
             who->id);
     }
     if (member.incarnation == 0) { /* announced, and not seen yet */
@@ -53,9 +52,10 @@ static int judge_by_table(struct vxc_cluster *c, const struct introduction *who,
     if (member.incarnation != who->incarnation) {
         return vxc_error_set(
             err, VXC_EFOREIGN,
-            "node %" PRIu64 " has another data directory than it had: its disk was wiped, or "
-            "another node uses its id; it may lack what it has acknowledged, so "
-            "it can never take part again: " COME_BACK "; without a primary, see docs/recovery.md",
+            "node %" PRIu64
+            " has a different data directory than before: its disk was wiped, or another node uses "
+            "its id; it may have lost acknowledged writes and cannot rejoin: " COME_BACK
+            "; if there is no primary, see docs/recovery.md",
             who->id);
     }
     return judge_life(who, member.life, err);
@@ -87,7 +87,7 @@ static int judge_by_memory(struct vxc_cluster *c, const struct introduction *who
                      ? judge_life(who, peer->said.life, err)
                      : vxc_error_set(err, VXC_EEXISTS,
                                      "two nodes have the id %" PRIu64
-                                     ": give each node a --node-id of its own",
+                                     ": give each node a unique --node-id",
                                      who->id);
 
         if (rv != 0) {
@@ -103,9 +103,9 @@ static int judge_by_memory(struct vxc_cluster *c, const struct introduction *who
         if (m->id == who->id && who->last_index < m->match_index) {
             return vxc_error_set(
                 err, VXC_EFOREIGN,
-                "the log of node %" PRIu64 " ends at %" PRIu64 ", but it has acknowledged %" PRIu64
-                ": it runs on an older copy of its data directory, and never takes "
-                "part again: " COME_BACK,
+                "the Raft log of node %" PRIu64 " ends at entry %" PRIu64
+                ", but it has acknowledged entry %" PRIu64
+                ": it uses an outdated copy of its data directory and cannot rejoin: " COME_BACK,
                 who->id, who->last_index, m->match_index);
         }
     }
@@ -119,10 +119,11 @@ int vxc_cluster_admit(struct vxc_cluster *c, const struct introduction *who, boo
     int rv;
 
     if (c->replica == NULL && !c->stands_in) {
-        return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " is installing an image", c->node_id);
+        return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " is installing a snapshot",
+                             c->node_id);
     }
     if (c->stands_in && vxc_cluster_is_alone(c)) {
-        return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " has not begun yet", c->node_id);
+        return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " is still starting", c->node_id);
     }
     if (!incoming) {
         judged.last_index = UINT64_MAX; /* it did not say */

@@ -182,7 +182,7 @@ void vxc_link_greet(struct link *link)
         return;
     }
     if (c->replica == NULL && !c->stands_in) { /* the end of the log is not known at present */
-        vxc_link_end(link, VXC_EBUSY, "an image is being installed", false);
+        vxc_link_end(link, VXC_EBUSY, "this node is installing a snapshot", false);
         return;
     }
     if (c->replica != NULL) {
@@ -235,7 +235,7 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
     if (m->node_id == 0 || m->incarnation == 0 || m->life == 0 || m->nonce.size != NONCE_SIZE ||
         m->address.size >= sizeof who->address ||
         (m->cluster_id.size != 0 && m->cluster_id.size != VXC_CLUSTER_ID_SIZE)) {
-        return vxc_error_set(err, VXC_EPROTO, "not a hello between nodes");
+        return vxc_error_set(err, VXC_EPROTO, "malformed peer hello");
     }
     who->id = m->node_id;
     who->incarnation = m->incarnation;
@@ -247,8 +247,8 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
     if (m->version_min > VXC_PEER_VERSION_MAX || m->version_max < lowest_version(link) ||
         m->version_min > m->version_max) {
         return vxc_error_set(err, VXC_EVERSION,
-                             "node %llu speaks versions %u to %u of the protocol between nodes, "
-                             "node %llu versions %u to %u: run releases that have one in common",
+                             "node %llu supports peer protocol versions %u to %u, but node %llu "
+                             "supports %u to %u: run releases that have a version in common",
                              (unsigned long long)m->node_id, m->version_min, m->version_max,
                              (unsigned long long)c->node_id, lowest_version(link),
                              VXC_PEER_VERSION_MAX);
@@ -257,13 +257,13 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
     link->transcript.version = who->version;
     if (m->target_id != 0 && m->target_id != c->node_id) {
         return vxc_error_set(err, VXC_EADDRESS,
-                             "node %llu was expected here, but this is node %llu: the cluster has "
-                             "a wrong address for one of them",
+                             "the peer expected node %llu at this address, but this is node %llu: "
+                             "the cluster has a wrong address for one of them",
                              (unsigned long long)m->target_id, (unsigned long long)c->node_id);
     }
     if (m->node_id == c->node_id) {
         return vxc_error_set(err, VXC_EEXISTS,
-                             "another node has the id %llu: give each node a --node-id of its own",
+                             "another node has the id %llu: give each node a unique --node-id",
                              (unsigned long long)c->node_id);
     }
     link->expects_us = m->target_id == c->node_id && m->cluster_id.size != 0 &&
@@ -285,7 +285,7 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
 
     if (rv == 0) {
         rv = vxc_message_decode(VXC_KIND_PEER_HELLO, frame->payload, &m);
-        rv = rv != 0 ? vxc_error_set(&err, rv, "not a hello between nodes")
+        rv = rv != 0 ? vxc_error_set(&err, rv, "malformed peer hello")
                      : take_hello(link, &m.peer_hello, &err);
     }
     if (rv != 0) {
@@ -319,15 +319,16 @@ static int take_challenge(struct link *link, const struct vxc_msg_peer_challenge
 
     if (m->node_id == 0 || m->incarnation == 0 || m->nonce.size != NONCE_SIZE ||
         (m->cluster_id.size != 0 && m->cluster_id.size != VXC_CLUSTER_ID_SIZE)) {
-        return vxc_error_set(err, VXC_EPROTO, "not a challenge between nodes");
+        return vxc_error_set(err, VXC_EPROTO, "malformed peer challenge");
     }
     if (m->version < lowest_version(link) || m->version > VXC_PEER_VERSION_MAX) {
         return vxc_error_set(err, VXC_EVERSION,
-                             "node %llu answers in version %u of the protocol between nodes",
+                             "node %llu responded with unsupported peer protocol version %u",
                              (unsigned long long)m->node_id, m->version);
     }
     if (m->node_id == c->node_id || (link->peer->id != 0 && m->node_id != link->peer->id)) {
-        return vxc_error_set(err, VXC_EADDRESS, "node %llu was expected, but node %llu answers",
+        return vxc_error_set(err, VXC_EADDRESS,
+                             "expected node %llu at this address, but node %llu responded",
                              (unsigned long long)link->peer->id, (unsigned long long)m->node_id);
     }
     link->other.id = m->node_id;
@@ -405,7 +406,7 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
     struct vxc_error err = {0};
     int rv = vxc_message_decode(VXC_KIND_PEER_CHALLENGE, frame->payload, &m);
 
-    rv = rv != 0 ? vxc_error_set(&err, VXC_EPROTO, "not a challenge between nodes")
+    rv = rv != 0 ? vxc_error_set(&err, VXC_EPROTO, "malformed peer challenge")
                  : take_challenge(link, &m.peer_challenge, &err);
     rv = rv != 0 ? rv : check_proof(link, VXC_PROVER_ACCEPTOR, frame, m.peer_challenge.proof);
     if (rv == 0 && vxc_cluster_check_id(c, &link->other, &err) != 0) {
@@ -415,9 +416,9 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
     if (rv == VXC_ESECRET && vxc_cluster_check_id(c, &link->other, &err) != 0) {
         rv = VXC_EFOREIGN; /* sharing the secret with it would not help */
     } else if (rv == VXC_ESECRET) {
-        (void)vxc_error_set(&err, rv,
-                            "node %llu has a different secret than this one (--secret-file)",
-                            (unsigned long long)link->other.id);
+        (void)vxc_error_set(
+            &err, rv, "node %llu has a different cluster secret than this node (--secret-file)",
+            (unsigned long long)link->other.id);
     }
     if (rv == 0 && (rv = vxc_cluster_admit(c, &link->other, false, &err)) == VXC_EFOREIGN &&
         !link->other.has_cluster_id && vxc_cluster_has_lost_disk(c, &link->other)) {
@@ -425,8 +426,9 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
         return;
     }
     if (rv == 0 && !name_peer(link)) {
-        rv = vxc_error_set(&err, VXC_EEXISTS, "node %llu is known by another address",
-                           (unsigned long long)link->other.id);
+        rv =
+            vxc_error_set(&err, VXC_EEXISTS, "node %llu is already known under a different address",
+                          (unsigned long long)link->other.id);
     }
     if (rv != 0) {
         give_up(link, rv, err.code != 0 ? err.text : vxc_strerror(rv));
@@ -455,20 +457,20 @@ static void end_alone(struct link *link)
 
     if (c->replica != NULL) {
         vxc_replica_status(c->replica, &status);
-        (void)snprintf(taken, sizeof taken, " (the %llu entries it took stay there)",
+        (void)snprintf(taken, sizeof taken, " (its %llu log entries are kept)",
                        (unsigned long long)status.last_index);
     }
     (void)snprintf(
         text, sizeof text,
-        "node %llu is a member of a cluster, but not with this data directory, which was "
-        "empty%s: is a disk not mounted? A lost disk: remove the member, and add it under "
-        "a new --node-id. A new member: start it with an empty --data and --join %.100s",
+        "node %llu is a member of an existing cluster but started with an empty data directory%s: "
+        "check that its disk is mounted; if the disk is lost, remove the member and add it with a "
+        "new --node-id; for a new member, use an empty --data and --join %.100s",
         (unsigned long long)c->node_id, taken,
         link->other.address[0] != '\0' ? link->other.address : "HOST:PORT");
     (void)snprintf(by, sizeof by, "node %llu at %s", (unsigned long long)link->other.id,
                    vxc_conn_address(link->conn));
     vxc_cluster_take_refusal(c, VXC_EFOREIGN, by, text);
-    vxc_link_end(link, VXC_EBUSY, "this node ends", false);
+    vxc_link_end(link, VXC_EBUSY, "this node is shutting down", false);
 }
 
 /* The dialer has proved the secret. */
@@ -503,8 +505,8 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
     rv = rv != 0 ? VXC_EPROTO : check_proof(link, VXC_PROVER_DIALER, frame, m.peer_proof.proof);
     if (rv == VXC_ESECRET) {
         (void)vxc_error_set(&err, rv,
-                            "node %llu does not have the secret of node %llu: give all nodes of a "
-                            "cluster the same --secret-file",
+                            "node %llu has a different cluster secret than node %llu: give all "
+                            "nodes of a cluster the same --secret-file",
                             (unsigned long long)link->other.id, (unsigned long long)c->node_id);
     }
     if (rv == 0 && link->expects_us && !link->other.is_anonymous && vxc_cluster_is_alone(c)) {
@@ -543,6 +545,6 @@ void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame)
     } else if (link->state == LINK_PROOF && !link->outgoing && frame->kind == VXC_KIND_PEER_PROOF) {
         on_proof(link, frame);
     } else {
-        give_up(link, VXC_EPROTO, "a message that is not part of the handshake between nodes");
+        give_up(link, VXC_EPROTO, "unexpected message during the peer handshake");
     }
 }

@@ -33,10 +33,9 @@ int vxc_cluster_parse_id(const char *text, uint8_t id[VXC_CLUSTER_ID_SIZE], stru
             "\"%.100s\": expected 32 hexadecimal digits, as cluster_id in vxc status", text);
     }
     if (strspn(text, "0") == digits) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "all zeros is no cluster id: run vxc status again once the cluster has "
-            "a primary");
+        return vxc_error_set(err, VXC_EINVAL,
+                             "all zeros is not a valid cluster id: run vxc status again once the "
+                             "cluster has a primary");
     }
     for (size_t i = 0; i < VXC_CLUSTER_ID_SIZE; i++) {
         const char pair[] = {text[2 * i], text[2 * i + 1], '\0'};
@@ -179,9 +178,9 @@ int vxc_cluster_check_id(const struct vxc_cluster *c, const struct introduction 
     vxc_cluster_id_text(expected, ours);
     vxc_cluster_id_text(who->cluster_id, theirs);
     return vxc_error_set(err, VXC_EFOREIGN,
-                         "node %" PRIu64 " belongs to another cluster (%s) than node %" PRIu64
+                         "node %" PRIu64 " belongs to a different cluster (%s) than node %" PRIu64
                          " (%s%s): check the addresses and data directories, and stop the nodes of "
-                         "the wrong cluster (docs/recovery.md, Two clusters)",
+                         "the wrong cluster (docs/recovery.md, Split brain)",
                          who->id, theirs, c->node_id,
                          !has_id(c) && c->is_pinned ? "--cluster-id " : "", ours);
 }
@@ -228,7 +227,7 @@ int vxc_cluster_check_history(struct vxc_cluster *c, const struct introduction *
     (void)vxc_error_set(err, VXC_ECONFLICT,
                         "node %" PRIu64 " was restored again, but node %" PRIu64
                         " has an earlier data directory of the same cluster; keep the side with "
-                        "the data you want and stop the other (docs/recovery.md, Two clusters)",
+                        "the data you want and stop the other (docs/recovery.md, Split brain)",
                         who->id, c->node_id);
     vxc_cluster_report_conflict(c, who->id, err->text);
     return VXC_ECONFLICT;
@@ -295,10 +294,10 @@ static void describe_mismatch(const struct vxc_cluster *c, const struct introduc
         return;
     }
     (void)vxc_error_set(err, VXC_EINVAL,
-                        "--initial-cluster differs: node %" PRIu64 " lists the members %s, but the "
-                        "cluster of node %" PRIu64
-                        " already exists with %s; restart a founder with "
-                        "the cluster's list, and a new member with --join and vxc member add",
+                        "--initial-cluster differs: node %" PRIu64
+                        " lists the members %s, but the cluster of node %" PRIu64
+                        " already exists with %s; restart a founding member with the cluster's "
+                        "list, or a new member with --join and vxc member add",
                         has_id(c) ? who->id : c->node_id, has_id(c) ? their_ids : our_ids,
                         has_id(c) ? c->node_id : who->id, has_id(c) ? our_ids : their_ids);
 }
@@ -314,8 +313,8 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct introduction 
         return 0; /* it joins, no longer has entry 1, or runs a release that does not send it */
     }
     if (vxc_configuration_decode(founders, &theirs) != 0) {
-        return vxc_error_set(err, VXC_EPROTO, "node %" PRIu64 " sent an invalid list of founders",
-                             who->id);
+        return vxc_error_set(err, VXC_EPROTO,
+                             "node %" PRIu64 " sent an invalid list of founding members", who->id);
     }
     peer_is_founding = !who->has_cluster_id && vxc_configuration_find(&theirs, who->id) >= 0;
     /* Without entry 1 this node can only send an image, which replaces the peer's log. So a member
@@ -350,9 +349,10 @@ void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct intro
     } else if (code == VXC_ENOTFOUND && is_founding(c)) { /* older releases compare no lists */
         vxc_member_ids_text(&c->founders, ids);
         (void)vxc_error_set(&err, VXC_EINVAL,
-                            "--initial-cluster differs: node %" PRIu64 " lists the members %s, but "
-                            "is not a member for node %" PRIu64 "; restart founders with the same "
-                            "list, and a new member with --join and vxc member add",
+                            "--initial-cluster differs: node %" PRIu64
+                            " lists the members %s, but node %" PRIu64
+                            " does not know it as a member; restart founding members with the same "
+                            "list, or a new member with --join and vxc member add",
                             c->node_id, ids, who->id);
         take_founding_conflict(c, who, err.text);
     }

@@ -34,7 +34,7 @@ struct part {
 
 static int wrong(const struct part *part, const char *what, struct vxc_error *err)
 {
-    return vxc_error_set(err, VXC_EINVAL, "part %" PRIu32 ", \"%.*s%s\": %s", part->position,
+    return vxc_error_set(err, VXC_EINVAL, "item %" PRIu32 ", \"%.*s%s\": %s", part->position,
                          part->size < SHOWN_MAX ? (int)part->size : SHOWN_MAX, part->text,
                          part->size < SHOWN_MAX ? "" : "…", what);
 }
@@ -147,16 +147,17 @@ static int read_address(const struct part *part, const char *text, size_t size,
     uint64_t port;
 
     if (colon == NULL || text[size - 1] == ']') {
-        return wrong(part, "has no port; expected HOST:PORT", err);
+        return wrong(part, "missing port; expected HOST:PORT", err);
     }
     if (!read_number(colon + 1, size - host_size - 1, UINT16_MAX, &port)) {
-        return wrong(part, "the port is not a number from 1 to 65535", err);
+        return wrong(part, "the port must be a number from 1 to 65535", err);
     }
     if (host_size > 0 && text[0] != '[' && memchr(text, ':', host_size) != NULL) {
-        return wrong(part, "an IPv6 address needs brackets, as in [::1]:7400", err);
+        return wrong(part, "an IPv6 address requires brackets, as in [::1]:7400", err);
     }
     if (!is_host(text, host_size)) {
-        return wrong(part, "has no host that others could reach; expected a name or an address",
+        return wrong(part,
+                     "invalid host; expected a host name or IP address that other nodes can reach",
                      err);
     }
     memcpy(member->address, text, size); /* a host and a port have room in it */
@@ -167,7 +168,7 @@ static int read_address(const struct part *part, const char *text, size_t size,
 static int read_id(const struct part *part, size_t size, uint64_t *id, struct vxc_error *err)
 {
     if (!read_number(part->text, size, UINT32_MAX, id)) {
-        return wrong(part, "the id is not a number from 1 to 4294967295", err);
+        return wrong(part, "the id must be a number from 1 to 4294967295", err);
     }
     return 0;
 }
@@ -182,7 +183,7 @@ static int read_part(const struct part *part, bool with_id, struct vxc_cluster_a
 
     *member = (struct vxc_cluster_address){0};
     if (part->size == 0) {
-        return vxc_error_set(err, VXC_EINVAL, "part %" PRIu32 " is empty", part->position);
+        return vxc_error_set(err, VXC_EINVAL, "item %" PRIu32 " is empty", part->position);
     }
     if (!with_id) {
         return equals == NULL ? read_address(part, part->text, part->size, member, err)
@@ -200,10 +201,10 @@ static int check_unique(const struct part *part, const struct vxc_cluster_spec *
 {
     for (uint32_t i = 0; i < spec->count; i++) {
         if (member->id != 0 && spec->members[i].id == member->id) {
-            return wrong(part, "this id is given twice", err);
+            return wrong(part, "duplicate id", err);
         }
         if (strcasecmp(spec->members[i].address, member->address) == 0) {
-            return wrong(part, "this address is given twice", err);
+            return wrong(part, "duplicate address", err);
         }
     }
     return 0;
@@ -221,7 +222,7 @@ static int parse(const char *text, bool with_id, struct vxc_cluster_spec *spec,
 
         part.position = read.count + 1;
         if (read.count == VXC_CONFIGURATION_MEMBERS_MAX) {
-            return wrong(&part, "a cluster has at most 16 members", err);
+            return wrong(&part, "a cluster can have at most 16 members", err);
         }
         rv = read_part(&part, with_id, &member, err);
         rv = rv != 0 ? rv : check_unique(&part, &read, &member, err);
@@ -255,15 +256,15 @@ int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MA
     uint64_t number = 0;
 
     if (colon != NULL && !read_number(colon + 1, strlen(colon + 1), UINT16_MAX, &number)) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "\"%.*s\": the port is not a number from 1 to 65535; expected HOST or "
-                             "HOST:PORT",
-                             SHOWN_MAX, text);
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "\"%.*s\": the port must be a number from 1 to 65535; expected HOST or HOST:PORT",
+            SHOWN_MAX, text);
     }
     if (!bare && !is_host(text, host_size)) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "\"%.*s\" has no host that others could reach; expected a name or an "
-                             "address of this node, HOST or HOST:PORT",
+                             "\"%.*s\": invalid host; expected HOST or HOST:PORT with a name or IP "
+                             "address at which other nodes can reach this node",
                              SHOWN_MAX, text);
     }
     (void)snprintf(host, VXC_ADDRESS_TEXT_MAX, bare ? "[%.*s]" : "%.*s", (int)host_size, text);

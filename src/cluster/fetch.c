@@ -300,13 +300,13 @@ static int check_header(struct vxc_fetch *f)
     const struct vxc_image_info *info = &f->arrival.info;
 
     if (!f->any_cluster && memcmp(info->cluster_id, f->cluster_id, sizeof f->cluster_id) != 0) {
-        return vxc_error_set(&f->err, VXC_EFOREIGN, "the image belongs to another cluster");
+        return vxc_error_set(&f->err, VXC_EFOREIGN, "the snapshot belongs to a different cluster");
     }
     if (info->applied_index < f->index || info->applied_term == 0 ||
         info->configuration_size == 0 || info->configuration_index > info->applied_index) {
         return vxc_error_set(&f->err, VXC_ECORRUPT,
-                             "the image ends at entry %" PRIu64 ", not at entry %" PRIu64
-                             " or later",
+                             "the snapshot ends at entry %" PRIu64 ", but entry %" PRIu64
+                             " or later is required",
                              info->applied_index, f->index);
     }
     return 0;
@@ -381,8 +381,7 @@ static void on_bytes(struct vxc_fetch *f, const struct vxc_msg_peer_image_bytes 
     if (f->state == VXC_FETCH_ASKING && bytes->image == 0) {
         if (bytes->code == VXC_ENOTFOUND) {
             (void)vxc_error_set(&f->err, VXC_ENOTFOUND,
-                                "the peer has no image that ends at entry %" PRIu64 " or later",
-                                f->index);
+                                "the peer has no snapshot that includes entry %" PRIu64, f->index);
             fail(f);
         }
         return; /* busy: it is being made */
@@ -394,10 +393,10 @@ static void on_bytes(struct vxc_fetch *f, const struct vxc_msg_peer_image_bytes 
         return; /* asked again in a while */
     }
     if (bytes->code != 0) {
-        (void)vxc_error_set(&f->err, VXC_ENOTFOUND, "the peer no longer has this image: %s",
-                            bytes->code >= INT32_MIN && bytes->code < 0
-                                ? vxc_strerror((int)bytes->code)
-                                : "no reason");
+        (void)vxc_error_set(
+            &f->err, VXC_ENOTFOUND, "the snapshot is no longer available from the peer: %s",
+            bytes->code >= INT32_MIN && bytes->code < 0 ? vxc_strerror((int)bytes->code)
+                                                        : "unknown error");
         fail(f);
         return;
     }
@@ -479,7 +478,7 @@ static void begin_to_unpack(struct vxc_fetch *f)
     rc = vxc_thread_create(&f->thread, unpack_and_walk, f);
     if (rc != 0) {
         (void)vxc_error_set(&f->err, vxc_error_from_errno(rc),
-                            "cannot start a thread to unpack the image");
+                            "cannot start a thread to unpack the snapshot");
         fail(f);
         return;
     }
@@ -530,7 +529,7 @@ static void judge_silence(struct vxc_fetch *f)
     const uint64_t now = now_ms(f);
 
     if (now - f->heard_ms >= VXC_PEER_IMAGE_SILENCE_MS) {
-        (void)vxc_error_set(&f->err, VXC_ETIMEOUT, "the peer was silent for %u ms",
+        (void)vxc_error_set(&f->err, VXC_ETIMEOUT, "the peer did not respond for %u ms",
                             VXC_PEER_IMAGE_SILENCE_MS);
         fail(f);
     } else if (now - f->asked_ms < VXC_PEER_IMAGE_RETRY_MS) {

@@ -85,9 +85,10 @@ static void log_unreached(struct vxc_cluster *c, struct peer *peer, int code, co
         link = link->next;
     }
     (void)snprintf(text, sizeof text, "%s%s", reason,
-                   link != NULL ? ""
-                                : "; no other member answers at its last address either: if they "
-                                  "have moved, give their new addresses with --initial-cluster");
+                   link != NULL
+                       ? ""
+                       : "; no other member is reachable at its last known address either: if they "
+                         "have moved, give their new addresses with --initial-cluster");
     vxc_cluster_log_refusal(c, peer, VXC_LOGGED_PEER_NOT_REACHED, code, peer->address, text);
 }
 
@@ -191,7 +192,7 @@ static void follow(struct vxc_cluster *c, struct peer *peer)
     }
     vxc_logger_event(c->logger, VXC_LOGGED_PEER_MOVED, "peer=%" PRIu64 " address=%s before=%s",
                      peer->id, peer->said.address, peer->address);
-    dial_anew(peer, "the peer has another address now");
+    dial_anew(peer, "the peer's address changed");
 }
 
 /* While a cluster moves to TLS, a call in the clear may reach a member that has just got TLS. It
@@ -206,7 +207,7 @@ static void secure(struct peer *peer)
         return;
     }
     peer->secured_life = in->other.life;
-    dial_anew(peer, "the peer speaks TLS by now");
+    dial_anew(peer, "the peer now supports TLS; reconnecting");
 }
 
 /* A peer answers where we looked for it: the others may want to know. */
@@ -236,7 +237,7 @@ void vxc_link_opened(struct link *link)
     vxc_check(peer != NULL); /* the handshake made sure */
     if (!link->outgoing) {
         if (peer->in != NULL) {
-            vxc_link_end(peer->in, VXC_ECLOSED, "the peer has made a newer connection", false);
+            vxc_link_end(peer->in, VXC_ECLOSED, "the peer opened a new connection", false);
         }
         peer->in = link;
         link->peer = peer;

@@ -45,7 +45,7 @@ void vxc_peer_hurry(struct peer *peer, int code)
         return;
     }
     if (out != NULL) {
-        vxc_link_end(out, code, "the peer did not answer, and is heard again: connecting anew",
+        vxc_link_end(out, code, "the peer is reachable again; replacing the stalled connection",
                      false);
     }
     peer->delay_ms = 0;
@@ -109,8 +109,7 @@ void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame
     } else if (!link->outgoing) {
         on_peer_message(link, frame);
     } else if (frame->kind != VXC_KIND_ERROR_REPLY) { /* the reason of an end that follows */
-        vxc_link_end(link, VXC_EPROTO,
-                     "the peer sends on a connection that only this node sends on", false);
+        vxc_link_end(link, VXC_EPROTO, "the peer sent data on a send-only connection", false);
     }
 }
 
@@ -165,6 +164,6 @@ void vxc_link_watch(struct link *link, uint64_t now_ms)
         link->taken_bytes = taken;
         link->taken_ms = now_ms;
     } else if (now_ms - link->taken_ms > VXC_PEER_SILENCE_MS) {
-        vxc_link_end(link, VXC_ETIMEOUT, "the peer reads nothing of what is sent", false);
+        vxc_link_end(link, VXC_ETIMEOUT, "the peer has stopped reading from the connection", false);
     }
 }

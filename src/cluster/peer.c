@@ -112,7 +112,7 @@ void vxc_cluster_refresh_peers(struct vxc_cluster *c)
 
         if (peer->used && !vxc_cluster_has_member(c, peer->id) &&
             (peer->in == NULL || is_gone(c, peer->id))) {
-            drop(peer, "no longer a member");
+            drop(peer, "the peer is no longer a member");
         }
     }
     /* an empty node with a pinned cluster id has no entry 1, and only its list to go by */

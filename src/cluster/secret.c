@@ -27,12 +27,13 @@ static int check_file(int fd, const char *path, struct vxc_error *err)
                              strerror(errno));
     }
     if (!S_ISREG(s.st_mode)) {
-        return vxc_error_set(err, VXC_EINVAL, "the secret file %s is not a file", path);
+        return vxc_error_set(err, VXC_EINVAL, "the secret file %s is not a regular file", path);
     }
     if ((s.st_mode & 077) != 0 && !is_given_by_group(&s)) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "others may read the secret file %s (mode %03o): chmod 600 %s", path,
-                             (unsigned)s.st_mode & 0777, path);
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "the secret file %s is accessible to other users (mode %03o); run: chmod 600 %s", path,
+            (unsigned)s.st_mode & 0777, path);
     }
     return 0;
 }
@@ -76,8 +77,7 @@ int vxc_secret_read(const char *path, struct vxc_buffer *secret, struct vxc_erro
     if (rv == 0 && (count < VXC_PEER_SECRET_SIZE_MIN || count > VXC_PEER_SECRET_SIZE_MAX)) {
         rv = vxc_error_set(
             err, VXC_EINVAL,
-            "the secret file %s has %s than %u bytes; make one by: openssl rand -hex "
-            "32 >%s",
+            "the secret file %s has %s than %u bytes; create one with: openssl rand -hex 32 >%s",
             path, count < VXC_PEER_SECRET_SIZE_MIN ? "fewer" : "more",
             count < VXC_PEER_SECRET_SIZE_MIN ? VXC_PEER_SECRET_SIZE_MIN : VXC_PEER_SECRET_SIZE_MAX,
             path);

@@ -184,7 +184,7 @@ static void start_writing(struct snapshot *s)
     s->write.saved_at_us = s->all->options.clock->wall_us(s->all->options.clock->data);
     rc = vxc_thread_create(&s->thread, write_image, s);
     if (rc != 0) {
-        fail(s, vxc_error_from_errno(rc), "no thread for the snapshot");
+        fail(s, vxc_error_from_errno(rc), "cannot start a thread for the snapshot");
         return;
     }
     s->state = WRITING;
@@ -383,7 +383,7 @@ void vxc_snapshots_cancel(struct vxc_snapshots *all)
                            NULL); /* it looks at every chunk; it may have got to its end */
         end_save(s);
     } else {
-        fail(s, VXC_ECANCELED, "the node stops");
+        fail(s, VXC_ECANCELED, "the node is shutting down");
     }
 }
 
@@ -440,14 +440,15 @@ static int begin(struct vxc_snapshots *all, const void *owner, uint8_t compressi
     struct snapshot *s;
 
     if (compression >= VXC_IMAGE_COMPRESSIONS) {
-        return vxc_error_set(err, VXC_EINVAL, "there is no compression %u", compression);
+        return vxc_error_set(err, VXC_EINVAL, "unknown snapshot compression method %u",
+                             compression);
     }
     if (all->options.store == NULL) {
-        return vxc_error_set(err, VXC_EBUSY, "this node has no state at present; try again");
+        return vxc_error_set(err, VXC_EBUSY, "this node has no state to save yet; retry later");
     }
     s = admit(all, owner);
     if (s == NULL) {
-        return vxc_error_set(err, VXC_EBUSY, "another snapshot is being saved; try again");
+        return vxc_error_set(err, VXC_EBUSY, "another snapshot is being saved; retry later");
     }
     s->state = COMMITTING;
     s->owner = owner;
@@ -472,7 +473,8 @@ static int begin(struct vxc_snapshots *all, const void *owner, uint8_t compressi
 int vxc_snapshots_begin(struct vxc_snapshots *all, const void *owner, uint8_t compression,
                         const uint8_t *cluster_id, uint64_t *id, struct vxc_error *err)
 {
-    int rv = all == NULL ? vxc_error_set(err, VXC_EUNSUPPORTED, "this node makes no snapshots")
+    int rv = all == NULL ? vxc_error_set(err, VXC_EUNSUPPORTED,
+                                         "this node does not support saving snapshots")
                          : begin(all, owner, compression, cluster_id, err);
 
     if (rv == 0) {
@@ -524,7 +526,7 @@ static void turn(struct snapshot *s, struct vxc_replica *replica)
         if (rv == 0 && is_room_back(s->all)) {
             start_writing(s);
         } else if (rv == VXC_ENOSPC && now_ms(s->all) - s->began_ms > SPACE_WAIT_MS) {
-            fail(s, rv, "no space for the commit that the snapshot needs");
+            fail(s, rv, "not enough disk space to commit the state for the snapshot");
         }
     }
 }
@@ -561,9 +563,9 @@ static struct snapshot *find(struct vxc_snapshots *all, const void *owner, uint6
 
     if (s == NULL || s->id != id) {
         (void)vxc_error_set(err, VXC_ENOTFOUND,
-                            "this connection has no snapshot %" PRIu64
-                            ": it was not read for too long, the connection that began it was "
-                            "closed, or the node was restarted; save again",
+                            "snapshot %" PRIu64
+                            " is not available on this connection: it expired unread, its "
+                            "connection was closed, or the node restarted; save a new snapshot",
                             id);
         return NULL;
     }
@@ -646,11 +648,12 @@ int vxc_snapshots_read(struct vxc_snapshots *all, const void *owner, uint64_t id
     }
     if (s->state == FAILED || offset > file_bytes(s) ||
         (s->state != READY && offset == file_bytes(s))) {
-        return vxc_error_set(err, VXC_EBUSY, "this part of the snapshot is not written yet");
+        return vxc_error_set(err, VXC_EBUSY, "this part of the snapshot has not been written yet");
     }
     if (size == 0 || size > VXC_SNAPSHOT_READ_SIZE_MAX) {
-        return vxc_error_set(err, VXC_EINVAL, "a read of %" PRIu32 " bytes; expected 1 to %u", size,
-                             VXC_SNAPSHOT_READ_SIZE_MAX);
+        return vxc_error_set(err, VXC_EINVAL,
+                             "invalid snapshot read size of %" PRIu32 " bytes; expected 1 to %u",
+                             size, VXC_SNAPSHOT_READ_SIZE_MAX);
     }
     vxc_buffer_clear(out);
     left = file_bytes(s) - offset;

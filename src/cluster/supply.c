@@ -183,7 +183,7 @@ static void give_up(struct vxc_supply *s, const char *why)
 void vxc_supply_set_replica(struct vxc_supply *s, struct vxc_replica *replica, struct vxc_fsm *fsm,
                             struct vxc_store *store, struct vxc_log *log)
 {
-    give_up(s, "another state");
+    give_up(s, "the state was replaced");
     memset(s->consumers, 0, sizeof s->consumers);
     vxc_snapshots_set_store(s->snapshots, store);
     s->replica = replica;
@@ -248,7 +248,7 @@ static void begin_when_wanted(struct vxc_supply *s)
             continue;
         }
         if (s->ready) {
-            give_up(s, "too old");
+            give_up(s, "a peer needs a newer snapshot");
         }
         begin(s);
         return;
@@ -304,11 +304,11 @@ static void judge(struct vxc_supply *s)
         }
     }
     if (s->ready && vxc_log_bytes_after(s->log, s->info.applied_index) > held_bytes_max(s)) {
-        give_up(s, "the log after it has grown too long");
+        give_up(s, "too much Raft log has accumulated since the snapshot");
     } else if (s->ready && has_shrunk(s)) {
-        give_up(s, "the state has become much smaller");
+        give_up(s, "the state is now much smaller than the snapshot");
     } else if (s->begun && !has_consumers(s)) {
-        give_up(s, "nobody needs it any more");
+        give_up(s, "no peer needs the snapshot");
     }
 }
 

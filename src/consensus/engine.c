@@ -12,7 +12,7 @@ static const char *const event_names[] = {
     [RAFT_START] = "start",
     [RAFT_RECEIVE] = "receive",
     [RAFT_PERSISTED_ENTRIES] = "persisted entries",
-    [RAFT_PERSISTED_SNAPSHOT] = "persisted image",
+    [RAFT_PERSISTED_SNAPSHOT] = "persisted snapshot",
     [RAFT_CONFIGURATION] = "configuration",
     [RAFT_SNAPSHOT] = "trimmed",
     [RAFT_TIMEOUT] = "timeout",
@@ -47,7 +47,7 @@ static void emit_entries(struct vxc_engine *engine, const struct raft_update *up
     uint32_t count = update->entries.n;
     struct vxc_engine_entry *entries = vxc_calloc(count, sizeof *entries);
 
-    vxc_need_memory(entries != NULL, "entries that the consensus engine has accepted");
+    vxc_need_memory(entries != NULL, "accepted Raft log entries");
     for (uint32_t i = 0; i < count; i++) {
         entries[i] = view_entry(&update->entries.batch[i]);
     }
@@ -88,8 +88,8 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
              (rv == RAFT_NOTLEADER || rv == RAFT_NOTFOUND || rv == RAFT_BADID))) {
             return rv;
         }
-        vxc_fatal("consensus engine of node %" PRIu64 ": event \"%s\" failed: %s (term %" PRIu64
-                  ", last index %" PRIu64 "); stopped before anything else could happen",
+        vxc_fatal("Raft engine of node %" PRIu64 ": event \"%s\" failed: %s (term %" PRIu64
+                  ", last index %" PRIu64 "); stopping to protect the data",
                   engine->options.node_id, event_names[event->type], raft_strerror(rv),
                   vxc_engine_term(engine), vxc_engine_last_index(engine));
     }
@@ -122,7 +122,7 @@ void vxc_engine_decode_configuration(struct vxc_slice bytes, struct raft_configu
     struct raft_buffer buffer = {(void *)(uintptr_t)bytes.data, bytes.size};
 
     /* The bytes were checked by vxc_configuration_decode(): only memory can fail. */
-    vxc_need_memory(raft_configuration_decode(&buffer, out) == 0, "a configuration");
+    vxc_need_memory(raft_configuration_decode(&buffer, out) == 0, "a Raft configuration");
 }
 
 static bool sole_voter_of(const struct raft_configuration *configuration, uint64_t id)
@@ -207,14 +207,14 @@ int vxc_engine_create(const struct vxc_engine_options *options, struct vxc_engin
     struct vxc_engine *created = vxc_calloc(1, sizeof *created);
 
     if (created == NULL) {
-        return vxc_error_set(err, VXC_ENOMEM, "consensus engine");
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory for the Raft engine");
     }
     (void)pthread_once(&heap_shared, share_heap); /* cannot fail */
     created->options = *options;
     (void)snprintf(created->address, sizeof created->address, "%" PRIu64, options->node_id);
     if (raft_init(&created->raft, NULL, NULL, options->node_id, created->address) != 0) {
         vxc_free(created);
-        return vxc_error_set(err, VXC_ENOMEM, "consensus engine");
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory for the Raft engine");
     }
     created->raft.tracer = NULL; /* the default one formats into a static buffer on every step */
     raft_seed(&created->raft, options->seed);
@@ -262,11 +262,13 @@ static int load_entries(const struct vxc_engine_start *start, struct raft_entry 
         struct vxc_configuration configuration;
         if (vxc_configuration_decode(entry.payload, &configuration) != 0) {
             return vxc_error_set(err, VXC_ECORRUPT,
-                                 "entry %" PRIu64 " of the log is not a configuration", index);
+                                 "Raft log entry %" PRIu64 " is not a valid configuration", index);
         }
         entries[i].buf.base = raft_malloc(entry.payload.size);
         if (entries[i].buf.base == NULL) {
-            return vxc_error_set(err, VXC_ENOMEM, "configuration of entry %" PRIu64, index);
+            return vxc_error_set(err, VXC_ENOMEM,
+                                 "out of memory for the Raft configuration of entry %" PRIu64,
+                                 index);
         }
         memcpy(entries[i].buf.base, entry.payload.data, entry.payload.size);
         entries[i].buf.len = entry.payload.size;
@@ -298,7 +300,8 @@ static int check_start(const struct vxc_engine_start *start, uint64_t count,
                        struct vxc_configuration *newest, struct vxc_error *err)
 {
     if (count > UINT32_MAX) {
-        return vxc_error_set(err, VXC_ELIMIT, "%" PRIu64 " entries in the log", count);
+        return vxc_error_set(err, VXC_ELIMIT, "the Raft log has too many entries (%" PRIu64 ")",
+                             count);
     }
     if (start->base != NULL) {
         vxc_check(start->base->index > 0);
@@ -306,7 +309,8 @@ static int check_start(const struct vxc_engine_start *start, uint64_t count,
         vxc_check(count == 0 || start->last_index >= start->base->index);
         if (vxc_configuration_decode(start->base->configuration, newest) != 0) {
             return vxc_error_set(err, VXC_ECORRUPT,
-                                 "the state's configuration (of index %" PRIu64 ") is unreadable",
+                                 "the Raft configuration in the state (index %" PRIu64
+                                 ") is corrupt",
                                  start->base->configuration_index);
         }
     } else {
@@ -334,10 +338,13 @@ int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
     }
     if (count > 0) {
         entries = vxc_calloc(count, sizeof *entries);
-        rv = entries == NULL ? vxc_error_set(err, VXC_ENOMEM, "terms of %" PRIu64 " entries", count)
-                             : load_entries(start, entries, count, &newest, err);
+        rv = entries == NULL
+                 ? vxc_error_set(err, VXC_ENOMEM,
+                                 "out of memory for the terms of %" PRIu64 " Raft log entries",
+                                 count)
+                 : load_entries(start, entries, count, &newest, err);
         if (rv == 0 && start->base == NULL && entries[0].type != RAFT_CHANGE) {
-            rv = vxc_error_set(err, VXC_ECORRUPT, "entry 1 of the log is not a configuration");
+            rv = vxc_error_set(err, VXC_ECORRUPT, "Raft log entry 1 is not a configuration");
         }
         if (rv != 0) {
             free_entries(entries, count);
@@ -348,7 +355,7 @@ int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
         rv = raise_term(engine, &term, &voted_for);
         if (rv != 0) {
             free_entries(entries, count);
-            return vxc_error_set(err, rv, "storing the vote: %s", vxc_strerror(rv));
+            return vxc_error_set(err, rv, "cannot store the vote: %s", vxc_strerror(rv));
         }
     }
     if (start->base != NULL) {

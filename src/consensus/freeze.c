@@ -26,7 +26,7 @@ static void keep_base(struct vxc_freeze *freeze, int place, struct vxc_log_base 
     vxc_buffer_clear(buffer);
     vxc_need_memory(vxc_buffer_append(buffer, from->configuration.data, from->configuration.size) ==
                         0,
-                    "a configuration");
+                    "a Raft configuration");
     *to = *from;
     to->configuration = vxc_buffer_slice(buffer);
 }
@@ -94,7 +94,7 @@ void vxc_freeze_configure(struct vxc_freeze *freeze, uint64_t index, struct vxc_
     vxc_buffer_clear(&freeze->configuration);
     vxc_need_memory(
         vxc_buffer_append(&freeze->configuration, configuration.data, configuration.size) == 0,
-        "a configuration");
+        "a Raft configuration");
     freeze->configuration_index = index;
 }
 
@@ -395,8 +395,8 @@ void vxc_freeze_each(struct vxc_freeze *freeze)
     start_commit(freeze);
     while (!await_commit(freeze)) {
         if (waited_ms >= EACH_WAIT_MS_MAX) {
-            vxc_fatal("no space for the commit of entry %" PRIu64
-                      " in the reference mode (--apply each), which cannot go on without it",
+            vxc_fatal("not enough disk space to commit entry %" PRIu64
+                      "; --apply each cannot continue without the commit",
                       vxc_fsm_applied_index(freeze->fsm));
         }
         (void)poll(NULL, 0, WAIT_STEP_MS); /* room may come back */

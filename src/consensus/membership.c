@@ -22,8 +22,8 @@ int vxc_membership_not_found(const struct vxc_configuration *configuration, uint
     char list[LIST_SIZE];
 
     list_ids(configuration, list, sizeof list);
-    return vxc_error_set(err, VXC_ENOTFOUND, "%" PRIu64 " is not a member; the members are %s", id,
-                         list);
+    return vxc_error_set(err, VXC_ENOTFOUND, "node %" PRIu64 " is not a member; the members are %s",
+                         id, list);
 }
 
 /* A majority of these voters must be up: what they have to decide would else wait for somebody to
@@ -49,8 +49,9 @@ static int need_majority_up(const struct vxc_membership_view *view,
     }
     list_ids(&silent, list, sizeof list);
     return vxc_error_set(err, VXC_EINVAL,
-                         "%" PRIu32 " of the %" PRIu32 " voters %s up, and it takes %" PRIu32
-                         ": start a silent one first, or remove it (%s)",
+                         "only %" PRIu32 " of %" PRIu32
+                         " voters %s reachable, but a quorum requires %" PRIu32
+                         ": first start or remove an unreachable voter (%s)",
                          voters - silent.count, voters, tense, voters / 2 + 1, list);
 }
 
@@ -68,16 +69,15 @@ static int plan_add(const struct vxc_membership_view *view, uint64_t id,
                     struct vxc_configuration *next, struct vxc_error *err)
 {
     if (vxc_configuration_find(next, id) >= 0) {
-        return vxc_error_set(err, VXC_EEXISTS, "%" PRIu64 " is a member already", id);
+        return vxc_error_set(err, VXC_EEXISTS, "node %" PRIu64 " is already a member", id);
     }
     if (id == 0 || id > UINT32_MAX) {
-        return vxc_error_set(err, VXC_EINVAL, "%" PRIu64 " is not a node id from 1 to %" PRIu32, id,
-                             UINT32_MAX);
+        return vxc_error_set(err, VXC_EINVAL, "invalid node id %" PRIu64 ": expected 1 to %" PRIu32,
+                             id, UINT32_MAX);
     }
     if (next->count == VXC_CONFIGURATION_MEMBERS_MAX) {
         return vxc_error_set(err, VXC_ELIMIT,
-                             "the cluster has %d members, which is the most; "
-                             "remove one first",
+                             "the cluster has reached the limit of %d members; remove one first",
                              VXC_CONFIGURATION_MEMBERS_MAX);
     }
     next->members[next->count].id = id;
@@ -96,13 +96,13 @@ static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
         return vxc_membership_not_found(next, id, err);
     }
     if (next->members[at].role == VXC_MEMBER_VOTER) {
-        return vxc_error_set(err, VXC_EEXISTS, "%" PRIu64 " is a voter already", id);
+        return vxc_error_set(err, VXC_EEXISTS, "member %" PRIu64 " is already a voter", id);
     }
     match_index = view->match_index(view->data, id);
     if (!view->is_up(view->data, id) || match_index + VXC_MEMBER_LAG_MAX < view->last_index) {
         return vxc_error_set(err, VXC_EBUSY,
-                             "%" PRIu64 " has not caught up: it has entry %" PRIu64 " of %" PRIu64
-                             "; ask again when it has",
+                             "member %" PRIu64 " has not caught up: it is at entry %" PRIu64
+                             " of %" PRIu64 "; retry later",
                              id, match_index, view->last_index);
     }
     next->members[at].role = VXC_MEMBER_VOTER;
@@ -119,14 +119,14 @@ static int plan_remove(const struct vxc_membership_view *view, uint64_t id,
         return vxc_membership_not_found(next, id, err);
     }
     if (id == view->self) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "%" PRIu64 " is the primary: hand over first (vxc member transfer)",
-                             id);
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "member %" PRIu64 " is the primary: transfer the role first (vxc member transfer)", id);
     }
     voter = next->members[at].role == VXC_MEMBER_VOTER;
     if (voter && vxc_configuration_voters(next) <= 2) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "a cluster does not shrink to one voter; to go on with one node, "
+                             "a cluster cannot shrink to one voter; to continue with one node, "
                              "restore a snapshot as a new cluster");
     }
     next->count--;

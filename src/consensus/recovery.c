@@ -15,11 +15,11 @@ int vxc_recovery_check_state(const struct vxc_log *log, const struct vxc_store_m
     if (first <= state->applied_index + 1) {
         return 0;
     }
-    return vxc_error_set(err, VXC_ECORRUPT,
-                         "the log begins at entry %" PRIu64 ", but the state ends at entry "
-                         "%" PRIu64 ": the state is %s; restore a snapshot",
-                         first, state->applied_index,
-                         state->applied_index == 0 ? "missing" : "too old");
+    return vxc_error_set(
+        err, VXC_ECORRUPT,
+        "the Raft log starts at entry %" PRIu64 ", but the state ends at entry %" PRIu64
+        ": the state is %s; restore a snapshot",
+        first, state->applied_index, state->applied_index == 0 ? "missing" : "too old");
 }
 
 int vxc_recovery_check(const struct vxc_log *log, const struct vxc_store_meta *state,
@@ -32,16 +32,18 @@ int vxc_recovery_check(const struct vxc_log *log, const struct vxc_store_meta *s
     if (is_empty(log, state)) {
         if (vote->term > 1 && !joins) {
             return vxc_error_set(err, VXC_ECORRUPT,
-                                 "the log and the state are empty, but the vote is of term %" PRIu64
-                                 ": they were lost; restore a snapshot, or give the node a new id",
+                                 "the Raft log and the state were lost: both are empty, but the "
+                                 "vote is at term %" PRIu64
+                                 "; restore a snapshot, or give the node a new id",
                                  vote->term);
         }
         return 0;
     }
     if (last < applied) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "the log ends at entry %" PRIu64 ", but the state has applied entry "
-                             "%" PRIu64 ": the end of the log was lost; restore a snapshot",
+                             "the Raft log ends at entry %" PRIu64
+                             ", but the state has applied entry %" PRIu64
+                             ": the end of the log was lost; restore a snapshot",
                              last, applied);
     }
     if (vxc_recovery_check_state(log, state, err) != 0) {
@@ -50,15 +52,16 @@ int vxc_recovery_check(const struct vxc_log *log, const struct vxc_store_meta *s
     term = applied == 0 ? 0 : vxc_log_term(log, applied);
     if (term != 0 && term != state->applied_term) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "entry %" PRIu64 " has term %" PRIu64 " in the log and %" PRIu64
-                             " in the state: they are not of the same node",
+                             "entry %" PRIu64 " has term %" PRIu64
+                             " in the Raft log but term %" PRIu64
+                             " in the state: the log and the state come from different nodes",
                              applied, term, state->applied_term);
     }
     term = vxc_log_term(log, last);
     if (vote->term < term) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "the vote is of term %" PRIu64 ", but the log's entry %" PRIu64
-                             " is of term %" PRIu64 ": the vote was lost or is an old copy",
+                             "the vote is at term %" PRIu64 ", but Raft log entry %" PRIu64
+                             " has term %" PRIu64 ": the vote file was lost or is an outdated copy",
                              vote->term, last, term);
     }
     return 0;
@@ -77,9 +80,9 @@ int vxc_recovery_bootstrap(struct vxc_log *log, const struct vxc_store_meta *sta
     *vote = (struct vxc_vote){.term = 1, .voted_for = 0};
     rv = vxc_vote_store(file, vote);
     if (rv != 0) {
-        return vxc_error_set(err, rv,
-                             "storing the first vote: %s; make room and start the node again",
-                             vxc_strerror(rv));
+        return vxc_error_set(
+            err, rv, "cannot store the initial vote: %s; free disk space and restart the node",
+            vxc_strerror(rv));
     }
     vxc_buffer_init(&payload);
     rv = vxc_configuration_encode(initial, &payload);
@@ -94,7 +97,8 @@ int vxc_recovery_bootstrap(struct vxc_log *log, const struct vxc_store_meta *sta
         vxc_log_stats(log, &stats);
         rv = vxc_log_durable_index(log) == 1 ? 0 : stats.lack;
     }
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "writing entry 1 of the log: %s", vxc_strerror(rv));
+    return rv == 0 ? 0
+                   : vxc_error_set(err, rv, "cannot write Raft log entry 1: %s", vxc_strerror(rv));
 }
 
 static int entry_for_engine(void *data, uint64_t index, struct vxc_engine_entry *entry,

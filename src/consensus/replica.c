@@ -19,7 +19,7 @@ enum {
 _Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *doing)
 {
     if (err->code == VXC_ENOMEM) {
-        vxc_fatal("%s: %s; out of memory: give the node more and start it again", doing, err->text);
+        vxc_fatal("%s: %s; out of memory: restart the node with more memory", doing, err->text);
     }
     if (err->code == VXC_EIO || err->code == VXC_ENOSPC) {
         vxc_fatal("%s: %s", doing, err->text);
@@ -94,7 +94,7 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
             return;
         }
         if (rv != 0) {
-            vxc_fatal("cutting the log at entry %" PRIu64 ": %s", index, err.text);
+            vxc_fatal("cannot truncate the Raft log at entry %" PRIu64 ": %s", index, err.text);
         }
         replica->flushes = 0; /* what was in flight is no more */
     }
@@ -108,7 +108,8 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
             return;
         }
         if (rv != 0) {
-            vxc_fatal("appending entry %" PRIu64 " to the log: %s", index + i, vxc_strerror(rv));
+            vxc_fatal("cannot append entry %" PRIu64 " to the Raft log: %s", index + i,
+                      vxc_strerror(rv));
         }
         replica->unflushed_bytes += entries[i].payload.size;
     }
@@ -123,13 +124,14 @@ static void install_image(void *data, const struct vxc_log_base *base)
         return;
     }
     if (replica->options.on_install == NULL) {
-        vxc_fatal("an image at entry %" PRIu64 " was announced, but this node takes none",
+        vxc_fatal("a snapshot at entry %" PRIu64
+                  " was offered, but this node cannot install snapshots",
                   base->index);
     }
     vxc_buffer_clear(&replica->install_configuration);
     vxc_need_memory(vxc_buffer_append(&replica->install_configuration, base->configuration.data,
                                       base->configuration.size) == 0,
-                    "a configuration");
+                    "a Raft configuration");
     replica->install = *base;
     replica->install.configuration = vxc_buffer_slice(&replica->install_configuration);
     replica->install_from = replica->receiving_from;
@@ -187,7 +189,7 @@ static void restart_engine(struct vxc_replica *replica)
         rv = start_engine(replica, &err);
     }
     if (rv != 0) {
-        vxc_fatal("starting the engine anew: %s", err.text);
+        vxc_fatal("cannot restart the Raft engine: %s", err.text);
     }
 }
 
@@ -288,7 +290,8 @@ static void trim(struct vxc_replica *replica, uint64_t time_ms)
         return;
     }
     if (rv != 0) {
-        vxc_fatal("setting the base of the log to entry %" PRIu64 ": %s", synced->index, err.text);
+        vxc_fatal("cannot compact the Raft log up to entry %" PRIu64 ": %s", synced->index,
+                  err.text);
     }
     vxc_engine_trimmed(replica->engine, time_ms, synced, vxc_log_first_index(log));
 }
@@ -416,7 +419,8 @@ static int recover(struct vxc_replica *replica, struct vxc_error *err)
         if (state->configuration.size > 0 &&
             vxc_configuration_decode(state->configuration, &replica->committed) != 0) {
             return vxc_error_set(err, VXC_ECORRUPT,
-                                 "the state's configuration (of index %" PRIu64 ") is unreadable",
+                                 "the Raft configuration in the state (index %" PRIu64
+                                 ") is corrupt",
                                  state->configuration_index);
         }
         rv = start_engine(replica, err);
@@ -431,7 +435,7 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
     int rv;
 
     if (started == NULL) {
-        return vxc_error_set(err, VXC_ENOMEM, "replica");
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory for the replica");
     }
     started->options = *options;
     if (options->budget == NULL) {

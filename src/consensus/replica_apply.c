@@ -51,7 +51,7 @@ static void count_applied(struct vxc_replica *replica)
     }
     if (vxc_table_error(replica->options.table, &err) != 0) {
         (void)vxc_error_prefix(&err, "entry %" PRIu64, index);
-        vxc_replica_end_unread(&err, "applying");
+        vxc_replica_end_unread(&err, "applying the Raft log");
     }
     replica->applied_within = 0;
     replica->applied_index = index;
@@ -66,7 +66,7 @@ static void apply_command_entry(struct vxc_replica *replica, const struct vxc_lo
     if (vxc_fsm_apply(replica->options.fsm, entry->index, entry->term, entry->payload,
                       replica->applying_ours, replica->applied_within, each ? commit_each : NULL,
                       replica, &err) != 0) {
-        vxc_replica_end_unread(&err, "applying");
+        vxc_replica_end_unread(&err, "applying the Raft log");
     }
 }
 
@@ -78,7 +78,7 @@ static size_t apply_next(struct vxc_replica *replica)
 
     if (vxc_log_get(replica->options.log, replica->applied_index + 1, &entry, &err) != 0) {
         (void)vxc_error_prefix(&err, "entry %" PRIu64, replica->applied_index + 1);
-        vxc_replica_end_unread(&err, "reading");
+        vxc_replica_end_unread(&err, "reading the Raft log");
     }
     switch (entry.type) {
     case VXC_LOG_COMMAND:
@@ -87,7 +87,7 @@ static size_t apply_next(struct vxc_replica *replica)
         break;
     case VXC_LOG_CHANGE:
         if (vxc_configuration_decode(entry.payload, &replica->committed) != 0) {
-            vxc_fatal("entry %" PRIu64 " is not a configuration", entry.index);
+            vxc_fatal("Raft log entry %" PRIu64 " is not a valid configuration", entry.index);
         }
         vxc_freeze_configure(&replica->freeze, entry.index, entry.payload);
         vxc_engine_configured(replica->engine, vxc_replica_now_ms(replica), entry.index,
@@ -156,7 +156,7 @@ static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
     struct vxc_error err = {0};
 
     if (vxc_fsm_continue(replica->options.fsm, &err) != 0) {
-        vxc_replica_end_unread(&err, "applying");
+        vxc_replica_end_unread(&err, "applying the Raft log");
     }
     (void)after_apply(replica, time_ms); /* the turn has done its work in any case */
     if (!vxc_fsm_is_paused(replica->options.fsm)) {
@@ -244,7 +244,7 @@ static void on_difference(struct vxc_replica *replica, const struct vxc_replica_
 
     vxc_logger_event(replica->options.logger, VXC_LOGGED_DIVERGENCE,
                      "index=%" PRIu64 " digest=%016" PRIx64 " member=%" PRIu64
-                     " its_digest=%016" PRIx64 "; one of the two states is damaged",
+                     " its_digest=%016" PRIx64 "; one of the two states is corrupt",
                      freeze->checkpoint_index, freeze->checkpoint_digest, peer->id, peer->digest);
     if (agree(replica, peer->digest) > vxc_configuration_voters(&replica->committed) / 2 &&
         replica->options.on_damaged != NULL) {

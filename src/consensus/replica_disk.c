@@ -24,8 +24,7 @@ void vxc_replica_stood_still(const struct vxc_replica *replica, uint64_t duratio
 {
     if (duration_ms >= replica->disk.patience_ms) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HELD_UP,
-                         "for_ms=%" PRIu64
-                         "; the disk did not store a vote, and this node stood still",
+                         "for_ms=%" PRIu64 "; this node was blocked while writing its vote to disk",
                          duration_ms);
     }
 }
@@ -35,8 +34,8 @@ static void tell(const struct vxc_replica *replica, enum vxc_disk_news news)
     if (news == VXC_DISK_HANGS) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HANGS,
                          "since_ms=%" PRIu64 " entry=%" PRIu64
-                         "; the disk has not stored it yet; until it does, this node neither votes "
-                         "nor stays the primary of others that are well",
+                         "; the entry is not on disk yet; until it is, this node does not vote, "
+                         "and gives up the primary role if other members are healthy",
                          replica->disk.waiting_ms, replica->disk.durable_index + 1);
     } else if (news == VXC_DISK_ANSWERS) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_ANSWERS, "after_ms=%" PRIu64,
@@ -70,7 +69,9 @@ static void give_up(struct vxc_replica *replica, uint64_t time_ms)
         }
         vxc_logger_event(
             replica->options.logger, VXC_LOGGED_PRIMARY_GIVES_UP,
-            "heir=%" PRIu64 "; the others store what the disk of this node does not store", heir);
+            "heir=%" PRIu64
+            "; the disk of this node has stalled while other members are storing entries",
+            heir);
     }
     if (vxc_engine_has_handed_over(replica->engine) || time_ms >= replica->give_up_ms) {
         step_down(replica);

@@ -55,7 +55,7 @@ static struct vxc_replica_peer *need_peer(struct vxc_replica *replica, uint64_t 
         return NULL;
     }
     peer = vxc_calloc(1, sizeof *peer);
-    vxc_need_memory(peer != NULL, "a member of the cluster");
+    vxc_need_memory(peer != NULL, "a cluster member");
     peer->id = id;
     vxc_flow_init(&peer->flow, replica->options.inflight_bytes != 0
                                    ? replica->options.inflight_bytes
@@ -194,7 +194,7 @@ static uint32_t collect_entries(struct vxc_replica *replica,
 
         if (rv != 0) {
             (void)vxc_error_prefix(&err, "entry %llu", (unsigned long long)index);
-            vxc_replica_end_unread(&err, "reading");
+            vxc_replica_end_unread(&err, "reading the Raft log");
         }
         if (count > 0 && bytes + entry.payload.size > bytes_max) {
             break; /* the next message begins with it */
@@ -203,7 +203,7 @@ static uint32_t collect_entries(struct vxc_replica *replica,
             (!VXC_PLANTED(sent_without_copy) && index <= replica->disk_only_index)) {
             vxc_need_memory(
                 vxc_buffer_append(&replica->outgoing, entry.payload.data, entry.payload.size) == 0,
-                "entries for another node");
+                "entries to send to a peer");
             entry.payload.data = NULL; /* the copies move while they grow */
         }
         replica->outgoing_entries[count] = (struct vxc_engine_entry){
@@ -492,7 +492,7 @@ void vxc_replica_offer_image(struct vxc_replica *replica, uint64_t id,
     vxc_buffer_clear(&peer->image_offered);
     vxc_need_memory(vxc_buffer_append(&peer->image_offered, image->configuration.data,
                                       image->configuration.size) == 0,
-                    "a configuration");
+                    "a Raft configuration");
     message.engine.type = VXC_ENGINE_IMAGE;
     message.engine.peer = id;
     message.engine.term = replica->term;

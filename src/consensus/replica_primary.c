@@ -31,7 +31,8 @@ static int submit_entry(struct vxc_replica *replica, const struct vxc_engine_nex
         return rv;
     }
     if (rv != 0) {
-        vxc_fatal("appending entry %" PRIu64 " to the log: %s", next->index, vxc_strerror(rv));
+        vxc_fatal("cannot append entry %" PRIu64 " to the Raft log: %s", next->index,
+                  vxc_strerror(rv));
     }
     rv = vxc_engine_submit(replica->engine, vxc_replica_now_ms(replica), &entry);
     vxc_check(rv == 0); /* vxc_engine_next() said so, and need_quiet_members() of changes */
@@ -302,14 +303,15 @@ static uint64_t match_index(void *data, uint64_t id)
 static int need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err)
 {
     if (replica->stopping || replica->role != VXC_ENGINE_LEADER) {
-        return vxc_error_set(err, VXC_ENOTPRIMARY, "only the primary changes the members");
+        return vxc_error_set(err, VXC_ENOTPRIMARY, "only the primary can change the membership");
     }
     if (!replica->ready || !vxc_engine_can_submit(replica->engine)) {
-        return vxc_error_set(err, VXC_EBUSY, "the primary is not ready for it; try again");
+        return vxc_error_set(err, VXC_EBUSY,
+                             "the primary is not ready for a membership change; retry later");
     }
     if (replica->change.index != 0 || vxc_engine_pending_configuration(replica->engine) != 0) {
         return vxc_error_set(err, VXC_EBUSY,
-                             "another change of the members is under way; try again");
+                             "another membership change is in progress; retry later");
     }
     return 0;
 }
@@ -424,16 +426,18 @@ static int check_heir(struct vxc_replica *replica, uint64_t id, struct vxc_error
         return vxc_membership_not_found(&newest, id, err);
     }
     if (id == replica->options.node_id) {
-        return vxc_error_set(err, VXC_EINVAL, "%" PRIu64 " is the primary already", id);
+        return vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is already the primary", id);
     }
     if (newest.members[at].role != VXC_MEMBER_VOTER) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "%" PRIu64 " is a standby, and only a voter can be the primary: "
-                             "promote it first",
-                             id);
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "member %" PRIu64
+            " is a standby, and only a voter can become the primary: promote it first",
+            id);
     }
-    return is_up(replica, id) ? 0
-                              : vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is silent", id);
+    return is_up(replica, id)
+               ? 0
+               : vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is unreachable", id);
 }
 
 int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err)
@@ -446,7 +450,9 @@ int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_er
     }
     rv = vxc_engine_transfer(replica->engine, vxc_replica_now_ms(replica),
                              id != 0 ? id : vxc_replica_best_heir(replica, 0));
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "there is no other voter to hand over to");
+    return rv == 0
+               ? 0
+               : vxc_error_set(err, rv, "there is no other voter to transfer the primary role to");
 }
 
 /* ---- what is lost with the primaryship ---- */
@@ -566,7 +572,8 @@ static void propose_bootstrap(struct vxc_replica *replica, const struct vxc_engi
 
     clock->random(clock->data, cluster_id, sizeof cluster_id);
     command.a = (int64_t)clock->wall_us(clock->data);
-    vxc_need_memory(vxc_proposals_add(&replica->proposals, &command, NULL) == 0, "the bootstrap");
+    vxc_need_memory(vxc_proposals_add(&replica->proposals, &command, NULL) == 0,
+                    "the bootstrap command");
     rv = submit_open(replica, next);
     if (rv == 0) {
         replica->bootstrap_index = next->index;

@@ -26,7 +26,7 @@ static void log_news(const struct vxc_replica *replica, enum vxc_disk_news news)
     if (news == VXC_DISK_HANGS) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
                          "since_ms=%" PRIu64 " committed_index=%" PRIu64
-                         "; a commit to the state file makes no progress; check the disk",
+                         "; a commit to the state file is making no progress; check the disk",
                          replica->state.watch.waiting_ms, replica->freeze.committed.index);
     } else if (news == VXC_DISK_ANSWERS) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_RESUMED, "after_ms=%" PRIu64,
@@ -53,8 +53,7 @@ static void find_heir(struct vxc_replica *replica, uint64_t time_ms)
     if (heir != 0 && vxc_engine_transfer(replica->engine, time_ms, heir) == 0) {
         replica->state.probe_index = 0; /* one attempt per probe: writes pause during it */
         vxc_logger_event(replica->options.logger, VXC_LOGGED_PRIMARY_GIVES_UP,
-                         "heir=%" PRIu64 "; its state file works, and that of this node hangs",
-                         heir);
+                         "heir=%" PRIu64 "; the state file of this node is unresponsive", heir);
     }
 }
 

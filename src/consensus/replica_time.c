@@ -44,7 +44,7 @@ static bool find_unapplied_stamp(struct vxc_replica *replica, uint64_t *stamp_ms
         }
         if (vxc_log_get(log, i, &entry, &err) != 0) {
             (void)vxc_error_prefix(&err, "entry %" PRIu64, i);
-            vxc_replica_end_unread(&err, "reading");
+            vxc_replica_end_unread(&err, "reading the Raft log");
         }
         /* An unreadable entry stops the node when it is applied. */
         *stamp_ms = vxc_entry_read_head(entry.payload, &head, &rest) == 0 ? head.stamp_ms : 0;

@@ -61,8 +61,9 @@ static int replay(struct work *w, struct vxc_error *err)
 
     if (last > applied && vxc_log_first_index(w->log) > applied + 1) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "the log begins at entry %" PRIu64 ", but the state ends at entry "
-                             "%" PRIu64 ": the state is missing or an older copy",
+                             "the Raft log starts at entry %" PRIu64
+                             ", but the state ends at entry %" PRIu64
+                             ": the state is missing or is an outdated copy",
                              vxc_log_first_index(w->log), applied);
     }
     for (uint64_t i = applied + 1; rv == 0 && i <= last; i++) {

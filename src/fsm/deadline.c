@@ -95,7 +95,7 @@ static uint32_t collect_due(struct vxc_fsm *fsm, uint64_t stamp_ms)
     fsm->next_due_ms = UINT64_MAX;
     while (vxc_table_scan_next(scan, &key, &body)) {
         if (key.size < HEAD_SIZE) {
-            vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "row key");
+            vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "invalid row id");
             break;
         }
         if (vxc_load_be64(key.data) > stamp_ms || count == VXC_REAP_ROWS_PER_ENTRY) {
@@ -103,7 +103,7 @@ static uint32_t collect_due(struct vxc_fsm *fsm, uint64_t stamp_ms)
             break;
         }
         if (vxc_buffer_put_bytes(&fsm->work, key) != 0) {
-            vxc_fatal("out of memory for due rows");
+            vxc_fatal("out of memory while processing expired rows");
         }
         count++;
     }
@@ -133,7 +133,7 @@ static void reap_one(struct vxc_fsm *fsm, struct vxc_slice key)
         vxc_lock_wait_due(fsm, thing, due_ms);
         break;
     default:
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "kind of deadline");
+        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "unknown deadline type");
         break;
     }
 }

@@ -27,7 +27,8 @@ static void shorten(enum vxc_database db, struct vxc_slice key, struct vxc_slice
     vxc_json_string(&json, "db", vxc_database_name(db));
     vxc_json_bytes(&json, "row", key);
     vxc_json_u64(&json, "row_bytes", body.size);
-    vxc_json_string(&json, "omitted", "too long for one reply: dump the data folder instead");
+    vxc_json_string(&json, "omitted",
+                    "too large for one response: dump the data directory instead");
     vxc_json_close(&json);
 }
 
@@ -55,10 +56,10 @@ static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice k
     vxc_buffer_clear(line);
     rv = vxc_row_describe(db, key, body, &resolver, line);
     if (rv == VXC_ENOMEM) {
-        vxc_fatal("out of memory for a line of a dump");
+        vxc_fatal("out of memory while formatting a dump");
     }
     if (rv != 0 && rv != VXC_ENOTFOUND) {
-        vxc_fsm_damaged(dump->fsm, db, "row");
+        vxc_fsm_damaged(dump->fsm, db, "malformed row");
         return false;
     }
     if (dump->address.size != 0) {
@@ -106,7 +107,8 @@ void vxc_dump_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
     if (cursor.data != NULL) {
         if (cursor.size < 2 || cursor.size > VXC_CURSOR_SIZE_MAX ||
             cursor.data[1] >= VXC_DB_COUNT) {
-            vxc_result_fail(result, VXC_EINVAL, "the cursor was not given by this cluster");
+            vxc_result_fail(result, VXC_EINVAL,
+                            "invalid cursor: it was not issued by this cluster");
             return;
         }
         first = cursor.data[1];

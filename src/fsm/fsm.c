@@ -108,11 +108,12 @@ static void bootstrap(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_result *result)
 {
     if (fsm->bootstrapped) {
-        vxc_result_fail(result, VXC_EEXISTS, "the cluster was bootstrapped before");
+        vxc_result_fail(result, VXC_EEXISTS, "the cluster is already bootstrapped");
         return;
     }
     if (command->value.size != sizeof fsm->cluster_id || command->a < 0) {
-        vxc_result_fail(result, VXC_EINVAL, "a bootstrap has a cluster id of 16 bytes and a time");
+        vxc_result_fail(result, VXC_EINVAL,
+                        "invalid bootstrap command: expected a 16-byte cluster id and a timestamp");
         return;
     }
     memcpy(fsm->cluster_id, command->value.data, sizeof fsm->cluster_id);
@@ -165,7 +166,7 @@ static void carry_out(struct vxc_fsm *fsm, const struct vxc_command *command,
     } else if (op == VXC_OP_CHECKPOINT) {
         fsm->checkpoint_index = fsm->index; /* changes nothing: the nodes freeze here */
     } else {
-        vxc_result_fail(result, VXC_EINVAL, "a query is no command");
+        vxc_result_fail(result, VXC_EINVAL, "a query cannot be applied as a command");
     }
 }
 
@@ -222,14 +223,15 @@ static int check_commands(struct vxc_slice rest, uint32_t count, struct vxc_erro
             rv = vxc_command_decode(bytes, &command);
         }
         if (rv == VXC_EVERSION) {
-            return vxc_error_set(err, rv, "command %" PRIu32 " needs a newer version", i);
+            return vxc_error_set(err, rv, "command %" PRIu32 " requires a newer release", i);
         }
         if (rv != 0) {
-            return vxc_error_set(err, rv, "command %" PRIu32 " cannot be read", i);
+            return vxc_error_set(err, rv, "command %" PRIu32 " is malformed", i);
         }
     }
     if (rest.size != 0) {
-        return vxc_error_set(err, VXC_ECORRUPT, "%zu bytes behind the last command", rest.size);
+        return vxc_error_set(err, VXC_ECORRUPT, "%zu unexpected bytes after the last command",
+                             rest.size);
     }
     return 0;
 }
@@ -259,10 +261,13 @@ static int check_entry(struct vxc_slice entry, bool own, uint32_t skip, struct v
     int rv = vxc_entry_read_head(entry, head, rest);
 
     if (rv != 0) {
-        return vxc_error_set(err, rv, "not the head of an entry that this version knows");
+        return vxc_error_set(err, rv, "invalid or unsupported entry header");
     }
     if (skip != 0 && skip >= head->count) {
-        return vxc_error_set(err, VXC_ECORRUPT, "%" PRIu32 " of %" PRIu32 " commands are done",
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "the state records %" PRIu32
+                             " applied commands of a partly applied entry that has only %" PRIu32
+                             "",
                              skip, head->count);
     }
     return own ? 0 : check_commands(*rest, head->count, err);
@@ -511,7 +516,7 @@ static void answer(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
     } else if (op == VXC_OP_LIMIT_LIST) {
         vxc_limit_query(fsm, query, result);
     } else {
-        vxc_result_fail(result, VXC_EINVAL, "not a query");
+        vxc_result_fail(result, VXC_EINVAL, "the operation is not a query");
     }
 }
 
@@ -549,7 +554,7 @@ void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
     *result = (struct vxc_result){0};
     answer(fsm, query, result);
     if (check_damage(fsm, NULL) != 0) {
-        vxc_result_fail(result, VXC_ECORRUPT, "the state on this node is damaged");
+        vxc_result_fail(result, VXC_ECORRUPT, "the state on this node is corrupt");
     }
     result->index = fsm->applied_index;
 }

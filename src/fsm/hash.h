@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 
-#define uthash_fatal(message)     vxc_fatal("a hash table: %s", message)
+#define uthash_fatal(message)     vxc_fatal("hash table: %s", message)
 #define uthash_malloc(size)       vxc_malloc(size)
 #define uthash_free(memory, size) vxc_free(memory)
 #include <uthash.h>

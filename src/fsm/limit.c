@@ -220,7 +220,8 @@ int vxc_limits_create(struct vxc_fsm *fsm, struct vxc_error *err)
         }
     }
     vxc_table_scan_close(scan);
-    return ok ? 0 : vxc_error_set(err, VXC_ECORRUPT, "cluster: a limit cannot be read");
+    return ok ? 0
+              : vxc_error_set(err, VXC_ECORRUPT, "corrupt tenant limit row in database cluster");
 }
 
 void vxc_limits_free(struct vxc_fsm *fsm)
@@ -325,7 +326,7 @@ static bool may_add(const struct vxc_fsm *fsm, struct vxc_result *result)
 {
     if (HASH_CNT(by_key, fsm->limits->by_key) >= VXC_TENANT_LIMITS_MAX) {
         vxc_result_fail(result, VXC_ELIMIT,
-                        "30000 limits are set, which is the maximum: remove one first");
+                        "the maximum of 30000 tenant limits is reached: remove one first");
     }
     return result->code == 0;
 }
@@ -432,7 +433,7 @@ static void set_user(struct vxc_fsm *fsm, const struct vxc_command *command,
     } else if (limit != NULL) {
         store(fsm, limit, command->b, result);
     } else if (!user_exists(fsm, command)) {
-        vxc_result_fail(result, VXC_ENOTFOUND, "no such user (see vxc user list)");
+        vxc_result_fail(result, VXC_ENOTFOUND, "user not found (see vxc user list)");
     } else if (may_add(fsm, result)) {
         if (view.resource == VXC_RESOURCE_USER_SESSIONS) {
             vxc_fsm_each_session(fsm, count_if_owned, &view);
@@ -512,7 +513,8 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
 void vxc_limit_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                      struct vxc_result *result)
 {
-    struct vxc_page_source source = {.db = VXC_DB_CLUSTER, .damaged = "limit", .read = read_row};
+    struct vxc_page_source source = {
+        .db = VXC_DB_CLUSTER, .damaged = "malformed limit", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u8(&source.prefix, TAG);

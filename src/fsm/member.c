@@ -154,7 +154,7 @@ int vxc_cluster_members_create(struct vxc_fsm *fsm, struct vxc_error *err)
         }
     }
     vxc_table_scan_close(scan);
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "cluster: a member cannot be read");
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "corrupt member row in database cluster");
 }
 
 void vxc_cluster_members_free(struct vxc_fsm *fsm)
@@ -193,7 +193,7 @@ static bool id_is_valid(const struct vxc_command *command, struct vxc_result *re
     if (command->a >= 1 && command->a <= UINT32_MAX) {
         return true;
     }
-    vxc_result_fail(result, VXC_EINVAL, "the id of a member is a number from 1 to 4294967295");
+    vxc_result_fail(result, VXC_EINVAL, "a member id must be a number from 1 to 4294967295");
     return false;
 }
 
@@ -227,13 +227,16 @@ static bool may_become(const struct vxc_cluster_members *set, const struct clust
             vxc_result_fail(result, VXC_ELIMIT, "the cluster has too many members");
         }
     } else if (before->gone) {
-        vxc_result_fail(result, VXC_EEXISTS,
-                        "this member was removed and never comes back: choose a new node id");
+        vxc_result_fail(
+            result, VXC_EEXISTS,
+            "this id belonged to a removed member and cannot be reused: choose a new node id");
     } else if (before->incarnation != 0 && wanted->incarnation != before->incarnation) {
-        vxc_result_fail(result, VXC_ECONFLICT,
-                        "the member of this id has another data directory: choose a new node id");
+        vxc_result_fail(
+            result, VXC_ECONFLICT,
+            "this id belongs to a member with a different data directory: choose a new node id");
     } else if (wanted->life < before->life) {
-        vxc_result_fail(result, VXC_ECONFLICT, "the member was started more often than that");
+        vxc_result_fail(result, VXC_ECONFLICT,
+                        "outdated announcement: the member has restarted since it was sent");
     }
     return result->code == 0;
 }
@@ -247,8 +250,9 @@ static void apply_set(struct vxc_fsm *fsm, const struct vxc_command *command,
 
     if (command->name.size > VXC_MEMBER_ADDRESS_SIZE_MAX ||
         (command->value.size != 0 && command->value.size != 8)) {
-        vxc_result_fail(result, VXC_EINVAL,
-                        "a member has an address of at most 299 bytes and a life of 8");
+        vxc_result_fail(
+            result, VXC_EINVAL,
+            "invalid member: the address must be at most 299 bytes and the run id 8 bytes");
         return;
     }
     if (!may_become(set, member, &wanted, result)) {
@@ -283,7 +287,7 @@ static void apply_forget(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     if (set->gone_count >= VXC_MEMBERS_FORGOTTEN_MAX) {
         vxc_result_fail(result, VXC_ELIMIT,
-                        "too many members were removed: restore a snapshot as a new cluster");
+                        "too many members have been removed: restore a snapshot as a new cluster");
         return;
     }
     if (member == NULL) {

@@ -12,7 +12,7 @@
 static inline void vxc_must(int rv)
 {
     if (rv != 0) {
-        vxc_fatal("state machine: %s while applying; give the node more memory and start it again",
+        vxc_fatal("state machine: %s while applying an entry; restart the node with more memory",
                   vxc_strerror(rv));
     }
 }

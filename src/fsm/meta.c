@@ -60,7 +60,8 @@ int vxc_meta_load(struct vxc_fsm *fsm, struct vxc_error *err)
     reader = vxc_reader(body);
     fsm->format = vxc_reader_u8(&reader);
     if (fsm->format > VXC_FORMAT_LATEST) {
-        return vxc_error_set(err, VXC_EVERSION, "meta: row \"fsm\" is of a newer version");
+        return vxc_error_set(err, VXC_EVERSION,
+                             "row \"fsm\" in database meta was written by a newer version");
     }
     fsm->bootstrapped = vxc_reader_u8(&reader) != 0;
     fsm->applied_position = vxc_reader_u32(&reader);
@@ -71,8 +72,9 @@ int vxc_meta_load(struct vxc_fsm *fsm, struct vxc_error *err)
         *words[i] = vxc_reader_u64(&reader);
     }
     if (!vxc_reader_at_end(&reader)) {
-        return vxc_error_set(err, VXC_ECORRUPT, "meta: row \"fsm\" has %zu bytes instead of %d",
-                             body.size, META_BODY_SIZE);
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "row \"fsm\" in database meta has %zu bytes, expected %d", body.size,
+                             META_BODY_SIZE);
     }
     memcpy(fsm->cluster_id, cluster_id.data, sizeof fsm->cluster_id);
     fsm->flushed_index = fsm->applied_index;

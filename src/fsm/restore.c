@@ -45,7 +45,7 @@ static void note_session(void *data, const struct vxc_session_view *view)
         r->session_capacity = r->session_capacity * 2 + 64;
         r->sessions = vxc_realloc(r->sessions, r->session_capacity * sizeof *r->sessions);
         if (r->sessions == NULL) {
-            vxc_fatal("out of memory for the sessions of a restore");
+            vxc_fatal("out of memory while restoring sessions");
         }
     }
     r->sessions[r->session_count++] = view->id;
@@ -166,13 +166,13 @@ static int edit(struct restore *r, struct vxc_error *err)
 
     if (fsm->applied_index != meta.applied_index) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "meta: row \"fsm\" is of entry %" PRIu64 ", the state of %" PRIu64,
+                             "row \"fsm\" in database meta is at entry %" PRIu64
+                             ", but the state is at entry %" PRIu64,
                              fsm->applied_index, meta.applied_index);
     }
     if (fsm->next_token > VXC_FENCING_TOKEN_MAX) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "meta: row \"fsm\" has a fencing token that no "
-                             "cluster lives long enough to give");
+                             "row \"fsm\" in database meta has an out-of-range fencing token");
     }
     memcpy(report->cluster_id, fsm->cluster_id, sizeof report->cluster_id);
     report->index = fsm->applied_index;

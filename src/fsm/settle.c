@@ -20,7 +20,7 @@ int vxc_fsm_settle(struct vxc_store *store, struct vxc_table *table,
         vxc_store_stats(store, &stats);
         vxc_check(stats.no_space); /* a synchronous commit is done, or has met no space */
         vxc_store_abandon(store);
-        return vxc_error_set(err, VXC_ENOSPC, "no space to write the state");
+        return vxc_error_set(err, VXC_ENOSPC, "not enough disk space to write the state");
     }
     vxc_table_thaw(table);
     vxc_table_end_turn(table);

@@ -19,8 +19,7 @@ uint64_t vxc_fsm_take_token(struct vxc_fsm *fsm)
 void vxc_fsm_damaged(struct vxc_fsm *fsm, enum vxc_database db, const char *what)
 {
     if (fsm->damage.code == 0) {
-        (void)vxc_error_set(&fsm->damage, VXC_ECORRUPT,
-                            "%s: %s: a row that no version of this program writes",
+        (void)vxc_error_set(&fsm->damage, VXC_ECORRUPT, "corrupt row in database %s: %s",
                             vxc_database_name(db), what);
     }
 }

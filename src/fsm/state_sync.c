@@ -65,7 +65,7 @@ int vxc_state_syncs_create(struct vxc_fsm *fsm, struct vxc_error *err)
         rv = load(fsm->state_syncs, key, body);
     }
     vxc_table_scan_close(scan);
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "cluster: a state sync cannot be read");
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "corrupt state sync row in database cluster");
 }
 
 void vxc_state_syncs_free(struct vxc_fsm *fsm)

@@ -159,7 +159,7 @@ int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_vie
         return VXC_ENOTFOUND;
     }
     if (!row_decode(body, view)) {
-        vxc_fsm_damaged(fsm, VXC_DB_CLUSTER, "user");
+        vxc_fsm_damaged(fsm, VXC_DB_CLUSTER, "malformed user");
         return VXC_ENOTFOUND;
     }
     return 0;
@@ -200,7 +200,7 @@ int vxc_users_create(struct vxc_fsm *fsm, struct vxc_error *err)
         rv = row_decode(body, &view) ? 0 : VXC_ECORRUPT;
     }
     vxc_table_scan_close(scan);
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "cluster: a user cannot be read");
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "corrupt user row in database cluster");
 }
 
 void vxc_users_free(struct vxc_fsm *fsm)
@@ -334,26 +334,26 @@ static const char *lists_problem(const struct vxc_command *command, struct vxc_u
     struct vxc_reader reader = vxc_reader(command->value);
 
     if (!vxc_user_name_is_valid(command->name)) {
-        return "the name of a user has 1 to 253 letters, digits and -_.@:/";
+        return "a user name must be 1 to 253 characters: letters, digits and -_.@:/";
     }
     if (!read_lists(&reader, lists)) {
-        return "a user has three lists";
+        return "malformed user: expected lists of grants, tokens and certificate names";
     }
     if (!is_list_of(lists->grants, UINT32_MAX, is_grant)) {
-        return "a grant is read, write or admin of a namespace, read or write of a prefix of names "
-               "in it, monitor, or operator";
+        return "invalid grant: expected read, write or admin on a namespace, read or write on a "
+               "name prefix, monitor, or operator";
     }
     if (!is_list_of(lists->tokens, VXC_USER_TOKENS_MAX, is_hash)) {
-        return "a user has at most 4 tokens, each as its SHA-256";
+        return "a user can have at most 4 tokens, each given as a SHA-256 hash";
     }
     if (!is_list_of(lists->certificates, UINT32_MAX, vxc_certificate_name_is_valid)) {
-        return "the name of a certificate has 1 to 253 letters, digits and -_.@:/, and may begin "
-               "with *.";
+        return "a certificate name must be 1 to 253 characters (letters, digits and -_.@:/) and "
+               "may start with \"*.\"";
     }
     if (vxc_user_is_refusal(command->name) &&
         !(is_empty(lists->grants) && is_empty(lists->tokens) &&
           is_list_of(lists->certificates, 1, is_key_name))) {
-        return "a refused certificate has no rights";
+        return "a revoked certificate cannot have grants, tokens or certificate names";
     }
     return NULL;
 }
@@ -388,16 +388,18 @@ static bool may_become(struct vxc_fsm *fsm, const struct vxc_command *command, b
                        const struct vxc_user_lists *wanted, size_t size, struct vxc_result *result)
 {
     if (known && (command->a & VXC_USER_NEW) != 0) {
-        vxc_result_fail(result, VXC_EEXISTS, "there is a user of this name");
+        vxc_result_fail(result, VXC_EEXISTS, "a user with this name already exists");
     } else if (!known && (command->a & VXC_USER_KNOWN) != 0) {
-        vxc_result_fail(result, VXC_ENOTFOUND, "there is no user of this name");
+        vxc_result_fail(result, VXC_ENOTFOUND, "user not found");
     } else if (!known && fsm->users->count >= VXC_USERS_MAX) {
-        vxc_result_fail(result, VXC_ELIMIT, "there are 10000 users, which is the limit");
+        vxc_result_fail(result, VXC_ELIMIT,
+                        "the limit of 10000 users is reached; remove a user first");
     } else if (size > VXC_USER_SIZE_MAX) {
         vxc_result_fail(result, VXC_ETOOBIG,
-                        "the grants and names of a user take more than 4 KiB, which is the limit");
+                        "the grants and certificate names of the user exceed the limit of 4 KiB");
     } else if (is_taken(fsm, command->name, wanted->certificates)) {
-        vxc_result_fail(result, VXC_ECONFLICT, "another user has a certificate of this name");
+        vxc_result_fail(result, VXC_ECONFLICT,
+                        "this certificate name already belongs to another user");
     }
     return result->code == 0;
 }
@@ -500,7 +502,8 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
 
 void vxc_user_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)
 {
-    struct vxc_page_source source = {.db = VXC_DB_CLUSTER, .damaged = "user", .read = read_row};
+    struct vxc_page_source source = {
+        .db = VXC_DB_CLUSTER, .damaged = "malformed user", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u8(&source.prefix, USER_TAG);

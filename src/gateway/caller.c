@@ -356,7 +356,8 @@ static void refuse_now(struct vxc_caller *caller, const struct vxc_pending *r)
 {
     vxc_reply_error(caller, r->kind, r->request_id, r->code, r->text);
     if (r->code == VXC_EVERSION) {
-        vxc_conn_cut(caller->conn, r->code, "no common protocol version", true);
+        vxc_conn_cut(caller->conn, r->code,
+                     "the client and the server have no protocol version in common", true);
     }
 }
 
@@ -408,7 +409,7 @@ void vxc_caller_leave(struct vxc_caller *caller)
 {
     vxc_caller_leave_because(
         caller, VXC_ENOTPRIMARY,
-        "this node is no longer the primary; resume the session at the new one");
+        "this node is no longer the primary; resume the session on the new primary");
 }
 
 void vxc_caller_leave_because(struct vxc_caller *caller, int code, const char *reason)
@@ -529,8 +530,9 @@ void vxc_pending_propose(struct vxc_pending *r, const struct vxc_command *comman
         vxc_pending_proposed(r);
     } else {
         vxc_pending_refuse(r, rv,
-                           rv == VXC_EBUSY ? "busy: too many requests wait for the log; try again"
-                                           : r->proposal.refusal);
+                           rv == VXC_EBUSY
+                               ? "busy: too many requests are waiting to be committed; retry later"
+                               : r->proposal.refusal);
     }
 }
 

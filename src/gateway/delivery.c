@@ -71,7 +71,7 @@ void vxc_delivery_reset(struct vxc_gateway *g)
     for (struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL; c = next) {
         next = LIST_NEXT(c, of_subscribers);
         if (vxc_delivery_is_behind(c)) {
-            vxc_delivery_cut(c, VXC_ENOTPRIMARY, "this node is replacing its state");
+            vxc_delivery_cut(c, VXC_ENOTPRIMARY, "this node is installing a snapshot");
         } else {
             vxc_delivery_free(c);
         }
@@ -220,12 +220,13 @@ static enum vxc_feed_status fill(struct vxc_caller *caller, uint64_t work_max)
     }
     g->delivery.work += work + (start == 0 && out->size > 0 ? WRITE_WORK : 0);
     if (rv != 0) {
-        vxc_delivery_cut(
-            caller, rv, rv == VXC_EDENIED ? caller->leave_reason : "an event could not be encoded");
+        vxc_delivery_cut(caller, rv,
+                         rv == VXC_EDENIED ? caller->leave_reason : "cannot encode an event");
         return VXC_FEED_LOST;
     }
     if (status == VXC_FEED_LOST) {
-        vxc_delivery_cut(caller, VXC_ERESYNC, "its missed events were dropped during the replay");
+        vxc_delivery_cut(caller, VXC_ERESYNC,
+                         "the events that the client missed were discarded during their replay");
     }
     return status;
 }

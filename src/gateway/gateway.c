@@ -168,8 +168,8 @@ static const char *unsupported_user_change(const struct vxc_gateway *g, const st
                                            const struct vxc_command *c)
 {
     if (!all_know_users(g)) {
-        return "not all members of the cluster are known to be of a release that has users: "
-               "start or upgrade them first";
+        return "cannot change users: some members are not known to run a release that supports "
+               "users; start or upgrade them first";
     }
     if (vxc_identity_change_widens(g, m)) {
         return "until all members are upgraded, this would restore the implicit write access of "
@@ -217,12 +217,12 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     if (rv == 0 && (frame->flags & VXC_FRAME_SEQUENCED) != 0 && vxc_caller_session(caller) == 0) {
         rv = VXC_ESESSION;
-        text = "a sequenced request needs a session on this connection";
+        text = "a request with a sequence number requires a session on this connection";
     }
     if (rv == 0 && m->kind == VXC_KIND_LOCK_ACQUIRE &&
         (vxc_caller_session(caller) == 0 || frame->sequence == 0)) {
         rv = VXC_ESESSION;
-        text = "a lock is owned by a session: open one and send a sequenced request";
+        text = "locks require a session: open one and send the request with a sequence number";
     }
     if (rv != 0) {
         vxc_pending_refuse(r, rv, text);
@@ -343,8 +343,9 @@ static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *fra
     if (caller->greeted || frame->kind != VXC_KIND_PEER_HELLO || g->options.on_peer == NULL) {
         g->stats.frames_refused_total++;
         vxc_conn_cut(conn, VXC_EPROTO,
-                     g->options.on_peer == NULL ? "a message between nodes; this one has no peers"
-                                                : "a message between nodes from a client",
+                     g->options.on_peer == NULL
+                         ? "received a peer message, but this node does not accept peers"
+                         : "received a peer message on a client connection",
                      true);
         return;
     }

@@ -52,7 +52,7 @@ static bool is_operators_work(const struct vxc_frame *frame)
 
 bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *frame)
 {
-    static const char reason[] = "all connections of this node are taken (--connections-max)";
+    static const char reason[] = "this node has reached its connection limit (--connections-max)";
 
     if (is_operators_hello(frame)) {
         caller->operates = true;
@@ -67,6 +67,6 @@ bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *fram
     if (frame->kind == VXC_KIND_HELLO) {
         vxc_reply_error(caller, frame->kind, frame->request_id, VXC_ELIMIT, reason);
     }
-    vxc_conn_cut(caller->conn, VXC_ELIMIT, "all connections are taken", true);
+    vxc_conn_cut(caller->conn, VXC_ELIMIT, "connection limit reached", true);
     return false;
 }

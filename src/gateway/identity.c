@@ -128,16 +128,18 @@ static void take_token(struct vxc_caller *caller, struct vxc_slice token)
 
     if (name.size == 0) {
         become(caller, vxc_slice_of_string("?"),
-               "the token is not one: it has the name of a user, a dot and 43 characters");
+               "malformed token: expected a user name, a dot and 43 characters");
         return;
     }
     secret = vxc_slice(token.data + name.size + 1, VXC_TOKEN_SECRET_SIZE);
     if (fsm == NULL) {
-        become(caller, name, "this node is getting its state from a peer, and knows nobody yet");
+        become(
+            caller, name,
+            "this node cannot authenticate clients until it has received a snapshot from a peer");
     } else if (vxc_fsm_user(fsm, name, &view) != 0 || !has_token(&view, secret)) {
         become(caller, name,
-               "no user has this token (any more); an operator gives out a new one with: vxc user "
-               "set NAME --token-out FILE");
+               "unknown or revoked token; an operator can issue a new one with: vxc user set NAME "
+               "--token-out FILE");
     } else {
         become(caller, name, NULL);
     }
@@ -207,9 +209,8 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
         if (its.user.size > 0 && owner.user.size > 0 && !vxc_slice_equal(its.user, owner.user)) {
             return (struct identity){
                 .user = first,
-                .refusal =
-                    "the names in the certificate belong to several users, present or "
-                    "removed; assign them to one with: vxc user set USER --certificate NAME"};
+                .refusal = "the names in the certificate belong to several existing or removed "
+                           "users; assign them to one with: vxc user set USER --certificate NAME"};
         }
         if (its.user.size > 0 && (owner.user.size == 0 || !its.is_retired)) {
             owner = its;
@@ -224,10 +225,10 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
         (owner.user.size == 0 || is_named(owner.user, g->options.node_name))) {
         return (struct identity){.user = vxc_slice_of_string(g->options.node_name)};
     }
-    return (struct identity){
-        .user = first,
-        .refusal = "no name in the certificate belongs to a user; an operator changes that with: "
-                   "vxc user set USER --certificate NAME"};
+    return (struct identity){.user = first,
+                             .refusal =
+                                 "no name in the certificate belongs to a user; an operator can "
+                                 "assign one with: vxc user set USER --certificate NAME"};
 }
 
 /* ---- certificates that are refused ---- */
@@ -249,10 +250,9 @@ static struct identity identity_of_certificate(const struct vxc_caller *caller)
     const char *names = c->names;
 
     if (caller->is_refused) {
-        return (struct identity){
-            .user = next_name(&names),
-            .refusal = "an operator has refused this certificate or its key (vxc cert refuse); ask "
-                       "for a certificate with a new key"};
+        return (struct identity){.user = next_name(&names),
+                                 .refusal = "this certificate or its key has been revoked (vxc "
+                                            "cert refuse); request a certificate with a new key"};
     }
     return c->problem[0] != '\0'
                ? (struct identity){.user = next_name(&names), .refusal = c->problem}
@@ -308,8 +308,9 @@ void vxc_identity_begin(struct vxc_caller *caller)
                g->options.certificate_of(g->options.data, caller->conn, &shown)) {
         look_at(caller, &shown);
     } else if (g->options.refuses_strangers && !vxc_conn_is_local(caller->conn)) {
-        become(caller, vxc_slice(NULL, 0),
-               "this node serves whoever has a certificate or a token: --tls, --token-file");
+        become(
+            caller, vxc_slice(NULL, 0),
+            "authentication required: use a client certificate (--tls) or a token (--token-file)");
     }
     caller->legacy = vxc_levels_in(caller, vxc_slice(NULL, 0));
     caller->levels = caller->legacy; /* until it enters another one */
@@ -374,18 +375,18 @@ bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice n
 const char *vxc_identity_change(const struct vxc_caller *caller)
 {
     if (is_refused(caller) != caller->is_refused) {
-        return caller->is_refused ? "its certificate is no longer refused"
-                                  : "its certificate was refused";
+        return caller->is_refused ? "the client certificate is no longer revoked; reconnect"
+                                  : "the client certificate was revoked";
     }
     if (caller->user != NULL && user_index(caller) != caller->user_index) {
-        return "its user was changed: say hello again";
+        return "the authenticated user was modified; reconnect";
     }
     if (caller->certificate != NULL && !caller->has_token) {
         const struct identity now = identity_of_certificate(caller);
 
         if (now.refusal != caller->refusal ||
             (now.refusal == NULL && !now.is_admin && !is_named(now.user, caller->user))) {
-            return "the user of its certificate was changed: say hello again";
+            return "the user of the client certificate changed; reconnect";
         }
     }
     return NULL;

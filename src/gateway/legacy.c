@@ -106,7 +106,7 @@ static void lock_command(struct vxc_pending *r, const struct vxc_message *m)
     struct vxc_command c = {.flags = VXC_COMMAND_LEGACY};
 
     if (caller->lease == NULL || !caller->lease->legacy) {
-        refuse(r, "locks are owned by nodes: send Join on this connection first");
+        refuse(r, "locks require an application node: send Join on this connection first");
         return;
     }
     c.session = caller->lease->session;
@@ -131,7 +131,7 @@ static void leave(struct vxc_pending *r, struct vxc_slice node_id)
     };
 
     if (close.session == 0) {
-        refuse(r, "no such node has joined");
+        refuse(r, "no application node with this id has joined");
         return;
     }
     vxc_pending_propose(r, &close);
@@ -177,7 +177,7 @@ void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame
             vxc_pending_propose(r, &c);
         }
     } else {
-        refuse(r, "not a request");
+        refuse(r, "the message is not a request");
     }
     vxc_caller_drain(caller);
 }
@@ -429,7 +429,7 @@ static void answer_whole(struct vxc_caller *caller, uint32_t request_id,
         vxc_reply_message(caller, request_id, 0, &reply);
     } else {
         vxc_reply_error(caller, m->kind, request_id, rv,
-                        rv == VXC_ETOOBIG ? "the answer does not fit into a frame" : NULL);
+                        rv == VXC_ETOOBIG ? "the response exceeds the maximum frame size" : NULL);
     }
     vxc_buffer_free(&w.cursor);
     vxc_buffer_free(&grouped);

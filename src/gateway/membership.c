@@ -247,8 +247,8 @@ static void refuse_taken(struct vxc_pending *r, uint64_t id)
     char text[160];
 
     (void)snprintf(text, sizeof text,
-                   "member %" PRIu64 " has this address: give the new member another one, or "
-                   "remove that member first (vxc member remove %" PRIu64 ")",
+                   "member %" PRIu64 " already has this address: use another address, or remove "
+                   "that member first (vxc member remove %" PRIu64 ")",
                    id, id);
     fail(r, VXC_EEXISTS, text);
 }
@@ -261,16 +261,16 @@ static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *ad
     uint64_t neighbour;
 
     if (!is_address(add->address)) {
-        fail(r, VXC_EINVAL, "the address of a member is HOST:PORT");
+        fail(r, VXC_EINVAL, "invalid member address: expected HOST:PORT");
         return;
     }
     set.a = (int64_t)(add->id != 0 ? add->id : free_id(g, add->address));
     if (is_member(g, (uint64_t)set.a)) {
-        fail(r, VXC_EEXISTS, "there is a member with this id");
+        fail(r, VXC_EEXISTS, "a member with this id already exists");
         return;
     }
     if (vxc_fsm_member(g->options.fsm, (uint64_t)set.a, &view) == 0 && view.gone) {
-        fail(r, VXC_EEXISTS, "a member with this id was removed: its id never comes back");
+        fail(r, VXC_EEXISTS, "this id belonged to a removed member and cannot be reused");
         return;
     }
     neighbour = member_at(g, add->address);
@@ -342,7 +342,7 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
         return;
     }
     if (g->change != NULL) {
-        fail(r, VXC_EBUSY, "another change of the members is under way");
+        fail(r, VXC_EBUSY, "another membership change is in progress");
         return;
     }
     g->change = r;
@@ -442,7 +442,7 @@ static void end_transfer(struct vxc_gateway *g, int code)
     if (code == 0) {
         answer_done(r, g->options.fsm != NULL ? vxc_fsm_applied_index(g->options.fsm) : 0);
     } else {
-        fail(r, code, "the other node did not take over in time; this one stays the primary");
+        fail(r, code, "the transfer of the primary role timed out; this node remains the primary");
     }
     vxc_caller_drain(r->caller);
 }

@@ -37,9 +37,9 @@ void vxc_reply_message(struct vxc_caller *caller, uint32_t request_id, uint8_t f
     if (rv == VXC_ETOOBIG && (flags & VXC_FRAME_EVENT) == 0 &&
         message->kind != VXC_KIND_ERROR_REPLY && message->kind != VXC_KIND_LEGACY_ERROR) {
         vxc_reply_error(caller, message->kind, request_id, VXC_ETOOBIG,
-                        "the answer does not fit into a frame; read it in pages");
+                        "the response exceeds the maximum frame size; read the data in pages");
     } else if (rv != 0) {
-        vxc_conn_cut(caller->conn, rv, "a reply could not be encoded", false);
+        vxc_conn_cut(caller->conn, rv, "cannot encode the response", false);
     } else if (out == &queued) {
         vxc_delivery_queue_replies(caller, vxc_buffer_slice(&queued));
     } else if (caller->early == NULL) {
@@ -92,13 +92,13 @@ static void refuse_as_backup(struct vxc_caller *caller, uint16_t kind, struct vx
         return;
     }
     if (status.primary_id == 0) {
-        (void)snprintf(text, room, "not the primary; no primary is known at present");
+        (void)snprintf(text, room, "not the primary; no primary is currently known");
     } else if (status.primary_id == g->options.node_id) {
         (void)snprintf(
             text, room,
-            "this node was not the primary when this began, and is now; say hello again");
+            "this node became the primary after the request or connection began; reconnect");
     } else {
-        (void)snprintf(text, room, "not the primary; it is node %" PRIu64 "%s%.*s",
+        (void)snprintf(text, room, "not the primary; the primary is node %" PRIu64 "%s%.*s",
                        status.primary_id, address.size != 0 ? " at " : "",
                        (int)(address.size < room / 2 ? address.size : room / 2),
                        address.size != 0 ? (const char *)address.data : "");
@@ -118,7 +118,7 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
         text = refusal;
     } else if (text == NULL) {
         text = code == VXC_EBUSY && g->options.replica == NULL
-                   ? "this node is getting its state from a peer; try again"
+                   ? "this node is receiving a snapshot from a peer; retry later"
                    : vxc_strerror(code);
     } else {
         text = vxc_limit_explain(caller, kind, text, refusal, sizeof refusal);

@@ -58,13 +58,13 @@ static void close_denied(struct vxc_caller *caller)
 {
     vxc_denied_remove(caller);
     if (caller->slot.is_excess) {
-        vxc_delivery_cut(caller, VXC_ELIMIT, "its user has reached the connection limit");
+        vxc_delivery_cut(caller, VXC_ELIMIT, "the user has reached its connection limit");
         return;
     }
     vxc_delivery_cut(caller, VXC_EDENIED,
                      caller->is_outdated       ? caller->leave_reason
                      : caller->refusal != NULL ? "authentication failed"
-                                               : "its user has no permissions");
+                                               : "the user has no permissions");
 }
 
 bool vxc_denied_yield_place(struct vxc_gateway *g, struct vxc_conn *guest)

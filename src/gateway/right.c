@@ -142,11 +142,11 @@ static void say_denied(const struct vxc_caller *caller, const struct vxc_message
                        char *text, size_t size)
 {
     static const char *const needs[] = {
-        [VXC_LEVEL_BIT(VXC_LEVEL_ANY)] = "may do nothing any more",
-        [VXC_LEVEL_BIT(VXC_LEVEL_READ)] = "may not read that",
-        [VXC_LEVEL_BIT(VXC_LEVEL_WRITE)] = "may not write that",
-        [VXC_LEVEL_BIT(VXC_LEVEL_ADMIN)] = "is no administrator",
-        [VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)] = "is no operator",
+        [VXC_LEVEL_BIT(VXC_LEVEL_ANY)] = "has no permissions",
+        [VXC_LEVEL_BIT(VXC_LEVEL_READ)] = "lacks read permission",
+        [VXC_LEVEL_BIT(VXC_LEVEL_WRITE)] = "lacks write permission",
+        [VXC_LEVEL_BIT(VXC_LEVEL_ADMIN)] = "lacks admin permission",
+        [VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)] = "lacks operator permission",
     };
     char where[NAMESPACE_SHOWN_MAX + 32] = "";
 

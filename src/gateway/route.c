@@ -17,7 +17,7 @@ static struct vxc_slice cursor(struct vxc_opt_bytes given)
 static int ttl(uint64_t ttl_ms, struct vxc_command *c, const char **text)
 {
     if (ttl_ms > INT64_MAX) {
-        *text = "the time to live is too long; 0 means for ever";
+        *text = "the TTL is too long; use 0 for no expiry";
         return VXC_EINVAL;
     }
     c->a = (int64_t)ttl_ms;
@@ -69,7 +69,8 @@ static int route_map(const struct vxc_message *m, struct vxc_command *c, const c
         return 0;
     case VXC_KIND_MAP_SCAN:
         if (m->map_scan.what < VXC_SCAN_KEYS || m->map_scan.what > VXC_SCAN_TIMED_ENTRIES) {
-            *text = "scan: what must be 1 (keys), 2 (values), 3 (entries) or 4 (timed entries)";
+            *text = "scan: the field \"what\" must be 1 (keys), 2 (values), 3 (entries) or 4 "
+                    "(entries with expiry times)";
             return VXC_EINVAL;
         }
         IS(MAP_SCAN), c->name = m->map_scan.map, c->key = cursor(m->map_scan.cursor);
@@ -166,7 +167,7 @@ static int route_multimap(const struct vxc_message *m, struct vxc_command *c, co
         return 0;
     case VXC_KIND_MULTIMAP_SCAN:
         if (m->multimap_scan.what < VXC_SCAN_KEYS || m->multimap_scan.what > VXC_SCAN_ENTRIES) {
-            *text = "scan: what must be 1 (keys), 2 (values) or 3 (entries)";
+            *text = "scan: the field \"what\" must be 1 (keys), 2 (values) or 3 (entries)";
             return VXC_EINVAL;
         }
         IS(MULTIMAP_SCAN), c->name = m->multimap_scan.multimap;
@@ -216,7 +217,7 @@ static int route_counter_or_lock(const struct vxc_message *m, struct vxc_command
         return 0;
     case VXC_KIND_LOCK_ACQUIRE:
         if (m->lock_acquire.wait_ms < -1) {
-            *text = "lock: wait_ms must be -1 (for ever), 0 (not at all) or a positive time";
+            *text = "lock: wait_ms must be -1 (wait indefinitely), 0 (do not wait) or positive";
             return VXC_EINVAL;
         }
         IS(LOCK_ACQUIRE), c->name = m->lock_acquire.lock, c->a = m->lock_acquire.wait_ms;
@@ -312,7 +313,7 @@ static int route_members(const struct vxc_message *m, struct vxc_buffer *scratch
         return 0;
     case VXC_KIND_WATCH_ADD:
         if (m->watch_add.kind < VXC_WATCH_MAP || m->watch_add.kind > VXC_WATCH_REGISTRATIONS) {
-            *text = "watch: unknown kind of thing to watch (1 to 7)";
+            *text = "watch: invalid target kind; expected 1 to 7";
             return VXC_EINVAL;
         }
         IS(WATCH_ADD), c->a = m->watch_add.kind, c->name = m->watch_add.name;
@@ -392,7 +393,7 @@ static int compare(struct vxc_slice payload, struct vxc_command *c, const char *
     struct vxc_message m;
 
     if (vxc_message_decode(VXC_KIND_COMPARE, payload, &m) != 0) {
-        *text = "transaction: a compare does not parse";
+        *text = "transaction: malformed comparison";
         return VXC_EINVAL;
     }
     switch (m.compare.target) {
@@ -406,7 +407,7 @@ static int compare(struct vxc_slice payload, struct vxc_command *c, const char *
         IS(COUNTER_GET);
         break;
     default:
-        *text = "transaction: a compare looks at map_get, set_contains or counter_get";
+        *text = "transaction: a comparison must use map_get, set_contains or counter_get";
         return VXC_EINVAL;
     }
     c->flags = m.compare.operator;
@@ -437,7 +438,8 @@ static int nested(struct vxc_list list, bool compares, struct vxc_buffer *out, c
         if (compares) {
             rv = compare(payload, &c, text);
         } else if (!allowed_in_transaction(kind) || vxc_message_decode(kind, payload, &m) != 0) {
-            *text = "transaction: only operations on maps, sets and counters, well formed";
+            *text = "transaction: malformed or unsupported operation; only map, set and counter "
+                    "operations are allowed";
             rv = VXC_EINVAL;
         } else {
             rv = vxc_route(&m, NULL, &c, text);
@@ -460,7 +462,7 @@ static int route_transaction(const struct vxc_msg_transaction *t, struct vxc_buf
     if (t->compares.count > VXC_TRANSACTION_OPS_MAX ||
         t->then_operations.count > VXC_TRANSACTION_OPS_MAX ||
         t->else_operations.count > VXC_TRANSACTION_OPS_MAX) {
-        *text = "transaction: too many operations (1024 at the most in each list)";
+        *text = "transaction: too many operations (the limit is 1024 per list)";
         return VXC_ETOOBIG;
     }
     rv = nested(t->compares, true, scratch, text);

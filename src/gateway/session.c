@@ -99,7 +99,7 @@ static void enter_namespace(struct vxc_pending *r, struct vxc_slice name)
     int rv = 0;
 
     if (!is_hello && !vxc_levels_are_some(levels)) {
-        vxc_pending_refuse(r, VXC_EDENIED, "this user has no right to that namespace");
+        vxc_pending_refuse(r, VXC_EDENIED, "the user has no permission in this namespace");
         return;
     }
     /* one that is not his looks to him like one that is not there */
@@ -111,8 +111,7 @@ static void enter_namespace(struct vxc_pending *r, struct vxc_slice name)
     }
     if (!found && !is_hello && vxc_gateway_serves(g) == 0) {
         vxc_pending_refuse(r, VXC_EDENIED,
-                           "there is no such namespace, and who only reads makes "
-                           "none");
+                           "namespace not found; creating it requires write permission");
         return;
     }
     if (!found) {
@@ -170,7 +169,7 @@ static void answer_session(struct vxc_caller *caller, uint32_t request_id,
 
 static void cut_others(struct vxc_lease *lease, const struct vxc_caller *caller)
 {
-    static const char resumed_elsewhere[] = "its session was resumed on another connection";
+    static const char resumed_elsewhere[] = "the session was resumed on another connection";
 
     while (lease->callers != NULL && lease->callers != caller) {
         struct vxc_caller *old = lease->callers;
@@ -316,7 +315,7 @@ static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
         vxc_audit_refused(caller, r->kind, lease->session, VXC_EDENIED,
                           "no permission in the namespace of the session");
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EDENIED,
-                        "this user has no right to the namespace of the session");
+                        "the user has no permission in the namespace of the session");
         return false;
     }
     what = review(caller, lease);
@@ -355,11 +354,12 @@ void vxc_session_resumed(struct vxc_pending *r)
     }
     if (lease == NULL) {
         vxc_reply_error(caller, r->kind, r->request_id, VXC_ESESSION,
-                        "no such session: it has expired or was closed; open a new one");
+                        "session not found: it has expired or was closed; open a new one");
         return;
     }
     if (!vxc_session_has_secret(&view, vxc_slice(r->payload + 8, SECRET_SIZE))) {
-        vxc_audit_refused(caller, r->kind, session, VXC_ESECRET, "wrong session secret");
+        vxc_audit_refused(caller, r->kind, session, VXC_ESECRET,
+                          "cannot resume the session: wrong session secret");
         vxc_reply_error(caller, r->kind, r->request_id, VXC_ESECRET, NULL);
         return;
     }
@@ -370,7 +370,7 @@ void vxc_session_resumed(struct vxc_pending *r)
     if (is_unsettled(lease, caller)) {
         vxc_lease_forget_review(lease);
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
-                        "writes of the session's previous user are still in the log; try again");
+                        "writes by the session's previous user are still in flight; retry later");
         return;
     }
     resync = caller->lease != lease; /* the connection that has the session has missed nothing */
@@ -395,7 +395,7 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
     if (m->kind == VXC_KIND_HELLO && (m->hello.version_min > VXC_PROTOCOL_VERSION ||
                                       m->hello.version_max < VXC_PROTOCOL_VERSION)) {
         /* in its turn; then the connection is cut */
-        vxc_pending_refuse(r, VXC_EVERSION, "this node speaks protocol version 1 only");
+        vxc_pending_refuse(r, VXC_EVERSION, "this node supports only protocol version 1");
     } else if (rv != 0 && m->kind != VXC_KIND_HELLO &&
                (rv == VXC_EBUSY || m->kind != VXC_KIND_USE_NAMESPACE)) {
         vxc_pending_refuse(r, rv, NULL);
@@ -439,7 +439,7 @@ bool vxc_session_result(struct vxc_pending *r, const struct vxc_result *result)
         if (result->replayed && !may_see_history(caller, caller->last_session)) {
             vxc_reply_error(
                 caller, r->kind, r->request_id, VXC_EDENIED,
-                "the earlier result of this request belongs to the user who opened the session");
+                "the cached result of this request belongs to the user who opened the session");
         } else {
             vxc_reply_result(caller, r, result);
         }

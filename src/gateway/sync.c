@@ -124,7 +124,7 @@ int vxc_sync_route(struct vxc_gateway *g, const struct vxc_msg_state_sync *sync,
     }
     vxc_buffer_free(&encoded);
     if (rv != 0) {
-        *text = rv == VXC_ETOOBIG ? "a name, key or value of the sync is too long" : NULL;
+        *text = rv == VXC_ETOOBIG ? "state sync: a name, key or value is too long" : NULL;
         return rv;
     }
     vxc_store_u32(g->scratch.data, count);

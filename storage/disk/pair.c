@@ -53,8 +53,7 @@ static int copy_load(struct vxc_pair *pair, int i, int folder, bool read_only,
     }
     if (st.st_size != (off_t)pair->size) {
         copy->rv = vxc_error_set(&copy->err, VXC_ECORRUPT,
-                                 "%s: offset %lld: the file ends here, it "
-                                 "should have %zu bytes",
+                                 "%s: offset %lld: unexpected end of file, expected %zu bytes",
                                  pair->name[i], (long long)st.st_size, pair->size);
         return 0;
     }
@@ -93,7 +92,7 @@ static int pair_choose(const struct copy copies[2], struct vxc_error *err)
         return VXC_ENOTFOUND;
     }
     *err = copies[0].rv == VXC_ECORRUPT ? copies[0].err : copies[1].err;
-    return vxc_error_prefix(err, "no valid copy is left");
+    return vxc_error_prefix(err, "neither copy is valid");
 }
 
 static void part_name(const struct vxc_pair *pair, int i, char part[VXC_PAIR_NAME_MAX + 8])
@@ -195,7 +194,7 @@ static int sync_names(const struct vxc_pair *pair, int folder, struct vxc_error 
     const int rv = vxc_disk_sync_folder(folder);
 
     return rv == 0 ? 0
-                   : vxc_error_set(err, rv, "flush the names of %s and %s: %s", pair->name[0],
+                   : vxc_error_set(err, rv, "fsync the directory of %s and %s: %s", pair->name[0],
                                    pair->name[1], strerror(errno));
 }
 

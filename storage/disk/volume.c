@@ -112,8 +112,7 @@ int vxc_volume_check(int fd, const char *path, struct vxc_error *err)
     }
     return vxc_error_set(
         err, VXC_EUNSUPPORTED,
-        "%s: lies on a file system of another machine (%s), which does not keep what a "
-        "node needs of it: take a folder on a disk of this machine, or on a block "
-        "device (iSCSI, a volume of the cloud)",
+        "%s: network file systems (%s) do not provide the guarantees that a node requires: use a "
+        "directory on a local disk or a block device (iSCSI, cloud volume)",
         path, type);
 }

@@ -57,7 +57,8 @@ static int set_names(struct vxc_aside *a, const char *target, struct vxc_error *
 
 static int fail_locked(const struct vxc_aside *a, struct vxc_error *err)
 {
-    return vxc_error_set(err, VXC_ELOCKED, "%s: another save is writing it", a->part);
+    return vxc_error_set(err, VXC_ELOCKED, "%s: another snapshot save is writing this file",
+                         a->part);
 }
 
 static int open_named(struct vxc_aside *a, struct vxc_error *err)
@@ -81,7 +82,7 @@ int vxc_aside_open(struct vxc_aside *a, const char *path, bool passing, struct v
 
     *a = (struct vxc_aside){.path = path, .fd = -1, .passing = passing};
     if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
-        return vxc_error_set(err, VXC_EINVAL, "%s: it is there, and not a regular file", path);
+        return vxc_error_set(err, VXC_EINVAL, "%s: exists and is not a regular file", path);
     }
     return set_names(a, path, err) != 0 ? VXC_ENOMEM : open_named(a, err);
 }
@@ -127,9 +128,9 @@ int vxc_aside_open_destination(struct vxc_aside *a, const char *path, struct vxc
                                              : open_in_temporary_directory(a, err);
     }
     if (destination.kind != VXC_DESTINATION_FILE) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "%s: is a pipe, a device or an open descriptor; name a regular file",
-                             path);
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "%s: is a pipe, a device or an open file descriptor; specify a regular file", path);
     }
     a->fd = vxc_unnamed_open(parent_of(a, parent));
     if (a->fd < 0) {
@@ -155,7 +156,7 @@ int vxc_aside_write(struct vxc_aside *a, uint64_t end, const void *bytes, size_t
         return failed(err, "write", name_of(a));
     }
     if (!a->passing && vxc_disk_trickle(&a->trickle, a->fd, end + size) != 0) {
-        return failed(err, "write out", name_of(a));
+        return failed(err, "flush", name_of(a));
     }
     return 0;
 }

@@ -94,7 +94,7 @@ int vxc_destination_find(const char *path, struct vxc_destination *d, struct vxc
     if (S_ISFIFO(status.st_mode) || S_ISCHR(status.st_mode)) {
         d->kind = VXC_DESTINATION_STREAM;
     } else if (!S_ISREG(status.st_mode)) {
-        return vxc_error_set(err, VXC_EINVAL, "%s: is a %s; name a file", path,
+        return vxc_error_set(err, VXC_EINVAL, "%s: is a %s; specify a file", path,
                              S_ISDIR(status.st_mode)   ? "directory"
                              : S_ISBLK(status.st_mode) ? "block device"
                                                        : "socket");

@@ -46,7 +46,7 @@ static int read_all(struct vxc_image_reader *r, int out, const char *out_path,
         }
         written += raw.size;
         if (out >= 0 && vxc_disk_trickle(&trickle, out, written) != 0) {
-            return failed(err, "write out", out_path);
+            return failed(err, "flush", out_path);
         }
         rv = vxc_image_tell(progress, step, r->offset, r->file_size, err);
         if (rv != 0) {
@@ -160,7 +160,7 @@ static int check_empty(int folder, const char *path, struct vxc_error *err)
     int rv = 0;
 
     if (dir == NULL) {
-        rv = failed(err, "read the folder", path);
+        rv = failed(err, "read directory", path);
         if (fd >= 0) {
             (void)close(fd); /* only a second name of it */
         }
@@ -170,8 +170,8 @@ static int check_empty(int folder, const char *path, struct vxc_error *err)
     while (rv == 0 && (entry = readdir(dir)) != NULL) {
         if (!vxc_image_is_volume_entry(entry->d_name)) {
             rv = vxc_error_set(err, VXC_EEXISTS,
-                               "%s: the folder is not empty (%s is in it); name an empty or a new "
-                               "one",
+                               "%s: the directory is not empty (it contains %s); specify an empty "
+                               "or new directory",
                                path, entry->d_name);
         }
     }
@@ -186,10 +186,10 @@ int vxc_image_take_folder(const char *path, int *folder, bool *made, struct vxc_
     int rv;
 
     if (!absent && !S_ISDIR(status.st_mode)) {
-        return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a folder", path);
+        return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a directory", path);
     }
     if (vxc_disk_open_folder(path, true, folder) != 0) {
-        return failed(err, "open the folder", path);
+        return failed(err, "open directory", path);
     }
     *made = absent;
     rv = check_empty(*folder, path, err);
@@ -215,7 +215,7 @@ int vxc_image_check_target(const char *path, struct vxc_error *err)
         return failed(err, "open", path);
     }
     if (lstat(path, &status) == 0) {
-        return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a folder", path);
+        return vxc_error_set(err, VXC_EEXISTS, "%s: exists and is not a directory", path);
     }
     (void)snprintf(parent, sizeof parent, "%s", path);
     return errno == ENOENT && eaccess(dirname(parent), W_OK | X_OK) == 0
@@ -274,8 +274,8 @@ static int check_state(int fd, const char *path, const struct vxc_image_info *in
     if (report.applied_index != info->applied_index || report.digest != info->digest ||
         report.rows != vxc_image_rows(info)) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "the state in it is not that of its header: index %" PRIu64
-                             " and %" PRIu64 " rows instead of %" PRIu64 " and %" PRIu64,
+                             "the state does not match the snapshot header: found index %" PRIu64
+                             " and %" PRIu64 " rows, expected %" PRIu64 " and %" PRIu64,
                              report.applied_index, report.rows, info->applied_index,
                              vxc_image_rows(info));
     }
@@ -321,7 +321,7 @@ static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
     }
     rv = read_all(&reader, scratch->fd, scratch->parent, progress, err);
     if (rv == VXC_ENOSPC && err != NULL) {
-        (void)vxc_error_prefix(err, "TMPDIR needs space for the unpacked state");
+        (void)vxc_error_prefix(err, "not enough space in TMPDIR to unpack the state");
     }
     if (rv == 0) {
         rv = check_state(scratch->fd, "data.mdb", &reader.info, progress, err);

@@ -20,7 +20,7 @@ static int open_file(const char *path, int flags, uint64_t file_bytes,
     int fd;
 
     if (file_bytes < VXC_IMAGE_HEADER_SIZE_MIN + VXC_IMAGE_TRAILER_HEAD_SIZE) {
-        return vxc_error_set(err, VXC_ECORRUPT, "an image cannot have %" PRIu64 " bytes",
+        return vxc_error_set(err, VXC_ECORRUPT, "invalid snapshot size of %" PRIu64 " bytes",
                              file_bytes);
     }
     fd = open(path, O_RDWR | O_CLOEXEC | flags, 0600);
@@ -122,8 +122,8 @@ static enum look look_at_trailer(struct vxc_image_arrival *a, struct vxc_slice b
     }
     if (a->good + whole != a->file_bytes) {
         (void)vxc_error_set(err, VXC_ECORRUPT,
-                            "offset %" PRIu64 ": the image ends here, not after the %" PRIu64
-                            " bytes that were announced",
+                            "offset %" PRIu64
+                            ": the snapshot ends before its announced size of %" PRIu64 " bytes",
                             a->good + whole, a->file_bytes);
         return PART_IS_BAD;
     }
@@ -159,7 +159,7 @@ static int keep(struct vxc_image_arrival *a, struct vxc_slice part, struct vxc_e
     if (vxc_disk_write(a->fd, a->good, part.data, part.size) != 0) {
         int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
 
-        return vxc_error_set(err, code, "writing the image: %s", strerror(errno));
+        return vxc_error_set(err, code, "cannot write the received snapshot: %s", strerror(errno));
     }
     vxc_disk_begin_flush(a->fd, a->good, part.size);
     a->good += part.size;
@@ -197,7 +197,7 @@ static int take(struct vxc_image_arrival *a, struct vxc_slice piece, struct vxc_
     int rv;
 
     if (piece.size > a->file_bytes - vxc_image_arrival_next(a)) {
-        return vxc_error_set(err, VXC_ECORRUPT, "more bytes than were announced");
+        return vxc_error_set(err, VXC_ECORRUPT, "the snapshot exceeds its announced size");
     }
     if (vxc_buffer_append(&a->waiting, piece.data, piece.size) != 0) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
@@ -211,7 +211,7 @@ static int take(struct vxc_image_arrival *a, struct vxc_slice piece, struct vxc_
         memmove(a->waiting.data, a->waiting.data + used, a->waiting.size);
     }
     if (vxc_image_arrival_next(a) == a->file_bytes && !a->ended) {
-        return vxc_error_set(err, VXC_ECORRUPT, "the image ends in the middle of a part");
+        return vxc_error_set(err, VXC_ECORRUPT, "the snapshot is truncated");
     }
     return 0;
 }
@@ -236,8 +236,8 @@ static int end_look(struct vxc_image_arrival *a, struct vxc_error *err)
     a->again = false;
     return ftruncate(a->fd, (off_t)a->good) == 0
                ? 0
-               : vxc_error_set(err, vxc_error_from_errno(errno), "cutting the image: %s",
-                               strerror(errno));
+               : vxc_error_set(err, vxc_error_from_errno(errno),
+                               "cannot truncate the received snapshot: %s", strerror(errno));
 }
 
 int vxc_image_arrival_look(struct vxc_image_arrival *a, struct vxc_error *err)
@@ -261,7 +261,7 @@ int vxc_image_arrival_look(struct vxc_image_arrival *a, struct vxc_error *err)
     if (got > 0) {
         rv = vxc_image_arrival_take(a, vxc_slice(piece.data, (size_t)got), err);
     } else if (got < 0) {
-        rv = vxc_error_set(err, VXC_EIO, "reading the image: %s", strerror(errno));
+        rv = vxc_error_set(err, VXC_EIO, "cannot read the received snapshot: %s", strerror(errno));
     }
     vxc_buffer_free(&piece);
     if (got == 0 || rv == VXC_ECORRUPT || rv == VXC_EVERSION) {

@@ -125,7 +125,7 @@ int vxc_image_unpack(enum vxc_image_compression compression, const struct vxc_im
                 uncompress(raw, &size, stored, chunk->stored_size) == Z_OK &&
                 size == chunk->raw_size;
     }
-    return whole ? 0 : damaged(err, offset, "a chunk that cannot be unpacked");
+    return whole ? 0 : damaged(err, offset, "cannot decompress the chunk");
 }
 
 /* ---- header ---- */
@@ -167,11 +167,11 @@ int vxc_image_header_encode(const struct vxc_image_info *info, struct vxc_buffer
 int vxc_image_header_size(const uint8_t *prefix, uint32_t *size, struct vxc_error *err)
 {
     if (memcmp(prefix, MAGIC, sizeof MAGIC) != 0) {
-        return damaged(err, 0, "not the beginning of a snapshot file");
+        return damaged(err, 0, "not a snapshot file");
     }
     *size = vxc_load_u32(prefix + AT_SIZE);
     if (*size < VXC_IMAGE_PREFIX_SIZE + 2 || *size > VXC_IMAGE_HEADER_SIZE_LIMIT) {
-        return damaged(err, AT_SIZE, "an impossible header size");
+        return damaged(err, AT_SIZE, "invalid header size");
     }
     return 0;
 }
@@ -180,15 +180,15 @@ static int check_header(const struct vxc_image_info *info, const uint8_t *bytes,
                         struct vxc_error *err)
 {
     if (bytes[AT_COMPRESSION] >= VXC_IMAGE_COMPRESSIONS) {
-        return damaged(err, AT_COMPRESSION, "an unknown compression");
+        return damaged(err, AT_COMPRESSION, "unknown compression method");
     }
     if (info->chunk_size < VXC_IMAGE_CHUNK_SIZE_MIN ||
         info->chunk_size > VXC_IMAGE_CHUNK_SIZE_MAX) {
-        return damaged(err, AT_CHUNK_SIZE, "an impossible chunk size");
+        return damaged(err, AT_CHUNK_SIZE, "invalid chunk size");
     }
     if (info->configuration_size > VXC_IMAGE_CONFIGURATION_MAX ||
         info->configuration_size != size - AT_CONFIGURATION) {
-        return damaged(err, AT_CONFIGURATION_SIZE, "a configuration of another size");
+        return damaged(err, AT_CONFIGURATION_SIZE, "invalid Raft configuration size");
     }
     return 0;
 }
@@ -199,15 +199,16 @@ int vxc_image_header_decode(const uint8_t *bytes, uint32_t size, struct vxc_imag
     int rv;
 
     if (vxc_load_u32(bytes + AT_CRC) != vxc_crc32(0, bytes + AT_SIZE, size - AT_SIZE)) {
-        return damaged(err, AT_CRC, "checksum mismatch of the header");
+        return damaged(err, AT_CRC, "checksum mismatch in the header");
     }
     if (vxc_load_u16(bytes + AT_VERSION) > VXC_IMAGE_VERSION) {
-        return vxc_error_set(err, VXC_EVERSION,
-                             "a snapshot file of version %u; this program reads up to %u",
-                             vxc_load_u16(bytes + AT_VERSION), VXC_IMAGE_VERSION);
+        return vxc_error_set(
+            err, VXC_EVERSION,
+            "the snapshot file has format version %u; this release supports up to %u",
+            vxc_load_u16(bytes + AT_VERSION), VXC_IMAGE_VERSION);
     }
     if (size < AT_CONFIGURATION || vxc_load_u16(bytes + AT_VERSION) == 0) {
-        return damaged(err, AT_SIZE, "not a header that any version writes");
+        return damaged(err, AT_SIZE, "invalid header");
     }
     info->version = vxc_load_u16(bytes + AT_VERSION);
     info->chunk_size = vxc_load_u32(bytes + AT_CHUNK_SIZE);
@@ -241,7 +242,7 @@ int vxc_image_part_of(const uint8_t *bytes, uint64_t offset, enum vxc_image_part
     } else if (memcmp(bytes, TRAILER_MARK, sizeof TRAILER_MARK) == 0) {
         *part = VXC_IMAGE_PART_TRAILER;
     } else {
-        return damaged(err, offset, "neither a chunk nor the trailer begins here");
+        return damaged(err, offset, "expected a chunk or the trailer");
     }
     return 0;
 }
@@ -277,17 +278,17 @@ int vxc_image_chunk_decode(const uint8_t head[VXC_IMAGE_CHUNK_HEAD_SIZE], uint64
     chunk->stored_size = vxc_load_u32(head + CHUNK_STORED);
     chunk->packed = (flags & CHUNK_PACKED) != 0;
     if (chunk->number != number) {
-        return damaged(err, offset + CHUNK_NUMBER, "a chunk out of order");
+        return damaged(err, offset + CHUNK_NUMBER, "chunk out of order");
     }
     if (chunk->raw_size == 0 || chunk->raw_size > info->chunk_size) {
-        return damaged(err, offset + CHUNK_RAW, "an impossible chunk size");
+        return damaged(err, offset + CHUNK_RAW, "invalid chunk size");
     }
     if (chunk->stored_size == 0 || (chunk->packed ? chunk->stored_size >= chunk->raw_size
                                                   : chunk->stored_size != chunk->raw_size)) {
-        return damaged(err, offset + CHUNK_STORED, "an impossible chunk size");
+        return damaged(err, offset + CHUNK_STORED, "invalid chunk size");
     }
     if (flags > CHUNK_PACKED || (chunk->packed && info->compression == VXC_IMAGE_PLAIN)) {
-        return damaged(err, offset + CHUNK_FLAGS, "unknown flags of a chunk");
+        return damaged(err, offset + CHUNK_FLAGS, "unknown chunk flags");
     }
     return 0;
 }
@@ -298,7 +299,7 @@ int vxc_image_chunk_check(const struct vxc_image_chunk *chunk,
 {
     return chunk->crc == chunk_crc(head, stored, chunk->stored_size)
                ? 0
-               : damaged(err, offset, "checksum mismatch of a chunk");
+               : damaged(err, offset, "checksum mismatch in a chunk");
 }
 
 /* ---- trailer ---- */
@@ -350,7 +351,7 @@ int vxc_image_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *size,
 {
     *size = vxc_load_u32(head + TRAILER_SIZE);
     if (*size < TRAILER_SIZE_MIN || *size > VXC_IMAGE_TRAILER_SIZE_MAX) {
-        return damaged(err, offset + TRAILER_SIZE, "an impossible trailer size");
+        return damaged(err, offset + TRAILER_SIZE, "invalid trailer size");
     }
     return 0;
 }
@@ -385,21 +386,21 @@ int vxc_image_trailer_decode(const uint8_t *bytes, uint32_t size, uint64_t offse
     struct vxc_reader reader;
 
     if (vxc_load_u32(bytes + size - 4) != trailer_crc(bytes, size)) {
-        return damaged(err, offset, "checksum mismatch of the trailer");
+        return damaged(err, offset, "checksum mismatch in the trailer");
     }
     if (vxc_load_u32(bytes + TRAILER_DATABASES + 4) != 0) {
-        return damaged(err, offset + TRAILER_DATABASES + 4, "unknown flags of the trailer");
+        return damaged(err, offset + TRAILER_DATABASES + 4, "unknown trailer flags");
     }
     if (vxc_load_u64(bytes + TRAILER_CHUNKS) != info->chunks ||
         vxc_load_u64(bytes + TRAILER_RAW) != info->raw_bytes ||
         vxc_load_u64(bytes + TRAILER_AT) != offset) {
-        return damaged(err, offset + TRAILER_CHUNKS, "the trailer has a wrong count of chunks");
+        return damaged(err, offset + TRAILER_CHUNKS, "wrong chunk count in the trailer");
     }
     reader = vxc_reader(vxc_slice(bytes + VXC_IMAGE_TRAILER_HEAD_SIZE, size - TRAILER_SIZE_MIN));
     if (read_databases(&reader, vxc_load_u32(bytes + TRAILER_DATABASES), info) != 0 ||
         !vxc_reader_at_end(&reader)) {
         return damaged(err, offset + VXC_IMAGE_TRAILER_HEAD_SIZE,
-                       "databases that no version of this program counts");
+                       "invalid database list in the trailer");
     }
     memcpy(info->sha256, bytes + size - TRAILER_TAIL_SIZE, VXC_IMAGE_SHA256_SIZE);
     info->file_bytes = offset + size;
@@ -419,5 +420,5 @@ int vxc_image_trailer_find(const uint8_t *bytes, uint32_t size, uint64_t offset,
             return vxc_image_trailer_decode(trailer, size - at, offset + at, info, err);
         }
     }
-    return damaged(err, offset + size, "the file ends here, without a trailer");
+    return damaged(err, offset + size, "unexpected end of file: the trailer is missing");
 }

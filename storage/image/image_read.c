@@ -43,8 +43,7 @@ static int take(struct vxc_image_reader *r, void *out, size_t size, struct vxc_e
                                  r->offset, strerror(errno));
         }
         if (n == 0) {
-            return vxc_error_set(err, VXC_ECORRUPT,
-                                 "offset %" PRIu64 ": the file ends here, in the middle",
+            return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": unexpected end of file",
                                  r->offset);
         }
         p += n;
@@ -185,12 +184,12 @@ static int check_end(struct vxc_image_reader *r, const uint8_t *bytes, uint32_t 
         return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
     }
     if (memcmp(sha256, r->info.sha256, sizeof sha256) != 0) {
-        return vxc_error_set(err, VXC_ECORRUPT,
-                             "offset %" PRIu64 ": the SHA-256 of the file does not match",
+        return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": SHA-256 checksum mismatch",
                              at + size - tail);
     }
     if (pread(r->fd, &more, 1, (off_t)r->offset) == 1) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": bytes after the end",
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "offset %" PRIu64 ": unexpected data after the end of the snapshot",
                              r->offset);
     }
     return VXC_ENOTFOUND;

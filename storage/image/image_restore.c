@@ -60,7 +60,7 @@ static int unpack(struct restore *r, const char *state, struct vxc_error *err)
     int rv;
 
     if (vxc_disk_open_folder(state, true, &fd) != 0) {
-        return failed(err, "make the folder", state);
+        return failed(err, "create directory", state);
     }
     rv = vxc_image_unpack_state(&r->reader, fd, state, false, r->progress, err);
     (void)close(fd); /* only read from */
@@ -153,7 +153,7 @@ static int make_node(struct restore *r, const char *path, struct vxc_error *err)
     int rv;
 
     if (mkdir(path, 0700) != 0) {
-        return failed(err, "make the folder", path);
+        return failed(err, "create directory", path);
     }
     rv = r->hooks->identify(r->hooks->data, path, err);
     rv = rv != 0 ? rv : vxc_owner_inherit(r->folder, err);
@@ -164,7 +164,7 @@ static int make_node(struct restore *r, const char *path, struct vxc_error *err)
         return failed(err, "flush", r->folder);
     }
     if (renameat(r->fd, IDENTITY_FOLDER "/node", r->fd, "node") != 0) {
-        return failed(err, "move the file node out of", path);
+        return failed(err, "move the identity file into place", path);
     }
     vxc_image_remove_folder(path);
     return vxc_disk_sync_folder(r->fd) == 0 ? 0 : failed(err, "flush", r->folder);

@@ -17,7 +17,7 @@ static int read_row(MDB_txn *txn, MDB_dbi dbi, const char *name, struct vxc_slic
     MDB_val v;
 
     if (mdb_get(txn, dbi, &k, &v) != 0) {
-        return vxc_error_set(err, VXC_ECORRUPT, "the row %s of meta is missing", name);
+        return vxc_error_set(err, VXC_ECORRUPT, "row %s is missing from database meta", name);
     }
     return vxc_store_row_decode(VXC_DB_META, key, v, body, err);
 }
@@ -35,7 +35,8 @@ static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_image_info *info, str
         return rv;
     }
     if (body.size > VXC_IMAGE_CONFIGURATION_MAX) {
-        return vxc_error_set(err, VXC_ECORRUPT, "a configuration of %zu bytes", body.size);
+        return vxc_error_set(err, VXC_ECORRUPT, "the Raft configuration is too large (%zu bytes)",
+                             body.size);
     }
     info->applied_index = meta.applied_index;
     info->applied_term = meta.applied_term;
@@ -92,7 +93,7 @@ static int describe(struct vxc_image_source *s, struct vxc_image_info *info, str
     }
     rv = count_databases(s, txn, info, err);
     if (rv == 0 && !s->store->db_known[VXC_DB_META]) {
-        rv = vxc_error_set(err, VXC_ECORRUPT, "%s/data.mdb: there is no database meta",
+        rv = vxc_error_set(err, VXC_ECORRUPT, "%s/data.mdb: database meta is missing",
                            s->store->path);
     }
     if (rv == 0) {

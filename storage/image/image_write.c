@@ -88,7 +88,7 @@ static int put_chunks(struct writer *w, struct vxc_error *err)
 
     while (rv == 0 && size == w->info.chunk_size) {
         if (w->info.chunks > UINT32_MAX) {
-            return vxc_error_set(err, VXC_ETOOBIG, "%s: too large for an image", w->aside->path);
+            return vxc_error_set(err, VXC_ETOOBIG, "%s: too large for a snapshot", w->aside->path);
         }
         rv = vxc_image_source_read(&w->source, w->raw, w->info.chunk_size, &size, err);
         if (rv == 0 && size > 0) {
@@ -156,8 +156,10 @@ static int check_part(struct writer *w, struct vxc_image_info *info, struct vxc_
 
     if (rv == 0 && (info->file_bytes != w->info.file_bytes || info->chunks != w->info.chunks ||
                     memcmp(info->sha256, w->info.sha256, sizeof info->sha256) != 0)) {
-        rv = vxc_error_set(err, VXC_ECORRUPT, "%s: reads differently from what was written",
-                           w->aside->path);
+        rv = vxc_error_set(
+            err, VXC_ECORRUPT,
+            "%s: verification failed: the data read back differs from the data written",
+            w->aside->path);
     }
     return rv;
 }

@@ -71,13 +71,13 @@ int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, stru
 
     if (bytes.size < VXC_INSTALL_HEAD_SIZE || bytes.size > VXC_INSTALL_SIZE_MAX ||
         memcmp(head, magic, sizeof magic) != 0) {
-        return damaged(err, "it is not the record of an install");
+        return damaged(err, "invalid file header");
     }
     if (vxc_load_u32(head + AT_CRC) != vxc_crc32(0, head + AT_VERSION, bytes.size - AT_VERSION)) {
-        return damaged(err, "the checksum is wrong");
+        return damaged(err, "checksum mismatch");
     }
     if (vxc_load_u16(head + AT_VERSION) != VERSION) {
-        return vxc_error_set(err, VXC_EVERSION, "version %u, written by a newer program",
+        return vxc_error_set(err, VXC_EVERSION, "format version %u was written by a newer release",
                              vxc_load_u16(head + AT_VERSION));
     }
     *install = (struct vxc_install){
@@ -92,7 +92,7 @@ int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, stru
     if (install->base.configuration.size != vxc_load_u32(head + AT_CONFIGURATION_SIZE) ||
         install->base.configuration.size == 0 || install->base.index == 0 ||
         install->base.term == 0 || install->base.configuration_index > install->base.index) {
-        return damaged(err, "it contradicts itself");
+        return damaged(err, "inconsistent contents");
     }
     return 0;
 }
@@ -205,7 +205,8 @@ int vxc_install_plan(const char *data, const struct vxc_install *install,
     int rv = open_place(&p, err);
 
     if (rv == 0 && !is_there(p.incoming, "state/data.mdb")) {
-        rv = vxc_error_set(err, VXC_ENOTFOUND, "%s/incoming/state: there is no state", data);
+        rv = vxc_error_set(err, VXC_ENOTFOUND, "%s/incoming/state: the received state is missing",
+                           data);
     }
     /* the new state's name, before the intent speaks of it */
     if (rv == 0 && vxc_disk_sync_folder(p.incoming) != 0) {
@@ -238,7 +239,7 @@ static int read_record(const struct place *p, uint8_t bytes[VXC_INSTALL_SIZE_MAX
                   : vxc_install_decode(vxc_slice(bytes, (size_t)size), install, err);
     (void)close(fd); /* only read from */
     if (rv == VXC_ECORRUPT) {
-        (void)vxc_error_prefix(err, "%s/install, which says how far an image was installed",
+        (void)vxc_error_prefix(err, "%s/install (progress record of a snapshot installation)",
                                p->data);
     } else if (rv == VXC_EVERSION) {
         (void)vxc_error_prefix(err, "%s/install", p->data);
@@ -265,8 +266,8 @@ static int replace_state(const struct place *p, struct vxc_error *err)
         return is_there(p->fd, "state")
                    ? 0
                    : vxc_error_set(err, VXC_ECORRUPT,
-                                   "%s: an image was to be installed, but neither it nor a state "
-                                   "is there",
+                                   "%s: cannot complete the snapshot installation: both the "
+                                   "received state and the current state are missing",
                                    p->data);
     }
     if (is_there(p->fd, "state")) {
@@ -338,7 +339,7 @@ static int raise_vote(const struct place *p, const struct vxc_install *install, 
     }
     vxc_vote_close(file);
     return rv == 0 ? 0
-                   : vxc_error_set(err, rv, "%s/vote: no space left on the disk to write it anew",
+                   : vxc_error_set(err, rv, "%s/vote: not enough disk space to rewrite the file",
                                    p->data);
 }
 

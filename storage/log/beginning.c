@@ -135,7 +135,7 @@ int vxc_beginning_write(const char *data, const struct vxc_beginning *b, struct 
     int rv;
 
     if (folder < 0) {
-        return failed(err, data, "open the folder");
+        return failed(err, data, "open directory");
     }
     rv = vxc_beginning_encode(b, &bytes);
     rv = rv != 0 ? vxc_error_set(err, rv, "%s/" VXC_BEGINNING_FILE ": %s", data, vxc_strerror(rv))
@@ -245,7 +245,7 @@ int vxc_beginning_append(const char *data, struct vxc_log *log, struct vxc_begin
         rv = vxc_log_durable_index(log) == b->index ? 0 : stats.lack;
     }
     return rv == 0 ? 0
-                   : vxc_error_set(err, rv, "%s/log: writing its first entry: %s", data,
+                   : vxc_error_set(err, rv, "%s/log: cannot write the first entry: %s", data,
                                    vxc_strerror(rv));
 }
 
@@ -321,14 +321,14 @@ int vxc_beginning_start(const char *data, uint64_t node_id, struct vxc_error *er
     int rv;
 
     if (folder < 0) {
-        return failed(err, data, "open the folder");
+        return failed(err, data, "open directory");
     }
     first = read_file(folder, ".", bytes, &b) == 0 && !b.started;
     rv = first ? begin(data, node_id, &b, err) : 0;
     if (rv == 0 && first && b.started) {
         rv = vxc_beginning_write(data, &b, err);
         if (rv == 0 && vxc_disk_sync_folder(folder) != 0) {
-            rv = failed(err, data, "flush the folder");
+            rv = failed(err, data, "fsync directory");
         }
     }
     (void)close(folder); /* only read from */

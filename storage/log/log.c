@@ -35,15 +35,15 @@ static int judge_base(void *data, const void *bytes, size_t size, uint64_t *sequ
     }
     if (o->node_id != 0 && id->node_id != o->node_id) {
         return vxc_error_set(err, VXC_EFOREIGN,
-                             "the log of node %" PRIu64 ", this is node %" PRIu64, id->node_id,
-                             o->node_id);
+                             "the Raft log belongs to node %" PRIu64 ", but this is node %" PRIu64,
+                             id->node_id, o->node_id);
     }
     if ((o->cluster_id_lo != 0 || o->cluster_id_hi != 0) &&
         (id->cluster_id_lo != 0 || id->cluster_id_hi != 0) &&
         (id->cluster_id_lo != o->cluster_id_lo || id->cluster_id_hi != o->cluster_id_hi)) {
         return vxc_error_set(err, VXC_EFOREIGN,
-                             "the log of cluster %016" PRIx64 "%016" PRIx64
-                             ", this is cluster %016" PRIx64 "%016" PRIx64,
+                             "the Raft log belongs to cluster %016" PRIx64 "%016" PRIx64
+                             ", but this is cluster %016" PRIx64 "%016" PRIx64,
                              id->cluster_id_hi, id->cluster_id_lo, o->cluster_id_hi,
                              o->cluster_id_lo);
     }
@@ -79,7 +79,7 @@ int log_base_store_first(struct vxc_log *log, struct vxc_log_base_record record,
     int rv = log_base_store(log, record);
 
     return rv == 0 ? 0
-                   : vxc_error_set(err, rv, "%s/base: no space left on the disk to write it anew",
+                   : vxc_error_set(err, rv, "%s/base: not enough disk space to rewrite the file",
                                    log->path);
 }
 
@@ -128,7 +128,7 @@ static int base_replace(struct vxc_log *log, const struct vxc_log_base *base,
 
 static int base_error(const struct vxc_log *log, int rv, struct vxc_error *err)
 {
-    return vxc_error_set(err, rv, "%s: storing a new base: %s", log->path,
+    return vxc_error_set(err, rv, "%s: cannot write the base record: %s", log->path,
                          rv == VXC_ENOMEM ? "out of memory" : "no space left on the disk");
 }
 
@@ -140,15 +140,15 @@ static int check_no_segments(struct vxc_log *log, struct vxc_error *err)
     int rv = 0;
 
     if (dir == NULL) {
-        return vxc_error_set(err, VXC_EIO, "%s: reading the folder: %s", log->path,
-                             strerror(errno));
+        return vxc_error_set(err, VXC_EIO, "%s: read directory: %s", log->path, strerror(errno));
     }
     while (rv == 0 && (entry = readdir(dir)) != NULL) {
         uint64_t number, first_index;
         if (vxc_log_segment_parse(entry->d_name, &number, &first_index)) {
-            rv = vxc_error_set(err, VXC_ECORRUPT,
-                               "%s/base-a: offset 0: missing, as base-b is, beside segment %s",
-                               log->path, entry->d_name);
+            rv = vxc_error_set(
+                err, VXC_ECORRUPT,
+                "%s/base-a: offset 0: base-a and base-b are both missing, but segment %s exists",
+                log->path, entry->d_name);
         }
     }
     (void)closedir(dir);
@@ -163,7 +163,7 @@ static int base_create(struct vxc_log *log, const struct vxc_log_options *option
     int rv = check_no_segments(log, err);
 
     if (rv == 0 && log->read_only) {
-        rv = vxc_error_set(err, VXC_ENOTFOUND, "%s: there is no log here", log->path);
+        rv = vxc_error_set(err, VXC_ENOTFOUND, "%s: no Raft log found", log->path);
     }
     rv = rv != 0 ? rv : vxc_volume_check(log->folder, log->path, err);
     if (rv != 0) {
@@ -293,7 +293,8 @@ static int make_ready(struct vxc_log *log, struct vxc_error *err)
     if (rv == 0) {
         log->keeper = vxc_log_keeper_create(log->device->event_fd);
         if (log->keeper == NULL) {
-            return vxc_error_set(err, VXC_ENOMEM, "%s: no thread for the log", log->path);
+            return vxc_error_set(err, VXC_ENOMEM, "%s: cannot start a thread for the Raft log",
+                                 log->path);
         }
         log_segment_upkeep(log);
     }
@@ -434,7 +435,8 @@ int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry
 
     if (index < log->first_index || index > log->last_index) {
         return vxc_error_set(err, VXC_ENOTFOUND,
-                             "%s: entry %" PRIu64 " is not in the log, which holds %" PRIu64
+                             "%s: entry %" PRIu64
+                             " is not in the Raft log, which contains entries %" PRIu64
                              " to %" PRIu64,
                              log->path, index, log->first_index, log->last_index);
     }
@@ -521,8 +523,9 @@ static int check_new_base(const struct vxc_log *log, const struct vxc_log_base *
         return vxc_error_set(err, VXC_EREADONLY, "%s: opened read-only", log->path);
     }
     if (base->configuration.size > VXC_LOG_CONFIGURATION_MAX) {
-        return vxc_error_set(err, VXC_ETOOBIG, "%s: a configuration of %zu bytes, at most %u",
-                             log->path, base->configuration.size, VXC_LOG_CONFIGURATION_MAX);
+        return vxc_error_set(err, VXC_ETOOBIG,
+                             "%s: the Raft configuration has %zu bytes; the limit is %u", log->path,
+                             base->configuration.size, VXC_LOG_CONFIGURATION_MAX);
     }
     return 0;
 }
@@ -556,11 +559,12 @@ int vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base, uint6
         return rv;
     }
     if (base->index < log->base.index || base->index > log->durable_index || term != base->term) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "%s: base %" PRIu64 " of term %" PRIu64 " is not a durable entry behind "
-            "base %" PRIu64 " (durable %" PRIu64 ", its term %" PRIu64 ")",
-            log->path, base->index, base->term, log->base.index, log->durable_index, term);
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%s: new base %" PRIu64 " (term %" PRIu64
+                             ") is not a durable entry at or after base %" PRIu64
+                             " (durable index %" PRIu64 ", term in the log %" PRIu64 ")",
+                             log->path, base->index, base->term, log->base.index,
+                             log->durable_index, term);
     }
     drop = droppable(log, base->index, trailing_bytes);
     rv = move_base(log, base, drop);

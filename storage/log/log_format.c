@@ -76,7 +76,8 @@ static int head_check(struct vxc_slice bytes, size_t size, const uint8_t magic[8
     uint16_t version;
 
     if (bytes.size < size) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %zu: %s is cut short", bytes.size, what);
+        return vxc_error_set(err, VXC_ECORRUPT, "offset %zu: unexpected end of file in %s",
+                             bytes.size, what);
     }
     if (memcmp(bytes.data + AT_MAGIC, magic, 8) != 0) {
         return vxc_error_set(err, VXC_ECORRUPT, "offset %d: not %s", AT_MAGIC, what);
@@ -87,9 +88,10 @@ static int head_check(struct vxc_slice bytes, size_t size, const uint8_t magic[8
     }
     version = vxc_load_u16(bytes.data + AT_VERSION);
     if (version != VXC_LOG_FORMAT_VERSION) {
-        return vxc_error_set(err, VXC_EVERSION,
-                             "offset %d: %s has format version %u, this program knows %u",
-                             AT_VERSION, what, version, VXC_LOG_FORMAT_VERSION);
+        return vxc_error_set(
+            err, VXC_EVERSION,
+            "offset %d: %s has format version %u; this release supports version %u", AT_VERSION,
+            what, version, VXC_LOG_FORMAT_VERSION);
     }
     return 0;
 }
@@ -143,7 +145,7 @@ int vxc_log_base_decode(struct vxc_slice bytes, struct vxc_log_base_record *reco
     size = vxc_reader_u32(&r);
     vxc_check(vxc_reader_ok(&r)); /* the header's size is fixed */
     if (size > VXC_LOG_CONFIGURATION_MAX || got.first_segment == 0 || got.start_sequence == 0) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %d: impossible numbers in a base record",
+        return vxc_error_set(err, VXC_ECORRUPT, "offset %d: invalid values in a base record",
                              AT_BODY);
     }
     got.configuration = vxc_slice(bytes.data + VXC_LOG_BASE_HEADER_SIZE, size);
@@ -190,7 +192,7 @@ int vxc_log_segment_decode(struct vxc_slice bytes, struct vxc_log_segment_header
     vxc_check(vxc_reader_ok(&r)); /* a block is larger than the header */
     if (got.size < 2 * VXC_LOG_BLOCK_SIZE || got.size % VXC_LOG_BLOCK_SIZE != 0 ||
         got.size > INT64_MAX || got.first_index == 0 || got.first_sequence == 0) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %d: impossible numbers in a segment header",
+        return vxc_error_set(err, VXC_ECORRUPT, "offset %d: invalid values in a segment header",
                              AT_BODY);
     }
     *header = got;
@@ -422,12 +424,11 @@ int vxc_log_record_decode(struct vxc_slice bytes, struct vxc_log_record *record,
     uint32_t type;
 
     if (bytes.size < VXC_LOG_RECORD_HEADER_SIZE) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %zu: a record is cut short", bytes.size);
+        return vxc_error_set(err, VXC_ECORRUPT, "offset %zu: truncated record", bytes.size);
     }
     payload_size = vxc_load_u32(p + RECORD_AT_SIZE);
     if (payload_size > VXC_ENTRY_SIZE_MAX || vxc_log_record_size(payload_size) > bytes.size) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %d: impossible size of a record",
-                             RECORD_AT_SIZE);
+        return vxc_error_set(err, VXC_ECORRUPT, "offset %d: invalid record size", RECORD_AT_SIZE);
     }
     if (vxc_load_u32(p + RECORD_AT_CRC) !=
         vxc_crc32(0, p + RECORD_AT_CHAIN,

@@ -24,7 +24,7 @@ static void wait_event(struct vxc_log_device *device)
 
     while (poll(&p, 1, -1) < 0) {
         if (errno != EINTR) {
-            vxc_fatal("log: poll failed: %s", strerror(errno));
+            vxc_fatal("Raft log: poll failed: %s", strerror(errno));
         }
     }
 }
@@ -49,7 +49,7 @@ static void ring_submit(struct vxc_log_device *device, struct vxc_log_write *wri
         rv = io_uring_submit(&ring->uring);
     } while (rv == -EINTR || rv == -EAGAIN);
     if (rv < 0) {
-        vxc_fatal("log: io_uring submit failed: %s", strerror(-rv));
+        vxc_fatal("Raft log: io_uring submit failed: %s", strerror(-rv));
     }
 }
 
@@ -301,7 +301,7 @@ int vxc_log_device_create(enum vxc_log_io kind, struct vxc_log_device **device,
         rv = threaded_create(device);
     }
     if (rv != 0) {
-        return vxc_error_set(err, rv, "%s is not available to the log",
+        return vxc_error_set(err, rv, "cannot use %s to write the Raft log",
                              kind == VXC_LOG_IO_THREAD ? "a thread" : "io_uring");
     }
     return 0;

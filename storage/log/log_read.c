@@ -150,7 +150,7 @@ static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
             h.offset != offset) {
             return vxc_error_set(err, VXC_ECORRUPT,
                                  "%s/%s: offset %" PRIu64
-                                 ": damaged unit (looking for entry %" PRIu64 ")",
+                                 ": corrupt write unit while reading entry %" PRIu64,
                                  log->path, segment->name, offset, index);
         }
         if (h.kind == VXC_LOG_UNIT_ENTRIES && index >= h.first_index &&
@@ -165,8 +165,8 @@ static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
         }
         offset += h.size;
     }
-    return vxc_error_set(err, VXC_ECORRUPT, "%s: entry %" PRIu64 " is not where it was", log->path,
-                         index);
+    return vxc_error_set(err, VXC_ECORRUPT, "%s: entry %" PRIu64 " is missing from its segment",
+                         log->path, index);
 }
 
 static int read_record(struct vxc_log *log, uint64_t index, struct vxc_log_record *record,
@@ -195,7 +195,7 @@ static int read_record(struct vxc_log *log, uint64_t index, struct vxc_log_recor
             (record->index == index && record->term != vxc_log_term(log, index))) {
             r->at_unit = false;
             return vxc_error_set(err, VXC_ECORRUPT,
-                                 "%s/%s: offset %" PRIu64 ": entry %" PRIu64 " is damaged",
+                                 "%s/%s: offset %" PRIu64 ": entry %" PRIu64 " is corrupt",
                                  log->path, segment_by_number(log, r->segment)->name,
                                  r->unit.offset + r->record_offset, r->record_index);
         }

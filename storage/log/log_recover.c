@@ -109,8 +109,7 @@ static int list_files(struct scan *s)
     int rv = 0;
 
     if (dir == NULL) {
-        rv = vxc_error_set(s->err, VXC_EIO, "%s: reading the folder: %s", log->path,
-                           strerror(errno));
+        rv = vxc_error_set(s->err, VXC_EIO, "%s: read directory: %s", log->path, strerror(errno));
         if (fd >= 0) {
             (void)close(fd); /* opened for reading */
         }
@@ -120,8 +119,7 @@ static int list_files(struct scan *s)
         rv = note_file(s, entry->d_name);
     }
     if (rv == 0 && errno != 0) {
-        rv = vxc_error_set(s->err, VXC_EIO, "%s: reading the folder: %s", log->path,
-                           strerror(errno));
+        rv = vxc_error_set(s->err, VXC_EIO, "%s: read directory: %s", log->path, strerror(errno));
     } else if (rv != 0) {
         (void)vxc_error_set(s->err, rv, "%s: out of memory", log->path);
     }
@@ -140,7 +138,8 @@ static int check_files(struct scan *s)
 
     for (size_t i = 0; i < s->file_count; i++, expected++) {
         if (s->files[i].number < expected) {
-            return vxc_error_set(s->err, VXC_ECORRUPT, "%s/%s: offset 0: a second segment %" PRIu64,
+            return vxc_error_set(s->err, VXC_ECORRUPT,
+                                 "%s/%s: offset 0: duplicate file for segment %" PRIu64,
                                  s->log->path, s->files[i].name, s->files[i].number);
         }
         if (s->files[i].number > expected) {
@@ -205,11 +204,11 @@ static int check_owner(struct scan *s, const struct log_segment *segment,
     const struct vxc_log_identity *own = &s->log->identity;
 
     if (found->log_id != own->log_id || found->node_id != own->node_id) {
-        return vxc_error_set(s->err, VXC_EFOREIGN,
-                             "%s/%s: offset 16: a segment of node %" PRIu64 "'s log %016" PRIx64
-                             "; this is node %" PRIu64 "'s log %016" PRIx64,
-                             s->log->path, segment->name, found->node_id, found->log_id,
-                             own->node_id, own->log_id);
+        return vxc_error_set(
+            s->err, VXC_EFOREIGN,
+            "%s/%s: offset 16: the segment belongs to node %" PRIu64 ", log id %016" PRIx64
+            ", but this is node %" PRIu64 ", log id %016" PRIx64,
+            s->log->path, segment->name, found->node_id, found->log_id, own->node_id, own->log_id);
     }
     return 0;
 }
@@ -259,7 +258,7 @@ static int open_segment(struct scan *s, size_t i, struct log_segment *segment, b
     segment->size = (uint64_t)st.st_size / VXC_LOG_BLOCK_SIZE * VXC_LOG_BLOCK_SIZE;
     *bad = segment->size == 0;
     if (*bad) {
-        (void)vxc_error_set(&s->hole_err, VXC_ECORRUPT, "offset %lld: the file ends here",
+        (void)vxc_error_set(&s->hole_err, VXC_ECORRUPT, "offset %lld: unexpected end of file",
                             (long long)st.st_size);
         return 0;
     }
@@ -283,17 +282,16 @@ static int open_segment(struct scan *s, size_t i, struct log_segment *segment, b
     }
     if (segment->header.size != (uint64_t)st.st_size) {
         return vxc_error_set(s->err, VXC_ECORRUPT,
-                             "%s/%s: offset %lld: the file ends here, it should have %" PRIu64
-                             " bytes",
+                             "%s/%s: offset %lld: wrong file size, expected %" PRIu64 " bytes",
                              log->path, segment->name, (long long)st.st_size, segment->header.size);
     }
     if (segment->header.number != segment->number ||
         segment->header.first_index != segment->first_index) {
-        return vxc_error_set(s->err, VXC_ECORRUPT,
-                             "%s/%s: offset 0: this is segment %" PRIu64 " from entry %" PRIu64
-                             " under a wrong name",
-                             log->path, segment->name, segment->header.number,
-                             segment->header.first_index);
+        return vxc_error_set(
+            s->err, VXC_ECORRUPT,
+            "%s/%s: offset 0: the file name does not match its header (segment %" PRIu64
+            ", first entry %" PRIu64 ")",
+            log->path, segment->name, segment->header.number, segment->header.first_index);
     }
     segment->first_sequence = segment->header.first_sequence;
     segment->first_chain = segment->header.prev_chain;
@@ -476,8 +474,10 @@ static int search_rest(struct scan *s, size_t i, const struct log_segment *segme
         memset(&later, 0, sizeof later);
         rv = open_segment(s, j, &later, &bad);
         if (rv == 0 && bad && later.number <= s->log->record.head_segment) {
-            rv = vxc_error_set(s->err, VXC_ECORRUPT, "%s/%s: %s; the segment was durable",
-                               s->log->path, later.name, s->hole_err.text);
+            rv =
+                vxc_error_set(s->err, VXC_ECORRUPT,
+                              "%s/%s: %s; this Raft log segment was already durable and is corrupt",
+                              s->log->path, later.name, s->hole_err.text);
         }
         if (rv == 0 && later.size > 0) {
             rv = search(s, &later, VXC_LOG_BLOCK_SIZE, &ignored);
@@ -617,7 +617,7 @@ static int cut_segments(struct scan *s, size_t keep)
         }
     }
     if (vxc_disk_sync_folder(log->folder) != 0) {
-        return io_error(s, "", "flush of the folder", VXC_EIO);
+        return io_error(s, "", "fsync directory", VXC_EIO);
     }
     return 0;
 }
@@ -683,15 +683,16 @@ static int check_base(struct scan *s)
     }
     if (log->last_index < record->index) {
         return vxc_error_set(s->err, VXC_ECORRUPT,
-                             "%s: offset 0: the log ends at entry %" PRIu64
+                             "%s: offset 0: the Raft log ends at entry %" PRIu64
                              ", but the base record covers entry %" PRIu64,
                              log->path, log->last_index, record->index);
     }
     if (log->first_index <= record->index && vxc_log_term(log, record->index) != record->term) {
-        return vxc_error_set(
-            s->err, VXC_ECORRUPT,
-            "%s: offset 0: entry %" PRIu64 " has term %" PRIu64 ", the base record says %" PRIu64,
-            log->path, record->index, vxc_log_term(log, record->index), record->term);
+        return vxc_error_set(s->err, VXC_ECORRUPT,
+                             "%s: offset 0: entry %" PRIu64 " has term %" PRIu64
+                             ", but the base record has term %" PRIu64,
+                             log->path, record->index, vxc_log_term(log, record->index),
+                             record->term);
     }
     return 0;
 }

@@ -161,8 +161,9 @@ int log_segment_prepare_now(struct vxc_log *log, struct vxc_error *err)
         .folder = log->folder, .open_flags = log->device->open_flags, .size = log->segment_size};
     prepare_run(&p->job);
     if (p->job.rv != 0) {
-        return vxc_error_set(err, p->job.rv, "%s: preparing a segment of %llu bytes: %s", log->path,
-                             (unsigned long long)p->size, strerror(p->errnum));
+        return vxc_error_set(err, p->job.rv,
+                             "%s: cannot preallocate a Raft log segment of %llu bytes: %s",
+                             log->path, (unsigned long long)p->size, strerror(p->errnum));
     }
     log->spare = p->made;
     return 0;
@@ -266,7 +267,7 @@ static int give_name(struct log_segment *segment, const char **step)
     uint8_t *block = vxc_disk_memory(VXC_LOG_BLOCK_SIZE);
     int rv = VXC_ENOMEM;
 
-    *step = "memory";
+    *step = "memory allocation";
     if (block == NULL) {
         return rv;
     }
@@ -297,7 +298,7 @@ static int activate(struct log_segment *segment, const char **step)
     int rv = segment->named ? 0 : give_name(segment, step);
 
     if (rv == 0) {
-        *step = "flush of the folder";
+        *step = "directory fsync";
         rv = vxc_disk_sync_folder(log->folder);
     }
     if (rv == 0) { /* from now on a log without this segment is a damaged one */

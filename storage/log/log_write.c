@@ -508,7 +508,8 @@ int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err)
     }
     if (index <= log->base.index || index < log->first_index) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "%s: entry %" PRIu64 " is covered by the state: it cannot be removed",
+                             "%s: cannot remove entry %" PRIu64
+                             ": it is already applied to the state",
                              log->path, index);
     }
     rv = log_read_chain(log, index - 1, &prev_chain, err);
@@ -520,7 +521,8 @@ int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err)
         return 0;
     }
     if (log_segment_is_full(log, VXC_LOG_UNIT_HEADER_SIZE)) {
-        return vxc_error_set(err, VXC_ENOSPC, "%s: no space to truncate", log->path);
+        return vxc_error_set(err, VXC_ENOSPC, "%s: not enough disk space to truncate the Raft log",
+                             log->path);
     }
     log_unit_forget_waiting(log);
     log_drain(log);

@@ -61,8 +61,9 @@ static int record_decode(const uint8_t *bytes, uint64_t size, struct record *r,
                          struct vxc_error *err)
 {
     if (size != VOTE_SIZE) {
-        return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": a vote has %d bytes", size,
-                             VOTE_SIZE);
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "offset %" PRIu64 ": wrong size for a vote file, expected %d bytes",
+                             size, VOTE_SIZE);
     }
     if (memcmp(bytes + AT_MAGIC, MAGIC, sizeof MAGIC) != 0) {
         return vxc_error_set(err, VXC_ECORRUPT, "offset %d: not a vote file", AT_MAGIC);
@@ -72,8 +73,8 @@ static int record_decode(const uint8_t *bytes, uint64_t size, struct record *r,
     }
     if (vxc_load_u16(bytes + AT_VERSION) != VOTE_VERSION) {
         return vxc_error_set(err, VXC_EVERSION,
-                             "offset %d: format version %u, this program knows %d", AT_VERSION,
-                             vxc_load_u16(bytes + AT_VERSION), VOTE_VERSION);
+                             "offset %d: format version %u; this release supports version %d",
+                             AT_VERSION, vxc_load_u16(bytes + AT_VERSION), VOTE_VERSION);
     }
     r->node_id = vxc_load_u64(bytes + AT_NODE_ID);
     r->cluster_id_lo = vxc_load_u64(bytes + AT_CLUSTER_LO);
@@ -112,8 +113,8 @@ static int judge(void *data, const void *bytes, size_t size, uint64_t *sequence,
     }
     if (r.node_id != *node_id) {
         return vxc_error_set(err, VXC_EFOREIGN,
-                             "the vote of node %" PRIu64 ", this is node %" PRIu64, r.node_id,
-                             *node_id);
+                             "the vote file belongs to node %" PRIu64 ", but this is node %" PRIu64,
+                             r.node_id, *node_id);
     }
     *sequence = r.sequence;
     return 0;
@@ -185,7 +186,7 @@ int vxc_vote_bind(struct vxc_vote_file *file, uint64_t cluster_id_lo, uint64_t c
     }
     if (r->cluster_id_lo != 0 || r->cluster_id_hi != 0) {
         return vxc_error_set(err, VXC_EFOREIGN,
-                             "the vote belongs to cluster %016" PRIx64 "%016" PRIx64,
+                             "the vote file belongs to cluster %016" PRIx64 "%016" PRIx64,
                              r->cluster_id_hi, r->cluster_id_lo);
     }
     record.cluster_id_lo = cluster_id_lo;
@@ -193,7 +194,8 @@ int vxc_vote_bind(struct vxc_vote_file *file, uint64_t cluster_id_lo, uint64_t c
     rv = store(file, record);
     return rv == 0
                ? 0
-               : vxc_error_set(err, rv, "storing the vote: %s; make room and start the node again",
+               : vxc_error_set(err, rv,
+                               "cannot store the vote: %s; free disk space and restart the node",
                                vxc_strerror(rv));
 }
 

@@ -65,7 +65,8 @@ static int open_env(struct vxc_store *store, const char *path, uint64_t map_size
         /* The meta pages were found good before, so it is the lock file, which LMDB would have made
          * anew if nobody else held it. */
         return vxc_error_set(err, VXC_ELOCKED,
-                             "%s/lock.mdb: damaged, and another process uses the state: stop it",
+                             "%s/lock.mdb: the lock file is corrupt and another process is using "
+                             "the state; stop that process",
                              path);
     }
     if (rc != 0) {
@@ -190,7 +191,7 @@ static int bear(struct vxc_store *store, const char *path, struct vxc_error *err
     int rc;
 
     if (mkdir(path, 0700) != 0) {
-        return file_error(err, "create the folder", path);
+        return file_error(err, "create directory", path);
     }
     write_in_place(path);
     rv = open_env(store, path, store->options.map_size, err);
@@ -201,7 +202,7 @@ static int bear(struct vxc_store *store, const char *path, struct vxc_error *err
         rc = vxc_store_commit_birth(store);
         rc = rc == 0 ? mdb_env_sync(store->env, 1) : rc;
         if (rc != 0) {
-            rv = vxc_store_fail(store, err, rc, "write the first rows");
+            rv = vxc_store_fail(store, err, rc, "write the initial rows");
         }
     }
     vxc_store_close_env(store);

@@ -149,14 +149,14 @@ static int write_steps(struct vxc_store *store, struct vxc_store_copy *copy, int
         done += got;
         rv = rv != 0 ? rv : vxc_disk_trickle(&trickle, fd, done);
         if (rv != 0) {
-            return vxc_store_fail(store, err, errno, "write a smaller copy");
+            return vxc_store_fail(store, err, errno, "write the compacted copy");
         }
         if (!go_on(store, done)) {
-            return vxc_error_set(err, VXC_ECANCELED, "given up");
+            return vxc_error_set(err, VXC_ECANCELED, "compaction canceled");
         }
     } while (got == STEP_SIZE);
     step("written");
-    return fsync(fd) == 0 ? 0 : vxc_store_fail(store, err, errno, "flush a smaller copy");
+    return fsync(fd) == 0 ? 0 : vxc_store_fail(store, err, errno, "flush the compacted copy");
 }
 
 static int write_copy(struct vxc_store *store, int fd, go_on_cb go_on, struct vxc_error *err)
@@ -185,13 +185,14 @@ static int make_copy(struct vxc_store *store, go_on_cb go_on, struct vxc_error *
     make_path(store, "compact.part", part);
     fd = open(part, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0) {
-        return vxc_store_fail(store, err, errno, "make a smaller copy");
+        return vxc_store_fail(store, err, errno, "create the compacted copy");
     }
     step("begun");
     rv = write_copy(store, fd, go_on, err);
     rv = rv != 0 ? rv : vxc_verify_file(fd, part, &report, err);
     if (rv == 0 && report.digest != store->writer.sums.total) {
-        rv = vxc_error_set(err, VXC_ECORRUPT, "%s: is not the state", part);
+        rv = vxc_error_set(err, VXC_ECORRUPT,
+                           "%s: the digest of the compacted copy does not match the state", part);
     }
     (void)close(fd); /* it was flushed */
     if (rv != 0) {

@@ -60,7 +60,7 @@ static void write_all(MDB_env *env, FILE *out)
     }
     rc = mdb_txn_begin(env, NULL, MDB_RDONLY, &txn);
     if (rc != 0) {
-        (void)fprintf(out, "it cannot be read: %s\n", mdb_strerror(rc));
+        (void)fprintf(out, "cannot read the state file: %s\n", mdb_strerror(rc));
         return;
     }
     write_free_pages(txn, out);
@@ -84,7 +84,7 @@ void vxc_store_write_figures(const char *path, FILE *out)
 
     (void)fprintf(out, "%s\n", mdb_version(NULL, NULL, NULL));
     if (rc != 0) {
-        (void)fprintf(out, "%s cannot be opened: %s\n", path, mdb_strerror(rc));
+        (void)fprintf(out, "cannot open %s: %s\n", path, mdb_strerror(rc));
         return;
     }
     write_all(env, out);

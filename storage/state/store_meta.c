@@ -31,13 +31,14 @@ int vxc_store_row_decode(enum vxc_database db, struct vxc_slice key, MDB_val val
     struct vxc_slice rest;
 
     if (value.mv_size < VXC_ROW_CHECKSUM_SIZE) {
-        return vxc_error_set(err, VXC_ECORRUPT, "row of %zu bytes in %s, key %s", value.mv_size,
-                             vxc_database_name(db), printable(key, text, sizeof text));
+        return vxc_error_set(err, VXC_ECORRUPT, "truncated row (%zu bytes) in %s, key %s",
+                             value.mv_size, vxc_database_name(db),
+                             printable(key, text, sizeof text));
     }
     rest = vxc_slice((const uint8_t *)value.mv_data + VXC_ROW_CHECKSUM_SIZE,
                      value.mv_size - VXC_ROW_CHECKSUM_SIZE);
     if (vxc_row_is_header(db, key) && rest.size < VXC_ROW_HEADER_SIZE_MIN) {
-        return vxc_error_set(err, VXC_ECORRUPT, "object header of %zu bytes in %s, key %s",
+        return vxc_error_set(err, VXC_ECORRUPT, "truncated object header (%zu bytes) in %s, key %s",
                              rest.size, vxc_database_name(db), printable(key, text, sizeof text));
     }
     if (vxc_load_u64(value.mv_data) != vxc_row_checksum(db, key, rest)) {
@@ -65,8 +66,8 @@ int vxc_store_commit_decode(struct vxc_slice body, struct vxc_store_meta *meta,
                             struct vxc_store_sums *sums, struct vxc_error *err)
 {
     if (body.size < VXC_STORE_COMMIT_SIZE) {
-        return vxc_error_set(err, VXC_ECORRUPT, "row %s of %zu bytes in meta", VXC_STORE_KEY_COMMIT,
-                             body.size);
+        return vxc_error_set(err, VXC_ECORRUPT, "truncated row %s (%zu bytes) in database meta",
+                             VXC_STORE_KEY_COMMIT, body.size);
     }
     meta->applied_index = vxc_load_u64(body.data);
     meta->applied_term = vxc_load_u64(body.data + 8);
@@ -83,12 +84,14 @@ int vxc_store_format_check(struct vxc_slice body, struct vxc_error *err)
     uint32_t version;
 
     if (body.size < VXC_STORE_FORMAT_SIZE || memcmp(body.data, VXC_STORE_FORMAT_MAGIC, 8) != 0) {
-        return vxc_error_set(err, VXC_EFOREIGN, "the row %s in meta is not of this program",
+        return vxc_error_set(err, VXC_EFOREIGN,
+                             "not a vertx-cluster state file: row %s in database meta is invalid",
                              VXC_STORE_KEY_FORMAT);
     }
     version = vxc_load_u32(body.data + 8);
     if (version > VXC_STORE_FORMAT_VERSION) {
-        return vxc_error_set(err, VXC_EVERSION, "state format %u; this program reads up to %u",
+        return vxc_error_set(err, VXC_EVERSION,
+                             "the state file has format version %u; this release supports up to %u",
                              version, VXC_STORE_FORMAT_VERSION);
     }
     return 0;

@@ -31,7 +31,7 @@ int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err)
     rc = store->reader == NULL ? mdb_txn_begin(store->env, NULL, MDB_RDONLY, &store->reader)
                                : mdb_txn_renew(store->reader);
     if (rc != 0) {
-        return vxc_store_fail(store, err, rc, "begin a read");
+        return vxc_store_fail(store, err, rc, "begin a read transaction");
     }
     store->reading = true;
     return 0;
@@ -206,7 +206,7 @@ static int load_row(struct vxc_store *store, const char *name, struct vxc_slice 
     int rc = vxc_store_get(store, VXC_DB_META, vxc_slice_of_string(name), body, err);
 
     if (rc == VXC_ENOTFOUND) {
-        return vxc_error_set(err, VXC_ECORRUPT, "%s/data.mdb: row %s is missing in meta",
+        return vxc_error_set(err, VXC_ECORRUPT, "%s/data.mdb: row %s is missing from database meta",
                              store->path, name);
     }
     return rc;
@@ -219,8 +219,8 @@ int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_sums *sums, st
         vxc_store_get(store, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_FORMAT), &body, err);
 
     if (rc == VXC_ENOTFOUND) {
-        return vxc_error_set(err, VXC_EFOREIGN, "%s/data.mdb: an LMDB file of another program",
-                             store->path);
+        return vxc_error_set(err, VXC_EFOREIGN,
+                             "%s/data.mdb: the LMDB file belongs to another program", store->path);
     }
     if (rc == 0) {
         rc = vxc_store_format_check(body, err);
@@ -240,7 +240,7 @@ int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_sums *sums, st
     }
     vxc_buffer_clear(&store->configuration);
     if (vxc_buffer_append(&store->configuration, body.data, body.size) != 0) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory for the configuration");
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory for the Raft configuration");
     }
     store->meta.configuration = vxc_buffer_slice(&store->configuration);
     return 0;

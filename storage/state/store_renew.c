@@ -88,7 +88,7 @@ void vxc_store_renew(struct vxc_store *store)
             store->swap = vxc_store_swap_files(store) ? VXC_SWAP_DONE : VXC_SWAP_FAILED;
         }
         if (vxc_store_open_env(store, &err) != 0) {
-            vxc_fatal("opening the state anew: %s", err.text);
+            vxc_fatal("cannot reopen the state: %s", err.text);
         }
         if (store->swap == VXC_SWAP_DONE) {
             store->allocated_bytes = 0;

@@ -334,7 +334,7 @@ int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err)
     }
     rc = vxc_thread_create(&store->thread, storage_thread, store);
     if (rc != 0) {
-        return vxc_error_set(err, vxc_error_from_errno(rc), "start the storage thread: %s",
+        return vxc_error_set(err, vxc_error_from_errno(rc), "cannot start the storage thread: %s",
                              strerror(rc));
     }
     store->thread_started = true;

@@ -40,7 +40,7 @@ struct vxc_view_chunk {
 
 static _Noreturn void out_of_memory(void)
 {
-    vxc_fatal("out of memory for the changed rows of the table");
+    vxc_fatal("out of memory for modified rows");
 }
 
 /* ---- memory of views ---- */

@@ -24,7 +24,7 @@ enum {
 
 static _Noreturn void out_of_memory(void)
 {
-    vxc_fatal("out of memory for rows of the table");
+    vxc_fatal("out of memory for the in-memory table");
 }
 
 /* ---- rows ---- */

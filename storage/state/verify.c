@@ -45,8 +45,8 @@ static int close_object(struct tally *t, struct vxc_error *err)
     t->object_open = false;
     if (t->digest != t->digest_stored) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "digest of object %" PRIu64 " in %s is %016" PRIx64
-                             ", its rows give %016" PRIx64,
+                             "digest mismatch for object %" PRIu64 " in %s: stored %016" PRIx64
+                             ", computed %016" PRIx64,
                              t->object_id, vxc_database_name(t->db), t->digest_stored, t->digest);
     }
     return 0;
@@ -79,7 +79,7 @@ static int enter_database(struct tally *t, struct vxc_slice name, struct vxc_err
     }
     db = find_database(name);
     if (db == VXC_DB_COUNT) {
-        return vxc_error_set(err, VXC_ECORRUPT, "a database of unknown name");
+        return vxc_error_set(err, VXC_ECORRUPT, "unknown database name");
     }
     t->db = db;
     return 0;
@@ -91,7 +91,7 @@ static int tally_object_row(struct tally *t, struct vxc_slice key, struct vxc_sl
     uint64_t id;
 
     if (key.size != VXC_ROW_OBJECT_ID_SIZE && key.size < VXC_ROW_ELEMENT_KEY_MIN) {
-        return vxc_error_set(err, VXC_ECORRUPT, "a key of %zu bytes in %s", key.size,
+        return vxc_error_set(err, VXC_ECORRUPT, "invalid row key (%zu bytes) in %s", key.size,
                              vxc_database_name(t->db));
     }
     id = vxc_load_be64(key.data);
@@ -172,17 +172,20 @@ static int compare_sums(struct tally *t, const char *path, struct vxc_error *err
         return vxc_error_prefix(err, "%s", path);
     }
     if (!t->format_seen || !t->commit_seen) {
-        return vxc_error_set(err, VXC_EFOREIGN, "%s: an LMDB file without the meta rows of a state",
+        return vxc_error_set(err, VXC_EFOREIGN,
+                             "%s: not a vertx-cluster state file: the metadata rows are missing",
                              path);
     }
     if (t->sums.total != t->sums_stored.total) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "%s: digest of the state is %016" PRIx64 ", its rows give %016" PRIx64,
+                             "%s: state digest mismatch: stored %016" PRIx64
+                             ", computed %016" PRIx64,
                              path, t->sums_stored.total, t->sums.total);
     }
     if (t->sums.local != t->sums_stored.local) {
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "%s: sum of the local rows is %016" PRIx64 ", they give %016" PRIx64,
+                             "%s: checksum mismatch for the local rows: stored %016" PRIx64
+                             ", computed %016" PRIx64,
                              path, t->sums_stored.local, t->sums.local);
     }
     t->report.applied_index = t->meta.applied_index;
@@ -363,11 +366,13 @@ static int judge(pid_t child, int in, const char *path, struct vxc_verify_report
     while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
     if (WIFSIGNALED(status)) {
-        return vxc_error_set(err, VXC_ECORRUPT, "%s: reading it ended with signal %d (%s)", path,
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "%s: the verification process was killed by signal %d (%s)", path,
                              WTERMSIG(status), strsignal(WTERMSIG(status)));
     }
     if (!whole || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-        return vxc_error_set(err, VXC_EIO, "%s: the verifying process gave no answer", path);
+        return vxc_error_set(err, VXC_EIO, "%s: the verification process exited without a result",
+                             path);
     }
     if (verdict.err.code != 0) {
         if (err != NULL) {
@@ -437,7 +442,7 @@ static int folder_is_empty(const char *path, bool *empty, struct vxc_error *err)
     const struct dirent *entry;
 
     if (dir == NULL) {
-        return errno == ENOENT ? vxc_error_set(err, VXC_ENOTFOUND, "%s: there is no state", path)
+        return errno == ENOENT ? vxc_error_set(err, VXC_ENOTFOUND, "%s: no state found", path)
                                : vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", path,
                                                strerror(errno));
     }
@@ -462,7 +467,7 @@ int vxc_verify_presence(const char *path, struct vxc_error *err)
         return rv;
     }
     if (empty) {
-        return vxc_error_set(err, VXC_ENOTFOUND, "%s: there is no state", path);
+        return vxc_error_set(err, VXC_ENOTFOUND, "%s: no state found", path);
     }
     file = vxc_format("%s/data.mdb", path);
     if (file == NULL) {

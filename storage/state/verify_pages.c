@@ -62,12 +62,13 @@ static int check_meta(const uint8_t *page, uint64_t number, uint64_t page_size, 
     uint64_t txnid = vxc_load_u64(page + META_TXNID_AT);
 
     if (vxc_load_u32(page + META_AT) != LMDB_MAGIC) {
-        return vxc_error_set(err, VXC_ECORRUPT, "%s: offset %" PRIu64 ": meta page without magic",
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "%s: offset %" PRIu64 ": invalid magic number in an LMDB meta page",
                              path, at);
     }
     if (vxc_load_u32(page + META_AT + 4) != LMDB_VERSION) {
         return vxc_error_set(err, VXC_EVERSION,
-                             "%s: offset %" PRIu64 ": LMDB data version %u, not 1", path, at,
+                             "%s: offset %" PRIu64 ": LMDB data version %u, expected 1", path, at,
                              vxc_load_u32(page + META_AT + 4));
     }
     if (vxc_load_u64(page) != number || vxc_load_u16(page + 10) != PAGE_META ||
@@ -75,8 +76,8 @@ static int check_meta(const uint8_t *page, uint64_t number, uint64_t page_size, 
         vxc_load_u16(page + META_TREES_AT + 4) != TREE_INTEGER_KEYS ||
         vxc_load_u16(page + META_TREES_AT + TREE_SIZE + 4) != 0 ||
         (txnid != 0 && (txnid & 1) != number)) {
-        return vxc_error_set(err, VXC_ECORRUPT, "%s: offset %" PRIu64 ": damaged meta page", path,
-                             at);
+        return vxc_error_set(err, VXC_ECORRUPT, "%s: offset %" PRIu64 ": corrupt LMDB meta page",
+                             path, at);
     }
     return 0;
 }
@@ -91,8 +92,9 @@ static int read_at(int fd, uint64_t at, uint8_t *out, size_t size, const char *p
                              strerror(errno));
     }
     if ((size_t)got != size) {
-        return vxc_error_set(err, VXC_ECORRUPT, "%s: ends within a meta page at offset %" PRIu64,
-                             path, at);
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "%s: the file ends inside an LMDB meta page at offset %" PRIu64, path,
+                             at);
     }
     return 0;
 }
@@ -108,7 +110,7 @@ static int read_page_size(const uint8_t *page, const char *path, uint64_t *page_
         return vxc_error_set(err, VXC_EFOREIGN, "%s: offset 0: not an LMDB file", path);
     }
     if (size < PAGE_SIZE_MIN || size > PAGE_SIZE_MAX || (size & (size - 1)) != 0) {
-        return vxc_error_set(err, VXC_ECORRUPT, "%s: offset 0: damaged meta page", path);
+        return vxc_error_set(err, VXC_ECORRUPT, "%s: offset 0: corrupt LMDB meta page", path);
     }
     *page_size = size;
     return 0;
@@ -160,8 +162,9 @@ int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
         }
         if (tries == META_TRIES_MAX) { /* LMDB writes them in turn */
             return vxc_error_set(err, VXC_ECORRUPT,
-                                 "%s: offset %" PRIu64 ": transactions %" PRIu64 " and %" PRIu64
-                                 " do not follow each other",
+                                 "%s: offset %" PRIu64
+                                 ": the meta pages have nonconsecutive transaction ids %" PRIu64
+                                 " and %" PRIu64,
                                  path, (uint64_t)newer * page_size, txnids[0], txnids[1]);
         }
     }
@@ -225,13 +228,13 @@ static int mark_pages(struct walk *w, uint64_t first, uint64_t count, uint64_t f
 {
     if (first < META_PAGES || first > w->meta->last_page ||
         count > w->meta->last_page + 1 - first) {
-        return damaged(w, from, "points to a page outside of the file");
+        return damaged(w, from, "reference to a page outside the file");
     }
     for (uint64_t page = first; page < first + count; page++) {
         uint8_t bit = (uint8_t)(1u << (page % 8));
 
         if ((w->marks[page / 8] & bit) != 0) {
-            return damaged(w, page, "page is used twice");
+            return damaged(w, page, "the page is referenced twice");
         }
         w->marks[page / 8] |= bit;
     }
@@ -283,24 +286,24 @@ static int check_nodes(struct walk *w, const uint8_t *page, uint64_t number, boo
     unsigned count;
 
     if (lower < PAGE_HEAD_SIZE || lower % 2 != 0 || upper < lower || upper > w->meta->page_size) {
-        return damaged(w, number, "free space is out of bounds");
+        return damaged(w, number, "invalid free space offsets in the page");
     }
     count = node_count(page);
     if (count == 0 || (!leaf && count < 2)) {
-        return damaged(w, number, "too few nodes");
+        return damaged(w, number, "too few B-tree nodes in the page");
     }
     for (unsigned i = 0; i < count; i++) {
         uint64_t at = vxc_load_u16(page + PAGE_HEAD_SIZE + 2 * (size_t)i);
         uint64_t left;
 
         if (at < upper || at % 2 != 0 || at + NODE_HEAD_SIZE > w->meta->page_size) {
-            return damaged(w, number, "a node is out of bounds");
+            return damaged(w, number, "a B-tree node is out of bounds");
         }
         left = w->meta->page_size - at - NODE_HEAD_SIZE;
         struct vxc_slice key = node_key(page + at);
         if (key.size > VXC_ROW_KEY_SIZE_MAX || key.size > left ||
             (leaf && (key.size == 0 || node_value_size_here(page + at) > left - key.size))) {
-            return damaged(w, number, "a node is larger than its page");
+            return damaged(w, number, "a B-tree node is larger than its page");
         }
     }
     return 0;
@@ -321,10 +324,10 @@ static int open_page(struct walk *w, const struct tree_walk *t, uint64_t number,
     }
     *page = page_at(w, number);
     if (vxc_load_u64(*page) != number) {
-        return damaged(w, number, "page carries another number");
+        return damaged(w, number, "wrong page number in the page header");
     }
     if ((vxc_load_u16(*page + 10) & ~(unsigned)PAGE_DIRTY) != expected) {
-        return damaged(w, number, "page is of the wrong type");
+        return damaged(w, number, "wrong page type");
     }
     return check_nodes(w, *page, number, expected == PAGE_LEAF);
 }
@@ -362,13 +365,13 @@ static int read_value(struct walk *w, const uint8_t *node, uint64_t number, stru
         return rv;
     }
     if (first + count > w->pages) {
-        return damaged(w, first, "the file ends within this run of pages");
+        return damaged(w, first, "the file ends inside an overflow page run");
     }
     const uint8_t *page = page_at(w, first);
     if (vxc_load_u64(page) != first ||
         (vxc_load_u16(page + 10) & ~(unsigned)PAGE_DIRTY) != PAGE_OVERFLOW ||
         vxc_load_u32(page + 12) != count) {
-        return damaged(w, first, "damaged head of a run of pages");
+        return damaged(w, first, "corrupt overflow page header");
     }
     *value = vxc_slice(page + PAGE_HEAD_SIZE, size);
     return 0;
@@ -383,18 +386,18 @@ static int visit_free(struct walk *w, struct vxc_slice key, struct vxc_slice val
     uint64_t previous = UINT64_MAX;
 
     if (value.size < 8 || value.size % 8 != 0 || vxc_load_u64(key.data) > w->meta->txnid) {
-        return damaged(w, number, "damaged list of free pages");
+        return damaged(w, number, "corrupt free page list");
     }
     count = vxc_load_u64(value.data);
     if (count > value.size / 8 - 1) {
-        return damaged(w, number, "damaged list of free pages");
+        return damaged(w, number, "corrupt free page list");
     }
     for (uint64_t i = 1; i <= count; i++) {
         uint64_t page = vxc_load_u64(value.data + 8 * i);
         int rv;
 
         if (page >= previous) {
-            return damaged(w, number, "list of free pages is out of order");
+            return damaged(w, number, "the free page list is out of order");
         }
         previous = page;
         rv = mark_pages(w, page, 1, number);
@@ -414,11 +417,11 @@ static int visit_database(struct walk *w, const uint8_t *node, struct vxc_slice 
     int rv;
 
     if (vxc_load_u16(node + 4) != NODE_TREE || value.size != TREE_SIZE) {
-        return damaged(w, number, "damaged record of a database");
+        return damaged(w, number, "corrupt database record");
     }
     read_tree(value.data, &tree);
     if (tree.flags != 0) {
-        return damaged(w, number, "a database with unknown flags");
+        return damaged(w, number, "unknown database flags");
     }
     inner = vxc_calloc(1, sizeof *inner);
     if (inner == NULL) {
@@ -440,10 +443,10 @@ static int visit_leaf_node(struct walk *w, struct tree_walk *t, const uint8_t *n
     int rv;
 
     if (t->kind == KIND_FREE && key.size != 8) {
-        return damaged(w, number, "damaged list of free pages");
+        return damaged(w, number, "corrupt free page list");
     }
     if (t->kind != KIND_MAIN && (vxc_load_u16(node + 4) & ~(unsigned)NODE_BIG) != 0) {
-        return damaged(w, number, "a node with unknown flags");
+        return damaged(w, number, "unknown B-tree node flags");
     }
     if (t->begun && compare_keys(t, t->previous, key) >= 0) {
         return damaged(w, number, "keys are out of order");
@@ -498,7 +501,7 @@ static int check_separator(struct walk *w, const struct tree_walk *t, const uint
     }
     if (key.size == 0 || (t->kind == KIND_FREE && key.size != 8) || !t->begun ||
         compare_keys(t, t->previous, key) >= 0) {
-        return damaged(w, number_of(w, page), "a separator is out of order");
+        return damaged(w, number_of(w, page), "a B-tree separator is out of order");
     }
     return 0;
 }
@@ -510,7 +513,7 @@ static int check_first_key(struct walk *w, const struct tree_walk *t, unsigned l
     struct vxc_slice first = node_key(node_at(leaf, 0));
 
     if (t->kind == KIND_FREE && first.size != 8) {
-        return damaged(w, number_of(w, leaf), "damaged list of free pages");
+        return damaged(w, number_of(w, leaf), "corrupt free page list");
     }
     for (unsigned level = levels; level > 0; level--) {
         unsigned child = t->stack[level - 1].next - 1;
@@ -519,7 +522,7 @@ static int check_first_key(struct walk *w, const struct tree_walk *t, unsigned l
             struct vxc_slice separator = node_key(node_at(t->stack[level - 1].page, child));
 
             return compare_keys(t, first, separator) < 0
-                       ? damaged(w, number_of(w, leaf), "a key lies before its separator")
+                       ? damaged(w, number_of(w, leaf), "a row sorts before its B-tree separator")
                        : 0;
         }
     }
@@ -576,14 +579,14 @@ static int walk_tree(struct walk *w, struct tree_walk *t, uint64_t from)
 
     if ((tree->root == VXC_PAGES_NONE) != (tree->entries == 0) ||
         (tree->root == VXC_PAGES_NONE) != (tree->depth == 0) || tree->depth > DEPTH_MAX) {
-        return damaged(w, from, "damaged description of a tree");
+        return damaged(w, from, "corrupt B-tree descriptor");
     }
     if (tree->root == VXC_PAGES_NONE) {
         return 0;
     }
     rv = descend(w, t, from);
     if (rv == 0 && t->entries != tree->entries) {
-        rv = damaged(w, from, "a tree holds another count of rows than its description says");
+        rv = damaged(w, from, "the row count of a B-tree does not match its descriptor");
     }
     return rv;
 }
@@ -599,7 +602,7 @@ static int walk_all(struct walk *w)
         rv = walk_tree(w, &main_tree, meta_page);
     }
     if (rv == 0 && w->marked + META_PAGES != w->meta->last_page + 1) {
-        rv = damaged(w, meta_page, "pages are neither used nor free");
+        rv = damaged(w, meta_page, "some pages are neither in use nor free");
     }
     return rv;
 }
@@ -614,12 +617,13 @@ int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta, 
     w.pages = meta->file_size / meta->page_size;
     if (meta->last_page / 2 > w.pages) { /* a short tail is fine, see vxc_pages_complete */
         return vxc_error_set(err, VXC_ECORRUPT,
-                             "%s: %" PRIu64 " bytes, but the meta page tells of page %" PRIu64,
+                             "%s: the file has only %" PRIu64
+                             " bytes, but its meta page refers to page %" PRIu64,
                              path, meta->file_size, meta->last_page);
     }
     map = mmap(NULL, meta->file_size, PROT_READ, MAP_SHARED, fd, 0);
     if (map == MAP_FAILED) {
-        return vxc_error_set(err, vxc_error_from_errno(errno), "%s: map: %s", path,
+        return vxc_error_set(err, vxc_error_from_errno(errno), "%s: mmap: %s", path,
                              strerror(errno));
     }
     (void)madvise(map, meta->file_size, MADV_WILLNEED); /* advice only */

@@ -61,7 +61,7 @@ static bool locate(struct vxc_fsm *fsm, const struct vxc_command *command, struc
     }
     if (vxc_element_decode(vxc_row_key_slice(&place->key), NAME_OFFSET, body, &element) != 0 ||
         element.value.size != VALUE_SIZE) {
-        vxc_fsm_damaged(fsm, VXC_DB_COUNTERS, "counter");
+        vxc_fsm_damaged(fsm, VXC_DB_COUNTERS, "malformed counter");
         return true;
     }
     if (place->key.hashed && !vxc_slice_equal(element.key, command->name)) {
@@ -208,7 +208,8 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
 static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
-    struct vxc_page_source source = {.db = VXC_DB_COUNTERS, .damaged = "counter", .read = read_row};
+    struct vxc_page_source source = {
+        .db = VXC_DB_COUNTERS, .damaged = "malformed counter", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u64(&source.prefix, query->namespace_id);

@@ -38,7 +38,7 @@ void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc
 
     vxc_buffer_clear(&fsm->head);
     if (vxc_buffer_reserve(&fsm->head, size) != 0) {
-        vxc_fatal("out of memory for the head of a row of %zu bytes", size);
+        vxc_fatal("out of memory for a row header of %zu bytes", size);
     }
     at = fsm->head.data;
     *at++ = (uint8_t)((element->expires_at_ms != 0 ? VXC_ELEMENT_EXPIRES : 0) |
@@ -81,7 +81,7 @@ bool vxc_element_locate(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     }
     if (vxc_element_decode(vxc_row_key_slice(&place->key), VXC_ROW_ELEMENT_KEY_MIN, body,
                            &place->old) != 0) {
-        vxc_fsm_damaged(fsm, db, "element");
+        vxc_fsm_damaged(fsm, db, "malformed element");
         return true;
     }
     if (place->key.hashed && !vxc_slice_equal(place->old.key, command->key)) {
@@ -156,7 +156,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     while (!more && vxc_table_scan_next(scan, &key, &body)) {
         struct vxc_element element;
         if (vxc_element_decode(key, prefix.size, body, &element) != 0) {
-            vxc_fsm_damaged(fsm, db, "element");
+            vxc_fsm_damaged(fsm, db, "malformed element");
             break;
         }
         more = !vxc_page_has_room(&page, item_size(&element, what));

@@ -111,7 +111,7 @@ struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,
     }
     if (cursor.size < 1 || cursor.data[0] != CURSOR_FORMAT ||
         cursor.size - 1 > (size_t)VXC_ROW_KEY_SIZE_MAX - prefix->size) {
-        vxc_result_fail(result, VXC_EINVAL, "the cursor was not given by this cluster");
+        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
         return NULL;
     }
     memcpy(from.data + from.size, cursor.data + 1, cursor.size - 1);

@@ -37,7 +37,7 @@
 
 enum { CREATED_COST = 96 }; /* bytes of a lock's row beside its name */
 
-#define TEXT_TAKEN "the lock is held; it can only be destroyed when it is free"
+#define TEXT_TAKEN "cannot destroy a lock while it is held"
 
 /* What the lock, and each of its waiters, counts against the limit of the namespace. */
 static int64_t usage_of(const struct vxc_lock *lock)
@@ -253,11 +253,12 @@ static int check_acquire(struct vxc_fsm *fsm, const struct vxc_command *command,
         return VXC_ESESSION;
     }
     if (command->a < -1) {
-        *text = "the wait is in milliseconds, 0 for no wait, -1 for ever";
+        *text = "invalid lock wait time: expected milliseconds, 0 (do not wait) or -1 (wait "
+                "indefinitely)";
         return VXC_EINVAL;
     }
     if (!is_legacy(command) && ticket_of(command) == 0) {
-        *text = "an acquire needs a ticket or a sequence";
+        *text = "acquiring a lock requires a ticket or a sequence number";
         return VXC_EINVAL;
     }
     return 0;
@@ -295,11 +296,11 @@ static int check_limits(struct vxc_fsm *fsm, uint64_t session, const struct vxc_
                      vxc_session_owned_count(fsm, session, VXC_OWNED_WAIT);
 
     if (count >= VXC_SESSION_LOCKS_MAX) {
-        *text = "the session holds and awaits too many locks; release some";
+        *text = "the session holds or is waiting for too many locks; release some";
         return VXC_ELIMIT;
     }
     if (lock->waiter_count >= VXC_LOCK_WAITERS_MAX) {
-        *text = "too many sessions wait for this lock";
+        *text = "too many sessions are waiting for this lock";
         return VXC_ELIMIT;
     }
     return 0;
@@ -490,7 +491,7 @@ void vxc_lock_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         apply_destroy(fsm, &lock, result);
         break;
     default:
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "not an operation of locks");
+        vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown lock operation");
     }
 }
 
@@ -525,12 +526,12 @@ void vxc_lock_wait_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
 
     if (vxc_table_get(fsm->table, VXC_DB_LOCKS, row_key, &body) != 0 ||
         vxc_waiter_decode(row_key, body, &waiter) != 0 || waiter.due_ms != due_ms) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "a due queue place cannot be read");
+        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed row of an expired lock waiter");
         return;
     }
     lock.key = waiter.lock_key;
     if (!vxc_lock_load_row(fsm, &lock)) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "a queue without its lock");
+        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "waiter for a missing lock");
         return;
     }
     waiter_leave(fsm, &lock, &waiter, true);
@@ -547,7 +548,7 @@ void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key
     memcpy(lock.key.data, key.data, key.size);
     lock.key.size = (uint16_t)key.size;
     if (!vxc_lock_load_row(fsm, &lock) || lock.holder != session) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "a session owns a lock that it does not hold");
+        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "a session lists a lock that it does not hold");
         return;
     }
     release(fsm, &lock);
@@ -566,7 +567,7 @@ void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slic
         return; /* left the queue when a lock before it was granted: grant_next() */
     }
     if (vxc_waiter_decode(key, body, &waiter) != 0 || waiter.ref.session != session) {
-        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "a queue place cannot be read");
+        vxc_fsm_damaged(fsm, VXC_DB_LOCKS, "malformed lock waiter");
         return;
     }
     lock.key = waiter.lock_key;

@@ -46,12 +46,14 @@ static bool queue_cursor(struct vxc_fsm *fsm, const struct vxc_lock *lock, struc
         return true;
     }
     if (cursor.size != 1 + 16 || cursor.data[0] != 1) {
-        vxc_result_fail(result, VXC_EINVAL, "the cursor was not given by this cluster");
+        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
         return false;
     }
     ref = (struct vxc_waiter_ref){vxc_load_be64(cursor.data + 1), vxc_load_be64(cursor.data + 9)};
     if (!vxc_waiter_load(fsm, lock->id, ref, &waiter)) {
-        vxc_result_fail(result, VXC_ENOTFOUND, "the queue has moved on; begin again");
+        vxc_result_fail(
+            result, VXC_ENOTFOUND,
+            "the lock's wait queue changed during the listing; restart from the first page");
         return false;
     }
     *next = waiter.behind;
@@ -111,7 +113,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
     struct vxc_page_source source = {
-        .db = VXC_DB_LOCKS, .damaged = "a lock cannot be read", .read = read_row};
+        .db = VXC_DB_LOCKS, .damaged = "malformed lock", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u8(&source.prefix, 'l');
@@ -138,6 +140,6 @@ void vxc_lock_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
         result->found = query->session != 0 && lock.holder == query->session;
         result->token = result->found ? lock.token : 0;
     } else {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "not a query of locks");
+        vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown lock query");
     }
 }

@@ -188,7 +188,7 @@ void vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
     struct vxc_slice body;
 
     if (row_key.size < VXC_ROW_ELEMENT_KEY_MIN || row_key.size > VXC_ROW_KEY_SIZE_MAX) {
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "row key of a map entry");
+        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "invalid reference to a map entry");
         return;
     }
     place.object = map_of(fsm, row_key);
@@ -200,7 +200,7 @@ void vxc_map_entry_due(struct vxc_fsm *fsm, struct vxc_slice row_key, uint64_t d
     if (vxc_table_get(fsm->table, VXC_DB_MAPS, row_key, &body) != 0 ||
         vxc_element_decode(row_key, VXC_ROW_ELEMENT_KEY_MIN, body, &place.old) != 0 ||
         place.old.expires_at_ms != due_ms) {
-        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "deadline of a map entry that has another one");
+        vxc_fsm_damaged(fsm, VXC_DB_DEADLINES, "deadline does not match its map entry");
         return;
     }
     command.namespace_id = place.object->header.namespace_id;
@@ -233,8 +233,8 @@ void vxc_map_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
     case VXC_OP_MAP_SCAN:
         if (query->a < VXC_SCAN_KEYS || query->a > VXC_SCAN_TIMED_ENTRIES) {
             vxc_result_fail(result, VXC_EINVAL,
-                            "a scan gives keys (1), values (2), entries (3) or entries with their "
-                            "time of expiry (4)");
+                            "the scan mode must be 1 (keys), 2 (values), 3 (entries) or 4 (entries "
+                            "with expiry times)");
         } else {
             vxc_element_scan(fsm, VXC_WATCH_MAP, query, (enum vxc_scan_what)query->a, result);
         }

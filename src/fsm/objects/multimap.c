@@ -106,7 +106,7 @@ static void put_entry_row(struct vxc_fsm *fsm, const struct vxc_row_key *row,
     vxc_buffer_clear(&fsm->head);
     if (vxc_buffer_put_u64(&fsm->head, fsm->index) != 0 ||
         vxc_buffer_put_bytes(&fsm->head, command->key) != 0) {
-        vxc_fatal("out of memory for the head of a row");
+        vxc_fatal("out of memory for a row header");
     }
     vxc_table_put(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(row),
                   vxc_buffer_slice(&fsm->head), command->value);
@@ -151,7 +151,7 @@ static bool locate_key(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     if (vxc_element_decode(vxc_row_key_slice(&place->row), KEY_OFFSET, body, &element) != 0 ||
         element.value.size != 8) {
-        vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "key of a multimap");
+        vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "malformed multimap key");
         return true;
     }
     if (!vxc_slice_equal(element.key, command->key)) {
@@ -175,12 +175,13 @@ static bool has_entry(struct vxc_fsm *fsm, const struct vxc_row_key *row, struct
         return false;
     }
     if (entry_decode(body, &entry) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "entry of a multimap");
+        vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
         return false;
     }
     if (!vxc_slice_equal(entry.value, value)) {
-        vxc_result_fail(result, VXC_ECONFLICT,
-                        "another long value of this key has the same hash: choose a new value");
+        vxc_result_fail(
+            result, VXC_ECONFLICT,
+            "hash collision with another long value of this key; use a different value");
         *ok = false;
         return false;
     }
@@ -256,7 +257,7 @@ static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
     while (vxc_table_scan_next(scan, &key, &body)) {
         struct entry entry;
         if (entry_decode(body, &entry) != 0) {
-            vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "entry of a multimap");
+            vxc_fsm_damaged(fsm, VXC_DB_MULTIMAPS, "malformed multimap entry");
             break;
         }
         count++;
@@ -363,7 +364,7 @@ static void scan_entries(struct vxc_fsm *fsm, const struct vxc_row_key *prefix,
 {
     const struct vxc_page_source source = {.db = VXC_DB_MULTIMAPS,
                                            .prefix = *prefix,
-                                           .damaged = "entry of a multimap",
+                                           .damaged = "malformed multimap entry",
                                            .read = with_keys ? read_entry : read_value};
 
     vxc_page_rows(fsm, &source, cursor, limits, NULL, result);
@@ -388,7 +389,7 @@ static void scan_keys(struct vxc_fsm *fsm, const struct vxc_row_key *prefix,
 {
     const struct vxc_page_source source = {.db = VXC_DB_MULTIMAPS,
                                            .prefix = *prefix,
-                                           .damaged = "key of a multimap",
+                                           .damaged = "malformed multimap key",
                                            .read = read_key};
 
     vxc_page_rows(fsm, &source, query->key, query->b, NULL, result);
@@ -409,7 +410,8 @@ static void query_scan(struct vxc_fsm *fsm, const struct vxc_command *query,
     struct vxc_row_key prefix;
 
     if (query->a < VXC_SCAN_KEYS || query->a > VXC_SCAN_ENTRIES) {
-        vxc_result_fail(result, VXC_EINVAL, "a scan gives keys (1), values (2) or entries (3)");
+        vxc_result_fail(result, VXC_EINVAL,
+                        "the scan mode must be 1 (keys), 2 (values) or 3 (entries)");
         return;
     }
     if (vxc_object_find(fsm, VXC_WATCH_MULTIMAP, query->namespace_id, query->name, &object) != 0 ||

@@ -49,7 +49,7 @@ static bool find(struct vxc_fsm *fsm, struct vxc_slice name, const struct vxc_ro
     }
     if (vxc_element_decode(vxc_row_key_slice(key), NAME_OFFSET, body, &element) != 0 ||
         element.value.size != ID_SIZE) {
-        vxc_fsm_damaged(fsm, VXC_DB_NAMESPACES, "namespace");
+        vxc_fsm_damaged(fsm, VXC_DB_NAMESPACES, "malformed namespace");
         return false;
     }
     if (!vxc_slice_equal(element.key, name)) {
@@ -94,7 +94,7 @@ static struct vxc_namespace_index *index_create(struct vxc_fsm *fsm)
             element.value.size == ID_SIZE) {
             index_add(index, vxc_load_u64(element.value.data), key);
         } else {
-            vxc_fsm_damaged(fsm, VXC_DB_NAMESPACES, "namespace");
+            vxc_fsm_damaged(fsm, VXC_DB_NAMESPACES, "malformed namespace");
         }
     }
     vxc_table_scan_close(scan);
@@ -195,7 +195,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     static const uint8_t no_id[ID_SIZE];
     const struct vxc_page_row unnamed = {.second = vxc_slice(no_id, ID_SIZE), .is_pair = true};
     struct vxc_page_source source = {
-        .db = VXC_DB_NAMESPACES, .damaged = "namespace", .read = read_row};
+        .db = VXC_DB_NAMESPACES, .damaged = "malformed namespace", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u8(&source.prefix, TAG);

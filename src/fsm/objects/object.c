@@ -266,7 +266,7 @@ static bool read_header(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t 
     vxc_row_key_u64(&key, id);
     if (vxc_table_get(fsm->table, db, vxc_row_key_slice(&key), &body) != 0 ||
         vxc_object_header_decode(body, header) != 0 || header->kind != kind) {
-        vxc_fsm_damaged(fsm, db, "header row of a named object");
+        vxc_fsm_damaged(fsm, db, "missing or malformed object header");
         return false;
     }
     return true;
@@ -289,7 +289,7 @@ static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t n
         return 0;
     }
     if (body.size != 8) {
-        vxc_fsm_damaged(fsm, VXC_DB_NAMES, "object id of a name");
+        vxc_fsm_damaged(fsm, VXC_DB_NAMES, "malformed object id");
         return 0;
     }
     id = vxc_load_u64(body.data);

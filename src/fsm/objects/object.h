@@ -21,13 +21,12 @@
 #define VXC_OBJECTS_RESIDENT_MAX 65536u
 
 /* What refusals say. */
-#define VXC_TEXT_TTL   "the time to live is negative or too long"
-#define VXC_TEXT_QUOTA "the quota of bytes is used up: remove something first"
+#define VXC_TEXT_TTL   "the TTL is negative or too long"
+#define VXC_TEXT_QUOTA "the state quota is exhausted: delete data first"
 #define VXC_TEXT_NAME_COLLISION                                                                    \
-    "another name over 440 bytes has the same first 440 bytes and the same hash: choose a new "    \
-    "name"
+    "hash collision with another name that has the same first 440 bytes; use a different name"
 #define VXC_TEXT_KEY_COLLISION                                                                     \
-    "another key over 440 bytes has the same first 440 bytes and the same hash: choose a new key"
+    "hash collision with another key that has the same first 440 bytes; use a different key"
 
 struct vxc_object_header {
     uint64_t generation;

@@ -112,7 +112,7 @@ static bool is_compare(const struct vxc_command *compare)
 static bool check_count(uint64_t count, struct vxc_result *result)
 {
     if (count > VXC_TRANSACTION_OPS_MAX) {
-        vxc_result_fail(result, VXC_ELIMIT, "a transaction has at most 1024 operations");
+        vxc_result_fail(result, VXC_ELIMIT, "a transaction can have at most 1024 operations");
         return false;
     }
     return true;
@@ -134,7 +134,7 @@ static bool check_operations(struct walk list, bool (*takes)(uint16_t op), const
 
 static bool check_kinds(const struct vxc_command *transaction, struct vxc_result *result)
 {
-    static const char text[] = "a transaction takes operations of maps, sets and counters only";
+    static const char text[] = "a transaction can contain only map, set and counter operations";
     struct walk compares = walk_of(transaction, transaction->key);
     struct walk then = walk_of(transaction, transaction->value);
     struct walk otherwise = walk_of(transaction, transaction->expect);
@@ -145,8 +145,7 @@ static bool check_kinds(const struct vxc_command *transaction, struct vxc_result
     }
     while (walk_next(&compares, &command)) {
         if (!is_compare(&command)) {
-            vxc_result_fail(result, VXC_EINVAL,
-                            "a compare of a transaction is none of those known");
+            vxc_result_fail(result, VXC_EINVAL, "the transaction contains an unknown comparison");
             return false;
         }
     }
@@ -482,7 +481,8 @@ static bool survey_list(struct vxc_fsm *fsm, const struct vxc_command *transacti
     }
     if (survey.answer_size > VXC_VALUE_SIZE_MAX) {
         vxc_result_fail(result, VXC_ETOOBIG,
-                        "the values that the transaction returns may not fit into one reply");
+                        "the results of the transaction could exceed the maximum response size; "
+                        "split the transaction");
         return false;
     }
     if (long_keys_collide(fsm)) {
@@ -565,8 +565,8 @@ bool vxc_transaction_run(struct vxc_fsm *fsm, const struct vxc_command *command,
 
     if (!check_count(walk.left, result) ||
         !check_operations(walk, takes,
-                          "a state sync takes writes to maps, sets, multimaps and counters, and "
-                          "locks only to create or destroy them",
+                          "a state sync can only write to maps, sets, multimaps and counters, and "
+                          "create or destroy locks",
                           result) ||
         !survey_list(fsm, command, list, result)) {
         return false;
@@ -580,5 +580,5 @@ void vxc_transaction_query(struct vxc_fsm *fsm, const struct vxc_command *query,
 {
     (void)fsm;
     (void)query; /* a transaction writes: there is nothing to ask it */
-    vxc_result_fail(result, VXC_EINVAL, "a transaction is no query");
+    vxc_result_fail(result, VXC_EINVAL, "a transaction cannot be run as a query");
 }

@@ -277,7 +277,7 @@ bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct v
             return true;
         }
     }
-    vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "an address cannot be read");
+    vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "malformed address");
     list_begin(list);
     return false;
 }
@@ -325,7 +325,7 @@ static bool begin_edit(struct vxc_fsm *fsm, struct vxc_address_edit *edit)
         return false;
     }
     if (body.size <= HEADER_HEAD_SIZE) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "an address cannot be read");
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "malformed address");
         return false;
     }
     edit->next_order = vxc_load_u64(body.data);
@@ -360,7 +360,7 @@ struct vxc_address_edit *vxc_address_open_row(struct vxc_fsm *fsm, struct vxc_sl
         vxc_address_close(fsm);
         key_append(&edit->key, key.data, key.size);
         if (key.size == 0 || !begin_edit(fsm, edit)) {
-            vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a registration has no address");
+            vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "registration without an address");
         }
     }
     return edit;
@@ -430,7 +430,7 @@ bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
         return false;
     }
     if (!item_decode(body, item) || vxc_session_find(fsm, item->session) == NULL) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a registration cannot be read");
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "malformed registration");
         return false;
     }
     return true;

@@ -246,7 +246,7 @@ int vxc_event_rows_load(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct
         rv = load_row(fsm, rows, key, body);
     }
     vxc_table_scan_close(scan);
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "events: a row cannot be read");
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "corrupt row in database events");
 }
 
 void vxc_event_rows_deinit(struct vxc_event_rows *rows)
@@ -330,7 +330,7 @@ static struct vxc_event_record *load_record(struct vxc_fsm *fsm, uint64_t namesp
     event_key(&key, namespace_id, place);
     if (vxc_table_get(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key), &body) != 0 ||
         event_decode(body, &event) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_EVENTS, "an event that should be kept cannot be read");
+        vxc_fsm_damaged(fsm, VXC_DB_EVENTS, "missing or malformed retained event");
         return NULL;
     }
     event.index = place->index;

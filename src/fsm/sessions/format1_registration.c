@@ -50,7 +50,7 @@ void vxc_address_load_row(struct vxc_fsm *fsm, struct vxc_address *address)
     address->exists = true;
     fsm->extra_work += body.size / 64; /* every change walks the list several times */
     if (vxc_format1_decode(vxc_buffer_slice(&address->row), address) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "an address cannot be read");
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "malformed address");
         address->clash = true; /* nothing more is done with it */
     }
 }
@@ -262,7 +262,8 @@ void vxc_format1_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice 
     vxc_address_load_row(fsm, &address);
     had = vxc_address_count_of(&address, session);
     if (had == 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session owns an address without being there");
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS,
+                        "a session lists an address at which it is not registered");
     } else {
         for (size_t i = 0; i < address.count; i++) {
             if (address.items[i].session != session) {
@@ -297,7 +298,7 @@ void vxc_format1_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                       struct vxc_result *result)
 {
     struct vxc_page_source source = {
-        .db = VXC_DB_REGISTRATIONS, .damaged = "an address cannot be read", .read = read_row};
+        .db = VXC_DB_REGISTRATIONS, .damaged = "malformed address", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
     vxc_row_key_u64(&source.prefix, query->namespace_id);

@@ -85,7 +85,7 @@ static int check_wanted(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, co
         if (rv == 0) {
             (void)merge(&address, &wanted->adds[first], end - first, wanted->session);
             rv = vxc_address_view_size(&address) > VXC_ADDRESS_VIEW_SIZE_MAX ? VXC_ELIMIT : 0;
-            *text = "the registrations of an address take more than 4 MiB";
+            *text = "the registrations of an address would exceed the limit of 4 MiB";
         }
         vxc_address_deinit(&address);
     }
@@ -157,7 +157,7 @@ static bool drop_surplus(struct vxc_fsm *fsm, const struct vxc_wanted *wanted, s
     struct vxc_slice name;
 
     if (vxc_table_get(fsm->table, VXC_DB_REGISTRATIONS, key, &body) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session owns an address that is not there");
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing address");
         return false;
     }
     reader = vxc_reader(body);

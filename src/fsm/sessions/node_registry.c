@@ -107,7 +107,7 @@ static bool row_get(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice
         return false;
     }
     if (row_decode(body, row) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_NODES, "a node cannot be read");
+        vxc_fsm_damaged(fsm, VXC_DB_NODES, "malformed application node");
         return false;
     }
     return true;
@@ -186,7 +186,7 @@ int vxc_node_registry_create(struct vxc_fsm *fsm, struct vxc_error *err)
 
     fsm->nodes = vxc_node_lists_create();
     if (fsm->nodes == NULL) {
-        return vxc_error_set(err, VXC_ENOMEM, "out of memory for the nodes");
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory for the node registry");
     }
     scan = vxc_table_scan_open(fsm->table, VXC_DB_NODES, all, all, false);
     while (rv == 0 && vxc_table_scan_next(scan, &key, &body)) {
@@ -195,7 +195,7 @@ int vxc_node_registry_create(struct vxc_fsm *fsm, struct vxc_error *err)
     vxc_table_scan_close(scan);
     if (rv != 0) {
         vxc_node_registry_free(fsm);
-        return vxc_error_set(err, rv, "nodes: a row cannot be read");
+        return vxc_error_set(err, rv, "corrupt row in database nodes");
     }
     vxc_node_lists_sort(fsm->nodes);
     return 0;
@@ -262,7 +262,7 @@ void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice
     vxc_check(session != NULL);
     if (!row_get(fsm, vxc_session_node_namespace(session), vxc_session_node_id(session), &row) ||
         row.session != id) {
-        vxc_fsm_damaged(fsm, VXC_DB_NODES, "a session owns a node entry that is not there");
+        vxc_fsm_damaged(fsm, VXC_DB_NODES, "a session lists a missing application node");
         return;
     }
     leave(fsm, session, &row);
@@ -278,25 +278,27 @@ static int check_join(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_slice own;
 
     if (session == NULL) {
-        *text = "a node joins with a live session";
+        *text = "joining as an application node requires an open session";
         return VXC_ESESSION;
     }
     if (command->key.size == 0) {
-        *text = "a node id has at least one byte";
+        *text = "the node id must not be empty";
         return VXC_EINVAL;
     }
     if (command->value.size > NODE_INFO_SIZE_MAX) {
-        *text = "the info of a node is at most 64 KiB";
+        *text = "the node info exceeds the limit of 64 KiB";
         return VXC_ETOOBIG;
     }
     own = vxc_session_node_id(session);
     if (own.size != 0 && (!vxc_slice_equal(own, command->key) ||
                           vxc_session_node_namespace(session) != command->namespace_id)) {
-        *text = "the session has joined as another node; leave first, or open another session";
+        *text = "the session has already joined under another node id; leave first, or open "
+                "another session";
         return VXC_EEXISTS;
     }
     if (own.size == 0 && view_size + 4 + command->key.size > NODE_VIEW_SIZE_MAX) {
-        *text = "the node ids of this namespace take too much room";
+        *text =
+            "the node ids in this namespace would exceed their total size limit; use shorter ids";
         return VXC_ELIMIT;
     }
     return 0;
@@ -336,7 +338,7 @@ static void join_again(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_session *before = vxc_session_find(fsm, row->session);
 
     if (before == NULL) {
-        vxc_fsm_damaged(fsm, VXC_DB_NODES, "a node of a session that is not there");
+        vxc_fsm_damaged(fsm, VXC_DB_NODES, "application node of a missing session");
         return;
     }
     row->node_id = command->key;
@@ -390,7 +392,8 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
         }
         join_again(fsm, command, session, &row);
     } else {
-        vxc_result_fail(result, VXC_EEXISTS, "another node id has the same hash; use another one");
+        vxc_result_fail(result, VXC_EEXISTS,
+                        "hash collision with another node id; use a different id");
         return;
     }
     space = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
@@ -417,7 +420,7 @@ static bool own_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     *node_id = vxc_session_node_id(*session);
     if (node_id->size == 0 ||
         (command->key.size != 0 && !vxc_slice_equal(command->key, *node_id))) {
-        vxc_result_fail(result, VXC_ENOTFOUND, "the session has not joined as that node");
+        vxc_result_fail(result, VXC_ENOTFOUND, "the session has not joined under this node id");
         return false;
     }
     return true;
@@ -459,12 +462,12 @@ static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *comman
         return;
     }
     if (command->value.size > NODE_INFO_SIZE_MAX) {
-        vxc_result_fail(result, VXC_ETOOBIG, "the info of a node is at most 64 KiB");
+        vxc_result_fail(result, VXC_ETOOBIG, "the node info exceeds the limit of 64 KiB");
         return;
     }
     space = vxc_node_list_find(fsm->nodes, vxc_session_node_namespace(session));
     if (!row_get(fsm, vxc_session_node_namespace(session), node_id, &row)) {
-        vxc_fsm_damaged(fsm, VXC_DB_NODES, "a session owns a node entry that is not there");
+        vxc_fsm_damaged(fsm, VXC_DB_NODES, "a session lists a missing application node");
         return;
     }
     if (!charge(fsm, vxc_session_node_namespace(session),
@@ -496,7 +499,7 @@ void vxc_node_registry_apply(struct vxc_fsm *fsm, const struct vxc_command *comm
         apply_set_info(fsm, command, result);
         break;
     default:
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "not an operation of nodes");
+        vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown node registry operation");
     }
 }
 
@@ -509,7 +512,7 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
 
     if (!row_get(fsm, query->namespace_id, query->key, &row) ||
         !vxc_slice_equal(row.node_id, query->key)) {
-        vxc_result_fail(result, VXC_ENOTFOUND, "not a member of the cluster");
+        vxc_result_fail(result, VXC_ENOTFOUND, "application node not found");
         return;
     }
     result->found = row.has_info;
@@ -546,7 +549,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     bool more = false;
 
     if (!list_position(space, query->key, &position)) {
-        vxc_result_fail(result, VXC_EINVAL, "the cursor was not given by this cluster");
+        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
         return;
     }
     vxc_page_begin(fsm, &page, query->b);
@@ -558,7 +561,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
         const struct vxc_node_entry *entry = &space->entries[position];
         struct node_row row;
         if (!row_get(fsm, space->namespace_id, entry->node_id, &row)) {
-            vxc_fsm_damaged(fsm, VXC_DB_NODES, "a node is missing");
+            vxc_fsm_damaged(fsm, VXC_DB_NODES, "missing application node");
             break;
         }
         more = !vxc_page_has_room(&page, row.node_id.size + row.info.size);
@@ -580,7 +583,7 @@ void vxc_node_registry_query(struct vxc_fsm *fsm, const struct vxc_command *quer
     } else if (query->op == VXC_OP_NODE_LIST) {
         query_list(fsm, query, result);
     } else {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "not a query of nodes");
+        vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown node registry query");
     }
 }
 

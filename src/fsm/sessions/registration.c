@@ -28,7 +28,7 @@ int vxc_registration_check_names(struct vxc_slice address, struct vxc_slice node
                                  const char **text)
 {
     if (address.size == 0 || node_id.size == 0) {
-        *text = "a registration needs an address and a node id";
+        *text = "a registration requires an address and a node id";
         return VXC_EINVAL;
     }
     return 0;
@@ -37,7 +37,7 @@ int vxc_registration_check_names(struct vxc_slice address, struct vxc_slice node
 int vxc_registration_check_clash(bool clash, const char **text)
 {
     if (clash) {
-        *text = "another address has the same hash; use another address";
+        *text = "hash collision with another address; use a different address";
         return VXC_EEXISTS;
     }
     return 0;
@@ -51,7 +51,7 @@ int vxc_registration_check_limits(struct vxc_fsm *fsm, uint64_t session, uint64_
         return VXC_ELIMIT;
     }
     if (size > VXC_ADDRESS_VIEW_SIZE_MAX) {
-        *text = "the registrations of this address take more than 4 MiB";
+        *text = "the registrations of this address would exceed the limit of 4 MiB";
         return VXC_ELIMIT;
     }
     return 0;
@@ -122,7 +122,7 @@ void vxc_registration_apply(struct vxc_fsm *fsm, const struct vxc_command *comma
                             struct vxc_result *result)
 {
     if (!vxc_session_live(fsm, command->session)) {
-        vxc_result_fail(result, VXC_ESESSION, "a registration needs a live session");
+        vxc_result_fail(result, VXC_ESESSION, "a registration requires an open session");
     } else if (command->op == VXC_OP_REGISTRATION_RESYNC) {
         vxc_registration_resync(fsm, command, result);
     } else {
@@ -140,7 +140,7 @@ void vxc_registration_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_s
     }
     (void)vxc_address_open_row(fsm, key);
     if (!vxc_address_get(fsm, key, &item) || item.session != session) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session owns a registration that is missing");
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing registration");
         return;
     }
     vxc_address_remove(fsm, key, &item);
@@ -226,7 +226,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     bool more = false;
 
     if (!list_start(query, &from)) {
-        vxc_result_fail(result, VXC_EINVAL, "the cursor was not given by this cluster");
+        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
         return;
     }
     scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS,

@@ -100,7 +100,7 @@ static void parse_one(struct resync *r)
         r->next = r->wanted.count;
     } else if (r->wanted.count == r->announced || vxc_list_next(&r->unparsed, &item) != 0 ||
                vxc_command_decode(item, &add) != 0 || add.op != VXC_OP_REGISTRATION_ADD) {
-        fail(r, VXC_EINVAL, "a resync takes a list of encoded adds");
+        fail(r, VXC_EINVAL, "malformed resync: expected a list of registration_add commands");
     } else {
         r->code = vxc_registration_check_names(add.name, add.key, &r->text);
         heap_push(r->wanted.adds, r->wanted.count++,
@@ -116,7 +116,7 @@ static void sort_one(struct vxc_fsm *fsm, struct resync *r)
         heap_pop(adds, r->next--);
         if (r->next + 1 < r->wanted.count &&
             compare_adds(&adds[r->next], &adds[r->next + 1]) == 0) {
-            fail(r, VXC_EINVAL, "a resync names each registration once");
+            fail(r, VXC_EINVAL, "the resync contains a duplicate registration");
         }
     } else if (r->wanted.count > VXC_SESSION_REGISTRATIONS_MAX) {
         fail(r, VXC_ELIMIT, "the session has too many registrations");
@@ -143,7 +143,7 @@ static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_sl
     struct vxc_wanted_add add = {.name = vxc_buffer_slice(&fsm->address->name)};
 
     if (!vxc_address_get(fsm, key, &item)) {
-        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session owns a registration that is missing");
+        vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS, "a session lists a missing registration");
         return;
     }
     add.node_id = item.node_id;
@@ -209,7 +209,7 @@ static void visit_wanted(struct vxc_fsm *fsm, struct resync *r)
             return;
         }
         if (r->view_size > VXC_ADDRESS_VIEW_SIZE_MAX) {
-            fail(r, VXC_ELIMIT, "the registrations of an address take more than 4 MiB");
+            fail(r, VXC_ELIMIT, "the registrations of an address would exceed the limit of 4 MiB");
         }
         close_address(fsm, r);
     }
@@ -291,7 +291,7 @@ static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
     case DONE:
         if (vxc_session_registration_count(fsm, r->wanted.session) != r->wanted.count) {
             vxc_fsm_damaged(fsm, VXC_DB_REGISTRATIONS,
-                            "registrations of a session are not all there");
+                            "some registrations of a session are missing");
         }
         result->found = r->changed;
         result->number = (int64_t)r->wanted.count;
@@ -322,7 +322,8 @@ void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *comm
     uint32_t count;
 
     if (vxc_list_read_head(command->value, &count, &rest) != 0) {
-        vxc_result_fail(result, VXC_EINVAL, "a resync takes a list of encoded adds");
+        vxc_result_fail(result, VXC_EINVAL,
+                        "malformed resync: expected a list of registration_add commands");
         return;
     }
     r = vxc_must_calloc(1, sizeof *r);

@@ -278,15 +278,15 @@ static int check_open(struct vxc_fsm *fsm, const struct vxc_command *command, bo
     struct vxc_limit_view limit;
 
     if (command->value.size != VXC_SECRET_SIZE) {
-        *text = "a session needs a secret of 16 bytes";
+        *text = "the session secret must be 16 bytes";
         return VXC_EINVAL;
     }
     if (command->a < VXC_SESSION_TIMEOUT_MS_MIN || command->a > VXC_SESSION_TIMEOUT_MS_MAX) {
-        *text = "the session timeout must be within 100 and 3600000 ms";
+        *text = "the session timeout must be between 100 and 3600000 ms";
         return VXC_EINVAL;
     }
     if (legacy && command->key.size == 0) {
-        *text = "a client of the kinds 1-74 needs a node id";
+        *text = "a client of the legacy protocol (message kinds 1-74) requires a node id";
         return VXC_EINVAL;
     }
     if (vxc_fsm_user_limit(fsm, VXC_RESOURCE_USER_SESSIONS, command->expect, &limit) &&
@@ -300,7 +300,7 @@ static int check_open(struct vxc_fsm *fsm, const struct vxc_command *command, bo
     }
     if (fsm->sessions->name_bytes + command->name.size + command->key.size >
         SESSION_NAME_BYTES_MAX) {
-        *text = "names of clients and nodes take too much room; use shorter ones";
+        *text = "client names and node ids would exceed their total size limit; use shorter ones";
         return VXC_ELIMIT;
     }
     return 0;
@@ -409,6 +409,6 @@ void vxc_session_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         apply_expire(fsm, command, result);
         break;
     default:
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "not an operation of sessions");
+        vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown session operation");
     }
 }

@@ -101,7 +101,7 @@ const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *d
     }
     if (session->owned[VXC_OWNED_NODE] > 0) {
         const struct vxc_holding node = {
-            "a node entry", VXC_LEVEL_WRITE, session->node_namespace, {NULL, 0}};
+            "an application node", VXC_LEVEL_WRITE, session->node_namespace, {NULL, 0}};
 
         if (!allows(data, &node)) {
             return node.what;

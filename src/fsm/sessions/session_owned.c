@@ -253,7 +253,7 @@ static bool release_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
         vxc_registration_disowned(fsm);
     }
     if (release->kind != 0 && vxc_session_owned_count(fsm, release->session, release->kind) != 0) {
-        vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "what a session owns is not all there");
+        vxc_fsm_damaged(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
         return true;
     }
     if (next_kind(fsm, release)) {

@@ -102,7 +102,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     bool more = false;
 
     if (!cursor_id(query->key, &after)) {
-        vxc_result_fail(result, VXC_EINVAL, "the cursor was not given by this cluster");
+        vxc_result_fail(result, VXC_EINVAL, "invalid cursor: it was not issued by this cluster");
         return;
     }
     vxc_page_begin(fsm, &page, query->b);
@@ -138,6 +138,6 @@ void vxc_session_query(struct vxc_fsm *fsm, const struct vxc_command *query,
         query_list(fsm, query, result);
         break;
     default:
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "not a query of sessions");
+        vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown session query");
     }
 }

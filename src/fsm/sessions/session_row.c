@@ -196,7 +196,7 @@ static int load_rows(struct vxc_fsm *fsm, uint8_t kind,
         uint64_t id = key.size == 1 + 8 ? vxc_load_be64(key.data + 1) : 0;
         rv = id == 0 ? VXC_ECORRUPT : load(fsm, id, body);
         if (rv != 0) {
-            (void)vxc_error_set(err, rv, "sessions: the row '%c' of session %llu cannot be read",
+            (void)vxc_error_set(err, rv, "corrupt row '%c' of session %llu in database sessions",
                                 kind, (unsigned long long)id);
         }
     }

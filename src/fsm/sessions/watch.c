@@ -211,7 +211,7 @@ int vxc_watches_create(struct vxc_fsm *fsm, struct vxc_error *err)
     }
     vxc_table_scan_close(scan);
     if (rv != 0) {
-        (void)vxc_error_set(err, rv, "watches: a row cannot be read");
+        (void)vxc_error_set(err, rv, "corrupt row in database watches");
     } else {
         rv = vxc_event_rows_load(fsm, &fsm->watches->rows, err);
     }
@@ -270,27 +270,27 @@ static int check_add(struct vxc_fsm *fsm, const struct vxc_command *command, con
     bool has_key = command->key.data != NULL;
 
     if (!vxc_session_live(fsm, command->session)) {
-        *text = "a watch needs a live session";
+        *text = "a watch requires an open session";
         return VXC_ESESSION;
     }
     if (command->a < 1 || command->a > VXC_WATCH_KINDS) {
-        *text = "nothing of that kind can be watched";
+        *text = "unknown watch target kind";
         return VXC_EINVAL;
     }
     if (command->a == VXC_WATCH_MEMBERS && command->name.size != 0) {
-        *text = "members are watched per namespace, without a name";
+        *text = "a watch on application nodes covers the whole namespace and takes no name";
         return VXC_EINVAL;
     }
     if (has_key && (command->a == VXC_WATCH_COUNTER || command->a == VXC_WATCH_LOCK ||
                     command->a == VXC_WATCH_REGISTRATIONS)) {
-        *text = "a watch of this kind takes no key";
+        *text = "this kind of watch takes no key";
         return VXC_EINVAL;
     }
     if (check_count(fsm, command, text) != 0) {
         return VXC_ELIMIT;
     }
     if (fsm->watches->name_bytes + command->name.size + command->key.size > WATCH_NAME_BYTES_MAX) {
-        *text = "names and keys of watches take too much room";
+        *text = "watched names and keys would exceed their total size limit; remove some watches";
         return VXC_ELIMIT;
     }
     return 0;
@@ -385,7 +385,7 @@ void vxc_watch_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     } else if (command->op == VXC_OP_WATCH_REMOVE) {
         apply_remove(fsm, command, result);
     } else {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "not an operation of watches");
+        vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown watch operation");
     }
 }
 
@@ -421,10 +421,10 @@ void vxc_watch_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                      struct vxc_result *result)
 {
     struct vxc_page_source source = {
-        .db = VXC_DB_WATCHES, .damaged = "a watch cannot be read", .read = read_row};
+        .db = VXC_DB_WATCHES, .damaged = "malformed watch", .read = read_row};
 
     if (query->op != VXC_OP_WATCH_LIST) {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "not a query of watches");
+        vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown watch query");
         return;
     }
     vxc_row_key_begin(&source.prefix);

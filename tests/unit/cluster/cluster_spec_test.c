@@ -87,27 +87,27 @@ static void a_name_may_be_as_long_as_names_are(void **state)
     (void)snprintf(text, sizeof text, "1=%s:65535", name);
     assert_int_equal(strlen(parsed(text).members[0].address), 253 + 6);
     (void)snprintf(text, sizeof text, "1=x%s:65535", name);
-    expect_initial(text, "part 1");
+    expect_initial(text, "item 1");
     (void)snprintf(text, sizeof text, "1=%.64s:65535",
                    "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
                    "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx");
-    expect_initial(text, "no host");
+    expect_initial(text, "invalid host");
 }
 
 static void ids_stand_once_and_are_numbers(void **state)
 {
     (void)state;
-    expect_initial("1=a:1,2=b:1,1=c:1", "part 3, \"1=c:1\": this id is given twice");
-    expect_initial("0=a:1", "the id is not a number from 1");
-    expect_initial("01=a:1", "the id is not a number");
-    expect_initial("-1=a:1", "the id is not a number");
-    expect_initial("+1=a:1", "the id is not a number");
-    expect_initial("1 =a:1", "the id is not a number");
+    expect_initial("1=a:1,2=b:1,1=c:1", "item 3, \"1=c:1\": duplicate id");
+    expect_initial("0=a:1", "the id must be a number from 1");
+    expect_initial("01=a:1", "the id must be a number");
+    expect_initial("-1=a:1", "the id must be a number");
+    expect_initial("+1=a:1", "the id must be a number");
+    expect_initial("1 =a:1", "the id must be a number");
     assert_int_equal(parsed(" 1=a:1 ,\t2=b:2\n").count, 2);
-    expect_initial("4294967296=a:1", "the id is not a number");
-    expect_initial("99999999999999999999999999=a:1", "the id is not a number");
-    expect_initial("=a:1", "the id is not a number");
-    expect_initial("one=a:1", "the id is not a number");
+    expect_initial("4294967296=a:1", "the id must be a number");
+    expect_initial("99999999999999999999999999=a:1", "the id must be a number");
+    expect_initial("=a:1", "the id must be a number");
+    expect_initial("one=a:1", "the id must be a number");
     expect_initial("a:1", "expected ID=HOST:PORT");
     expect_initial("1", "expected ID=HOST:PORT");
     expect_initial("1=", "expected ID=HOST:PORT");
@@ -116,57 +116,57 @@ static void ids_stand_once_and_are_numbers(void **state)
 static void addresses_stand_once(void **state)
 {
     (void)state;
-    expect_initial("1=a:1,2=a:1", "part 2, \"2=a:1\": this address is given twice");
-    expect_initial("1=node:1,2=NODE:1", "twice");
-    expect_initial("1=[::1]:1,2=[::1]:1", "twice");
+    expect_initial("1=a:1,2=a:1", "item 2, \"2=a:1\": duplicate address");
+    expect_initial("1=node:1,2=NODE:1", "duplicate address");
+    expect_initial("1=[::1]:1,2=[::1]:1", "duplicate address");
     assert_int_equal(parsed("1=a:1,2=a:2").count, 2);
 }
 
 static void ports_are_from_1_to_65535(void **state)
 {
     (void)state;
-    expect_initial("1=a", "no port");
-    expect_initial("1=[::1]", "no port");
-    expect_initial("1=a:", "the port is not a number from 1 to 65535");
-    expect_initial("1=a:0", "the port is not a number");
-    expect_initial("1=a:65536", "the port is not a number");
-    expect_initial("1=a:184467440737095516160", "the port is not a number");
-    expect_initial("1=a:080", "the port is not a number");
-    expect_initial("1=a:8 0", "the port is not a number");
-    expect_initial("1=a:http", "the port is not a number");
+    expect_initial("1=a", "missing port");
+    expect_initial("1=[::1]", "missing port");
+    expect_initial("1=a:", "the port must be a number from 1 to 65535");
+    expect_initial("1=a:0", "the port must be a number");
+    expect_initial("1=a:65536", "the port must be a number");
+    expect_initial("1=a:184467440737095516160", "the port must be a number");
+    expect_initial("1=a:080", "the port must be a number");
+    expect_initial("1=a:8 0", "the port must be a number");
+    expect_initial("1=a:http", "the port must be a number");
 }
 
 static void hosts_are_names_or_addresses(void **state)
 {
     (void)state;
-    expect_initial("1=:1", "no host");
-    expect_initial("1=a b:1", "no host");
-    expect_initial("1=a..b:1", "no host");
-    expect_initial("1=.a:1", "no host");
-    expect_initial("1=a/b:1", "no host");
-    expect_initial("1=\xc3\xa4:1", "no host");
-    expect_initial("1=1.2.3:1", "no host");
-    expect_initial("1=1.2.3.400:1", "no host");
-    expect_initial("1=7401:1", "no host");
-    expect_initial("1=0.0.0.0:1", "no host");
-    expect_initial("1=[::]:1", "no host");
-    expect_initial("1=[]:1", "no host");
-    expect_initial("1=[1.2.3.4]:1", "no host");
-    expect_initial("1=[::1:1", "no host");
-    expect_initial("1=[zz::1]:1", "no host");
-    expect_initial("1=::1:7400", "needs brackets");
+    expect_initial("1=:1", "invalid host");
+    expect_initial("1=a b:1", "invalid host");
+    expect_initial("1=a..b:1", "invalid host");
+    expect_initial("1=.a:1", "invalid host");
+    expect_initial("1=a/b:1", "invalid host");
+    expect_initial("1=\xc3\xa4:1", "invalid host");
+    expect_initial("1=1.2.3:1", "invalid host");
+    expect_initial("1=1.2.3.400:1", "invalid host");
+    expect_initial("1=7401:1", "invalid host");
+    expect_initial("1=0.0.0.0:1", "invalid host");
+    expect_initial("1=[::]:1", "invalid host");
+    expect_initial("1=[]:1", "invalid host");
+    expect_initial("1=[1.2.3.4]:1", "invalid host");
+    expect_initial("1=[::1:1", "invalid host");
+    expect_initial("1=[zz::1]:1", "invalid host");
+    expect_initial("1=::1:7400", "requires brackets");
     assert_int_equal(parsed("1=node_1.a-b:1,2=[::ffff:1.2.3.4]:1,3=1.2.3.4:1,4=n1:1").count, 4);
 }
 
 static void no_part_is_empty(void **state)
 {
     (void)state;
-    expect_initial("", "part 1 is empty");
-    expect_initial(",", "part 1 is empty");
-    expect_initial("1=a:1,", "part 2 is empty");
-    expect_initial("1=a:1,,2=b:1", "part 2 is empty");
-    expect_join("", "part 1 is empty");
-    expect_join("a:1,", "part 2 is empty");
+    expect_initial("", "item 1 is empty");
+    expect_initial(",", "item 1 is empty");
+    expect_initial("1=a:1,", "item 2 is empty");
+    expect_initial("1=a:1,,2=b:1", "item 2 is empty");
+    expect_join("", "item 1 is empty");
+    expect_join("a:1,", "item 2 is empty");
 }
 
 static void a_long_wrong_part_is_shown_in_part(void **state)
@@ -193,8 +193,8 @@ static void whom_to_ask_has_no_id(void **state)
     assert_int_equal(spec.members[0].id, 0);
     assert_string_equal(spec.members[1].address, "[::1]:2");
     expect_join("1=a:1", "without an id");
-    expect_join("a:1,a:1", "twice");
-    expect_join("a", "no port");
+    expect_join("a:1,a:1", "duplicate address");
+    expect_join("a", "missing port");
 }
 
 static void expect_advertised(const char *text, const char *host, uint16_t port)
@@ -232,17 +232,17 @@ static void what_is_advertised_may_do_without_a_port(void **state)
     expect_advertised("fd00::3", "[fd00::3]", 0);
     expect_advertised("[fd00::3]", "[fd00::3]", 0);
     expect_advertised("[fd00::3]:65535", "[fd00::3]", 65535);
-    refuse_advertised("", "no host");
-    refuse_advertised(":7400", "no host");
-    refuse_advertised("0.0.0.0:7400", "no host");
-    refuse_advertised("::", "port is not a number");
-    refuse_advertised("[::]:7400", "no host");
-    refuse_advertised("node-a:", "port is not a number");
-    refuse_advertised("node-a:0", "port is not a number");
-    refuse_advertised("node-a:70000", "port is not a number");
-    refuse_advertised("node a:7400", "no host");
-    refuse_advertised("http://node-a:7400", "no host");
-    refuse_advertised("10.0.0.1:7400,10.0.0.2:7400", "no host");
+    refuse_advertised("", "invalid host");
+    refuse_advertised(":7400", "invalid host");
+    refuse_advertised("0.0.0.0:7400", "invalid host");
+    refuse_advertised("::", "port must be a number");
+    refuse_advertised("[::]:7400", "invalid host");
+    refuse_advertised("node-a:", "port must be a number");
+    refuse_advertised("node-a:0", "port must be a number");
+    refuse_advertised("node-a:70000", "port must be a number");
+    refuse_advertised("node a:7400", "invalid host");
+    refuse_advertised("http://node-a:7400", "invalid host");
+    refuse_advertised("10.0.0.1:7400,10.0.0.2:7400", "invalid host");
 }
 
 int main(void)

@@ -62,7 +62,7 @@ static void drop_line(void *data, enum vxc_log_level level, const char *line)
 {
     (void)data;
     (void)level;
-    if (strstr(line, "the peer reads nothing of what is sent") != NULL) {
+    if (strstr(line, "the peer has stopped reading from the connection") != NULL) {
         atomic_fetch_add(&silences, 1);
     }
     if (getenv("VXC_TEST_LOG") != NULL) {
@@ -503,7 +503,7 @@ static void who_is_not_meant_or_does_not_fit_is_told_why(void **state)
     make_world(SECRET, NODES);
 
     p = third_person(2);
-    expect_refusal(0, p, VXC_EADDRESS, "node 2 was expected here, but this is node 1");
+    expect_refusal(0, p, VXC_EADDRESS, "expected node 2 at this address, but this is node 1");
     p = third_person(1);
     p.hello.peer_hello.version_min = 5;
     p.hello.peer_hello.version_max = 5;
@@ -512,7 +512,7 @@ static void who_is_not_meant_or_does_not_fit_is_told_why(void **state)
     expect_refusal(0, p, VXC_EVERSION, "versions 5 to 1");
     p = third_person(1);
     p.hello.peer_hello.node_id = 1;
-    expect_refusal(0, p, VXC_EEXISTS, "--node-id of its own");
+    expect_refusal(0, p, VXC_EEXISTS, "a unique --node-id");
     p = third_person(1);
     p.hello.peer_hello.node_id = 9;
     expect_refusal(0, p, VXC_ENOTFOUND, "vxc member add");
@@ -528,7 +528,7 @@ static void who_is_not_meant_or_does_not_fit_is_told_why(void **state)
     p.hello.peer_hello.target_id = 0;
     assert_int_equal(knock(primary(), &p), 0);
     p.cluster[7] ^= 1;
-    expect_refusal(primary(), p, VXC_EFOREIGN, "another cluster");
+    expect_refusal(primary(), p, VXC_EFOREIGN, "a different cluster");
     end_world();
 }
 
@@ -557,7 +557,8 @@ static void a_hello_of_versions_to_come_can_be_read(void **state)
         assert_int_equal(vxc_frame_finish(&c.out, at), 0);
         assert_true(caller_send(&c, c.out.data, c.out.size));
         assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &m, &p), cases[i].code);
-        assert_true(cases[i].code == 0 || strstr(p.text, "run releases that have one in common"));
+        assert_true(cases[i].code == 0 ||
+                    strstr(p.text, "run releases that have a version in common"));
         caller_hang_up(&c);
     }
     end_world();
@@ -606,11 +607,13 @@ static void a_wiped_or_rolled_back_disk_is_recognised(void **state)
     for (int i = 0; i < NODES; i++) {
         p = third_person(0);
         p.hello.peer_hello.life = LIFE_OF(4);
-        expect_refusal(i, p, VXC_EFOREIGN,
-                       "older copy of its data directory (start 4, but another start 5");
+        expect_refusal(
+            i, p, VXC_EFOREIGN,
+            "outdated copy of its data directory (start count 4, but a different run had count 5");
         p.hello.peer_hello.life = LIFE + 1; /* as often, from a copy */
-        expect_refusal(i, p, VXC_EFOREIGN,
-                       "older copy of its data directory (start 5, but another start 5");
+        expect_refusal(
+            i, p, VXC_EFOREIGN,
+            "outdated copy of its data directory (start count 5, but a different run had count 5");
         p.hello.peer_hello.life = LIFE_OF(6);
         p.hello.peer_hello.incarnation = INCARNATION + 1;
         expect_refusal(i, p, VXC_EFOREIGN, "its disk was wiped, or another node uses its id");
@@ -1296,7 +1299,7 @@ static void only_a_cluster_that_misses_it_ends_a_node_alone(void **state)
     p.hello.peer_hello.cluster_id.size = 16;
 
     p.hello.peer_hello.target_id = 0; /* whoever is there */
-    expect_refusal(0, p, VXC_EFOREIGN, "to another cluster");
+    expect_refusal(0, p, VXC_EFOREIGN, "to a different cluster");
     p.hello.peer_hello.target_id = 1;
     p.secret = "0123456789abcdef, and some less";
     expect_refusal(0, p, VXC_ESECRET, "same --secret-file");
@@ -1305,7 +1308,7 @@ static void only_a_cluster_that_misses_it_ends_a_node_alone(void **state)
     assert_int_equal(knock(0, &p), VXC_ECLOSED);
     until(has_ended);
     assert_int_equal(vxc_node_ended(m->node, &err), VXC_EFOREIGN);
-    assert_non_null(strstr(err.text, "is a disk not mounted"));
+    assert_non_null(strstr(err.text, "check that its disk is mounted"));
     vxc_node_free(m->node);
 
     start_alone(m, "old"); /* one that is no news any more is left alone */
@@ -1313,7 +1316,7 @@ static void only_a_cluster_that_misses_it_ends_a_node_alone(void **state)
     (void)snprintf(mark, sizeof mark, "%s/alone", m->data);
     assert_int_equal(unlink(mark), 0);
     start_alone(m, "old");
-    expect_refusal(0, p, VXC_EFOREIGN, "to another cluster");
+    expect_refusal(0, p, VXC_EFOREIGN, "to a different cluster");
     assert_int_equal(vxc_node_ended(m->node, NULL), 0);
     end_world();
 }

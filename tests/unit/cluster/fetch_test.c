@@ -316,7 +316,7 @@ static void what_cannot_be_unpacked_is_not_fetched_to_its_end(void **state)
     }
     assert_int_equal(unlink(path), 0);
     assert_int_equal(rmdir(f.incoming), 0);
-    check_failed(&f, VXC_EEXISTS, "is not a folder");
+    check_failed(&f, VXC_EEXISTS, "is not a directory");
     deinit(&f);
 }
 
@@ -411,7 +411,7 @@ static void the_same_damage_again_and_again_ends_it(void **state)
     f.bytes[f.size / 2] ^= 1;
     begin(&f);
     (void)go_on(&f, 1000);
-    check_failed(&f, VXC_ECORRUPT, "checksum mismatch of a chunk");
+    check_failed(&f, VXC_ECORRUPT, "checksum mismatch in a chunk");
     f.bytes[f.size / 2] ^= 1;
     f.sent_count = 0;
     begin(&f);
@@ -438,7 +438,7 @@ static void another_image_meanwhile_begins_anew(void **state)
     assert_int_equal(go_on(&f, 3), VXC_FETCH_FETCHING);
     f.name = 0; /* it has none any more, and says so */
     (void)go_on(&f, 1000);
-    check_failed(&f, VXC_ENOTFOUND, "no longer has");
+    check_failed(&f, VXC_ENOTFOUND, "no longer available");
     deinit(&f);
 }
 
@@ -457,7 +457,7 @@ static void a_peer_that_makes_the_image_first_is_waited_for(void **state)
     f.sent_count = 0;
     begin(&f);
     give_bytes(&f, 0, 0, VXC_ENOTFOUND, NULL, 0);
-    check_failed(&f, VXC_ENOTFOUND, "no image");
+    check_failed(&f, VXC_ENOTFOUND, "no snapshot");
     deinit(&f);
 }
 
@@ -476,7 +476,7 @@ static void silence_ends_it(void **state)
             assert_int_not_equal(vxc_fetch_state(f.fetch), VXC_FETCH_FAILED);
             pass_time(&f, 500);
         }
-        check_failed(&f, VXC_ETIMEOUT, "was silent");
+        check_failed(&f, VXC_ETIMEOUT, "did not respond");
         f.refuses = 0;
     }
     deinit(&f);
@@ -491,7 +491,7 @@ static void an_image_of_another_cluster_or_too_old_is_refused_by_its_header(void
     init(&f, 3);
     vxc_fetch_begin(f.fetch, PEER, 1, foreign);
     (void)go_on(&f, 1000);
-    check_failed(&f, VXC_EFOREIGN, "another cluster");
+    check_failed(&f, VXC_EFOREIGN, "a different cluster");
     assert_true(f.reads <= VXC_PEER_IMAGE_INFLIGHT);
     f.sent_count = 0;
     vxc_fetch_begin(f.fetch, PEER, 1, NULL); /* a new member belongs to none yet */

@@ -272,7 +272,7 @@ static void changes_that_would_hurt_are_refused(void **state)
     /* the live one may not go: the dead one would be half of those that are left */
     assert_int_equal(vxc_replica_remove(c.worlds[id].replica, 6 - id - other, NULL, &err),
                      VXC_EINVAL);
-    assert_non_null(strstr(err.text, "1 of the 2 voters would be up, and it takes 2"));
+    assert_non_null(strstr(err.text, "1 of 2 voters would be reachable, but a quorum requires 2"));
     /* but the silent one itself may go, and then no other */
     assert_int_equal(vxc_replica_remove(c.worlds[id].replica, other, &write.proposal, &err), 0);
     wait_for(&c, &write, 0);

@@ -137,7 +137,7 @@ static void nothing_is_changed_that_no_majority_could_decide(void **state)
     crash(&c, another(&c, another(&c, live)));
     turns(&c, SILENT_TURNS);
     assert_int_equal(vxc_replica_remove(c.worlds[id].replica, live, NULL, &err), VXC_EINVAL);
-    assert_non_null(strstr(err.text, "2 of the 4 voters would be up, and it takes 3"));
+    assert_non_null(strstr(err.text, "2 of 4 voters would be reachable, but a quorum requires 3"));
     put(&c, id, "a", "1"); /* and all goes on */
     cluster_destroy(&c);
 }

@@ -1067,7 +1067,7 @@ static void log_that_ends_before_the_state_is_refused(void **state)
     world_crash(&world);
     exchange(&world, "log", old);
     assert_int_equal(world_start(&world), VXC_ECORRUPT);
-    assert_non_null(strstr(world.err.text, "the log ends at entry"));
+    assert_non_null(strstr(world.err.text, "the Raft log ends at entry"));
     free(old);
     world_destroy(&world);
 }
@@ -1166,7 +1166,7 @@ static void lost_log_and_state_beside_a_vote_are_refused(void **state)
     (void)snprintf(command, sizeof command, "rm -rf %s/log %s/state", world.folder, world.folder);
     assert_int_equal(system(command), 0);
     assert_int_equal(world_start(&world), VXC_ECORRUPT);
-    assert_non_null(strstr(world.err.text, "the vote is of term"));
+    assert_non_null(strstr(world.err.text, "the vote is at term"));
     world_destroy(&world);
 }
 
@@ -1182,7 +1182,7 @@ static void lost_vote_is_refused(void **state)
     (void)snprintf(command, sizeof command, "rm -f %s/vote-*", world.folder);
     assert_int_equal(system(command), 0);
     assert_int_equal(world_start(&world), VXC_ECORRUPT);
-    assert_non_null(strstr(world.err.text, "the vote is of term 0"));
+    assert_non_null(strstr(world.err.text, "the vote is at term 0"));
     world_destroy(&world);
 }
 

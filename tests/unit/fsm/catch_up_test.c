@@ -196,8 +196,9 @@ static void a_log_that_begins_behind_the_state_is_refused(void **state)
     w->next = 10;
     append(w, VXC_LOG_BARRIER, text(""));
     assert_int_equal(vxc_fsm_catch_up(w->store, w->log, &report, &err), VXC_ECORRUPT);
-    assert_string_equal(err.text, "the log begins at entry 10, but the state ends at entry 0: the "
-                                  "state is missing or an older copy");
+    assert_string_equal(err.text,
+                        "the Raft log starts at entry 10, but the state ends at entry 0: the "
+                        "state is missing or is an outdated copy");
 }
 
 static void without_a_log_the_state_speaks_for_itself(void **state)

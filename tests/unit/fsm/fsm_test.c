@@ -45,7 +45,7 @@ static void an_entry_of_a_newer_version_is_left_alone_as_a_whole(void **state)
     vxc_store_u16(f->entry.data + second + 4, 150);
     vxc_entry_finish(&f->entry, 1000, 2);
     assert_int_equal(apply(f, &err), VXC_EVERSION);
-    assert_string_equal(err.text, "entry 1: command 1 needs a newer version");
+    assert_string_equal(err.text, "entry 1: command 1 requires a newer release");
     assert_false(fixture_ask(f, &get)->found);
     assert_int_equal(vxc_fsm_applied_index(f->fsm), 0);
     assert_int_equal(vxc_fsm_stamp_ms(f->fsm), 0); /* not even its time */
@@ -79,7 +79,7 @@ static void a_newer_operation_in_a_list_is_one_too(void **state)
         vxc_store_u16(f->entry.data + f->entry.size - item.size, 199);
         vxc_entry_finish(&f->entry, 1000, 2);
         assert_int_equal(apply(f, &err), VXC_EVERSION);
-        assert_string_equal(err.text, "entry 1: command 1 needs a newer version");
+        assert_string_equal(err.text, "entry 1: command 1 requires a newer release");
         assert_int_equal(vxc_fsm_applied_index(f->fsm), 0);
     }
     put.op = VXC_OP_MAP_GET;

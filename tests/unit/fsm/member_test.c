@@ -267,7 +267,7 @@ static void a_damaged_row_is_no_member(void **state)
     fixture_commit(&h->f);
     vxc_fsm_free(h->f.fsm);
     assert_int_equal(vxc_fsm_create(h->f.table, &h->f.fsm, &err), VXC_ECORRUPT);
-    assert_string_equal(err.text, "cluster: a member cannot be read");
+    assert_string_equal(err.text, "corrupt member row in database cluster");
     vxc_table_del(h->f.table, VXC_DB_CLUSTER, text("m1234567"));
     assert_int_equal(vxc_fsm_create(h->f.table, &h->f.fsm, &err), 0);
 }

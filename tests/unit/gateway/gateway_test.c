@@ -336,12 +336,13 @@ static void losing_the_role_refuses_reads_and_tells_where_to_go(void **state)
     write = put(&c, "k", "v");
     reads[1] = get(&c, "k");
     world_follow(w, 2);
-    client_expect_error(&c, reads[0], VXC_ENOTPRIMARY, "it is node 2 at 10.0.0.2:7400");
+    client_expect_error(&c, reads[0], VXC_ENOTPRIMARY, "the primary is node 2 at 10.0.0.2:7400");
     client_expect_error(&c, write, VXC_EUNKNOWN, "unknown");
-    client_expect_error(&c, reads[1], VXC_ENOTPRIMARY, "it is node 2 at 10.0.0.2:7400");
-    client_expect_error(&c, put(&c, "k", "v"), VXC_ENOTPRIMARY, "it is node 2 at 10.0.0.2:7400");
+    client_expect_error(&c, reads[1], VXC_ENOTPRIMARY, "the primary is node 2 at 10.0.0.2:7400");
+    client_expect_error(&c, put(&c, "k", "v"), VXC_ENOTPRIMARY,
+                        "the primary is node 2 at 10.0.0.2:7400");
     w->replica.primary_id = 0;
-    client_expect_error(&c, get(&c, "k"), VXC_ENOTPRIMARY, "no primary is known at present");
+    client_expect_error(&c, get(&c, "k"), VXC_ENOTPRIMARY, "no primary is currently known");
     assert_non_null(c.conn); /* without a session it stays */
     client_close(&c);
 }
@@ -456,7 +457,7 @@ static void a_namespace_that_a_backup_has_not_got_is_empty_until_it_has(void **s
     expect_read(&reader, id, NULL);
     world_lead(w);
     /* it said hello to a backup: what it writes has no namespace yet */
-    client_expect_error(&reader, put(&reader, "k", "v"), VXC_ENOTPRIMARY, "say hello again");
+    client_expect_error(&reader, put(&reader, "k", "v"), VXC_ENOTPRIMARY, "became the primary");
     id = hello(&writer, "orders");
     world_commit(w);
     client_expect(&writer, id, VXC_KIND_HELLO_REPLY, &m);
@@ -794,9 +795,9 @@ static void while_there_is_no_state_everything_is_busy(void **state)
     vxc_gateway_set_replica(w->gateway, NULL, NULL);
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         m = message_of(kinds[i]);
-        client_expect_error(&c, client_send(&c, &m), VXC_EBUSY, "getting its state from a peer");
+        client_expect_error(&c, client_send(&c, &m), VXC_EBUSY, "receiving a snapshot from a peer");
         client_expect_error(&c, client_send_flags(&c, VXC_FRAME_REQUEST | VXC_FRAME_STALE, &m),
-                            VXC_EBUSY, "getting its state from a peer");
+                            VXC_EBUSY, "receiving a snapshot from a peer");
     }
     m = message_of(VXC_KIND_HELLO); /* who it is, and how it is, can be asked */
     m.hello.version_min = m.hello.version_max = 1;
@@ -994,8 +995,8 @@ static void ids_of_members_are_never_used_again(void **state)
     world_commit(w);
     client_expect(&c, id, VXC_KIND_DONE_REPLY, &m);
     assert_int_equal(add_member(w, &c, 0, "10.0.0.4:7400"), 5);
-    client_expect_error(&c, member_add(&c, 4, "10.0.0.4:7400"), VXC_EEXISTS, "never comes back");
-    client_expect_error(&c, member_add(&c, 3, "10.0.0.3:7400"), VXC_EEXISTS, "there is a member");
+    client_expect_error(&c, member_add(&c, 4, "10.0.0.4:7400"), VXC_EEXISTS, "cannot be reused");
+    client_expect_error(&c, member_add(&c, 3, "10.0.0.3:7400"), VXC_EEXISTS, "already exists");
     client_expect_error(&c, member_add(&c, 0, "nowhere"), VXC_EINVAL, "HOST:PORT");
     client_close(&c);
 }
@@ -1076,7 +1077,7 @@ static void one_change_of_the_members_at_a_time(void **state)
     client_open(w, &b);
     have_members(w, 3);
     id = member_add(&a, 0, "10.0.0.4:7400");
-    client_expect_error(&b, member_remove(&b, 3), VXC_EBUSY, "another change");
+    client_expect_error(&b, member_remove(&b, 3), VXC_EBUSY, "another membership change");
     world_commit(w);
     client_expect(&a, id, VXC_KIND_NUMBER_REPLY, &m);
     id = member_remove(&b, 3);
@@ -1155,7 +1156,7 @@ static void a_transfer_that_nobody_takes_times_out(void **state)
     w->now_ms += 1;
     (void)vxc_gateway_turn(w->gateway);
     world_settle(w);
-    client_expect_error(&c, id, VXC_ETIMEOUT, "stays the primary");
+    client_expect_error(&c, id, VXC_ETIMEOUT, "remains the primary");
     expect_read(&c, get(&c, "k"), NULL); /* its connection is served on */
     client_close(&c);
 }

@@ -271,7 +271,7 @@ static void a_session_resumes_only_with_permission_for_all_it_owns(void **state)
         {acquire_of("cart-1"), NULL}, /* waits */
         {acquire_of("price-1"), "a lock for"},
         {acquire_of("price-1"), "a lock request"},
-        {message_of(VXC_KIND_NODE_JOIN), "a node entry"},
+        {message_of(VXC_KIND_NODE_JOIN), "an application node"},
         {message_of(VXC_KIND_REGISTRATION_ADD), "a registration"},
     };
 

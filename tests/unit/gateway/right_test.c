@@ -25,12 +25,12 @@ static void a_token_gives_the_rights_of_its_user(void **state)
     expect_put(&c, "m");
     expect_get(&c, "m", true);
     expect_denied(&c, send_kind(&c, VXC_KIND_DUMP), "user shop is no operator (dump)");
-    expect_denied(&c, send_kind(&c, VXC_KIND_SESSION_EXPIRE), "is no administrator");
-    expect_denied(&c, send_kind(&c, VXC_KIND_USER_REMOVE), "is no operator");
+    expect_denied(&c, send_kind(&c, VXC_KIND_SESSION_EXPIRE), "lacks admin permission");
+    expect_denied(&c, send_kind(&c, VXC_KIND_USER_REMOVE), "lacks operator permission");
     client_close(&c);
     enter(w, &c, "other", "shop." SECRET);
-    expect_denied(&c, send_get(&c, "m"), "may not read that in namespace \"other\"");
-    expect_denied(&c, send_put(&c, "m"), "may not write that in namespace \"other\"");
+    expect_denied(&c, send_get(&c, "m"), "lacks read permission in namespace \"other\"");
+    expect_denied(&c, send_put(&c, "m"), "lacks write permission in namespace \"other\"");
     client_close(&c);
 }
 
@@ -42,7 +42,7 @@ static void who_reads_makes_no_namespace(void **state)
     SET_USER(w, "looker", {VXC_LEVEL_READ, "*", ""});
     enter(w, &c, "new", "looker." SECRET);
     expect_get(&c, "m", false);
-    expect_denied(&c, send_put(&c, "m"), "may not write");
+    expect_denied(&c, send_put(&c, "m"), "lacks write permission");
     client_close(&c);
     client_open(w, &c);
     {
@@ -89,19 +89,19 @@ static void a_prefix_is_for_names_that_begin_so(void **state)
     expect_put(&c, "cart-1");
     expect_get(&c, "cart-1", true);
     expect_get(&c, "price-1", false);
-    expect_denied(&c, send_put(&c, "price-1"), "may not write");
-    expect_denied(&c, send_get(&c, "car"), "may not read that in namespace \"shop\"");
-    expect_denied(&c, send_kind(&c, VXC_KIND_MAP_LIST), "may not read");
-    expect_denied(&c, send_kind(&c, VXC_KIND_NODE_LIST), "may not read");
-    expect_denied(&c, send_kind(&c, VXC_KIND_REGISTRATION_LIST), "may not read");
-    expect_denied(&c, send_kind(&c, VXC_KIND_SESSION_LIST), "may not read");
+    expect_denied(&c, send_put(&c, "price-1"), "lacks write permission");
+    expect_denied(&c, send_get(&c, "car"), "lacks read permission in namespace \"shop\"");
+    expect_denied(&c, send_kind(&c, VXC_KIND_MAP_LIST), "lacks read permission");
+    expect_denied(&c, send_kind(&c, VXC_KIND_NODE_LIST), "lacks read permission");
+    expect_denied(&c, send_kind(&c, VXC_KIND_REGISTRATION_LIST), "lacks read permission");
+    expect_denied(&c, send_kind(&c, VXC_KIND_SESSION_LIST), "lacks read permission");
     (void)client_open_session(&c);
     m = message_of(VXC_KIND_WATCH_ADD);
     m.watch_add.kind = VXC_WATCH_MEMBERS;
-    expect_denied(&c, client_send(&c, &m), "may not read");
+    expect_denied(&c, client_send(&c, &m), "lacks read permission");
     m.watch_add.kind = VXC_WATCH_MAP;
     m.watch_add.name = text("other");
-    expect_denied(&c, client_send(&c, &m), "may not read");
+    expect_denied(&c, client_send(&c, &m), "lacks read permission");
     client_close(&c);
 }
 
@@ -138,7 +138,7 @@ static void one_foreign_name_refuses_a_transaction(void **state)
 
     SET_USER(w, "cart", {VXC_LEVEL_WRITE, "shop", "cart-"});
     enter(w, &c, "shop", "cart." SECRET);
-    expect_denied(&c, send_transaction(&c, "cart-1", "price-1"), "may not write");
+    expect_denied(&c, send_transaction(&c, "cart-1", "price-1"), "lacks write permission");
     id = send_transaction(&c, "cart-1", "cart-2");
     world_commit(w);
     client_expect(&c, id, VXC_KIND_TRANSACTION_REPLY, &m);
@@ -178,7 +178,7 @@ static void sessions_of_other_namespaces_are_not_shown(void **state)
     m.session_resume.secret = vxc_slice(secret, sizeof secret);
     id = client_send(&c, &m);
     world_commit(w);
-    client_expect_error(&c, id, VXC_EDENIED, "no right to the namespace");
+    client_expect_error(&c, id, VXC_EDENIED, "no permission in the namespace");
     client_open(w, &operator);
     client_expect(&operator, send_kind(&operator, VXC_KIND_SESSION_LIST), VXC_KIND_PAGE_REPLY, &m);
     assert_int_equal(m.page_reply.rows.count, 2);
@@ -209,10 +209,10 @@ static void a_resumed_session_brings_the_rights_of_its_namespace(void **state)
     id = client_send(&c, &m);
     client_expect(&c, id, VXC_KIND_SESSION_REPLY, &m);
     expect_get(&c, "m", false);
-    expect_denied(&c, send_put(&c, "m"), "may not write");
+    expect_denied(&c, send_put(&c, "m"), "lacks write permission");
     m = message_of(VXC_KIND_USE_NAMESPACE);
     m.use_namespace.namespace_name = text("other");
-    expect_denied(&c, client_send(&c, &m), "no right to that namespace");
+    expect_denied(&c, client_send(&c, &m), "no permission in this namespace");
     m.use_namespace.namespace_name = text("shop");
     client_expect(&c, client_send(&c, &m), VXC_KIND_DONE_REPLY, &m);
     expect_put(&c, "m");
@@ -244,7 +244,7 @@ static void a_changed_user_comes_again(void **state)
     client_close(&c);
     enter(w, &c, "shop", "shop." SECRET);
     expect_get(&c, "m", true);
-    expect_denied(&c, send_put(&c, "m"), "may not write");
+    expect_denied(&c, send_put(&c, "m"), "lacks write permission");
     SET_USER(w, "later", {VXC_LEVEL_READ, "shop", ""});
     vxc_gateway_end_turn(w->gateway);
     world_settle(w);
@@ -286,14 +286,14 @@ static void a_certificate_says_who_it_is(void **state)
     w->certificate = "www.shop.example shop.example";
     enter(w, &c, "shop", "");
     expect_put(&c, "m");
-    expect_denied(&c, send_kind(&c, VXC_KIND_DUMP), "user shop is no operator");
+    expect_denied(&c, send_kind(&c, VXC_KIND_DUMP), "user shop lacks operator permission");
     client_close(&c);
     enter(w, &c, "new", "other." SECRET); /* the token counts more */
     expect_put(&c, "m");
     client_close(&c);
     w->certificate = "shop.example other.example";
     enter(w, &c, "shop", "");
-    expect_denied(&c, send_get(&c, "m"), "belong to several users");
+    expect_denied(&c, send_get(&c, "m"), "belong to several existing or removed users");
     client_close(&c);
     w->certificate = "stranger.example";
     client_open(w, &c); /* without a hello, too */
@@ -302,7 +302,7 @@ static void a_certificate_says_who_it_is(void **state)
     w->certificate = "node.vxc.internal"; /* for the page of another member */
     client_open(w, &c);
     client_expect(&c, send_kind(&c, VXC_KIND_STATUS), VXC_KIND_VALUE_REPLY, &m);
-    expect_denied(&c, send_get(&c, "m"), "user node.vxc.internal may not read that");
+    expect_denied(&c, send_get(&c, "m"), "user node.vxc.internal lacks read permission");
     client_close(&c);
     w->certificate = "admin.vxc.internal";
     w->problem = "the certificate was good until yesterday";
@@ -324,7 +324,7 @@ static void the_usual_client_writes_until_it_is_a_user(void **state)
     w->certificate = "client.vxc.internal";
     enter(w, &c, "anywhere", "");
     expect_put(&c, "m");
-    expect_denied(&c, send_kind(&c, VXC_KIND_DUMP), "is no operator");
+    expect_denied(&c, send_kind(&c, VXC_KIND_DUMP), "lacks operator permission");
     w->certificate = NULL;
     SET_USER(w, "client.vxc.internal", {VXC_LEVEL_READ, "*", ""});
     assert_null(c.conn);
@@ -332,7 +332,7 @@ static void the_usual_client_writes_until_it_is_a_user(void **state)
     w->certificate = "client.vxc.internal";
     enter(w, &c, "anywhere", "");
     expect_get(&c, "m", true);
-    expect_denied(&c, send_put(&c, "m"), "may not write");
+    expect_denied(&c, send_put(&c, "m"), "lacks write permission");
     client_close(&c);
 }
 
@@ -364,10 +364,10 @@ static void a_refused_certificate_is_of_no_use(void **state)
 
     w->certificate = "admin.vxc.internal";
     enter(w, &c, "", "");
-    expect_denied(&c, send_get(&c, "m"), "has refused this certificate");
+    expect_denied(&c, send_get(&c, "m"), "has been revoked");
     client_close(&c);
     enter(w, &c, "", "shop." SECRET); /* no token helps */
-    expect_denied(&c, send_get(&c, "m"), "has refused this certificate");
+    expect_denied(&c, send_get(&c, "m"), "has been revoked");
 
     m = message_of(VXC_KIND_USER_REMOVE);
     m.user_remove.name = text(name);

@@ -375,7 +375,7 @@ static void every_cut_is_damage_at_the_place_of_the_cut(void **state)
     for (size_t cut = size; cut-- > 0;) {
         assert_int_equal(truncate(f.other, (off_t)cut), 0);
         expect_damage(&f, "cut", cut);
-        (void)snprintf(expected, sizeof expected, "offset %zu: the file ends here", cut);
+        (void)snprintf(expected, sizeof expected, "offset %zu: unexpected end of file", cut);
         assert_non_null(strstr(f.err.text, expected));
     }
     free(bytes);

@@ -304,7 +304,7 @@ static void a_row_too_many_is_seen_by_the_digest(void **state)
     }
     write_image(&d, after.data, after.size);
     assert_int_equal(verify(&d, &err), VXC_ECORRUPT);
-    assert_non_null(strstr(err.text, "digest of the state"));
+    assert_non_null(strstr(err.text, "state digest mismatch"));
     free(before.data);
     free(after.data);
     driver_deinit(&d);
