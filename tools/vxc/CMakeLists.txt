@@ -23,7 +23,7 @@ vxc_layer(cli
         snapshot/restore_owner.c snapshot/restore_target.c snapshot/snapshot.c
         snapshot/snapshot_input.c snapshot/snapshot_offline.c snapshot/snapshot_pipe.c
         snapshot/snapshot_restore.c snapshot/snapshot_save.c snapshot/snapshot_show.c
-        status/census.c status/status.c status/trouble.c
+        status/census.c status/census_poll.c status/status.c status/trouble.c
         text/encoding.c text/entry_line.c text/json_place.c text/lines.c text/output.c
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/txn_text.c
         top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c

@@ -11,3 +11,4 @@ target_compile_definitions(tools_metrics_test PRIVATE MONITORING_PAGE="${PROJECT
 vxc_test(tools page_text LINK vxc_page)
 vxc_test(tools shell_words SOAK LINK vxc_cli)
 vxc_test(tools top_frame LINK vxc_cli)
+vxc_test(tools trouble LINK vxc_cli)

@@ -21,10 +21,9 @@ static void add(char text[VXC_TROUBLE_SIZE], const char *more)
     }
 }
 
-/* For how long the primary has heard nothing of this member; 0 = it hears it, or nobody knows. */
-static uint64_t silence_ms(const struct vxc_census *census, uint64_t id)
+uint64_t vxc_trouble_silence_ms(const struct vxc_census *census, uint64_t id)
 {
-    for (size_t i = 0; i < census->count; i++) {
+    for (size_t i = 0; id != 0 && i < census->count; i++) {
         const json_t *members = json_object_get(census->rows[i].status, "members");
         const json_t *member;
         size_t at;
@@ -50,16 +49,16 @@ void vxc_trouble_text(const struct vxc_census *census, const struct vxc_census_r
     const json_t *own = json_object_get(row->status, "trouble");
     const char *of_backups =
         json_string_value(json_object_get(json_object_get(row->status, "backup"), "trouble"));
-    const uint64_t silent_ms = row->id == 0 ? 0 : silence_ms(census, row->id);
+    const uint64_t silent_ms = vxc_trouble_silence_ms(census, row->id);
     char silent[64];
 
     text[0] = '\0';
     if (silent_ms > 0) {
-        (void)snprintf(silent, sizeof silent, "silent for %llu s",
+        (void)snprintf(silent, sizeof silent, "unreachable for %llu s",
                        (unsigned long long)(silent_ms / 1000));
         add(text, silent);
     } else if (row->status == NULL) {
-        add(text, "no answer");
+        add(text, "no response");
     }
     if (vxc_census_number(row->status, "cluster_conflicts") > 0) {
         add(text, "cluster conflict");
@@ -70,7 +69,20 @@ void vxc_trouble_text(const struct vxc_census *census, const struct vxc_census_r
         add(text, "no space");
     }
     if (of_backups != NULL && of_backups[0] != '\0') {
-        add(text, "no backups");
+        add(text, "backups failing");
+    }
+}
+
+void vxc_trouble_detail(const struct vxc_census *census, const struct vxc_census_row *row,
+                        char text[VXC_TROUBLE_DETAIL_SIZE])
+{
+    vxc_trouble_text(census, row, text);
+    if (row->status == NULL && row->err.text[0] != '\0') {
+        /* The error replaces the generic text, but follows what the primary reports. */
+        const size_t kept = vxc_trouble_silence_ms(census, row->id) > 0 ? strlen(text) : 0;
+
+        (void)snprintf(text + kept, VXC_TROUBLE_DETAIL_SIZE - kept, "%s%s", kept > 0 ? "; " : "",
+                       row->err.text);
     }
 }
 

@@ -43,9 +43,9 @@ static struct vxc_top_view view_of(const struct top *t)
 
 static void ask(struct top *t)
 {
-    const struct vxc_top_member *primary = vxc_top_primary(&t->look);
+    const struct vxc_census_row *primary = vxc_top_primary(&t->look);
     const bool is_upgraded =
-        primary == NULL || vxc_census_number(primary->now, "state_format") >= VXC_FORMAT_ACCESS;
+        primary == NULL || vxc_census_number(primary->status, "state_format") >= VXC_FORMAT_ACCESS;
 
     t->asked_ms = vxc_clock_now_ms();
     vxc_top_look_ask(&t->look);
@@ -70,7 +70,7 @@ static void wait_for(const struct top *t, uint64_t timeout_ms, bool *signal, boo
 
     fds[0] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_signals() : -1, .events = POLLIN};
     fds[1] = (struct pollfd){.fd = t->on_screen ? vxc_top_screen_keys() : -1, .events = POLLIN};
-    count += vxc_top_look_poll(&t->look, fds + count, &wait_ms);
+    count += vxc_census_fds(&t->look.census, fds + count, &wait_ms);
     count += vxc_top_lists_poll(t->lists, fds + count, &wait_ms);
     const bool any = poll(fds, count, (int)wait_ms) > 0;
     *signal = any && fds[0].revents != 0;
@@ -83,7 +83,7 @@ static void look_once(struct top *t)
     bool signal, key;
 
     ask(t);
-    while (!turn(t) && vxc_clock_now_ms() - t->asked_ms < VXC_TOP_PATIENCE_MS) {
+    while (!turn(t) && vxc_clock_now_ms() - t->asked_ms < VXC_CENSUS_MS) {
         wait_for(t, 100, &signal, &key);
     }
 }
@@ -221,6 +221,16 @@ static int read_options(struct top *t)
     return rv;
 }
 
+/* The remedy depends on the client that failed, so it stands in for the command's own. */
+static int fail_unreached(const struct vxc_cli *cli, const struct vxc_census_row *row)
+{
+    struct vxc_cli failed = *cli;
+
+    failed.client = row->client;
+    return vxc_cli_fail_code(&failed, row->err.code == VXC_EDENIED ? VXC_EDENIED : VXC_ECLOSED,
+                             row->err.text);
+}
+
 static int begin(struct top *t)
 {
     int rv = vxc_cli_client(t->cli); /* it finds the endpoints, and is not used */
@@ -235,9 +245,7 @@ static int begin(struct top *t)
     vxc_top_look_begin(&t->look, t->cli->endpoints);
     look_once(t);
     if (vxc_top_answering(&t->look) == 0) {
-        const struct vxc_top_member *first = t->look.members[0];
-
-        return vxc_cli_fail_code(t->cli, first->is_denied ? VXC_EDENIED : VXC_ECLOSED, first->why);
+        return fail_unreached(t->cli, &t->look.census.rows[0]);
     }
     look_once(t); /* rates begin here: to connect was load too */
     if (vxc_namespace_filter(t->cli) != NULL && vxc_top_lists_why(t->lists)[0] != '\0') {
@@ -283,7 +291,7 @@ static int run(struct vxc_cli *cli)
              : !json && vxc_top_screen_can()   ? live_on_screen(t)
                                                : live(t);
     }
-    vxc_top_look_end(&t->look);
+    vxc_census_free(&t->look.census);
     vxc_top_lists_free(t->lists);
     vxc_buffer_free(&t->frame.text);
     return rv;

@@ -1,7 +1,6 @@
 /* Figures of a member, out of its statuses. */
 #include "base/latency.h"
 
-#include "tools/vxc/status/trouble.h"
 #include "tools/vxc/top/top_look.h"
 
 #include <stdlib.h>
@@ -12,15 +11,15 @@ static const char *text_of(const json_t *status, const char *name)
     return text == NULL ? "" : text;
 }
 
-const struct vxc_top_member *vxc_top_primary(const struct vxc_top_look *look)
+const struct vxc_census_row *vxc_top_primary(const struct vxc_top_look *look)
 {
-    const struct vxc_top_member *primary = NULL;
+    const struct vxc_census_row *primary = NULL;
 
-    for (size_t i = 0; i < look->count; i++) {
-        const struct vxc_top_member *m = look->members[i];
-        if (m->answers && strcmp(text_of(m->now, "role"), "primary") == 0 &&
+    for (size_t i = 0; i < look->census.count; i++) {
+        const struct vxc_census_row *m = &look->census.rows[i];
+        if (m->status != NULL && strcmp(text_of(m->status, "role"), "primary") == 0 &&
             (primary == NULL ||
-             vxc_census_number(m->now, "term") > vxc_census_number(primary->now, "term"))) {
+             vxc_census_number(m->status, "term") > vxc_census_number(primary->status, "term"))) {
             primary = m;
         }
     }
@@ -31,23 +30,23 @@ size_t vxc_top_answering(const struct vxc_top_look *look)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < look->count; i++) {
-        count += look->members[i]->answers;
+    for (size_t i = 0; i < look->census.count; i++) {
+        count += look->census.rows[i].status != NULL;
     }
     return count;
 }
 
-bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_top_member *member,
+bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_census_row *member,
                     uint64_t *entries)
 {
-    const struct vxc_top_member *primary = vxc_top_primary(look);
+    const struct vxc_census_row *primary = vxc_top_primary(look);
 
     *entries = 0;
-    if (primary == NULL || !member->answers) {
+    if (primary == NULL || member->status == NULL) {
         return false;
     }
-    const uint64_t there = vxc_census_number(primary->now, "commit_index"),
-                   here = vxc_census_number(member->now, "applied_index");
+    const uint64_t there = vxc_census_number(primary->status, "commit_index"),
+                   here = vxc_census_number(member->status, "applied_index");
     *entries = there > here ? there - here : 0; /* it may have answered later */
     return true;
 }
@@ -74,24 +73,25 @@ static uint64_t counted(const json_t *now, const json_t *before, const char *wha
 
 #define SECONDS_MIN 0.05 /* a rate of less is chance */
 
-static double grown(const struct vxc_top_member *m, const char *name)
+static double grown(const struct vxc_top_history *h, const char *name)
 {
-    return (double)vxc_census_number(m->now, name) - (double)vxc_census_number(m->before, name);
+    return (double)vxc_census_number(h->now, name) - (double)vxc_census_number(h->before, name);
 }
 
-struct vxc_top_rates vxc_top_rates_of(const struct vxc_top_member *m)
+struct vxc_top_rates vxc_top_rates_of(const struct vxc_census_row *m)
 {
     struct vxc_top_rates rates = {.known = false};
-    const double seconds = m->before == NULL ? 0 : grown(m, "uptime_ms") / 1000;
+    const struct vxc_top_history *h = m->data;
+    const double seconds = h == NULL || h->before == NULL ? 0 : grown(h, "uptime_ms") / 1000;
 
-    if (!m->answers || seconds < SECONDS_MIN ||
-        strcmp(text_of(m->now, "role"), text_of(m->before, "role")) != 0) {
+    if (m->status == NULL || seconds < SECONDS_MIN ||
+        strcmp(text_of(m->status, "role"), text_of(h->before, "role")) != 0) {
         return rates;
     }
-    const double writes = (double)counted(m->now, m->before, "write", SIZE_MAX);
+    const double writes = (double)counted(m->status, h->before, "write", SIZE_MAX);
     /* Whatever else was answered is a read, but for what we have asked ourselves. */
     const double reads =
-        grown(m, "replies_total") - writes - ((double)m->own_now - (double)m->own_before);
+        grown(h, "replies_total") - writes - ((double)h->own_now - (double)h->own_before);
     rates.known = true;
     rates.writes = writes / seconds;
     rates.reads = reads > 0 ? reads / seconds : 0;
@@ -100,26 +100,27 @@ struct vxc_top_rates vxc_top_rates_of(const struct vxc_top_member *m)
 
 /* ---- flushes ---- */
 
-uint64_t vxc_top_flush_p99_us(const struct vxc_top_member *m)
+uint64_t vxc_top_flush_p99_us(const struct vxc_census_row *m)
 {
     enum { ENOUGH = 100 }; /* of fewer, the 99th of a hundred is only the longest */
-    const json_t *steps = json_object_get(json_object_get(m->now, "latency"), "steps_us");
-    const json_t *before = m->window;
-    uint64_t all = counted(m->now, before, "flush", SIZE_MAX);
+    const json_t *steps = json_object_get(json_object_get(m->status, "latency"), "steps_us");
+    const struct vxc_top_history *h = m->data;
+    const json_t *before = h == NULL ? NULL : h->window;
+    uint64_t all = counted(m->status, before, "flush", SIZE_MAX);
 
     if (all < ENOUGH) {
         before = NULL;
-        all = counted(m->now, before, "flush", SIZE_MAX);
+        all = counted(m->status, before, "flush", SIZE_MAX);
     }
     if (all == 0) {
         return 0;
     }
     for (size_t step = 0; step < json_array_size(steps); step++) {
-        if (counted(m->now, before, "flush", step + 1) * 100 >= all * 99) {
+        if (counted(m->status, before, "flush", step + 1) * 100 >= all * 99) {
             return (uint64_t)json_integer_value(json_array_get(steps, step));
         }
     }
-    return vxc_census_number(json_object_get(m->now, "log"), "flush_us_max");
+    return vxc_census_number(json_object_get(m->status, "log"), "flush_us_max");
 }
 
 /* ---- bounds ---- */
@@ -131,13 +132,13 @@ static bool is_cache(const char *name)
            strcmp(name, "event_history") == 0 || strcmp(name, "log_memory") == 0;
 }
 
-const char *vxc_top_fullest(const struct vxc_top_member *m, unsigned *percent)
+const char *vxc_top_fullest(const struct vxc_census_row *m, unsigned *percent)
 {
     const char *fullest = NULL, *name;
     double most = -1;
     json_t *bound;
 
-    json_object_foreach(json_object_get(m->now, "bounds"), name, bound)
+    json_object_foreach(json_object_get(m->status, "bounds"), name, bound)
     {
         const uint64_t limit = vxc_census_number(bound, "limit");
         const double part =
@@ -149,29 +150,4 @@ const char *vxc_top_fullest(const struct vxc_top_member *m, unsigned *percent)
     }
     *percent = most < 0 ? 0 : (unsigned)(most * 100);
     return fullest;
-}
-
-/* ---- what is wrong ---- */
-
-void vxc_top_trouble_of(const struct vxc_top_look *look, const struct vxc_top_member *member,
-                        char *text, size_t size)
-{
-    static struct vxc_census census; /* 30 KiB; what it points to is borrowed */
-    const struct vxc_census_row *row = &census.rows[0];
-    char trouble[VXC_TROUBLE_SIZE];
-
-    for (size_t i = 0; i < look->count; i++) {
-        const struct vxc_top_member *m = look->members[i];
-        census.rows[i] = (struct vxc_census_row){.id = m->id, .status = m->answers ? m->now : NULL};
-        row = m == member ? &census.rows[i] : row;
-    }
-    census.count = look->count;
-    vxc_trouble_text(&census, row, trouble);
-    if (member->answers || member->why[0] == '\0') {
-        (void)snprintf(text, size, "%s", trouble);
-    } else if (strcmp(trouble, "no answer") == 0) {
-        (void)snprintf(text, size, "%s", member->why);
-    } else {
-        (void)snprintf(text, size, "%s; %s", trouble, member->why);
-    }
 }

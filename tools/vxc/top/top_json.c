@@ -39,7 +39,7 @@ static json_t *real(bool known, double value)
 }
 
 static void put_figures(json_t *object, const struct vxc_top_look *look,
-                        const struct vxc_top_member *m)
+                        const struct vxc_census_row *m)
 {
     static const char *const copied[] = {"term",        "commit_index", "applied_index",
                                          "connections", "uptime_ms",    "version"};
@@ -49,12 +49,12 @@ static void put_figures(json_t *object, const struct vxc_top_look *look,
     uint64_t lag;
 
     for (size_t i = 0; i < sizeof copied / sizeof copied[0]; i++) {
-        json_t *value = json_object_get(m->now, copied[i]);
+        json_t *value = json_object_get(m->status, copied[i]);
         put(object, copied[i], value == NULL ? json_null() : json_incref(value));
     }
     put(object, "lag_entries",
         vxc_top_lag_of(look, m, &lag) ? json_integer((json_int_t)lag) : json_null());
-    put_number(object, "flush_recent_us", vxc_census_number(m->now, "flush_us_recent"));
+    put_number(object, "flush_recent_us", vxc_census_number(m->status, "flush_us_recent"));
     put(object, "flush_p99_us", p99_us == 0 ? json_null() : json_integer((json_int_t)p99_us));
     put(object, "writes_per_second", real(rates.known, rates.writes));
     put(object, "reads_per_second", real(rates.known, rates.reads));
@@ -63,20 +63,20 @@ static void put_figures(json_t *object, const struct vxc_top_look *look,
     put_number(object, "fullest_percent", percent);
 }
 
-static json_t *member_json(const struct vxc_top_look *look, const struct vxc_top_member *m)
+static json_t *member_json(const struct vxc_top_look *look, const struct vxc_census_row *m)
 {
-    const char *role = json_string_value(json_object_get(m->now, "role"));
-    char trouble[VXC_TROUBLE_SIZE + VXC_TOP_WHY_SIZE];
+    const char *role = json_string_value(json_object_get(m->status, "role"));
+    char trouble[VXC_TROUBLE_DETAIL_SIZE];
     json_t *object = json_object();
 
     put(object, "id", m->id == 0 ? json_null() : json_integer((json_int_t)m->id));
     put(object, "address", json_string(m->address));
-    put(object, "answers", json_boolean(m->answers));
-    put(object, "role", json_string(m->answers && role != NULL ? role : "unreachable"));
-    if (m->answers) {
+    put(object, "answers", json_boolean(m->status != NULL));
+    put(object, "role", json_string(m->status != NULL && role != NULL ? role : "unreachable"));
+    if (m->status != NULL) {
         put_figures(object, look, m);
     }
-    vxc_top_trouble_of(look, m, trouble, sizeof trouble);
+    vxc_trouble_detail(&look->census, m, trouble);
     put(object, "trouble", json_string(trouble));
     return object;
 }
@@ -120,9 +120,9 @@ static json_t *sessions_json(const struct vxc_top_page *page)
 
 json_t *vxc_top_json(const struct vxc_top_view *view)
 {
-    const struct vxc_top_member *primary = vxc_top_primary(view->look);
+    const struct vxc_census_row *primary = vxc_top_primary(view->look);
     const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
-    const json_t *status = primary == NULL ? NULL : primary->now;
+    const json_t *status = primary == NULL ? NULL : primary->status;
     json_t *object = json_object(), *members = json_array();
 
     put(object, "primary_id",
@@ -132,8 +132,8 @@ json_t *vxc_top_json(const struct vxc_top_view *view)
     put_number(object, "sessions_total", vxc_census_number(status, "sessions"));
     put_number(object, "locks_held", vxc_census_number(status, "locks_held"));
     put_number(object, "locks_waiting", vxc_census_number(status, "locks_waiting"));
-    for (size_t i = 0; i < view->look->count; i++) {
-        (void)json_array_append_new(members, member_json(view->look, view->look->members[i]));
+    for (size_t i = 0; i < view->look->census.count; i++) {
+        (void)json_array_append_new(members, member_json(view->look, &view->look->census.rows[i]));
     }
     put(object, "members", members);
     put(object, "locks", locks_json(page));
