@@ -37,6 +37,10 @@ every() {
     prints $'table\njson\njsonl\nraw'
     offers bench --op map-
     prints $'map-put\nmap-get'
+    offers snapshot save --compression ''
+    prints $'lz4\nzlib\nnone'
+    offers user set u --add-grant m
+    prints monitor
     exits 0 vxc completion words -- map put m k --file ''
     prints $'\tfiles'
 }

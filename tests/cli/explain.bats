@@ -44,6 +44,13 @@ names() { # ARGUMENTS…: what it finds, as "topic name number"
     [ "$(names '{"time":"2030","level":"warn","event":"peer_refused","node":1,"code":"ESECRET"}')" = "$found" ]
 }
 
+@test "only event names and codes count, so lines of any release are explained" {
+    local found=$'event peer refused \nerror ESECRET -15' reason
+    for reason in 'it has another secret than this node' 'the cluster secret does not match' ''; do
+        [ "$(names "warn peer refused node=1 peer=2 code=ESECRET reason=\"$reason\"")" = "$found" ]
+    done
+}
+
 @test "without an argument: all of it" {
     exits 0 vxc explain
     [[ $output == *EDENIED* && $output == *slow_request* && $output == *vxcd* ]]

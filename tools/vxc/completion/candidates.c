@@ -3,13 +3,14 @@
 #include "tools/vxc/completion/live_names.h"
 #include "tools/vxc/context/context_file.h"
 #include "tools/vxc/credentials.h"
+#include "tools/vxc/help.h"
+#include "tools/vxc/load/load.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 
 enum {
     ARGUMENTS_MAX = 8, /* of which the place depends */
-    LISTED_MAX = 16,   /* values that the help of an option lists */
 };
 
 /* Where the last word stands. */
@@ -321,47 +322,36 @@ static void offer_options(const struct place *p)
     for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
         if (is_own(p, id)) {
             (void)snprintf(word, sizeof word, "--%s", vxc_options[id].name);
-            offer(p, word, vxc_options[id].help);
+            offer(p, word, vxc_help_of_option(p->command, (enum vxc_option_id)id));
         }
     }
 }
 
-/* An option that takes one of a few words has a help that begins with them: "lz4 or none; …". */
-static void offer_listed(const struct place *p, const char *help)
+/* The words that an option accepts, ending with NULL; NULL if it accepts any text. */
+static const char *const *choices_of(size_t id)
 {
-    static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-";
-    char words[LISTED_MAX][32];
-    bool has_or = false;
-    int count = 0;
+    static const char *const formats[] = {"table", "json", "jsonl", "raw", NULL};
+    static const char *const compressions[] = {"lz4", "zlib", "none", NULL};
+    static const char *const grants[] = {"read:", "write:", "admin:", "monitor", "operator", NULL};
+    static const char *const operations[] = {
+#define X(ID, name) name,
+        VXC_LOAD_OP_MAP(X)
+#undef X
+            NULL};
 
-    for (;;) {
-        const size_t size = strspn(help, letters);
-
-        if (size == 0 || size >= sizeof words[0] || count == LISTED_MAX) {
-            return;
-        }
-        (void)snprintf(words[count++], sizeof words[0], "%.*s", (int)size, help);
-        help += size;
-        if (help[0] == '\0' || help[0] == ';') {
-            break;
-        }
-        if (strncmp(help, ", ", 2) != 0 && strncmp(help, " or ", 4) != 0) {
-            return; /* it is a sentence */
-        }
-        has_or |= help[0] == ' ';
-        help += help[0] == ' ' ? 4 : 2;
-    }
-    for (int i = 0; has_or && i < count; i++) {
-        offer(p, words[i], "");
-    }
-}
-
-static void offer_grants(const struct place *p)
-{
-    static const char *const words[] = {"read:", "write:", "admin:", "monitor", "operator"};
-
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        offer(p, words[i], "");
+    switch (id) {
+    case VXC_OPTION_OUTPUT:
+        return formats;
+    case VXC_OPTION_COMPRESSION:
+        return compressions;
+    case VXC_OPTION_OP:
+        return operations;
+    case VXC_OPTION_GRANT:
+    case VXC_OPTION_ADD_GRANT:
+    case VXC_OPTION_REMOVE_GRANT:
+        return grants;
+    default:
+        return NULL;
     }
 }
 
@@ -373,14 +363,15 @@ static void offer_value(const struct place *p)
         offer_names(p, find_source("namespace", "NAME", 4), "");
     } else if (p->option == VXC_OPTION_CONTEXT) {
         offer_contexts(p);
-    } else if (strcmp(option->argument, "GRANT") == 0) {
-        offer_grants(p);
     } else if (strcmp(option->argument, "FILE") == 0) {
         p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
     } else if (strcmp(option->argument, "DIR") == 0) {
         p->on_word(p->data, VXC_CANDIDATE_FOLDERS, "", "");
     } else {
-        offer_listed(p, option->help);
+        for (const char *const *word = choices_of((size_t)p->option); word != NULL && *word != NULL;
+             word++) {
+            offer(p, *word, "");
+        }
     }
 }
 

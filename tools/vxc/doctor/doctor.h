@@ -10,6 +10,7 @@
 #ifndef VXC_TOOLS_DOCTOR_DOCTOR_H
 #define VXC_TOOLS_DOCTOR_DOCTOR_H
 
+#include "client/failure.h"
 #include "tools/vxc/status/census.h"
 
 #include <limits.h>
@@ -34,8 +35,9 @@ struct vxc_doctor {
     char unit[256];          /* its service of systemd; "" = it is none */
     const json_t *status;    /* of that node; NULL = it does not answer, or none runs */
     struct vxc_error answer; /* to the first question to the cluster */
-    bool was_asked;          /* the node was, for its status */
-    char endpoints[1024];    /* found in a data directory */
+    enum vxc_failure_cause cause; /* of `answer` */
+    bool was_asked;               /* the node was, for its status */
+    char endpoints[1024];         /* found in a data directory */
     struct vxc_members members;
     struct vxc_census census;
     unsigned patience_ms; /* with a disk */

@@ -142,6 +142,7 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
     code = vxc_members_ask(cli, true, cli->timeout_ms, &d->members);
     d->members.count = code == VXC_OK ? d->members.count : 0;
     (void)vxc_error_set(&d->answer, code, "%s", vxc_client_message(cli->client));
+    d->cause = vxc_client_failure_cause(cli->client, code);
     rv = take_census(d);
     if (rv == 0 && anybody_answers(d) && !vxc_trouble_has_primary(&d->census, &d->members)) {
         (void)poll(NULL, 0, ELECTION_MS);

@@ -22,11 +22,9 @@ static size_t count_silent(const struct vxc_doctor *d)
 
     for (size_t i = 0; i < d->census.count; i++) {
         const struct vxc_member *member = vxc_members_find(&d->members, d->census.rows[i].id);
-        char trouble[VXC_TROUBLE_SIZE];
 
-        vxc_trouble_text(&d->census, &d->census.rows[i], trouble);
         silent += member != NULL && member->rank != VXC_RANK_STANDBY &&
-                  strncmp(trouble, "silent", 6) == 0;
+                  vxc_trouble_silence_ms(&d->census, member->id) > 0;
     }
     return silent;
 }

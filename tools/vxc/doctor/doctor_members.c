@@ -20,10 +20,8 @@ enum {
 /* A node that has its lock and says nothing hangs, or does not let us in. */
 static void check_process(struct vxc_doctor *d)
 {
-    const char *why = d->cli->client == NULL ? "" : vxc_client_message(d->cli->client);
-
     if (d->pid == 0 || d->status != NULL || !d->was_asked || d->answer.code == VXC_EDENIED ||
-        strstr(why, "TLS") != NULL || strstr(why, "certificate") != NULL) {
+        d->cause != VXC_FAILURE_OTHER) {
         return;
     }
     vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "node",

@@ -49,9 +49,10 @@ function diskTroubles(what, f) {
         const text = `${bytes(f.disk_free_bytes)} are free where its data lie. Writes that need room wait for more.`;
         return [{ look: "bad", title: what + " has no room on its disk", text }];
     }
-    if (f.flush_slow_ms > 0 && !/state file hangs/.test(f.trouble)) {
-        const text = `A flush takes ${short(f.flush_us_recent)}. Writes wait for a majority of the disks. To see why:`;
-        return [{ look: "warn", title: what + " has a slow disk", text, run: "vxc doctor" }];
+    if (f.flush_slow_ms > 0) {
+        // Set for a slow Raft log and for a stalled state file alike; `trouble` describes which.
+        const text = `${f.trouble ? `It reports: ${f.trouble}. ` : ""}To diagnose it, run this on its host:`;
+        return [{ look: "warn", title: what + " has a slow or unresponsive disk", text, run: "vxc doctor" }];
     }
     return f.trouble ? [{ look: "warn", title: `${what}: ${f.trouble}`, text: "Its log says more." }] : [];
 }
