@@ -1,5 +1,5 @@
 #!/bin/bash
-# The manifests for Kubernetes in docs/vertx.md: what the pods run makes a cluster, by the names, the user and the
+# The manifests for Kubernetes in docs/install.md: what the pods run makes a cluster, by the names, the user and the
 # rights on files that Kubernetes gives them. The probes and the application find it.
 if [ "${PODS_INSIDE:-}" != yes ]; then
     PODS_INSIDE=yes exec unshare --net --mount "$0" "$@"
@@ -7,7 +7,7 @@ fi
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 
-page=$repository/docs/vertx.md
+page=$repository/docs/install.md
 command=$(sed -n '/^ *- exec vxcd/,/Probe:/{/Probe:/!{s/^ *//;s/^- //;p}}' "$page" | tr '\n' ' ')
 job=$(sed -n '/^ *- vxc /,/volumeMounts:/{/volumeMounts:/!{s/^ *//;s/^- //;p}}' "$page" | tr '\n' ' ')
 namespace=$(sed -n 's/.*VERTX_CLUSTER_NAMESPACE, value: \(.*\)}.*/\1/p' "$page")

@@ -248,7 +248,7 @@ def billing(tls="certs/billing"):
 def http(path, token=None):
     header = f'-H "Authorization: Bearer $(cat {token})"' if token else ""
     return ("curl -fsS -o /dev/null --cacert certs/client/ca.crt "
-            f"--connect-to node.vxc.internal:7402:10.0.0.1:7402 {header} https://node.vxc.internal:7402{path}")
+            f"--connect-to node.vxc.internal:7480:10.0.0.1:7480 {header} https://node.vxc.internal:7480{path}")
 
 
 def served_certificate(node, port):
@@ -403,7 +403,7 @@ def renew(c):
     until = c.admin.do("vxc cert show certs/node/tls.crt -o json | jq -r '.[0].until'")
     check("every node reports the new expiry date", shown == [until] * 3, f"{shown}, expected {until}")
     issued = ssl.PEM_cert_to_DER_cert((c.admin.folder / "certs/node/tls.crt").read_text())
-    for port in (7400, 7402):
+    for port in (7400, 7480):
         wait_for(f"port {port} serves the new certificate",
                  lambda: all(served_certificate(node, port) == issued for node in c.nodes))
     c.application.check_running("the application is not disturbed by a renewal")

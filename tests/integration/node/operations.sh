@@ -58,7 +58,7 @@ all_are_up() { # COUNT
         (map(.match_index) | max - min) == 0"
 }
 
-# ---- A cluster ----
+# ---- Create a cluster ----
 
 cd "$work/machine1" || exit
 follow "LIST=1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400"
@@ -82,7 +82,7 @@ follow 'ID=$(vxc -e 10.0.0.1:7400 --tls certs/admin status -o json | jq -r .clus
 first='vxcd --data d --node-id 1 --host 10.0.0.1 --tls certs/node --initial-cluster $LIST --secret-file secret --require-auth --cluster-id $ID'
 says "$first"
 
-# ---- a restart, with the pin and without the list ----
+# ---- Restart a member, with the pin and without the list ----
 
 for id in 1 2 3; do
     end TERM "$id"
@@ -93,7 +93,7 @@ for id in 1 2 3; do end TERM "$id"; done
 for id in 1 2 3; do begin "$id" "$(command_of "$id" | sed 's/ --initial-cluster $LIST//')"; done
 check 'all restart without the list' wait_until "$hang_seconds" all_are_up 3
 
-# ---- Looking after a cluster ----
+# ---- Check the cluster, and transfer the primary role ----
 
 check 'status' wait_until "$hang_seconds" follow 'vxc status'
 check 'member list' follow 'vxc member list'
@@ -106,7 +106,7 @@ transfers() { # a stall can abort the transfer or cause another election
 }
 check 'member transfer makes node 2 the primary' wait_until "$hang_seconds" transfers
 
-# ---- A node that is gone for good ----
+# ---- Replace a member ----
 
 end KILL 3
 lost() { members_are '.[2].silent_ms > 3000'; }
@@ -143,7 +143,7 @@ check 'one namespace comes out of the backup' \
     follow 'vxc namespace export shop --snapshot backup-2030-01-31.snap | vxc namespace import shop - --replace --yes'
 equal 'with its counter' 17 "$(vxc -n shop counter get orders)"
 
-# ---- Quorum lost for good ----
+# ---- Quorum loss ----
 
 for id in 2 4; do end KILL "$id"; done
 nobody_leads() {
@@ -159,9 +159,8 @@ check 'the files of the one that is left are saved' at 1 "$save"
 aside='mv /var/lib/vertx-cluster/* "$(mktemp -d /var/lib/vertx-cluster.lost-XXXX)"'
 says "$aside"
 at 1 "$aside"
-follow 'LIST=1=10.0.0.1:7400,4=10.0.0.4:7400,5=10.0.0.5:7400'
-export LIST
-for id in 1 4 5; do
+export LIST=1=10.0.0.1:7400,4=10.0.0.4:7400,5=10.0.0.5:7400
+for id in 1 4 5; do # two are restored with flags, one with a configuration file
     [ "$id" -eq 1 ] || cp -pr "$work/machine1/"{rest.snap,secret,certs} "$work/machine$id"
     restore="vxc snapshot restore rest.snap --data /var/lib/vertx-cluster --node-id $id --initial-cluster \$LIST"
     if [ "$id" -eq 5 ]; then
@@ -169,8 +168,8 @@ for id in 1 4 5; do
             'secret-file = secret' 'require-auth = true' "initial-cluster = $LIST" "cluster-id = $ID" \
             >"$work/machine5/vxcd.conf"
         restore='vxc snapshot restore rest.snap --config vxcd.conf'
+        says "$restore"
     fi
-    says "$restore"
     check "machine $id restores them" at "$id" "$restore 2>said"
     [ "$id" -ne 5 ] ||
         sed -i "s/^cluster-id.*/$(grep -o 'cluster-id = .*' "$work/machine5/said")/" "$work/machine5/vxcd.conf"
@@ -184,7 +183,7 @@ check 'member list of the new cluster' \
     follow 'vxc -e 10.0.0.1:7400,10.0.0.4:7400,10.0.0.5:7400 member list'
 equal 'it has what the old one had' v "$(vxc map get kept k)"
 
-# ---- Go back to a backup ----
+# ---- Restore ----
 
 vxc map put kept k 'after the backup'
 pinned=$(vxc status -o json | jq -r .cluster_id)
