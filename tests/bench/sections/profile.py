@@ -7,34 +7,37 @@ import subprocess
 import figures
 from programs import BenchError, Vxcd, output_of, spawn
 
-NAME, TITLE = "profile", "Where the time goes"
+NAME, TITLE = "profile", "CPU profile"
 LOADS = [("map-put, 50 x 16", "map-put", 16), ("map-get, 50 x 256", "map-get", 256)]
 KEYS, CONNECTIONS, VALUE_SIZE, SECONDS, TOP = 1_000_000, 50, 64, 6, 12
 KERNEL = "kernel"
+NO_SOURCE = "no debug information (libraft, PLT stubs)"
 
 
-def _layers(ctx):
-    """Function → layer, from the libraries of the build; a static name that several have is "several"."""
-    found = {}
-    for folder in ("src", "storage"):
-        for root, _, files in os.walk(os.path.join(ctx.bin, folder)):
-            for file in files:
-                layer = re.fullmatch(r"libvxc_(\w+)\.a", file)
-                if layer is None:
-                    continue
-                symbols = output_of(["nm", "--defined-only", os.path.join(root, file)])
-                for name in re.findall(r"^[0-9a-f]+ [tT] (\S+)$", symbols, re.M):
-                    name = name.split(".")[0]
-                    known = found.setdefault(name, layer.group(1))
-                    found[name] = known if known == layer.group(1) else "several"
+def _layers(ctx) -> dict[str, str]:
+    """Maps each function of vxcd to its layer; a static name that occurs in several layers maps to "several"."""
+    found: dict[str, str] = {}
+    symbols = output_of(["nm", "--defined-only", "--line-numbers", ctx.program("vxcd")])
+    for symbol, source in re.findall(r"^[0-9a-f]+ [tT] (\S+)\t?(.*)$", symbols, re.M):
+        name, layer = symbol.split(".")[0], _layer_of_source(source)
+        if layer is not None:
+            found[name] = layer if found.get(name, layer) == layer else "several"
     return found
+
+
+def _layer_of_source(source: str) -> str | None:
+    """The directory of one of our source files, or the name of a library whose header defines the function."""
+    if header := re.match(r"/usr/include/(?:.*/)?(\w+)\.h:", source):
+        return header[1]
+    ours = re.match(r".*/(?:src/(\w+)|(storage|tools))/.*\.[ch]:", source)
+    return ours[1] or ours[2] if ours else None
 
 
 def _layer_of(layers, dso, symbol):
     if dso.startswith("["):
         return KERNEL
     if dso == "vxcd":
-        return layers.get(symbol.split(".")[0], "engine (libraft) and others")
+        return layers.get(symbol.split(".")[0], NO_SOURCE)
     return re.sub(r"(-[\d.]+)?\.so.*", "", dso)
 
 
@@ -46,7 +49,7 @@ def _profile(ctx, node, op, pipeline, layers):
     output_of(["perf", "record", "-q", "-F", "1999", "-p", str(node.pid), "-o", path, "--", "sleep",
                str(ctx.seconds(SECONDS))])
     if load.wait() != 0:
-        raise BenchError("the load beside perf failed")
+        raise BenchError("the load failed while perf was recording")
     text = output_of(["perf", "report", "-q", "-i", path, "--stdio", "-s", "dso,symbol", "-t", "|"])
     os.remove(path)
     shares = {}
@@ -59,7 +62,7 @@ def _profile(ctx, node, op, pipeline, layers):
             place = (layer, "(no name)" if symbol.startswith("0x") else symbol)
             shares[place] = shares.get(place, 0) + float(cells[0][:-1])
     if not shares:
-        raise BenchError("perf report shows nothing")
+        raise BenchError("perf report has no samples")
     return sorted(([share, layer, symbol] for (layer, symbol), share in shares.items()), reverse=True)
 
 
@@ -94,10 +97,10 @@ def render(raw):
     parts = []
     for load in raw["loads"]:
         shares = sorted(((share, layer) for layer, share in load["layers"].items()), reverse=True)
-        parts.append("**%s.** Share of the server's processor time by layer, threads included:\n\n" % load["name"]
+        parts.append("**%s.** Server CPU time by layer, all threads:\n\n" % load["name"]
                      + figures.table(["layer", "%"], [[layer, figures.digits(share, 1)]
                                                       for share, layer in shares if share >= 0.5])
-                     + "\n\nThe functions that take most:\n\n"
+                     + "\n\nTop functions:\n\n"
                      + figures.table(["function", "layer", "%"],
                                      [["`%s`" % symbol, layer, figures.digits(share, 1)]
                                       for share, layer, symbol in load["top"]]))
