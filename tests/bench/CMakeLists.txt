@@ -8,6 +8,6 @@ target_link_libraries(copy_bench PRIVATE PkgConfig::LMDB PkgConfig::LZ4 Threads:
 add_executable(write_probe write_probe.c)
 target_link_libraries(write_probe PRIVATE vxc_client)
 add_subdirectory(peers)
-# The page and its pictures are what the program makes of them.
+# docs/performance.md and its charts match published.json.
 vxc_add_test(bench.pictures SINGLE_CASE COMMAND python3 tests/bench/pictures_test.py)
 vxc_add_test(limits TIER limits SERIAL TIMEOUT 7200 COMMAND tests/bench/check_limits.py)

@@ -43,7 +43,7 @@ class VxcdCluster:
             self.nodes[i + 1] = Vxcd(ctx, name, options=arguments, environment=environment_of(name), wait=False)
         for node in self.nodes.values():
             node.wait_ready()
-        until(self.is_settled, 60, "the cluster has a primary and two backups")
+        until(self.is_settled, 60, "a primary and two followers")
 
     def command(self, *arguments):
         return [self.ctx.program("vxc"), "-e", self.endpoints, *arguments]
@@ -69,7 +69,7 @@ class VxcdCluster:
         return all(m["applied_index"] >= committed for m in members.values())
 
     def settle(self):
-        until(self.is_settled, 60, "the members are level")
+        until(self.is_settled, 60, "all members to catch up")
 
     def backup(self):
         """The node of one of them."""
@@ -99,7 +99,7 @@ class _Peer:
     which says the release that runs and whose build it is."""
 
     def _load(self, *arguments):
-        leader = until(self.leader, 60, "%s has a leader" % self.NAME)
+        leader = until(self.leader, 60, "%s to elect a leader" % self.NAME)
         path = self.ctx.program("test-programs/" + self.LOAD)
         return json.loads(output_of([path, "--endpoints", leader, *map(str, arguments)]))
 
@@ -134,7 +134,7 @@ class EtcdCluster(_Peer):
         peers = ["http://127.0.0.1:%d" % port for port in ports[NODES:]]
         initial = ",".join("infra%d=%s" % (i, peer) for i, peer in enumerate(peers))
         self._processes = [self._start(i, peers[i], initial) for i in range(NODES)]
-        until(self.leader, 60, "etcd has a leader")
+        until(self.leader, 60, "etcd to elect a leader")
 
     def _start(self, i, peer, initial):
         url = "http://" + self.clients[i]
@@ -177,7 +177,7 @@ class ZookeeperCluster(_Peer):
         servers = "".join("server.%d=127.0.0.1:%d:%d\n" % (i + 1, ports[NODES + i], ports[2 * NODES + i])
                           for i in range(NODES))
         self._processes = [self._start(i, servers) for i in range(NODES)]
-        until(self.leader, 60, "ZooKeeper has a leader")
+        until(self.leader, 60, "ZooKeeper to elect a leader")
 
     def _start(self, i, servers):
         folder = os.path.join(self.folder, "server.%d" % (i + 1))

@@ -11,7 +11,7 @@ from programs import BenchError
 
 MODULE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "peers/etcd")
 PACKAGES = {"etcd": "go.etcd.io/etcd/server/v3", "etcdctl": "go.etcd.io/etcd/etcdctl/v3"}
-NEEDS = "it takes Go 1.21 or newer, and a module proxy (go env GOPROXY)"
+NEEDS = "the build needs Go 1.21 or newer and a module proxy (go env GOPROXY)"
 BUILD_SECONDS = 1800
 
 
@@ -38,10 +38,10 @@ def folder(ctx) -> str:
 
 def _build(package: str, path: str) -> None:
     if shutil.which("go") is None:
-        raise BenchError("go is not there to build etcd: " + NEEDS)
+        raise BenchError("cannot build etcd: go is not installed; " + NEEDS)
     # Debian's Go keeps to its own version unless it is told to fetch the one that go.mod asks for.
     environment = {"GOTOOLCHAIN": "auto", **os.environ}
     done = subprocess.run(["go", "build", "-trimpath", "-o", path, package], cwd=MODULE, env=environment, check=False,
                           stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=BUILD_SECONDS)
     if done.returncode != 0:
-        raise BenchError("etcd was not built; %s:\n%s" % (NEEDS, done.stderr.strip()[-1000:]))
+        raise BenchError("cannot build etcd; %s:\n%s" % (NEEDS, done.stderr.strip()[-1000:]))

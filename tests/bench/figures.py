@@ -1,5 +1,8 @@
 """Medians, numbers as people read them, Markdown tables, targets."""
 import statistics
+from typing import Any
+
+Summary = dict[str, dict[str, Any]]  # the published figures of a section: row name -> column name -> value
 
 
 def median(values):
@@ -60,10 +63,6 @@ def less_than(figure, value, bound, unit=""):
     return _target(figure, value, "< ", bound, unit, value < bound)
 
 
-def verdict(target):
-    return "yes" if target["reached"] else "no"
-
-
 def _target(figure, value, sign, bound, unit, reached):
     def show(number):
         text = count(number) if abs(number) >= 1000 else digits(number, 2)
@@ -71,19 +70,11 @@ def _target(figure, value, sign, bound, unit, reached):
     return {"figure": figure, "value": show(value), "target": sign + show(bound), "reached": bool(reached)}
 
 
-def _told(target):
-    return "yes" if target["reached"] else "**no**"
-
-
-def target_line(target, title):
-    """Of the table of all targets; title is its section's."""
-    return _line([target["figure"], target["value"], target["target"], _told(target),
-                  "[%s](#%s)" % (title, anchor(title))])
-
-
-def targets(lines):
-    """The table of all targets."""
-    return "\n".join([table(["figure", "measured", "target", "reached", "section"], []), *lines])
+def targets(found: list[tuple[dict, str]]) -> str:
+    """The table of all targets, each with the title of its section."""
+    return table(["figure", "measured", "target", "met", "section"],
+                 [[target["figure"], target["value"], target["target"], "yes" if target["reached"] else "**no**",
+                   "[%s](#%s)" % (title, anchor(title))] for target, title in found])
 
 
 def anchor(title):

@@ -1,16 +1,20 @@
-"""The pictures say what the tables say, and docs/performance.md with its pictures is what the program makes of it."""
+"""Tests the charts, and that docs/performance.md and its charts match published.json."""
 import os
 import shutil
 import sys
 import tempfile
 import unittest
 import xml.etree.ElementTree as ElementTree
+from collections import defaultdict
+from pathlib import Path
 
 sys.dont_write_bytecode = True
+import page  # noqa: E402
 import pictures  # noqa: E402
-import report  # noqa: E402
+import published  # noqa: E402
 import sections  # noqa: E402
 from bar_chart import Bar, Group, draw  # noqa: E402
+from sections import vertx  # noqa: E402
 
 DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs")
 SVG = "{http://www.w3.org/2000/svg}"
@@ -35,22 +39,70 @@ class BarChart(unittest.TestCase):
         self.assertEqual(draw("title", "unit", [Group("a", [])]), "")
 
 
-class Pictures(unittest.TestCase):
+def _raw_results() -> dict[str, dict]:
+    """Made-up results in the shape that each published section's measure() returns, with all peers."""
+    run = dict.fromkeys(["ops_per_second", "rate", "p50_us", "p99_us", "cpu_us", "seconds"], 2.0)
+    pairs = [[2.0, 3.0]]
+    jars = dict.fromkeys([name + "-1.0.jar" for name in vertx.VERSIONED_JARS], 1)
+    manager: dict = {kind: [defaultdict(lambda: 2.0)] for kind in ["formed", "killed", *vertx.LOADS]}
+    return {
+        "machine": {"cpu": "", "cores": 2, "memory_bytes": 1, "flushes": {"fdatasync 4096": [1.0]}, "system": "",
+                    "kernel": "", "filesystem": "", "redis": ""},
+        "throughput": {"rows": [{"name": row[0], "ours": [2.0], "p99_us": [1], "redis": [1.0], "redis_p99_us": [1]}
+                                for row in sections.throughput.ROWS]},
+        "latency": {"rows": [{"operation": row[0], "pin": pin[0], "ours": pairs, "redis": pairs}
+                             for pin in sections.latency.PINS for row in sections.latency.OPERATIONS]},
+        "values": {"rows": [{"size": size, "ours": [1.0], "redis": [1.0]} for size, _ in sections.values.SIZES]},
+        "tls": {"rows": [{"name": row[0], "clear": pairs, "tls": pairs, "redis": pairs} for row in sections.tls.ROWS]},
+        "scale": {"sizes": [{"keys": keys, "put": run, "get": run, "memory": 1} for keys in sections.scale.KEYS],
+                  "minute": {"per_second": [1]}, "redis": {"memory": 1}},
+        "readiness": {"fresh_s": [1.0], "stopped_s": [1.0], "killed_s": [1.0]},
+        "snapshot": {"before": [run], "during": [run], "state_bytes": 1, "file_bytes": 1, "image_bytes": 1,
+                     "save_s": [1.0]},
+        "cluster": {"versions": {"etcd": "1", "ZooKeeper": "1"},
+                    "rows": [{"op": op, "connections": connections, "pipeline": pipeline,
+                              "runs": dict.fromkeys(page.SYSTEMS, [run])}
+                             for op in ("put", "get") for connections, pipeline in sections.cluster.LOADS]},
+        "failover": {"gaps_ms": [1.0], "writes": 1, "failed": 0},
+        "crowd": {"clear": [{"waits_s": [1.0]}], "tls": [{"waits_s": [1.0]}]},
+        "catch_up": {"before": [run], "during": [run], "state_bytes": 1, "seconds": 1.0},
+        "far_standby": {"runs": [{"near": run, "far": run, "oldest_s": 1.0}]},
+        "vertx": {"core": "vertx-core-1.0.jar",
+                  "managers": dict.fromkeys(page.MANAGERS, manager | {"jar_bytes": jars})},
+        "growth": {"runs": defaultdict(lambda: [{"seconds": 1.0, "failures": {}}])},
+    }
+
+
+class Page(unittest.TestCase):
     def setUp(self) -> None:
-        self.folder = tempfile.mkdtemp()
-        self.addCleanup(shutil.rmtree, self.folder)
+        self.directory = Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.directory)
 
-    def test_sections_without_figures_are_not_shown(self) -> None:
-        shown = pictures.write(os.path.join(self.folder, "pictures"), {"throughput": "Not measured yet."})
-        self.assertEqual((shown, os.listdir(self.folder)), ("", []))
+    def test_the_page_and_its_charts_are_current(self) -> None:
+        """If this fails, run `tests/bench/run --render`."""
+        data = published.load()
+        page.write(str(self.directory), data)
+        for name in ["performance.md", *("pictures/" + chart for chart in pictures.charts(data))]:
+            self.assertEqual((self.directory / name).read_bytes(), Path(DOCS, name).read_bytes(), name)
 
-    def test_the_document_is_current(self) -> None:
-        """`tests/bench/run --render` makes it so."""
-        page = shutil.copy(os.path.join(DOCS, "performance.md"), self.folder)
-        report.write(page, sections.ALL, {}, quick=False)
-        for name in ["performance.md", *("pictures/%s.svg" % picture.name for picture in pictures.ALL)]:
-            with open(os.path.join(self.folder, name), "rb") as made, open(os.path.join(DOCS, name), "rb") as kept:
-                self.assertEqual(made.read(), kept.read(), name)
+    def test_a_full_run_replaces_every_figure(self) -> None:
+        raw, data, before = _raw_results(), published.load(), published.load()
+        for section in sections.ALL:
+            result = {"raw": raw.get(section.NAME), "commit": "abcdef0", "date": "2000-01-01"}
+            published.update(data, section, result, set(sections.PEERS))
+        published.save(data, self.directory / "published.json")
+        data = published.load(self.directory / "published.json")
+        self.assertEqual(set(data), set(page.SOURCES))
+        for name, rows in data.items():
+            self.assertEqual(rows["commit"], "abcdef0", name)
+            self.assertEqual(set(rows), set(before[name]), name)
+        page.write(str(self.directory), data)
+
+    def test_a_section_is_not_published_without_its_peers(self) -> None:
+        data = published.load()
+        result = {"raw": _raw_results()["cluster"], "commit": "abcdef0", "date": "2000-01-01"}
+        self.assertFalse(published.update(data, sections.cluster, result, {"etcd"}))
+        self.assertEqual(data, published.load())
 
 
 if __name__ == "__main__":

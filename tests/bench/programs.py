@@ -58,7 +58,7 @@ def until(condition, seconds, what):
         if value:
             return value
         if time.monotonic() > end:
-            raise BenchError("%s: not within %d s" % (what, seconds))
+            raise BenchError("timed out after %d s waiting for %s" % (seconds, what))
         time.sleep(0.005)
 
 
@@ -136,7 +136,7 @@ class Vxcd:
             if "ready in" in line:
                 break
         else:
-            raise BenchError("vxcd on %s ended with status %d, see %s.log"
+            raise BenchError("vxcd on %s exited with status %d; see %s.log"
                              % (self.data, self.process.wait(), self.data))
         self.ready_s = time.perf_counter() - self.started
         with open(os.path.join(self.data, "endpoint"), encoding="utf-8") as endpoint:
@@ -171,7 +171,7 @@ class Vxcd:
         def drained():
             status = self.status()
             return status["lmdb_applied_index"] >= status["applied_index"]
-        until(drained, 120, "LMDB catches up")
+        until(drained, 120, "the LMDB commit")
         return time.perf_counter() - started
 
     def settle(self):
@@ -179,7 +179,7 @@ class Vxcd:
         def settled():
             store = self.status()["store"]
             return store["free_bytes"] < max(store["file_bytes"] / 2, 64 << 20)
-        until(settled, 600, "the state is compacted")
+        until(settled, 600, "compaction")
 
     def kill(self):
         self.process.kill()
@@ -217,7 +217,7 @@ class Redis:
             pinned(["redis-server", "--bind", "127.0.0.1", "--port", str(self.port), "--dir", self.data,
                     "--appendonly", "yes", "--appendfsync", "always", "--save", "", "--daemonize", "no",
                     "--logfile", os.path.join(self.data, "log"), *options], cores), stdout=subprocess.DEVNULL)
-        until(self.answers, 20, "redis-server answers")
+        until(self.answers, 20, "redis-server to start")
 
     @property
     def pid(self):
@@ -263,7 +263,7 @@ class Redis:
     def settle(self):
         """Waits until no rewrite of the append-only file is under way."""
         until(lambda: self.info("persistence", "aof_rewrite_in_progress") == "0"
-              and self.info("persistence", "aof_rewrite_scheduled") == "0", 120, "redis rewrites its file")
+              and self.info("persistence", "aof_rewrite_scheduled") == "0", 120, "the Redis AOF rewrite")
 
     def command(self, test, connections, pipeline, count, keys, value_size=64, cores=None):
         return pinned(["redis-benchmark", *self.way, "-t", test, "-c", str(connections), "-P",
@@ -298,7 +298,7 @@ class Etcd:
              "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
              "--initial-cluster", "default=" + peer_url],
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        until(self.answers, 30, "etcd answers")
+        until(self.answers, 30, "etcd to start")
 
     def command(self, *arguments):
         return [os.path.join(self.programs, "etcdctl"), "--endpoints", self.endpoint, *arguments]

@@ -31,7 +31,7 @@ LOG_SIZE = 2_000  # of the end of a log that a mistake tells
 def build(managers):
     """The node and the class path of each manager; jars come from the local Maven repository when it has them."""
     if shutil.which("mvn") is None:
-        raise BenchError("mvn is not there: install the packages of the group bench in tools/lib/packages.sh")
+        raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
     modules = ["%s/managers/%s" % (BENCH, each.MODULE) for each in managers]
     output_of(["mvn", "-B", "-q", "-f", JAVA_SOURCES, "-P", "bench", "-am", "-pl", ",".join(sorted(set(modules))),
                "-DskipTests", "package"])

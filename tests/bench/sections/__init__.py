@@ -1,11 +1,13 @@
-"""The sections of docs/performance.md, in their order there.
+"""The sections of the benchmark, in the order of the report.
 
 A section is a module with
-    NAME, TITLE       for --only and for the heading
-    measure(ctx)      → raw figures, which go to build/bench/*.json
-    targets(raw)      → the figures that have a target, see figures.at_least and its sisters
-    render(raw)       → what stands below the heading
-so that the document can be written again from the raw figures alone.
+    NAME, TITLE       for --only and for the heading in the report
+    measure(ctx)      returns the raw results, which are saved in build/bench
+    targets(raw)      returns the figures that have an internal target (see figures.at_least)
+    render(raw)       returns the section's text for the report
+A section that appears in docs/performance.md also has
+    summary(raw)      returns the figures for published.json, as row name -> column name -> value
+    PEERS             the peers that the summary needs, if any
 """
 from . import (machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, snapshot, others,
                profile, cluster, slow_backup, failover, crowd, catch_up, far_standby, vertx, watched, growth)
@@ -15,7 +17,7 @@ BY_NODES = {
         profile],
     3: [cluster, slow_backup, failover, crowd, catch_up, far_standby],
 }
-# What is measured only when --only names it, for it wants peers and a build of its own.
+# These need a Maven build, so they run only with --only or --all.
 APART = [vertx, growth]
 ALL = [section for chosen in BY_NODES.values() for section in chosen] + APART
 PEERS = ["redis", "etcd", "zookeeper", "hazelcast", "infinispan"]

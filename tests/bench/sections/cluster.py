@@ -5,7 +5,8 @@ import figures
 from clusters import EtcdCluster, VxcdCluster, ZookeeperCluster
 from programs import cpu_seconds
 
-NAME, TITLE = "cluster", "Three nodes beside etcd and ZooKeeper"
+NAME, TITLE = "cluster", "Three nodes compared with etcd and ZooKeeper"
+PEERS = {"etcd": EtcdCluster, "zookeeper": ZookeeperCluster}
 KEYS, VALUE_SIZE, SECONDS, WARM_UP_SECONDS = 100_000, 256, 3, 5
 LOADS = [(1, 1), (4, 4), (8, 32), (16, 64)]  # connections, requests under way on each
 OPERATIONS = [("put", "durable puts"), ("get", "linearizable gets")]
@@ -30,8 +31,7 @@ def _run(ctx, cluster, op, connections, pipeline):
 
 
 def measure(ctx):
-    peers = {"etcd": EtcdCluster, "zookeeper": ZookeeperCluster}
-    clusters = [VxcdCluster(ctx)] + [peers[name](ctx) for name in sorted(ctx.peers & set(peers))]
+    clusters = [VxcdCluster(ctx)] + [PEERS[name](ctx) for name in sorted(ctx.peers & set(PEERS))]
     for cluster in clusters:
         ctx.step("filling %s keys of %s" % (figures.count(ctx.keys(KEYS)), cluster.NAME))
         cluster.fill(ctx.keys(KEYS), VALUE_SIZE)
@@ -75,16 +75,16 @@ def targets(raw):
     if not puts:
         return []
     gets, ours = [row for row in raw["rows"] if row["op"] == "get"], VxcdCluster.NAME
-    found = [figures.at_least("three nodes: most puts per second, against the most of etcd and ZooKeeper",
+    found = [figures.at_least("three nodes: peak put throughput, relative to the best peer",
                               _against(puts, "ops_per_second", max), 25, "times"),
-             figures.at_least("three nodes: most gets per second, against the most of etcd and ZooKeeper",
+             figures.at_least("three nodes: peak get throughput, relative to the best peer",
                               _against(gets, "ops_per_second", max), 40, "times"),
-             figures.at_most("three nodes: p99 of one put at a time, against its p50",
+             figures.at_most("three nodes: p99 of one put at a time, relative to its p50",
                              _median(puts[0], ours, "p99_us") / _median(puts[0], ours, "p50_us"), 4, "times"),
-             figures.less_than("three nodes: p50 of one put at a time, against the lower of theirs",
+             figures.less_than("three nodes: p50 of one put at a time, relative to the best peer",
                                _against(puts[:1], "p50_us", min), 1, "times")]
     for row in puts[1:]:
-        found.append(figures.at_most("three nodes: p99 of puts, %d under way, against the lower of theirs"
+        found.append(figures.at_most("three nodes: p99 of puts, %d in flight, relative to the best peer"
                                      % _in_flight(row), _against([row], "p99_us", min), 0.5, "times"))
     return found
 
@@ -92,7 +92,7 @@ def targets(raw):
 def render(raw):
     parts = []
     if raw["versions"]:
-        parts.append("Beside ours: %s." % "; ".join("%s %s" % peer for peer in raw["versions"].items()))
+        parts.append("Peers: %s." % "; ".join("%s %s" % peer for peer in raw["versions"].items()))
     for op, title in OPERATIONS:
         cells = []
         for row in raw["rows"]:
@@ -106,7 +106,16 @@ def render(raw):
                               figures.digits(_median(row, name, "cpu_us"), 1)])
         parts.append("%s, values of %d bytes, %s keys:\n\n"
                      % (title.capitalize(), VALUE_SIZE, figures.count(raw["keys"]))
-                     + figures.table(["under way (connections x each)", "cluster", "per second", "p50 µs", "p99 µs",
-                                      "CPU µs of all three, each"],
+                     + figures.table(["in flight (connections x requests)", "cluster", "per second", "p50 µs",
+                                      "p99 µs", "CPU µs per request, all nodes"],
                                      cells))
     return "\n\n".join(parts)
+
+
+def summary(raw: dict) -> figures.Summary:
+    rows: figures.Summary = {
+        "%s %d %s" % (row["op"], _in_flight(row), name): {"rate": _median(row, name, "ops_per_second"),
+                                                          "p50_us": _median(row, name, "p50_us"),
+                                                          "p99_us": _median(row, name, "p99_us")}
+        for row in raw["rows"] for name in row["runs"]}
+    return rows | {"versions": {name: text.split(",")[0] for name, text in raw["versions"].items()}}

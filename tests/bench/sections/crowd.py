@@ -8,10 +8,10 @@ import figures
 from clusters import VxcdCluster
 from programs import output_of, spawn, until
 
-NAME, TITLE = "crowd", "A thousand clients after the primary's end"
+NAME, TITLE = "crowd", "Failover with 1,000 clients"
 CLIENTS, IDLE_MS, KILLS = 1000, 1000, 5
 SERVED_S_MAX = 5  # until the last one is served again
-KINDS = [("clear", "in the clear"), ("tls", "with TLS")]
+KINDS = [("clear", "plaintext"), ("tls", "TLS")]
 
 
 def _operations(path):
@@ -37,12 +37,12 @@ def _term(cluster):
 def _kill(cluster, path):
     """Waits, as above, and how many elections there were."""
     cluster.settle()
-    until(lambda: len({operation["c"] for operation in _operations(path)}) == CLIENTS, 120, "all clients are served")
+    until(lambda: len({operation["c"] for operation in _operations(path)}) == CLIENTS, 120, "all clients to connect")
     primary, term = cluster.nodes[cluster.primary()], _term(cluster)
     at = time.monotonic_ns()
     primary.kill()
     time.sleep(SERVED_S_MAX)  # who looks takes time from the processors
-    until(lambda: len(_waits(_operations(path), at)) == CLIENTS, 120, "all clients are served again")
+    until(lambda: len(_waits(_operations(path), at)) == CLIENTS, 120, "all clients to reconnect")
     waits, elections = sorted(_waits(_operations(path), at)), _term(cluster) - term
     primary.start()
     return {"waits_s": waits, "elections": elections}
@@ -55,7 +55,7 @@ def _measure_kind(ctx, kind, certificates):
                      "--clients", str(CLIENTS), "--idle", str(IDLE_MS), "--timeout-ms", "60000",
                      "--session-ms", "60000", "--mix", "map=1,counter=1", "--out", path],
                     stdout=subprocess.DEVNULL, env={**os.environ, **cluster.environment})
-    until(lambda: os.path.exists(path), 10, "the clients work")
+    until(lambda: os.path.exists(path), 10, "the clients to start")
     for number in range(1 if ctx.quick else KILLS):
         ctx.step("%s, kill %d" % (kind, number + 1))
         found.append(_kill(cluster, path))
@@ -76,9 +76,9 @@ def _longest(kills):
 
 
 def targets(raw):
-    return [figures.at_most("%d clients with TLS served again after kill -9 of the primary" % CLIENTS,
+    return [figures.at_most("time until %d TLS clients are served after kill -9 of the primary" % CLIENTS,
                             _longest(raw["tls"]), SERVED_S_MAX, "s"),
-            figures.at_most("elections that it takes, at most", max(kill["elections"] for kill in raw["tls"]), 1, "")]
+            figures.at_most("elections per failover, maximum", max(kill["elections"] for kill in raw["tls"]), 1, "")]
 
 
 def render(raw):
@@ -86,7 +86,11 @@ def render(raw):
         return [name, figures.digits(figures.median([figures.median(kill["waits_s"]) for kill in kills]), 2),
                 figures.digits(_longest(kills), 2), figures.digits(max(kill["waits_s"][-1] for kill in kills), 2),
                 str(max(kill["elections"] for kill in kills))]
-    text = figures.table(["%d clients" % CLIENTS, "half of them, s", "all of them, s", "at worst, s", "elections"],
+    text = figures.table(["%d clients" % CLIENTS, "median client, s", "last client, s", "worst run, s", "elections"],
                          [row(name, raw[kind]) for kind, name in KINDS])
-    return text + "\n\nFrom kill -9 of the primary, or from the client's next question if that comes later, to its " \
-        "answer. %d kills each. Every client asks once a second; they share two cores with the nodes." % len(raw["tls"])
+    return text + "\n\nTime to the first response, from kill -9 of the primary or from the client's next request, " \
+        "whichever is later. Each client sends one request per second. Kills per row: %d." % len(raw["tls"])
+
+
+def summary(raw: dict) -> figures.Summary:
+    return {"last_client_s": {name: _longest(raw[kind]) for kind, name in KINDS}}

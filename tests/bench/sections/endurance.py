@@ -6,7 +6,7 @@ import time
 import figures
 from programs import BenchError, Redis, Vxcd, anonymous_bytes, output_of, spawn
 
-NAME, TITLE = "endurance", "A minute of puts"
+NAME, TITLE = "endurance", "Sustained writes"
 KEYS, PIPELINE, CONNECTIONS, VALUE_SIZE = 1_000_000, 16, 50, 64
 WARM_UP = 10  # seconds that the rate of the last fifty leaves out
 MEMORY_BOUNDS = ("inflight", "held", "uncommitted_log", "log_memory", "clean_rows", "dirty_rows",
@@ -68,7 +68,7 @@ def measure(ctx):
     ctx.step("%d s of map-put" % seconds)
     raw = {"seconds": seconds, "ours": _ours(ctx, seconds)}
     if "redis" in ctx.peers:
-        ctx.step("%d s of redis SET" % seconds)
+        ctx.step("%d s of Redis SET" % seconds)
         raw["redis"] = _redis(ctx, seconds)
     return raw
 
@@ -83,34 +83,34 @@ def targets(raw):
     ours, found = raw["ours"], []
     if "redis" in raw:
         found.append(figures.at_least(
-            "map-put, rate of the last %d s with drain, against redis SET"
+            "map-put, last %d s including the final LMDB commit, relative to Redis SET"
             % len(ours["per_second"][WARM_UP:] or ours["per_second"]),
             _last_rate(ours["per_second"], ours["drain_s"]) / _last_rate(raw["redis"]["per_second"]), 1.0, "times"))
     fullest = max(b["used"] / b["limit"] for b in ours["bounds"].values())
-    found.append(figures.at_most("fullest bound of `vxc status`", 100 * fullest, 100, "%"))
+    found.append(figures.at_most("highest use of a limit in `vxc status`", 100 * fullest, 100, "%"))
     allowed = sum(ours["bounds"][name]["limit"] for name in MEMORY_BOUNDS)
-    found.append(figures.less_than("anonymous memory under load, against 100 MB plus the bounds",
+    found.append(figures.less_than("anonymous memory under load, compared with the memory limits plus 100 MB",
                                    ours["anonymous"] / 1e6, 100 + allowed / 1e6, "MB"))
     return found
 
 
 def render(raw):
     ours, theirs = raw["ours"], raw.get("redis")
-    rows = [["last seconds", figures.count(_last_rate(ours["per_second"])),
+    rows = [["after warm-up", figures.count(_last_rate(ours["per_second"])),
              figures.count(_last_rate(theirs["per_second"])) if theirs else "–"],
-            ["last seconds, drain included", figures.count(_last_rate(ours["per_second"], ours["drain_s"])), "–"],
+            ["including the final commit", figures.count(_last_rate(ours["per_second"], ours["drain_s"])), "–"],
             ["slowest second", figures.count(min(ours["per_second"])),
              figures.count(min(theirs["per_second"])) if theirs else "–"]]
-    text = figures.table(["operations per second", "map-put", "redis SET"], rows)
-    text += "\n\nLMDB had all of it %.2f s after the last put; the longest time without an answer was %.0f ms.\n" \
+    text = figures.table(["operations per second", "map-put", "Redis SET"], rows)
+    text += "\n\nThe final LMDB commit finished %.2f s after the last put. The longest stall was %.0f ms.\n" \
         % (ours["drain_s"], ours["stall_us"] / 1000)
-    text += "\nAnonymous memory was at most %s; beyond what the bounds held at that moment, at most %s.\n" \
+    text += "\nAnonymous memory peaked at %s. At most %s was not accounted for by a limit.\n" \
         % (figures.mb(ours["anonymous"]), figures.mb(ours["beyond"]))
-    text += "\nEach second, in thousands:\n\n```\nmap-put    %s\n" % _seconds(ours["per_second"])
+    text += "\nThousands of operations in each second:\n\n```\nmap-put    %s\n" % _seconds(ours["per_second"])
     if theirs:
-        text += "redis SET  %s\n" % _seconds(theirs["per_second"])
-    text += "```\n\nThe bounds that `vxc status` prints, at their fullest:\n\n"
-    text += figures.table(["bound", "most used", "limit", "unit"],
+        text += "Redis SET  %s\n" % _seconds(theirs["per_second"])
+    text += "```\n\nPeak use of the limits in `vxc status`:\n\n"
+    text += figures.table(["name", "peak", "limit", "unit"],
                           [[name, figures.count(b["used"]), figures.count(b["limit"]), b["unit"]]
                            for name, b in ours["bounds"].items()])
     return text

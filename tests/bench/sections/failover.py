@@ -7,7 +7,7 @@ import figures
 from clusters import VxcdCluster
 from programs import BenchError, spawn, until
 
-NAME, TITLE = "failover", "A write after the primary's end"
+NAME, TITLE = "failover", "Failover"
 KILLS, EVERY_MS = 100, 5
 
 
@@ -53,13 +53,13 @@ def measure(ctx):
             ctx.step("kill %d of %d" % (number + 1, kills))
         cluster.settle()
         began = time.monotonic_ns()
-        until(lambda: probe.first_after(began), 60, "the client writes")
+        until(lambda: probe.first_after(began), 60, "the first write")
         primary = cluster.nodes[cluster.primary()]
         at = time.monotonic_ns()
         primary.kill()
-        until(lambda: probe.first_after(at) or probe.process.poll() is not None, 60, "a write after a kill -9")
+        until(lambda: probe.first_after(at) or probe.process.poll() is not None, 60, "a write after kill -9")
         if probe.process.poll() is not None:
-            raise BenchError("write_probe ended with status %d" % probe.process.returncode)
+            raise BenchError("write_probe exited with status %d" % probe.process.returncode)
         gaps.append((probe.first_after(at) - at) / 1e6)
         primary.start()
     probe.stop()
@@ -74,8 +74,8 @@ def _percentile(values, percent):
 
 
 def targets(raw):
-    return [figures.at_most("a write again after kill -9 of the primary, p99 of %d" % len(raw["gaps_ms"]),
-                            _percentile(raw["gaps_ms"], 99) / 1000, 1, "s")]
+    return [figures.at_most("time until writes resume after kill -9 of the primary, p99 of %d"
+                            % len(raw["gaps_ms"]), _percentile(raw["gaps_ms"], 99) / 1000, 1, "s")]
 
 
 def render(raw):
@@ -83,8 +83,14 @@ def render(raw):
     rows = [[text, figures.digits(value, 0)] for text, value in (
         ("median", figures.median(gaps)), ("p90", _percentile(gaps, 90)), ("p99", _percentile(gaps, 99)),
         ("longest", max(gaps)), ("shortest", min(gaps)))]
-    text = figures.table(["from kill -9 to the end of the first write that began after it", "ms"], rows)
-    text += "\n\n%s kills of the primary of three nodes, one after the other, while one client writes every %d ms; " \
+    text = figures.table(["time from kill -9 until a new write is acknowledged", "ms"], rows)
+    text += "\n\nThe primary of three nodes was killed %s times while one client wrote every %d ms. " \
         % (figures.count(len(gaps)), EVERY_MS)
-    return text + "of its %s writes %s failed after all retries." \
+    return text + "Of %s writes, %s failed after all retries." \
         % (figures.count(raw["writes"] + raw["failed"]), figures.count(raw["failed"]))
+
+
+def summary(raw: dict) -> figures.Summary:
+    gaps = raw["gaps_ms"]
+    return {"gap_ms": {"median": figures.median(gaps), "p99": _percentile(gaps, 99), "max": max(gaps)},
+            "counts": {"kills": len(gaps), "writes": raw["writes"] + raw["failed"], "failed": raw["failed"]}}

@@ -11,7 +11,7 @@ from programs import BenchError, bench_arguments, spawn
 sys.path.append(os.path.join(os.path.dirname(__file__), "..", "..", "cluster"))
 import cluster as machines  # noqa: E402  # pylint: disable=wrong-import-position
 
-NAME, TITLE = "far_standby", "A standby in a far site"
+NAME, TITLE = "far_standby", "Remote standby"
 KEYS, VALUE_SIZE, SECONDS = 100_000, 64, 10
 CONNECTIONS = 16  # with one put under way on each: every put is an entry of its own
 DELAY_US, LOSS_PER_MILLE = 100_000, 10
@@ -53,12 +53,12 @@ def _oldest(pair, voter, standby, load):
 
 def _level(pair, voter, standby):
     wanted = _applied(pair, voter)
-    machines.until(lambda: _applied(pair, standby) >= wanted, 60, "the standby has what the voter has")
+    machines.until(lambda: _applied(pair, standby) >= wanted, 60, "the standby to catch up")
 
 
 def measure(ctx):
     if os.geteuid() != 0:
-        raise BenchError("far_standby makes a network of its own: run it as root")
+        raise BenchError("far_standby needs network namespaces: run it as root")
     pair = machines.Cluster(os.path.join(ctx.work, "far"), os.path.dirname(ctx.program("vxcd")), 2, seed=1)
     runs = []
     try:
@@ -66,7 +66,7 @@ def measure(ctx):
         voter, standby = pair.nodes.values()
         voter.start()
         standby.start()
-        machines.until(pair.writes, 20, "the voter answers")
+        machines.until(pair.writes, 20, "the voter accepts writes")
         added = pair.client("member", "add", pair.network.endpoint(standby.number), "--id", str(standby.number),
                             "--standby", "--no-wait")
         if added.returncode != 0:
@@ -95,20 +95,26 @@ def _age(raw):
 
 
 def targets(raw):
-    return [figures.at_most("a standby 100 ms away, 1 % loss: age of what it has", _age(raw), 1, "s"),
-            figures.at_least("the same: puts per second, against a standby that is near",
+    return [figures.at_most("remote standby (100 ms, 1 % loss): peak replication lag", _age(raw), 1, "s"),
+            figures.at_least("remote standby: put throughput, relative to a local standby",
                              _median(raw, "far", "ops_per_second") / _median(raw, "near", "ops_per_second"), 0.9,
                              "times"),
-            figures.at_most("the same: p99 of puts, against a standby that is near",
+            figures.at_most("remote standby: put p99, relative to a local standby",
                             _median(raw, "far", "p99_us") / _median(raw, "near", "p99_us"), 1.2, "times")]
 
 
 def render(raw):
-    text = "A voter and a standby, near or behind %d ms each way with %g %% of all packets lost; %d clients with one " \
-        "put each under way. At its worst the far standby lacked what was %s s old.\n\n" \
+    text = "One voter and one standby. The remote link has a delay of %d ms each way and %g %% packet loss. " \
+        "Each of %d clients has one put in flight. The peak replication lag was %s s.\n\n" \
         % (DELAY_US / 1000, LOSS_PER_MILLE / 10, CONNECTIONS, figures.digits(_age(raw)))
     return text + figures.table(
-        ["the standby is", "puts per second", "p50 µs", "p99 µs"],
+        ["standby", "puts per second", "p50 µs", "p99 µs"],
         [[name, figures.spread([run[phase]["ops_per_second"] for run in raw["runs"]]),
           figures.count(_median(raw, phase, "p50_us")), figures.count(_median(raw, phase, "p99_us"))]
-         for name, phase in (("near", "near"), ("far", "far"))])
+         for name, phase in (("local", "near"), ("remote", "far"))])
+
+
+def summary(raw: dict) -> figures.Summary:
+    rows: figures.Summary = {phase: {"rate": _median(raw, phase, "ops_per_second"),
+                                     "p99_us": _median(raw, phase, "p99_us")} for phase in ("near", "far")}
+    return rows | {"lag": {"seconds": _age(raw)}}

@@ -42,7 +42,7 @@ def _rows(sizes, peers):
         Row("join", "%(joining)s applications join together" % n, load(loads.join, count=sizes["joining"])),
         Row("restart", "rolling restart of %(fleet)s applications that share %(addresses)s addresses" % n,
             load(restart, restarts=sizes["fleet"])),
-        Row("watched", "%s puts beside %s watches on other keys" % (n["puts"], watches), load(puts, watched=True)),
+        Row("watched", "%s puts with %s watches on other keys" % (n["puts"], watches), load(puts, watched=True)),
         Row("unwatched", "%(puts)s puts without watches" % n, load(puts, watched=False)),
         Row("watchers", "%(events)s puts to a map with %(watchers)s watchers" % n,
             load(loads.watchers, count=sizes["watchers"], events=sizes["events"])),
@@ -119,11 +119,11 @@ def _load_targets(raw):
     for size in "few", "many":
         key = size + " shared"
         if finished(key, size + " separate"):
-            yield key, figures.at_most("server CPU, against separate addresses",
+            yield key, figures.at_most("server CPU, relative to separate addresses",
                                        cpu_ratio(key, size + " separate"), 2, "x")
     peers = [_median(raw, peer, "seconds") for peer in raw["peers"] if finished(peer)]
     if peers and finished("few shared"):
-        yield "few shared", figures.at_least("speed, against the best peer",
+        yield "few shared", figures.at_least("speed, relative to the best peer",
                                              min(peers) / _median(raw, "few shared", "seconds"), 10, "x")
     if finished("join"):
         yield "join", figures.less_than("server CPU", _median(raw, "join", "cpu_s"), 5, "s")
@@ -131,7 +131,8 @@ def _load_targets(raw):
         yield "restart", figures.less_than("sent per departure",
                                            _worst(raw["runs"]["restart"], "departure_bytes") / 1e6, 2, "MB")
     if finished("watched", "unwatched"):
-        yield "watched", figures.at_most("server CPU, against no watches", cpu_ratio("watched", "unwatched"), 1.2, "x")
+        yield "watched", figures.at_most("server CPU, relative to no watches", cpu_ratio("watched", "unwatched"),
+                                         1.2, "x")
     if finished("watchers"):
         yield "watchers", figures.at_most("watchers that missed an event",
                                           _worst(raw["runs"]["watchers"], "incomplete"), 0)
@@ -194,3 +195,11 @@ def render(raw):
     if problems:
         parts.append("Failures:\n\n" + "\n".join(problems))
     return "\n\n".join(parts)
+
+
+def summary(raw: dict) -> figures.Summary:
+    keys = ["few shared", "many shared", "many separate", *PEERS]
+    for key in keys:
+        if not _finished(raw, key) or _failed(raw["runs"][key]):
+            raise BenchError('the workload "%s" had failures; see the report' % key)
+    return {"seconds": {key: _median(raw, key, "seconds") for key in keys}}

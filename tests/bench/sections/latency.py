@@ -4,7 +4,8 @@ import os
 import figures
 from programs import Redis, Vxcd
 
-NAME, TITLE = "latency", "One at a time"
+NAME, TITLE = "latency", "Latency"
+PEERS = ["redis"]
 KEYS, VALUE_SIZE = 100_000, 64
 PINS = [("server on core 0, client on core 1", "0", "1"), ("not pinned", None, None)]
 OPERATIONS = [("put", "map-put", "set", 10_000, 1.2), ("get", "map-get", "get", 50_000, 1.5)]  # bound of both figures
@@ -43,7 +44,7 @@ def _median(pairs, index):
 
 def targets(raw):
     bounds = {name: bound for name, _, _, _, bound in OPERATIONS}
-    return [figures.at_most("%s %s against redis, %s" % (row["operation"], name, row["pin"]),
+    return [figures.at_most("%s %s relative to Redis, %s" % (row["operation"], name, row["pin"]),
                             _median(row["ours"], i) / _median(row["redis"], i), bounds[row["operation"]], "times")
             for row in raw["rows"] if row["redis"] for i, name in enumerate(("p50", "p99"))]
 
@@ -54,4 +55,11 @@ def render(raw):
         cells = [figures.digits(_median(row["ours"], i), 0) for i in (0, 1)]
         cells += [figures.digits(_median(row["redis"], i), 0) if row["redis"] else "–" for i in (0, 1)]
         rows.append([row["operation"] + ", " + row["pin"], *cells])
-    return figures.table(["operation", "p50 µs", "p99 µs", "redis p50 µs", "redis p99 µs"], rows)
+    return "One request at a time, %s keys.\n\n" % figures.count(KEYS) + figures.table(
+        ["operation", "p50 µs", "p99 µs", "Redis p50 µs", "Redis p99 µs"], rows)
+
+
+def summary(raw: dict) -> figures.Summary:
+    return {row["operation"]: {"p50_us": _median(row["ours"], 0), "p99_us": _median(row["ours"], 1),
+                               "redis_p50_us": _median(row["redis"], 0), "redis_p99_us": _median(row["redis"], 1)}
+            for row in raw["rows"] if row["pin"] == "not pinned"}

@@ -7,7 +7,8 @@ import time
 import figures
 from programs import output_of
 
-NAME, TITLE = "machine", "The machine"
+NAME, TITLE = "machine", "Hardware"
+PEERS = ["redis"]
 FILE_BYTES = 16 << 20
 
 
@@ -80,8 +81,8 @@ def render(raw):
     rows = [["processor", "%s, %d cores" % (raw["cpu"], raw["cores"])],
             ["memory", "%.1f GiB" % (raw["memory_bytes"] / 2**30)],
             ["system", "%s, Linux %s" % (raw["system"], raw["kernel"])],
-            ["filesystem of the data", raw["filesystem"]],
-            ["this program", "%s, commit %s" % (raw["vxc"], raw["commit"])]]
+            ["file system", raw["filesystem"]],
+            ["vertx-cluster", "%s, commit %s" % (raw["vxc"], raw["commit"])]]
     if "redis" in raw:
         rows.append(["redis-server", raw["redis"]])
     if "etcd" in raw:
@@ -89,5 +90,11 @@ def render(raw):
     text = figures.table(["", ""], rows).replace("---:", "---")
     flushes = [[name.rsplit(" ", 1)[0], name.rsplit(" ", 1)[1], figures.spread(values)]
                for name, values in raw["flushes"].items()]
-    return text + "\n\nFlushes of its disk, one after the other, over a zero-filled file:\n\n" + \
-        figures.table(["way", "bytes", "per second"], flushes)
+    return text + "\n\nSequential synchronous writes to a zero-filled file:\n\n" + \
+        figures.table(["method", "bytes", "per second"], flushes)
+
+
+def summary(raw: dict) -> figures.Summary:
+    return {"host": {"cpu": raw["cpu"], "cores": raw["cores"], "memory_gib": raw["memory_bytes"] / 2**30,
+                     "fdatasync_rate": figures.median(raw["flushes"]["fdatasync 4096"])},
+            "software": {key: raw[key] for key in ("system", "kernel", "filesystem", "redis")}}

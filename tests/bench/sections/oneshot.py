@@ -6,7 +6,7 @@ import time
 import figures
 from programs import BenchError, Etcd, Redis, Vxcd
 
-NAME, TITLE = "oneshot", "One command"
+NAME, TITLE = "oneshot", "Command-line latency"
 RUNS = 60
 
 
@@ -49,7 +49,7 @@ def measure(ctx):
 
 
 def targets(raw):
-    return [figures.less_than("`%s`, from start to end" % name, figures.median(times), 10, "ms")
+    return [figures.less_than("`%s`, total run time" % name, figures.median(times), 10, "ms")
             for name, times in raw.items() if name.startswith("vxc")]
 
 

@@ -5,7 +5,7 @@ import time
 import figures
 from programs import Vxcd, anonymous_bytes, spawn, until
 
-NAME, TITLE = "readiness", "Ready, and at rest"
+NAME, TITLE = "readiness", "Start-up time and idle memory"
 ENTRIES, VALUE_SIZE = 1_000_000, 64
 
 
@@ -26,7 +26,7 @@ def _killed(ctx, node):
                                     value_size=VALUE_SIZE),
                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     before = node.status()["commands_total"]
-    until(lambda: node.status()["commands_total"] > before + ctx.count(400_000), 60, "the load runs")
+    until(lambda: node.status()["commands_total"] > before + ctx.count(400_000), 60, "the load to start")
     node.kill()
     load.wait()  # it sees that the server is gone
     node.start()
@@ -34,7 +34,7 @@ def _killed(ctx, node):
 
 
 def measure(ctx):
-    ctx.step("a fresh directory")
+    ctx.step("an empty data directory")
     ready, idle = _fresh(ctx)
     raw = {"fresh_s": ready, "idle_bytes": idle, "entries": ctx.keys(ENTRIES), "stopped_s": [], "killed_s": [],
            "idle_entries_bytes": []}
@@ -55,7 +55,7 @@ def measure(ctx):
 
 def targets(raw):
     entries = figures.count(raw["entries"])
-    return [figures.less_than("ready on a fresh directory", figures.median(raw["fresh_s"]) * 1000, 50, "ms"),
+    return [figures.less_than("ready with no entries", figures.median(raw["fresh_s"]) * 1000, 50, "ms"),
             figures.less_than("ready with %s entries" % entries, figures.median(raw["stopped_s"]) * 1000, 1000,
                               "ms"),
             figures.less_than("ready with %s entries after kill -9 under load" % entries,
@@ -67,7 +67,11 @@ def targets(raw):
 
 def render(raw):
     rows = [[text, *(figures.digits(1000 * f(raw[key]), 0) for f in (figures.median, min, max))]
-            for text, key in (("fresh directory", "fresh_s"),
-                              ("%s entries, stopped" % figures.count(raw["entries"]), "stopped_s"),
+            for text, key in (("empty data directory", "fresh_s"),
+                              ("%s entries, clean shutdown" % figures.count(raw["entries"]), "stopped_s"),
                               ("%s entries, kill -9 under load" % figures.count(raw["entries"]), "killed_s"))]
-    return figures.table(["from the start of the process to ready", "median ms", "fastest", "slowest"], rows)
+    return figures.table(["time from process start to ready", "median ms", "fastest", "slowest"], rows)
+
+
+def summary(raw: dict) -> figures.Summary:
+    return {"ready_ms": {key: 1000 * figures.median(raw[key + "_s"]) for key in ("fresh", "stopped", "killed")}}

@@ -2,7 +2,8 @@
 import figures
 from programs import Redis, Vxcd, anonymous_bytes, cpu_seconds
 
-NAME, TITLE = "scale", "From ten thousand keys to ten million"
+NAME, TITLE = "scale", "Number of keys"
+PEERS = ["redis"]
 KEYS = [10_000, 100_000, 1_000_000, 10_000_000, 50_000_000]
 MANY = 10_000_000  # keys of the minute of puts, and of what is compared
 REDIS_COUNT = 3_000_000  # operations
@@ -22,7 +23,7 @@ def _cost(ctx, node, op, keys):
 
 def _beside(ctx, keys):
     """Redis with as many keys."""
-    ctx.step("%s keys of redis" % figures.count(keys))
+    ctx.step("%s keys in Redis" % figures.count(keys))
     redis = Redis(ctx, "redis")
     redis.fill(keys, VALUE_SIZE)
     rates = {}
@@ -45,7 +46,7 @@ def measure(ctx):
         sizes.append({"keys": keys, "put": put, "get": _cost(ctx, node, "map-get", keys),
                       "memory": anonymous_bytes(node.pid)})
         if keys == (KEYS[1] if ctx.quick else MANY):
-            ctx.step("%d s of map-put over them" % ctx.seconds(60))
+            ctx.step("%d s of map-put on these keys" % ctx.seconds(60))
             result = node.bench("map-put", connections=CONNECTIONS, pipeline=PIPELINE, seconds=ctx.seconds(60),
                                 keys=keys, value_size=VALUE_SIZE)
             minute = {"keys": keys, "per_second": result["per_second"], "stall_us": result["stall_us"]}
@@ -65,16 +66,17 @@ def _flat(raw):
     found = []
     for op in ("put", "get") if many else ():
         name = "map-%s, %s keys" % (op, figures.count(MANY))
-        found.append(figures.at_least("%s: rate against %s" % (name, figures.count(MANY // 10)),
+        found.append(figures.at_least("%s: throughput relative to %s keys" % (name, figures.count(MANY // 10)),
                                       many[op]["rate"] / fewer[op]["rate"], 0.7, "times"))
         if redis:
-            found.append(figures.at_least(name + ": rate against redis", many[op]["rate"] / redis[op], 1.5, "times"))
+            found.append(figures.at_least(name + ": throughput relative to Redis", many[op]["rate"] / redis[op], 1.5,
+                                          "times"))
     if many:
-        found.append(figures.at_most("map-put, %s keys: server CPU against %s"
+        found.append(figures.at_most("map-put, %s keys: server CPU relative to %s keys"
                                      % (figures.count(MANY), figures.count(MANY // 10)),
                                      many["put"]["cpu_us"] / fewer["put"]["cpu_us"], 1.5, "times"))
     if many and redis:
-        found.append(figures.at_most("%s keys: anonymous memory against redis" % figures.count(MANY),
+        found.append(figures.at_most("%s keys: anonymous memory relative to Redis" % figures.count(MANY),
                                      many["memory"] / redis["memory"], 1, "times"))
     return found
 
@@ -90,8 +92,8 @@ def render(raw):
     rows = [[figures.count(size["keys"]), figures.count(size["put"]["rate"]), figures.digits(size["put"]["cpu_us"]),
              figures.count(size["put"]["p999_us"] / 1000), figures.count(size["get"]["rate"]),
              figures.digits(size["get"]["cpu_us"]), figures.count(size["memory"] / 1e6)] for size in raw["sizes"]]
-    text = figures.table(["keys", "map-put per second", "server CPU µs each", "p999 ms", "map-get per second",
-                          "server CPU µs each", "anonymous memory MB"], rows)
+    text = figures.table(["keys", "map-put per second", "CPU µs per request", "p999 ms", "map-get per second",
+                          "CPU µs per request", "anonymous memory MB"], rows)
     if raw["redis"]:
         text += "\n\nRedis with %s keys: %s SET and %s GET per second, %s MB." \
             % (figures.count(raw["minute"]["keys"]), figures.count(raw["redis"]["put"]),
@@ -101,7 +103,16 @@ def render(raw):
         text += figures.bars([(figures.count(size["keys"]), size[key]["cpu_us"]) for size in raw["sizes"]])
     rates = raw["minute"]["per_second"]
     marks = [second for second in (10, 30, 60) if second <= len(rates)] or [len(rates)]
-    text += "\n\nThe minute of puts over %s keys, after so many seconds:\n\n" % figures.count(raw["minute"]["keys"])
-    return text + figures.table(["second", "operations in it"],
+    text += "\n\nThroughput during one minute of puts over %s keys:\n\n" % figures.count(raw["minute"]["keys"])
+    return text + figures.table(["second", "operations"],
                                 [[mark, figures.count(rates[mark - 1])] for mark in marks]
                                 + [["slowest", figures.count(min(rates))]])
+
+
+def summary(raw: dict) -> figures.Summary:
+    rows: figures.Summary = {
+        figures.count(size["keys"]): {"put_rate": size["put"]["rate"], "put_cpu_us": size["put"]["cpu_us"],
+                                      "get_rate": size["get"]["rate"], "memory_mb": size["memory"] / 1e6}
+        for size in raw["sizes"]}
+    return rows | {"minute": {"slowest_rate": min(raw["minute"]["per_second"])},
+                   "redis": {"memory_mb": raw["redis"]["memory"] / 1e6}}

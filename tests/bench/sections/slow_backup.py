@@ -6,7 +6,7 @@ from pathlib import Path
 import figures
 from clusters import VxcdCluster
 
-NAME, TITLE = "slow_backup", "A slow backup"
+NAME, TITLE = "slow_backup", "Slow follower"
 KEYS, VALUE_SIZE, SECONDS = 100_000, 256, 5
 CONNECTIONS, PIPELINE = 8, 32
 FLUSH_MS = 500
@@ -65,8 +65,8 @@ def measure(ctx):
     return raw
 
 
-WAYS = [("stopped", "one of two backups stopped (SIGSTOP)"),
-        ("slow_disk", "%d ms more per flush of one of two backups" % FLUSH_MS)]
+WAYS = [("stopped", "one of two followers stopped (SIGSTOP)"),
+        ("slow_disk", "fsync delayed by %d ms on one of two followers" % FLUSH_MS)]
 
 
 def _ratio(runs, key):
@@ -76,9 +76,9 @@ def _ratio(runs, key):
 def targets(raw):
     found = []
     for key, text in WAYS:
-        found.append(figures.at_least(text + ": rate, against before",
+        found.append(figures.at_least(text + ": throughput, relative to before",
                                       _ratio(raw[key], "ops_per_second"), 0.8, "times"))
-        found.append(figures.at_most(text + ": p99, against before", _ratio(raw[key], "p99_us"), 2, "times"))
+        found.append(figures.at_most(text + ": p99, relative to before", _ratio(raw[key], "p99_us"), 2, "times"))
     return found
 
 

@@ -73,7 +73,7 @@ def measure(ctx):
         raw["alone"].append(_alone(ctx, node))
         took, raw["image_bytes"] = _save(node, path)
         raw["save_s"].append(took)
-    ctx.step("clients before a save, and during saves")
+    ctx.step("client latency before and during saves")
     raw["before"] = [_clients(ctx, node, ctx.seconds(SECONDS), lambda: time.sleep(0.1)) for _ in range(2)]
     raw["during"] = [_clients(ctx, node, ctx.seconds(SECONDS), lambda: _save(node, path)) for _ in range(2)]
     for phase in raw["before"]:
@@ -95,11 +95,11 @@ def _anonymous(raw, phase):
 
 
 def targets(raw):
-    return [figures.at_least("rate of a save, against LMDB copy + lz4 alone",
+    return [figures.at_least("save throughput, relative to a plain LMDB copy with LZ4",
                              100 * _alone_s(raw, "piped") / figures.median(raw["save_s"]), 60, "%"),
-            figures.at_most("p99 of clients during saves, against before", _p99(raw, "during") / _p99(raw, "before"),
-                            1.5, "times"),
-            figures.less_than("anonymous memory during saves, against 100 MB plus the bounds",
+            figures.at_most("client p99 during saves, relative to before",
+                            _p99(raw, "during") / _p99(raw, "before"), 1.5, "times"),
+            figures.less_than("anonymous memory during saves, compared with the memory limits plus 100 MB",
                               _anonymous(raw, "during") / 1e6, 100 + raw["bounds"] / 1e6, "MB")]
 
 
@@ -111,13 +111,21 @@ def render(raw):
     text = figures.table(
         ["%.2f GB of keys and values, %.2f GB in LMDB, %.2f GB saved"
          % (raw["state_bytes"] / 1e9, raw["file_bytes"] / 1e9, raw["image_bytes"] / 1e9), "seconds", "MB/s"],
-        [["`vxc snapshot save`, from start to end", figures.digits(took), rate(took)],
+        [["`vxc snapshot save`", figures.digits(took), rate(took)],
          ["LMDB copy into lz4, one pass", figures.digits(_alone_s(raw, "piped")), rate(_alone_s(raw, "piped"))],
          ["LMDB copy to a file, then lz4", figures.digits(_alone_s(raw, "staged")), rate(_alone_s(raw, "staged"))]])
-    text += "\n\nFour clients with one mixed request each under way:\n\n"
+    text += "\n\nFour clients, each with one mixed request in flight:\n\n"
     return text + figures.table(
         ["", "operations per second", "p50 µs", "p99 µs", "anonymous memory"],
         [[name, figures.count(figures.median([run["rate"] for run in raw[phase]])),
           figures.count(figures.median([run["p50_us"] for run in raw[phase]])), figures.count(_p99(raw, phase)),
           figures.mb(_anonymous(raw, phase))]
-         for name, phase in (("before", "before"), ("during saves, one after the other", "during"))])
+         for name, phase in (("before", "before"), ("during consecutive saves", "during"))])
+
+
+def summary(raw: dict) -> figures.Summary:
+    rows: figures.Summary = {
+        phase: {"rate": figures.median([run["rate"] for run in raw[phase]]), "p99_us": _p99(raw, phase)}
+        for phase in ("before", "during")}
+    return rows | {"save": {"state_gb": raw["state_bytes"] / 1e9, "lmdb_gb": raw["file_bytes"] / 1e9,
+                            "snapshot_gb": raw["image_bytes"] / 1e9, "seconds": figures.median(raw["save_s"])}}

@@ -2,7 +2,8 @@
 import figures
 from programs import Redis, Vxcd
 
-NAME, TITLE = "throughput", "Operations per second"
+NAME, TITLE = "throughput", "Throughput"
+PEERS = ["redis"]
 
 # name, our operation, redis-benchmark's test, keys, pipeline, operations, at least so many times redis
 # (None: stated only), more than so many per second (None: no target)
@@ -64,9 +65,9 @@ def targets(raw):
     found = []
     for row, (name, _, test, _, _, _, ratio, rate) in _with_rules(raw):
         if rate is not None:
-            found.append(figures.more_than(name + ", messages per second", figures.median(row["ours"]), rate))
+            found.append(figures.more_than(name + ", operations per second", figures.median(row["ours"]), rate))
         if ratio is not None and row["redis"]:
-            found.append(figures.at_least("%s, against redis %s" % (name, test.upper()),
+            found.append(figures.at_least("%s, relative to Redis %s" % (name, test.upper()),
                                           figures.median(row["ours"]) / figures.median(row["redis"]), ratio,
                                           "times"))
     return found
@@ -80,5 +81,14 @@ def render(raw):
         rows.append([row["name"], figures.spread(row["ours"]), rule[2].upper() + " " + theirs, ratio,
                      figures.count(figures.median(row["p99_us"])),
                      figures.count(figures.median(row["redis_p99_us"])) if row["redis"] else "–"])
-    return figures.table(["operation, connections x in flight", "operations per second", "redis", "ratio",
-                          "p99 µs", "redis p99 µs"], rows)
+    return "Maps have 1,000,000 keys unless noted.\n\n" + figures.table(
+        ["operation, connections x in flight", "operations per second", "Redis", "ratio", "p99 µs", "Redis p99 µs"],
+        rows)
+
+
+def summary(raw: dict) -> figures.Summary:
+    """Omits the rows that have a target of their own instead of a ratio: they show the best case."""
+    return {row["name"]: {"rate": figures.median(row["ours"]), "min": min(row["ours"]), "max": max(row["ours"]),
+                          "p99_us": figures.median(row["p99_us"]), "redis_rate": figures.median(row["redis"]),
+                          "redis_p99_us": figures.median(row["redis_p99_us"])}
+            for row, (*_, ratio, _rate) in _with_rules(raw) if ratio is not None}

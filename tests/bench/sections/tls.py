@@ -5,6 +5,7 @@ import figures
 from programs import Redis, Vxcd, output_of
 
 NAME, TITLE = "tls", "TLS"
+PEERS = ["redis"]
 
 # name, our operation, redis-benchmark's test, connections, in flight, operations, keys, bytes of a value,
 # at least so much of the rate in the clear
@@ -64,13 +65,13 @@ def targets(raw):
     for row in raw["rows"]:
         name, share = row["name"], shares[row["name"]]
         if share is None:
-            found.append(figures.at_most("%s with TLS: more than in the clear, p50" % name,
+            found.append(figures.at_most("%s with TLS: added p50 latency" % name,
                                          _p50(row["tls"]) - _p50(row["clear"]), LATENCY_MORE_US, "µs"))
         else:
-            found.append(figures.at_least("%s with TLS: rate against clear text" % name,
+            found.append(figures.at_least("%s with TLS: throughput relative to plaintext" % name,
                                           _rate(row["tls"]) / _rate(row["clear"]), share, "times"))
         if row["redis"]:
-            found.append(figures.at_least("%s with TLS: rate against redis with TLS" % name,
+            found.append(figures.at_least("%s with TLS: throughput relative to Redis with TLS" % name,
                                           _rate(row["tls"]) / _rate(row["redis"]), 1, "times"))
     return found
 
@@ -78,7 +79,12 @@ def targets(raw):
 def render(raw):
     def cells(pairs):
         return [figures.count(_rate(pairs)), figures.count(_p50(pairs))] if pairs else ["–", "–"]
-    return figures.table(
-        ["operation, connections x in flight", "per second in the clear", "p50 µs", "per second with TLS", "p50 µs",
-         "redis with TLS, per second", "p50 µs"],
+    return "Small values use 100,000 keys, so rates are higher than under Throughput.\n\n" + figures.table(
+        ["operation, connections x in flight", "plaintext, per second", "p50 µs", "TLS, per second", "p50 µs",
+         "Redis with TLS, per second", "p50 µs"],
         [[row["name"], *cells(row["clear"]), *cells(row["tls"]), *cells(row["redis"])] for row in raw["rows"]])
+
+
+def summary(raw: dict) -> figures.Summary:
+    return {row["name"]: {"plaintext_rate": _rate(row["clear"]), "rate": _rate(row["tls"]),
+                          "redis_rate": _rate(row["redis"])} for row in raw["rows"]}

@@ -3,6 +3,7 @@ import figures
 from programs import Redis, Vxcd
 
 NAME, TITLE = "values", "Large values"
+PEERS = ["redis"]
 SIZES = [(64 << 10, 1000), (1 << 20, 60)]  # bytes, keys: both fit the cache of clean rows
 CONNECTIONS, PIPELINE, GB_PER_SECOND = 8, 4, 1.25
 
@@ -39,6 +40,11 @@ def targets(raw):
 
 def render(raw):
     return figures.table(
-        ["values of", "map-get GB/s", "redis GET GB/s"],
+        ["value size", "map-get GB/s", "Redis GET GB/s"],
         [["%d KiB" % (row["size"] >> 10), figures.digits(figures.median(row["ours"])),
           figures.digits(figures.median(row["redis"])) if row["redis"] else "–"] for row in raw["rows"]])
+
+
+def summary(raw: dict) -> figures.Summary:
+    return {"%d KiB" % (row["size"] >> 10): {"gb_per_s": figures.median(row["ours"]),
+                                             "redis_gb_per_s": figures.median(row["redis"])} for row in raw["rows"]}

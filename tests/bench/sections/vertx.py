@@ -1,12 +1,13 @@
 """Vert.x with our cluster manager, beside Hazelcast's, Infinispan's and ZooKeeper's in the same sitting."""
 import os
+import re
 import time
 
 import figures
 import vertx_clusters
 from vertx_clusters import Hazelcast, Infinispan, Ours, OursAlone, Zookeeper
 
-NAME, TITLE = "vertx", "Vert.x cluster managers side by side"
+NAME, TITLE = "vertx", "Vert.x cluster managers"
 PEERS = {"hazelcast": Hazelcast, "infinispan": Infinispan, "zookeeper": Zookeeper}
 KEYS, VALUE_SIZE, SECONDS, WARM_UP_SECONDS = 10_000, 256, 2, 4
 MAP, ADDRESS = "bench", "bench.watched"
@@ -30,69 +31,75 @@ LOADS = {
 RATE = "ops_per_second"
 # Rows of a group: what it is, the unit, where in the raw figures it is, how it is written, whether more is better.
 GROUPS = [
-    ("Clusters and what they weigh", None, [
-        ("three JVMs form a cluster, their servers are up", "s", ("formed", "nodes_s"), 2, False),
-        ("the same with the start of the servers", "s", ("formed", "all_s"), 2, False),
-        ("a JVM's heap after a collection, idle", "MB", ("formed", "idle_heap_mb"), 1, False),
-        ("a JVM's resident memory, idle", "MB", ("formed", "idle_resident_mb"), 0, False),
-        ("a JVM's heap after a collection, after the loads", "MB", ("loaded", "heap_mb"), 1, False),
-        ("jars that the manager adds", "MB", ("jars", "mb"), 2, False),
+    ("Start-up and footprint", None, [
+        ("cluster formation, servers already running", "s", ("formed", "nodes_s"), 2, False),
+        ("cluster formation, including server start", "s", ("formed", "all_s"), 2, False),
+        ("live heap per JVM, idle", "MB", ("formed", "idle_heap_mb"), 1, False),
+        ("resident memory per JVM, idle", "MB", ("formed", "idle_resident_mb"), 0, False),
+        ("live heap per JVM, after the workloads", "MB", ("loaded", "heap_mb"), 1, False),
+        ("size of the manager's jars", "MB", ("jars", "mb"), 2, False),
     ]),
-    ("Registrations of the event bus", "registrations", [
-        ("registered by 8 verticles of a JVM, 64 under way", "per s", ("register", RATE), 0, True),
-        ("after kill -9 of a JVM, until no request goes to it", "s", ("killed", "requests_s"), 2, False),
-        ("after kill -9 of a JVM, until nobody names it", "s", ("killed", "registrations_s"), 2, False),
+    ("Event bus registrations", "registrations", [
+        ("register consumers, 64 in flight", "per s", ("register", RATE), 0, True),
+        ("kill -9 of a JVM until requests avoid it", "s", ("killed", "requests_s"), 2, False),
+        ("kill -9 of a JVM until its registrations are removed", "s", ("killed", "registrations_s"), 2, False),
     ]),
     ("Async maps", "map", [
         ("put, one at a time, p50", "µs", ("put 1", "p50_us"), 0, False),
         ("put, one at a time, p99", "µs", ("put 1", "p99_us"), 0, False),
-        ("put, 64 under way", "per s", ("put 64", RATE), 0, True),
-        ("put, 64 under way, p99", "µs", ("put 64", "p99_us"), 0, False),
+        ("put, 64 in flight", "per s", ("put 64", RATE), 0, True),
+        ("put, 64 in flight, p99", "µs", ("put 64", "p99_us"), 0, False),
         ("get, one at a time, p50", "µs", ("get 1", "p50_us"), 0, False),
         ("get, one at a time, p99", "µs", ("get 1", "p99_us"), 0, False),
-        ("get, 64 under way", "per s", ("get 64", RATE), 0, True),
-        ("get, 64 under way, p99", "µs", ("get 64", "p99_us"), 0, False),
+        ("get, 64 in flight", "per s", ("get 64", RATE), 0, True),
+        ("get, 64 in flight, p99", "µs", ("get 64", "p99_us"), 0, False),
     ]),
     ("Locks", "lock", [
-        ("acquired and released, one lock, one at a time", "per s", ("lock 1", RATE), 0, True),
-        ("acquired and released, 16 locks of one JVM", "per s", ("lock 16", RATE), 0, True),
-        ("acquired and released, one lock that three JVMs want", "per s", ("lock contended", RATE), 0, True),
+        ("lock and unlock, one at a time", "per s", ("lock 1", RATE), 0, True),
+        ("lock and unlock, 16 locks in parallel", "per s", ("lock 16", RATE), 0, True),
+        ("lock and unlock, contended by three JVMs", "per s", ("lock contended", RATE), 0, True),
     ]),
     ("Counters", "counter", [
-        ("incremented, one at a time", "per s", ("counter 1", RATE), 0, True),
-        ("incremented, 16 under way on one counter", "per s", ("counter 16", RATE), 0, True),
+        ("increment, one at a time", "per s", ("counter 1", RATE), 0, True),
+        ("increment, 16 in flight", "per s", ("counter 16", RATE), 0, True),
     ]),
 ]
+# The rows that docs/performance.md shows, and the jars whose versions it names.
+PUBLISHED = [("formed", "all_s"), ("formed", "idle_resident_mb"), ("register", RATE), ("killed", "requests_s"),
+             ("put 1", "p50_us"), ("put 1", "p99_us"), ("put 64", RATE), ("get 1", "p50_us"), ("get 64", RATE),
+             ("lock 1", RATE), ("lock 16", RATE), ("lock contended", RATE), ("counter 1", RATE), ("counter 16", RATE)]
+VERSIONED_JARS = ["vertx-core", "vertx-zookeeper", "vertx-hazelcast", "hazelcast", "vertx-infinispan",
+                  "infinispan-core"]
 
 # Of each structure: what a manager promises when an operation is done. Two that keep it on the disks of a majority
 # are equals, and two that keep it in memory are.
 GUARANTEES = {
     "registrations": {
-        Ours.NAME: "on the disks of a majority, ends with the session",
-        OursAlone.NAME: "on the disk of one node, ends with the session",
-        Zookeeper.NAME: "on the disks of a majority, ends with the session; other JVMs hear of it later",
-        Hazelcast.NAME: "in the memory of two JVMs; survivors tidy up",
-        Infinispan.NAME: "in the memory of all JVMs; the coordinator tidies up",
+        Ours.NAME: "durable on a quorum; removed with the session",
+        OursAlone.NAME: "durable on one node; removed with the session",
+        Zookeeper.NAME: "durable on a quorum; removed with the session; other JVMs are notified later",
+        Hazelcast.NAME: "in the memory of two JVMs; removed by the surviving JVMs",
+        Infinispan.NAME: "in the memory of all JVMs; removed by the coordinator",
     },
     "map": {
-        Ours.NAME: "on the disks of a majority, linearizable",
-        OursAlone.NAME: "on the disk of one node, linearizable",
-        Zookeeper.NAME: "on the disks of a majority, gets behind a `sync`; a put is a look and a write",
-        Hazelcast.NAME: "in the memory of two JVMs, one of which answers gets; a partition may lose puts",
-        Infinispan.NAME: "in the memory of two JVMs, gets from the own copy; a partition may lose puts",
+        Ours.NAME: "durable on a quorum, linearizable",
+        OursAlone.NAME: "durable on one node, linearizable",
+        Zookeeper.NAME: "durable on a quorum; a get follows a `sync`; a put is a read and a write",
+        Hazelcast.NAME: "in the memory of two JVMs, one of which serves gets; a partition may lose puts",
+        Infinispan.NAME: "in the memory of two JVMs; gets use the local copy; a partition may lose puts",
     },
     "lock": {
-        Ours.NAME: "on the disks of a majority, fair, with a fencing token",
-        OursAlone.NAME: "on the disk of one node, fair, with a fencing token",
-        Zookeeper.NAME: "on the disks of a majority, fair",
-        Hazelcast.NAME: "in memory, CP subsystem in its unsafe mode: a partition may grant it twice",
-        Infinispan.NAME: "in the memory of all JVMs; none without a majority of them",
+        Ours.NAME: "durable on a quorum, fair, with a fencing token",
+        OursAlone.NAME: "durable on one node, fair, with a fencing token",
+        Zookeeper.NAME: "durable on a quorum, fair",
+        Hazelcast.NAME: "in memory (CP subsystem in unsafe mode); may be granted twice during a partition",
+        Infinispan.NAME: "in the memory of all JVMs; unavailable without a majority",
     },
     "counter": {
-        Ours.NAME: "on the disks of a majority, linearizable, each counts once",
-        OursAlone.NAME: "on the disk of one node, linearizable, each counts once",
-        Zookeeper.NAME: "on the disks of a majority; the value that is told is of a later read",
-        Hazelcast.NAME: "in memory, CP subsystem in its unsafe mode: a partition may lose increments",
+        Ours.NAME: "durable on a quorum, linearizable, exactly once",
+        OursAlone.NAME: "durable on one node, linearizable, exactly once",
+        Zookeeper.NAME: "durable on a quorum; the returned value comes from a later read",
+        Hazelcast.NAME: "in memory (CP subsystem in unsafe mode); a partition may lose increments",
         Infinispan.NAME: "in the memory of two JVMs; a partition may lose increments",
     },
 }
@@ -156,9 +163,9 @@ def measure(ctx):
                                                             **{load: [] for load in LOADS}} for kind in kinds}}
     for run in range(ctx.runs):
         for kind in kinds:
-            ctx.step("a cluster of %s, run %d of %d" % (kind.NAME, run + 1, ctx.runs))
+            ctx.step("forming a cluster with %s, run %d of %d" % (kind.NAME, run + 1, ctx.runs))
             raw["managers"][kind.NAME]["formed"].append(_form(ctx, kind))
-    ctx.step("all clusters once more, to be loaded")
+    ctx.step("starting all clusters for the workloads")
     managers = [kind(ctx) for kind in kinds]
     for manager in managers:
         ctx.step("filling %s keys of %s" % (figures.count(ctx.keys(KEYS)), manager.NAME))
@@ -222,8 +229,8 @@ def targets(raw):
         if len(among) == 1:
             continue
         for what, _unit, place, _places, more in rows:
-            found.append(figures.at_most("%s: %s: rank of %d with %s guarantee"
-                                         % (title, what, len(among), "any" if structure is None else "an equal"),
+            found.append(figures.at_most("%s: %s: rank among %d %s"
+                                         % (title, what, len(among), "durable managers" if structure else "managers"),
                                          _rank(raw, place, more, Ours.NAME, among), 1))
     return found
 
@@ -247,7 +254,7 @@ def _table(raw, structure, rows):
     for what, unit, place, places, more in rows:
         cells.append(["%s, %s" % (what, unit), *(_cell(raw, name, place, places, more) for name in names),
                       "%d of %d" % (_rank(raw, place, more, Ours.NAME, among), len(among))])
-    return figures.table(["", *names, "ours among equals"], cells)
+    return figures.table(["", *names, "our rank among equal guarantees"], cells)
 
 
 def _failures(raw):
@@ -262,9 +269,20 @@ def render(raw):
     parts = ["%s:\n\n%s" % (title, _table(raw, structure, rows)) for title, structure, rows in GROUPS]
     failures = _failures(raw)
     if failures:
-        parts.append("Only successes count. Not all operations were:\n\n" + "\n".join(failures))
-    parts.append("The jars, beyond `%s` and what it needs:\n\n" % raw["core"] + "\n".join(
+        parts.append("Failed operations, which are not counted:\n\n" + "\n".join(failures))
+    parts.append("Jars in addition to `%s` and its dependencies:\n\n" % raw["core"] + "\n".join(
         "* %s: %s" % (name, ", ".join("%s (%s)" % (jar, figures.count(size / 1000))
                                       for jar, size in sorted(runs["jar_bytes"].items(), key=lambda item: -item[1])))
         for name, runs in raw["managers"].items() if name != OursAlone.NAME) + "\n\nSizes are in kB.")
     return "\n\n".join(parts)
+
+
+def summary(raw: dict) -> figures.Summary:
+    managers = raw["managers"]
+    rows: figures.Summary = {"%s %s" % place: {name: figures.median(_values(raw, name, place)) for name in managers}
+                             for _, _, group in GROUPS for _, _, place, _, _ in group if place in PUBLISHED}
+    rows["failed"] = {name: sum(run["failed"] for load in LOADS for run in runs[load])
+                      for name, runs in managers.items()}
+    jars = [raw["core"], *(jar for runs in managers.values() for jar in runs["jar_bytes"])]
+    versions = [re.fullmatch(r"(%s)-(\d.*)\.jar" % "|".join(VERSIONED_JARS), jar) for jar in jars]
+    return rows | {"versions": {found[1]: found[2] for found in versions if found}}

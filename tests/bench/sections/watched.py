@@ -5,7 +5,7 @@ import urllib.request
 import figures
 from programs import Vxcd, cpu_seconds, free_port
 
-NAME, TITLE = "watched", "While somebody looks"
+NAME, TITLE = "watched", "Monitoring overhead"
 KEYS, VALUE_SIZE = 100_000, 64
 LOAD = {"connections": 4, "pipeline": 1}  # clients that ask one by one: p99 is what they feel
 OPERATIONS = [("put", "map-put"), ("get", "map-get")]
@@ -45,7 +45,7 @@ def measure(ctx):
     scrape, page = "http://%s/metrics" % admin, "http://%s/v1/page" % admin
     node.fill(ctx.keys(KEYS), VALUE_SIZE)
     node.drain()
-    ctx.step("nobody looks, and a page is open")
+    ctx.step("CPU use with and without the web UI")
     raw = {"idle": _core_percent(node, ctx.seconds(PAGE_SECONDS)),
            "open": _beside(page, lambda: _core_percent(node, ctx.seconds(PAGE_SECONDS))), "p99_us": {}}
     for name, op in OPERATIONS:
@@ -61,16 +61,16 @@ def measure(ctx):
 
 
 def targets(raw):
-    return [figures.less_than("an open page, of a core", raw["open"] - raw["idle"], 0.5, "%"),
-            *(figures.at_most("p99 of a %s while /metrics is read each second, against before" % name,
+    return [figures.less_than("CPU use of an open web UI, share of one core", raw["open"] - raw["idle"], 0.5, "%"),
+            *(figures.at_most("p99 of a %s with /metrics scraped every second, relative to no scraping" % name,
                               figures.median(ways["scraped"]) / figures.median(ways["alone"]), 1.05, "times")
               for name, ways in raw["p99_us"].items())]
 
 
 def render(raw):
     return figures.table(
-        ["p99 µs, 4 clients, one request each", "nobody looks", "`/metrics` each second"],
+        ["p99 µs, 4 clients, one request each", "not scraped", "`/metrics` scraped every second"],
         [[name, figures.spread(ways["alone"]), figures.spread(ways["scraped"])]
          for name, ways in raw["p99_us"].items()]) + (
-        "\n\nA node without clients takes %s %% of a core, and %s %% with a page open."
+        "\n\nAn idle node uses %s %% of a core, and %s %% with the web UI open."
         % (figures.digits(raw["idle"]), figures.digits(raw["open"])))

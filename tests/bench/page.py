@@ -1,0 +1,107 @@
+"""Writes docs/performance.md and its charts from template.md and the published figures.
+
+The template is a str.format string: `{tables[NAME]}` is a table from this module, and `{SECTION[ROW][COLUMN]}` is a
+figure from published.json. Paragraphs are rewrapped after the figures are inserted.
+
+Each workload has one absolute figure. A section that repeats a workload as its own baseline is shown as ratios.
+"""
+import re
+import textwrap
+from pathlib import Path
+
+import pictures
+from figures import count, digits, table
+from published import Data
+from sections import cluster, scale, vertx
+
+SYSTEMS = ["ours", "etcd", "ZooKeeper"]
+MANAGERS = {"ours": "vertx-cluster", "ours, one vxcd": "vertx-cluster, one node", "vertx-zookeeper": "ZooKeeper",
+            "vertx-hazelcast": "Hazelcast", "vertx-infinispan": "Infinispan"}
+SOURCES = {"machine": "hardware", "throughput": "one node: throughput", "latency": "one node: latency",
+           "cluster": "three nodes", "failover": "failover", "crowd": "failover, 1,000 clients",
+           "vertx": "cluster managers", "growth": "many consumers", "scale": "memory and key count", "tls": "TLS",
+           "values": "large values", "readiness": "start-up", "snapshot": "snapshot", "catch_up": "catch-up",
+           "far_standby": "remote standby"}
+
+
+def _rows(section: dict) -> dict[str, dict]:
+    return {name: row for name, row in section.items() if isinstance(row, dict)}
+
+
+def _throughput(data: Data) -> str:
+    return table(["workload", "per second (range)", "Redis", "ratio", "p99 µs", "Redis p99 µs"],
+                 [[name, "%s (%s–%s)" % (count(row["rate"]), count(row["min"]), count(row["max"])),
+                   count(row["redis_rate"]), digits(row["rate"] / row["redis_rate"]), count(row["p99_us"]),
+                   count(row["redis_p99_us"])] for name, row in _rows(data["throughput"]).items()])
+
+
+def _latency(data: Data) -> str:
+    return table(["operation", "p50 µs", "Redis p50 µs", "p99 µs", "Redis p99 µs"],
+                 [[name, *(count(row[key]) for key in ("p50_us", "redis_p50_us", "p99_us", "redis_p99_us"))]
+                  for name, row in _rows(data["latency"]).items()])
+
+
+def _cluster(data: Data) -> str:
+    loads = [(op, connections * pipeline) for op, _ in cluster.OPERATIONS for connections, pipeline in cluster.LOADS]
+    return table(["operation, in flight", "per second", "etcd", "ZooKeeper", "p99 µs", "etcd p99", "ZooKeeper p99"],
+                 [["%s, %d" % load, *(count(data["cluster"]["%s %d %s" % (*load, system)][key])
+                                      for key in ("rate", "p99_us") for system in SYSTEMS)] for load in loads])
+
+
+def _vertx(data: Data) -> str:
+    return table(["measurement", *MANAGERS.values()],
+                 [["%s (%s)" % (what, unit),
+                   *(digits(data["vertx"]["%s %s" % place][name], places) for name in MANAGERS)]
+                  for _, _, group in vertx.GROUPS for what, unit, place, places, _ in group
+                  if place in vertx.PUBLISHED])
+
+
+def _scale(data: Data) -> str:
+    rows, base = {count(keys): data["scale"][count(keys)] for keys in scale.KEYS}, data["scale"]["1,000,000"]
+    return table(["keys", "anonymous memory (MB)", "put throughput", "CPU per put", "get throughput"],
+                 [[keys, count(row["memory_mb"]),
+                   *(digits(row[key] / base[key]) for key in ("put_rate", "put_cpu_us", "get_rate"))]
+                  for keys, row in rows.items()])
+
+
+def _tls(data: Data) -> str:
+    return table(["workload", "relative to plaintext", "relative to Redis with TLS"],
+                 [[name, digits(row["rate"] / row["plaintext_rate"]), digits(row["rate"] / row["redis_rate"])]
+                  for name, row in _rows(data["tls"]).items()])
+
+
+def _impact(data: Data) -> str:
+    phases = [("while snapshots are saved", "snapshot", "during", "before"),
+              ("while a new member catches up", "catch_up", "during", "before"),
+              ("with a remote instead of a local standby", "far_standby", "far", "near")]
+    return table(["clients", "throughput", "p99 latency"],
+                 [[text, *(digits(data[name][phase][key] / data[name][base][key]) for key in ("rate", "p99_us"))]
+                  for text, name, phase, base in phases])
+
+
+def _sources(data: Data) -> str:
+    return table(["results", "`SECTION`", "commit", "date"],
+                 [[text, "`%s`" % name, data[name]["commit"], data[name]["date"]]
+                  for name, text in SOURCES.items()]).replace("---:", "---")
+
+
+TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "vertx": _vertx, "scale": _scale,
+          "tls": _tls, "impact": _impact, "sources": _sources}
+
+
+def _wrap(block: str) -> str:
+    if block.startswith(("#", "|", "<", "!", "```")):
+        return block
+    return "\n".join(textwrap.fill(" ".join(item.split()), 120, subsequent_indent="  " if item.startswith("* ") else "",
+                                   break_long_words=False, break_on_hyphens=False)
+                     for item in re.split(r"\n(?=\* )", block))
+
+
+def write(docs: str, data: Data) -> None:
+    template = Path(__file__).with_name("template.md").read_text(encoding="utf-8")
+    text = template.format(tables={name: make(data) for name, make in TABLES.items()}, **data)
+    Path(docs, "pictures").mkdir(exist_ok=True)
+    Path(docs, "performance.md").write_text("\n\n".join(map(_wrap, text.strip().split("\n\n"))) + "\n",
+                                            encoding="utf-8")
+    for name, svg in pictures.charts(data).items():
+        Path(docs, "pictures", name).write_text(svg, encoding="utf-8")
