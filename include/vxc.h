@@ -1,4 +1,4 @@
-/* What all of the library shares: its version, its words, its memory. */
+/* Definitions shared by the node and the client: version, log levels, compression, allocator. */
 #ifndef VXC_H
 #define VXC_H
 
@@ -8,16 +8,18 @@
 extern "C" {
 #endif
 
-/* "0.2.0": of the library that is linked, which may be newer than the header. Any thread. */
+/* Returns the version of the linked library, such as "0.2.0". It may be newer than this header.
+ * Thread-safe. */
 const char *vxc_version(void);
 
-/* One line for people: "vertx-cluster 0.2.0, protocol version 1, libraft 0.22.1, LMDB 0.9.24"; the
- * last is that of the LMDB that is linked. Static. Any thread. */
+/* Returns a static description with the versions of the linked components: "vertx-cluster 0.2.0,
+ * protocol version 1, libraft 0.22.1, LMDB 0.9.24". Thread-safe. */
 const char *vxc_greeting(void);
 
 /* ---- log lines ---- */
 
-/* error: somebody must act; warn: it went on, and the line says how; info: beginnings and ends. */
+/* error: an operator must act; warn: the node continued despite a problem; info: life-cycle
+ * events. */
 enum vxc_log_level { VXC_LOG_ERROR, VXC_LOG_WARN, VXC_LOG_INFO, VXC_LOG_DEBUG };
 
 /* ---- snapshots ---- */
@@ -30,19 +32,18 @@ enum vxc_snapshot_compression {
 
 /* ---- memory ---- */
 
-/* An allocator of the caller's. All functions may be called from any thread, and keep the promises
- * of libc's namesakes: NULL when there is no memory; free of NULL and realloc of NULL are fine. */
+/* A custom allocator. Its functions must be thread-safe and behave like libc's: return NULL when
+ * out of memory, and accept NULL in free and realloc. */
 struct vxc_allocator {
-    void *data; /* given to each function */
+    void *data; /* passed to each function */
     void *(*malloc)(void *data, size_t size);
     void *(*realloc)(void *data, void *memory, size_t size);
     void (*free)(void *data, void *memory);
 };
 
-/* Makes all of the library in this process use `allocator` (copied), NULL = libc's again. To be
- * called while nothing of the library exists: before the first object is created, or after the last
- * was freed. Covered is what the library and the consensus engine allocate; LMDB, libuv, liburing
- * and the compressors keep libc's. */
+/* Sets the allocator (copied) for the whole library in this process; NULL restores libc's. Call it
+ * only before the first object is created or after the last one is freed. It covers the library and
+ * libraft; LMDB, libuv, liburing and the compression libraries always use libc's. */
 void vxc_set_allocator(const struct vxc_allocator *allocator);
 
 #ifdef __cplusplus

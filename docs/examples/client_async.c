@@ -1,5 +1,7 @@
-/* A thread of the library's: many requests under way from this one, their answers in callbacks
- * there, large values sent from where they lie. client_async ENDPOINT */
+/* Asynchronous requests: many in flight, callbacks on the background thread, and large values sent
+ * without copying.
+ *
+ * Usage: client_async ENDPOINT */
 #include <vxc/client.h>
 
 #include <pthread.h>
@@ -8,7 +10,7 @@
 
 enum { VALUES = 100, VALUE_SIZE = 64 * 1024 };
 
-/* Shared by this thread and the callbacks: the program's own lock, not the library's. */
+/* Shared by the main thread and the callbacks, under the program's own mutex. */
 struct progress {
     pthread_mutex_t lock;
     pthread_cond_t changed;
@@ -26,7 +28,7 @@ static void on_stored(void *data, const struct vxc_reply *reply)
     (void)pthread_mutex_unlock(&progress->lock);
 }
 
-/* Each value is lent: it must stay as it is until its callback runs. */
+/* Each value is borrowed: it must remain unchanged until its callback runs. */
 static int submit_all(struct vxc_client *client, const char *values, struct progress *progress)
 {
     for (int i = 0; i < VALUES; i++) {
@@ -41,7 +43,7 @@ static int submit_all(struct vxc_client *client, const char *values, struct prog
         put.flags = VXC_REQUEST_BORROW;
         rc = vxc_client_submit(client, &put, progress, on_stored);
         if (rc != VXC_OK) {
-            return rc; /* this one has no callback; those before it have theirs */
+            return rc; /* no callback runs for this request, only for the earlier ones */
         }
     }
     return VXC_OK;
@@ -69,14 +71,14 @@ static int run(struct vxc_client *client, const char *values)
     }
     if (rc == VXC_OK) {
         wait_for_all(&progress);
-        size.name = vxc_text("large"); /* calls work beside the thread */
+        size.name = vxc_text("large"); /* blocking calls work while the thread runs */
         rc = vxc_client_call(client, &size, &reply);
         printf("%d answered, %d failed, %lld in the map\n", progress.answered, progress.failed,
                (long long)reply.number);
         rc = rc == VXC_OK && (progress.failed != 0 || reply.number != VALUES) ? VXC_EIO : rc;
         vxc_reply_free(&reply);
     }
-    vxc_client_free(client); /* ends the thread; what is still under way gets its callback here */
+    vxc_client_free(client); /* stops the thread and runs the callbacks of requests in flight */
     return rc;
 }
 

@@ -1,5 +1,6 @@
-/* A client in a loop that is not its own: plain epoll, with a timer of the program's beside it.
- * client_epoll ENDPOINT */
+/* A client in the program's epoll loop, next to a timer.
+ *
+ * Usage: client_epoll ENDPOINT */
 #include <vxc/client.h>
 
 #include <poll.h>
@@ -13,12 +14,12 @@ enum { ROUNDS = 5 };
 struct program {
     struct vxc_client *client;
     int epoll;
-    int watched_fd; /* the client's descriptor that epoll knows; -1 = none */
+    int watched_fd; /* the descriptor registered with epoll; -1 = none */
     uint32_t watched_events;
     int answered, failed;
 };
 
-/* What the client wants may change with every dispatch: its descriptor, and the events on it. */
+/* The client's descriptor and events may change after every dispatch. */
 static void follow(struct program *p)
 {
     const int fd = vxc_client_fd(p->client);
@@ -29,7 +30,7 @@ static void follow(struct program *p)
         (wanted & POLLIN ? (uint32_t)EPOLLIN : 0u) | (wanted & POLLOUT ? (uint32_t)EPOLLOUT : 0u);
     if (fd >= 0 && (fd != p->watched_fd || event.events != p->watched_events) &&
         epoll_ctl(p->epoll, EPOLL_CTL_MOD, fd, &event) != 0) {
-        /* New to epoll, perhaps under an old number: what is closed leaves epoll by itself. */
+        /* A new descriptor, possibly with a reused number: closing removes it from epoll. */
         (void)epoll_ctl(p->epoll, EPOLL_CTL_ADD, fd, &event);
     }
     p->watched_fd = fd;
@@ -70,7 +71,7 @@ static void run(struct program *p, int timer)
         int64_t timeout_ms;
         int count;
 
-        (void)vxc_client_dispatch(p->client); /* also sends what was submitted */
+        (void)vxc_client_dispatch(p->client); /* also sends submitted requests */
         follow(p);
         timeout_ms = vxc_client_timeout_ms(p->client);
         count = epoll_wait(p->epoll, events, 8, timeout_ms < 0 ? -1 : (int)timeout_ms);

@@ -1,5 +1,6 @@
-/* Joining: a node of the caller's enters the registry, hears who comes and goes, and leaves.
- * client_join ENDPOINT */
+/* Joins the node registry, watches other nodes join and leave, and leaves.
+ *
+ * Usage: client_join ENDPOINT */
 #include <vxc/client.h>
 
 #include <stdio.h>
@@ -21,7 +22,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
            notice->type == VXC_NOTICE_NODE_LEFT ? "left" : "joined", notice->view.count);
 }
 
-/* Opens a session, which owns the entry: when it ends, however it ends, the node has left. */
+/* The session owns the entry: the node leaves when the session closes or expires. */
 static struct vxc_client *join(const char *endpoints, const char *node_id, struct seen *seen)
 {
     struct vxc_client_options options = vxc_client_options();
@@ -40,7 +41,7 @@ static struct vxc_client *join(const char *endpoints, const char *node_id, struc
     }
     watch.what = VXC_WATCHED_MEMBERS;
     enter.key = vxc_text(node_id);
-    enter.value = vxc_text("{\"address\":\"10.0.0.7:8080\"}"); /* others see it in NODE_GET */
+    enter.value = vxc_text("{\"address\":\"10.0.0.7:8080\"}"); /* returned by NODE_GET */
     rc = vxc_client_session_open(client, 10000, vxc_text(node_id));
     if (rc == VXC_OK && seen != NULL) {
         rc = vxc_client_call(client, &watch, NULL);
@@ -56,7 +57,7 @@ static struct vxc_client *join(const char *endpoints, const char *node_id, struc
     return client;
 }
 
-/* Notices are callbacks of whoever drives; here that is us, while we wait. */
+/* Notices are delivered on the driving thread, here inside vxc_client_wait(). */
 static int wait_for(struct vxc_client *client, const int *count, int wanted)
 {
     for (int i = 0; i < 100 && *count < wanted; i++) {
@@ -79,7 +80,7 @@ int main(int argc, char **argv)
         ok = vxc_client_session_close(second) == VXC_OK && wait_for(first, &seen.left, 1);
     }
     if (first != NULL) {
-        (void)vxc_client_session_close(first); /* else its lease ends it */
+        (void)vxc_client_session_close(first); /* otherwise it expires with its lease */
     }
     vxc_client_free(second);
     vxc_client_free(first);

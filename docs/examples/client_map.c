@@ -1,5 +1,6 @@
-/* Connect, put, get, print. client_map [ENDPOINT]; without it VERTX_CLUSTER_ENDPOINTS says
- * where. */
+/* Connects, puts an entry and reads it back.
+ *
+ * Usage: client_map [ENDPOINT] (default: VERTX_CLUSTER_ENDPOINTS) */
 #include <vxc/client.h>
 
 #include <stdio.h>
@@ -13,13 +14,13 @@ int main(int argc, char **argv)
     if (rc == VXC_OK) {
         rc = vxc_map_put(client, "greetings", vxc_text("hello"), vxc_text("world"));
     }
-    if (rc == VXC_OK) { /* it is durable now */
+    if (rc == VXC_OK) { /* the write is durable */
         rc = vxc_map_get(client, "greetings", vxc_text("hello"), &reply);
     }
     if (rc == VXC_OK && reply.found) {
         printf("hello: %s\n", (const char *)reply.value.data);
     } else if (rc != VXC_OK) {
-        fprintf(stderr, "%s\n", vxc_client_message(client)); /* also when there is no client */
+        fprintf(stderr, "%s\n", vxc_client_message(client)); /* also works with a NULL client */
     }
     vxc_reply_free(&reply);
     vxc_client_free(client);

@@ -1,12 +1,13 @@
-/* The general request: all that can be asked. Here a transaction, and a map read page by page.
- * client_scan ENDPOINT */
+/* Generic requests: a transaction, and a paginated scan of a map.
+ *
+ * Usage: client_scan ENDPOINT */
 #include <vxc/client.h>
 
 #include <stdio.h>
 
 enum { PRICES = 3 };
 
-/* All of them, or none when they are there already. */
+/* Puts all entries atomically, unless they already exist. */
 static int put_prices(struct vxc_client *client)
 {
     static const char *const names[PRICES] = {"apple", "cherry", "pear"};
@@ -31,7 +32,7 @@ static int put_prices(struct vxc_client *client)
     return vxc_client_call(client, &transaction, NULL);
 }
 
-/* How many there were; -1 after an error. */
+/* Returns the number of entries, or -1 on error. */
 static int print_prices(struct vxc_client *client)
 {
     struct vxc_request scan = vxc_request(VXC_CALL_MAP_SCAN);
@@ -41,7 +42,7 @@ static int print_prices(struct vxc_client *client)
 
     scan.name = vxc_text("prices");
     scan.what = VXC_ROWS_ENTRIES;
-    scan.limit_rows = 2; /* a page; 0 = as many as the server likes */
+    scan.limit_rows = 2; /* page size; 0 = the server's default */
     do {
         scan.cursor = before.next;
         if (vxc_client_call(client, &scan, &page) != VXC_OK) {
@@ -52,7 +53,7 @@ static int print_prices(struct vxc_client *client)
                    (const char *)price.data);
             count++;
         }
-        vxc_reply_free(&before); /* the cursor was in there */
+        vxc_reply_free(&before); /* it owned the cursor */
         before = page;
     } while (count >= 0 && before.next.data != NULL);
     vxc_reply_free(&before);

@@ -1,5 +1,6 @@
-/* A client in a loop of libuv: one thread for the program's own work and for the cluster.
- * client_uv ENDPOINT */
+/* A client in a libuv loop, on the same thread as the program's own work.
+ *
+ * Usage: client_uv ENDPOINT */
 #include <vxc/client.h>
 
 #include <poll.h>
@@ -12,9 +13,9 @@ enum { ROUNDS = 5 };
 struct program {
     struct vxc_client *client;
     uv_loop_t loop;
-    uv_timer_t due;   /* when the client has something to do even if nothing arrives */
-    uv_poll_t *poll;  /* of the client's descriptor; NULL = it has none */
-    int watched_fd;   /* that one */
+    uv_timer_t due;   /* runs the client's timers */
+    uv_poll_t *poll;  /* polls the client's descriptor; NULL = none */
+    int watched_fd;   /* the polled descriptor */
     uv_timer_t ticks; /* the program's own work */
     int asked, answered, failed;
 };
@@ -28,7 +29,7 @@ static void on_due(uv_timer_t *timer)
 
 static void on_ready(uv_poll_t *poll, int status, int events)
 {
-    (void)status; /* the client finds out what is wrong */
+    (void)status; /* the client detects the error itself */
     (void)events;
     look(poll->data);
 }
@@ -38,7 +39,7 @@ static void free_poll(uv_handle_t *handle)
     free(handle);
 }
 
-/* The descriptor may be another one after each dispatch, and each needs a handle of its own. */
+/* The descriptor may change after each dispatch, and each one needs its own handle. */
 static void follow(struct program *p)
 {
     const int fd = vxc_client_fd(p->client);
@@ -80,7 +81,7 @@ static void look(struct program *p)
         follow(p);
         return;
     }
-    if (p->poll != NULL) { /* the end: without handles the loop returns */
+    if (p->poll != NULL) { /* the loop returns when it has no handles */
         uv_close((uv_handle_t *)p->poll, free_poll);
         p->poll = NULL;
     }

@@ -1,5 +1,5 @@
-/* What the examples with a node and a client in one program share: a node on a thread of its own,
- * and a client that is connected to it over loopback. */
+/* Helpers for the examples that run a node on a background thread and connect a client to it over
+ * loopback. */
 #ifndef EMBEDDED_H
 #define EMBEDDED_H
 
@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-/* NULL after it has said why. */
+/* Prints the error and returns NULL on failure. */
 static inline struct vxc_node *start_node(const char *data)
 {
     struct vxc_node_options options = vxc_node_options();
@@ -25,7 +25,7 @@ static inline struct vxc_node *start_node(const char *data)
     return node;
 }
 
-/* NULL after it has said why. session_ms 0 = without a session. */
+/* Prints the error and returns NULL on failure. session_ms 0 = no session. */
 static inline struct vxc_client *connect_client(const struct vxc_node *node, const char *name,
                                                 uint32_t session_ms)
 {

@@ -1,5 +1,6 @@
-/* A node that listens nowhere and has no thread, and a program that asks it by requests. node_call
- * DIR */
+/* Sends requests to an embedded node that has no listener and no thread.
+ *
+ * Usage: node_call DIR */
 #include <vxc/client.h>
 #include <vxc/node.h>
 
@@ -13,7 +14,7 @@ static int count_visit(struct vxc_node *node)
 
     add.name = vxc_text("visits");
     add.number = 1;
-    rc = vxc_node_call(node, &add, &reply); /* drives the node, if nobody else does */
+    rc = vxc_node_call(node, &add, &reply); /* drives the node if no other thread does */
     if (rc == VXC_OK) {
         printf("visits: %lld\n", (long long)reply.number);
     } else {
@@ -31,7 +32,7 @@ int main(int argc, char **argv)
     int rc;
 
     options.data = argc > 1 ? argv[1] : "./vxc-data";
-    options.host = NULL; /* listens nowhere */
+    options.host = NULL; /* no listener */
     rc = vxc_node_create(&options, &node, &err);
     if (rc == VXC_OK) {
         rc = vxc_node_start(node, &err);

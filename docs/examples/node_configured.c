@@ -1,15 +1,17 @@
-/* A node configured by the program and then by the environment. node_configured DIR */
+/* Configures a node in code, with overrides from the environment.
+ *
+ * Usage: node_configured DIR */
 #include <vxc/node.h>
 
 #include <stdio.h>
 
-/* Where log lines go: called on the thread that drives the node, one line at a time. */
+/* Receives log lines, one at a time, on the thread that drives the node. */
 static void on_log(void *data, enum vxc_log_level level, const char *line)
 {
     FILE *out = data;
 
     if (level <= VXC_LOG_WARN) {
-        fprintf(out, "look at this: ");
+        fprintf(out, "attention: ");
     }
     fprintf(out, "%s\n", line);
 }
@@ -47,7 +49,7 @@ int main(int argc, char **argv)
     }
     printf("listening on %s\n", vxc_node_address(node));
     vxc_node_stop(node);
-    (void)vxc_node_run(node); /* drives it here, until it has stopped */
+    (void)vxc_node_run(node); /* runs the node on this thread until it stops */
     vxc_node_free(node);
     return 0;
 }

@@ -1,4 +1,6 @@
-/* Two members join an embedded node, and each sees the other. node_join DIR */
+/* Two application nodes join through an embedded node and see each other.
+ *
+ * Usage: node_join DIR */
 #include "embedded.h"
 
 static int join(struct vxc_client *client, const char *name)
@@ -6,11 +8,11 @@ static int join(struct vxc_client *client, const char *name)
     struct vxc_request request = vxc_request(VXC_CALL_NODE_JOIN);
 
     request.key = vxc_text(name);
-    request.value = vxc_text("10.0.0.1:8080"); /* what others are to know of it */
+    request.value = vxc_text("10.0.0.1:8080"); /* visible to other nodes */
     return vxc_client_call(client, &request, NULL);
 }
 
-/* How many there are; -1 after it has said why. */
+/* Returns the number of nodes, or prints the error and returns -1. */
 static int list(struct vxc_client *client)
 {
     struct vxc_request request = vxc_request(VXC_CALL_NODE_LIST);
@@ -34,7 +36,7 @@ static int list(struct vxc_client *client)
 int main(int argc, char **argv)
 {
     struct vxc_node *node = start_node(argc > 1 ? argv[1] : "./vxc-data");
-    /* A member is there for as long as its session lives. */
+    /* A node stays registered for the lifetime of its session. */
     struct vxc_client *anna = node == NULL ? NULL : connect_client(node, "anna", 10000);
     struct vxc_client *bert = anna == NULL ? NULL : connect_client(node, "bert", 10000);
     bool done = bert != NULL && join(anna, "anna") == VXC_OK && join(bert, "bert") == VXC_OK &&

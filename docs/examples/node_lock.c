@@ -1,5 +1,6 @@
-/* A lock of an embedded node: acquired by one client, waited for by nobody, released, and free for
- * the next. node_lock DIR */
+/* Two clients of an embedded node acquire a lock in turn.
+ *
+ * Usage: node_lock DIR */
 #include "embedded.h"
 
 #include <inttypes.h>
@@ -13,18 +14,18 @@ static bool take_turns(struct vxc_client *first, struct vxc_client *second)
         return false;
     }
     printf("first holds the lock, token %" PRIu64 "\n", token);
-    if (vxc_lock(second, "deploy", 0, NULL) != VXC_ETIMEOUT || /* it is taken */
+    if (vxc_lock(second, "deploy", 0, NULL) != VXC_ETIMEOUT || /* the lock is held */
         vxc_unlock(first, "deploy") != VXC_OK || vxc_lock(second, "deploy", 0, &later) != VXC_OK) {
         return false;
     }
     printf("then second does, token %" PRIu64 "\n", later);
-    return later > token && vxc_unlock(second, "deploy") == VXC_OK; /* tokens only ever rise */
+    return later > token && vxc_unlock(second, "deploy") == VXC_OK; /* tokens always increase */
 }
 
 int main(int argc, char **argv)
 {
     struct vxc_node *node = start_node(argc > 1 ? argv[1] : "./vxc-data");
-    /* A lock belongs to a session: it is free again 10 s after its holder was cut off. */
+    /* A lock belongs to a session: it is released 10 s after its holder becomes unreachable. */
     struct vxc_client *first = node == NULL ? NULL : connect_client(node, "first", 10000);
     struct vxc_client *second = first == NULL ? NULL : connect_client(node, "second", 10000);
     bool done = second != NULL && take_turns(first, second);

@@ -1,4 +1,6 @@
-/* A map in an embedded node: written, and read. node_map DIR */
+/* Writes and reads a map in an embedded node.
+ *
+ * Usage: node_map DIR */
 #include "embedded.h"
 
 static int put_get(struct vxc_client *client)
@@ -6,7 +8,7 @@ static int put_get(struct vxc_client *client)
     struct vxc_reply reply = {0};
     int rc = vxc_map_put(client, "greetings", vxc_text("hello"), vxc_text("world"));
 
-    if (rc == VXC_OK) { /* it is on the disk now */
+    if (rc == VXC_OK) { /* the write is durable */
         rc = vxc_map_get(client, "greetings", vxc_text("hello"), &reply);
     }
     if (rc == VXC_OK && reply.found) {

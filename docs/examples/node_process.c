@@ -1,5 +1,7 @@
-/* No socket and no thread: a node in this program's own loop, asked by frames of docs/protocol.md,
- * as a program does that has a transport of its own. node_process DIR */
+/* Runs a node in the program's event loop and sends it frames (docs/protocol.md) over an in-process
+ * connection, as a custom transport would.
+ *
+ * Usage: node_process DIR */
 #include <vxc/node.h>
 
 #include <inttypes.h>
@@ -63,7 +65,7 @@ static size_t counter_add(uint8_t *frame, uint32_t request_id, const char *count
 /* ---- the program's side of the connection ---- */
 
 struct side {
-    int64_t value; /* that the node answered last */
+    int64_t value; /* from the last reply */
     int replies;
     bool ended;
 };
@@ -74,7 +76,7 @@ static void on_frame(void *data, const void *bytes, size_t size)
     const uint8_t *frame = bytes;
 
     if (take_number(frame + 10, 2) == NUMBER_REPLY && size >= HEADER_SIZE + 16) {
-        side->value = (int64_t)take_number(frame + HEADER_SIZE + 8, 8); /* behind the log index */
+        side->value = (int64_t)take_number(frame + HEADER_SIZE + 8, 8); /* after the log index */
         side->replies++;
     }
 }
@@ -93,8 +95,7 @@ static void look_at_node(struct vxc_node *node)
 {
     struct pollfd fd = {.fd = vxc_node_fd(node), .events = POLLIN};
 
-    (void)poll(&fd, 1,
-               vxc_node_timeout_ms(node)); /* here other descriptors would be waited for too */
+    (void)poll(&fd, 1, vxc_node_timeout_ms(node)); /* poll your other descriptors here too */
     (void)vxc_node_dispatch(node);
 }
 
@@ -109,7 +110,7 @@ int main(int argc, char **argv)
     uint8_t frame[64];
 
     options.data = argc > 1 ? argv[1] : "./vxc-data";
-    options.host = NULL; /* listens nowhere */
+    options.host = NULL; /* no listener */
     connection_options.data = &side;
     connection_options.on_frame = on_frame;
     connection_options.on_close = on_close;
@@ -119,7 +120,7 @@ int main(int argc, char **argv)
         vxc_node_free(node);
         return 1;
     }
-    for (uint32_t id = 1; id <= 3; id++) { /* pipelined: the replies come in this order */
+    for (uint32_t id = 1; id <= 3; id++) { /* pipelined: replies arrive in this order */
         (void)vxc_node_process(connection, frame, counter_add(frame, id, "visits", 5));
     }
     while (side.replies < 3 && !side.ended) {

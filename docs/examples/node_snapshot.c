@@ -1,5 +1,7 @@
-/* A snapshot of a node at work, restored into a new one. node_snapshot DIR
- * Writes DIR, DIR.snap and DIR.restored. */
+/* Saves a snapshot of a running node and restores it into a new one. Writes DIR, DIR.snap and
+ * DIR.restored.
+ *
+ * Usage: node_snapshot DIR */
 #include "embedded.h"
 
 #include <inttypes.h>
@@ -42,7 +44,7 @@ static bool save(struct vxc_node *node, const char *path)
     struct vxc_snapshot_info info;
     struct vxc_error err;
 
-    /* All that was acknowledged until now; the node goes on serving meanwhile. */
+    /* Contains every acknowledged write. The node keeps serving during the snapshot. */
     if (vxc_node_snapshot(node, path, VXC_SNAPSHOT_LZ4, &info, &err) != VXC_OK) {
         fprintf(stderr, "%s\n", err.text);
         return false;
@@ -80,7 +82,8 @@ int main(int argc, char **argv)
     (void)snprintf(path, sizeof path, "%s.snap", data);
     (void)snprintf(copy, sizeof copy, "%s.restored", data);
     done = node != NULL && put(node, "blue") && save(node, path) && put(node, "green") &&
-           restore(path, copy) && (restored = start_node(copy)) != NULL; /* beside the first */
+           restore(path, copy) && (restored = start_node(copy)) != NULL; /* runs alongside the first
+                                                                            node */
     done = done && holds(restored, "blue") && holds(node, "green");
     vxc_node_free(restored);
     vxc_node_free(node);

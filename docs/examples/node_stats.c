@@ -1,4 +1,6 @@
-/* A node, from its birth to its end, and its numbers. node_stats DIR */
+/* Creates, starts and frees a node, and prints its statistics.
+ *
+ * Usage: node_stats DIR */
 #include <vxc/node.h>
 
 #include <inttypes.h>
@@ -19,11 +21,11 @@ int main(int argc, char **argv)
         rc = vxc_node_start(node, &err); /* opens, verifies, recovers, listens */
     }
     if (rc == VXC_OK) {
-        rc = vxc_node_spawn(node, &err); /* from here on it serves, on a thread of its own */
+        rc = vxc_node_spawn(node, &err); /* serves requests on a background thread */
     }
     if (rc != VXC_OK) {
         fprintf(stderr, "%s\n", err.text);
-        vxc_node_free(node); /* NULL is fine */
+        vxc_node_free(node); /* accepts NULL */
         return 1;
     }
     printf("listening on %s\n", vxc_node_address(node));

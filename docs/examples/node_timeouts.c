@@ -1,5 +1,6 @@
-/* Who is silent goes: a loop that has a look at the timeouts now and then, beside its other work.
- * node_timeouts DIR */
+/* Processes session timeouts periodically from the program's own loop.
+ *
+ * Usage: node_timeouts DIR */
 #include "embedded.h"
 
 #include <inttypes.h>
@@ -9,7 +10,7 @@ static void other_work(void)
 {
     const struct timespec pause = {.tv_nsec = 50000000};
 
-    (void)nanosleep(&pause, NULL); /* shorter is fine too */
+    (void)nanosleep(&pause, NULL); /* a shorter value also works */
 }
 
 int main(int argc, char **argv)
@@ -23,7 +24,7 @@ int main(int argc, char **argv)
         vxc_node_free(node);
         return 1;
     }
-    vxc_client_free(client); /* without closing its session, as a client that crashes */
+    vxc_client_free(client); /* leaves its session open, like a crashed client */
     for (int round = 0; round < 600 && cleaned == 0; round++) {
         other_work();
         cleaned = vxc_node_process_timeouts(node);

@@ -1,4 +1,4 @@
-/* The client of vertx-cluster: talks to a cluster over one connection at a time.
+/* The vertx-cluster client. It uses one connection to the cluster at a time.
  *
  *     struct vxc_client *client;
  *     struct vxc_reply reply;
@@ -9,69 +9,67 @@
  *     vxc_reply_free(&reply);
  *     vxc_client_free(client);
  *
- * The short calls do what most programs need. Everything else goes through the general request
- * below them: vxc_request(), vxc_client_call(), vxc_client_submit().
+ * The convenience functions cover the common operations. All operations are available through
+ * vxc_request(), vxc_client_call() and vxc_client_submit().
  *
- * Life: create → (session_open) → call or submit … → (session_close) → free. The client connects
- * when it has something to say, and connects again after growing delays when the connection breaks.
+ * Life cycle: create → (session_open) → call or submit … → (session_close) → free. The client
+ * connects on demand, and reconnects with backoff when the connection fails.
  *
- * A request whose connection breaks:
- *   - A read is asked again.
- *   - A write within a session is sent again under the same sequence. It takes effect once, and its
- *     caller gets the answer of the first time.
- *   - A write without a session is sent again if it never left. Otherwise it ends with
- *     VXC_EUNKNOWN, never with another code, because nobody can know whether it took effect.
- * While a server is full ("busy"), requests are asked again until their deadline.
+ * Retries after a connection failure:
+ *   - A read is retried.
+ *   - A write in a session is retried with the same sequence number. It takes effect exactly once,
+ *     and the caller receives the original result.
+ *   - A write without a session is retried only if it was never sent. Otherwise it fails with
+ *     VXC_EUNKNOWN, never with another code, because it may or may not have taken effect.
+ * Requests that an overloaded server rejects as busy are retried until their deadline.
  *
- * The primary: one node of a cluster takes all writes, and all reads that must not be out of date.
- * The client finds it from any endpoint. From the node that serves it the client also learns where
- * all members are, so one endpoint is enough to begin with. A request that a node refuses because
- * it is no longer the primary is asked again at the next one, until its deadline (then
- * VXC_ENOTPRIMARY). Sessions go on there, with their locks and watches. The client leaves a silent
- * server after about 2 s, if there is another one to go to. A learned address is used only if it
- * leads to the same cluster as the configured endpoints.
+ * Failover: the primary serves all writes and all linearizable reads. The client finds it from any
+ * endpoint and learns the addresses of all members, so one endpoint is enough. If a node is no
+ * longer the primary, its requests are retried on the new primary until their deadline, and then
+ * fail with VXC_ENOTPRIMARY. Sessions, locks and watches survive a failover. The client abandons an
+ * unresponsive server after about 2 s if it knows another one. A learned address is used only if it
+ * belongs to the same cluster as the configured endpoints.
  *
- * Failed authentication: the client disconnects, and calls fail at once with VXC_EDENIED and the
- * reason (VXC_EUNKNOWN for a write that may have been applied). It retries with backoff, and at
- * once when its token or certificate file changes. A session survives if that is within its lease.
+ * Authentication failure: the client disconnects, and calls fail immediately with VXC_EDENIED and
+ * the reason (VXC_EUNKNOWN for a write that may have been applied). It retries with backoff, and
+ * immediately when its token or certificate file changes. A session survives if authentication
+ * succeeds within its lease.
  *
- * Driving: some thread has to read and write the socket and to look at the clock. There are three
- * ways:
- *   - Any thread that waits in vxc_client_call(), or in another function marked "waits", does it
- *     meanwhile. Several threads may wait at once: one of them drives for all, and their requests
- *     share the connection.
- *   - A thread of the library does it between vxc_client_start() and vxc_client_stop().
- *     Callbacks run there, vxc_client_submit() wakes it, and other threads may call at the same
- *     time.
- *   - The caller's own loop does it: vxc_client_fd(), _poll_events(), _timeout_ms(), then
- * _dispatch().
+ * Driving the client means performing its socket I/O and running its timers. There are three ways:
+ *   - A thread that blocks in vxc_client_call(), or in another function marked "Blocks", drives the
+ *     client. If several threads block, one drives for all, and their requests share the
+ *     connection.
+ *   - A background thread drives it between vxc_client_start() and vxc_client_stop(). Callbacks run
+ *     on that thread, and other threads may call and submit concurrently.
+ *   - The application's event loop drives it with vxc_client_fd(), vxc_client_poll_events(),
+ *     vxc_client_timeout_ms() and vxc_client_dispatch().
  *
- * A session ends when its client is not driven for the length of its lease. So a thread of the
- * library begins with the first session and drives the client while nobody else does. It runs no
- * callbacks; they wait until the program drives again. A program with a loop of its own gets no
- * such thread, from its first vxc_client_fd(), _poll_events(), _timeout_ms() or _dispatch() on.
+ * A session expires if its client is not driven for a whole lease. The first session therefore
+ * starts a keepalive thread, which drives the client while no other thread does. It runs no
+ * callbacks; they are deferred until the application drives the client again. The first call to one
+ * of the four event loop functions disables the keepalive thread permanently.
  *
- * Threads: any thread may call any function, but for vxc_client_free(): while it runs and
- * afterwards no other thread may use the client. Callbacks of one client run one at a time, on the
- * thread that drives, and no lock is held meanwhile. A callback may submit, and call what answers
- * at once (see "inspection"). Functions marked "waits", dispatch, start and stop refuse with
- * VXC_EINVAL within a callback of the same client; free and abandon are forbidden there. A function
- * marked "waits" may run callbacks, or wait for one: do not call it while you hold a lock that a
- * callback takes. Two clients are independent.
+ * Thread safety: any thread may call any function, except that no other thread may use the client
+ * during or after vxc_client_free(). The callbacks of a client run one at a time on the driving
+ * thread, with no lock held. A callback may submit requests and call the non-blocking inspection
+ * functions. In a callback of the same client, blocking functions, dispatch, start and stop return
+ * VXC_EINVAL, and free and abandon are forbidden. A blocking function may run callbacks or wait for
+ * one, so do not call it while holding a lock that a callback takes. Clients are independent of
+ * each other.
  *
- * The library starts these threads and no others: the one of vxc_client_start(), the one that keeps
- * sessions, and one for each host name that is being looked up, which all clients share and which
- * may outlast them. They take no signals. The library installs no signal handler, never prints, and
- * never raises SIGPIPE. The child of a fork() does not inherit the connection. It may only call
- * vxc_client_abandon() or vxc_client_free(), which then does the same, and create its own clients.
- * Relative paths of certificates and tokens are resolved when they are set, so chdir() is safe.
+ * The library starts only these threads: the background thread, the keepalive thread, and one
+ * resolver thread per host name lookup in progress, which is shared by all clients and may outlive
+ * them. They block all signals. The library installs no signal handler, prints nothing and never
+ * raises SIGPIPE. After fork(), the child does not inherit the connection. It may only release the
+ * client with vxc_client_abandon() or vxc_client_free(), which are equivalent there, and create new
+ * clients. Relative certificate and token paths are resolved when they are set, so chdir() is safe.
  *
- * Ownership: functions copy what they are given before they return, but for a value lent by
- * VXC_REQUEST_BORROW. What a callback is given is valid until it returns. What vxc_client_call()
- * puts into a reply belongs to the reply until vxc_reply_free().
+ * Ownership: functions copy their arguments before they return, except for a value passed with
+ * VXC_REQUEST_BORROW. A callback's arguments are valid until it returns. A reply filled by
+ * vxc_client_call() owns its data until vxc_reply_free().
  *
- * Errors: 0 or a negative VXC_E… code. vxc_reply.message and vxc_client_message() say what went
- * wrong and where.
+ * Errors: functions return 0 or a negative VXC_E… code. vxc_reply.message and vxc_client_message()
+ * describe the failure. Their wording may change between releases; test the code instead.
  */
 #ifndef VXC_CLIENT_H
 #define VXC_CLIENT_H
@@ -91,7 +89,7 @@ extern "C" {
 /* ---- bytes ---- */
 
 struct vxc_bytes {
-    const void *data; /* NULL = not given, where that makes a difference */
+    const void *data; /* NULL = absent, as opposed to empty */
     size_t size;      /* bytes */
 };
 
@@ -103,7 +101,7 @@ static inline struct vxc_bytes vxc_bytes(const void *data, size_t size)
     return bytes;
 }
 
-/* NULL: not given. */
+/* NULL yields an absent value. */
 static inline struct vxc_bytes vxc_text(const char *text)
 {
     return vxc_bytes(text, text == NULL ? 0 : strlen(text));
@@ -111,9 +109,9 @@ static inline struct vxc_bytes vxc_text(const char *text)
 
 /* ---- requests ---- */
 
-/* What can be asked. Each comment names the fields of vxc_request that count, and behind the arrow
- * the fields of vxc_reply that are filled. The numbers are those of the protocol
- * (docs/protocol.md). */
+/* The operations. Each comment lists the vxc_request fields that the operation reads and, after the
+ * arrow, the vxc_reply fields that it fills. The numbers are the message kinds of
+ * docs/protocol.md. */
 enum vxc_operation {
     VXC_CALL_NAMESPACE_LIST = 113, /* → rows of (name) */
     VXC_CALL_SESSION_LIST = 124,   /* cursor limit_rows → rows of (id, record) */
@@ -121,20 +119,20 @@ enum vxc_operation {
     VXC_CALL_SESSION_EXPIRE = 127, /* id → found */
     VXC_CALL_MAP_GET = 130,        /* name key → found value */
     VXC_CALL_MAP_CONTAINS = 131,   /* name key → found */
-    VXC_CALL_MAP_PUT = 132, /* name key value ttl_ms, WANT_OLD → found value: the old one */
-    VXC_CALL_MAP_PUT_IF_ABSENT = 133, /* name key value ttl_ms → found value: what stood there */
-    VXC_CALL_MAP_REMOVE = 134,        /* name key, WANT_OLD → found value: the old one */
-    VXC_CALL_MAP_REMOVE_IF = 135,     /* name key expected → found: done */
-    VXC_CALL_MAP_REPLACE = 136,       /* name key value ttl_ms → found value: the old one */
-    VXC_CALL_MAP_REPLACE_IF = 137,    /* name key expected value ttl_ms → found: done */
+    VXC_CALL_MAP_PUT = 132, /* name key value ttl_ms, WANT_OLD → found value: previous value */
+    VXC_CALL_MAP_PUT_IF_ABSENT = 133, /* name key value ttl_ms → found value: existing value */
+    VXC_CALL_MAP_REMOVE = 134,        /* name key, WANT_OLD → found value: previous value */
+    VXC_CALL_MAP_REMOVE_IF = 135,     /* name key expected → found: applied */
+    VXC_CALL_MAP_REPLACE = 136,       /* name key value ttl_ms → found value: previous value */
+    VXC_CALL_MAP_REPLACE_IF = 137,    /* name key expected value ttl_ms → found: applied */
     VXC_CALL_MAP_SIZE = 138,          /* name → number */
-    VXC_CALL_MAP_CLEAR = 139,         /* name → number: how many there were */
+    VXC_CALL_MAP_CLEAR = 139,         /* name → number: entries removed */
     VXC_CALL_MAP_SCAN = 140,          /* name what cursor limits → rows of (key, value), next */
-    VXC_CALL_MAP_DESTROY = 141,       /* name → found: there was one */
+    VXC_CALL_MAP_DESTROY = 141,       /* name → found: existed */
     VXC_CALL_MAP_LIST = 142,          /* cursor limit_rows → rows of (name, …), next */
-    VXC_CALL_MAP_CREATE = 143,        /* name → found: it is new */
-    VXC_CALL_SET_ADD = 150,           /* name value → found: it is new */
-    VXC_CALL_SET_REMOVE = 151,        /* name value → found: it was there */
+    VXC_CALL_MAP_CREATE = 143,        /* name → found: created */
+    VXC_CALL_SET_ADD = 150,           /* name value → found: added */
+    VXC_CALL_SET_REMOVE = 151,        /* name value → found: removed */
     VXC_CALL_SET_CONTAINS = 152,      /* name value → found */
     VXC_CALL_SET_SIZE = 153,
     VXC_CALL_SET_CLEAR = 154,
@@ -142,8 +140,8 @@ enum vxc_operation {
     VXC_CALL_SET_DESTROY = 156,
     VXC_CALL_SET_LIST = 157,
     VXC_CALL_SET_CREATE = 158,
-    VXC_CALL_MULTIMAP_PUT = 160,        /* name key value → found: it is new */
-    VXC_CALL_MULTIMAP_REMOVE = 161,     /* name key value → found: it was there */
+    VXC_CALL_MULTIMAP_PUT = 160,        /* name key value → found: added */
+    VXC_CALL_MULTIMAP_REMOVE = 161,     /* name key value → found: removed */
     VXC_CALL_MULTIMAP_REMOVE_KEY = 162, /* name key → number of values removed */
     VXC_CALL_MULTIMAP_GET = 163,        /* name key cursor limits → rows of (key, value), next */
     VXC_CALL_MULTIMAP_CONTAINS_KEY = 164,   /* name key → found */
@@ -151,20 +149,20 @@ enum vxc_operation {
     VXC_CALL_MULTIMAP_CONTAINS_ENTRY = 166, /* name key value → found */
     VXC_CALL_MULTIMAP_SIZE = 167,           /* name → number of entries */
     VXC_CALL_MULTIMAP_KEY_SIZE = 168,       /* name key → number of values */
-    VXC_CALL_MULTIMAP_SCAN = 169,           /* as MAP_SCAN; keys once each */
+    VXC_CALL_MULTIMAP_SCAN = 169,           /* as MAP_SCAN; each key appears once */
     VXC_CALL_MULTIMAP_CLEAR = 170,
     VXC_CALL_MULTIMAP_DESTROY = 171,
     VXC_CALL_MULTIMAP_LIST = 172,
     VXC_CALL_MULTIMAP_CREATE = 173,
     VXC_CALL_COUNTER_GET = 180,             /* name → number, found */
-    VXC_CALL_COUNTER_ADD = 181,             /* name number, WANT_OLD → number: after, or before */
-    VXC_CALL_COUNTER_COMPARE_AND_SET = 182, /* name expected_number number → found: done */
+    VXC_CALL_COUNTER_ADD = 181,             /* name number, WANT_OLD → number: new or old value */
+    VXC_CALL_COUNTER_COMPARE_AND_SET = 182, /* name expected_number number → found: applied */
     VXC_CALL_COUNTER_LIST = 183,     /* cursor limit_rows → rows of (name, i64 little-endian) */
-    VXC_CALL_COUNTER_DESTROY = 184,  /* name → found: there was one */
-    VXC_CALL_LOCK_ACQUIRE = 190,     /* name, number: wait ms (0 do not wait, -1 for ever)
+    VXC_CALL_COUNTER_DESTROY = 184,  /* name → found: existed */
+    VXC_CALL_LOCK_ACQUIRE = 190,     /* name, number: wait ms (0 do not wait, -1 indefinitely)
                                         → found: acquired, token; needs a session */
     VXC_CALL_LOCK_CANCEL = 192,      /* name, id: sequence of the acquire → found */
-    VXC_CALL_LOCK_RELEASE = 193,     /* name, id: token, 0 = what this session holds → found */
+    VXC_CALL_LOCK_RELEASE = 193,     /* name, id: token (0 = this session's) → found */
     VXC_CALL_LOCK_GET = 194,         /* name → found, value: vxc_lock_record */
     VXC_CALL_LOCK_LIST = 195,        /* cursor limit_rows → rows of (name, record) */
     VXC_CALL_LOCK_DESTROY = 198,     /* name → found */
@@ -187,20 +185,20 @@ enum vxc_operation {
     VXC_CALL_SNAPSHOT_BEGIN = 260, /* what: vxc_snapshot_compression → value: vxc_snapshot_record */
     VXC_CALL_SNAPSHOT_GET = 262,   /* id → value: vxc_snapshot_record */
     VXC_CALL_SNAPSHOT_READ = 263, /* id, number: offset, limit_bytes → value: bytes of the file */
-    VXC_CALL_SNAPSHOT_END = 264,  /* id → found: there was one */
-    /* Members of the cluster. A change that is refused says what to do. Changes are not sequenced,
-     * and after VXC_EBUSY the client does not ask again. */
+    VXC_CALL_SNAPSHOT_END = 264,  /* id → found: existed */
+    /* Cluster membership. The message of a rejected change names the remedy. Changes have no
+     * sequence number, and the client does not retry them after VXC_EBUSY. */
     VXC_CALL_MEMBER_LIST = 270,    /* → rows of (id, record); match_index only from the primary */
     VXC_CALL_MEMBER_ADD = 272,     /* name: address, id (0: the next free one) → number: id */
     VXC_CALL_MEMBER_PROMOTE = 273, /* id */
-    VXC_CALL_MEMBER_REMOVE = 274,  /* id; it never comes back */
-    VXC_CALL_MEMBER_TRANSFER = 275, /* id of the next primary, 0: the best there is */
+    VXC_CALL_MEMBER_REMOVE = 274,  /* id; removal is permanent */
+    VXC_CALL_MEMBER_TRANSFER = 275, /* id of the new primary, 0 = choose automatically */
     VXC_CALL_CHECKPOINT = 276,      /* → index at which every node writes its state */
-    /* Users. Lists have their count (u32, little-endian) before them (docs/protocol.md). */
+    /* Users. Each list starts with its length as a little-endian u32 (docs/protocol.md). */
     VXC_CALL_USER_LIST = 280,   /* cursor limit_rows → rows of (name, user_info) */
     VXC_CALL_USER_SET = 283,    /* name, id: flags, key: grants, value: tokens, expected:
-                                  certificates, expected_number: if_index → found: it is new */
-    VXC_CALL_USER_REMOVE = 284, /* name → found: there was one */
+                                  certificates, expected_number: if_index → found: created */
+    VXC_CALL_USER_REMOVE = 284, /* name → found: existed */
 
     /* Tenant limits (docs/protocol.md). */
     VXC_CALL_LIMIT_SET = 285, /* id: resource, name, number: limit, 0 removes it → number: usage */
@@ -208,13 +206,13 @@ enum vxc_operation {
 };
 
 enum vxc_request_flags {
-    VXC_REQUEST_WANT_OLD = 1, /* give the value that was there before */
-    /* Any node may answer this read, with what it has applied; reply.index says up to where. The
-     * client does not look for the primary because of it. */
+    VXC_REQUEST_WANT_OLD = 1, /* return the previous value */
+    /* Stale read: any node may serve it from its applied state, without contacting the primary.
+     * reply.index is the log index of that state. */
     VXC_REQUEST_STALE = 2,
-    /* `value` is lent: its bytes must stay as they are until the reply, and are sent from where
-     * they lie, also when they are sent again. Small values, and those within a transaction, are
-     * copied all the same. vxc_client_call() always lends. */
+    /* Send `value` without copying it, also on retries. It must remain unchanged until the reply.
+     * Small values and values in a transaction are copied anyway. vxc_client_call() always
+     * borrows. */
     VXC_REQUEST_BORROW = 4
 };
 
@@ -222,9 +220,9 @@ enum vxc_rows_what {
     VXC_ROWS_KEYS = 1,
     VXC_ROWS_VALUES = 2,
     VXC_ROWS_ENTRIES = 3,
-    /* For maps: before each value stands its time of expiry, 8 bytes, little-endian, in ms of the
-     * cluster's time (cluster_time_ms of VXC_CALL_STATUS); 0 = never. Older servers refuse it with
-     * VXC_EINVAL. */
+    /* Maps only: each value is prefixed with its expiry time, 8 bytes little-endian, in
+     * milliseconds of cluster time (cluster_time_ms of VXC_CALL_STATUS); 0 = no TTL. Older servers
+     * reject it with VXC_EINVAL. */
     VXC_ROWS_TIMED_ENTRIES = 4
 };
 
@@ -265,16 +263,16 @@ struct vxc_request {
     struct vxc_bytes key;
     struct vxc_bytes value;
     struct vxc_bytes expected;
-    /* data NULL = from the beginning; else reply.next of the page before */
+    /* data NULL = first page; otherwise reply.next of the previous page */
     struct vxc_bytes cursor;
     int64_t number;
     int64_t expected_number;
     uint64_t id;
-    uint64_t ttl_ms;      /* 0 = lives for ever */
+    uint64_t ttl_ms;      /* 0 = no TTL */
     int what;             /* enum vxc_rows_what or vxc_watched */
-    uint32_t limit_rows;  /* 0 = the server's own limit */
-    uint32_t limit_bytes; /* 0 = the server's own limit */
-    int64_t timeout_ms;   /* 0 = that of the client, -1 = none */
+    uint32_t limit_rows;  /* 0 = the server's default */
+    uint32_t limit_bytes; /* 0 = the server's default */
+    int64_t timeout_ms;   /* 0 = the client's timeout, -1 = no deadline */
     const struct vxc_condition_on *compares;
     size_t compares_count;
     const struct vxc_request *then_calls; /* writes and MAP_GET, SET_CONTAINS, COUNTER_GET */
@@ -294,38 +292,39 @@ static inline struct vxc_request vxc_request(int operation)
 
 /* ---- replies ---- */
 
-/* Rows of a page, walked by vxc_rows_next(). */
+/* The rows of one page. Iterate with vxc_rows_next(). */
 struct vxc_rows {
-    uint32_t count;        /* rows left to walk */
+    uint32_t count;        /* remaining rows */
     int shape;             /* private */
     struct vxc_bytes rest; /* private */
 };
 
 struct vxc_reply {
-    int code;            /* 0 or a VXC_E… code: then only message counts */
-    const char *message; /* text for people, never NULL */
-    uint64_t index;      /* log index at which it took effect; of a read: that it saw */
-    uint64_t sequence;   /* within the session; 0 = was not sequenced */
+    int code;            /* 0 or a VXC_E… code; on error only message is valid */
+    const char *message; /* human-readable, never NULL */
+    uint64_t index;      /* log index of the write, or of the state that was read */
+    uint64_t sequence;   /* sequence number in the session; 0 = none */
     bool found;
     int64_t number;
     uint64_t token; /* fencing token */
-    /* data NULL = none; in a reply that owns its bytes a zero follows them */
+    /* data NULL = absent; NUL-terminated if the reply owns its data */
     struct vxc_bytes value;
-    struct vxc_bytes next; /* cursor of the next page; data NULL = this was the last */
+    struct vxc_bytes next; /* cursor of the next page; data NULL = last page */
     struct vxc_rows rows;
-    void *memory; /* private: what the fields above point into; NULL = nothing that is owned */
+    void *memory; /* private: storage for the fields above; NULL = the reply owns nothing */
 };
 
-/* Gives back what a reply of vxc_client_call() owns, and leaves an empty one. Fine for every reply
- * that a function has filled, also twice; replies given to callbacks or by vxc_reply_next() own
- * nothing. Any thread. */
+/* Frees the data of a reply and leaves it empty. Safe on any reply that a function has filled, also
+ * more than once. Replies passed to callbacks or filled by vxc_reply_next() own no data.
+ * Thread-safe. */
 void vxc_reply_free(struct vxc_reply *reply);
 
-/* Takes the next row off *rows; false at the end. `second` has data NULL in lists of single items.
- */
+/* Reads the next row and advances *rows. Returns false after the last row. In lists of single
+ * items, second->data is NULL. */
 bool vxc_rows_next(struct vxc_rows *rows, struct vxc_bytes *first, struct vxc_bytes *second);
 
-/* Takes the next operation's reply off the rows of a transaction's reply; it borrows from that. */
+/* Reads the next operation's reply from the rows of a transaction's reply, whose data it
+ * borrows. */
 bool vxc_reply_next(struct vxc_rows *replies, struct vxc_reply *reply);
 
 struct vxc_session_record {
@@ -345,26 +344,26 @@ struct vxc_lock_record {
     uint64_t token;
     uint64_t since_ms;       /* cluster time of the grant */
     uint64_t waiting;        /* length of the queue */
-    struct vxc_rows waiters; /* of encoded vxc_waiter_record, first in line first */
+    struct vxc_rows waiters; /* encoded vxc_waiter_record, in queue order */
 };
 
 struct vxc_waiter_record {
     uint64_t session;
     struct vxc_bytes owner;
     uint64_t since_ms; /* cluster time of the request */
-    int64_t wait_ms;   /* -1 = for ever */
+    int64_t wait_ms;   /* -1 = indefinitely */
 };
 
-/* A snapshot that the node makes or has made. It belongs to the connection that began it: once that
- * breaks, its id is unknown. */
+/* A snapshot that is in progress or complete. It belongs to the connection that started it, and its
+ * id becomes invalid when that connection closes. */
 struct vxc_snapshot_record {
     uint64_t id;
-    bool ready;              /* then all below "ready" counts, else step, done and total */
-    int step;                /* 0 not begun, 1 writing, 2 checking */
-    uint64_t done, total;    /* bytes of the step */
-    uint64_t index, term;    /* ready: of the state */
-    uint64_t file_bytes;     /* that can be read by now; all of the file when it is ready */
-    struct vxc_bytes sha256; /* as the file's trailer has it */
+    bool ready;              /* complete; until then, step, done and total show progress */
+    int step;                /* 0 not started, 1 writing, 2 verifying */
+    uint64_t done, total;    /* bytes processed in this step, and their total */
+    uint64_t index, term;    /* log position of the snapshot; valid when ready */
+    uint64_t file_bytes;     /* bytes readable so far; the file size when ready */
+    struct vxc_bytes sha256; /* checksum from the file's trailer; valid when ready */
 };
 
 enum vxc_member_rank { VXC_RANK_STANDBY = 0, VXC_RANK_VOTER = 1, VXC_RANK_PRIMARY = 2 };
@@ -373,8 +372,8 @@ struct vxc_member_record {
     uint64_t id;
     int rank;                 /* enum vxc_member_rank */
     struct vxc_bytes address; /* empty when it is not known */
-    uint64_t match_index;     /* on the primary: up to where it has the log, durably */
-    int64_t silent_ms;        /* since something was heard of it; -1 = never, or the node asked */
+    uint64_t match_index;     /* on the primary: last index that the member stored durably */
+    int64_t silent_ms;        /* time since last contact; -1 = never, or the responding node */
 };
 
 struct vxc_registration_record {
@@ -382,7 +381,7 @@ struct vxc_registration_record {
     struct vxc_bytes data;
 };
 
-/* Records out of values and rows: 0, or VXC_EPROTO. What they point to lives as long as `bytes`. */
+/* Decode a record from a value or row. Return 0 or VXC_EPROTO. The record points into `bytes`. */
 int vxc_session_record_read(struct vxc_bytes bytes, struct vxc_session_record *record);
 int vxc_lock_record_read(struct vxc_bytes bytes, struct vxc_lock_record *record);
 int vxc_waiter_record_read(struct vxc_bytes bytes, struct vxc_waiter_record *record);
@@ -390,7 +389,7 @@ int vxc_snapshot_record_read(struct vxc_bytes bytes, struct vxc_snapshot_record 
 int vxc_member_record_read(struct vxc_bytes bytes, struct vxc_member_record *record);
 int vxc_registration_record_read(struct vxc_bytes bytes, struct vxc_registration_record *record);
 
-/* ---- notices: what the server says unasked ---- */
+/* ---- notices: events and connection state changes ---- */
 
 enum vxc_notice_type {
     VXC_NOTICE_PUT = 1,     /* name key value, or number of a counter */
@@ -404,20 +403,20 @@ enum vxc_notice_type {
     VXC_NOTICE_NODE_LEFT = 21,
     VXC_NOTICE_NODE_INFO = 22,
     VXC_NOTICE_REGISTRATIONS = 30,   /* name: address, view: pairs (node id, record) */
-    VXC_NOTICE_LOCK_QUEUED = 39,     /* an acquire waits; number: its place; id: its sequence */
-    VXC_NOTICE_SESSION_EXPIRED = 50, /* id: the session; what it owned is gone */
-    VXC_NOTICE_SESSION_CLOSED = 51,  /* the same, at our own wish */
-    /* name token: this lock is lost, because its session has ended. One notice for each lock that
-     * this client acquired, before SESSION_EXPIRED. */
+    VXC_NOTICE_LOCK_QUEUED = 39,     /* an acquire is queued; number: position; id: its sequence */
+    VXC_NOTICE_SESSION_EXPIRED = 50, /* id: the session; all that it owned is released */
+    VXC_NOTICE_SESSION_CLOSED = 51,  /* the same, but closed by this client */
+    /* name token: the lock was lost with its session. Sent for each lock that this client acquired,
+     * before SESSION_EXPIRED. */
     VXC_NOTICE_LOCK_LOST = 52,
-    /* id: the session. It may be over, and others may hold its locks: the server has said nothing
-     * for nine tenths of the lease, or the client has had no connection for nine tenths of the
-     * grace (vxc_client_close_grace()). What follows decides: the next reply or CONNECTED says that
-     * the session lives, SESSION_EXPIRED that it has ended. */
+    /* id: the session. It may have expired, and other sessions may hold its locks: the server has
+     * not responded for 90% of the lease, or the client has been disconnected for 90% of the grace
+     * period (vxc_client_close_grace()). A later reply or CONNECTED confirms that the session is
+     * alive; SESSION_EXPIRED confirms that it is not. */
     VXC_NOTICE_SESSION_DOUBTFUL = 53,
-    VXC_NOTICE_RESYNC = 60,      /* events were missed: read again what you watch */
+    VXC_NOTICE_RESYNC = 60,      /* events were missed: reread the watched objects */
     VXC_NOTICE_CONNECTED = 70,   /* ready for requests; id: the session, 0 = none */
-    VXC_NOTICE_DISCONNECTED = 71 /* text: why */
+    VXC_NOTICE_DISCONNECTED = 71 /* text: the reason */
 };
 
 struct vxc_notice {
@@ -432,133 +431,132 @@ struct vxc_notice {
     const char *text; /* never NULL */
 };
 
-/* ---- birth and settings ---- */
+/* ---- creation and configuration ---- */
 
 struct vxc_client;
 
 struct vxc_client_options {
     size_t struct_size; /* set by vxc_client_options() */
-    /* "host:port", several with commas between; blanks there are fine. NULL = what the environment
-     * variable VERTX_CLUSTER_ENDPOINTS says */
+    /* Comma-separated "host:port" list; spaces around commas are allowed. NULL = the environment
+     * variable VERTX_CLUSTER_ENDPOINTS. */
     const char *endpoints;
-    struct vxc_bytes namespace_name; /* empty = the default one */
+    struct vxc_bytes namespace_name; /* empty = the default namespace */
     const char *client_name;         /* shown in the server's lists; NULL = "libvxc" */
-    uint64_t timeout_ms;             /* default deadline of a request; 5000 */
-    uint64_t ping_interval_ms;       /* at least one frame in this time while connected; 20000 */
-    void *data;                      /* given to on_notice */
-    void (*on_notice)(void *data, const struct vxc_notice *notice); /* NULL = not wanted */
+    uint64_t timeout_ms;             /* request deadline; default 5000 */
+    uint64_t ping_interval_ms;       /* keepalive interval while connected; default 20000 */
+    void *data;                      /* passed to on_notice */
+    void (*on_notice)(void *data, const struct vxc_notice *notice); /* optional */
 };
 
 struct vxc_client_options vxc_client_options(void);
 
-/* Makes a client without connecting it. The options are copied; NULL stands for the defaults.
- * VXC_EADDRESS: the endpoints cannot be read; VXC_EINVAL, VXC_ENOMEM, VXC_EIO (no descriptor is
- * left). After a failure *client is NULL, and vxc_client_message(NULL) names the wrong option. */
+/* Creates a client without connecting. The options are copied; NULL selects the defaults. Errors:
+ * VXC_EADDRESS (invalid endpoints), VXC_EINVAL, VXC_ENOMEM, VXC_EIO (out of file descriptors). On
+ * failure *client is NULL, and vxc_client_message(NULL) names the invalid option. */
 int vxc_client_create(const struct vxc_client_options *options, struct vxc_client **client);
 
-/* Makes the client speak TLS 1.3, and never in the clear. `dir` is a folder with ca.crt, and
- * perhaps with tls.crt and tls.key, as `vxc cert` makes them; it is read here, and again for a new
- * connection when it has changed. NULL or "": clear text. `name` is the name that the certificate
- * of a node has to have: NULL = "node.vxc.internal", "address" = that of the endpoint. Without this
- * call both are what VERTX_CLUSTER_CLIENT_TLS and VERTX_CLUSTER_TLS_NAME say. Call it before
- * anything else. VXC_EINVAL: a file is missing or does not fit the others, and vxc_client_message()
- * names it; VXC_ENOMEM. */
+/* Enables TLS 1.3; the client never falls back to plaintext. `dir` contains ca.crt and, optionally,
+ * a client certificate in tls.crt and tls.key, as created by `vxc cert`. The files are read now,
+ * and reloaded for a new connection if they have changed. NULL or "" disables TLS. `name` is the
+ * name required in a node's certificate: NULL = "node.vxc.internal", "address" = the endpoint's
+ * host. The defaults come from VERTX_CLUSTER_CLIENT_TLS and VERTX_CLUSTER_TLS_NAME. Call it before
+ * the first request. Errors: VXC_EINVAL (a file is missing or does not match the others;
+ * vxc_client_message() names it), VXC_ENOMEM. */
 int vxc_client_use_tls(struct vxc_client *client, const char *dir, const char *name);
 
-/* Makes the client say who it is: `file` has the token of a user, as `vxc user add --token-out`
- * makes it. It is read again for each connection, and is sent over TLS or to loopback alone. While
- * the file is missing, empty or malformed, the client does not connect, and calls fail with
- * VXC_EDENIED. A pipe blocks the driving thread for up to 2 s, and its token is kept. NULL or "":
- * no token. Without this call it is what VERTX_CLUSTER_TOKEN_FILE says. Call it before anything
- * else. VXC_ENOMEM. */
+/* Enables token authentication. `file` contains a user's token, as written by `vxc user add
+ * --token-out`. It is reread for each connection, and the token is sent only over TLS or to a
+ * loopback address. While the file is missing, empty or malformed, the client does not connect and
+ * calls fail with VXC_EDENIED. A pipe is read once, which blocks the driving thread for up to 2 s.
+ * NULL or "" = no token. The default comes from VERTX_CLUSTER_TOKEN_FILE. Call it before the first
+ * request. Errors: VXC_ENOMEM. */
 int vxc_client_use_token(struct vxc_client *client, const char *file);
 
-/* Makes the client use only the endpoints that it was given: not the primary that a server names,
- * nor other members of the cluster. For tools that ask particular nodes. Call it before anything
- * else. */
+/* Restricts the client to its configured endpoints: it follows no redirects to other addresses and
+ * learns no members. Use it to query specific nodes, or with port forwarding. Call it before the
+ * first request. */
 void vxc_client_stay(struct vxc_client *client);
 
-/* Makes requests end as soon as all servers refuse this client, for what only its user can mend: a
- * certificate of another authority, clear text where TLS is spoken, another version. Without this
- * call they are tried again until their deadline, for somebody may be mending it. It counts until a
- * server has served the client. For tools that a person waits for. Call it before anything else. */
+/* Makes requests fail as soon as all servers have rejected the client because of its configuration:
+ * a certificate from another CA, plaintext on a TLS port, or an unsupported version. By default
+ * they are retried until their deadline, in case an operator fixes the problem. Applies until the
+ * first successful connection. Intended for interactive tools. Call it before the first request. */
 void vxc_client_heed_refusals(struct vxc_client *client);
 
-/* Sets the grace: how long a session lives on after its connection was closed without a new one, as
- * that of a killed process is. Then its locks are free. Without this call it is 3000 ms. 0, and
- * more than the session's own timeout, stand for the whole timeout. Set 0 for a client behind a
- * proxy or a tunnel that may be away for longer. Any time, any thread. */
+/* Sets the grace period: how long the session survives after its connection is closed without a
+ * reconnect, as when the process is killed. Its locks are then released. The default is 3000 ms. 0,
+ * or a value above the session timeout, means the whole timeout. Use 0 behind a proxy or tunnel
+ * that may be down for longer. May be called at any time from any thread. */
 void vxc_client_close_grace(struct vxc_client *client, uint32_t grace_ms);
 
-/* Frees the client. Its thread ends, all requests under way end with VXC_ECANCELED (their callbacks
- * run within this call), and the connection is closed. NULL is fine. An open session is left to its
- * lease, and the server is told so, which takes two seconds at most: close the session first, or
- * resume it elsewhere. */
+/* Stops the client's threads, fails all requests in flight with VXC_ECANCELED (their callbacks run
+ * during this call), closes the connection and frees the client. NULL is allowed. An open session
+ * remains until its lease expires; notifying the server of that takes up to 2 s. To avoid this,
+ * close the session first or resume it in another client. */
 void vxc_client_free(struct vxc_client *client);
 
-/* For the child of a fork: gives the descriptors back, without a word to the server and without any
- * callback. */
+/* For the child after fork(): closes the inherited descriptors without sending anything and without
+ * running callbacks. */
 void vxc_client_abandon(struct vxc_client *client);
 
 /* ---- sessions ---- */
 
-/* Opens a session, one per client. It lives until it is closed, also while the program does other
- * things. timeout_ms is its lease: how long it lives on when the client is cut off. Once it is
- * open, all writes are sequenced. Waits, at most for the client's timeout. 0, VXC_EEXISTS,
- * VXC_ETIMEOUT, VXC_ECLOSED, VXC_ENOMEM (also when no thread can be started), or what the server
- * says. */
+/* Opens the client's session. The library keeps it alive until it is closed. timeout_ms is its
+ * lease: how long it survives while the client is unreachable. All later writes have sequence
+ * numbers and take effect exactly once. Blocks for at most the client's timeout. Errors:
+ * VXC_EEXISTS (a session is open), VXC_ETIMEOUT, VXC_ECLOSED, VXC_ENOMEM (also if the keepalive
+ * thread cannot start), or the server's error. */
 int vxc_client_session_open(struct vxc_client *client, uint32_t timeout_ms, struct vxc_bytes name);
 
-/* What another client or process needs to resume a session. */
+/* The data that another client or process needs to resume a session. */
 struct vxc_session_handle {
     uint64_t session;       /* 0 = none */
-    uint64_t next_sequence; /* above all that were used */
+    uint64_t next_sequence; /* greater than every sequence number used */
     size_t secret_size;     /* bytes */
     uint8_t secret[64];
 };
 
-/* Gives the handle of the open session; session 0 when there is none. From then on the session
- * lives on without this client for its whole lease, whatever vxc_client_close_grace() says, so that
- * it can be resumed. */
+/* Returns the handle of the open session, or session 0 if there is none. From then on the grace
+ * period does not apply: the session outlives this client for its whole lease, so that it can be
+ * resumed. */
 void vxc_client_session_handle(struct vxc_client *client, struct vxc_session_handle *handle);
-/* Resumes a session that another client has opened and let go. The session keeps its locks, but
- * VXC_NOTICE_LOCK_LOST tells only of those that this client has acquired. Waits. VXC_ESESSION,
- * VXC_ESECRET, VXC_EINVAL, and as session_open. */
+/* Resumes a session that another client opened. The session keeps its locks, but
+ * VXC_NOTICE_LOCK_LOST reports only those that this client acquired. Blocks. Errors: VXC_ESESSION,
+ * VXC_ESECRET, VXC_EINVAL, and those of vxc_client_session_open(). */
 int vxc_client_session_resume(struct vxc_client *client, const struct vxc_session_handle *handle);
-/* Closes the session. When this returns 0, its locks, registrations, watches and node entry are
- * gone. Waits. */
+/* Closes the session. On success its locks, registrations, watches and node entry have been
+ * removed. Blocks. */
 int vxc_client_session_close(struct vxc_client *client);
-/* The session's id; 0 = there is none. */
+/* Returns the session id, or 0 if there is no session. */
 uint64_t vxc_client_session(struct vxc_client *client);
 
-/* ---- work ---- */
+/* ---- sending requests ---- */
 
-/* Sends a request and waits for the answer, at most until the deadline. Returns the reply's code.
- * `reply` is filled in any case, and goes to vxc_reply_free(); NULL when only the code matters. A
- * large value is not copied. */
+/* Sends a request and returns the reply's code. Blocks until the reply or the deadline. `reply` is
+ * always filled and must be passed to vxc_reply_free(); pass NULL if only the code is needed. Large
+ * values are not copied. */
 int vxc_client_call(struct vxc_client *client, const struct vxc_request *request,
                     struct vxc_reply *reply);
 
-/* Sends a request without waiting. After success on_reply runs exactly once, later, on the thread
- * that drives; NULL when nobody needs the answer. After a failure it never runs: VXC_EINVAL,
- * VXC_ETOOBIG, VXC_ENOMEM, VXC_ESESSION (the session is lost), VXC_EBUSY (4096 requests are under
- * way). Requests of one client take effect in the order of submission, unless a busy server made
- * one wait. */
+/* Sends a request asynchronously. On success, on_reply (which may be NULL) runs exactly once,
+ * later, on the driving thread. On failure it never runs. Errors: VXC_EINVAL, VXC_ETOOBIG,
+ * VXC_ENOMEM, VXC_ESESSION (the session was lost), VXC_EBUSY (4096 requests are in flight). A
+ * client's requests take effect in submission order, unless one is retried because the server was
+ * busy. */
 typedef void (*vxc_reply_cb)(void *data, const struct vxc_reply *reply);
 int vxc_client_submit(struct vxc_client *client, const struct vxc_request *request, void *data,
                       vxc_reply_cb on_reply);
 size_t vxc_client_pending(struct vxc_client *client); /* requests whose on_reply has not run */
 
-/* ---- short calls ----
+/* ---- convenience functions ----
  *
- * Each waits for its answer as vxc_client_call() does, and returns the same codes;
- * vxc_client_message() says more. Names are texts; keys and values are bytes: vxc_text("…") or
- * vxc_bytes(data, size). What a call stores behind its last pointer may be NULL when it is not
- * wanted, and is left alone when it fails.
- */
+ * Each blocks like vxc_client_call() and returns the same codes; vxc_client_message() has the
+ * details. Object names are strings. Keys and values are bytes: vxc_text("…") or vxc_bytes(data,
+ * size). The final output pointer may be NULL, and is not written on failure. */
 
-/* Makes a client with the usual options and connects it, within 5 s. endpoints as in the options;
- * NULL likewise. After a failure *client is NULL, and vxc_client_message(NULL) says why. */
+/* Creates a client with the default options and connects it. Blocks for at most 5 s. `endpoints` is
+ * as in struct vxc_client_options. On failure *client is NULL, and vxc_client_message(NULL) returns
+ * the reason. */
 int vxc_connect(const char *endpoints, struct vxc_client **client);
 
 int vxc_map_put(struct vxc_client *client, const char *map, struct vxc_bytes key,
@@ -571,8 +569,8 @@ int vxc_map_put_if_absent(struct vxc_client *client, const char *map, struct vxc
 /* Replaces the value if it is `expected`. */
 int vxc_map_replace(struct vxc_client *client, const char *map, struct vxc_bytes key,
                     struct vxc_bytes expected, struct vxc_bytes value, bool *replaced);
-/* Fills reply->found and reply->value. Give the reply to vxc_reply_free(), whatever was returned. A
- * missing entry is no error. */
+/* Fills reply->found and reply->value. A missing entry is not an error. Always pass the reply to
+ * vxc_reply_free(). */
 int vxc_map_get(struct vxc_client *client, const char *map, struct vxc_bytes key,
                 struct vxc_reply *reply);
 int vxc_map_remove(struct vxc_client *client, const char *map, struct vxc_bytes key, bool *removed);
@@ -586,78 +584,78 @@ int vxc_set_contains(struct vxc_client *client, const char *set, struct vxc_byte
 
 /* A counter that does not exist yet is 0. */
 int vxc_counter_get(struct vxc_client *client, const char *counter, int64_t *value);
-/* value: the sum. */
+/* *value receives the new value. */
 int vxc_counter_add(struct vxc_client *client, const char *counter, int64_t delta, int64_t *value);
 /* Sets the counter if it is `expected`. */
 int vxc_counter_replace(struct vxc_client *client, const char *counter, int64_t expected,
                         int64_t value, bool *replaced);
 
-/* Waits for the lock, at most wait_ms (0 = not at all, -1 = for ever). 0: this client holds it.
- * token is its fencing token, higher than all before. VXC_ETIMEOUT: somebody else holds the lock. A
- * lock belongs to a session. If there is none, this opens one, with a lease of 20 s. VXC_ESESSION:
- * there was a session, and it was lost with all its locks. When the program has dealt with that,
- * vxc_client_session_open() begins another one. */
+/* Acquires a lock, blocking for at most wait_ms (0 = do not wait, -1 = indefinitely). *token
+ * receives the fencing token, which is greater than all earlier ones. A lock belongs to a session;
+ * if there is none, this opens one with a lease of 20 s. Errors: VXC_ETIMEOUT (another session
+ * holds the lock), VXC_ESESSION (the previous session and its locks were lost; after handling that,
+ * open a new one with vxc_client_session_open()). */
 int vxc_lock(struct vxc_client *client, const char *lock, int64_t wait_ms, uint64_t *token);
-/* VXC_ENOTHELD: this client does not hold it, or no longer does. */
+/* Releases a lock. Returns VXC_ENOTHELD if this client does not hold it. */
 int vxc_unlock(struct vxc_client *client, const char *lock);
-/* Tells whether this client surely holds the lock, which it has acquired itself. It answers at
- * once, by the client's own clock, from any thread and any callback. It is false as soon as the
- * session may be over, whatever the network says. For long work that asks now and then whether it
- * may go on. */
+/* Returns true if this client acquired the lock and certainly still holds it. The check uses the
+ * client's clock and no network I/O, so it returns false as soon as the session may have expired.
+ * Safe in any thread or callback. Call it periodically during long work. */
 bool vxc_lock_is_held(struct vxc_client *client, const char *lock);
 
-/* ---- driven by a thread of its own ---- */
+/* ---- background thread ---- */
 
-/* Starts the thread. VXC_EEXISTS: it runs already; VXC_ENOMEM, VXC_EINVAL. */
+/* Starts the background thread. Errors: VXC_EEXISTS (already running), VXC_ENOMEM, VXC_EINVAL. */
 int vxc_client_start(struct vxc_client *client);
-/* Ends the thread. When this returns, no callback runs there any more. Requests stay under way, for
- * whoever drives next. 0 also when there was no thread; VXC_EINVAL within a callback, VXC_EBUSY
- * while another thread stops it. */
+/* Stops the background thread; no callback runs on it after this returns. Requests remain in flight
+ * for the next driving thread. Succeeds if the thread is not running. Errors: VXC_EINVAL (called in
+ * a callback), VXC_EBUSY (another thread is stopping it). */
 int vxc_client_stop(struct vxc_client *client);
 
-/* ---- driven by the caller ---- */
+/* ---- application event loop ---- */
 
-/* Waits for something to happen, at most timeout_ms (-1: a minute at a time), and handles it.
- * Returns how many callbacks ran; 0 may also mean that something else happened. VXC_EINVAL within a
- * callback and while the library's thread runs. */
+/* Blocks until there is I/O or a timer to handle, for at most timeout_ms (-1 = one minute), and
+ * handles it. Returns the number of callbacks run, which may be 0 before the timeout. Returns
+ * VXC_EINVAL in a callback or while the background thread runs. */
 int vxc_client_wait(struct vxc_client *client, int64_t timeout_ms);
 
-/* The same for the caller's own loop. Poll fd for the events, at most for timeout_ms, then
- * dispatch, which never blocks. fd and events may change with each dispatch and each function that
- * waits; fd -1 = only the timer counts. Dispatch also sends what was submitted since, so call it
- * after submitting. Nothing wakes your loop when another thread submits. VXC_EINVAL as above. */
+/* Integration with an event loop: poll the descriptor for the events, for at most the timeout, then
+ * call dispatch, which never blocks. The descriptor and events may change after each dispatch or
+ * blocking call; with descriptor -1, wait only for the timeout. Dispatch also sends submitted
+ * requests, so call it after submitting. A submit from another thread does not wake the loop.
+ * VXC_EINVAL as for vxc_client_wait(). */
 int vxc_client_fd(struct vxc_client *client);
 short vxc_client_poll_events(struct vxc_client *client);  /* POLLIN, POLLOUT */
 int64_t vxc_client_timeout_ms(struct vxc_client *client); /* -1 = none */
-int vxc_client_dispatch(struct vxc_client *client);       /* how many callbacks ran */
+int vxc_client_dispatch(struct vxc_client *client);       /* number of callbacks run */
 
 /* ---- inspection ---- */
 
 struct vxc_server {
-    char version[32]; /* of the program */
+    char version[32]; /* of vxcd */
     uint8_t cluster_id[16];
     uint64_t node_id;
     uint64_t connection_id;
     bool primary;
 };
 
-/* Makes sure of a connection, and tells which server is at the other end (NULL when only the
- * connection matters). Waits, at most for the client's timeout. VXC_ECLOSED: no server was reached;
- * VXC_ETIMEOUT: one was reached and did not answer; VXC_EDENIED: authentication failed. */
+/* Connects if necessary and describes the server in *server, which may be NULL. Blocks for at most
+ * the client's timeout. Errors: VXC_ECLOSED (no server is reachable), VXC_ETIMEOUT (a server
+ * accepted the connection but did not respond), VXC_EDENIED (authentication failed). */
 int vxc_client_connect(struct vxc_client *client, struct vxc_server *server);
 
-/* True when some server has accepted a connection of this client. */
+/* Returns true if any server has ever accepted a connection from this client. */
 bool vxc_client_reached(struct vxc_client *client);
-/* How long ago the server last said anything; within a session, how long ago it surely heard this
- * client, as its answers tell. -1 = never. Clients ping, so a session is in danger when this comes
- * near its lease. */
+/* Returns the time since the server's last message or, in a session, since the last request that
+ * the server is known to have received; -1 = never. The client sends pings, so a value near the
+ * lease means that the session is about to expire. */
 int64_t vxc_client_silence_ms(struct vxc_client *client);
-/* The endpoint of the present or last connection: "127.0.0.1:7400". The text belongs to the calling
- * thread, until it asks again. */
+/* Returns the endpoint of the current or last connection, such as "127.0.0.1:7400". The string is
+ * thread-local and valid until this thread's next call. */
 const char *vxc_client_endpoint(struct vxc_client *client);
-/* What last went wrong, for any thread; "" when nothing did. The text belongs to the calling
- * thread, as above. With NULL: why this thread's last vxc_client_create() or vxc_connect() made no
- * client. */
+/* Returns the client's last error message, from any thread, or "". The string is thread-local and
+ * valid until this thread's next call. With NULL, returns the reason why this thread's last
+ * vxc_client_create() or vxc_connect() failed. */
 const char *vxc_client_message(struct vxc_client *client);
 
 #ifdef __cplusplus
