@@ -1,4 +1,4 @@
-/* A node of vertx-cluster inside this program.
+/* Runs a vertx-cluster node inside the calling program.
  *
  *     struct vxc_config *config = NULL;
  *     struct vxc_node *node = NULL;
@@ -10,41 +10,45 @@
  *         vxc_node_spawn(node, &err) != 0)
  *         puts(err.text);
  *     else
- *         … vxc_node_address(node) is where clients find it …
+ *         … clients can connect to vxc_node_address(node) …
  *     vxc_node_free(node);
  *     vxc_config_free(config);
  *
- * Life: create → start, which opens, verifies, recovers and listens → driven in one of three ways →
- * stop → free. A node serves its clients only while it is driven:
- *   - by vxc_node_spawn() on a thread of its own, until vxc_node_stop();
- *   - by vxc_node_run() on the calling thread, until vxc_node_stop();
- *   - by the caller's own loop: poll vxc_node_fd() for at most vxc_node_timeout_ms(), then call
+ * Lifecycle: create, start, drive, stop, free. Start opens, verifies and recovers the data, and
+ * begins to listen. The node serves clients only while its event loop is driven, in one of three
+ * ways:
+ *   - vxc_node_spawn() drives it on a new thread until vxc_node_stop();
+ *   - vxc_node_run() drives it on the calling thread until vxc_node_stop();
+ *   - the caller's event loop polls vxc_node_fd() for at most vxc_node_timeout_ms() and then calls
  *     vxc_node_dispatch(), until that returns false.
- * Several nodes may live in one process, each with a data directory of its own, driven by one
- * thread or by several. They share the allocator (vxc.h) and nothing else that a program could
- * notice.
+ * A process can run several nodes, each with its own data directory, on one thread or on several.
+ * The allocator (vxc.h) is the only observable state that they share.
  *
- * Threads: the driver is the thread that runs or dispatches the node. All callbacks come from it,
- * one at a time. "Any thread" means from a successful create until free begins, also from a
- * callback. "Any thread, driven" means any thread while the node is spawned or run; otherwise only
- * the one thread that has the node. All other functions are for that one thread.
+ * Threads: the driver thread is the thread that runs or dispatches the node. It invokes all
+ * callbacks, one at a time. Functions are marked as follows:
+ *   - "Thread-safe": may be called from any thread and from callbacks, from a successful create
+ *     until vxc_node_free() is called.
+ *   - "Thread-safe while running": may be called from any thread while vxc_node_spawn() or
+ *     vxc_node_run() drives the node, and otherwise only from the thread that owns the node.
+ *   - Unmarked: may be called only from the thread that owns the node.
  *
- * Fork: a child does not inherit the directory lock, the port or the connections of a started
- * node, and may not use it; stop, join and free do nothing there. Relative paths are resolved by
- * start ("tls": by create), so the program may change its working directory afterwards.
+ * Fork: a child process does not inherit the directory lock, the port or the connections of a
+ * started node, and must not use the node; stop, join and free do nothing in the child. Relative
+ * paths are resolved by start ("tls" by create), so the program may change its working directory
+ * afterwards.
  *
- * Ownership: create copies the options and all that they point to. What a callback is given is
- * valid until it returns.
+ * Ownership: create copies the options and everything they point to. The arguments of a callback
+ * are valid until it returns.
  *
- * Errors: 0 or a negative code of vxc/error.h; the text says what, where, and what to do. A failed
- * flush of the log or a broken invariant ends the process, because nobody can know then what is on
- * the disk. The next start reads it back.
+ * Errors: functions return 0 or a negative code from vxc/error.h, with a message in *err. If an
+ * fsync of the Raft log fails or an internal check fails, the library terminates the process,
+ * because the contents of the disk are then unknown. The next start recovers from the disk.
  *
- * The library installs no signal handler unless asked to, and raises no SIGPIPE. It prints log
- * lines, and on standard error the reason when it ends the process.
+ * The library installs no signal handlers unless asked to, and never raises SIGPIPE. Its only
+ * output is the server log and, when it terminates the process, the reason on standard error.
  *
- * The log uses io_uring, which can interrupt a blocking system call on a thread that started or
- * drove a node, even shortly after the node is freed. As with a signal, retry after EINTR or a
+ * The Raft log uses io_uring, which can interrupt a blocking system call on a thread that started
+ * or drove a node, even shortly after the node is freed. As with a signal, retry after EINTR or a
  * short read or write.
  */
 #ifndef VXC_NODE_H
@@ -67,35 +71,37 @@ struct vxc_reply;
 
 /* ---- configuration ---- */
 
-/* Every option of vxcd (docs/configuration.md), with the same names, syntax, limits and defaults.
- * Each call that sets or reads options overrides earlier calls. A call that fails changes nothing;
- * VXC_EINVAL names the source, the value and what was expected. Values are copied. A configuration
- * is for one thread at a time. */
+/* Holds every option of vxcd (docs/configuration.md), with the same names, syntax, limits and
+ * defaults. Each call that sets or reads options overrides earlier calls. A call that fails changes
+ * nothing; with VXC_EINVAL, the message names the source, the value and what was expected. Values
+ * are copied. A configuration must not be used by two threads concurrently. */
 struct vxc_config;
 
-/* Allocates a configuration with the defaults. VXC_ENOMEM. */
+/* Allocates a configuration with the default values. Errors: VXC_ENOMEM. */
 int vxc_config_create(struct vxc_config **config, struct vxc_error *err);
-/* Nodes that were created from it are not affected. NULL is fine. */
+/* Frees a configuration. Nodes created from it are not affected. Accepts NULL. */
 void vxc_config_free(struct vxc_config *config);
 
 /* Sets one option, such as "memory" to "512M". Only "host" accepts NULL: the node then does not
- * listen (vxc_node_call, vxc_node_connect). VXC_EINVAL, VXC_ENOMEM. */
+ * listen, and is used through vxc_node_call() or vxc_node_connect(). Errors: VXC_EINVAL,
+ * VXC_ENOMEM. */
 int vxc_config_set(struct vxc_config *config, const char *name, const char *value,
                    struct vxc_error *err);
-/* Copies the value of an option into value[size], in a form that vxc_config_set() accepts; "" = not
- * set. VXC_EINVAL: unknown name; VXC_ELIMIT: the buffer is too small. */
+/* Copies the value of an option into value[size], in a form that vxc_config_set() accepts; "" means
+ * not set. Errors: VXC_EINVAL (unknown name), VXC_ELIMIT (the buffer is too small). */
 int vxc_config_get(const struct vxc_config *config, const char *name, char *value, size_t size,
                    struct vxc_error *err);
-/* Sends the node's log to a callback instead of stderr; see on_log of struct vxc_node_options. */
+/* Sends the server log to a callback instead of stderr; see on_log in struct vxc_node_options. */
 void vxc_config_set_log(struct vxc_config *config, void *data,
                         void (*on_log)(void *data, enum vxc_log_level level, const char *line));
 
-/* Reads a configuration file of vxcd. VXC_EINVAL, VXC_ENOMEM. */
+/* Reads a vxcd configuration file. Errors: VXC_EINVAL, VXC_ENOMEM. */
 int vxc_config_read_file(struct vxc_config *config, const char *path, struct vxc_error *err);
-/* Reads the VERTX_CLUSTER_… variables. VXC_EINVAL, VXC_ENOMEM. */
+/* Reads the VERTX_CLUSTER_… environment variables. Errors: VXC_EINVAL, VXC_ENOMEM. */
 int vxc_config_read_environment(struct vxc_config *config, struct vxc_error *err);
-/* Reads what vxcd reads: the flags in argv[1] to argv[argc - 1], which override the environment,
- * which overrides the file of --config. Any other argument is VXC_EINVAL. VXC_ENOMEM. */
+/* Reads the same sources as vxcd: the flags in argv[1] to argv[argc - 1] override the environment,
+ * which overrides the --config file. Errors: VXC_EINVAL (also for an argument that is not a node
+ * option), VXC_ENOMEM. */
 int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
                               struct vxc_error *err);
 
@@ -103,219 +109,238 @@ int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
 
 /* A fixed subset of the options, for vxc_node_create(). struct vxc_config has all of them. */
 struct vxc_node_options {
-    size_t struct_size;  /* private; set by vxc_node_options() */
-    const char *data;    /* data directory; made when it is not there */
-    const char *host;    /* numeric address to listen on, or "localhost", which is 127.0.0.1; NULL
-                                  = none (vxc_node_call, vxc_node_connect) */
-    uint64_t port;       /* 0 = any free one */
-    uint64_t node_id;    /* from 1; for ever the same for one data directory */
-    uint64_t timeout_ms; /* of sessions that name none */
-    uint64_t ping_interval_ms; /* pace of nodes of the original protocol */
+    size_t struct_size; /* private; set by vxc_node_options() */
+    const char *data;   /* data directory; created if it does not exist */
+    /* numeric address to listen on, or "localhost" (127.0.0.1); NULL = do not listen (see
+     * vxc_node_call, vxc_node_connect) */
+    const char *host;
+    uint64_t port;             /* 0 = this member's recorded port, or else any free port */
+    uint64_t node_id;          /* 1 or higher; cannot be changed for a data directory */
+    uint64_t timeout_ms;       /* default session timeout */
+    uint64_t ping_interval_ms; /* ping interval of legacy protocol clients */
     uint64_t election_timeout_ms;
     uint64_t heartbeat_ms;
-    uint64_t clean_cache_mib; /* rows kept in memory besides those not yet in LMDB; 0 = half of
-                                 what vxc_node_limit_memory() says */
+    /* cache of unmodified rows; 0 = half of the memory limit (vxc_node_limit_memory) */
+    uint64_t clean_cache_mib;
     uint64_t connections_max;
-    bool apply_each;                 /* commit LMDB once per message: the reference mode, slow */
-    enum vxc_log_level log_level;    /* lines above it are left out, except audit lines */
-    const char *accept_plaintext_on; /* = host, when that is off loopback: nothing is encrypted */
-    void *data_of_log;               /* given to on_log */
-    /* One line without newline; NULL = to stderr. From the thread that is in create, start or free,
-     * else from the driver: never from two threads at once. It may not call the node. */
+    bool apply_each;                 /* one LMDB commit per message: a slow reference mode */
+    enum vxc_log_level log_level;    /* less severe lines are dropped, except audit lines */
+    const char *accept_plaintext_on; /* set to host to allow plaintext on a non-loopback address */
+    void *data_of_log;               /* passed to on_log */
+    /* Receives each log line, without a newline; NULL = log to stderr. Called from the thread that
+     * is in create, start or free, and otherwise from the driver thread, never concurrently. It
+     * must not call the node. */
     void (*on_log)(void *data_of_log, enum vxc_log_level level, const char *line);
-    /* A cluster of several nodes; NULL or "" = none: alone, or as the data directory says. */
-    const char *initial_cluster; /* of a new one, all the same on each: "1=host:port,2=host:port" */
-    const char *join;            /* nodes of a running one: "host:port,host:port" */
-    const char *secret_file; /* what all its nodes know; 16 to 4096 bytes, nobody else's to read */
+    /* Cluster options; NULL or "" = not set. Without them the node runs alone, or with the
+     * membership stored in its data directory. initial_cluster must be the same on every node. */
+    const char *initial_cluster; /* members of a new cluster: "1=host:port,2=host:port" */
+    const char *join;            /* members of an existing cluster: "host:port,host:port" */
+    const char *secret_file;     /* cluster secret; 16 to 4096 bytes, not readable by others */
 };
 
-/* The defaults: node 1 in "./vxc-data", 127.0.0.1, any free port. */
+/* Returns the defaults: node 1 in "./vxc-data", listening on any free port of 127.0.0.1. */
 struct vxc_node_options vxc_node_options(void);
 
-/* Takes what the environment says: VERTX_CLUSTER_… as vxcd does (VERTX_CLUSTER_DATA, …_TIMEOUT, …);
- * where that is not set, NODE_ID, CLUSTER_HOST, CLUSTER_PORT. What is not set is left as it is.
- * VXC_EINVAL names the variable, its value and what was expected; the options are then as before.
- * Variables without a field in the struct (VERTX_CLUSTER_TLS, …_MEMORY, …) apply too: create reads
- * them. VERTX_CLUSTER_ADMIN is VXC_EINVAL, because only vxcd has an admin port. Texts point into
- * the environment: create the node before changing it. */
+/* Applies the VERTX_CLUSTER_… variables that vxcd reads (VERTX_CLUSTER_DATA, …_TIMEOUT, …), with
+ * NODE_ID, CLUSTER_HOST and CLUSTER_PORT as fallbacks. Options whose variable is not set keep their
+ * value. Variables without a field in the struct (VERTX_CLUSTER_TLS, …_MEMORY, …) also apply:
+ * create reads them. Strings point into the environment, so create the node before changing it.
+ *
+ * On VXC_EINVAL the options are unchanged, and the message names the variable, its value and what
+ * was expected. VERTX_CLUSTER_ADMIN is such an error, because only vxcd has an admin port. */
 int vxc_node_options_environment(struct vxc_node_options *options, struct vxc_error *err);
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
-/* Creates a node with its own copy of the configuration. It reads the TLS files, and otherwise
- * touches neither disk nor network. VXC_EINVAL: options contradict each other, the TLS files are
- * unusable, or "admin" is set, which only vxcd serves; VXC_ENOMEM. */
+/* Creates a node with its own copy of the configuration. Reads the TLS files, but does no other
+ * disk or network I/O. Errors: VXC_EINVAL (conflicting options, invalid TLS files, or "admin" is
+ * set, which only vxcd supports), VXC_ENOMEM. */
 int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node **node,
                                 struct vxc_error *err);
 
-/* The same from the struct. VXC_EINVAL also for an option out of its bounds (the text names it). */
+/* Like vxc_node_create_from_config(), with the options in a struct. Also returns VXC_EINVAL for an
+ * option that is out of range; the message names it. */
 int vxc_node_create(const struct vxc_node_options *options, struct vxc_node **node,
                     struct vxc_error *err);
 
-/* The same for a node that speaks TLS 1.3 on its port. `tls` is a folder with ca.crt, tls.crt and
- * tls.key, as `vxc cert` makes them; NULL or "": as vxc_node_create(). It is read here, and again
- * each minute: files that have changed count for new connections. Clear text is refused, but where
- * accept_plaintext_on is the host. VXC_EINVAL also for files that do not fit each other. */
+/* Like vxc_node_create(), with TLS 1.3 on the node's port. `tls` is a directory with ca.crt,
+ * tls.crt and tls.key, as created by `vxc cert`; NULL or "" is equivalent to vxc_node_create(). The
+ * files are read now and checked for changes every minute; new connections use the changed files.
+ * Plaintext connections are rejected unless accept_plaintext_on equals host. Also returns
+ * VXC_EINVAL if the files do not match each other. */
 int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,
                         struct vxc_node **node, struct vxc_error *err);
 
-/* Says which name in a certificate of a client may do everything, in place of
- * "admin.vxc.internal": for a company's own authority, which gives out no such names. Call it
- * between create and start. VXC_EINVAL: it is no name, or the node was started already. */
+/* Sets the name in a client certificate that has all permissions, replacing "admin.vxc.internal".
+ * Use it with a CA that does not issue that name. Call it between create and start. Errors:
+ * VXC_EINVAL (invalid name, or the node is already started), VXC_ENOMEM. */
 int vxc_node_name_admin(struct vxc_node *node, const char *name, struct vxc_error *err);
 
-/* Lets the node look at these files now. False: it has none. Any thread. */
+/* Asks the node to check its TLS files for changes now. Returns false if it does not use TLS.
+ * Thread-safe. */
 bool vxc_node_reload(struct vxc_node *node);
 
-/* Sets the address at which others reach this node, when that is not where it listens: behind
- * address translation, in a container, or when it listens on all addresses. "HOST" or "HOST:PORT";
- * without PORT it is the port that the node listens on. Call it between create and start; the last
- * call counts, and NULL or "" takes it back. VXC_EINVAL names what is wrong; VXC_EEXISTS: the node
- * was started. */
+/* Sets the address that others use to reach this node, if it differs from the listen address:
+ * behind NAT, in a container, or when listening on all interfaces. The format is "HOST" or
+ * "HOST:PORT"; the port defaults to the listen port. Call it between create and start. The last
+ * call takes precedence, and NULL or "" clears the setting. Errors: VXC_EINVAL (invalid address),
+ * VXC_EEXISTS (already started), VXC_ENOMEM. */
 int vxc_node_advertise(struct vxc_node *node, const char *address, struct vxc_error *err);
 
-/* Limits the memory that the node takes for rows and buffers, in MiB. 0, or without this call: half
- * of what the machine or the container gives the process. Call it between create and start; the
- * last call counts. VXC_EINVAL: more bytes than a number holds; VXC_EEXISTS: the node was
- * started. */
+/* Limits the memory that the node uses for rows and buffers, in MiB. The default, 0, is half of the
+ * memory that the machine or container gives the process. Call it between create and start; the
+ * last call takes precedence. Errors: VXC_EINVAL (too large), VXC_EEXISTS (already started). */
 int vxc_node_limit_memory(struct vxc_node *node, uint64_t mib, struct vxc_error *err);
 
-/* Opens and verifies the data, recovers and listens. It takes as long as that does, and runs no
- * callback but on_log. VXC_ELOCKED: another node is using the directory; VXC_EREADONLY, VXC_ENOSPC;
- * VXC_EFOREIGN: the data belong to another node; VXC_ECORRUPT, VXC_EVERSION, VXC_EADDRINUSE,
- * VXC_EADDRESS, VXC_EIO, VXC_ENOMEM; VXC_EEXISTS: it was started before. After a failure the node
- * can only be freed. */
+/* Opens, verifies and recovers the data, and begins to listen. Blocks until that is done, and
+ * invokes no callback except on_log. After a failure the node can only be freed.
+ *
+ * Errors: VXC_ELOCKED (another node is using the directory), VXC_EFOREIGN (the data belongs to
+ * another node), VXC_EEXISTS (already started), VXC_EINVAL (the options do not match the data
+ * directory), VXC_EREADONLY, VXC_ENOSPC, VXC_ECORRUPT, VXC_EVERSION, VXC_EADDRINUSE, VXC_EADDRESS,
+ * VXC_EIO, VXC_ENOMEM. */
 int vxc_node_start(struct vxc_node *node, struct vxc_error *err);
 
-/* Tells whether the node has ended by itself, and why: 0 while it runs, and when it was stopped.
- * VXC_EFOREIGN: its cluster refuses it for ever, because it was removed, or because its disk was
- * wiped or put back to an older copy. The text says how to come back. Any thread. */
+/* Returns the error that made the node stop, or 0 if it is running or was stopped on request.
+ * VXC_EFOREIGN means that the cluster rejects the node permanently, because it was removed or
+ * because its disk was wiped or rolled back to an older copy. The message describes how to rejoin.
+ * Thread-safe. */
 int vxc_node_ended(const struct vxc_node *node, struct vxc_error *err);
 
-/* "127.0.0.1:7400" from a successful start on, "" when it listens nowhere. Any thread; lives as
- * long as the node. */
+/* Returns the listen address after a successful start, such as "127.0.0.1:7400", or "" if the node
+ * does not listen. The string is valid until the node is freed. Thread-safe. */
 const char *vxc_node_address(const struct vxc_node *node);
 
-/* Drives the node on a thread of its own, which receives no signals. VXC_EINVAL: not started, or
- * driven already. */
+/* Drives the node on a new thread, which has all signals blocked. Errors: VXC_EINVAL (not started,
+ * or already driven). */
 int vxc_node_spawn(struct vxc_node *node, struct vxc_error *err);
-/* Waits until that thread ends, which it does when the node is stopped. Fine without a thread. */
+/* Waits for that thread to exit, which it does when the node stops. Does nothing if the node was
+ * not spawned. */
 void vxc_node_join(struct vxc_node *node);
 
-/* Drives the node on this thread until it is stopped, or ends by itself (vxc_node_ended).
- * VXC_EINVAL as above. */
+/* Drives the node on the calling thread until it is stopped or fails (see vxc_node_ended). Errors:
+ * VXC_EINVAL (not started, or already driven). */
 int vxc_node_run(struct vxc_node *node);
-/* Lets SIGTERM and SIGINT stop the node, in a program that is one node. Call it after start.
- * VXC_EIO. */
+/* Makes SIGTERM and SIGINT stop the node; for programs that run a single node. Call it after start.
+ * Errors: VXC_EIO. */
 int vxc_node_handle_signals(struct vxc_node *node);
 
-/* Drives the node from the caller's own loop. The descriptor is for reading and stays the same for
- * the node's life. Ask for the timeout before every wait; it is in ms, -1 = none. Dispatch handles
- * what is due and never waits. It returns false when the node was stopped or has ended by itself.
- */
+/* These functions drive the node from the caller's event loop. Poll the descriptor for reading; it
+ * never changes. Get the timeout before every wait; it is in ms, and -1 means none. Dispatch
+ * handles the pending work without waiting, and returns false once the node has stopped or
+ * failed. */
 int vxc_node_fd(const struct vxc_node *node);
 int vxc_node_timeout_ms(struct vxc_node *node);
 bool vxc_node_dispatch(struct vxc_node *node);
 
-/* Asks the node to stop. It accepts nothing more, answers what is under way for at most 5 s, and
- * then needs no driving. A second call stops it immediately. Any thread; also from a signal
- * handler. */
+/* Asks the node to stop. It accepts no new requests and completes those in flight for at most 5 s;
+ * after that it no longer needs to be driven. A second call stops it immediately. Thread-safe and
+ * async-signal-safe. */
 void vxc_node_stop(struct vxc_node *node);
 
-/* Frees the node. A spawned node is stopped and joined first. LMDB is brought up to date and
- * synced, and all connections end (their callbacks run). Not from a callback. NULL is fine. */
+/* Frees the node, after stopping and joining it if it was spawned. Writes the state to LMDB, syncs
+ * it, and closes all connections, which invokes their callbacks. Must not be called from a
+ * callback. Accepts NULL. */
 void vxc_node_free(struct vxc_node *node);
 
 /* ---- requests without a client ---- */
 
-/* Sends a request to this node alone and waits for the answer. A node that nobody else drives is
- * driven meanwhile. Request and reply are those of vxc/client.h, in the default namespace. The
- * reply is filled in any case and goes to vxc_reply_free(); NULL when only the code matters.
- * Returns the reply's code. The node is asked once: after VXC_EBUSY or VXC_ENOTPRIMARY ask again,
- * or use a client, which does that and finds the primary. VXC_ETIMEOUT after request->timeout_ms (0
- * = 5 s). VXC_EINVAL also for what belongs to a session or a connection: locks, membership,
- * watches, snapshots of clients. VXC_ECLOSED: the node stops. Any thread, driven; not from a
- * callback. */
+/* Sends a request to this node, in the default namespace, and waits for the reply. If no other
+ * thread drives the node, this call drives it while it waits. The request and reply types are in
+ * vxc/client.h. Returns the reply's code. *reply is always filled in and must be released with
+ * vxc_reply_free(); pass NULL if only the code is needed.
+ *
+ * The request is neither retried nor redirected. Retry after VXC_EBUSY or VXC_ENOTPRIMARY, or use a
+ * client, which retries and finds the primary.
+ *
+ * Other errors: VXC_ETIMEOUT (after request->timeout_ms; 0 = 5 s), VXC_ECLOSED (the node is
+ * stopping), VXC_EINVAL (also for requests that need a session or a connection: locks, membership,
+ * watches, client snapshots). Thread-safe while running; must not be called from a callback. */
 int vxc_node_call(struct vxc_node *node, const struct vxc_request *request,
                   struct vxc_reply *reply);
 
 /* ---- connections without a socket ---- */
 
-/* A connection without a socket, in the protocol of docs/protocol.md: for a transport of your own,
- * or for none. Sessions, leases, order and bounds are those of any connection, with one difference:
- * the first frame may come at any time. */
+/* An in-process connection that uses the protocol of docs/protocol.md, either directly or through a
+ * custom transport. Sessions, leases, ordering and limits are the same as on a socket, except that
+ * there is no deadline for the first frame. */
 struct vxc_connection;
 
 struct vxc_connection_options {
     size_t struct_size; /* set by vxc_connection_options() */
-    void *data;         /* given to both */
-    /* One whole frame for the other side, a reply or an event. The callback may process, disconnect
-     * and stop. */
+    void *data;         /* passed to both callbacks */
+    /* Receives one complete frame from the node: a reply or an event. It may call
+     * vxc_node_process(), vxc_node_disconnect() and vxc_node_stop(). */
     void (*on_frame)(void *data, const void *frame, size_t size);
-    /* The connection has ended. Comes exactly once, as the last callback. code VXC_ECLOSED: it was
-     * disconnected, or the node stops; else why the node ended it: VXC_EPROTO, VXC_ECRC … for bytes
-     * that are no frames, VXC_ELIMIT for a bound. The callback may disconnect. */
+    /* Called exactly once when the connection closes, as its last callback. `code` is VXC_ECLOSED
+     * after a disconnect or when the node stops. Otherwise it is the reason why the node closed the
+     * connection, such as VXC_EPROTO or VXC_ECRC for an invalid frame, or VXC_ELIMIT for an
+     * exceeded limit. It may call vxc_node_disconnect(). */
     void (*on_close)(void *data, int code, const char *reason);
 };
 
 struct vxc_connection_options vxc_connection_options(void);
 
-/* Opens a connection. After success on_close comes at its end. VXC_EINVAL: callbacks are missing,
- * or the node was not started; VXC_ECLOSED: the node was stopped; VXC_ENOMEM. When there are too
- * many connections, on_close comes soon, with VXC_ELIMIT. Any thread. */
+/* Opens a connection. On success, on_close is always called eventually; if there are too many
+ * connections, it is called shortly with VXC_ELIMIT. Errors: VXC_EINVAL (a callback is missing, or
+ * the node is not started), VXC_ECLOSED (the node is stopped), VXC_ENOMEM. Thread-safe. */
 int vxc_node_connect(struct vxc_node *node, const struct vxc_connection_options *options,
                      struct vxc_connection **connection, struct vxc_error *err);
 
-/* The same for a connection with the rights of `user`, whom `vxc user add` makes: for programs that
- * bring their own transport and know who is at its other end. NULL: it may do everything. */
+/* Like vxc_node_connect(), with the permissions of `user` (see `vxc user add`). For custom
+ * transports that authenticate their clients themselves. NULL grants all permissions. */
 int vxc_node_connect_as(struct vxc_node *node, const struct vxc_connection_options *options,
                         const char *user, struct vxc_connection **connection,
                         struct vxc_error *err);
 
-/* Gives bytes to the node: one frame, several, or a part of one. They are copied, and handled when
- * the node is driven next. Replies come by on_frame, those of writes when they are durable.
- * VXC_EBUSY: 32 MiB wait already and nothing was taken, so drive the node and try again;
- * VXC_ECLOSED: the connection has ended; VXC_ENOMEM. Any thread, until the connection is
+/* Passes bytes to the node: one frame, several frames, or part of a frame. They are copied, and
+ * processed the next time the node is driven. Replies are delivered to on_frame; the reply to a
+ * write follows once the write is durable.
+ *
+ * Errors: VXC_EBUSY (32 MiB are already queued and no bytes were accepted; drive the node and
+ * retry), VXC_ECLOSED (the connection is closed), VXC_ENOMEM. Thread-safe until the connection is
  * disconnected. */
 int vxc_node_process(struct vxc_connection *connection, const void *frames, size_t size);
 
-/* Ends the connection after what was given to it before, and gives it back. It may not be used any
- * more, but on_frame and on_close may still come. Call it once for each connection, also after
- * on_close and after the node was freed. Any thread. NULL is fine. */
+/* Closes the connection after the bytes already passed to it are processed, and releases the
+ * handle. The handle must not be used again, but on_frame and on_close may still be called. Call it
+ * once for every connection, even after on_close or after the node is freed. Accepts NULL.
+ * Thread-safe. */
 void vxc_node_disconnect(struct vxc_connection *connection);
 
-/* ---- time ---- */
+/* ---- timeouts ---- */
 
-/* Expires overdue connections and sessions now. Returns how many have expired since the last call,
- * those that expired by themselves included: connections whose next frame, first frame or reader
- * was overdue, and sessions whose lease has passed without a frame. A driven node does this by
- * itself about once a second. What can be read is read first. Any thread, driven; not from a
- * callback. */
+/* Expires overdue connections and sessions now, after reading all pending input. A connection is
+ * overdue if its first frame, its next frame or its reader is late; a session is overdue if no
+ * frame arrived within its lease. A driven node also does this automatically about once a second.
+ * Returns the number that expired since the previous call, including those that expired
+ * automatically. Thread-safe while running; must not be called from a callback. */
 uint64_t vxc_node_process_timeouts(struct vxc_node *node);
 
-/* ---- numbers ---- */
+/* ---- statistics ---- */
 
 enum vxc_node_beginning {
-    VXC_NODE_NEW,      /* of an empty data directory */
-    VXC_NODE_CLEAN,    /* after a clean stop */
-    VXC_NODE_RECOVERED /* after an unclean one */
+    VXC_NODE_NEW,      /* the data directory was empty */
+    VXC_NODE_CLEAN,    /* after a clean shutdown */
+    VXC_NODE_RECOVERED /* after a crash or kill */
 };
 
 struct vxc_node_stats {
     uint64_t node_id;
     uint8_t cluster_id[16];
-    const char *role;    /* "primary", "backup", "standby", "candidate", "repairing"; static */
+    /* "primary", "backup" (a follower), "standby", "candidate" or "repairing"; a static string */
+    const char *role;
     uint64_t primary_id; /* 0 = unknown */
     uint64_t term;
-    /* of the log: the newest entry, what is on disk, decided, in the state, in LMDB, synced
-     * there */
+    /* Raft log indexes: last appended, durable on this node, committed, applied, written to LMDB,
+     * synced in LMDB, and first retained */
     uint64_t last_index, durable_index, commit_index, applied_index, lmdb_applied_index;
     uint64_t synced_index, log_first_index;
     uint64_t entries_total, commands_total; /* since start */
-    uint64_t state_digest, digest_index;    /* of the last commit to LMDB */
+    uint64_t state_digest, digest_index;    /* as of the last LMDB commit */
     uint64_t cluster_time_ms;
-    bool no_space;              /* growing writes are refused */
-    uint64_t admission_percent; /* of the usual reading from sockets */
+    bool no_space;              /* writes that add data are rejected */
+    uint64_t admission_percent; /* rate of reading from sockets, in percent of normal */
     /* the state */
     uint64_t sessions, sessions_connected, nodes_legacy, nodes_managed;
     uint64_t objects; /* maps, sets, multimaps */
@@ -328,36 +353,37 @@ struct vxc_node_stats {
     uint64_t inflight_requests, inflight_bytes, held_bytes, uncommitted_bytes;
     uint64_t requests_total, replies_total, errors_total, events_total, sessions_silent_total;
     /* storage */
-    const char *log_io; /* "io_uring", "thread"; static */
+    const char *log_io; /* "io_uring" or "thread"; a static string */
     uint64_t log_segments, log_bytes, log_memory_bytes, log_units_total;
-    uint64_t flush_us_last, flush_us_max; /* of one write of the log, until it is durable */
+    uint64_t flush_us_last, flush_us_max; /* time until a Raft log write is durable (fsync) */
     uint64_t lmdb_commits_total, lmdb_rows_total, lmdb_commit_us_last, lmdb_commit_us_max;
-    uint64_t lmdb_bytes, lmdb_pinned_bytes, lmdb_pinned_by_pid; /* pinned: by a foreign reader */
+    uint64_t lmdb_bytes, lmdb_pinned_bytes, lmdb_pinned_by_pid; /* pinned by an external reader */
     bool lmdb_no_space;
     uint64_t clean_rows, clean_bytes, dirty_rows, dirty_bytes, frozen_rows, frozen_bytes;
     uint64_t cache_hits_total, cache_misses_total;
-    /* this life */
+    /* since this start */
     enum vxc_node_beginning beginning;
-    uint64_t recovered_index, verified_rows; /* at the start */
+    uint64_t recovered_index, verified_rows; /* at startup */
     uint64_t ready_ms, uptime_ms;
     /* the cluster, as far as this node knows */
-    uint64_t members;         /* of the newest configuration; 0 = none yet, it joins */
-    uint64_t peers_connected; /* others that this node can send to */
+    uint64_t members;         /* in the latest configuration; 0 = still joining */
+    uint64_t peers_connected; /* members that this node can send to */
 };
 
-/* Fills in the first `size` bytes (sizeof *stats: a later version may have more fields).
- * VXC_EINVAL: not started. Any thread, driven. */
+/* Fills in the first `size` bytes of *stats. Pass sizeof *stats, because later versions may append
+ * fields. Errors: VXC_EINVAL (not started). Thread-safe while running. */
 int vxc_node_stats(struct vxc_node *node, struct vxc_node_stats *stats, size_t size);
 
 /* ---- readiness and metrics ---- */
 
-/* These are /readyz and /metrics of vxcd (docs/monitoring.md), for the program's own HTTP server.
- * Any thread, however the node is driven. Other threads than the driver wait for at most 1 s, also
- * when the loop hangs or is not dispatched, and may get values that are 200 ms old. */
+/* These functions provide vxcd's /readyz and /metrics (docs/monitoring.md) for the program's own
+ * HTTP server. They are thread-safe however the node is driven. Threads other than the driver
+ * thread wait for at most 1 s, even if the event loop hangs or is not dispatched, and may get
+ * values that are up to 200 ms old. */
 
-/* 0: the node should receive clients. Otherwise the text gives the reason. VXC_EBUSY: a readiness
- * check fails; VXC_ETIMEOUT: the loop does not answer, so the node is not live either; VXC_ECLOSED:
- * it was stopped or has ended; VXC_EINVAL: not started; VXC_ENOMEM. */
+/* Returns 0 if the node is ready for clients. Otherwise the message gives the reason: VXC_EBUSY (a
+ * readiness check fails), VXC_ETIMEOUT (the event loop is unresponsive, so the node is not live
+ * either), VXC_ECLOSED (stopped or failed), VXC_EINVAL (not started), VXC_ENOMEM. */
 int vxc_node_ready(struct vxc_node *node, struct vxc_error *err);
 
 enum vxc_readiness_format {
@@ -366,25 +392,27 @@ enum vxc_readiness_format {
     VXC_READINESS_JSON
 };
 
-/* The same with a report. `format` is an enum vxc_readiness_format. `exclude` lists checks to skip,
- * as in "disk_room,caught_up", or is NULL; an unknown name is VXC_EINVAL. With 0 and VXC_EBUSY,
- * *report goes to vxc_node_free_text(); otherwise it is NULL. */
+/* Like vxc_node_ready(), with a report. `format` is an enum vxc_readiness_format. `exclude` is NULL
+ * or a list of checks to skip, such as "disk_room,caught_up"; an unknown name is VXC_EINVAL. After
+ * 0 or VXC_EBUSY, release *report with vxc_node_free_text(); otherwise it is NULL. */
 int vxc_node_readiness(struct vxc_node *node, int format, const char *exclude, char **report,
                        struct vxc_error *err);
 
-/* All metrics in the Prometheus text format 0.0.4; *text goes to vxc_node_free_text(). If the node
- * does not answer, they are vxc_up 0 and those of the process. VXC_ENOMEM. */
+/* Returns all metrics in the Prometheus text format 0.0.4. Release *text with vxc_node_free_text().
+ * If the node is unresponsive, the text has only vxc_up 0 and the process metrics. Errors:
+ * VXC_ENOMEM. */
 int vxc_node_metrics(struct vxc_node *node, char **text, struct vxc_error *err);
 
-/* NULL is fine. */
+/* Frees a report or a metrics text. Accepts NULL. */
 void vxc_node_free_text(char *text);
 
 /* ---- snapshots ---- */
 
-/* What a snapshot file holds: all that was acknowledged before it was asked for, at one index. */
+/* Describes a snapshot: the state at one log index, which includes every write that was
+ * acknowledged before the snapshot was requested. */
 struct vxc_snapshot_info {
     uint8_t cluster_id[16];
-    uint64_t node_id; /* who saved it */
+    uint64_t node_id; /* the node that saved it */
     uint64_t index, term;
     uint64_t cluster_time_ms;
     uint64_t rows;
@@ -392,60 +420,69 @@ struct vxc_snapshot_info {
     uint8_t sha256[32]; /* as in the file's trailer */
 };
 
-/* Saves the state as the file `path` while the node goes on. The file is written aside, flushed,
- * read back and renamed, so it is there whole or not at all; an older one is replaced. After
- * success on_done comes exactly once, from the driver: with 0 and *info, or with a code and a
- * message that says why (VXC_ENOSPC, VXC_EREADONLY, VXC_EIO; VXC_ELOCKED: another process writes
- * this file; VXC_ECANCELED: the node stops). on_done may not call the node. `compression` is an
- * enum vxc_snapshot_compression (vxc.h). VXC_EINVAL; VXC_EBUSY: another snapshot is being saved;
- * VXC_ENOMEM. Any thread, driven. */
+/* Starts saving a snapshot to `path` while the node keeps running. The file is written under a
+ * temporary name, synced, verified and renamed, so it appears atomically and replaces any existing
+ * file. `compression` is an enum vxc_snapshot_compression (vxc.h).
+ *
+ * If this call succeeds, the driver thread calls on_done exactly once: with 0 and *info, or with a
+ * message and VXC_ENOSPC, VXC_EREADONLY, VXC_EIO, VXC_ELOCKED (another process is writing the file)
+ * or VXC_ECANCELED (the node is stopping). on_done must not call the node.
+ *
+ * Errors: VXC_EINVAL, VXC_EBUSY (another snapshot is being saved), VXC_ENOMEM. Thread-safe while
+ * running. */
 typedef void (*vxc_snapshot_cb)(void *data, int code, const struct vxc_snapshot_info *info,
                                 const char *message);
 int vxc_node_snapshot_begin(struct vxc_node *node, const char *path, int compression, void *data,
                             vxc_snapshot_cb on_done, struct vxc_error *err);
 
-/* The same, and waits for the end. A node that nobody else drives is driven meanwhile. info may be
- * NULL. Not from a callback. */
+/* Like vxc_node_snapshot_begin(), but waits for completion. If no other thread drives the node,
+ * this call drives it while it waits. info may be NULL. Must not be called from a callback. */
 int vxc_node_snapshot(struct vxc_node *node, const char *path, int compression,
                       struct vxc_snapshot_info *info, struct vxc_error *err);
 
 struct vxc_restore_options {
     size_t struct_size; /* set by vxc_restore_options() */
-    const char *path;   /* of the snapshot file */
-    const char *data;   /* data directory: absent or empty */
-    uint64_t node_id;   /* of the node that will start there; 1 */
+    const char *path;   /* the snapshot file */
+    const char *data;   /* data directory; must be empty or not exist */
+    uint64_t node_id;   /* id of the restored node; default 1 */
     void *data_of_progress;
-    /* NULL = not wanted. Bytes done of a step; false ends the work with VXC_ECANCELED. */
+    /* Optional. Reports the bytes completed in each step. Return false to cancel the restore with
+     * VXC_ECANCELED. */
     bool (*on_progress)(void *data_of_progress, int step, uint64_t done, uint64_t total);
-    /* NULL = a cluster of this node alone. Else the voters of the new cluster, as in
-     * "1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400", with node_id among them. Restore each of
-     * them from the same file with the same list, and they are one cluster. Its id and its next
-     * fencing token come from file and list alone, so a second restore of both gives the same
-     * cluster once more: never start a directory of the first one again. */
+    /* NULL restores a single-node cluster. Otherwise the voters of the new cluster, including
+     * node_id, as in "1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400". Nodes that are restored
+     * from the same file with the same list form one cluster. With several voters, the cluster id
+     * is derived from the file and the list, so restoring them again produces the same id: never
+     * start a directory of the earlier restore after that. */
     const char *initial_cluster;
 };
 
 struct vxc_restore_options vxc_restore_options(void);
 
-/* What a restore has made. */
+/* The result of a restore. */
 struct vxc_restore_report {
     uint8_t cluster_id[16];      /* of the new cluster */
-    uint8_t from_cluster_id[16]; /* of the one that the snapshot is of */
+    uint8_t from_cluster_id[16]; /* of the cluster that saved the snapshot */
     uint64_t from_index, from_term;
-    uint64_t index;      /* of the restored state */
-    uint64_t next_token; /* the fencing token that is given next, above all before */
-    /* what ended with the old cluster */
+    uint64_t index; /* of the restored state */
+    /* first fencing token, taken from the clock and above all known earlier ones; the first start
+     * computes it again */
+    uint64_t next_token;
+    /* what was discarded with the old cluster's sessions */
     uint64_t sessions, locks_held, locks_waiting, nodes, registrations, watches;
 };
 
-/* Makes the data directory of a new cluster from a snapshot file. VXC_EEXISTS: the folder is not
- * empty; VXC_ECRC, VXC_ECORRUPT: the file is damaged, and the text says at which byte;
- * VXC_EVERSION: a newer version wrote it; VXC_ENOTFOUND, VXC_ENOSPC, VXC_EREADONLY, VXC_EIO,
- * VXC_ECANCELED, VXC_EINVAL. After a failure the folder is as it was. If root restores into the
- * directory of another user, that user owns the files. report may be NULL. Any thread.
+/* Creates a data directory for a new cluster from a snapshot file. After a failure the directory is
+ * unchanged. If root restores into another user's directory, that user owns the files. report may
+ * be NULL. Thread-safe.
+ *
+ * Errors: VXC_EEXISTS (the directory is not empty), VXC_ECRC or VXC_ECORRUPT (the file is corrupt;
+ * the message gives the offset), VXC_EVERSION (a newer version wrote it), VXC_ENOTFOUND,
+ * VXC_ENOSPC, VXC_EREADONLY, VXC_EIO, VXC_ECANCELED, VXC_EINVAL.
  *
  * The new cluster has the snapshot's users, grants and tokens. Tokens, users and certificates that
- * were revoked, removed or refused later are accepted again until those changes are repeated. */
+ * were revoked or removed after the snapshot are accepted again until those changes are
+ * repeated. */
 int vxc_node_restore(const struct vxc_restore_options *options, struct vxc_restore_report *report,
                      struct vxc_error *err);
 
