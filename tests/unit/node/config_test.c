@@ -400,6 +400,7 @@ static void names_that_are_near_ours_are_told(void **state)
 {
     static const char *const good[][2] = {
         {"VERTX_CLUSTER_ENDPOINTS", "127.0.0.1:1"},
+        {"VERTX_CLUSTER_CONTEXT", "production"},
         {"VERTX_CLUSTER_FENCING_TOKEN", "7"},
         {"VERTX_CLUSTER_PORT_7400_TCP", "tcp://10.0.0.1:7400"},
         {"VERTX_CLUSTER_PORT_7400_TCP_ADDR", "10.0.0.1"},
