@@ -1,6 +1,6 @@
 #!/bin/bash
 # The catalogue that `vxc explain` has, docs/events.md, vxc/error.h and the enum of Java say the same.
-# `events.sh write` writes the tables of the page anew.
+# `events.sh write` regenerates the tables of the page.
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 export PATH=${VXC_BIN:-$root/build/release}:$PATH
 vxc explain -o json | python3 -c "$(cat <<'END'
@@ -38,12 +38,12 @@ def paired(row):
 
 
 tables = {
-    "events": table(("event", "level", "what it means", "what to do"),
+    "events": table(("event", "level", "meaning", "action"),
                     ((paired(r), r["level"], linked(r["means"]), linked(r["remedy"])) for r in of["event"])),
-    "errors": table(("code", "name", "what it means", "what to do"),
+    "errors": table(("code", "name", "meaning", "action"),
                     ((str(r["number"]), f"`{r['name']}` {r['text']}", linked(r["means"]), linked(r["remedy"]))
                      for r in of["error"])),
-    "statuses": table(("program", "status", "what it means", "what to do"),
+    "statuses": table(("program", "status", "meaning", "action"),
                       ((f"`{r['name']}`", str(r["number"]), linked(r["means"]), linked(r["remedy"]))
                        for r in of["exit"])),
 }
