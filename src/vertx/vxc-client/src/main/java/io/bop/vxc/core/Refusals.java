@@ -14,9 +14,6 @@ import io.bop.vxc.wire.Message;
  * recognized by the member list, which every authenticated client may read.
  */
 final class Refusals {
-    /** Named by the refusal of a resume, whose code is EBUSY so that clients of version 0.1 keep their session. */
-    private static final String CONNECTION_LIMIT = "user-connections";
-
     private final Core core;
     private String sessionDenial; // of a session request whose cause the member list will reveal; else null
     private boolean anyDenied; // since takeDenied
@@ -76,7 +73,7 @@ final class Refusals {
         if (error == VxcError.ENOTPRIMARY) {
             throw core.redirected(Replies.primary(m));
         }
-        if (error == VxcError.EBUSY && text.contains(CONNECTION_LIMIT)) {
+        if (Replies.isConnectionLimit(m)) {
             throw notAdmitted(VxcError.ELIMIT, text);
         }
         if (isForAWhile(error)) {

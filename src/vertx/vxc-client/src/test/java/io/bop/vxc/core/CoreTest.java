@@ -444,6 +444,20 @@ class CoreTest {
     }
 
     @Test
+    void theConnectionLimitIsRecognizedByItsNameInAnyWording() {
+        peer.wantSession(0);
+        peer.ready();
+        for (String text : new String[] {"user-connections", "raise user-connections for this user"}) {
+            peer.disconnect();
+            peer.connect();
+            peer.answerHello(true, "");
+            Asked resume = peer.take(Kind.SESSION_RESUME);
+            assertEquals(VxcError.ELIMIT, refused(() -> peer.error(resume, VxcError.EBUSY.code, text)));
+            assertEquals(42, peer.core.sessionId());
+        }
+    }
+
+    @Test
     void aForgedSecretLosesTheSession() {
         peer.wantSession(42);
         peer.connect();

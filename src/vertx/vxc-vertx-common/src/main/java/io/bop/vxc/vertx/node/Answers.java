@@ -33,7 +33,7 @@ final class Answers {
         CompletableFuture<JsonObject> health = Stages.unwrapped(node.health());
         Stages.whenDone(ask(), (info, failure) -> {
             if (failure != null) {
-                health.completeExceptionally(withPlace(failure));
+                health.completeExceptionally(withEndpoints(failure));
             }
         });
         long timer = node.vertx().setTimer(HEALTH_MS_MAX, fired -> health.completeExceptionally(new VertxException(
@@ -43,11 +43,9 @@ final class Answers {
         return health;
     }
 
-    /** A connection that stands but is silent has no reason of its own: then it is told who was asked. */
-    private Throwable withPlace(Throwable failure) {
-        String message = String.valueOf(failure.getMessage());
-        return node.config().server() != null || message.matches(".*:\\d+:.*")
-                ? failure
-                : new VertxException(message + ": the cluster at " + node.config().endpoints(), failure, true);
+    /** Adds the endpoints, because a timeout on an open connection does not name a server. */
+    private Throwable withEndpoints(Throwable failure) {
+        return node.config().server() != null ? failure : new VertxException(
+                failure.getMessage() + " (endpoints: " + node.config().endpoints() + ")", failure, true);
     }
 }
