@@ -10,8 +10,8 @@
   </parent>
 
   <artifactId>vxc-example-quarkus</artifactId>
-  <name>A clustered Quarkus application</name>
-  <description>java -jar target/quarkus-app/quarkus-run.jar, several times; docs/vertx.md tells about it.</description>
+  <name>vertx-cluster Quarkus example</name>
+  <description>A clustered Quarkus application; see docs/vertx.md.</description>
 
   <properties>
     <module.name>io.bop.vxc.example.quarkus</module.name>

@@ -10,8 +10,8 @@
   </parent>
 
   <artifactId>vxc-example</artifactId>
-  <name>A clustered Vert.x application in one jar</name>
-  <description>java -jar target/example.jar, several times; docs/vertx.md shows what it prints.</description>
+  <name>vertx-cluster Vert.x example</name>
+  <description>A clustered Vert.x application in one jar; see docs/vertx.md.</description>
 
   <properties>
     <module.name>io.bop.vxc.example</module.name>

@@ -10,8 +10,8 @@
   </parent>
 
   <artifactId>vxc-bench</artifactId>
-  <name>One Vert.x node under load, for tests/bench</name>
-  <description>Knows no cluster manager: it runs with the one that is on its class path, see managers.</description>
+  <name>vertx-cluster benchmark node</name>
+  <description>A Vert.x node for tests/bench. It uses the cluster manager on its class path; see managers.</description>
 
   <properties>
     <module.name>io.bop.vxc.bench</module.name>

@@ -10,7 +10,8 @@
   </parent>
 
   <artifactId>vxc-client</artifactId>
-  <name>Client of vertx-cluster: the JDK and nothing else</name>
+  <name>vertx-cluster Java client</name>
+  <description>An asynchronous client for vertx-cluster with no dependencies.</description>
 
   <properties>
     <module.name>io.bop.vxc</module.name>

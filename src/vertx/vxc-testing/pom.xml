@@ -10,8 +10,8 @@
   </parent>
 
   <artifactId>vxc-testing</artifactId>
-  <name>Real nodes for tests</name>
-  <description>Starts, kills and stops vxcd processes. The tests of all modules use it, so it depends on none.</description>
+  <name>vertx-cluster test support</name>
+  <description>Starts, stops and kills vxcd processes. All modules use it in tests, so it depends on none.</description>
 
   <properties>
     <module.name>io.bop.vxc.testing</module.name>

@@ -10,8 +10,9 @@
   </parent>
 
   <artifactId>vxc-vertx-common</artifactId>
-  <name>vertx-cluster for Vert.x: what both generations share</name>
-  <description>Compiled against Vert.x 4.5, and uses only what Vert.x 5 has too; vxc-vertx5 compiles it once more.</description>
+  <name>vertx-cluster common code for Vert.x 4 and 5</name>
+  <description>Compiled against Vert.x 4.5 and limited to APIs that Vert.x 5 also has; vxc-vertx5 compiles it
+    again.</description>
 
   <properties>
     <module.name>io.bop.vxc.vertx.common</module.name>

@@ -10,9 +10,9 @@
   </parent>
 
   <artifactId>vxc-vertx-scenarios</artifactId>
-  <name>What a cluster must survive</name>
-  <description>Faults and bad input against real nodes, for both generations: compiled against Vert.x 4.5, uses only what
-    Vert.x 5 has too. The modules of the generations run them.</description>
+  <name>vertx-cluster fault scenarios for Vert.x</name>
+  <description>Tests faults and invalid input against real vxcd nodes. Compiled against Vert.x 4.5 and limited to APIs
+    that Vert.x 5 also has. vxc-vertx4 and vxc-vertx5 run the scenarios.</description>
 
   <properties>
     <module.name>io.bop.vxc.vertx.scenarios</module.name>

@@ -10,8 +10,8 @@
   </parent>
 
   <artifactId>vxc-vertx-testing</artifactId>
-  <name>What runs upstream suites of Vert.x against real nodes</name>
-  <description>For both generations: it uses the client and the test engines, nothing of Vert.x.</description>
+  <name>vertx-cluster runner for the Vert.x test suites</name>
+  <description>Runs the upstream suites of Vert.x 4 and 5 against real vxcd nodes. It does not depend on Vert.x.</description>
 
   <properties>
     <module.name>io.bop.vxc.vertx.testing</module.name>

@@ -10,7 +10,8 @@
   </parent>
 
   <artifactId>vxc-vertx4</artifactId>
-  <name>The cluster manager for Vert.x 4</name>
+  <name>vertx-cluster cluster manager for Vert.x 4</name>
+  <description>A Vert.x 4.5 cluster manager backed by vertx-cluster.</description>
 
   <properties>
     <module.name>io.bop.vxc.vertx4</module.name>

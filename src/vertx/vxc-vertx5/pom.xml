@@ -10,7 +10,8 @@
   </parent>
 
   <artifactId>vxc-vertx5</artifactId>
-  <name>The cluster manager for Vert.x 5</name>
+  <name>vertx-cluster cluster manager for Vert.x 5</name>
+  <description>A Vert.x 5 cluster manager backed by vertx-cluster.</description>
 
   <properties>
     <module.name>io.bop.vxc.vertx5</module.name>

@@ -13,7 +13,7 @@ public final class Locks {
         try (VxcClient client = VxcClient.create(new VxcOptions(arguments[0]))) {
             client.openSession(20_000);
             client.lock("deploy").acquire(10_000).thenCompose(granted -> {
-                HeldLock lock = granted.orElseThrow(() -> new IllegalStateException("somebody else deploys"));
+                HeldLock lock = granted.orElseThrow(() -> new IllegalStateException("another deployment is running"));
                 lock.lost().thenAccept(reason -> System.out.println("stop: " + reason));
                 System.out.println("deploying under token " + lock.token());
                 return lock.release();

@@ -33,8 +33,8 @@ final class Admission {
             queue.add(call);
             queueBytes += call.size();
         } else {
-            throw VxcException.failed(VxcError.EBUSY, count + " calls with " + bytes + " bytes are under way already"
-                    + (queueMax == 0 ? "" : ", and " + queue.size() + " wait"));
+            throw VxcException.failed(VxcError.EBUSY, count + " calls (" + bytes + " bytes) are already in flight"
+                    + (queueMax == 0 ? "" : ", and " + queue.size() + " more are queued"));
         }
     }
 

@@ -16,7 +16,7 @@ final class Arguments {
     }
 
     static byte[] name(byte[] name) {
-        return bounded("a name", name, Limits.NAME_SIZE_MAX);
+        return bounded("name", name, Limits.NAME_SIZE_MAX);
     }
 
     /** EINVAL for half a surrogate pair: the encoder would make "?" of it, and different names the same. */
@@ -25,7 +25,7 @@ final class Arguments {
             if (Character.isSurrogate(name.charAt(i))) {
                 if (!Character.isSurrogatePair(name.charAt(i), i + 1 < name.length() ? name.charAt(i + 1) : 0)) {
                     throw VxcException.failed(VxcError.EINVAL,
-                            "a name with half a surrogate pair at its character " + i + ", which UTF-8 cannot hold");
+                            "name has an unpaired surrogate at index " + i + " and cannot be encoded as UTF-8");
                 }
                 i++;
             }
@@ -34,27 +34,29 @@ final class Arguments {
     }
 
     static byte[] key(byte[] key) {
-        return bounded("a key", Objects.requireNonNull(key, "key"), Limits.KEY_SIZE_MAX);
+        return bounded("key", Objects.requireNonNull(key, "key"), Limits.KEY_SIZE_MAX);
     }
 
     static byte[] value(byte[] value) {
-        return bounded("a value", Objects.requireNonNull(value, "value"), Limits.VALUE_SIZE_MAX);
+        return bounded("value", Objects.requireNonNull(value, "value"), Limits.VALUE_SIZE_MAX);
     }
 
     static byte[] info(byte[] info) {
-        return bounded("the info of a node", Objects.requireNonNull(info, "info"), Limits.INFO_SIZE_MAX);
+        return bounded("node info", Objects.requireNonNull(info, "info"), Limits.INFO_SIZE_MAX);
     }
 
     private static byte[] bounded(String what, byte[] bytes, int max) {
         if (bytes.length > max) {
-            throw VxcException.failed(VxcError.ETOOBIG, what + " of " + bytes.length + " bytes; at most " + max);
+            throw VxcException.failed(VxcError.ETOOBIG, what + " is too large: " + bytes.length + " bytes, the"
+                    + " limit is " + max);
         }
         return bytes;
     }
 
     static long ttl(long ttlMs) {
         if (ttlMs <= 0) {
-            throw new IllegalArgumentException("a TTL of " + ttlMs + " ms; without one an entry lives for ever");
+            throw new IllegalArgumentException("invalid TTL of " + ttlMs + " ms: it must be positive; omit it for an"
+                    + " entry that never expires");
         }
         return ttlMs;
     }

@@ -89,12 +89,13 @@ final class CredentialOptions {
                     + " conflict: configure TLS by a directory, by PKCS #12 stores or by an SSLContext");
         }
         if (keys != null && trust == null) {
-            throw new IllegalArgumentException("keyStore is set, but trustStore is not: it must contain the"
-                    + " certificate authorities of the nodes");
+            throw new IllegalArgumentException("keyStore is set, but trustStore is not: set it to a store with the CA"
+                    + " certificates of the nodes");
         }
         if (sources.isEmpty()) {
             if (tlsName != null) {
-                throw new IllegalArgumentException("tlsName is given, but not tls, trustStore or sslContext");
+                throw new IllegalArgumentException("tlsName is set, but TLS is not configured: set tls, trustStore or"
+                        + " sslContext");
             }
             return null;
         }

@@ -36,7 +36,7 @@ public abstract class Handle<H extends Handle<H>> {
     /** The same with another time limit for each call, in milliseconds. */
     public H withTimeout(long timeoutMs) {
         if (timeoutMs <= 0) {
-            throw new IllegalArgumentException("a time limit of " + timeoutMs + " ms");
+            throw new IllegalArgumentException("invalid timeout: " + timeoutMs + " ms");
         }
         return with(timeoutMs, stale);
     }

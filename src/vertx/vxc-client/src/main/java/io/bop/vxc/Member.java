@@ -23,7 +23,7 @@ public final class Member {
     static Member of(byte[] record) {
         Message info = Arguments.record(Kind.MEMBER_INFO, record);
         if (info.number("role") >= ROLES.length) {
-            throw VxcException.failed(VxcError.EPROTO, "a member in a role that is not known");
+            throw VxcException.failed(VxcError.EPROTO, "the server reported a member with an unknown role");
         }
         return new Member(info);
     }

@@ -97,7 +97,7 @@ public final class VxcClient implements AutoCloseable {
             client.loop.start();
             return client;
         } catch (IOException e) {
-            throw new UncheckedIOException("a client cannot be made", e);
+            throw new UncheckedIOException("cannot create the client", e);
         }
     }
 
@@ -183,7 +183,7 @@ public final class VxcClient implements AutoCloseable {
      */
     public CompletionStage<Long> openSession(long leaseMs, String name, long timeoutMs) {
         if (leaseMs < 0 || leaseMs > 0xffffffffL) {
-            throw new IllegalArgumentException("a lease of " + leaseMs + " ms");
+            throw new IllegalArgumentException("invalid session timeout: " + leaseMs + " ms");
         }
         return wantSession(0, new byte[0], 1, leaseMs, Arguments.utf8(name), timeoutMs);
     }
@@ -237,7 +237,8 @@ public final class VxcClient implements AutoCloseable {
      */
     public void doubtAhead(long aheadMs, long graceMs) {
         if (aheadMs < 0 || graceMs < 0 || graceMs > 0xffffffffL) {
-            throw new IllegalArgumentException("a doubt " + aheadMs + " ms ahead, with a grace of " + graceMs + " ms");
+            throw new IllegalArgumentException("invalid advance warning of " + aheadMs + " ms with a grace period of "
+                    + graceMs + " ms");
         }
         execute(nowMs -> core.doubtAhead(aheadMs, graceMs), () -> { });
     }

@@ -33,8 +33,8 @@ public final class VxcException extends RuntimeException {
 
     /** The retry of a write was denied, and the first attempt may have taken effect. The code is EUNKNOWN. */
     public static VxcException deniedOnRetry(String reason) {
-        return new VxcException(VxcError.EUNKNOWN, "denied when it was asked again (" + reason
-                + "); whether it took effect before is not known", true, true);
+        return new VxcException(VxcError.EUNKNOWN, "the retry was denied (" + reason
+                + "); the first attempt may have taken effect", true, true);
     }
 
     public VxcError error() {

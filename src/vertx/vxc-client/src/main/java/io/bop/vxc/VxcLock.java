@@ -33,7 +33,7 @@ public final class VxcLock extends Handle<VxcLock> {
      */
     public CompletionStage<Optional<HeldLock>> acquire(long waitMs) {
         if (waitMs < FOREVER) {
-            throw new IllegalArgumentException("a wait of " + waitMs + " ms");
+            throw new IllegalArgumentException("invalid lock wait time: " + waitMs + " ms");
         }
         try {
             checkName();

@@ -84,7 +84,7 @@ public final class VxcOptions {
      */
     public VxcOptions closeGraceMs(long graceMs) {
         if (graceMs < 0 || graceMs > 0xffffffffL) {
-            throw new IllegalArgumentException("a grace of " + graceMs + " ms");
+            throw new IllegalArgumentException("invalid grace period: " + graceMs + " ms");
         }
         this.closeGraceMs = graceMs;
         return this;
@@ -97,7 +97,7 @@ public final class VxcOptions {
      */
     public VxcOptions queueMax(int calls) {
         if (calls < 0) {
-            throw new IllegalArgumentException("a queue of " + calls + " calls");
+            throw new IllegalArgumentException("invalid queue size: " + calls + " calls");
         }
         this.queueMax = calls;
         return this;
@@ -189,7 +189,7 @@ public final class VxcOptions {
      */
     public VxcOptions tlsName(String name) {
         if (name.isEmpty() || name.chars().anyMatch(c -> c <= ' ')) {
-            throw new IllegalArgumentException("\"" + name + "\" is not a name that a certificate may have");
+            throw new IllegalArgumentException("\"" + name + "\" is not a valid name for a TLS certificate");
         }
         credentials.tlsName = name;
         return this;
@@ -246,14 +246,14 @@ public final class VxcOptions {
 
     private static String path(String option, String path) {
         if (Objects.requireNonNull(path, option).trim().isEmpty()) {
-            throw new IllegalArgumentException(option + " is empty: give a path, or do not set the option");
+            throw new IllegalArgumentException(option + " is empty: specify a path, or do not set the option");
         }
         return path;
     }
 
     private static long positive(long ms) {
         if (ms <= 0) {
-            throw new IllegalArgumentException("a time of " + ms + " ms");
+            throw new IllegalArgumentException("invalid duration: " + ms + " ms");
         }
         return ms;
     }

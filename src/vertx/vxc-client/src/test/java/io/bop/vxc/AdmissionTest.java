@@ -44,7 +44,7 @@ class AdmissionTest {
         List<ClientCall<?>> calls = enter(admission, Limits.PENDING_MAX + 100);
         assertEquals(Limits.PENDING_MAX, started.size());
         VxcException busy = assertThrows(VxcException.class, () -> admission.enter(call(1)));
-        assertTrue(busy.getMessage().contains("and 100 wait"), busy.getMessage());
+        assertTrue(busy.getMessage().contains("and 100 more are queued"), busy.getMessage());
         for (int i = 0; i < 100; i++) {
             admission.leave(calls.get(i));
         }

@@ -24,7 +24,7 @@ class ArgumentsTest {
         String name = new String[] {"ab\uD83D", "ab\uDE00", "ab\uDE00\uD83D", "ab\uD83Dc"}[which];
         VxcException failure = assertThrows(VxcException.class, () -> Arguments.utf8(name));
         assertEquals(VxcError.EINVAL, failure.error());
-        assertTrue(failure.getMessage().contains("at its character 2"), failure.getMessage());
+        assertTrue(failure.getMessage().contains("at index 2"), failure.getMessage());
     }
 
     @Test

@@ -178,6 +178,6 @@ class ClusterIdentityIT {
         awaitFailure(create(forwarded("unreachable").onlyGivenEndpoints()), unreachable, "not a configured endpoint");
 
         forwarding.put(primary.port, follower);
-        awaitFailure(client, unreachable, "the node that answers there is not the primary");
+        awaitFailure(client, unreachable, "the node at that address is not the primary");
     }
 }

@@ -178,7 +178,7 @@ class FaultsTest {
             untilClosed(socket);
         }); VxcClient client = client(server.endpoint(), TIMEOUT_MS)) {
             VxcException failure = failure(client.map("m").get(key()));
-            assertTrue(failure.getMessage().contains("a frame of"), failure.getMessage());
+            assertTrue(failure.getMessage().contains("invalid frame size of"), failure.getMessage());
         }
     }
 

@@ -94,7 +94,7 @@ public final class Caller extends VerticleBase {
 
     private Future<String> leader() {
         return map.get(LEADER).map(entry -> entry == null
-                ? "nobody leads"
+                ? "no leader"
                 : "leader " + entry.getString("node") + ", fencing token " + entry.getLong("token"));
     }
 

@@ -39,7 +39,7 @@ public final class Main {
             }
             new Main(options).run();
         } catch (Options.UsageException e) {
-            fail(USAGE, e.getMessage() + "; --help shows what there is");
+            fail(USAGE, e.getMessage() + "; see --help");
         }
     }
 
@@ -86,7 +86,7 @@ public final class Main {
             vertx.close().await(END_S_MAX, TimeUnit.SECONDS);
             say("left the cluster");
         } catch (TimeoutException e) {
-            say("cannot leave in " + END_S_MAX + " s; the cluster will notice by itself");
+            say("cannot leave the cluster within " + END_S_MAX + " s; the session will expire instead");
         }
     }
 

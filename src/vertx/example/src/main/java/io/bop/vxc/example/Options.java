@@ -9,14 +9,14 @@ final class Options {
     static final String HELP = String.join(System.lineSeparator(),
             "usage: java -jar example.jar [--endpoints HOST:PORT,...] [--once]",
             "",
-            "A clustered Vert.x application: start it several times. Each instance calls one of all of them once",
-            "a second, counts the calls of all, and one is the leader. Ctrl-C ends it.",
+            "A clustered Vert.x application; start several instances. Once a second, each instance calls one of",
+            "the instances and increments a shared counter. A lock elects a leader. Press Ctrl-C to exit.",
             "",
-            "  --endpoints HOST:PORT,...  nodes of the cluster; else VERTX_CLUSTER_ENDPOINTS, else 127.0.0.1:7400",
-            "  --once                     one round, then end",
-            "  --help                     show this",
+            "  --endpoints HOST:PORT,...  vxcd nodes (default: VERTX_CLUSTER_ENDPOINTS, or 127.0.0.1:7400)",
+            "  --once                     make one call, then exit",
+            "  --help                     show this help",
             "",
-            "Exit status: 0 done, 1 it failed, 2 usage, 3 no server reached, 130 Ctrl-C");
+            "Exit status: 0 success, 1 failure, 2 usage error, 3 no server reachable, 130 interrupted");
 
     private static final int JOIN_TIMEOUT_MS = 5000; // somebody looks on
 
@@ -41,7 +41,7 @@ final class Options {
             switch (option) {
                 case "--endpoints":
                     if (!rest.hasNext()) {
-                        throw new UsageException("--endpoints needs a value, as in 127.0.0.1:7400");
+                        throw new UsageException("--endpoints requires a value, such as 127.0.0.1:7400");
                     }
                     options.endpoints = rest.next();
                     break;

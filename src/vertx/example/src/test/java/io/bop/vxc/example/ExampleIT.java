@@ -212,12 +212,12 @@ class ExampleIT {
     void wrongUsageIsTold() throws Exception {
         Instance unknown = start("--endpoint=x");
         assertEquals(2, unknown.awaitEnd());
-        assertEquals("example: unknown option --endpoint=x; --help shows what there is" + System.lineSeparator(),
+        assertEquals("example: unknown option --endpoint=x; see --help" + System.lineSeparator(),
                 unknown.err());
 
         Instance noPort = start("--endpoints", "10.0.0.1");
         assertEquals(2, noPort.awaitEnd());
-        assertTrue(noPort.err().contains("\"10.0.0.1\" is not an endpoint; expected host:port"), noPort::err);
+        assertTrue(noPort.err().contains("\"10.0.0.1\" is not a valid endpoint; expected host:port"), noPort::err);
     }
 
     @Test

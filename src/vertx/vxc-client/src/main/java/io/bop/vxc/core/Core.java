@@ -139,8 +139,9 @@ public final class Core {
                 pending.move(p, State.WAITING);
                 p.retryMs = 0;
             } else {
-                fail(p, VxcException.unknown(VxcError.EUNKNOWN, "the connection broke before the answer (" + reason
-                        + "); whether it took effect is not known"));
+                fail(p, VxcException.unknown(VxcError.EUNKNOWN, "the connection was lost before the response"
+                        + " arrived (" + reason
+                        + "); the request may have taken effect"));
             }
         }
         out.clear();
@@ -175,7 +176,7 @@ public final class Core {
         }
         failDenied(nowMs);
         if (session.isOpen() && denial.hasLasted(session.leaseMs, nowMs)) {
-            loseSession("the session has expired while access was denied: " + reason.text());
+            loseSession("the session expired while access was denied: " + reason.text());
         }
         return delayMs;
     }
@@ -250,7 +251,7 @@ public final class Core {
         if (p != null && frameSize >= Limits.READ_SIZE) {
             fail(p, p.outOfMemory("receive the reply", true, cause));
         }
-        return VxcException.failed(VxcError.ENOMEM, "this JVM cannot receive a message: " + cause);
+        return VxcException.failed(VxcError.ENOMEM, "out of memory while receiving a message: " + cause);
     }
 
     /**
@@ -325,7 +326,7 @@ public final class Core {
         boolean writes = !read && !Operations.isOfMembers(call.kind);
         if (writes && (session.lost || session.closing)) {
             call.failed(isDenied() ? denial.reason() : VxcException.failed(VxcError.ESESSION,
-                    session.lost ? "the session is lost: open another one" : "the session is being closed"));
+                    session.lost ? "the session was lost: open a new session" : "the session is being closed"));
             return;
         }
         boolean sequenced = writes && call.kind != Kind.SESSION_CLOSE && session.sequences();
@@ -351,7 +352,7 @@ public final class Core {
             return;
         }
         if (p.state == State.WAITING && !p.everSent) {
-            fail(p, VxcException.failed(VxcError.ECANCELED, "canceled before it was sent"));
+            fail(p, VxcException.failed(VxcError.ECANCELED, "canceled before the request was sent"));
         } else if (p.kind == Kind.LOCK_ACQUIRE) {
             cancelAcquire(p, nowMs);
         }
@@ -402,7 +403,7 @@ public final class Core {
     /** EEXISTS when there is one. The wish is answered, or ends by its deadline. */
     public void openSession(SessionWish wish, long nowMs) {
         if (session.wanted) {
-            wish.failed(VxcException.failed(VxcError.EEXISTS, "the client has a session already"));
+            wish.failed(VxcException.failed(VxcError.EEXISTS, "the client already has a session"));
             return;
         }
         session = Session.wanted(wish, nowMs);
@@ -464,8 +465,8 @@ public final class Core {
     }
 
     private void giveUp(Locks.Held lock, long nowMs) {
-        listener.lockLost(lock.name, lock.token, "the session may be over: " + (isDenied()
-                ? "access is denied: " + denial.reason().text() : "nothing was heard of the cluster for too long"));
+        listener.lockLost(lock.name, lock.token, "the session may have expired: " + (isDenied()
+                ? "access is denied: " + denial.reason().text() : "the cluster has not responded for too long"));
         submit(givingBack(new Message(Kind.LOCK_RELEASE, lock.name, lock.token)), nowMs);
     }
 
@@ -486,7 +487,8 @@ public final class Core {
     private void giveUpSession() {
         VxcException failure = searching ? noPrimary()
                 : VxcException.failed(phase == Phase.DOWN ? VxcError.ECLOSED : VxcError.ETIMEOUT,
-                        "no session in time" + (trouble.isEmpty() ? ": the server does not answer" : because()));
+                        "timed out waiting for a session" + (trouble.isEmpty() ? ": the server is not responding"
+                                : because()));
         refuseSession(failure);
         if (phase == Phase.SESSION) {
             phase = Phase.READY; // a late answer is one to nobody
@@ -520,7 +522,7 @@ public final class Core {
                 boolean unknown = p.everSent || p.state != State.WAITING;
                 fail(p, unknown
                         ? VxcException.unknown(VxcError.EUNKNOWN,
-                                "the session was lost before the answer; whether it took effect is not known")
+                                "the session was lost before the response arrived; the request may have taken effect")
                         : VxcException.failed(VxcError.ESESSION, text));
             }
         }
@@ -631,15 +633,16 @@ public final class Core {
         } else if (unasked && p.busyCount > 0) {
             fail(p, VxcException.failed(VxcError.EBUSY, "the server is busy: try again later"));
         } else if (unasked || p.read) {
-            fail(p, VxcException.failed(VxcError.ETIMEOUT, "no answer in time" + because()));
+            fail(p, VxcException.failed(VxcError.ETIMEOUT, "timed out waiting for a response" + because()));
         } else {
-            fail(p, VxcException.unknown(VxcError.ETIMEOUT, "no answer in time; it may still take effect" + because()));
+            fail(p, VxcException.unknown(VxcError.ETIMEOUT, "timed out waiting for a response; the request may still"
+                    + " take effect" + because()));
         }
     }
 
     private VxcException noPrimary() {
         return VxcException.failed(VxcError.ENOTPRIMARY,
-                unreachablePrimary.isEmpty() ? "the cluster has no primary now" + because() : unreachablePrimary);
+                unreachablePrimary.isEmpty() ? "the cluster currently has no primary" + because() : unreachablePrimary);
     }
 
     private String because() {
@@ -762,8 +765,8 @@ public final class Core {
         }
         if (m.kind != Kind.SESSION_REPLY || m.number("session") == 0
                 || m.bytes("secret").length > Limits.SECRET_SIZE_MAX) {
-            throw VxcException.failed(VxcError.EPROTO, "the server answered a session request with " + m.kind
-                    + (m.kind == Kind.SESSION_REPLY ? " without id, or with a secret that is too long" : ""));
+            throw VxcException.failed(VxcError.EPROTO, "the server responded to a session request with " + m.kind
+                    + (m.kind == Kind.SESSION_REPLY ? " that has no session id or an oversized secret" : ""));
         }
         session.granted(m);
         denial.end();
@@ -787,7 +790,7 @@ public final class Core {
             return;
         }
         if (m.kind != p.kind.reply()) {
-            throw VxcException.failed(VxcError.EPROTO, p.kind + " was answered by " + m.kind);
+            throw VxcException.failed(VxcError.EPROTO, p.kind + " got an unexpected response: " + m.kind);
         }
         session.seen(p, m.number("index"));
         if (isQueued(p, frame, m)) {
@@ -862,7 +865,7 @@ public final class Core {
 
     private VxcException notPrimary() {
         return VxcException.failed(VxcError.ENOTPRIMARY, "node " + Long.toUnsignedString(server.nodeId())
-                + " is not the primary" + (primaryAddress.isEmpty() ? "" : "; it names " + primaryAddress));
+                + " is not the primary" + (primaryAddress.isEmpty() ? "" : "; it redirects to " + primaryAddress));
     }
 
     private int nextId() {

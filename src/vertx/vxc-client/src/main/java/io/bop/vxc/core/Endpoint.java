@@ -28,12 +28,12 @@ public final class Endpoint {
             Endpoint endpoint = parseOne(word.trim());
             if (endpoint == null) {
                 throw new IllegalArgumentException(
-                        "\"" + word + "\" is not an endpoint; expected host:port, as in 127.0.0.1:7400");
+                        "\"" + word + "\" is not a valid endpoint; expected host:port, such as 127.0.0.1:7400");
             }
             endpoints.add(endpoint);
         }
         if (endpoints.size() > Limits.ENDPOINTS_MAX) {
-            throw new IllegalArgumentException("more than " + Limits.ENDPOINTS_MAX + " endpoints");
+            throw new IllegalArgumentException("too many endpoints: the limit is " + Limits.ENDPOINTS_MAX);
         }
         return endpoints;
     }

@@ -57,7 +57,7 @@ final class Events {
                 core.finish(p, Core.notAcquired(m.number("index")));
                 break;
             default:
-                core.fail(p, VxcException.failed(VxcError.ECANCELED, "the wait for the lock was canceled"));
+                core.fail(p, VxcException.failed(VxcError.ECANCELED, "the lock request was canceled"));
                 break;
         }
     }

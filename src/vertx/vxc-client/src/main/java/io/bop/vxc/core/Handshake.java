@@ -50,10 +50,10 @@ final class Handshake {
     ServerInfo accept(Message reply) {
         VxcError error = Replies.error(reply);
         if (error != null) {
-            throw VxcException.failed(error, "the server refused the hello: " + Replies.text(reply));
+            throw VxcException.failed(error, "the server rejected the handshake: " + Replies.text(reply));
         }
         if (reply.kind != Kind.HELLO_REPLY) {
-            throw VxcException.failed(VxcError.EPROTO, "the server answered hello with " + reply.kind);
+            throw VxcException.failed(VxcError.EPROTO, "unexpected response to the handshake: " + reply.kind);
         }
         if (check != null) {
             check.verify(reply.bytes("cluster_id"));

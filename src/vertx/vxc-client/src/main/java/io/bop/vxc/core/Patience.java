@@ -259,6 +259,6 @@ final class Patience {
             silentCount = nodeId == silentNode ? silentCount + 1 : 1;
             silentNode = nodeId;
         }
-        throw VxcException.failed(VxcError.ETIMEOUT, "the server is silent for " + (nowMs - heardMs) + " ms");
+        throw VxcException.failed(VxcError.ETIMEOUT, "the server has not responded for " + (nowMs - heardMs) + " ms");
     }
 }

@@ -46,7 +46,7 @@ final class Pending {
     }
 
     VxcException outOfMemory(String step, boolean sent, OutOfMemoryError cause) {
-        String text = "this JVM cannot " + step + " (" + cause + "); request less at a time, or raise -Xmx";
+        String text = "out of memory: cannot " + step + " (" + cause + "); request less data at a time, or raise -Xmx";
         return sent && !read ? VxcException.unknown(VxcError.ENOMEM, text) : VxcException.failed(VxcError.ENOMEM, text);
     }
 

@@ -20,7 +20,7 @@ final class Redirect {
         follower = from;
         primary = named;
         if (from.equals(named)) {
-            failure = "the node that answers there is not the primary";
+            failure = "the node at that address is not the primary";
         }
     }
 

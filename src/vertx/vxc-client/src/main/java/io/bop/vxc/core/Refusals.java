@@ -57,7 +57,8 @@ final class Refusals {
                     p.retryMs = 0;
                 }
             }
-            throw authenticated ? VxcException.failed(VxcError.ECLOSED, "the user was changed")
+            throw authenticated ? VxcException.failed(VxcError.ECLOSED, "the user was modified, so the client must"
+                    + " authenticate again")
                     : notAdmitted(VxcError.EDENIED, Replies.text(m));
         }
         core.denial.end();
@@ -77,7 +78,7 @@ final class Refusals {
             throw notAdmitted(VxcError.ELIMIT, text);
         }
         if (isForAWhile(error)) {
-            throw VxcException.failed(error, "no session yet: " + text);
+            throw VxcException.failed(error, "the session is not available yet: " + text);
         }
         if (error == VxcError.EDENIED) {
             sessionDenial = text;

@@ -160,7 +160,7 @@ public final class Connection {
         }
         String problem = credentials.problem();
         VxcException reason = problem.isEmpty() ? denial
-                : VxcException.failed(denial.error(), denial.text() + " (not reloaded: " + problem + ")");
+                : VxcException.failed(denial.error(), denial.text() + " (credentials not reloaded: " + problem + ")");
         dueMs = Math.max(dueMs, nowMs + core.denied(reason, nowMs));
         pollMs = nowMs + Limits.CREDENTIALS_POLL_MS;
     }
@@ -185,7 +185,7 @@ public final class Connection {
 
     private void resolved(Endpoint place, InetAddress[] found, Throwable problem) {
         if (problem != null || found.length == 0) {
-            failure = place.host + " is not the name of a host that can be found";
+            failure = "cannot resolve the host name " + place.host;
             return;
         }
         resolving = false;
@@ -200,7 +200,7 @@ public final class Connection {
             drop(VxcError.ECLOSED, failure, nowMs);
         } else if (nowMs >= dueMs) {
             namesAreSilent = true;
-            drop(VxcError.ECLOSED, "its name could not be looked up in time", nowMs);
+            drop(VxcError.ECLOSED, "timed out resolving the host name", nowMs);
         }
     }
 
@@ -239,8 +239,8 @@ public final class Connection {
                 greeting = true;
                 dueMs = nowMs + router.greetMs(left == 0);
             } else if (nowMs >= dueMs) {
-                leaveAddress(VxcError.ETIMEOUT, greeting ? "no end of the TLS handshake in time"
-                        : "no answer to the connection attempt", nowMs);
+                leaveAddress(VxcError.ETIMEOUT, greeting ? "the TLS handshake timed out"
+                        : "the connection attempt timed out", nowMs);
             }
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             leaveAddress(e instanceof ProtocolException ? VxcError.EPROTO : VxcError.ECLOSED, reason(e), nowMs);
@@ -254,7 +254,7 @@ public final class Connection {
         } else if (link.isPrivate()) {
             core.connected(nowMs, token);
         } else {
-            drop(VxcError.EDENIED, "a token is sent over TLS or to this machine alone: set tls", nowMs);
+            drop(VxcError.EDENIED, "cannot send a token in plaintext to a remote host: set the tls option", nowMs);
         }
     }
 

@@ -47,9 +47,9 @@ public final class KeyStoreFile {
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
             if (e.getCause() instanceof UnrecoverableKeyException) {
                 throw new IOException(file + ": " + (passwordFile != null ? "the password in " + passwordFile
-                        + " is wrong" : password != null ? "the password is wrong" : "it needs a password"), e);
+                        + " is wrong" : password != null ? "the password is wrong" : "a password is required"), e);
             }
-            throw new IOException(file + ": it is not a PKCS #12 store that this Java can read (" + e + ")", e);
+            throw new IOException(file + ": not a PKCS #12 store that this Java version can read (" + e + ")", e);
         }
     }
 }

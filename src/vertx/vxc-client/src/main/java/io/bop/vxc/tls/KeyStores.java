@@ -47,8 +47,8 @@ final class KeyStores extends TlsSource {
             }
             return new TlsFiles(trust.file, trusted, keys.file, chain, key);
         } catch (GeneralSecurityException e) {
-            throw new IOException(keys.file + ": the private key cannot be read; it must have the password of the"
-                    + " store (" + e.getMessage() + ")", e);
+            throw new IOException(keys.file + ": cannot read the private key; its password must be the same as the"
+                    + " store's (" + e.getMessage() + ")", e);
         }
     }
 
@@ -64,8 +64,8 @@ final class KeyStores extends TlsSource {
             throw new IOException(trust.file + ": " + e.getMessage(), e);
         }
         if (found.isEmpty()) {
-            throw new IOException(trust.file + ": it contains no trusted certificate; add ca.crt with keytool"
-                    + " -importcert");
+            throw new IOException(trust.file + ": the trust store contains no trusted certificate; add ca.crt with"
+                    + " keytool -importcert");
         }
         return found;
     }

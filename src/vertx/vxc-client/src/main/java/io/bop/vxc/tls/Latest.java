@@ -40,7 +40,7 @@ final class Latest<T> {
         } catch (IOException e) {
             if (!e.getMessage().equals(complaint)) {
                 complaint = e.getMessage();
-                LOG.warning(complaint + "; what was read before stays in use");
+                LOG.warning(complaint + "; continuing with the previously loaded credentials");
             }
         }
         return good;

@@ -54,7 +54,7 @@ final class NodeCertificate {
 
     static CertificateException outOfDate(String description, X509Certificate certificate) {
         return new CertificateException(
-                description + " " + Chain.dateProblem(certificate) + "; the clock here says " + Instant.now());
+                description + " " + Chain.dateProblem(certificate) + "; the local time is " + Instant.now());
     }
 
     static String describe(X509Certificate certificate) {

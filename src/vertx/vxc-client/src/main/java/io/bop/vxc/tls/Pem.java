@@ -66,14 +66,14 @@ final class Pem {
                 encrypted = true;
             }
         }
-        throw problem("the block " + label + " that begins in line " + (begin + 1) + " has no end", null);
+        throw problem("the " + label + " block that starts at line " + (begin + 1) + " has no END line", null);
     }
 
     private byte[] decode(String base64, String label, int begin) throws IOException {
         try {
             return Base64.getDecoder().decode(base64);
         } catch (IllegalArgumentException e) {
-            throw problem("the block " + label + " that begins in line " + (begin + 1) + " is not base64", e);
+            throw problem("the " + label + " block that starts at line " + (begin + 1) + " is not valid base64", e);
         }
     }
 
@@ -86,7 +86,7 @@ final class Pem {
             }
         }
         if (found.isEmpty()) {
-            throw problem("there is no certificate in it; expected -----BEGIN CERTIFICATE-----", null);
+            throw problem("no certificate found; expected -----BEGIN CERTIFICATE-----", null);
         }
         return found;
     }
@@ -96,7 +96,7 @@ final class Pem {
             return (X509Certificate) CertificateFactory.getInstance("X.509")
                     .generateCertificate(new ByteArrayInputStream(block.bytes));
         } catch (CertificateException e) {
-            throw problem("certificate " + number + " in it cannot be read: " + e.getMessage(), e);
+            throw problem("cannot parse certificate " + number + ": " + e.getMessage(), e);
         }
     }
 
@@ -108,13 +108,12 @@ final class Pem {
                 parameters = block.bytes;
             } else if (block.label.endsWith("PRIVATE KEY")) {
                 if (block.bytes == null) {
-                    throw problem("the key is encrypted, and nobody can be asked for its password; expected it as"
-                            + " openssl pkey writes it", null);
+                    throw problem("encrypted private keys are not supported; decrypt the key with openssl pkey", null);
                 }
                 return key(block, parameters);
             }
         }
-        throw problem("there is no private key in it; expected -----BEGIN PRIVATE KEY-----", null);
+        throw problem("no private key found; expected -----BEGIN PRIVATE KEY-----", null);
     }
 
     private PrivateKey key(Block block, byte[] parameters) throws IOException {
@@ -127,10 +126,10 @@ final class Pem {
                 case "EC PRIVATE KEY":
                     return PrivateKeys.ofPkcs8(PrivateKeys.headedEc(block.bytes, parameters));
                 default:
-                    throw new IllegalArgumentException("keys of the kind " + block.label + " are not used by TLS");
+                    throw new IllegalArgumentException("the key type " + block.label + " is not supported for TLS");
             }
         } catch (IllegalArgumentException e) {
-            throw problem("the key cannot be read: " + e.getMessage(), e);
+            throw problem("cannot parse the private key: " + e.getMessage(), e);
         }
     }
 

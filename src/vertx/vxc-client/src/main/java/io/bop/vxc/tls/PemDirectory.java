@@ -25,7 +25,7 @@ final class PemDirectory extends TlsSource {
     @Override
     byte[][] load() throws IOException {
         if (!Files.isDirectory(directory)) {
-            throw new IOException(directory + ": there is no such folder; expected one with ca.crt, and perhaps"
+            throw new IOException(directory + ": no such directory; expected a directory with ca.crt and, optionally,"
                     + " tls.crt and tls.key");
         }
         return new byte[][] {SmallFile.read(authorities, FILE_SIZE_MAX), optional(certificate), optional(key)};
@@ -39,8 +39,9 @@ final class PemDirectory extends TlsSource {
     @Override
     TlsFiles parse(byte[][] loaded) throws IOException {
         if ((loaded[1] == null) != (loaded[2] == null)) {
-            throw new IOException((loaded[1] == null ? certificate : key) + ": there is no such file, but "
-                    + (loaded[1] == null ? key : certificate).getFileName() + " is there");
+            throw new IOException((loaded[1] == null ? certificate : key) + ": no such file, although "
+                    + (loaded[1] == null ? key : certificate).getFileName() + " exists; a client certificate"
+                    + " requires both");
         }
         List<X509Certificate> trusted = new Pem(authorities, loaded[0]).certificates();
         if (loaded[1] == null) {
@@ -49,7 +50,7 @@ final class PemDirectory extends TlsSource {
         List<X509Certificate> chain = new Pem(certificate, loaded[1]).certificates();
         PrivateKey secret = new Pem(key, loaded[2]).key();
         if (!PrivateKeys.fit(secret, chain.get(0).getPublicKey())) {
-            throw new IOException(key + ": this is not the key of the first certificate in " + certificate);
+            throw new IOException(key + ": the key does not match the first certificate in " + certificate);
         }
         return new TlsFiles(authorities, trusted, certificate, chain, secret);
     }

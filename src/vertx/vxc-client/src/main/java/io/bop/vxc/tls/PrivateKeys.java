@@ -43,7 +43,8 @@ final class PrivateKeys {
                 // of another algorithm, perhaps
             }
         }
-        throw new IllegalArgumentException("it is damaged, or neither of RSA nor of a curve that this Java knows");
+        throw new IllegalArgumentException("the key is corrupt, or is neither an RSA key nor on a curve that this Java"
+                + " version supports");
     }
 
     /** PKCS #8 of PKCS #1. */
@@ -69,10 +70,10 @@ final class PrivateKeys {
                 }
             }
         } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("it is damaged", e);
+            throw new IllegalArgumentException("the key is corrupt", e);
         }
         if (curve == null) {
-            throw new IllegalArgumentException("it does not name its curve");
+            throw new IllegalArgumentException("the key does not specify a named curve");
         }
         return headed(join(EC, curve), key);
     }
@@ -84,7 +85,7 @@ final class PrivateKeys {
     /** Takes an element of DER, which must have that tag. */
     private static ByteBuffer value(ByteBuffer in, int tag) {
         if ((in.get() & 0xff) != tag) {
-            throw new IllegalArgumentException("it is damaged");
+            throw new IllegalArgumentException("the key is corrupt");
         }
         int size = in.get() & 0xff;
         if (size >= 0x80) {
@@ -107,7 +108,7 @@ final class PrivateKeys {
     private static byte[] element(int tag, byte[] value) {
         int size = value.length;
         if (size >= 1 << 16) {
-            throw new IllegalArgumentException("it is too long");
+            throw new IllegalArgumentException("the key is too long");
         }
         byte[] head = size < 0x80 ? new byte[] {(byte) tag, (byte) size}
                 : size < 0x100 ? new byte[] {(byte) tag, (byte) 0x81, (byte) size}

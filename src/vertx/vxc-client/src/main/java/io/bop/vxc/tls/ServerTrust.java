@@ -73,7 +73,8 @@ final class ServerTrust extends X509ExtendedTrustManager {
                     .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
         } else if (anchor.getBasicConstraints() < path.size() - 1
                 || anchor.getKeyUsage() != null && !anchor.getKeyUsage()[KEY_CERT_SIGN]) {
-            throw new CertPathValidatorException(NodeCertificate.names(anchor) + " may not issue this chain");
+            throw new CertPathValidatorException(NodeCertificate.names(anchor) + " is not permitted to issue this"
+                    + " certificate chain");
         }
     }
 
@@ -86,8 +87,8 @@ final class ServerTrust extends X509ExtendedTrustManager {
                     : server + " depends on the certificate for " + NodeCertificate.names(invalid) + ", which",
                     invalid);
         }
-        return new CertificateException(chain.isTrusted() ? server + " is not accepted: " + failure.getMessage()
-                : server + " leads to " + chain.last().getIssuerX500Principal() + ", which is not in " + file);
+        return new CertificateException(chain.isTrusted() ? server + " was rejected: " + failure.getMessage()
+                : server + " chains to the CA " + chain.last().getIssuerX500Principal() + ", which is not in " + file);
     }
 
     @Override
@@ -107,7 +108,7 @@ final class ServerTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind) throws CertificateException {
-        throw new CertificateException("a client accepts no connections");
+        throw new CertificateException("this trust manager verifies only servers, not clients");
     }
 
     @Override

@@ -31,13 +31,13 @@ final class SmallFile {
             for (int size = in.read(block); size >= 0; size = in.read(block)) {
                 all.write(block, 0, size);
                 if (all.size() > sizeMax) {
-                    throw new IOException("it has more than " + sizeMax + " bytes");
+                    throw new IOException("the file is larger than " + sizeMax + " bytes");
                 }
             }
         } catch (NoSuchFileException e) {
-            throw new IOException(file + ": there is no such file", e);
+            throw new IOException(file + ": no such file", e);
         } catch (AccessDeniedException e) {
-            throw new IOException(file + ": this process may not read it", e);
+            throw new IOException(file + ": permission denied", e);
         } catch (IOException e) {
             throw new IOException(file + ": " + e.getMessage(), e);
         }

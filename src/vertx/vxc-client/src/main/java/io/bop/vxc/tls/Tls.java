@@ -73,7 +73,7 @@ public final class Tls {
             }
             engine.setSSLParameters(parameters);
             if (Arrays.stream(engine.getEnabledCipherSuites()).noneMatch(Tls::isOfProtocol)) {
-                throw new IllegalArgumentException("none of its cipher suites is enabled");
+                throw new IllegalArgumentException("no TLS 1.3 cipher suite is enabled");
             }
             return engine;
         } catch (IllegalArgumentException | IllegalStateException | UnsupportedOperationException e) {

@@ -36,14 +36,14 @@ final class TlsFiles {
      */
     void checkReplaces(TlsFiles old) throws IOException {
         if (!hasValidAuthority() && old.hasValidAuthority()) {
-            throw new IOException(authoritiesFile + ": none of its authorities is valid: the certificate for "
+            throw new IOException(authoritiesFile + ": no CA certificate is currently valid: the certificate for "
                     + NodeCertificate.names(authorities.get(0)) + " " + Chain.dateProblem(authorities.get(0)));
         }
         if (old.certificates == null) {
             return;
         }
         if (certificates == null) {
-            throw new IOException(old.certificateFile + ": the client's certificate and key have disappeared");
+            throw new IOException(old.certificateFile + ": the client certificate and key no longer exist");
         }
         Chain before = new Chain(old.certificates, old.authorities);
         if (before.firstInvalid() != null) {
@@ -58,13 +58,14 @@ final class TlsFiles {
         if (!NodeCertificate.hasClientName(certificates.get(0))
                 && NodeCertificate.hasClientName(old.certificates.get(0))) {
             throw new IOException(certificateFile + ": the certificate has no DNS or URI subject alternative name, so"
-                    + " it identifies no user");
+                    + " it cannot identify a user");
         }
         // Clients may have another authority than nodes, so the issuer need not be among the trusted ones.
         boolean complete = chain.isComplete() && (!chain.isLoneSelfSigned() || before.isLoneSelfSigned());
         if (!chain.isTrusted() && !complete && !chain.endsLike(before) && !old.denied) {
-            throw new IOException(certificateFile + ": its chain ends at the unknown issuer "
-                    + chain.last().getIssuerX500Principal() + "; add the missing certificates to it");
+            throw new IOException(certificateFile + ": the certificate chain ends at the unknown issuer "
+                    + chain.last().getIssuerX500Principal() + "; append the missing intermediate certificates to"
+                    + " the file");
         }
     }
 
@@ -80,10 +81,10 @@ final class TlsFiles {
                     new TrustManager[] {new ServerTrust(authorities, authoritiesFile, serverName)}, null);
             return context;
         } catch (NoSuchAlgorithmException e) {
-            throw new IOException("Java " + System.getProperty("java.version") + " has no TLS 1.3; Java 8 has it from"
-                    + " update 272 on (Oracle's from 261), and so has every newer one from 11 on", e);
+            throw new IOException("Java " + System.getProperty("java.version") + " does not support TLS 1.3; use Java"
+                    + " 8u272 (Oracle: 8u261), or Java 11 or later", e);
         } catch (GeneralSecurityException e) {
-            throw new IOException("TLS cannot be used: " + e.getMessage(), e);
+            throw new IOException("cannot initialize TLS: " + e.getMessage(), e);
         }
     }
 }

@@ -127,7 +127,7 @@ final class TlsLink implements Link {
             heard = true;
             int first = arrived.get(arrived.position());
             if (first < RECORD_MIN || first > RECORD_MAX) {
-                throw new ProtocolException("the server does not speak TLS");
+                throw new ProtocolException("the server does not use TLS");
             }
         }
         Status status = open(opened).getStatus();
@@ -135,7 +135,7 @@ final class TlsLink implements Link {
             return true; // look again
         }
         if (ended || status == Status.CLOSED) {
-            throw new EOFException("the server closed the connection in the TLS handshake");
+            throw new EOFException("the server closed the connection during the TLS handshake");
         }
         return status == Status.OK;
     }
@@ -165,7 +165,8 @@ final class TlsLink implements Link {
             }
         }
         String text = String.valueOf(failure.getMessage());
-        return text.endsWith("protocol_version") ? "the server has no TLS, or none of version 1.3 (" + text + ")"
+        return text.endsWith("protocol_version") ? "the server does not use TLS, or does not support TLS 1.3 (" + text
+                + ")"
                 : "the TLS handshake failed: " + text;
     }
 
@@ -186,7 +187,7 @@ final class TlsLink implements Link {
                 emptied = arrived.limit() < arrived.capacity();
             } else if (result.getStatus() == Status.BUFFER_OVERFLOW) {
                 if (open(opened).getStatus() != Status.OK) {
-                    throw new IOException("the server sends records that are too long");
+                    throw new IOException("the server sent an oversized TLS record");
                 }
                 takeOpened(to);
             } else if (result.getStatus() == Status.CLOSED) {

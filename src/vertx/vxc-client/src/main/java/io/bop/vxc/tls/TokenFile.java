@@ -28,8 +28,8 @@ public final class TokenFile implements Supplier<byte[]> {
             throw new IOException(file + ": the token file is empty");
         }
         if (!isToken(text)) {
-            throw new IOException(file + ": there is no token in it; expected one line, NAME.SECRET, with a secret of"
-                    + " 43 characters");
+            throw new IOException(file + ": no valid token found; expected one line, NAME.SECRET, with a secret of 43"
+                    + " characters");
         }
         byte[] token = text.getBytes(UTF_8);
         return Arrays.equals(token, before) ? before : token;

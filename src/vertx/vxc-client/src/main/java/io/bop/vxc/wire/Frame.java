@@ -14,7 +14,7 @@ import java.util.zip.CRC32;
  * {@link VxcException}; the bytes behind them cannot be trusted then. Not to be changed once made.
  */
 public final class Frame {
-    private static final String NO_SERVER = ": what answers there is no vxcd, or the stream is damaged";
+    private static final String NO_SERVER = ": the server is not vxcd, or the stream is corrupt";
 
     public static final int REQUEST = 1;
     public static final int RESPONSE = 2;
@@ -50,7 +50,7 @@ public final class Frame {
         boolean sequenced = (flags & SEQUENCED) != 0;
         int head = sequenced ? HEADER_SIZE + SEQUENCED_SIZE : HEADER_SIZE;
         if (size < head) {
-            throw VxcException.failed(VxcError.EPROTO, "a sequenced frame without sequence");
+            throw VxcException.failed(VxcError.EPROTO, "a sequenced frame has no sequence number");
         }
         sequence = sequenced ? in.getLong(start + HEADER_SIZE) : 0;
         floor = sequenced ? in.getLong(start + HEADER_SIZE + 8) : 0;
@@ -74,10 +74,10 @@ public final class Frame {
         }
         long size = in.getInt(start + AT_SIZE) & 0xffffffffL;
         if (size < HEADER_SIZE) {
-            throw VxcException.failed(VxcError.EPROTO, "a frame of " + size + " bytes" + NO_SERVER);
+            throw VxcException.failed(VxcError.EPROTO, "invalid frame size of " + size + " bytes" + NO_SERVER);
         }
         if (size > Limits.FRAME_SIZE_MAX) {
-            throw VxcException.failed(VxcError.ETOOBIG, "a frame of " + size + " bytes" + NO_SERVER);
+            throw VxcException.failed(VxcError.ETOOBIG, "invalid frame size of " + size + " bytes" + NO_SERVER);
         }
         if (in.remaining() < size) {
             return null;
@@ -85,11 +85,11 @@ public final class Frame {
         // The checksum comes before the version: a flipped bit is damage, not a newer server.
         int checksum = checksum(in.array(), in.arrayOffset() + start, (int) size);
         if (checksum != in.getInt(start)) {
-            throw VxcException.failed(VxcError.ECRC, "a frame whose checksum is wrong");
+            throw VxcException.failed(VxcError.ECRC, "frame checksum mismatch");
         }
         int version = in.get(start + 8) & 0xff;
         if (version != VERSION) {
-            throw VxcException.failed(VxcError.EVERSION, "a frame of protocol version " + version);
+            throw VxcException.failed(VxcError.EVERSION, "unsupported protocol version " + version);
         }
         Frame frame = new Frame(in, start, (int) size);
         in.position(start + frame.size);
@@ -137,7 +137,7 @@ public final class Frame {
         int head = sequenced ? HEADER_SIZE + SEQUENCED_SIZE : HEADER_SIZE;
         if (payload.length > Limits.FRAME_SIZE_MAX - head) {
             throw VxcException.failed(VxcError.ETOOBIG,
-                    "the request does not fit a frame of " + Limits.FRAME_SIZE_MAX + " bytes");
+                    "the request exceeds the frame size limit of " + Limits.FRAME_SIZE_MAX + " bytes");
         }
         ByteBuffer out = ByteBuffer.allocate(head + payload.length).order(ByteOrder.LITTLE_ENDIAN);
         out.putInt(0).putInt(out.capacity()); // the checksum comes last

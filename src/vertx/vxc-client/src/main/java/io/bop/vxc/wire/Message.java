@@ -37,7 +37,7 @@ public final class Message {
     public static Message decode(int number, byte[] bytes, int offset, int size) {
         Kind kind = Kind.of(number);
         if (kind == null) {
-            throw VxcException.failed(VxcError.EKIND, "message kind " + number + " is not known");
+            throw VxcException.failed(VxcError.EKIND, "unknown message kind " + number);
         }
         return new Message(kind, new Reader(bytes, offset, size).fields(kind.fields, kind.isExtension()));
     }

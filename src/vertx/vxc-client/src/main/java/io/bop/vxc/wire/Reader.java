@@ -75,7 +75,7 @@ final class Reader {
     }
 
     private static VxcException malformed() {
-        return VxcException.failed(VxcError.EPROTO, "the payload does not parse");
+        return VxcException.failed(VxcError.EPROTO, "malformed message payload");
     }
 
     private void need(long size) {

@@ -181,7 +181,7 @@ class CoreTest {
         peer.disconnect();
         peer.connect();
         peer.tick(500);
-        assertEquals("ETIMEOUT: no answer in time: broken", call.failure.getMessage());
+        assertEquals("ETIMEOUT: timed out waiting for a response: broken", call.failure.getMessage());
     }
 
     @Test
@@ -192,12 +192,12 @@ class CoreTest {
         peer.disconnect();
         peer.disconnect();
         peer.tick(500);
-        assertEquals("ETIMEOUT: no answer in time: version 9 is spoken here", call.failure.getMessage());
+        assertEquals("ETIMEOUT: timed out waiting for a response: version 9 is spoken here", call.failure.getMessage());
         peer.ready();
         Noted next = peer.call(500, false, Kind.COUNTER_GET, (Object) bytes("c"));
         peer.disconnect();
         peer.tick(500);
-        assertEquals("ETIMEOUT: no answer in time: broken", next.failure.getMessage());
+        assertEquals("ETIMEOUT: timed out waiting for a response: broken", next.failure.getMessage());
     }
 
     @Test

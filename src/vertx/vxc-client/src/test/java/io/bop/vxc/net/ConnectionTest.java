@@ -292,7 +292,7 @@ class ConnectionTest implements CoreListener {
         Add denied = new Add(5000);
         until(denied::isOver, 1000);
         assertTrue(denied.outcome.toString().matches(
-                "EDENIED: 10\\.0\\.0\\.1:[12]: the server refused the hello: nobody"), denied.outcome.toString());
+                "EDENIED: 10\\.0\\.0\\.1:[12]: the server rejected the handshake: nobody"), denied.outcome.toString());
         nodes.get(1).denies = false;
         until(core::isReady, 2 * Limits.DENIED_MS_MAX);
         Add again = new Add(5000);
@@ -404,7 +404,7 @@ class ConnectionTest implements CoreListener {
         nodes.get(1).up = false;
         Add add = new Add(2000);
         until(add::isOver, 2001);
-        assertEquals("ETIMEOUT: no answer in time: 10.0.0.1:1: Connection refused", add.outcome);
+        assertEquals("ETIMEOUT: timed out waiting for a response: 10.0.0.1:1: Connection refused", add.outcome);
         int before = attempts.size();
         assertTrue(before < 12, before + " attempts in 2 s");
         nodes.get(1).up = true;

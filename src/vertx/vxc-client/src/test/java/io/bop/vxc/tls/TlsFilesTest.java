@@ -87,7 +87,7 @@ class TlsFilesTest {
             Files.delete(folder.resolve(name));
             Files.createSymbolicLink(folder.resolve(name), folder.resolve("none"));
         }
-        assertEquals("/tls.crt: there is no such file", refused());
+        assertEquals("/tls.crt: no such file", refused());
     }
 
     @Test
@@ -114,15 +114,16 @@ class TlsFilesTest {
         assertEquals(keys + ": the password in " + password + " is wrong", refused(stores));
         write("password", "\n");
         assertEquals(password + ": the password file is empty", refused(stores));
-        assertEquals(keys + ": it needs a password", refused(new KeyStores(new KeyStoreFile(keys, null, null), trust)));
+        assertEquals(keys + ": a password is required", refused(new KeyStores(new KeyStoreFile(keys, null, null),
+                trust)));
         assertEquals(trust.file + ": expected one private key with a certificate, found none",
                 refused(new KeyStores(trust, trust)));
         assertTrue(refused(new KeyStores(null, new KeyStoreFile(keys, "right".toCharArray(), null)))
-                .startsWith(keys + ": it contains no trusted certificate"));
+                .startsWith(keys + ": the trust store contains no trusted certificate"));
         write("empty", "");
         for (String name : Arrays.asList("ca.crt", "empty")) {
             assertTrue(refused(new KeyStores(null, new KeyStoreFile(folder.resolve(name), null, null)))
-                    .startsWith(folder.resolve(name) + ": it is not a PKCS #12 store"));
+                    .startsWith(folder.resolve(name) + ": not a PKCS #12 store"));
         }
     }
 
@@ -159,11 +160,12 @@ class TlsFilesTest {
     @Test
     void whatIsMissingIsNamed() throws IOException {
         Files.delete(folder.resolve("tls.key"));
-        assertEquals("/tls.key: there is no such file, but tls.crt is there", refused());
+        assertEquals("/tls.key: no such file, although tls.crt exists; a client certificate requires both", refused());
         Files.delete(folder.resolve("ca.crt"));
-        assertEquals("/ca.crt: there is no such file", refused());
+        assertEquals("/ca.crt: no such file", refused());
         Path none = folder.resolve("none");
-        assertEquals(none + ": there is no such folder; expected one with ca.crt, and perhaps tls.crt and tls.key",
+        assertEquals(none + ": no such directory; expected a directory with ca.crt and, optionally, tls.crt and"
+                + " tls.key",
                 assertThrows(IOException.class, () -> new PemDirectory(none).read(null)).getMessage());
     }
 
@@ -171,35 +173,35 @@ class TlsFilesTest {
     void whatIsWrongIsNamed() throws IOException {
         String authorities = text("ca.crt");
         write("ca.crt", "");
-        assertEquals("/ca.crt: there is no certificate in it; expected -----BEGIN CERTIFICATE-----", refused());
+        assertEquals("/ca.crt: no certificate found; expected -----BEGIN CERTIFICATE-----", refused());
         write("ca.crt", "for people\r\n" + authorities.substring(0, 100));
-        assertEquals("/ca.crt: the block CERTIFICATE that begins in line 2 has no end", refused());
+        assertEquals("/ca.crt: the CERTIFICATE block that starts at line 2 has no END line", refused());
         write("ca.crt", authorities.replace("MII", "M!I"));
-        assertEquals("/ca.crt: the block CERTIFICATE that begins in line 1 is not base64", refused());
+        assertEquals("/ca.crt: the CERTIFICATE block that starts at line 1 is not valid base64", refused());
         write("ca.crt", authorities + authorities.replaceFirst("\nMII.{9}", "\nMIIAAAAAAAAA"));
-        assertTrue(refused().startsWith("/ca.crt: certificate 2 in it cannot be read: "), refused());
+        assertTrue(refused().startsWith("/ca.crt: cannot parse certificate 2: "), refused());
         write("ca.crt", authorities.replace("\n", "\r\n"));
         read();
         Files.write(folder.resolve("ca.crt"), new byte[(1 << 20) + 1]);
-        assertEquals("/ca.crt: it has more than 1048576 bytes", refused());
+        assertEquals("/ca.crt: the file is larger than 1048576 bytes", refused());
     }
 
     @Test
     void aKeyThatCannotBeUsedIsNamed() throws IOException {
         String key = text("tls.key");
         write("tls.key", "-----BEGIN EC PRIVATE KEY-----\nMAUCAQEE\n-----END EC PRIVATE KEY-----\n");
-        assertEquals("/tls.key: the key cannot be read: it is damaged", refused());
+        assertEquals("/tls.key: cannot parse the private key: the key is corrupt", refused());
         write("tls.key", key.replaceFirst("\nMI.{9}", "\nMIAAAAAAAAA"));
-        assertEquals("/tls.key: the key cannot be read: it is damaged, or neither of RSA nor of a curve that this Java"
-                + " knows", refused());
+        assertEquals("/tls.key: cannot parse the private key: the key is corrupt, or is neither an RSA key nor on a"
+                + " curve that this Java version supports", refused());
         write("tls.key", text("tls.crt"));
-        assertEquals("/tls.key: there is no private key in it; expected -----BEGIN PRIVATE KEY-----", refused());
+        assertEquals("/tls.key: no private key found; expected -----BEGIN PRIVATE KEY-----", refused());
         authority.run("pkey", "-in", issued.resolve("tls.key").toString(), "-aes256", "-passout", "pass:secret", "-out",
                 folder.resolve("tls.key").toString());
-        assertTrue(refused().startsWith("/tls.key: the key is encrypted"), refused());
+        assertTrue(refused().startsWith("/tls.key: encrypted private keys are not supported"), refused());
         Files.copy(authority.issue("DNS:other").resolve("tls.key"), folder.resolve("tls.key"),
                 StandardCopyOption.REPLACE_EXISTING);
-        assertEquals("/tls.key: this is not the key of the first certificate in tls.crt", refused());
+        assertEquals("/tls.key: the key does not match the first certificate in tls.crt", refused());
     }
 
     /** A new certificate is copied file by file: in between they do not fit. */
@@ -233,7 +235,7 @@ class TlsFilesTest {
         write("token", secret);
         assertArrayEquals(("other." + secret).getBytes(UTF_8), token.get());
         String text = assertThrows(IllegalArgumentException.class, () -> new TokenFile(file)).getMessage();
-        assertTrue(text.startsWith(file + ": there is no token in it"), text);
+        assertTrue(text.startsWith(file + ": no valid token found"), text);
         assertFalse(text.contains(secret), text);
     }
 }

@@ -190,7 +190,8 @@ class TlsTest {
     @Test
     void anotherAuthorityIsTold() throws IOException {
         Path others = new Authority(folder.resolve("others")).trusting();
-        assertEquals("the server's certificate (for node.vxc.internal) leads to CN=ca, which is not in " + others
+        assertEquals("the server's certificate (for node.vxc.internal) chains to the CA CN=ca, which is not in "
+                + others
                 + "/ca.crt", refusal(new VxcOptions(node(node)).tls(others.toString())));
         Wait.until("the server hears why", () -> problems.stream().anyMatch(text -> text.contains("certificate")));
     }
@@ -200,7 +201,7 @@ class TlsTest {
         String expired = refusal(options(node(
                 authority.issue(Duration.ofDays(-9), Duration.ofDays(-1), "DNS:node.vxc.internal"))));
         assertTrue(expired.matches("the server's certificate \\(for node.vxc.internal\\) expired at 2\\S+Z;"
-                + " the clock here says 2\\S+Z"), expired);
+                + " the local time is 2\\S+Z"), expired);
         String early = refusal(options(node(
                 authority.issue(Duration.ofDays(1), Duration.ofDays(9), "DNS:node.vxc.internal"))));
         assertTrue(early.contains(" is not valid before 2"), early);
@@ -324,7 +325,7 @@ class TlsTest {
         String endpoint = listen(ServerSocketFactory.getDefault(), this::answer);
         VxcException failure = assertThrows(VxcException.class, () -> ask(new VxcOptions(endpoint)
                 .tokenFile(tokenFile()).transport(Pieces.transport(1 << 20))));
-        assertEquals("EDENIED: " + endpoint + ": a token is sent over TLS or to this machine alone: set tls",
+        assertEquals("EDENIED: " + endpoint + ": cannot send a token in plaintext to a remote host: set the tls option",
                 failure.getMessage());
         assertEquals(Collections.emptyList(), tokens);
     }
@@ -337,10 +338,10 @@ class TlsTest {
             socket.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(UTF_8));
             untilClosed(socket);
         });
-        assertEquals("the server does not speak TLS", refusal(options(endpoint)));
+        assertEquals("the server does not use TLS", refusal(options(endpoint)));
         String closing = listen(ServerSocketFactory.getDefault(), socket -> socket.getInputStream().read());
         String text = refusal(options(closing));
-        assertTrue(text.equals("the server closed the connection in the TLS handshake")
+        assertTrue(text.equals("the server closed the connection during the TLS handshake")
                 || text.contains("reset"), text);
     }
 
@@ -352,7 +353,7 @@ class TlsTest {
             untilClosed(socket);
         });
         String text = refusal(options(endpoint));
-        assertTrue(text.startsWith("the server has no TLS, or none of version 1.3"), text);
+        assertTrue(text.startsWith("the server does not use TLS, or does not support TLS 1.3"), text);
     }
 
     @Test
@@ -362,7 +363,7 @@ class TlsTest {
             answer(socket);
         });
         String text = refusal(options(endpoint));
-        assertTrue(text.startsWith("the server has no TLS, or none of version 1.3"), text);
+        assertTrue(text.startsWith("the server does not use TLS, or does not support TLS 1.3"), text);
     }
 
     @Test

@@ -31,7 +31,7 @@ public final class ClusterHealthCheck {
     public static Handler<Promise<Status>> createProcedure(Vertx vertx, boolean detailed) {
         ClusterManager manager = ((VertxInternal) vertx).clusterManager();
         if (!(manager instanceof BopClusterManager)) {
-            throw new VertxException("this Vert.x has no BopClusterManager but "
+            throw new VertxException("this Vert.x instance does not use BopClusterManager; its cluster manager is "
                     + (manager == null ? "none" : manager.getClass().getName()));
         }
         return promise -> Stages.whenDone(Stages.of(() -> ((BopClusterManager) manager).health()),

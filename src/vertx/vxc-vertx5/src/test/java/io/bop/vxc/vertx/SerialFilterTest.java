@@ -69,8 +69,8 @@ class SerialFilterTest {
         String output = Jvm.run(directory, 0, option, "-cp", System.getProperty("java.class.path"),
                 Reader.class.getName());
         for (String expected : List.of("date: read", "bits: " + BIT_SET_REJECTED, "nested: " + BIT_SET_REJECTED,
-                "array: " + array, "file: java.io.File may not be deserialized",
-                "deep: a serialized object exceeds a bound: depth 5")) {
+                "array: " + array, "file: java.io.File is not allowed to be deserialized",
+                "deep: a serialized object exceeds a limit: depth 5")) {
             assertTrue(output.contains(expected), () -> expected + " is missing from:\n" + output);
         }
     }

@@ -24,7 +24,8 @@ public class Main implements QuarkusApplication {
         long calls = vertx.sharedData().getCounter("quarkus-instances").toCompletionStage().toCompletableFuture()
                 .get(ANSWER_SECONDS_MAX, TimeUnit.SECONDS).incrementAndGet().toCompletionStage().toCompletableFuture()
                 .get(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
-        System.out.println("started as number " + calls + (vertx.isClustered() ? " of the cluster" : ", alone"));
+        System.out.println("started as number " + calls + (vertx.isClustered() ? " of the cluster"
+                : ", not clustered"));
         for (int i = 0; i < (once ? 2 : 1); i++) {
             System.out.println(vertx.eventBus().<String>request("greeter", "number " + calls).toCompletionStage()
                     .toCompletableFuture().get(ANSWER_SECONDS_MAX, TimeUnit.SECONDS).body());

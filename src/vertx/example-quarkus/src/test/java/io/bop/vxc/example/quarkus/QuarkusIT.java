@@ -81,6 +81,6 @@ class QuarkusIT {
     void withoutClusteringItNeedsNoServer() throws Exception {
         Path out = folder.resolve("out");
         awaitSuccess(start(out, "-Dquarkus.vertx.cluster.clustered=false", "--once"), out);
-        assertTrue(read(out).contains("started as number 1, alone"), () -> read(out));
+        assertTrue(read(out).contains("started as number 1, not clustered"), () -> read(out));
     }
 }

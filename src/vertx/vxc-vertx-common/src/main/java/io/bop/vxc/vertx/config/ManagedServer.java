@@ -99,15 +99,16 @@ public final class ManagedServer {
                     server.start();
                     SERVERS.put(key, server);
                 } else if (!server.config.equals(config)) {
-                    throw new IllegalStateException("this JVM runs the vxcd of " + key + " as " + server.config
-                            + "; it was asked for as " + config);
+                    throw new IllegalStateException("this JVM already runs vxcd for " + key + " with the settings "
+                            + server.config
+                            + "; cannot start it with " + config);
                 } else if (!server.isAlive()) {
                     server.start();
                 }
                 server.users++;
                 return server;
             } catch (IOException e) {
-                throw new IllegalStateException("cannot start a server (\"server\" in vxc.json): " + e.getMessage(), e);
+                throw new IllegalStateException("cannot start vxcd (\"server\" in vxc.json): " + e.getMessage(), e);
             }
         }
     }
@@ -131,7 +132,7 @@ public final class ManagedServer {
     public void release() {
         synchronized (SERVERS) {
             if (users == 0) {
-                throw new IllegalStateException("the vxcd of " + directory + " was released more often than acquired");
+                throw new IllegalStateException("the vxcd for " + directory + " was released more often than acquired");
             }
             if (--users == 0) {
                 SERVERS.remove(key);
@@ -195,13 +196,14 @@ public final class ManagedServer {
         checkInterrupt();
         String text = read(said);
         if (!ended) {
-            throw new IllegalStateException(config.binary() + " was not ready in " + START_MS_MAX + " ms" + end(text));
+            throw new IllegalStateException(config.binary() + " did not become ready within " + START_MS_MAX + " ms"
+                    + end(text));
         }
         int status = process.exitValue();
         if (status == STATUS_DIRECTORY && text.contains(IN_USE)) {
             return false;
         }
-        throw new IllegalStateException(config.binary() + " ended with status " + status + " (" + meaning(status) + ")"
+        throw new IllegalStateException(config.binary() + " exited with status " + status + " (" + meaning(status) + ")"
                 + end(text));
     }
 
@@ -213,8 +215,10 @@ public final class ManagedServer {
         while (!answers()) {
             checkInterrupt();
             if (System.nanoTime() > endNs) {
-                throw new IllegalStateException("another process has " + directory + " in use, but no vxcd answers at "
-                        + endpoint + " as its file \"endpoint\" says; stop that process, or choose another directory");
+                throw new IllegalStateException("the data directory " + directory + " is in use by another process, but"
+                        + " no vxcd responds at "
+                        + endpoint + ", the address in its \"endpoint\" file; stop that process, or choose another"
+                        + " directory");
             }
             pause();
         }
@@ -262,7 +266,7 @@ public final class ManagedServer {
 
     private static void checkInterrupt() {
         if (Thread.currentThread().isInterrupted()) {
-            throw new IllegalStateException("the thread was interrupted while it waited for vxcd");
+            throw new IllegalStateException("interrupted while waiting for vxcd to start");
         }
     }
 
@@ -279,21 +283,21 @@ public final class ManagedServer {
             case 0:
                 return "stopped";
             case 2:
-                return "wrong configuration, or the port is in use";
+                return "invalid configuration, or the port is in use";
             case STATUS_DIRECTORY:
                 return "the data directory is locked, read-only or full";
             case 6:
-                return "damaged or foreign data, or refused by its cluster";
+                return "corrupt data, data of another node or cluster, or rejected by its cluster";
             case 70:
-                return "a failed flush or lost invariant";
+                return "fsync failure or internal error";
             default:
-                return status > 128 ? "signal " + (status - 128) : "not a status of vxcd";
+                return status > 128 ? "signal " + (status - 128) : "not a vxcd exit status";
         }
     }
 
     private static String end(String text) {
         String[] lines = text.substring(Math.max(0, text.length() - SHOWN_MAX)).split("\n");
-        return text.trim().isEmpty() ? " and said nothing" : ":\n"
+        return text.trim().isEmpty() ? " and produced no output" : ":\n"
                 + Arrays.stream(lines).skip(Math.max(0, lines.length - LINES_SHOWN)).collect(Collectors.joining("\n"));
     }
 

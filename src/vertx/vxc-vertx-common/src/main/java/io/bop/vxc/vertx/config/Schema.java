@@ -29,8 +29,8 @@ final class Schema {
 
     private static final Rule TEXT = value -> expect(value instanceof String, "expected a string", value);
     private static final Rule TEXT_OR_NULL =
-            value -> expect(value == null || isFilled(value), "expected a string that is not empty, or null", value);
-    private static final Rule FILLED = value -> expect(isFilled(value), "expected a string that is not empty", value);
+            value -> expect(value == null || isFilled(value), "expected a non-empty string or null", value);
+    private static final Rule FILLED = value -> expect(isFilled(value), "expected a non-empty string", value);
 
     private static final Schema SERVER = new Schema()
             .key("binary", FILLED)
@@ -109,13 +109,13 @@ final class Schema {
     private String suggestion(String name) {
         for (Map.Entry<String, Schema> object : objects.entrySet()) {
             if (object.getValue().rules.containsKey(name)) {
-                return "it belongs into the object \"" + object.getKey() + "\"";
+                return "it belongs in the object \"" + object.getKey() + "\"";
             }
         }
         String nearest = Collections.min(rules.keySet(), Comparator.comparingInt(known -> distance(name, known)));
         return distance(name, nearest) <= Math.max(2, name.length() / 3)
                 ? "did you mean \"" + nearest + "\"?"
-                : "there are " + String.join(", ", rules.keySet());
+                : "valid keys are " + String.join(", ", rules.keySet());
     }
 
     /** Letters to insert, to remove or to exchange, whatever their case, until one word is the other (Levenshtein). */
@@ -146,7 +146,7 @@ final class Schema {
         return value -> {
             boolean fits = (value instanceof Integer || value instanceof Long)
                     && ((Number) value).longValue() >= min && ((Number) value).longValue() <= max;
-            expect(fits, "expected a whole number from " + min + " to " + max, value);
+            expect(fits, "expected an integer from " + min + " to " + max, value);
         };
     }
 
@@ -154,7 +154,7 @@ final class Schema {
         expect(value instanceof JsonArray, "expected an array of strings", value);
         List<String> strings = new ArrayList<>();
         for (Object one : (JsonArray) value) {
-            expect(one instanceof String, "expected strings in it", one);
+            expect(one instanceof String, "expected only strings in the array", one);
             strings.add((String) one);
         }
         return strings;
@@ -163,11 +163,11 @@ final class Schema {
     private static void checkEndpoints(Object value) {
         if (value instanceof JsonArray) {
             List<String> all = checkStrings(value);
-            expect(!all.isEmpty(), "expected one endpoint at least, as in 127.0.0.1:7400", value);
+            expect(!all.isEmpty(), "expected at least one endpoint, such as 127.0.0.1:7400", value);
             Endpoint.parse(String.join(",", all));
         } else {
             expect(value instanceof String, "expected \"host:port,host:port\" or an array of strings", value);
-            expect(isFilled(value), "expected one endpoint at least, as in 127.0.0.1:7400", value);
+            expect(isFilled(value), "expected at least one endpoint, such as 127.0.0.1:7400", value);
             Endpoint.parse((String) value);
         }
     }
@@ -175,7 +175,7 @@ final class Schema {
     /** A token itself would be shown by whatever shows the configuration. */
     private static void checkTokenFile(Object value) {
         if (value instanceof String && TokenFile.isToken((String) value)) {
-            throw new IllegalArgumentException("expected the name of a file that has the token, not the token");
+            throw new IllegalArgumentException("expected the name of a file that contains the token, not the token");
         }
         TEXT_OR_NULL.check(value);
     }

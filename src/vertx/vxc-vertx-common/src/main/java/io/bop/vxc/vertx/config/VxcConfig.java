@@ -314,7 +314,7 @@ public final class VxcConfig {
     private void addSingle(String key, String name, String kind, UnaryOperator<String> values) {
         String value = values.apply(name);
         if ("".equals(value) && (name.equals(TLS_PROPERTY) || name.equals(TOKEN_PROPERTY))) {
-            throw ConfigException.ofKey(kind + name, key, "it is empty; give a path, or do not set it");
+            throw ConfigException.ofKey(kind + name, key, "the value is empty; specify a path, or do not set it");
         }
         if (isSet(value)) {
             add(kind + name, new JsonObject().put(key, value));
@@ -381,7 +381,7 @@ public final class VxcConfig {
             String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes.toByteArray())).toString();
             return new JsonObject(text.startsWith("\uFEFF") ? text.substring(1) : text);
         } catch (CharacterCodingException e) {
-            throw ConfigException.ofSource(source, "is not UTF-8", e);
+            throw ConfigException.ofSource(source, "is not valid UTF-8", e);
         } catch (DecodeException | ClassCastException e) {
             throw ConfigException.ofSource(source, "is not a JSON object: " + e.getMessage(), e);
         }

@@ -102,7 +102,7 @@ public final class AllowList {
         String name = pattern.replaceFirst("\\.\\*{1,2}$", "");
         if (!CLASS_NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("\"" + pattern
-                    + "\" is not a class name; expected com.acme.Order, com.acme.* or com.acme.**");
+                    + "\" is not a valid class name or pattern; expected com.acme.Order, com.acme.* or com.acme.**");
         }
         if (pattern.endsWith(".**")) {
             trees.add(name + ".");

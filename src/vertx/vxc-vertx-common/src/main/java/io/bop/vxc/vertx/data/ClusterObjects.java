@@ -29,7 +29,7 @@ final class ClusterObjects {
         try {
             return MethodHandles.publicLookup().findVirtual(TYPE, name, MethodType.methodType(result, parameters));
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this Vert.x has no " + TYPE.getName() + "." + name, e);
+            throw new IllegalStateException("this Vert.x version has no method " + TYPE.getName() + "." + name, e);
         }
     }
 
@@ -53,7 +53,7 @@ final class ClusterObjects {
     /** Nothing of the class has run when it is found unfit. */
     private static Constructor<?> constructor(Class<?> type) {
         if (!TYPE.isAssignableFrom(type)) {
-            throw new ValueException(type.getName() + " is not a ClusterSerializable");
+            throw new ValueException(type.getName() + " does not implement ClusterSerializable");
         }
         try {
             Constructor<?> constructor = type.getConstructor();
@@ -65,6 +65,6 @@ final class ClusterObjects {
             // told below
         }
         throw new ValueException(type.getName()
-                + " could not be read back: make it a public class with a public constructor without parameters");
+                + " cannot be deserialized: make it a public class with a public no-argument constructor");
     }
 }

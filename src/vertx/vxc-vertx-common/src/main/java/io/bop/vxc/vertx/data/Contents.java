@@ -41,7 +41,8 @@ final class Contents<K, V> {
         try {
             return value(key, value);
         } catch (ValueException e) {
-            throw new ValueException("it is done, but what was there before cannot be read: " + e.getMessage(), e);
+            throw new ValueException("the write succeeded, but the previous value cannot be read: " + e.getMessage(),
+                    e);
         }
     }
 

@@ -67,9 +67,10 @@ final class JavaObjects {
                     throw new ValueException(filter.rejectedByJvm() + " is rejected by the JVM's deserialization "
                             + "filter: check jdk.serialFilter and jdk.serialFilterFactory", e);
                 } else if (e.classname == null && String.valueOf(e.getMessage()).contains("REJECTED")) {
-                    throw new ValueException("a serialized object exceeds a bound: depth " + depthMax
+                    throw new ValueException("a serialized object exceeds a limit: depth " + depthMax
                             + " (serialization.maxDepth in vxc.json), " + REFERENCES_MAX
-                            + " references, arrays no longer than its bytes, or the JVM's own filter", e);
+                            + " references, array length no greater than its size in bytes, or a limit of the JVM's"
+                            + " deserialization filter", e);
                 }
                 throw e;
             }
@@ -78,7 +79,7 @@ final class JavaObjects {
 
     private void check(String className, String verb) {
         if (!allowed.allows(className)) {
-            throw new ValueException(AllowList.elementOf(className) + " may not be " + verb
+            throw new ValueException(AllowList.elementOf(className) + " is not allowed to be " + verb
                     + ": add it to serialization.allow in vxc.json, or make it a ClusterSerializable");
         }
     }
@@ -101,7 +102,7 @@ final class JavaObjects {
 
         @Override
         protected void annotateProxyClass(Class<?> type) {
-            throw new ValueException("a dynamic proxy may not be serialized");
+            throw new ValueException("dynamic proxies are not allowed to be serialized");
         }
     }
 
@@ -118,7 +119,7 @@ final class JavaObjects {
 
         @Override
         protected Class<?> resolveProxyClass(String[] interfaces) {
-            throw new ValueException("a dynamic proxy may not be deserialized");
+            throw new ValueException("dynamic proxies are not allowed to be deserialized");
         }
     }
 
@@ -136,7 +137,7 @@ final class JavaObjects {
         @Override
         public synchronized int read(byte[] target, int at, int size) {
             if (System.nanoTime() - endNs > 0) {
-                throw new ValueException("a serialized object takes more than " + limitMs + " ms to read");
+                throw new ValueException("deserializing an object took more than " + limitMs + " ms");
             }
             return super.read(target, at, size);
         }

@@ -26,7 +26,8 @@ final class SerialFilter implements InvocationHandler {
     /** @param limits in the syntax of {@code jdk.serialFilter} */
     static SerialFilter install(ObjectInputStream input, String limits) throws ReflectiveOperationException {
         if (API == null) {
-            throw new ValueException("this JVM cannot bound what it deserializes: update it (Java 8u121 or later)");
+            throw new ValueException("this JVM does not support deserialization filters: upgrade to Java 8u121"
+                    + " or later");
         }
         try {
             SerialFilter filter = new SerialFilter(API.get(input), API.create.invoke(null, limits));
@@ -35,7 +36,7 @@ final class SerialFilter implements InvocationHandler {
                     : Proxy.newProxyInstance(SerialFilter.class.getClassLoader(), new Class<?>[] {API.type}, filter));
             return filter;
         } catch (InvocationTargetException e) {
-            throw new ValueException("the JVM's serialization filter refuses bounds: " + e.getCause(), e);
+            throw new ValueException("cannot set deserialization limits in the JVM's filter: " + e.getCause(), e);
         }
     }
 

@@ -66,8 +66,8 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
             untyped.get(probe);
         }
         if (probe.receiver == null) {
-            throw new IllegalArgumentException("a map of " + (map == null ? "nobody" : map.getClass().getName())
-                    + " is none of the cluster: is this Vert.x clustered by a BopClusterManager?");
+            throw new IllegalArgumentException("the map (" + (map == null ? "null" : map.getClass().getName())
+                    + ") is not a cluster map: check that Vert.x is clustered with BopClusterManager");
         }
         @SuppressWarnings("unchecked")
         SharedMap<K, V> shared = (SharedMap<K, V>) probe.receiver;
@@ -239,8 +239,8 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
                 if (done) {
                     return CompletableFuture.completedFuture(true);
                 } else if (tries == 1) {
-                    return Stages.failed(new VertxException("the time to live of " + contents.place(key)
-                            + " is as it was: each time its value had changed meanwhile", true));
+                    return Stages.failed(new VertxException("cannot change the TTL of " + contents.place(key)
+                            + ": other clients changed its value during every attempt; retry the call", true));
                 }
                 return retime(map, key, put, tries - 1);
             });

@@ -254,7 +254,7 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     /** Waits for the operation, and meanwhile runs the steps that it leaves to the caller. */
     private <T> T run(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
         if (node.isDispatcher()) {
-            throw new IllegalStateException("the map " + name + " blocks, and this thread would have to end that");
+            throw new IllegalStateException("the map " + name + " blocks and cannot be used on the dispatcher thread");
         }
         BlockingQueue<Runnable> steps = new LinkedBlockingQueue<>();
         MapCall call = new MapCall(node, name, values, classes.behindCaller(), steps::add);

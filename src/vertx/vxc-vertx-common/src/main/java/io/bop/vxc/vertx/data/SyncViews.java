@@ -186,7 +186,7 @@ final class SyncViews<K, V> {
             @Override
             public void remove() {
                 if (last == null) {
-                    throw new IllegalStateException("remove() needs a preceding next()");
+                    throw new IllegalStateException("remove() must follow a call to next()");
                 }
                 byte[] key = last.key();
                 map.send(stored -> stored.delete(key));

@@ -69,14 +69,15 @@ public final class Values {
      */
     public byte[] encode(Object value) {
         if (value == null) {
-            throw new NullPointerException("a shared map holds no null, neither as key nor as value");
+            throw new NullPointerException("a shared map does not allow null keys or values");
         }
         try {
             return write(value);
         } catch (ValueException e) {
             throw e;
         } catch (Throwable e) { // values bring their own code; a circle in them ends as a StackOverflowError
-            throw new ValueException("a value of " + value.getClass().getName() + " cannot be written: " + why(e), e);
+            throw new ValueException("cannot serialize a value of type " + value.getClass().getName() + ": " + why(e),
+                    e);
         }
     }
 
@@ -88,8 +89,8 @@ public final class Values {
     @SuppressWarnings("unchecked") // the caller knows what it put
     public <T> T decode(byte[] bytes) {
         if (bytes.length < TAG_SIZE || bytes[1] != ':') {
-            throw new ValueException("a value of " + bytes.length + " bytes without a tag: it was written by another "
-                    + "program; expected a letter and a colon, as in s:text");
+            throw new ValueException("a value of " + bytes.length + " bytes has no type tag, so another program wrote"
+                    + " it; expected a letter and a colon, such as s:text");
         }
         char tag = (char) (bytes[0] & 0xff);
         try {
@@ -97,13 +98,13 @@ public final class Values {
         } catch (ValueException e) {
             throw e;
         } catch (Throwable e) { // bytes may be anybody's, and bring any code of the list to any end
-            throw new ValueException("a value with the tag " + tag + ": cannot be read: " + why(e), e);
+            throw new ValueException("cannot decode a value with the type tag " + tag + ": " + why(e), e);
         }
     }
 
     private static String why(Throwable failure) {
         return failure instanceof StackOverflowError
-                ? failure + ": it contains itself, or is nested too deeply for the thread's stack (-Xss)"
+                ? failure + ": the value contains itself, or is nested too deeply for the thread's stack (-Xss)"
                 : failure.toString();
     }
 
@@ -178,7 +179,7 @@ public final class Values {
             case 'o':
                 return javaObjects.read(bytes);
             default:
-                throw new ValueException("a value with an unknown tag (" + (int) tag
+                throw new ValueException("a value has an unknown type tag (" + (int) tag
                         + "): a newer version or another program wrote it");
         }
     }
@@ -189,13 +190,14 @@ public final class Values {
             end++;
         }
         if (end == bytes.length) {
-            throw new ValueException("a ClusterSerializable whose class name has no end");
+            throw new ValueException("the class name in a ClusterSerializable value is not terminated");
         }
         String name = text(Arrays.copyOf(bytes, end), UTF_8);
         try {
             return ClusterObjects.read(name, Arrays.copyOfRange(bytes, end + 1, bytes.length));
         } catch (ClassNotFoundException e) {
-            throw new ValueException(name + " is not on the class path, but an object of it is in a shared map", e);
+            throw new ValueException(name + " is not on the class path, but a shared map contains an instance of it",
+                    e);
         }
     }
 
@@ -203,12 +205,12 @@ public final class Values {
         if (text.equals("true") || text.equals("false")) {
             return text.equals("true");
         }
-        throw new ValueException("a value with the tag t: is \"" + text + "\", neither true nor false");
+        throw new ValueException("invalid value with the type tag t: \"" + text + "\" is neither true nor false");
     }
 
     private static Character character(int unit) {
         if (unit < Character.MIN_VALUE || unit > Character.MAX_VALUE) {
-            throw new ValueException("a value with the tag c: is " + unit + ", not a UTF-16 code unit");
+            throw new ValueException("invalid value with the type tag c: " + unit + " is not a UTF-16 code unit");
         }
         return (char) unit;
     }
@@ -221,7 +223,8 @@ public final class Values {
     /** Not by a decoder, which would not let half a pair pass. */
     private static String utf16(byte[] bytes) {
         if (bytes.length % Character.BYTES != 0) {
-            throw new ValueException("a value with the tag u: is UTF-16 of " + bytes.length + " bytes");
+            throw new ValueException("invalid value with the type tag u: UTF-16 text cannot have an odd length ("
+                    + bytes.length + " bytes)");
         }
         return ByteBuffer.wrap(bytes).asCharBuffer().toString();
     }

@@ -68,12 +68,11 @@ final class AddressCheck implements NodeListener {
             if (other == null) {
                 return false;
             }
-            log.warn("the event bus of this node tells the others that it is at " + told + ", where each of them finds"
-                    + " only its own machine; but " + other + ", and cannot send anything to this node. Set"
-                    + " \"clusterHost\" in"
-                    + " vxc.json to an address of this machine that the others reach, or \"clusterPublicHost\" if they"
-                    + " reach it by another one than it has. The host of Vert.x' own EventBusOptions comes before both;"
-                    + " in Quarkus that is quarkus.vertx.cluster.host, which is localhost unless it is set");
+            log.warn("the event bus of this node advertises " + told + ", which is reachable only locally, but "
+                    + other + " and cannot send messages to this node. Set \"clusterHost\" in vxc.json to an address"
+                    + " of this machine that other nodes can reach, or set \"clusterPublicHost\" if they reach it"
+                    + " through address translation. The host in Vert.x's EventBusOptions takes precedence over both;"
+                    + " in Quarkus that is quarkus.vertx.cluster.host, which defaults to localhost");
             return true;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -98,8 +97,8 @@ final class AddressCheck implements NodeListener {
                 .findFirst().orElse("");
         return sessions.stream()
                 .filter(each -> nodes.containsKey(each.nodeId()) && !isSameMachine(here, from(each)))
-                .map(each -> "node " + each.nodeId() + " is on another machine (the cluster sees it at " + from(each)
-                        + ", and this one at " + here + ")")
+                .map(each -> "node " + each.nodeId() + " is on another machine (it connects to the cluster from "
+                        + from(each) + ", and this node from " + here + ")")
                 .findFirst().orElse(null);
     }
 

@@ -37,8 +37,8 @@ final class Answers {
             }
         });
         long timer = node.vertx().setTimer(HEALTH_MS_MAX, fired -> health.completeExceptionally(new VertxException(
-                "the cluster has not answered within " + HEALTH_MS_MAX
-                        + " ms: this node may have lost its place", true)));
+                "the cluster did not respond within " + HEALTH_MS_MAX
+                        + " ms: this node may have lost its cluster membership", true)));
         health.whenComplete((done, failure) -> node.vertx().cancelTimer(timer));
         return health;
     }

@@ -53,8 +53,9 @@ public abstract class ClusterManagerBase {
         synchronized (this) {
             if (owner != null && owner != vertx) {
                 refused.add(vertx);
-                return Stages.failed(new VertxException("this cluster manager belongs to another Vert.x already, node "
-                        + getNodeId() + ": give each Vert.x a BopClusterManager of its own", true));
+                return Stages.failed(new VertxException("this cluster manager is already used by another Vert.x"
+                        + " instance, node "
+                        + getNodeId() + ": create a separate BopClusterManager for each instance", true));
             }
             joining = new ClusterNode(getNodeId(), VxcConfig.load(given, givenContext), vertx, host);
             owner = vertx;
@@ -100,7 +101,7 @@ public abstract class ClusterManagerBase {
     public ClusterNode node() {
         ClusterNode now = node;
         if (now == null) {
-            throw new VertxException("the cluster manager has not joined its cluster yet", true);
+            throw new VertxException("the cluster manager has not joined the cluster yet", true);
         }
         return now;
     }

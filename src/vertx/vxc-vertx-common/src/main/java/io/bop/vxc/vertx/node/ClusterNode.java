@@ -94,7 +94,7 @@ public final class ClusterNode {
         this.host = host;
         log = host.log();
         values = config.values();
-        Consumer<Throwable> failed = failure -> log.error("a listener of the cluster failed", failure);
+        Consumer<Throwable> failed = failure -> log.error("a cluster listener threw an exception", failure);
         dispatcher = new OrderedThread("dispatch", failed);
         members = new Membership(id, () -> new OrderedThread("nodes", failed));
         sessions = new Sessions(vertx, dispatcher, this::isActive);
@@ -110,7 +110,8 @@ public final class ClusterNode {
     /** Fails with a text that says what to do; then, and after leaving, it cannot be joined again. */
     public CompletionStage<Void> join() {
         if (!state.compareAndSet(State.NEW, State.JOINING)) {
-            return Stages.failed(new VertxException("node " + id + " is " + state + " already", true));
+            return Stages.failed(new VertxException("cannot join the cluster: node " + id + " is already in state "
+                    + state, true));
         }
         CompletableFuture<Void> joined = new CompletableFuture<>();
         Runnable release = Threads.holdJvm("join");
@@ -189,8 +190,8 @@ public final class ClusterNode {
     private String advice(Throwable failure) {
         VxcError error = failure instanceof VxcException ? ((VxcException) failure).error() : null;
         if (error == VxcError.ECLOSED) {
-            return " (tried for " + config.joinTimeoutMs() + " ms: does vxcd run there? endpoints are set by vxc.json,"
-                    + " -Dvxc.endpoints or VERTX_CLUSTER_ENDPOINTS)";
+            return " (tried for " + config.joinTimeoutMs() + " ms: check that vxcd is running there; endpoints are set"
+                    + " in vxc.json, -Dvxc.endpoints or VERTX_CLUSTER_ENDPOINTS)";
         }
         return "";
     }
@@ -238,7 +239,7 @@ public final class ClusterNode {
     private void cannotComeBack(Throwable failure) {
         if (!Objects.equals(failure.getMessage(), obstacle)) {
             obstacle = failure.getMessage();
-            log.warn("node " + id + " cannot come back yet: " + obstacle);
+            log.warn("node " + id + " cannot rejoin the cluster yet: " + obstacle);
         }
         if (Stages.isDeniedOrLimited(failure)) {
             registrations.refused();
@@ -258,7 +259,7 @@ public final class ClusterNode {
                 return; // the new session was lost, too, and the next attempt is under way; or the node has left
             }
             if (failure == null && state.compareAndSet(State.REJOINING, State.ACTIVE)) {
-                log.info("node " + id + " has joined the cluster again");
+                log.info("node " + id + " has rejoined the cluster");
                 obstacle = null;
                 rejoinBackoff.reset();
                 Stages.whenDone(ha.rejoined(() -> mine == attempt), (known, none) -> {
@@ -290,14 +291,14 @@ public final class ClusterNode {
         away = true;
         cutOff();
         if (config.onExpired() == VxcConfig.OnExpired.CLOSE) {
-            log.error("node " + id + " has lost its place in the cluster (" + reason + ") and closes: "
-                    + "onExpired is close", null);
+            log.error("node " + id + " has lost its cluster membership (" + reason + ") and is closing because"
+                    + " onExpired is \"close\"", null);
             sessions.end();
             host.closeVertx();
             return;
         }
         if (state.compareAndSet(State.ACTIVE, State.REJOINING) || state.get() == State.REJOINING) {
-            log.warn("node " + id + " has lost its place in the cluster (" + reason + ") and joins again");
+            log.warn("node " + id + " has lost its cluster membership (" + reason + ") and is rejoining");
             rejoin();
         }
     }
@@ -398,7 +399,7 @@ public final class ClusterNode {
         return call(() -> client.nodes().list().thenApply(nodes -> {
             if (!nodes.containsKey(id) || state.get() != State.ACTIVE) {
                 String why = obstacle;
-                throw new VertxException("this node has lost its place in the cluster"
+                throw new VertxException("this node has lost its cluster membership"
                         + (why == null ? "" : ": " + why), true);
             }
             return new JsonObject()
@@ -424,7 +425,7 @@ public final class ClusterNode {
         CompletableFuture<List<RegistrationInfo>> found = new CompletableFuture<>();
         Stages.whenDone(call(() -> registrations.get(address)), (list, failure) -> Stages.complete(found, list,
                 failure == null ? null : new ReplyException(ReplyFailure.ERROR,
-                        "who listens at an address of the event bus cannot be told: " + failure.getMessage())));
+                        "cannot look up the consumers of an event bus address: " + failure.getMessage())));
         return found;
     }
 
@@ -505,14 +506,14 @@ public final class ClusterNode {
             outage.disconnected();
             if (isActive() && !broken) {
                 broken = true;
-                log.warn("the connection to the cluster is broken, and is being made again: " + reason);
+                log.warn("lost the connection to the cluster, reconnecting: " + reason);
             }
         }
 
         @Override
         public void denied(VxcException reason) {
             if (isActive()) {
-                log.warn("the cluster refuses node " + id + ", which keeps retrying: " + reason.getMessage());
+                log.warn("the cluster denied access to node " + id + ", which keeps retrying: " + reason.getMessage());
             }
         }
 
@@ -530,9 +531,9 @@ public final class ClusterNode {
             doubtful = true;
             outage.begin();
             if (isActive()) {
-                log.warn("nothing was heard of the cluster for so long that the place in it may be lost"
+                log.warn("the cluster has not responded for so long that the session may have expired"
                         + " (sessionTimeoutMs is " + config.sessionTimeoutMs()
-                        + "): until it answers, no nodes are seen, and HA verticles stop");
+                        + "): until it responds, the node list is empty and HA verticles are stopped");
                 cutOff();
             }
         }
@@ -542,7 +543,7 @@ public final class ClusterNode {
             doubtful = false;
             outage.end();
             if (isActive()) {
-                log.info("the cluster answers again: node " + id + " has kept its place");
+                log.info("the cluster is responding again: node " + id + " is still a member");
                 comeBack();
             }
         }

@@ -127,7 +127,7 @@ final class HaRegistry {
             failing = failure != null;
         }
         if (firstFailure && node.isActive()) {
-            log.warn("the other nodes cannot be told of the HA verticles here: " + failure.getMessage());
+            log.warn("cannot publish this node's HA verticles to the other nodes: " + failure.getMessage());
         }
         if (failure != null) {
             sessions.dispatchAfter(backoff.after(failure), this::publish);

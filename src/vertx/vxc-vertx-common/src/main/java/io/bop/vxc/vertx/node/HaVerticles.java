@@ -229,7 +229,7 @@ final class HaVerticles {
 
     private void supersede(Deployment deployment) {
         log.info("HA verticle " + deployment.verticle.name
-                + " runs on another node since this one was cut off, and stays there");
+                + " failed over to another node while this node was disconnected, and stays there");
         deployment.superseded = true;
         if (deployment.state == State.STOPPED) {
             deployments.remove(deployment);
@@ -283,8 +283,9 @@ final class HaVerticles {
             if (done.cause() instanceof IllegalStateException && isAlreadyUndeployed(done.cause().getMessage())) {
                 vanished(deployment);
             } else {
-                log.info("HA verticle " + verticle.name + " is stopped, for this node may have lost its place"
-                        + (done.failed() ? "; its stop has failed: " + done.cause() : ""));
+                log.info("HA verticle " + verticle.name + " was stopped because this node may have lost its cluster"
+                        + " membership"
+                        + (done.failed() ? "; its stop method failed: " + done.cause() : ""));
                 stopped(deployment);
             }
             end.complete(null);
@@ -337,7 +338,7 @@ final class HaVerticles {
         Verticle verticle = deployment.verticle;
         vertx.deployVerticle(verticle.name, verticle.options().setClassLoader(deployment.loader)).onComplete(done -> {
             if (done.succeeded()) {
-                log.info("HA verticle " + verticle.name + " runs here again");
+                log.info("HA verticle " + verticle.name + " was restarted on this node");
             } else {
                 startFailed(verticle, done.cause());
             }

@@ -51,10 +51,10 @@ final class JoinWatch {
             }
         }
         if (!endsWithin(LOOK_MS)) {
-            log.warn("still joining the cluster, for " + config.joinTimeoutMs()
-                    + " ms at most (joinTimeoutMs): waiting for "
-                    + (seen.isEmpty() ? "the vxcd that \"server\" asks for" : seen.entrySet().stream()
-                            .map(each -> each.getKey() + " (" + each.getValue().getNow("no answer") + ")")
+            log.warn("still joining the cluster, for at most " + config.joinTimeoutMs()
+                    + " ms (joinTimeoutMs): waiting for "
+                    + (seen.isEmpty() ? "the vxcd configured by \"server\"" : seen.entrySet().stream()
+                            .map(each -> each.getKey() + " (" + each.getValue().getNow("no response") + ")")
                             .collect(Collectors.joining(", "))));
         }
     }
@@ -73,11 +73,12 @@ final class JoinWatch {
     private static String look(Endpoint endpoint) {
         InetSocketAddress address = new InetSocketAddress(endpoint.host, endpoint.port);
         if (address.isUnresolved()) {
-            return "not the name of a host that can be found";
+            return "cannot resolve the host name";
         }
         try (Socket socket = new Socket()) {
             socket.connect(address, LOOK_MS);
-            return "listens, but gives no session: is there a primary? \"vxc -e " + endpoint + " status\" tells";
+            return "accepts connections, but has not opened a session; check for a primary with \"vxc -e " + endpoint
+                    + " status\"";
         } catch (IOException e) {
             return e.getMessage() == null ? e.toString() : e.getMessage();
         }

@@ -41,7 +41,7 @@ final class LockSession {
 
             @Override
             public void lockLost(String name, long token, String reason) {
-                log.warn("lock " + name + " (fencing token " + token + ") is lost: " + reason);
+                log.warn("lock " + name + " (fencing token " + token + ") was lost: " + reason);
             }
         }));
         Stages.whenDone(client.openSession(leaseMs, owner, VxcClient.FOREVER), (session, failure) -> {

@@ -86,8 +86,8 @@ final class Locks {
             }
         }
         if (sessions.size() >= SESSIONS_MAX) {
-            throw VxcException.failed(VxcError.EBUSY, "this node waits for locks in " + SESSIONS_MAX
-                    + " sessions already: acquire fewer at a time, or wait shorter");
+            throw VxcException.failed(VxcError.EBUSY, "this node is already waiting for locks in " + SESSIONS_MAX
+                    + " sessions: acquire fewer locks concurrently, or use shorter timeouts");
         }
         LockSession next = new LockSession(options.get(), owner, leaseMs, log, this::closeUnused);
         sessions.add(next);
@@ -115,7 +115,7 @@ final class Locks {
                 if (failure == null) {
                     released(lock);
                 } else if (!Stages.isSessionOver(failure) && !isClosed(failure)) {
-                    log.warn("lock " + lock.name() + " is not given back yet: " + failure.getMessage());
+                    log.warn("lock " + lock.name() + " has not been released yet: " + failure.getMessage());
                     calls.dispatchAfter(backoff.after(failure), () -> release(lock, backoff));
                 }
             });

@@ -23,7 +23,8 @@ final class NodeInfos {
             JsonObject json = new JsonObject(Buffer.buffer(bytes));
             return new NodeInfo(json.getString("host"), json.getInteger("port"), json.getJsonObject("metadata"));
         } catch (RuntimeException e) {
-            throw new VertxException("the info of node " + nodeId + " is not one of Vert.x: " + e.getMessage(), e);
+            throw new VertxException("the info of node " + nodeId + " is not a valid Vert.x NodeInfo: "
+                    + e.getMessage(), e);
         }
     }
 }

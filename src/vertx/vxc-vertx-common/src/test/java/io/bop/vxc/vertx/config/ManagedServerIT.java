@@ -172,7 +172,7 @@ class ManagedServerIT {
     void otherSettingsOfASharedDirectoryAreAnError() {
         acquire(config());
         String message = refused(config("--heartbeat", "50"));
-        assertTrue(message.startsWith("this JVM runs the vxcd of " + folder.resolve("data")), message);
+        assertTrue(message.startsWith("this JVM already runs vxcd for " + folder.resolve("data")), message);
     }
 
     @Test
@@ -265,7 +265,7 @@ class ManagedServerIT {
     void aMissingBinaryIsAClearError() throws IOException {
         String message = refused(new ServerConfig("/no/such/vxcd", folder.resolve("data").toString(), 0,
                 Collections.emptyList()));
-        assertTrue(message.startsWith("cannot start a server (\"server\" in vxc.json): Cannot run program "
+        assertTrue(message.startsWith("cannot start vxcd (\"server\" in vxc.json): Cannot run program "
                 + "\"/no/such/vxcd\""), message);
         assertEquals(Collections.emptyList(), files());
     }
@@ -282,7 +282,8 @@ class ManagedServerIT {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String message = refused(new ServerConfig(vxcd(), folder.resolve("data").toString(),
                     socket.getLocalPort(), Collections.emptyList()));
-            assertTrue(message.contains("ended with status 2 (wrong configuration, or the port is in use):"), message);
+            assertTrue(message.contains("exited with status 2 (invalid configuration, or the port is in use):"),
+                    message);
             assertTrue(message.contains("the port is in use by another process"), message);
         }
         assertTrue(new String(Files.readAllBytes(folder.resolve("data.log")), UTF_8).contains("the port is in use"));
@@ -292,14 +293,14 @@ class ManagedServerIT {
     @Test
     void wrongArgumentsAreAClearError() throws IOException {
         String message = refused(config("--no-such-option"));
-        assertTrue(message.contains("ended with status 2"), message);
+        assertTrue(message.contains("exited with status 2"), message);
         assertTrue(message.contains("unknown option \"no-such-option\""), message);
     }
 
     @Test
     void aProgramThatSaysNothingIsAClearError() {
         String message = refused(new ServerConfig("false", null, 0, Collections.emptyList()));
-        assertEquals("false ended with status 1 (not a status of vxcd) and said nothing", message);
+        assertEquals("false exited with status 1 (not a vxcd exit status) and produced no output", message);
     }
 
     private ServerConfig script(String text) throws IOException {
@@ -321,6 +322,6 @@ class ManagedServerIT {
         Thread.currentThread().interrupt();
         String message = refused(config);
         assertTrue(Thread.interrupted(), "the interrupt is lost");
-        assertEquals("the thread was interrupted while it waited for vxcd", message);
+        assertEquals("interrupted while waiting for vxcd to start", message);
     }
 }

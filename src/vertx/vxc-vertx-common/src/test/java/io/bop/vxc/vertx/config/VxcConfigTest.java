@@ -179,7 +179,7 @@ class VxcConfigTest {
         String secret = String.join("", Collections.nCopies(43, "s"));
         environment.put("VERTX_CLUSTER_TOKEN_FILE", "shop." + secret);
         assertEquals("\"token\" in the environment variable VERTX_CLUSTER_TOKEN_FILE: expected the name of a file that"
-                + " has the token, not the token", refused(null).getMessage());
+                + " contains the token, not the token", refused(null).getMessage());
     }
 
     @Test
@@ -215,7 +215,7 @@ class VxcConfigTest {
             properties.clear();
             properties.put("vxc." + key, "");
             assertEquals("\"" + key + "\" in the system property vxc." + key
-                    + ": it is empty; give a path, or do not set it", refused(null).getMessage());
+                    + ": the value is empty; specify a path, or do not set it", refused(null).getMessage());
         }
     }
 
@@ -301,9 +301,9 @@ class VxcConfigTest {
         "sessionTimeout             | did you mean \"sessionTimeoutMs\"?",
         "session_timeout_ms         | did you mean \"sessionTimeoutMs\"?",
         "onexpire                   | did you mean \"onExpired\"?",
-        "allow                      | it belongs into the object \"serialization\"",
-        "binary                     | it belongs into the object \"server\"",
-        "quorum                     | there are endpoints, onlyGivenEndpoints, tls, trustStore, "
+        "allow                      | it belongs in the object \"serialization\"",
+        "binary                     | it belongs in the object \"server\"",
+        "quorum                     | valid keys are endpoints, onlyGivenEndpoints, tls, trustStore, "
                 + "trustStorePasswordFile, keyStore, keyStorePasswordFile, tlsName, token, namespace, "
                 + "clientName, sessionTimeoutMs, closeGraceMs, timeoutMs, joinTimeoutMs, onExpired, "
                 + "clusterHost, clusterPublicHost, serialization, server"})
@@ -318,7 +318,7 @@ class VxcConfigTest {
     void unknownNestedKeysToo() throws IOException {
         write("vxc.json", "{\"server\":{\"dir\":\"x\",\"binary\":\"y\"}}");
         String source = folder.resolve("vxc.json").toUri().toURL().toString();
-        assertEquals("unknown key \"server.dir\" in " + source + ": there are binary, directory, port, arguments",
+        assertEquals("unknown key \"server.dir\" in " + source + ": valid keys are binary, directory, port, arguments",
                 refused(null).getMessage());
         write("vxc.json", "{\"serialization\":{\"allowed\":[]}}");
         assertEquals("unknown key \"serialization.allowed\" in " + source + ": did you mean \"allow\"?",
@@ -329,27 +329,28 @@ class VxcConfigTest {
     @CsvSource(delimiter = '|', quoteCharacter = '\'', value = {
         "endpoints         | 7400                | expected \"host:port,host:port\" or an array of strings, not 7400",
         "endpoints         | null                | expected \"host:port,host:port\" or an array of strings, not null",
-        "endpoints         | \"\"                | expected one endpoint at least, as in 127.0.0.1:7400, not \"\"",
-        "endpoints         | []                  | expected one endpoint at least, as in 127.0.0.1:7400, not []",
-        "endpoints         | [1]                 | expected strings in it, not 1",
-        "endpoints         | [\"a:1\",\"\"]      | \"\" is not an endpoint; expected host:port, as in 127.0.0.1:7400",
-        "endpoints         | \"localhost\"       | \"localhost\" is not an endpoint; expected host:port, as in "
+        "endpoints         | \"\"                | expected at least one endpoint, such as 127.0.0.1:7400, not \"\"",
+        "endpoints         | []                  | expected at least one endpoint, such as 127.0.0.1:7400, not []",
+        "endpoints         | [1]                 | expected only strings in the array, not 1",
+        "endpoints         | [\"a:1\",\"\"]      | \"\" is not a valid endpoint; expected host:port, such as"
+                + " 127.0.0.1:7400",
+        "endpoints         | \"localhost\"       | \"localhost\" is not a valid endpoint; expected host:port, such as "
                 + "127.0.0.1:7400",
-        "endpoints         | \"a:1,b:70000\"     | \"b:70000\" is not an endpoint; expected host:port, as in "
+        "endpoints         | \"a:1,b:70000\"     | \"b:70000\" is not a valid endpoint; expected host:port, such as "
                 + "127.0.0.1:7400",
         "namespace         | null                | expected a string, not null",
         "clientName        | 1                   | expected a string, not 1",
-        "sessionTimeoutMs  | 99                  | expected a whole number from 100 to 3600000, not 99",
-        "sessionTimeoutMs  | 3600001             | expected a whole number from 100 to 3600000, not 3600001",
-        "closeGraceMs      | -1                  | expected a whole number from 0 to 3600000, not -1",
-        "sessionTimeoutMs  | 1e3                 | expected a whole number from 100 to 3600000, not 1000.0",
-        "sessionTimeoutMs  | \"1000\"            | expected a whole number from 100 to 3600000, not \"1000\"",
-        "timeoutMs         | 0                   | expected a whole number from 1 to 3600000, not 0",
-        "joinTimeoutMs     | 99999999999999      | expected a whole number from 1 to 3600000, not 99999999999999",
+        "sessionTimeoutMs  | 99                  | expected an integer from 100 to 3600000, not 99",
+        "sessionTimeoutMs  | 3600001             | expected an integer from 100 to 3600000, not 3600001",
+        "closeGraceMs      | -1                  | expected an integer from 0 to 3600000, not -1",
+        "sessionTimeoutMs  | 1e3                 | expected an integer from 100 to 3600000, not 1000.0",
+        "sessionTimeoutMs  | \"1000\"            | expected an integer from 100 to 3600000, not \"1000\"",
+        "timeoutMs         | 0                   | expected an integer from 1 to 3600000, not 0",
+        "joinTimeoutMs     | 99999999999999      | expected an integer from 1 to 3600000, not 99999999999999",
         "onExpired         | \"die\"             | expected \"rejoin\" or \"close\", not \"die\"",
         "onExpired         | null                | expected \"rejoin\" or \"close\", not null",
-        "clusterHost       | \"\"                | expected a string that is not empty, or null, not \"\"",
-        "clusterPublicHost | true                | expected a string that is not empty, or null, not true",
+        "clusterHost       | \"\"                | expected a non-empty string or null, not \"\"",
+        "clusterPublicHost | true                | expected a non-empty string or null, not true",
         "serialization     | null                | expected an object, not null",
         "serialization     | []                  | expected an object, not []",
         "server            | true                | expected an object or null, not true"})
@@ -359,14 +360,15 @@ class VxcConfigTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '\'', value = {
-        "server.binary       | null        | expected a string that is not empty, not null",
-        "server.directory    | 1           | expected a string that is not empty, or null, not 1",
-        "server.port         | 65536       | expected a whole number from 0 to 65535, not 65536",
-        "server.port         | -1          | expected a whole number from 0 to 65535, not -1",
+        "server.binary       | null        | expected a non-empty string, not null",
+        "server.directory    | 1           | expected a non-empty string or null, not 1",
+        "server.port         | 65536       | expected an integer from 0 to 65535, not 65536",
+        "server.port         | -1          | expected an integer from 0 to 65535, not -1",
         "server.arguments    | \"-a\"      | expected an array of strings, not \"-a\"",
-        "server.arguments    | [null]      | expected strings in it, not null",
+        "server.arguments    | [null]      | expected only strings in the array, not null",
         "serialization.allow | null        | expected an array of strings, not null",
-        "serialization.allow | [\"*\"]     | \"*\" is not a class name; expected com.acme.Order, com.acme.* or "
+        "serialization.allow | [\"*\"]     | \"*\" is not a valid class name or pattern; expected com.acme.Order,"
+                + " com.acme.* or "
                 + "com.acme.**"})
     void wrongNestedValuesAreNamed(String key, String value, String problem) {
         String[] names = key.split("\\.");
@@ -383,11 +385,12 @@ class VxcConfigTest {
     void wrongVariablesAreNamed() {
         environment.put("VERTX_CLUSTER_ENDPOINTS", "nowhere");
         assertTrue(refused(null).getMessage().startsWith(
-                "\"endpoints\" in the environment variable VERTX_CLUSTER_ENDPOINTS: \"nowhere\" is not an endpoint"));
+                "\"endpoints\" in the environment variable VERTX_CLUSTER_ENDPOINTS: \"nowhere\" is not a valid"
+                        + " endpoint"));
         environment.clear();
         properties.put("vxc.endpoints", ",");
         assertTrue(refused(null).getMessage().startsWith(
-                "\"endpoints\" in the system property vxc.endpoints: \"\" is not an endpoint"));
+                "\"endpoints\" in the system property vxc.endpoints: \"\" is not a valid endpoint"));
     }
 
     /** Also when a stronger source says better. */
@@ -427,7 +430,7 @@ class VxcConfigTest {
     void otherBytesAreErrors() throws IOException {
         properties.put("vxc.config", folder.resolve("named.json").toString());
         Files.write(folder.resolve("named.json"), new byte[] {'{', (byte) 0xff, '}'});
-        assertTrue(refused(null).getMessage().endsWith("named.json is not UTF-8"));
+        assertTrue(refused(null).getMessage().endsWith("named.json is not valid UTF-8"));
         Files.write(folder.resolve("named.json"), new byte[VxcConfig.FILE_SIZE_MAX + 1]);
         assertTrue(refused(null).getMessage().endsWith("named.json is larger than 1048576 bytes"));
     }

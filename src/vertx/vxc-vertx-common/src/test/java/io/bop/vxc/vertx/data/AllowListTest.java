@@ -76,7 +76,8 @@ class AllowListTest {
     void whatIsNoPatternIsRefused(String pattern) {
         Exception e = assertThrows(IllegalArgumentException.class,
                 () -> AllowList.of(Collections.singletonList(pattern)));
-        assertEquals("\"" + pattern + "\" is not a class name; expected com.acme.Order, com.acme.* or com.acme.**",
+        assertEquals("\"" + pattern + "\" is not a valid class name or pattern; expected com.acme.Order, com.acme.* or"
+                + " com.acme.**",
                 e.getMessage());
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.function.Executable;
 /** What cannot be read is told with its place. */
 class ContentsTest {
     private static final byte[] BARE = "bare".getBytes(UTF_8);
-    private static final String WHY = ": a value of 4 bytes without a tag";
+    private static final String WHY = ": a value of 4 bytes has no type tag";
 
     private final Contents<String, String> users =
             new Contents<>("users", new Values(AllowList.of(Collections.emptyList())));
@@ -43,7 +43,7 @@ class ContentsTest {
     @Test
     void aValueIsToldWithItsMapAndKey() {
         fails(() -> users.value(bytes("s:key"), BARE), "an entry of the map \"users\", key \"s:key\"" + WHY);
-        fails(() -> users.before(bytes("s:key"), BARE), "it is done, but what was there before cannot be read: "
+        fails(() -> users.before(bytes("s:key"), BARE), "the write succeeded, but the previous value cannot be read: "
                 + "an entry of the map \"users\", key \"s:key\"" + WHY);
         fails(() -> users.values(Arrays.asList(bytes("s:good"), BARE)), "an entry of the map \"users\"" + WHY);
     }

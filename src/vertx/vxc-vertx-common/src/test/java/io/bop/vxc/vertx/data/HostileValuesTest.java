@@ -79,9 +79,10 @@ class HostileValuesTest {
     @Test
     void noCodeRunsOfAClassThatIsNotListed() {
         Class<?> gadget = Initialized.Gadget.class;
-        assertTrue(refusal(objectOf(gadget)).startsWith(gadget.getName() + " may not be deserialized"));
-        assertTrue(refusal(clusterObjectOf(gadget)).contains("is not a ClusterSerializable"));
-        assertTrue(refusal(clusterObjectOf(Initialized.Plain.class)).contains("is not a ClusterSerializable"));
+        assertTrue(refusal(objectOf(gadget)).startsWith(gadget.getName() + " is not allowed to be deserialized"));
+        assertTrue(refusal(clusterObjectOf(gadget)).contains("does not implement ClusterSerializable"));
+        assertTrue(refusal(clusterObjectOf(Initialized.Plain.class)).contains("does not implement"
+                + " ClusterSerializable"));
         assertEquals(0, Initialized.COUNT.get());
         // once listed it does run, so that it would have been seen
         assertEquals("resolved", new Values(AllowList.of(Collections.singletonList(gadget.getName())))
@@ -105,8 +106,8 @@ class HostileValuesTest {
                 .startsWith("java.lang.invoke.SerializedLambda may not"));
         Object proxy = Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Runnable.class},
                 new Handler());
-        assertEquals("a dynamic proxy may not be deserialized", refusal(stream(proxy)));
-        assertEquals("a dynamic proxy may not be serialized",
+        assertEquals("dynamic proxies are not allowed to be deserialized", refusal(stream(proxy)));
+        assertEquals("dynamic proxies are not allowed to be serialized",
                 assertThrows(ValueException.class, () -> VALUES.encode(proxy)).getMessage());
     }
 
@@ -134,7 +135,8 @@ class HostileValuesTest {
         for (int i = 0; i < 1_000_000; i++) {
             deep.append('[');
         }
-        assertTrue(refusal(deep.toString().getBytes(ISO_8859_1)).startsWith("a value with the tag a: cannot be read"));
+        assertTrue(refusal(deep.toString().getBytes(ISO_8859_1)).startsWith("cannot decode a value with the type"
+                + " tag a: "));
     }
 
     /** Sets of the same sets: hashing the outermost takes width^depth steps. */
@@ -162,22 +164,22 @@ class HostileValuesTest {
         JavaObjects objects = new JavaObjects(AllowList.of(Collections.emptyList()), JavaObjects.DEPTH_MAX, 100);
         for (byte[] bytes : Arrays.asList(bomb(5, 16), bomb(2, 100))) {
             String message = timedRefusal(() -> objects.read(Arrays.copyOfRange(bytes, 2, bytes.length)));
-            assertEquals("a serialized object takes more than 100 ms to read", message);
+            assertEquals("deserializing an object took more than 100 ms", message);
         }
     }
 
     @Test
     void aHeaderCannotClaimMoreThanThereIs() {
         byte[] longs = patched(stream(new long[] {1}), "xp\0\0\0\u0001", "xp\u007f\u00ff\u00ff\u00ff");
-        assertTrue(refusal(longs).contains("arrays no longer than its bytes"));
+        assertTrue(refusal(longs).contains("array length no greater than its size in bytes"));
         byte[] objects = patched(stream(new Object[] {1}), "xp\0\0\0\u0001", "xp\0\u0010\0\0");
-        assertTrue(refusal(objects).contains("arrays no longer than its bytes"));
+        assertTrue(refusal(objects).contains("array length no greater than its size in bytes"));
         byte[] map = patched(stream(new HashMap<>(Collections.singletonMap("k", "v"))),
                 "\0\0\0\u0001t\0\u0001k", "\u0020\0\0\0t\0\u0001k");
-        assertTrue(refusal(map).contains("arrays no longer than its bytes"));
+        assertTrue(refusal(map).contains("array length no greater than its size in bytes"));
         byte[] list = patched(stream(new ArrayList<>(Collections.singletonList("k"))),
                 "sizexp\0\0\0\u0001", "sizexp\u007f\u00ff\u00ff\u00f0");
-        assertTrue(refusal(list).contains("arrays no longer than its bytes"));
+        assertTrue(refusal(list).contains("array length no greater than its size in bytes"));
     }
 
     @Test

@@ -222,7 +222,7 @@ class ValuesTest {
     @Test
     void nullIsRefused() {
         Exception e = assertThrows(NullPointerException.class, () -> VALUES.encode(null));
-        assertTrue(e.getMessage().contains("no null"), e.getMessage());
+        assertTrue(e.getMessage().contains("does not allow null"), e.getMessage());
     }
 
     @ParameterizedTest
@@ -241,17 +241,19 @@ class ValuesTest {
 
     @Test
     void theMessageTellsWhatToDo() {
-        assertEquals("java.io.File may not be serialized: add it to serialization.allow in vxc.json, "
+        assertEquals("java.io.File is not allowed to be serialized: add it to serialization.allow in vxc.json, "
                 + "or make it a ClusterSerializable",
                 assertThrows(ValueException.class, () -> VALUES.encode(new File("x"))).getMessage());
-        assertEquals("io.bop.vxc.vertx.data.Order may not be deserialized: add it to serialization.allow in vxc.json, "
+        assertEquals("io.bop.vxc.vertx.data.Order is not allowed to be deserialized: add it to serialization.allow in"
+                + " vxc.json, "
                 + "or make it a ClusterSerializable",
                 assertThrows(ValueException.class, () -> new Values(AllowList.of(Collections.emptyList()))
                         .decode(VALUES.encode(new Order("x", Order.Status.OPEN)))).getMessage());
-        assertEquals("no.such.Class is not on the class path, but an object of it is in a shared map",
+        assertEquals("no.such.Class is not on the class path, but a shared map contains an instance of it",
                 refused("k:no.such.Class\0").getMessage());
-        assertEquals("java.lang.String is not a ClusterSerializable", refused("k:java.lang.String\0x").getMessage());
-        assertTrue(refused("z:1").getMessage().contains("unknown tag"));
+        assertEquals("java.lang.String does not implement ClusterSerializable",
+                refused("k:java.lang.String\0x").getMessage());
+        assertTrue(refused("z:1").getMessage().contains("unknown type tag"));
     }
 
     @Test

@@ -60,7 +60,7 @@ public abstract class BadServers extends Scenario {
     void whereNobodyListensJoiningFailsAndSaysWhatToDo() {
         String endpoint = "127.0.0.1:" + Vxcd.freePorts(1)[0];
         failure(Node.joining(impatient(endpoint)), TIMEOUT_MS, "cannot join the cluster at " + endpoint,
-                "Connection refused", "does vxcd run there?", "-Dvxc.endpoints");
+                "Connection refused", "check that vxcd is running there", "-Dvxc.endpoints");
     }
 
     @Test
@@ -75,14 +75,14 @@ public abstract class BadServers extends Scenario {
     void whereSomethingElseListensJoiningFails() {
         FakeServer web = closing(FakeServer.ofTheWeb());
         failure(Node.joining(impatient(web.endpoint())), TIMEOUT_MS, "cannot join the cluster at " + web.endpoint(),
-                "a frame of", "does vxcd run there?");
+                "invalid frame size of", "check that vxcd is running there");
     }
 
     @Test
     void whereNobodyAnswersJoiningFails() {
         FakeServer silent = closing(FakeServer.silent());
         failure(Node.joining(impatient(silent.endpoint())), TIMEOUT_MS, "cannot join the cluster at "
-                + silent.endpoint(), "does not answer");
+                + silent.endpoint(), "is not responding");
     }
 
     @Test
@@ -176,7 +176,7 @@ public abstract class BadServers extends Scenario {
         Node node = joinImpatient(server.endpoint());
         of(node.locking("held", 1000));
         server.kill();
-        assertAllFail(node, "lost", "no answer in time: " + server.endpoint() + ": Connection refused");
+        assertAllFail(node, "lost", "timed out waiting for a response: " + server.endpoint() + ": Connection refused");
         server.start();
         assertAllSucceed(node, "found");
         awaitRegistered(server.endpoint(), "lost");
@@ -191,12 +191,13 @@ public abstract class BadServers extends Scenario {
         servers[1].kill();
         for (Future<?> call : calls(node, "lost")) {
             String text = failure(call, TIMEOUT_MS).getMessage();
-            assertTrue(text.contains("the cluster has no primary now") || text.contains("no answer in time"),
+            assertTrue(text.contains("the cluster currently has no primary") || text.contains("timed out waiting for a"
+                    + " response"),
                     text);
         }
-        assertAllFail(node, "later", "the cluster has no primary now");
+        assertAllFail(node, "later", "the cluster currently has no primary");
         failure(Node.joining(impatient(Vxcd.endpoints(servers))), TIMEOUT_MS,
-                "cannot join the cluster at ", "the cluster has no primary now");
+                "cannot join the cluster at ", "the cluster currently has no primary");
         servers[0].start();
         Wait.until("there is a primary", () -> primary(servers) != null);
         assertAllSucceed(node, "found");
@@ -214,7 +215,7 @@ public abstract class BadServers extends Scenario {
         try {
             midway.addAll(calls(node, "lost"));
             for (Future<?> call : midway) {
-                failure(call, TIMEOUT_MS, "no answer in time");
+                failure(call, TIMEOUT_MS, "timed out waiting for a response");
             }
         } finally {
             server.signal("CONT");

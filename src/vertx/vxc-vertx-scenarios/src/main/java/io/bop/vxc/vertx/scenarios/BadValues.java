@@ -109,7 +109,7 @@ public abstract class BadValues extends Scenario {
         assertEquals(Collections.singleton("mended"),
                 new HashSet<>(of(map.removeIfPresent("good", "value").compose(done -> map.values()))));
         Wait.of(other.map("map").put(bytes("no key of ours"), bytes("s:value")));
-        failure(map.keys(), QUICK_MS, "the map \"map\"", "\"no key of ours\"", "without a tag");
+        failure(map.keys(), QUICK_MS, "the map \"map\"", "\"no key of ours\"", "has no type tag");
         of(map.clear());
         assertEquals(Collections.emptySet(), of(map.keys()));
     }

@@ -54,7 +54,8 @@ public abstract class Health extends Scenario {
         Vertx vertx = Vertx.vertx();
         try {
             VertxException failure = assertThrows(VertxException.class, () -> GENERATION.healthCheck(vertx));
-            assertEquals("this Vert.x has no BopClusterManager but none", failure.getMessage());
+            assertEquals("this Vert.x instance does not use BopClusterManager; its cluster manager is none",
+                    failure.getMessage());
         } finally {
             of(vertx.close());
         }

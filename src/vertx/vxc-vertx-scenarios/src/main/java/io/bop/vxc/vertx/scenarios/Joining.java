@@ -43,7 +43,7 @@ public abstract class Joining extends Scenario {
         ClusterManager manager = GENERATION.manager(config(server));
         Vertx first = joined(manager);
         of(GENERATION.registered(first.eventBus().consumer("first", message -> message.reply("from the first"))));
-        failure(join(manager, new VertxOptions()), PROMPT_MS, "belongs to another Vert.x", manager.getNodeId());
+        failure(join(manager, new VertxOptions()), PROMPT_MS, "is already used by another Vert.x", manager.getNodeId());
         assertTrue(manager.isActive());
         Vertx other = joined(GENERATION.manager(config(server)));
         assertEquals("from the first", of(other.eventBus().request("first", "?")).body());
@@ -82,7 +82,7 @@ public abstract class Joining extends Scenario {
         Vertx vertx = joined(GENERATION.manager(config.copy().put("tls", authority.trusting().toString())));
         of(vertx.sharedData().getLock("l")).release();
         failure(join(GENERATION.manager(config.copy().put("tls", "/nowhere")), new VertxOptions()), PROMPT_MS,
-                "cannot join the cluster at 127.0.0.1:" + server.port + ": /nowhere: there is no such folder");
+                "cannot join the cluster at 127.0.0.1:" + server.port + ": /nowhere: no such directory");
     }
 
     @Test
@@ -170,7 +170,7 @@ public abstract class Joining extends Scenario {
             ClusterManager there = GENERATION.manager(config(server).put("clusterPublicHost", "192.0.2.1"));
             joined(there);
             Wait.until("the warning of the first", () ->
-                    said.count("at 127.0.0.1", "node " + there.getNodeId() + " is at 192.0.2.1",
+                    said.count("advertises 127.0.0.1", "node " + there.getNodeId() + " is at 192.0.2.1",
                             "\"clusterHost\"", "\"clusterPublicHost\"", "quarkus.vertx.cluster.host") == 2);
         }
     }

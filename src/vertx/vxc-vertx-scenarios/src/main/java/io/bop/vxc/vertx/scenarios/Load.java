@@ -164,7 +164,7 @@ public abstract class Load extends Scenario {
                 millisSince(beganNs));
         assertEquals(Collections.singletonList(two.id()), two.listeners("news"));
         publishers.forEach(Traffic::stop);
-        assertEquals(0, said.count("connection to the cluster is broken"), "a node had more to read than it could");
+        assertEquals(0, said.count("lost the connection to the cluster"), "a node had more to read than it could");
     }
 
     /** Overlapping changes of a long list wait to be sent in batches. */

@@ -43,7 +43,8 @@ public abstract class Outages extends Scenario {
         MessageConsumer<String> brief = far.consumer("brief");
         Future<Void> added = far.consuming("added");
         Future<String> local = far.asking("added");
-        failure(Future.join(added, removed.unregister(), brief.unregister()), TIMEOUT_MS, "no answer in time");
+        failure(Future.join(added, removed.unregister(), brief.unregister()), TIMEOUT_MS, "timed out waiting for a"
+                + " response");
         assertEquals(far.id(), of(local));
         network.heal();
         VxcClient operator = client(server.endpoint());
