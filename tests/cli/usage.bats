@@ -13,7 +13,7 @@ load helper
 @test "help that was asked for is on stdout, exit 0" {
     exits 0 vxc --help
     says_nothing
-    [[ $output == *'Exit status:'* ]]
+    [[ $output == *'exit statuses:'* ]]
     exits 0 vxc help map put
     [[ $output == *'--ttl'* ]]
     exits 0 vxc map put --help

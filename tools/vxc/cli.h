@@ -4,9 +4,7 @@
  * operation, which positional argument fills which field, and what of the reply is shown. The
  * others have a function of their own.
  *
- * Exit statuses (docs/cli.md): 0 done or true · 1 not found or false, nothing on stdout · 2 usage
- * or configuration · 3 no server reached · 4 conflict · 5 refused · 6 integrity · 7 unsafe without
- * --yes · 124 no answer in time · 130, 143 interrupted; `lock run` passes the child's status.
+ * src/base/exit.def describes the exit statuses.
  */
 #ifndef VXC_TOOLS_CLI_H
 #define VXC_TOOLS_CLI_H
@@ -37,83 +35,91 @@ enum vxc_exit {
     VXC_EXIT_SIGNAL = 128, /* plus the signal's number */
 };
 
-/* X(ID, long name, letter or 0, argument or NULL, global, help) */
+/* X(ID, long name, letter or 0, argument or NULL, global, help). A command for which the help is
+ * wrong or incomplete overrides it in its option_help. */
 #define VXC_OPTION_MAP(X)                                                                          \
-    X(ENDPOINTS, "endpoints", 'e', "HOST:PORT,...", true, "where the cluster is")                  \
-    X(OUTPUT, "output", 'o', "FORMAT", true, "table, json, jsonl or raw")                          \
+    X(ENDPOINTS, "endpoints", 'e', "HOST:PORT,...", true,                                          \
+      "addresses of one or more cluster members")                                                  \
+    X(OUTPUT, "output", 'o', "FORMAT", true,                                                       \
+      "table, json, jsonl or raw; default: table on a terminal, otherwise raw")                    \
     X(TIMEOUT, "timeout", 0, "TIME", true,                                                         \
-      "longest wait for an answer: 500ms, 2s, 1m; default 5s")                                     \
-    X(NAMESPACE, "namespace", 'n', "NAME", true, "namespace; default is the unnamed one")          \
+      "how long to wait for a response, such as 500ms, 2s or 1m; default 5s")                      \
+    X(NAMESPACE, "namespace", 'n', "NAME", true,                                                   \
+      "namespace to use; default: the unnamed namespace")                                          \
     X(TLS, "tls", 0, "DIR", true,                                                                  \
-      "speak TLS, with ca.crt and perhaps a certificate of this folder")                           \
+      "connect with TLS, using ca.crt and any client certificate in DIR")                          \
     X(TLS_NAME, "tls-name", 0, "NAME", true,                                                       \
-      "name in the certificate of a node; default node.vxc.internal; address: as given by -e")     \
+      "name required in a node's certificate, or \"address\" for the host of the endpoint; "       \
+      "default node.vxc.internal")                                                                 \
     X(CONTEXT, "context", 0, "NAME", true,                                                         \
-      "cluster that vxc context knows by this name; default VERTX_CLUSTER_CONTEXT, else in use")   \
-    X(QUIET, "quiet", 'q', NULL, true, "no messages, only errors")                                 \
-    X(VERBOSE, "verbose", 'v', NULL, true, "more messages")                                        \
-    X(NO_COLOR, "no-color", 0, NULL, true, "no colours")                                           \
-    X(YES, "yes", 0, NULL, true, "do not ask before destroying")                                   \
+      "use the settings of this context (see vxc help context)")                                   \
+    X(QUIET, "quiet", 'q', NULL, true, "print no messages except errors and warnings")             \
+    X(VERBOSE, "verbose", 'v', NULL, true, "print more messages")                                  \
+    X(NO_COLOR, "no-color", 0, NULL, true, "disable colors")                                       \
+    X(YES, "yes", 0, NULL, true, "do not ask for confirmation")                                    \
     X(HELP, "help", 'h', NULL, true, "show help")                                                  \
-    X(TTL, "ttl", 0, "TIME", false, "time to live of the entry: 500ms, 2s, 1m, 1h")                \
-    X(FILE, "file", 0, "FILE", false, "value from (get: to) this file")                            \
-    X(OLD, "old", 0, NULL, false, "show the value that was there before")                          \
-    X(NAME64, "name64", 0, NULL, false, "the name of the map, set … is given as base64")           \
-    X(KEY64, "key64", 0, NULL, false, "KEY is given as base64")                                    \
-    X(VALUE64, "value64", 0, NULL, false, "values are given as base64")                            \
-    X(LIMIT, "limit", 0, "N", false, "show at most N rows")                                        \
-    X(ACKED, "acked", 0, "FILE", false, "append each key here when it is acknowledged")            \
-    X(PIPELINE, "pipeline", 0, "N", false, "requests under way at the same time")                  \
+    X(TTL, "ttl", 0, "TIME", false, "expire the entry after TIME, such as 500ms, 2s or 1h")        \
+    X(FILE, "file", 0, "FILE", false, "read the value from FILE")                                  \
+    X(OLD, "old", 0, NULL, false, "print the previous value")                                      \
+    X(NAME64, "name64", 0, NULL, false, "the name of the object is base64-encoded")                \
+    X(KEY64, "key64", 0, NULL, false, "KEY is base64-encoded")                                     \
+    X(VALUE64, "value64", 0, NULL, false, "VALUE is base64-encoded")                               \
+    X(LIMIT, "limit", 0, "N", false, "print at most N rows")                                       \
+    X(ACKED, "acked", 0, "FILE", false, "append each key to FILE when its write is acknowledged")  \
+    X(PIPELINE, "pipeline", 0, "N", false, "number of requests in flight")                         \
     X(COUNT, "count", 0, "N", false, "stop after N")                                               \
-    X(DATA, "data", 0, "DIR", false,                                                               \
-      "read this data directory, without a server; restore: make it")                              \
-    X(LOG, "log", 0, NULL, false, "show the log's commands instead of the state")                  \
-    X(WAIT, "wait", 0, "TIME", false, "wait at most so long; default: for ever")                   \
-    X(NO_WAIT, "no-wait", 0, NULL, false, "do not wait; a lock that is held: exit 4")              \
-    X(LEASE, "lease", 0, "TIME", false,                                                            \
-      "how long the session lives when nothing is heard of it; default 20s")                       \
+    X(DATA, "data", 0, "DIR", false, "data directory of a node")                                   \
+    X(LOG, "log", 0, NULL, false,                                                                  \
+      "print the commands in the Raft log instead of the state; requires --data")                  \
+    X(WAIT, "wait", 0, "TIME", false, "wait at most TIME")                                         \
+    X(NO_WAIT, "no-wait", 0, NULL, false, "do not wait")                                           \
+    X(LEASE, "lease", 0, "TIME", false, "session timeout; default 20s")                            \
     X(KILL_AFTER, "kill-after", 0, "TIME", false,                                                  \
-      "after SIGTERM or SIGINT to vxc: SIGKILL for what is left of the command; default 10s")      \
-    X(TOKEN, "token", 0, "N", false, "fencing token to release")                                   \
-    X(GRANT, "grant", 0, "GRANT", false,                                                           \
-      "read:NAMESPACE, write:NAMESPACE, admin:NAMESPACE, write:NAMESPACE/PREFIX, monitor or "      \
-      "operator; repeatable; replaces all grants")                                                 \
+      "after vxc receives SIGTERM or SIGINT, how long to wait before sending SIGKILL; default "    \
+      "10s")                                                                                       \
+    X(GRANT, "grant", 0, "GRANT", false, "give the user this grant; repeatable")                   \
     X(ADD_GRANT, "add-grant", 0, "GRANT", false, "add this grant and keep the others; repeatable") \
     X(REMOVE_GRANT, "remove-grant", 0, "GRANT", false,                                             \
       "remove this grant and keep the others; repeatable")                                         \
     X(CERTIFICATE, "certificate", 0, "NAME", false,                                                \
-      "DNS or URI name in this user's certificate; *.NAME matches literally; repeatable")          \
-    X(TOKEN_FILE, "token-file", 0, "FILE", true, "authenticate with the token in this file")       \
-    X(TOKEN_OUT, "token-out", 0, "FILE", false, "issue a token and write it to this file")         \
+      "DNS or URI name in the user's certificate; *.NAME matches literally; repeatable")           \
+    X(TOKEN_FILE, "token-file", 0, "FILE", true, "authenticate with the token in FILE")            \
+    X(TOKEN_OUT, "token-out", 0, "FILE", false, "issue a token and write it to FILE")              \
     X(REVOKE, "revoke", 0, NULL, false, "revoke all of the user's earlier tokens")                 \
-    X(INFO, "info", 0, "TEXT", false, "info that other nodes see")                                 \
+    X(INFO, "info", 0, "TEXT", false, "info that other application nodes can read")                \
     X(OP, "op", 0, "NAME", false, "map-put, map-get, counter-add, lock, mixed or ping")            \
-    X(CONNECTIONS, "connections", 0, "N", false, "connections; default 1")                         \
-    X(SECONDS, "seconds", 0, "S", false, "run for so long; default 5")                             \
-    X(KEYS, "keys", 0, "N", false, "different keys; default 100000")                               \
+    X(CONNECTIONS, "connections", 0, "N", false, "number of connections; default 1")               \
+    X(SECONDS, "seconds", 0, "S", false, "duration of the run")                                    \
+    X(KEYS, "keys", 0, "N", false, "number of distinct keys; default 100000")                      \
     X(VALUE_SIZE, "value-size", 0, "BYTES", false, "size of each value; default 64")               \
-    X(NO_FILL, "no-fill", 0, NULL, false, "run on the map as it is, without filling it first")     \
+    X(NO_FILL, "no-fill", 0, NULL, false, "use the map as it is, without filling it first")        \
     X(COMPRESSION, "compression", 0, "NAME", false, "lz4, zlib or none; default lz4")              \
     X(NODE_ID, "node-id", 0, "ID", false,                                                          \
-      "of the restored node; default VERTX_CLUSTER_NODE_ID, else 1")                               \
-    X(ID, "id", 0, "N", false, "id of the new node; default: the next free one")                   \
-    X(STANDBY, "standby", 0, NULL, false, "it stays a standby: it has the log, but never votes")   \
-    X(DAYS, "days", 0, "N", false, "how long the certificate is good; default 3650")               \
-    X(NEW_KEY, "new-key", 0, NULL, false, "replace the private key too, as after a theft")         \
-    X(ONCE, "once", 0, NULL, false, "show it once instead of living on")                           \
-    X(EVERY, "every", 0, "TIME", false, "look again after so long; default 1s")                    \
-    X(KEEP_GOING, "keep-going", 0, NULL, false, "go on behind a command that fails")               \
-    X(EXCLUDE, "exclude", 0, "NAME", false, "leave this check out; may be given several times")    \
-    X(CONFIG, "config", 0, "FILE", false, "configuration file of a node, as of vxcd --config")     \
-    X(DRY_RUN, "dry-run", 0, NULL, false, "verify and print the plan, but change nothing")         \
-    X(OWNER, "owner", 0, "USER[:GROUP]", false, "owner of the restored files; default: inferred")  \
-    X(SNAPSHOT, "snapshot", 0, "FILE", false, "read from this snapshot instead of the cluster")    \
-    X(REPLACE, "replace", 0, NULL, false, "remove the existing data first; needs --yes in a pipe") \
-    X(ORIGIN, "origin", 0, NULL, false, "say where each value comes from")                         \
+      "id of the restored node; default: VERTX_CLUSTER_NODE_ID, or 1")                             \
+    X(ID, "id", 0, "N", false, "id of the new member; default: the next unused id")                \
+    X(STANDBY, "standby", 0, NULL, false,                                                          \
+      "keep the node a standby, which replicates the Raft log but does not vote")                  \
+    X(DAYS, "days", 0, "N", false, "validity period in days, up to 36500; default 3650")           \
+    X(NEW_KEY, "new-key", 0, NULL, false,                                                          \
+      "also replace the private key, for example if it is compromised")                            \
+    X(ONCE, "once", 0, NULL, false, "print once and exit")                                         \
+    X(EVERY, "every", 0, "TIME", false, "polling interval")                                        \
+    X(KEEP_GOING, "keep-going", 0, NULL, false, "continue after a command fails")                  \
+    X(EXCLUDE, "exclude", 0, "NAME", false, "skip this check; repeatable")                         \
+    X(CONFIG, "config", 0, "FILE", false, "configuration file of a node, as for vxcd --config")    \
+    X(DRY_RUN, "dry-run", 0, NULL, false,                                                          \
+      "verify the snapshot and print the plan, but change nothing")                                \
+    X(OWNER, "owner", 0, "USER[:GROUP]", false,                                                    \
+      "owner of the restored files; default: the caller, or for root the inferred account of the " \
+      "node")                                                                                      \
+    X(SNAPSHOT, "snapshot", 0, "FILE", false,                                                      \
+      "read from this snapshot file instead of the cluster")                                       \
+    X(REPLACE, "replace", 0, NULL, false, "remove the existing data first")                        \
+    X(ORIGIN, "origin", 0, NULL, false, "show where each value comes from")                        \
     X(CHECKPOINT, "checkpoint", 0, NULL, false,                                                    \
-      "let all write their state first, and compare the digests: exit 6 when they differ")         \
+      "write a checkpoint on all members and compare their state digests; exit 6 if they differ")  \
     X(INITIAL_CLUSTER, "initial-cluster", 0, "LIST", false,                                        \
-      "restore a cluster of several: ID=HOST:PORT,... the same on each of them")
+      "members of the new cluster, as ID=HOST:PORT,...; default: this node alone")
 
 enum vxc_option_id {
 #define X(ID, name, letter, argument, global, help) VXC_OPTION_##ID,
@@ -201,11 +207,22 @@ enum vxc_origin {
     VXC_ORIGIN_AFTER_COMMAND,
 };
 
+/* The headings of `vxc help`. */
+enum vxc_group {
+    VXC_GROUP_DATA,
+    VXC_GROUP_CLIENTS,
+    VXC_GROUP_CLUSTER,
+    VXC_GROUP_SECURITY,
+    VXC_GROUP_DIAGNOSTICS,
+    VXC_GROUP_TOOL,
+};
+
 struct vxc_family {
     const char *name;
     const char *help;
     const struct vxc_cli_command *commands; /* a single one with name "" is the family itself */
     enum vxc_scope scope;
+    enum vxc_group group; /* the families of a group are adjacent in vxc_families */
 };
 
 struct vxc_cli {
@@ -333,6 +350,9 @@ void vxc_help_program(FILE *file);
 void vxc_help_family(FILE *file, const struct vxc_family *family);
 void vxc_help_command(FILE *file, const struct vxc_family *family,
                       const struct vxc_cli_command *command);
+/* Fills in the command, options and arguments; cli->argv and cli->all must hold argc elements.
+ * Returns 0, or VXC_EXIT_USAGE after a message. cli->command is NULL if the line names none. */
+int vxc_cli_parse(struct vxc_cli *cli, int argc, char **argv);
 int vxc_cli_main(int argc, char **argv);
 /* One command of several that the process runs; keep NULL = the only one. */
 int vxc_cli_run(struct vxc_keep *keep, int argc, char **argv);

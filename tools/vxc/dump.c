@@ -117,7 +117,17 @@ static int run_dump(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_dump_commands[] = {
     {.name = "",
      .arguments = "",
-     .help = "all rows as JSON lines; with --data also of a stopped node, its log's tail included",
+     .help = "print the whole state or the Raft log as JSON lines",
+     .details = "With --data, the command verifies the state and replays the end of the Raft log "
+                "in memory, so it prints what a restart would recover. The files are not modified. "
+                "Exits 6 if they are corrupt.",
+     .example = "vxc dump -n shop\n"
+                "vxc dump --data ./vxc-data\n"
+                "vxc dump --data ./vxc-data --log --limit 100",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_DATA, "read the data directory of a stopped or running node instead of "
+                           "connecting to the cluster"},
+         {VXC_OPTION_NAMESPACE, "print only the rows of this namespace; default: all"}),
      .options = VXC_OPTION_BIT(DATA) | VXC_OPTION_BIT(LOG) | VXC_OPTION_BIT(LIMIT),
      .run = run_dump},
     {0},

@@ -1,27 +1,51 @@
 #include "tools/vxc/help.h"
 
+#include "base/catalogue.h"
+
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/text.h"
 
-const struct vxc_exit_meaning vxc_exit_meanings[] = {
-    {VXC_EXIT_DONE, "done or true"},
-    {VXC_EXIT_FALSE, "not found or false"},
-    {VXC_EXIT_USAGE, "usage or configuration"},
-    {VXC_EXIT_UNREACHED, "no server reached"},
-    {VXC_EXIT_CONFLICT, "conflict"},
-    {VXC_EXIT_REFUSED, "refused"},
-    {VXC_EXIT_INTEGRITY, "integrity"},
-    {VXC_EXIT_UNSAFE, "unsafe without --yes"},
-    {VXC_EXIT_TIMEOUT, "no answer in time"},
-    {0, NULL},
+#include <ctype.h>
+
+enum {
+    WIDTH = 80, /* of wrapped text */
+    TEXT_MAX = 256,
+    /* The columns at which descriptions begin. */
+    STATUS_COLUMN = 7,
+    FAMILY_COLUMN = 17,
+    OPTION_COLUMN = 28,
+    COMMAND_COLUMN = 38,
 };
 
-static void print_exit_statuses(FILE *file)
+const char *const vxc_group_titles[] = {
+    [VXC_GROUP_DATA] = "data",
+    [VXC_GROUP_CLIENTS] = "clients",
+    [VXC_GROUP_CLUSTER] = "cluster administration",
+    [VXC_GROUP_SECURITY] = "security",
+    [VXC_GROUP_DIAGNOSTICS] = "monitoring and diagnostics",
+    [VXC_GROUP_TOOL] = "using vxc",
+};
+
+/* ---- shared with the manual pages ---- */
+
+uint64_t vxc_global_options(void)
 {
-    (void)fprintf(file, "Exit status:\n");
-    for (const struct vxc_exit_meaning *m = vxc_exit_meanings; m->meaning != NULL; m++) {
-        (void)fprintf(file, "  %-32d %s\n", m->status, m->meaning);
+    uint64_t set = 0;
+    for (size_t i = 0; i < VXC_OPTIONS_COUNT; i++) {
+        set |= (uint64_t)vxc_options[i].global << i;
     }
+    return set;
+}
+
+uint64_t vxc_help_options(const struct vxc_cli_command *command)
+{
+    uint64_t set = command->options;
+
+    for (const struct vxc_option_help *own = command->option_help; own != NULL && own->text != NULL;
+         own++) {
+        set |= 1ull << own->id;
+    }
+    return set;
 }
 
 const char *vxc_help_of_option(const struct vxc_cli_command *command, enum vxc_option_id id)
@@ -36,84 +60,176 @@ const char *vxc_help_of_option(const struct vxc_cli_command *command, enum vxc_o
     return vxc_options[id].help;
 }
 
+void vxc_help_synopsis(char *text, size_t size, const struct vxc_family *family,
+                       const struct vxc_cli_command *command, bool with_options)
+{
+    (void)snprintf(text, size, "vxc %s%s%s%s%s%s", family->name,
+                   command->name[0] != '\0' ? " " : "", command->name,
+                   with_options && vxc_help_options(command) != 0 ? " [OPTION…]" : "",
+                   command->arguments[0] != '\0' ? " " : "", command->arguments);
+}
+
+void vxc_help_sentence(char *text, size_t size, const struct vxc_cli_command *command)
+{
+    (void)snprintf(text, size, "%c%s.", toupper((unsigned char)command->help[0]),
+                   command->help + 1);
+}
+
+/* ---- layout ---- */
+
+/* Continues a line that has reached `column`, and indents further lines by `indent`. A "\n" in the
+ * text begins a new paragraph. */
+static void print_wrapped(FILE *file, size_t column, size_t indent, const char *text)
+{
+    size_t gap = 0; /* before the next word */
+
+    while (*text != '\0') {
+        const size_t size = strcspn(text, " \n");
+        const size_t width = vxc_text_width(vxc_slice(text, size));
+
+        if (gap > 0 && column + gap + width > WIDTH) {
+            (void)fprintf(file, "\n%*s", (int)indent, "");
+            column = indent;
+            gap = 0;
+        }
+        (void)fprintf(file, "%*s%.*s", (int)gap, "", (int)size, text);
+        column += gap + width;
+        gap = 1;
+        text += size;
+        if (*text == '\n') {
+            (void)fprintf(file, "\n\n%*s", (int)indent, "");
+            column = indent;
+            gap = 0;
+        }
+        text += strspn(text, " \n");
+    }
+    (void)fputc('\n', file);
+}
+
+static void print_paragraph(FILE *file, const char *text)
+{
+    (void)fputc('\n', file);
+    print_wrapped(file, 0, 0, text);
+}
+
+/* The description goes on the next line if the term leaves no space for it. */
+static void print_term(FILE *file, const char *term, size_t column, const char *text)
+{
+    const size_t end = 2 + vxc_text_width(vxc_slice_of_string(term));
+
+    if (end + 2 > column) {
+        (void)fprintf(file, "  %s\n%*s", term, (int)column, "");
+    } else {
+        (void)fprintf(file, "  %s%*s", term, (int)(column - end), "");
+    }
+    print_wrapped(file, column, column, text);
+}
+
+/* ---- sections ---- */
+
 static void print_options(FILE *file, const struct vxc_cli_command *command, uint64_t set)
 {
     for (size_t i = 0; i < VXC_OPTIONS_COUNT; i++) {
         const struct vxc_option *o = &vxc_options[i];
-        char left[64];
+        char term[TEXT_MAX];
+
         if ((set >> i & 1) == 0) {
             continue;
         }
-        (void)snprintf(left, sizeof left, "%c%c%s --%s %s", o->letter != 0 ? '-' : ' ',
+        (void)snprintf(term, sizeof term, "%c%c%s --%s%s%s", o->letter != 0 ? '-' : ' ',
                        o->letter != 0 ? o->letter : ' ', o->letter != 0 ? "," : " ", o->name,
-                       o->argument == NULL ? "" : o->argument);
-        (void)fprintf(file, "  %-32s %s\n", left,
-                      vxc_help_of_option(command, (enum vxc_option_id)i));
+                       o->argument == NULL ? "" : " ", o->argument == NULL ? "" : o->argument);
+        print_term(file, term, OPTION_COLUMN, vxc_help_of_option(command, (enum vxc_option_id)i));
     }
 }
 
-uint64_t vxc_global_options(void)
+static void print_exit_statuses(FILE *file)
 {
-    uint64_t set = 0;
-    for (size_t i = 0; i < VXC_OPTIONS_COUNT; i++) {
-        set |= (uint64_t)vxc_options[i].global << i;
+    for (size_t i = 0; i < vxc_catalogue_count; i++) {
+        const struct vxc_explanation *e = &vxc_catalogue[i];
+        char number[16];
+
+        if (e->topic == VXC_TOPIC_EXIT && strcmp(e->name, "vxc") == 0) {
+            (void)snprintf(number, sizeof number, "%d", e->number);
+            print_term(file, number, STATUS_COLUMN, e->means);
+        }
     }
-    return set;
 }
+
+static void print_examples(FILE *file, const char *lines)
+{
+    while (*lines != '\0') {
+        const size_t size = strcspn(lines, "\n");
+
+        (void)fprintf(file, "  %.*s\n", (int)size, lines);
+        lines += size + (lines[size] == '\n');
+    }
+}
+
+/* ---- pages ---- */
 
 void vxc_help_program(FILE *file)
 {
-    (void)fprintf(file, "vxc %s: the command line of vertx-cluster\n\nusage: vxc COMMAND …\n\n",
-                  vxc_version());
+    (void)fprintf(file, "vxc %s: the command-line client of vertx-cluster\n", vxc_version());
+    (void)fprintf(file, "\nusage: vxc COMMAND [ARGUMENT…] [OPTION…]\n");
     for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
-        (void)fprintf(file, "  %-14s %s\n", f->name, f->help);
+        if (f == vxc_families || f->group != f[-1].group) {
+            (void)fprintf(file, "\n%s:\n", vxc_group_titles[f->group]);
+        }
+        print_term(file, f->name, FAMILY_COLUMN, f->help);
     }
-    (void)fprintf(file, "\noptions, before or after the command (-- ends them):\n");
+    (void)fprintf(file, "\noptions of all commands (before or after the command; -- ends them):\n");
     print_options(file, NULL, vxc_global_options());
-    (void)fprintf(
-        file, "\nWithout -e the cluster is where VERTX_CLUSTER_ENDPOINTS says, else the context, "
-              "else\nthe file ./vxc-data/endpoint, else it is the node that is installed on this "
-              "machine.\n"
-              "Help on a command: vxc help COMMAND …\n\n");
+    print_paragraph(file, VXC_HELP_ENDPOINTS);
+    (void)fprintf(file, "\nexit statuses:\n");
     print_exit_statuses(file);
+    print_paragraph(file, "For the details and examples of a command, run: vxc help COMMAND");
 }
 
 void vxc_help_family(FILE *file, const struct vxc_family *family)
 {
     (void)fprintf(file, "vxc %s: %s\n\n", family->name, family->help);
     for (const struct vxc_cli_command *c = family->commands; c->name != NULL; c++) {
-        char left[96];
-        (void)snprintf(left, sizeof left, "vxc %s%s%s %s", family->name,
-                       c->name[0] != '\0' ? " " : "", c->name, c->arguments);
-        (void)fprintf(file, "  %-52s %s\n", left, c->help);
+        char synopsis[TEXT_MAX];
+
+        vxc_help_synopsis(synopsis, sizeof synopsis, family, c, false);
+        print_term(file, synopsis, COMMAND_COLUMN, c->help);
     }
-    (void)fprintf(file, "\nMore on each: vxc help %s COMMAND\n", family->name);
+    (void)fprintf(file, "\nFor options and examples, run: vxc help %s COMMAND\n", family->name);
 }
 
 void vxc_help_command(FILE *file, const struct vxc_family *family,
                       const struct vxc_cli_command *command)
 {
-    (void)fprintf(file, "usage: vxc %s%s%s %s\n\n%s%s\n", family->name,
-                  command->name[0] != '\0' ? " " : "", command->name, command->arguments,
-                  command->help, command->destructive ? " (asks first, or needs --yes)" : "");
+    static const char usage[] = "usage: ";
+    static const char statuses[] = "exit statuses: ";
+    char text[TEXT_MAX];
+
+    vxc_help_synopsis(text, sizeof text, family, command, true);
+    (void)fputs(usage, file);
+    print_wrapped(file, strlen(usage), strlen(usage) + 4, text);
+    vxc_help_sentence(text, sizeof text, command);
+    print_paragraph(file, text);
     if (command->details != NULL) {
-        (void)fprintf(file, "\n%s\n", command->details);
+        print_paragraph(file, command->details);
+    }
+    if (command->destructive) {
+        print_paragraph(file, VXC_HELP_CONFIRMS);
+    }
+    if (vxc_help_options(command) != 0) {
+        (void)fprintf(file, "\noptions:\n");
+        print_options(file, command, vxc_help_options(command));
     }
     if (command->example != NULL) {
-        (void)fprintf(file, "\nExamples:\n%s\n", command->example);
+        (void)fprintf(file, "\nexamples:\n");
+        print_examples(file, command->example);
     }
-    if (command->options != 0) {
-        (void)fprintf(file, "\noptions:\n");
-        print_options(file, command, command->options);
-    }
-    (void)fprintf(file, "\noptions of all commands:\n");
-    print_options(file, command, vxc_global_options());
     if (command->exit_statuses != NULL) {
-        (void)fprintf(file, "\nExit status: %s\n", command->exit_statuses);
-    } else {
-        (void)fputc('\n', file);
-        print_exit_statuses(file);
+        (void)fprintf(file, "\n%s", statuses);
+        print_wrapped(file, strlen(statuses), 2, command->exit_statuses);
     }
+    (void)fprintf(file, "\nFor the global options%s, run: vxc help\n",
+                  command->exit_statuses != NULL ? "" : " and exit statuses");
 }
 
 static int run_help(struct vxc_cli *cli)
@@ -127,7 +243,7 @@ static int run_help(struct vxc_cli *cli)
     }
     family = vxc_family_find(cli->argv[0]);
     if (family == NULL) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "there is no such command; all of them: vxc help");
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "unknown command (see vxc help)");
     }
     if (family->commands[0].name[0] == '\0') {
         vxc_help_command(stdout, family, &family->commands[0]);
@@ -139,7 +255,7 @@ static int run_help(struct vxc_cli *cli)
     }
     command = vxc_command_find(family, cli->argv[1]);
     if (command == NULL) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "there is no \"%s %s\"; all of them: vxc help %s",
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "unknown command \"%s %s\" (see vxc help %s)",
                             cli->argv[0], cli->argv[1], cli->argv[0]);
     }
     vxc_help_command(stdout, family, command);
@@ -147,6 +263,13 @@ static int run_help(struct vxc_cli *cli)
 }
 
 const struct vxc_cli_command vxc_help_commands[] = {
-    {.name = "", .arguments = "[COMMAND …]", .help = "show help", .args_max = 2, .run = run_help},
+    {.name = "",
+     .arguments = "[COMMAND …]",
+     .help = "show help for a command",
+     .details = "Without COMMAND, lists all commands, the global options and the exit statuses.",
+     .example = "vxc help map\n"
+                "vxc help map put",
+     .args_max = 2,
+     .run = run_help},
     {0},
 };

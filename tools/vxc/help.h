@@ -1,4 +1,4 @@
-/* What help and manual pages say alike. */
+/* What the help and the manual pages have in common. */
 #ifndef VXC_TOOLS_HELP_H
 #define VXC_TOOLS_HELP_H
 
@@ -6,16 +6,28 @@
 
 #include <stdint.h>
 
-struct vxc_exit_meaning {
-    int status;
-    const char *meaning; /* NULL ends the table */
-};
+#define VXC_HELP_CONFIRMS "Asks for confirmation. Without a terminal, it requires --yes."
 
-extern const struct vxc_exit_meaning vxc_exit_meanings[];
+#define VXC_HELP_ENDPOINTS                                                                         \
+    "Without -e or --context, vxc uses the first of: VERTX_CLUSTER_ENDPOINTS, the current "        \
+    "context, the file ./vxc-data/endpoint, and the node installed on this machine. One member "   \
+    "is enough, because it redirects vxc to the primary."
+
+extern const char *const vxc_group_titles[]; /* by enum vxc_group */
 
 uint64_t vxc_global_options(void); /* VXC_OPTION_BIT of each */
 
+/* The options that the help of a command lists: its own, and the global ones that it describes. */
+uint64_t vxc_help_options(const struct vxc_cli_command *command);
+
 /* The description of an option for this command (may be NULL): its own, or else the shared one. */
 const char *vxc_help_of_option(const struct vxc_cli_command *command, enum vxc_option_id id);
+
+/* "vxc map put MAP KEY VALUE|-"; `with_options` adds "[OPTION…]" if it has any. */
+void vxc_help_synopsis(char *text, size_t size, const struct vxc_family *family,
+                       const struct vxc_cli_command *command, bool with_options);
+
+/* The summary of a command as a sentence. */
+void vxc_help_sentence(char *text, size_t size, const struct vxc_cli_command *command);
 
 #endif

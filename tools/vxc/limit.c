@@ -161,17 +161,30 @@ static int run_list(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_limit_commands[] = {
     {.name = "list",
      .arguments = "",
-     .help = "limits and their usage; with -n, without those of other namespaces",
+     .help = "list the limits and their usage",
+     .details = "Operators and monitors see all limits. Other users see their own limits and that "
+                "of the namespace of -n.",
+     .example = "vxc limit list\n"
+                "vxc limit list -n shop",
+     .option_help = VXC_OPTION_HELP({VXC_OPTION_NAMESPACE, "omit the limits of other namespaces"}),
      .run = run_list},
     {.name = "set",
      .arguments = "RESOURCE NAME LIMIT",
-     .help = "set namespace-bytes, user-connections (per node) or user-sessions",
+     .help = "set a limit on a namespace or user",
+     .details = "RESOURCE is namespace-bytes, user-connections (per node) or user-sessions (in the "
+                "whole cluster). NAME is the namespace or user; '' is the default namespace. A "
+                "missing namespace is created, and a missing user exits 1.\n"
+                "A limit below the current usage removes nothing, but rejects growth.",
+     .example = "vxc limit set namespace-bytes shop 512MiB\n"
+                "vxc limit set user-connections shop-app 100",
      .args_min = 3,
      .args_max = 3,
      .run = run_set},
     {.name = "remove",
      .arguments = "RESOURCE NAME",
-     .help = "remove a limit; exit 1 when there is none",
+     .help = "remove a limit",
+     .details = "Exits 1 if the limit does not exist.",
+     .example = "vxc limit remove namespace-bytes shop",
      .args_min = 2,
      .args_max = 2,
      .run = run_remove},

@@ -267,11 +267,26 @@ static int run_list(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_member_commands[] = {
     {.name = "list",
      .arguments = "",
-     .help = "id, address, role, replicated index, time since last heard; exit 3 without a primary",
+     .help = "list the members and their roles",
+     .details = "Prints the id, address, role, replicated index and time since the last contact of "
+                "each member. Followers have the role \"backup\". The table format also shows any "
+                "problem of a member.\n"
+                "If there is no primary, prints the list of a follower and exits 3.",
+     .example = "vxc member list",
      .run = run_list},
     {.name = "add",
      .arguments = "ADDRESS",
-     .help = "add a node: prints its command, waits until it has caught up, makes it a voter",
+     .help = "add a member to a running cluster",
+     .details =
+         "Adds the node as a standby, and prints the vxcd command to run on the new machine. Then "
+         "waits until the node has caught up, and promotes it to a voter. If the wait is "
+         "interrupted, the node remains a standby until you run vxc member promote.",
+     .example = "vxc member add 10.0.0.4:7400\n"
+                "vxc member add 10.0.0.5:7400 --standby",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_WAIT,
+          "exit 124 if the node has not caught up within TIME; default: wait indefinitely"},
+         {VXC_OPTION_NO_WAIT, "exit after printing the command; the node remains a standby"}),
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(ID) | VXC_OPTION_BIT(STANDBY) | VXC_OPTION_BIT(WAIT) |
@@ -279,21 +294,29 @@ const struct vxc_cli_command vxc_member_commands[] = {
      .run = vxc_run_member_add},
     {.name = "promote",
      .arguments = "ID",
-     .help = "make a standby that has caught up a voter",
+     .help = "promote a standby to a voter",
+     .details = "The standby must have caught up with the primary.",
+     .example = "vxc member promote 4",
      .args_min = 1,
      .args_max = 1,
      .operation = VXC_CALL_MEMBER_PROMOTE,
      .run = run_change},
     {.name = "remove",
      .arguments = "ID",
-     .help =
-         "take a member out of the cluster (asks first if it is a voter); its id never comes back",
+     .help = "remove a member permanently",
+     .details = "The id cannot be reused. A removal that would cost the cluster its quorum exits "
+                "5. On a terminal, removing a voter shows the failure tolerance before and after, "
+                "and asks for confirmation unless --yes is given.",
+     .example = "vxc member remove 2",
      .args_min = 1,
      .args_max = 1,
      .run = run_remove},
     {.name = "transfer",
      .arguments = "[ID]",
-     .help = "make another voter the primary; without ID the most up-to-date one",
+     .help = "transfer the primary role to another voter",
+     .details = "Without ID, the most up-to-date voter becomes the primary.",
+     .example = "vxc member transfer\n"
+                "vxc member transfer 2",
      .args_min = 0,
      .args_max = 1,
      .operation = VXC_CALL_MEMBER_TRANSFER,

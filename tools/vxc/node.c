@@ -98,12 +98,20 @@ static int run_join(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_node_commands[] = {
     {.name = "list",
      .arguments = "",
-     .help = "nodes in the order in which they joined",
+     .help = "list the application nodes in join order",
+     .details = "An application node is an entry in the node registry, such as a Vert.x instance. "
+                "For the servers of the cluster, see vxc member list.",
+     .example = "vxc node list",
      .options = VXC_OPTION_BIT(LIMIT),
      .run = run_list},
     {.name = "get",
      .arguments = "NODE",
-     .help = "info of a node; exit 1 when it is not there or has none",
+     .help = "print the info of an application node",
+     .details = "Exits 1 if the node is not registered or has no info.",
+     .example = "vxc node get worker-1",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_FILE, "write the exact bytes of the info to FILE instead of standard output"},
+         {VXC_OPTION_KEY64, "NODE is base64-encoded"}),
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(KEY64) | VXC_OPTION_BIT(FILE),
@@ -112,7 +120,12 @@ const struct vxc_cli_command vxc_node_commands[] = {
      .show = VXC_SHOW_VALUE},
     {.name = "join",
      .arguments = "NODE",
-     .help = "be a node until SIGINT or SIGTERM",
+     .help = "register as an application node",
+     .details = "The node stays in the registry until this command receives SIGINT or SIGTERM.",
+     .example = "vxc node join worker-2 --info 10.0.0.7:8080",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_LEASE, "how long the node stays registered after vxc loses contact with the "
+                            "cluster, from 100ms to 1h; default 20s"}),
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(INFO) | VXC_OPTION_BIT(LEASE),

@@ -23,42 +23,64 @@ const struct vxc_option vxc_options[VXC_OPTIONS_COUNT] = {
 static_assert(VXC_OPTIONS_COUNT <= 64, "a set of options fits a word");
 
 const struct vxc_family vxc_families[] = {
-    {"status", "state of the node and the cluster", vxc_status_commands, VXC_SCOPE_CLUSTER},
-    {"map", "entries by key", vxc_map_commands, VXC_SCOPE_DATA},
-    {"set", "sets of values", vxc_set_commands, VXC_SCOPE_DATA},
-    {"multimap", "several values by key", vxc_multimap_commands, VXC_SCOPE_DATA},
-    {"counter", "64-bit counters", vxc_counter_commands, VXC_SCOPE_DATA},
-    {"lock", "fair locks with fencing tokens", vxc_lock_commands, VXC_SCOPE_DATA},
-    {"node", "nodes that joined", vxc_node_commands, VXC_SCOPE_DATA},
-    {"member", "nodes that make up the cluster", vxc_member_commands, VXC_SCOPE_CLUSTER},
-    {"user", "who may do what", vxc_user_commands, VXC_SCOPE_CLUSTER},
-    {"limit", "limits of namespaces and users", vxc_limit_commands, VXC_SCOPE_FORWARD},
-    {"session", "sessions of clients", vxc_session_commands, VXC_SCOPE_FILTER},
-    {"namespace", "namespaces", vxc_namespace_commands, VXC_SCOPE_CLUSTER},
-    {"registration", "event-bus registrations", vxc_registration_commands, VXC_SCOPE_DATA},
-    {"watch", "changes as they happen", vxc_watch_commands, VXC_SCOPE_DATA},
-    {"txn", "several operations, all or none", vxc_txn_commands, VXC_SCOPE_DATA},
-    {"dump", "the whole state, or the log, decoded", vxc_dump_commands, VXC_SCOPE_FORWARD},
-    {"snapshot", "files that hold a whole state", vxc_snapshot_commands, VXC_SCOPE_CLUSTER},
-    {"check", "is the node well? for monitoring systems and containers", vxc_check_commands,
-     VXC_SCOPE_CLUSTER},
-    {"top", "all members, live", vxc_top_commands, VXC_SCOPE_FORWARD},
-    {"doctor", "what on this machine could harm a node, and what to do", vxc_doctor_commands,
-     VXC_SCOPE_CLUSTER},
-    {"debug", "one archive for a bug report", vxc_debug_commands, VXC_SCOPE_CLUSTER},
-    {"shell", "commands one after the other, with history and completion", vxc_shell_commands,
-     VXC_SCOPE_FORWARD},
-    {"config", "options of a node and where they come from", vxc_config_commands,
-     VXC_SCOPE_CLUSTER},
-    {"context", "clusters that have a name", vxc_context_commands, VXC_SCOPE_FORWARD},
-    {"explain", "what an error or an event means, and what to do", vxc_explain_commands,
-     VXC_SCOPE_CLUSTER},
-    {"completion", "completion for bash, zsh and fish", vxc_completion_commands, VXC_SCOPE_FORWARD},
-    {"cert", "certificates for TLS", vxc_cert_commands, VXC_SCOPE_CLUSTER},
-    {"bench", "measure a server", vxc_bench_commands, VXC_SCOPE_DATA},
-    {"ping", "is a server there?", vxc_ping_commands, VXC_SCOPE_CLUSTER},
-    {"version", "versions of program and server", vxc_version_commands, VXC_SCOPE_CLUSTER},
-    {"help", "help on a command", vxc_help_commands, VXC_SCOPE_CLUSTER},
+    {"map", "read and write key-value maps", vxc_map_commands, VXC_SCOPE_DATA, VXC_GROUP_DATA},
+    {"set", "read and write sets", vxc_set_commands, VXC_SCOPE_DATA, VXC_GROUP_DATA},
+    {"multimap", "read and write maps with several values per key", vxc_multimap_commands,
+     VXC_SCOPE_DATA, VXC_GROUP_DATA},
+    {"counter", "read and update atomic 64-bit counters", vxc_counter_commands, VXC_SCOPE_DATA,
+     VXC_GROUP_DATA},
+    {"lock", "acquire and inspect fair locks with fencing tokens", vxc_lock_commands,
+     VXC_SCOPE_DATA, VXC_GROUP_DATA},
+    {"txn", "run several operations as one atomic transaction", vxc_txn_commands, VXC_SCOPE_DATA,
+     VXC_GROUP_DATA},
+    {"watch", "stream changes as JSON lines", vxc_watch_commands, VXC_SCOPE_DATA, VXC_GROUP_DATA},
+    {"namespace", "list, export and import namespaces", vxc_namespace_commands, VXC_SCOPE_CLUSTER,
+     VXC_GROUP_DATA},
+    {"session", "list and expire client sessions", vxc_session_commands, VXC_SCOPE_FILTER,
+     VXC_GROUP_CLIENTS},
+    {"node", "list application nodes, or register as one", vxc_node_commands, VXC_SCOPE_DATA,
+     VXC_GROUP_CLIENTS},
+    {"registration", "list event bus registrations", vxc_registration_commands, VXC_SCOPE_DATA,
+     VXC_GROUP_CLIENTS},
+    {"status", "show the status of the cluster and its members", vxc_status_commands,
+     VXC_SCOPE_CLUSTER, VXC_GROUP_CLUSTER},
+    {"member", "list, add and remove cluster members", vxc_member_commands, VXC_SCOPE_CLUSTER,
+     VXC_GROUP_CLUSTER},
+    {"snapshot", "save, inspect and restore snapshots", vxc_snapshot_commands, VXC_SCOPE_CLUSTER,
+     VXC_GROUP_CLUSTER},
+    {"config", "show and validate the configuration of a node", vxc_config_commands,
+     VXC_SCOPE_CLUSTER, VXC_GROUP_CLUSTER},
+    {"user", "manage users, grants and tokens", vxc_user_commands, VXC_SCOPE_CLUSTER,
+     VXC_GROUP_SECURITY},
+    {"limit", "manage the limits of namespaces and users", vxc_limit_commands, VXC_SCOPE_FORWARD,
+     VXC_GROUP_SECURITY},
+    {"cert", "create, inspect and revoke TLS certificates", vxc_cert_commands, VXC_SCOPE_CLUSTER,
+     VXC_GROUP_SECURITY},
+    {"ping", "check that a server responds", vxc_ping_commands, VXC_SCOPE_CLUSTER,
+     VXC_GROUP_DIAGNOSTICS},
+    {"check", "run health checks for monitoring systems and containers", vxc_check_commands,
+     VXC_SCOPE_CLUSTER, VXC_GROUP_DIAGNOSTICS},
+    {"top", "show live statistics of all members", vxc_top_commands, VXC_SCOPE_FORWARD,
+     VXC_GROUP_DIAGNOSTICS},
+    {"doctor", "diagnose problems of this machine and the cluster", vxc_doctor_commands,
+     VXC_SCOPE_CLUSTER, VXC_GROUP_DIAGNOSTICS},
+    {"explain", "explain an error, log event or exit status", vxc_explain_commands,
+     VXC_SCOPE_CLUSTER, VXC_GROUP_DIAGNOSTICS},
+    {"debug", "collect a diagnostic archive for a bug report", vxc_debug_commands,
+     VXC_SCOPE_CLUSTER, VXC_GROUP_DIAGNOSTICS},
+    {"dump", "print the whole state or the Raft log as JSON lines", vxc_dump_commands,
+     VXC_SCOPE_FORWARD, VXC_GROUP_DIAGNOSTICS},
+    {"bench", "measure throughput and latency", vxc_bench_commands, VXC_SCOPE_DATA,
+     VXC_GROUP_DIAGNOSTICS},
+    {"context", "manage named connection settings", vxc_context_commands, VXC_SCOPE_FORWARD,
+     VXC_GROUP_TOOL},
+    {"shell", "run commands interactively or from a script", vxc_shell_commands, VXC_SCOPE_FORWARD,
+     VXC_GROUP_TOOL},
+    {"completion", "print shell completion for bash, zsh or fish", vxc_completion_commands,
+     VXC_SCOPE_FORWARD, VXC_GROUP_TOOL},
+    {"version", "print the version of vxc", vxc_version_commands, VXC_SCOPE_CLUSTER,
+     VXC_GROUP_TOOL},
+    {"help", "show help for a command", vxc_help_commands, VXC_SCOPE_CLUSTER, VXC_GROUP_TOOL},
     {0},
 };
 
@@ -426,24 +448,33 @@ static int run_command(struct vxc_cli *cli)
     return rv;
 }
 
-static int run(struct vxc_cli *cli, int argc, char **argv)
+static bool shows_help(const struct vxc_cli *cli)
+{
+    return cli->command == NULL || vxc_cli_has(cli, VXC_OPTION_HELP);
+}
+
+int vxc_cli_parse(struct vxc_cli *cli, int argc, char **argv)
 {
     int rv = parse_words(cli, argc, argv);
 
     if (rv == 0) {
         rv = check_globals(cli);
     }
+    return rv != 0 || shows_help(cli) ? rv : check_arguments(cli);
+}
+
+static int run(struct vxc_cli *cli, int argc, char **argv)
+{
+    int rv = vxc_cli_parse(cli, argc, argv);
+
     if (rv != 0) {
         return rv;
     }
-    if (cli->command == NULL || vxc_cli_has(cli, VXC_OPTION_HELP)) {
+    if (shows_help(cli)) {
         return show_help(cli);
     }
-    rv = check_arguments(cli);
-    if (rv == 0) {
-        name_the_deed(cli);
-        rv = prepare(cli);
-    }
+    name_the_deed(cli);
+    rv = prepare(cli);
     if (rv == 0 && cli->command->destructive) {
         rv = vxc_cli_confirm(cli);
     }

@@ -6,6 +6,8 @@
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/entry_line.h"
 
+#define VXC_IMPORT_PIPELINE_HELP "number of writes in flight, up to 4000; default 512"
+
 /* The arguments are the name, but for counters, and the file. */
 int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of);
 

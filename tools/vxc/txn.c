@@ -165,7 +165,16 @@ static int run_txn(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_txn_commands[] = {
     {.name = "",
      .arguments = "[FILE|-]",
-     .help = "carry out operations all or none; described as JSON (docs/cli.md)",
+     .help = "run several operations as one atomic transaction",
+     .details = "Reads a JSON object with the arrays \"if\", \"then\" and \"else\" from FILE or "
+                "standard input. If every condition in \"if\" holds, the operations in \"then\" "
+                "run. Otherwise those in \"else\" run, and the command exits 4.\n"
+                "A condition looks like {\"map\":\"m\",\"key\":\"k\",\"equal\":\"v\"}, and an "
+                "operation like {\"op\":\"map put\",\"map\":\"m\",\"key\":\"k\",\"value\":\"w\"}. "
+                "Both work on maps, sets and counters. docs/cli.md lists all fields.",
+     .example = "vxc txn transfer.json\n"
+                "echo '{\"then\":[{\"op\":\"counter add\",\"counter\":\"orders\",\"delta\":1}]}' | "
+                "vxc txn",
      .args_max = 1,
      .run = run_txn},
     {0},

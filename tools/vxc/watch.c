@@ -314,7 +314,19 @@ const struct vxc_cli_command vxc_watch_commands[] = {
     {.name = "",
      .arguments =
          "map|set|multimap NAME [KEY] | counter|lock NAME | members | registrations [ADDRESS]",
-     .help = "show changes as JSON lines until a signal, or --count N",
+     .help = "stream changes as JSON lines",
+     .details = "Prints one JSON object per event, regardless of -o, until it is interrupted. "
+                "\"watching\" on standard error confirms that the watch is active. The event "
+                "\"resync\" means that events were missed: read the object again.\n"
+                "\"members\" watches the application nodes that vxc node list shows.",
+     .example = "vxc watch map config\n"
+                "vxc watch map config color --count 1\n"
+                "vxc watch members",
+     .option_help =
+         VXC_OPTION_HELP({VXC_OPTION_COUNT, "exit after N events; default: no limit"},
+                         {VXC_OPTION_NAME64, "NAME or ADDRESS is base64-encoded"},
+                         {VXC_OPTION_LEASE, "how long the watch survives without contact with the "
+                                            "cluster, from 100ms to 1h; default 20s"}),
      .args_min = 1,
      .args_max = 3,
      .options = VXC_OPTION_BIT(COUNT) | VXC_OPTION_BIT(LEASE) | VXC_OPTION_BIT(KEY64) |

@@ -1,5 +1,7 @@
 /* The tables of commands are consistent with themselves. */
 #include "tools/vxc/cli.h"
+#include "tools/vxc/help.h"
+#include "tools/vxc/shell/shell_words.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -54,12 +56,88 @@ static void options_have_names_of_their_own(void **state)
     }
 }
 
+static void the_families_of_a_group_are_adjacent(void **state)
+{
+    (void)state;
+    for (const struct vxc_family *f = vxc_families + 1; f->name != NULL; f++) {
+        assert_in_range(f->group, f[-1].group, f[-1].group + 1);
+    }
+}
+
+static void a_command_describes_only_options_that_it_accepts(void **state)
+{
+    (void)state;
+    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+        for (const struct vxc_cli_command *c = f->commands; c->name != NULL; c++) {
+            assert_int_equal(vxc_help_options(c) & ~(c->options | vxc_global_options()), 0);
+        }
+    }
+}
+
+/* Parses the vxc command at the start of `text`, up to the next operator of the shell. */
+static const struct vxc_cli_command *parse_example(const char *text)
+{
+    enum { LINE_SIZE = 128 };
+    char line[LINE_SIZE] = "";
+    char *arguments[LINE_SIZE];
+    struct vxc_given given[LINE_SIZE];
+    struct vxc_cli cli = {.argv = arguments, .all = given};
+    struct vxc_words words = {0};
+    char quote = 0;
+
+    for (size_t i = 0; text[i] != '\0' && (quote != 0 || !strchr("|<>;&)\n", text[i])); i++) {
+        assert_true(i + 1 < sizeof line);
+        if (text[i] == quote) {
+            quote = 0;
+        } else if (quote == 0 && (text[i] == '\'' || text[i] == '"')) {
+            quote = text[i];
+        }
+        line[i] = text[i];
+        if (line[i] == '$') { /* vxc_words_split() rejects variables */
+            line[i] = '_';
+        }
+    }
+    if (vxc_words_split(line, &words) != VXC_WORDS_WHOLE ||
+        vxc_cli_parse(&cli, (int)words.count, words.list) != 0 || cli.command == NULL) {
+        fail_msg("invalid example: %s", line);
+    }
+    vxc_words_free(&words);
+    return cli.command;
+}
+
+static bool shows_command(const char *example, const struct vxc_cli_command *command)
+{
+    bool found = false;
+
+    for (const char *at = strstr(example, "vxc "); at != NULL; at = strstr(at + 1, "vxc ")) {
+        if (at == example || strchr(" (\n", at[-1]) != NULL) {
+            found |= parse_example(at) == command;
+        }
+    }
+    return found;
+}
+
+static void every_command_has_a_valid_example(void **state)
+{
+    (void)state;
+    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+        for (const struct vxc_cli_command *c = f->commands; c->name != NULL; c++) {
+            if (c->example == NULL || !shows_command(c->example, c)) {
+                fail_msg("no example of vxc %s %s", f->name, c->name);
+            }
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_command_can_be_found_and_run),
         cmocka_unit_test(fields_match_the_arguments),
         cmocka_unit_test(options_have_names_of_their_own),
+        cmocka_unit_test(the_families_of_a_group_are_adjacent),
+        cmocka_unit_test(a_command_describes_only_options_that_it_accepts),
+        cmocka_unit_test(every_command_has_a_valid_example),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

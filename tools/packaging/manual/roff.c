@@ -1,5 +1,7 @@
 #include "roff.h"
 
+#include "base/catalogue.h"
+
 #include <ctype.h>
 #include <errno.h>
 #include <stdbool.h>
@@ -24,7 +26,7 @@ static void begin(FILE *page, const char *macro)
 }
 
 /* One character, and how many bytes of the text it was. A backslash would be obeyed, and a hyphen
- * might end a line, or be another character when an option is copied. */
+ * might end a line. Hyphens and quotes must stay ASCII, so that examples can be copied. */
 static size_t put_character(FILE *page, const char *text)
 {
     if (strncmp(text, "…", strlen("…")) == 0) {
@@ -35,16 +37,20 @@ static size_t put_character(FILE *page, const char *text)
         (void)fputs("\\e", page);
     } else if (*text == '-') {
         (void)fputs("\\-", page);
+    } else if (*text == '\'') {
+        (void)fputs("\\(aq", page);
+    } else if (*text == '`') {
+        (void)fputs("\\(ga", page);
     } else {
         (void)fputc(*text, page);
     }
     return 1;
 }
 
-/* A line that begins with "." or "'" would be obeyed. */
+/* A line that begins with "." would be obeyed. */
 static void guard(FILE *page, const char *line)
 {
-    if (line[0] == '.' || line[0] == '\'') {
+    if (line[0] == '.') {
         (void)fputs("\\&", page);
     }
 }
@@ -69,12 +75,18 @@ static void put_text(FILE *page, const char *text)
 
     guard(page, text);
     while (text[strspn(text, " ")] != '\0') {
+        if (*text == '\n') {
+            (void)fputs("\n.PP\n", page);
+            guard(page, ++text);
+            column = 0;
+            continue;
+        }
         if (*text == ' ' && column + strcspn(text + 1, " ") > COLUMNS) {
             (void)fputc('\n', page);
             guard(page, ++text);
             column = 0;
         }
-        column += *text == '-' ? 2 : 1; /* it is escaped */
+        column += *text == '-' ? 2 : strchr("'`", *text) != NULL ? 4 : 1; /* they are escaped */
         text += put_character(page, text);
     }
     (void)fputc('\n', page);
@@ -121,6 +133,14 @@ void roff_section(FILE *page, const char *title)
     is_section_new = true;
 }
 
+void roff_subsection(FILE *page, const char *title)
+{
+    (void)fprintf(page, ".SS ");
+    put(page, title);
+    (void)fputc('\n', page);
+    is_section_new = true;
+}
+
 void roff_name(FILE *page, const char *name, const char *help)
 {
     roff_section(page, "NAME");
@@ -162,6 +182,20 @@ void roff_term(FILE *page, const char *term, const char *argument, const char *t
     }
     (void)fputc('\n', page);
     put_text(page, text);
+}
+
+void roff_exit_statuses(FILE *page, const char *program)
+{
+    roff_section(page, "EXIT STATUS");
+    for (size_t i = 0; i < vxc_catalogue_count; i++) {
+        const struct vxc_explanation *e = &vxc_catalogue[i];
+        char number[16];
+
+        if (e->topic == VXC_TOPIC_EXIT && strcmp(e->name, program) == 0) {
+            (void)snprintf(number, sizeof number, "%d", e->number);
+            roff_term(page, number, NULL, e->means);
+        }
+    }
 }
 
 void roff_see(FILE *page, const char *const *pages)

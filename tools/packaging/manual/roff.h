@@ -18,6 +18,8 @@ void roff_close(FILE *page); /* ends the program when not all was written */
 /* All of these take plain text: nothing in it is obeyed. */
 void roff_name(FILE *page, const char *name, const char *help);
 void roff_section(FILE *page, const char *title);
+void roff_subsection(FILE *page, const char *title);
+/* A "\n" in the text begins another paragraph. */
 void roff_paragraph(FILE *page, const char *text);
 /* A line of its own, in the paragraph or term before. */
 void roff_line(FILE *page, const char *text);
@@ -25,6 +27,8 @@ void roff_line(FILE *page, const char *text);
 void roff_example(FILE *page, const char *text);
 /* A term in bold, its argument in italics (may be NULL), and what it is. */
 void roff_term(FILE *page, const char *term, const char *argument, const char *text);
+/* The section EXIT STATUS of "vxc" or "vxcd", from base/exit.def. */
+void roff_exit_statuses(FILE *page, const char *program);
 /* "vxc-map(1), vxcd(8)": names and sections, the last NULL. */
 void roff_see(FILE *page, const char *const *pages);
 

@@ -24,14 +24,14 @@ static void put_flags(FILE *page)
         (void)snprintf(flag, sizeof flag, "--%s", d.name);
         roff_term(page, flag, d.is_switch ? NULL : d.value, d.help);
         if (d.variable[0] != '\0') {
-            (void)snprintf(text, sizeof text, "Variable %s, default %s.", d.variable,
+            (void)snprintf(text, sizeof text, "Environment variable %s; default %s.", d.variable,
                            initial_of(&d));
             roff_line(page, text);
         }
     }
     roff_term(page, "--config", "FILE", "read options from a file; see vxcd.conf(5)");
     roff_term(page, "--version", NULL, "print the version");
-    roff_term(page, "--help", NULL, "print the options");
+    roff_term(page, "--help", NULL, "show help");
 }
 
 static void write_program(const struct roff *r)
@@ -39,35 +39,33 @@ static void write_program(const struct roff *r)
     static const char *const others[] = {"vxc(1)", "vxcd.conf(5)", "systemd.service(5)", NULL};
     FILE *page = roff_open(r, "vxcd", 8);
 
-    roff_name(page, "vxcd", "a node of vertx-cluster, a durable coordination service");
+    roff_name(page, "vxcd", "the server of vertx-cluster, a Raft-based coordination service");
     roff_section(page, "SYNOPSIS");
     roff_line(page, "vxcd [OPTION…]");
     roff_section(page, "DESCRIPTION");
-    roff_paragraph(page,
-                   "Runs one durable node in the foreground. One, three or five of them form a "
-                   "cluster, which keeps what the parts of a distributed application agree on: "
-                   "maps, sets, counters, locks, and who is there.");
-    roff_paragraph(page, "A node listens on loopback, unless it speaks TLS.");
+    roff_paragraph(page, "Runs one node in the foreground. A cluster, typically of one, three or "
+                         "five nodes, replicates the shared state of a distributed application: "
+                         "maps, sets, counters, locks and membership.");
+    roff_paragraph(page, "A node listens on loopback by default. Any other address requires --tls "
+                         "or --i-accept-plaintext-on.");
     roff_section(page, "OPTIONS");
-    roff_paragraph(page, "A flag beats its variable, which beats the file of --config, which beats "
-                         "the default. Times are in ms, or have a unit, such as 1m30s.");
+    roff_paragraph(
+        page, "Flags take precedence over environment variables, which take precedence over the "
+              "file of --config. A time is a number of milliseconds, or has units, such as 1m30s.");
     put_flags(page);
     roff_section(page, "SIGNALS");
     roff_term(page, "SIGTERM, SIGINT, SIGPWR", NULL,
-              "the node answers what it has taken, hands over, brings its files up to date and "
-              "ends with 0; another one ends it at once");
-    roff_term(page, "SIGHUP", NULL,
-              "options and the files of --tls are read anew; the log tells what needs a restart");
-    roff_term(page, "SIGUSR1", NULL, "the log has everything, until another one comes");
-    roff_section(page, "EXIT STATUS");
-    roff_term(page, "0", NULL, "stopped");
-    roff_term(page, "2", NULL, "configuration, or the port is in use");
-    roff_term(page, "5", NULL, "the data directory is locked, read-only or full");
-    roff_term(page, "6", NULL, "damaged or foreign data, or the cluster refuses this node");
-    roff_term(page, "70", NULL, "a failed flush, or a lost invariant");
+              "shut down gracefully: finish the requests in flight, transfer the primary role, "
+              "write the state to disk and exit 0; a second signal stops the node immediately");
+    roff_term(
+        page, "SIGHUP", NULL,
+        "reload the configuration file and the TLS files, and log any change that needs a restart");
+    roff_term(page, "SIGUSR1", NULL, "turn debug logging on or off");
+    roff_exit_statuses(page, "vxcd");
     roff_section(page, "FILES");
-    roff_term(page, "/etc/vertx-cluster/vxcd.conf", NULL, "options of the installed service");
-    roff_term(page, "/var/lib/vertx-cluster", NULL, "its data");
+    roff_term(page, "/etc/vertx-cluster/vxcd.conf", NULL,
+              "the configuration of the installed service");
+    roff_term(page, "/var/lib/vertx-cluster", NULL, "the data directory of the installed service");
     roff_see(page, others);
     roff_close(page);
 }
@@ -81,13 +79,13 @@ static void write_file(const struct roff *r)
     struct vxc_config_description d;
     char text[TEXT_MAX];
 
-    roff_name(page, "vxcd.conf", "options of a node of vertx-cluster");
+    roff_name(page, "vxcd.conf", "the configuration file of a vertx-cluster node");
     roff_section(page, "DESCRIPTION");
     roff_paragraph(page,
-                   "One \"name = value\" a line. Names are those of the flags of vxcd(8), or of "
-                   "their variables. Sections in brackets are for the reader's eyes. A comment "
-                   "begins with # or ;. In quotes every character counts. An unknown name is an "
-                   "error that names file and line.");
+                   "Each line has the form \"name = value\", where the name is that of a flag of "
+                   "vxcd(8) or of its environment variable. Section headers in brackets are "
+                   "ignored. A comment begins with # or ;. A quoted value is taken literally. An "
+                   "unknown name is an error, which is reported with its file and line.");
     roff_paragraph(page, "The installed service reads its options from "
                          "/etc/vertx-cluster/vxcd.conf when it starts.");
     roff_section(page, "SETTINGS");

@@ -228,12 +228,26 @@ static int run_release(struct vxc_cli *cli)
     return rv != 0 ? rv : reply.found ? VXC_EXIT_DONE : VXC_EXIT_FALSE;
 }
 
-#define WAITS (VXC_OPTION_BIT(WAIT) | VXC_OPTION_BIT(NO_WAIT) | VXC_OPTION_BIT(LEASE))
+#define WAIT_HELP    "exit 4 if the lock is not acquired within TIME; default: wait indefinitely"
+#define NO_WAIT_HELP "exit 4 immediately if the lock is held"
+#define WAITS        (VXC_OPTION_BIT(WAIT) | VXC_OPTION_BIT(NO_WAIT) | VXC_OPTION_BIT(LEASE))
 
 const struct vxc_cli_command vxc_lock_commands[] = {
     {.name = "run",
      .arguments = "LOCK -- COMMAND [ARGUMENT…]",
-     .help = "run a command while holding a lock; its token is in VERTX_CLUSTER_FENCING_TOKEN",
+     .help = "run a command while holding a lock",
+     .details = "Waits for the lock, runs the command with the fencing token in "
+                "VERTX_CLUSTER_FENCING_TOKEN, and releases the lock when the command exits. No "
+                "process that the command started outlives the lock: if the lock is lost or the "
+                "command exits, the remaining processes get SIGTERM and then SIGKILL.\n"
+                "Exits with the status of the command: 128 + N if signal N killed it, 126 if it "
+                "cannot be executed, and 127 if it is not found.",
+     .example = "vxc lock run deploy -- ./deploy.sh\n"
+                "vxc lock run deploy --wait 30s -- ./deploy.sh production",
+     .option_help =
+         VXC_OPTION_HELP({VXC_OPTION_WAIT, WAIT_HELP}, {VXC_OPTION_NO_WAIT, NO_WAIT_HELP},
+                         {VXC_OPTION_LEASE, "how long the lock is kept after vxc loses contact "
+                                            "with the cluster, from 100ms to 1h; default 20s"}),
      .args_min = 2,
      .args_max = -1,
      .options = WAITS | VXC_OPTION_BIT(KILL_AFTER),
@@ -241,31 +255,49 @@ const struct vxc_cli_command vxc_lock_commands[] = {
      .run = vxc_run_lock_run},
     {.name = "list",
      .arguments = "",
-     .help = "locks of the namespace",
+     .help = "list the locks in the namespace",
+     .details = "Prints the holder, fencing token and number of waiters of each lock.",
+     .example = "vxc lock list",
      .options = VXC_OPTION_BIT(LIMIT),
      .run = run_list},
     {.name = "info",
      .arguments = "LOCK",
-     .help = "holder and queue; exit 1 when there is no such lock",
+     .help = "print a lock's holder and wait queue",
+     .details = "Exits 1 if the lock does not exist. A lock exists only while it is held or has "
+                "waiters, unless a client created it explicitly.",
+     .example = "vxc lock info deploy",
      .args_min = 1,
      .args_max = 1,
      .run = run_info},
     {.name = "acquire",
      .arguments = "LOCK",
-     .help = "take a lock for the time of --lease; show its token and a handle",
+     .help = "acquire a lock for a fixed time",
+     .details = "Prints the fencing token and a handle for lock release. The lock stays held after "
+                "vxc exits, until it is released or its lease expires. The lease is not renewed.",
+     .example = "vxc lock acquire migration --lease 10m --no-wait",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_WAIT, WAIT_HELP}, {VXC_OPTION_NO_WAIT, NO_WAIT_HELP},
+         {VXC_OPTION_LEASE, "how long to hold the lock, from 100ms to 1h; default 20s"}),
      .args_min = 1,
      .args_max = 1,
      .options = WAITS,
      .run = run_acquire},
     {.name = "release",
      .arguments = "LOCK HANDLE",
-     .help = "give a lock back that `acquire` took; exit 1 when it was not held any more",
+     .help = "release a lock from lock acquire",
+     .details = "Exits 1 if the handle no longer holds the lock.",
+     .example = "handle=$(vxc lock acquire deploy -o json | jq -r .handle)\n"
+                "vxc lock release deploy \"$handle\"",
      .args_min = 2,
      .args_max = 2,
      .run = run_release},
     {.name = "destroy",
      .arguments = "LOCK",
-     .help = "remove a lock that is free; exit 1 when there is none",
+     .help = "remove a lock that is not held",
+     .details =
+         "Only locks that a client created explicitly need this; others are removed when they "
+         "become free. Exits 1 if the lock does not exist, and 5 if it is held or has waiters.",
+     .example = "vxc lock destroy deploy --yes",
      .args_min = 1,
      .args_max = 1,
      .operation = VXC_CALL_LOCK_DESTROY,

@@ -281,36 +281,65 @@ static int run_export(struct vxc_cli *cli)
 
 const struct vxc_cli_command vxc_snapshot_commands[] = {
     {.name = "save",
-     .arguments = "FILE [--data DIR]",
-     .help =
-         "save the state of the running node; it holds all that was acknowledged before; with "
-         "--data that of a stopped one, its log's tail included; FILE - is standard output, and "
-         "of the commands below standard input",
+     .arguments = "FILE",
+     .help = "save the state to a snapshot file",
+     .details = "The snapshot contains every write that was acknowledged before the command "
+                "started, and the node keeps serving clients. FILE is verified and then replaced "
+                "atomically. A FILE of - is standard output.",
+     .example = "vxc snapshot save backup.snap\n"
+                "vxc snapshot save - | ssh store 'cat >backup.snap'\n"
+                "vxc snapshot save backup.snap --data /var/lib/vertx-cluster",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_DATA,
+          "save from the data directory of a stopped node, including the end of its Raft log"},
+         {VXC_OPTION_TIMEOUT,
+          "how long the node may be unresponsive; does not limit the whole save; default 5s"}),
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(COMPRESSION) | VXC_OPTION_BIT(DATA),
      .run = vxc_run_snapshot_save},
     {.name = "verify",
      .arguments = "FILE",
-     .help = "check every byte and every row; exit 6 on damage, 2 for a newer version",
+     .help = "verify all checksums and the state digest",
+     .details = "Exits 6 if the file is corrupt or truncated, and 2 if a newer version wrote it. A "
+                "FILE of - is standard input.",
+     .example = "vxc snapshot verify backup.snap",
      .args_min = 1,
      .args_max = 1,
      .run = run_verify},
     {.name = "inspect",
      .arguments = "FILE",
-     .help = "whose state it is and at which index, counts and bytes, the largest objects",
+     .help = "print the metadata of a snapshot",
+     .details = "Prints the cluster id, index and term, the rows and bytes per type, and the "
+                "largest objects. A FILE of - is standard input.",
+     .example = "vxc snapshot inspect backup.snap",
      .args_min = 1,
      .args_max = 1,
      .run = run_inspect},
     {.name = "extract",
      .arguments = "FILE DIR",
-     .help = "write the plain LMDB file into an absent or empty folder, for mdb_dump",
+     .help = "extract the LMDB file of a snapshot",
+     .details = "Writes DIR/data.mdb, which mdb_stat and mdb_dump can read. Exits 7 unless DIR is "
+                "absent or empty. A FILE of - is standard input.",
+     .example = "vxc snapshot extract backup.snap lmdb",
      .args_min = 2,
      .args_max = 2,
      .run = run_extract},
     {.name = "restore",
-     .arguments = "FILE --config FILE | --data DIR [--node-id ID] [--initial-cluster LIST]",
-     .help = "make the data directory of a new cluster; exit 7 unless DIR is absent or empty",
+     .arguments = "FILE --config FILE | --data DIR",
+     .help = "create a data directory for a new cluster",
+     .details =
+         "Exits 7 unless the data directory is absent or empty. For a cluster of several members, "
+         "restore the same file with the same member list on each of them. A FILE of - is standard "
+         "input.\n"
+         "The new cluster has a new id and no sessions, so no lock is held. It has the users and "
+         "tokens of the snapshot: repeat later revocations before clients reconnect.",
+     .example = "vxc snapshot restore backup.snap --config /etc/vertx-cluster/vxcd.conf --dry-run\n"
+                "vxc snapshot restore backup.snap --data ./vxc-data",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_DATA, "data directory to create"},
+         {VXC_OPTION_CONFIG,
+          "take the data directory, node id and member list from this vxcd configuration file"}),
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(DATA) | VXC_OPTION_BIT(NODE_ID) | VXC_OPTION_BIT(INITIAL_CLUSTER) |
@@ -318,14 +347,19 @@ const struct vxc_cli_command vxc_snapshot_commands[] = {
      .run = vxc_run_snapshot_restore},
     {.name = "diff",
      .arguments = "FILE FILE",
-     .help = "rows added, removed and changed, per map, set, multimap and type",
+     .help = "compare two snapshots",
+     .details = "Prints the number of rows added, removed and changed, per object and type.",
+     .example = "vxc snapshot diff monday.snap tuesday.snap",
      .args_min = 2,
      .args_max = 2,
      .run = run_diff},
     {.name = "export",
      .arguments = "FILE",
-     .help = "all rows as JSON lines, as dump shows them; for lines that can be imported see map "
-             "export and namespace export with --snapshot",
+     .help = "print all rows as JSON lines",
+     .details =
+         "The format is that of vxc dump, and cannot be imported. For data that can be imported, "
+         "use map export or namespace export with --snapshot. A FILE of - is standard input.",
+     .example = "vxc snapshot export backup.snap --limit 100",
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(LIMIT),

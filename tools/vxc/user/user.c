@@ -99,18 +99,35 @@ static int run_list(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_user_commands[] = {
     {.name = "list",
      .arguments = "",
-     .help = "users: what they may do, how many tokens they have",
+     .help = "list the users and their grants",
+     .details = "Also prints the number of valid tokens and the certificate names of each user.",
+     .example = "vxc user list",
      .run = run_list},
     {.name = "add",
      .arguments = "NAME",
-     .help = "add a user; --token-out issues a token; exit 4 when the user exists",
+     .help = "create a user",
+     .details = "Exits 4 if the user exists.\n"
+                "A GRANT is read:NAMESPACE, write:NAMESPACE, admin:NAMESPACE, "
+                "read:NAMESPACE/PREFIX, write:NAMESPACE/PREFIX, monitor or operator.",
+     .example = "vxc user add shop-app --grant write:shop --token-out shop-app.token\n"
+                "vxc user add dashboard --grant monitor --certificate dashboard.example.com",
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(GRANT) | VXC_OPTION_BIT(CERTIFICATE) | VXC_OPTION_BIT(TOKEN_OUT),
      .run = vxc_run_user_add},
     {.name = "set",
      .arguments = "NAME",
-     .help = "change grants, certificate names or tokens; the four newest tokens are valid",
+     .help = "change a user's grants or credentials",
+     .details = "Changes only what the options specify. The four newest tokens of a user are "
+                "valid. Exits 1 if the user does not exist.\n"
+                "A GRANT is read:NAMESPACE, write:NAMESPACE, admin:NAMESPACE, "
+                "read:NAMESPACE/PREFIX, write:NAMESPACE/PREFIX, monitor or operator.",
+     .example = "vxc user set shop-app --add-grant read:stock\n"
+                "vxc user set shop-app --token-out shop-app.token --revoke",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_GRANT, "replace all grants, and report those that were dropped; repeatable"},
+         {VXC_OPTION_CERTIFICATE, "replace the DNS and URI names that identify the user's "
+                                  "certificates; *.NAME matches literally; repeatable"}),
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(GRANT) | VXC_OPTION_BIT(ADD_GRANT) | VXC_OPTION_BIT(REMOVE_GRANT) |
@@ -118,7 +135,9 @@ const struct vxc_cli_command vxc_user_commands[] = {
      .run = vxc_run_user_set},
     {.name = "remove",
      .arguments = "NAME",
-     .help = "remove a user and end its connections; exit 1 when there is none",
+     .help = "remove a user and close its connections",
+     .details = "Exits 1 if the user does not exist.",
+     .example = "vxc user remove shop-app --yes",
      .args_min = 1,
      .args_max = 1,
      .operation = VXC_CALL_USER_REMOVE,
