@@ -13,6 +13,10 @@
 #include <stdarg.h>
 #include <stdbool.h>
 
+/* The field that holds a user's key in an error text. vxc debug removes what follows it. Write
+ * "key " before it, because the vxc debug of earlier releases searches for that instead. */
+#define VXC_ERROR_KEY_FIELD "raw="
+
 /* Sets code and text; returns code, so that `return vxc_error_set(err, VXC_EIO, …)` reads well.
  * err may be NULL: then only the code travels. */
 int vxc_error_set(struct vxc_error *err, int code, const char *format, ...)

@@ -10,7 +10,7 @@ static const char *printable(struct vxc_slice key, char *out, size_t capacity)
     for (size_t i = 0; i < key.size && used + 8 < capacity; i++) {
         uint8_t b = key.data[i];
 
-        if (b > 0x20 && b < 0x7f && b != '\\') {
+        if (b > 0x20 && b < 0x7f && b != '\\' && b != '"') {
             out[used++] = (char)b;
         } else {
             used += (size_t)snprintf(out + used, 4, "\\%02x", b);
@@ -31,18 +31,21 @@ int vxc_store_row_decode(enum vxc_database db, struct vxc_slice key, MDB_val val
     struct vxc_slice rest;
 
     if (value.mv_size < VXC_ROW_CHECKSUM_SIZE) {
-        return vxc_error_set(err, VXC_ECORRUPT, "truncated row (%zu bytes) in %s, key %s",
-                             value.mv_size, vxc_database_name(db),
-                             printable(key, text, sizeof text));
+        return vxc_error_set(
+            err, VXC_ECORRUPT, "truncated row (%zu bytes) in %s, key " VXC_ERROR_KEY_FIELD "%s",
+            value.mv_size, vxc_database_name(db), printable(key, text, sizeof text));
     }
     rest = vxc_slice((const uint8_t *)value.mv_data + VXC_ROW_CHECKSUM_SIZE,
                      value.mv_size - VXC_ROW_CHECKSUM_SIZE);
     if (vxc_row_is_header(db, key) && rest.size < VXC_ROW_HEADER_SIZE_MIN) {
-        return vxc_error_set(err, VXC_ECORRUPT, "truncated object header (%zu bytes) in %s, key %s",
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "truncated object header (%zu bytes) in %s, key " VXC_ERROR_KEY_FIELD
+                             "%s",
                              rest.size, vxc_database_name(db), printable(key, text, sizeof text));
     }
     if (vxc_load_u64(value.mv_data) != vxc_row_checksum(db, key, rest)) {
-        return vxc_error_set(err, VXC_ECORRUPT, "row checksum mismatch in %s, key %s",
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "row checksum mismatch in %s, key " VXC_ERROR_KEY_FIELD "%s",
                              vxc_database_name(db), printable(key, text, sizeof text));
     }
     *body = rest;

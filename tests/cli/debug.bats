@@ -36,6 +36,7 @@ fill() {
         "$WORD" "$WORD" "$WORD" "$WORD" >>node.log
     printf '2026-01-01T00:00:00.000Z info audit node=1 user=%s what=x name=a b=%s\nvxcd: --port: "%s" is no port\n' \
         "$WORD" "$WORD" "$WORD" >>node.log
+    printf '2026-01-01T00:00:00.000Z warn row node=1 why="%s" x=2\n' "reworded raw=$WORD" "a row, key a\"$WORD" >>node.log
     echo "x$WORD.$(printf 'S%.0s' {1..43})" >wrong.token
     vxc --token-file wrong.token -n "n$WORD" map get "m$WORD" k || true
     printf '{"event":"audit","grants":"%s","certificates":"%s","node_id":"%s","cause":"%s"}\n' "$WORD"{,,,} >>node.log

@@ -12,7 +12,7 @@ vxc_layer(cli
         config/config.c config/config_page.c
         context/context.c context/context_commands.c context/context_file.c
         debug/debug.c debug/debug_archive.c debug/debug_files.c debug/debug_log.c
-        debug/debug_machine.c debug/debug_options.c
+        debug/debug_machine.c debug/debug_options.c debug/redact.c
         doctor/doctor.c doctor/doctor_apart.c doctor/doctor_ask.c doctor/doctor_cluster.c
         doctor/doctor_disk.c doctor/doctor_flush.c doctor/doctor_limits.c doctor/doctor_members.c
         doctor/doctor_memory.c doctor/doctor_place.c

@@ -61,7 +61,7 @@ static struct vxc_buffer *add(struct debug *g, const char *name, const char *wha
 /* Out of memory leaves a part out. */
 static void add_json(struct debug *g, const char *name, const char *what, json_t *value)
 {
-    char *text = json_dumps(value, JSON_INDENT(1));
+    char *text = vxc_redact_json(value) ? json_dumps(value, JSON_INDENT(1)) : NULL;
     struct vxc_buffer *bytes = add(g, name, what);
 
     if (text != NULL) {

@@ -7,9 +7,8 @@
 #ifndef VXC_TOOLS_DEBUG_DEBUG_H
 #define VXC_TOOLS_DEBUG_DEBUG_H
 
+#include "tools/vxc/debug/redact.h"
 #include "tools/vxc/doctor/doctor.h"
-
-#define VXC_DEBUG_LEFT_OUT "(left out)"
 
 /* ---- the archive (debug_archive.c): a tar of small files, compressed ---- */
 

@@ -60,7 +60,7 @@ static size_t field_at(const char *text)
     return size > 0 && size < FIELD_SIZE && text[size] == '=' ? size : 0;
 }
 
-/* With its quotes. A quote within a text stands behind a backslash. */
+/* With its quotes. A quote within a text is escaped, or is not followed by a separator. */
 static size_t value_size(const char *value)
 {
     size_t size = 1;
@@ -68,23 +68,20 @@ static size_t value_size(const char *value)
     if (value[0] != '"') {
         return strcspn(value, " \n");
     }
-    while (value[size] != '\0' && value[size] != '"') {
+    while (value[size] != '\0' && (value[size] != '"' || strchr(" ;", value[size + 1]) == NULL)) {
         size += value[size] == '\\' && value[size + 1] != '\0' ? 2 : 1;
     }
     return size + (value[size] == '"');
 }
 
-/* Some reasons name the row that is damaged: "…, key 0000…". */
+/* A corruption error contains the key of the corrupt row. */
 static void put_value(const char *value, size_t size, FILE *out)
 {
-    static const char mark[] = "key ";
-    const char *key = memmem(value, size, mark, strlen(mark));
+    const size_t kept = vxc_redact_prefix_size(value, size);
 
-    if (key == NULL) {
-        (void)fwrite(value, 1, size, out);
-    } else {
-        (void)fprintf(out, "%.*s" VXC_DEBUG_LEFT_OUT "%s", (int)(key - value + 4), value,
-                      value[0] == '"' ? "\"" : "");
+    (void)fwrite(value, 1, kept, out);
+    if (kept < size) {
+        (void)fprintf(out, VXC_DEBUG_LEFT_OUT "%s", value[0] == '"' ? "\"" : "");
     }
 }
 
@@ -123,15 +120,12 @@ static void put_json(const char *line, FILE *out)
 
     json_object_foreach_safe(event, next, name, value)
     {
-        const char *words = json_string_value(value);
-
         if (IS_AMONG(somebodys, name, strlen(name)) ||
-            (!json_is_number(value) && !IS_AMONG(harmless, name, strlen(name))) ||
-            (words != NULL && strstr(words, "key ") != NULL)) {
+            (!json_is_number(value) && !IS_AMONG(harmless, name, strlen(name)))) {
             (void)json_object_set_new(event, name, json_string(VXC_DEBUG_LEFT_OUT));
         }
     }
-    text = json_dumps(event, JSON_COMPACT);
+    text = vxc_redact_json(event) ? json_dumps(event, JSON_COMPACT) : NULL;
     (void)fprintf(out, "%s\n", text == NULL ? VXC_DEBUG_LEFT_OUT : text);
     free(text);
     json_decref(event);
@@ -157,10 +151,7 @@ static bool is_ours(const char *line)
 /* Quotes have what was given: an option with a wrong value, say. */
 static void put_saying(const char *line, FILE *out)
 {
-    const char *key = strstr(line, "key ");
-    const size_t quote = strcspn(line, "\"");
-    const size_t size =
-        key != NULL && (size_t)(key - line) < quote ? (size_t)(key - line) + 4 : quote;
+    const size_t size = vxc_redact_prefix_size(line, strcspn(line, "\""));
 
     (void)fprintf(out, "%.*s%s\n", (int)size, line, line[size] != '\0' ? VXC_DEBUG_LEFT_OUT : "");
 }
@@ -253,8 +244,8 @@ void vxc_debug_write_log(void *data, FILE *out)
     log = open_journal(d->unit);
     first = log == NULL ? EOF : fgetc(log);
     if (first == EOF) {
-        (void)fprintf(out, "There is no log to be had: neither a file that the node writes to, nor "
-                           "a journal of it. Add its last lines by hand.\n");
+        (void)fprintf(out, "No log was found: the node writes neither to a file nor to the "
+                           "journal. Attach its last log lines manually.\n");
     } else {
         (void)ungetc(first, log);
         put_lines(log, out);

@@ -1,0 +1,55 @@
+#include "tools/vxc/debug/redact.h"
+
+#include "base/error.h"
+
+#include <string.h>
+
+/* Earlier releases write a key after this word, without a field. Their lines remain in the log
+ * after an upgrade, and their status is collected during one. */
+#define RELEASED_KEY_PREFIX "key "
+
+static size_t size_through(const char *text, size_t size, const char *mark)
+{
+    const char *at = memmem(text, size, mark, strlen(mark));
+
+    return at == NULL ? size : (size_t)(at - text) + strlen(mark);
+}
+
+size_t vxc_redact_prefix_size(const char *text, size_t size)
+{
+    return size_through(text, size_through(text, size, VXC_ERROR_KEY_FIELD), RELEASED_KEY_PREFIX);
+}
+
+static bool redact_string(json_t *string)
+{
+    const char *text = json_string_value(string);
+    const size_t kept = vxc_redact_prefix_size(text, json_string_length(string));
+
+    if (kept == json_string_length(string)) {
+        return true;
+    }
+    json_t *redacted = json_sprintf("%.*s" VXC_DEBUG_LEFT_OUT, (int)kept, text);
+    const bool is_set = json_string_set(string, json_string_value(redacted)) == 0;
+
+    json_decref(redacted);
+    return is_set;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): jansson limits the depth of what it parses */
+bool vxc_redact_json(json_t *document)
+{
+    bool is_redacted = !json_is_string(document) || redact_string(document);
+    const char *name;
+    json_t *member;
+    size_t index;
+
+    json_array_foreach(document, index, member)
+    {
+        is_redacted = is_redacted && vxc_redact_json(member);
+    }
+    json_object_foreach(document, name, member)
+    {
+        is_redacted = is_redacted && vxc_redact_json(member);
+    }
+    return is_redacted;
+}
