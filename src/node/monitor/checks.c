@@ -36,7 +36,7 @@ static enum check_level judge_primary(struct vxc_slice status, char why[CHECK_WH
 {
     return vxc_json_get_integer(status, "primary_id") != 0
                ? CHECK_OK
-               : say(why, CHECK_CRITICAL, "no primary is known, so no write is taken");
+               : say(why, CHECK_CRITICAL, "no known primary: writes are rejected");
 }
 
 static enum check_level judge_caught_up(struct vxc_slice status, char why[CHECK_WHY_SIZE])
@@ -45,11 +45,11 @@ static enum check_level judge_caught_up(struct vxc_slice status, char why[CHECK_
                            vxc_json_get_integer(status, "applied_index");
 
     if (vxc_json_member_is(status, "role", "\"repairing\"")) {
-        return say(why, CHECK_CRITICAL, "the state is being fetched from another member");
+        return say(why, CHECK_CRITICAL, "the node is fetching its state from another member");
     }
     return behind <= CHECK_BEHIND_MAX
                ? CHECK_OK
-               : say(why, CHECK_CRITICAL, "%" PRId64 " decided entries are not applied yet",
+               : say(why, CHECK_CRITICAL, "%" PRId64 " committed entries are not applied yet",
                      behind);
 }
 
@@ -59,12 +59,13 @@ static enum check_level judge_disk_room(struct vxc_slice status, char why[CHECK_
     const int64_t total_mib = vxc_json_get_integer(status, "disk_total_bytes") >> 20;
 
     if (vxc_json_member_is(status, "no_space", "true")) {
-        return say(why, CHECK_CRITICAL, "the disk is full: writes that need room are refused");
+        return say(why, CHECK_CRITICAL,
+                   "the disk is full: writes that need disk space are rejected");
     }
     return total_mib == 0 || free_mib * 100 >= total_mib * DISK_WARN_PERCENT
                ? CHECK_OK
-               : say(why, CHECK_WARNING, "the disk has %" PRId64 " MiB left, of %" PRId64, free_mib,
-                     total_mib);
+               : say(why, CHECK_WARNING, "low disk space: %" PRId64 " MiB free of %" PRId64,
+                     free_mib, total_mib);
 }
 
 static enum check_level judge_disk_flushes(struct vxc_slice status, char why[CHECK_WHY_SIZE])
@@ -73,8 +74,8 @@ static enum check_level judge_disk_flushes(struct vxc_slice status, char why[CHE
 
     return slow_ms == 0 ? CHECK_OK
                         : say(why, CHECK_CRITICAL,
-                              "the disk has flushed slowly or not at all for %" PRId64
-                              " s: writes wait for it",
+                              "the disk has been slow or unresponsive for %" PRId64
+                              " s, which delays writes",
                               slow_ms / 1000);
 }
 
@@ -92,10 +93,10 @@ static enum check_level judge_certificate(struct vxc_slice status, char why[CHEC
     }
     left_s = (int64_t)timegm(&parts) - (int64_t)time(NULL);
     (void)vxc_json_get_string(status, "certificate_name", name, sizeof name);
-    (void)snprintf(
-        which, sizeof which, "the certificate%s%s%s",
-        vxc_json_member_is(status, "certificate_is_authority", "true") ? " of the authority" : "",
-        name[0] != '\0' ? " " : "", name);
+    (void)snprintf(which, sizeof which, "the certificate%s%s%s",
+                   vxc_json_member_is(status, "certificate_is_authority", "true") ? " of the CA"
+                                                                                  : "",
+                   name[0] != '\0' ? " " : "", name);
     if (left_s <= 0) {
         return say(why, CHECK_CRITICAL, "%s expired at %s: new client connections fail", which,
                    until);
@@ -145,8 +146,8 @@ static enum check_level judge_corruption(struct vxc_slice status, char why[CHECK
     return last_ms == 0 || age_s >= CORRUPTION_WARN_S || age_s <= -CORRUPTION_WARN_S
                ? CHECK_OK
                : say(why, CHECK_WARNING,
-                     "damaged data was detected %" PRId64 " min ago (state %" PRId64
-                     ", log %" PRId64 ", snapshot %" PRId64 " times): check the disk",
+                     "corruption was detected %" PRId64 " min ago (counts: state %" PRId64
+                     ", log %" PRId64 ", snapshot %" PRId64 "); check the disk",
                      age_s < 0 ? 0 : age_s / 60, vxc_json_get_integer(corruption, "state_total"),
                      vxc_json_get_integer(corruption, "log_total"),
                      vxc_json_get_integer(corruption, "snapshot_total"));
@@ -154,12 +155,12 @@ static enum check_level judge_corruption(struct vxc_slice status, char why[CHECK
 
 const struct check vxc_checks[] = {
     {"primary", "a primary is known", true, judge_primary},
-    {"caught_up", "what is decided is applied", true, judge_caught_up},
-    {"disk_room", "the disk has room", true, judge_disk_room},
-    {"disk_flushes", "flushes of the log end soon", true, judge_disk_flushes},
-    {"certificate", "the certificate is good for 30 days", false, judge_certificate},
-    {"backup", "backups succeed, and the newest is not old", false, judge_backup},
-    {"corruption", "no corruption was detected for a day", false, judge_corruption},
+    {"caught_up", "committed entries are applied", true, judge_caught_up},
+    {"disk_room", "there is enough free disk space", true, judge_disk_room},
+    {"disk_flushes", "fsync latency is normal", true, judge_disk_flushes},
+    {"certificate", "the certificate is valid for at least 30 days", false, judge_certificate},
+    {"backup", "the last backup succeeded and is recent", false, judge_backup},
+    {"corruption", "no corruption was detected in the last 24 hours", false, judge_corruption},
     {0},
 };
 

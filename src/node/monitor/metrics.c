@@ -20,70 +20,67 @@ struct metric {
 };
 
 static const struct metric metrics[] = {
-    {"elections_total", "counter", "Terms of the cluster: each election begins one.", NULL, "term",
+    {"elections_total", "counter", "Current Raft term; each leader election increments it.", NULL,
+     "term", 1},
+    {"cluster_conflicts", "gauge", "Peers with another cluster id or --initial-cluster.", NULL,
+     "cluster_conflicts", 1},
+    {"commit_index", "gauge", "Index of the last committed Raft log entry.", NULL, "commit_index",
      1},
-    {"cluster_conflicts", "gauge", "Peers that belong to another cluster or list other founders.",
-     NULL, "cluster_conflicts", 1},
-    {"commit_index", "gauge", "Newest entry of the log that is decided.", NULL, "commit_index", 1},
-    {"applied_index", "gauge", "Newest entry of the log that is in the state.", NULL,
-     "applied_index", 1},
-    {"last_index", "gauge", "Newest entry of the log.", NULL, "last_index", 1},
-    {"disk_full", "gauge", "1 while writes that need room are refused.", NULL, "no_space", 1},
-    {"disk_free_bytes", "gauge", "Room on the disk of the data directory.", NULL, "disk_free_bytes",
+    {"applied_index", "gauge", "Index of the last applied Raft log entry.", NULL, "applied_index",
      1},
-    {"disk_size_bytes", "gauge", "Size of that disk.", NULL, "disk_total_bytes", 1},
-    {"disk_headroom_bytes", "gauge", "By this much the state can grow before writes are refused.",
+    {"last_index", "gauge", "Index of the last Raft log entry.", NULL, "last_index", 1},
+    {"disk_full", "gauge", "1 while writes are rejected for lack of disk space.", NULL, "no_space",
+     1},
+    {"disk_free_bytes", "gauge", "Free space on the data volume.", NULL, "disk_free_bytes", 1},
+    {"disk_size_bytes", "gauge", "Size of the data volume.", NULL, "disk_total_bytes", 1},
+    {"disk_headroom_bytes", "gauge", "How much the state can grow before writes are rejected.",
      NULL, "disk_headroom_bytes", 1},
-    {"quota_refusals_total", "counter", "Writes refused because of the state quota.", NULL,
+    {"quota_refusals_total", "counter", "Writes rejected by the state quota.", NULL,
      "quota_refusals_total", 1},
-    {"disk_slow_seconds", "gauge", "For so long flushes have been slow or have not ended.", NULL,
+    {"disk_slow_seconds", "gauge", "How long the disk has been slow or unresponsive.", NULL,
      "flush_slow_ms", 1e-3},
-    {"log_bytes", "gauge", "Files of the log.", "log", "bytes", 1},
-    {"state_bytes", "gauge", "File of the state.", "store", "file_bytes", 1},
-    {"state_pinned_bytes", "gauge", "Pages of the state that a foreign reader keeps.", "store",
+    {"log_bytes", "gauge", "Size of the Raft log files.", "log", "bytes", 1},
+    {"state_bytes", "gauge", "Size of the state file.", "store", "file_bytes", 1},
+    {"state_pinned_bytes", "gauge", "State pages pinned by a reader in another process.", "store",
      "pinned_bytes", 1},
-    {"corruption_state_total", "counter",
-     "Times the state was found corrupt; kept across restarts.", "corruption", "state_total", 1},
+    {"corruption_state_total", "counter", "Corruptions detected in the state; survives restarts.",
+     "corruption", "state_total", 1},
     {"corruption_log_total", "counter",
-     "Times the log or the vote was found corrupt; kept across restarts.", "corruption",
-     "log_total", 1},
-    {"corruption_snapshot_total", "counter",
-     "Times a snapshot that this node made or received was corrupt; kept across restarts.",
-     "corruption", "snapshot_total", 1},
-    {"corruption_last_timestamp_seconds", "gauge",
-     "When corruption was last detected, since 1970; 0 = never.", "corruption", "last_unix_ms",
-     1e-3},
-    {"connections", "gauge", "Connections of clients.", NULL, "connections", 1},
-    {"sessions", "gauge", "Sessions of the cluster.", NULL, "sessions", 1},
-    {"locks_held", "gauge", "Locks that somebody holds.", NULL, "locks_held", 1},
-    {"locks_waiting", "gauge", "Acquires that wait for a lock.", NULL, "locks_waiting", 1},
-    {"registrations", "gauge", "Registrations of the event bus.", NULL, "registrations", 1},
-    {"requests_total", "counter", "Requests that were read.", NULL, "requests_total", 1},
-    {"errors_total", "counter", "Requests that were answered with an error.", NULL, "errors_total",
+     "Corruptions detected in the Raft log or vote; survives restarts.", "corruption", "log_total",
      1},
+    {"corruption_snapshot_total", "counter",
+     "Corrupt snapshots created or received; survives restarts.", "corruption", "snapshot_total",
+     1},
+    {"corruption_last_timestamp_seconds", "gauge",
+     "Unix time of the last detected corruption; 0 if none.", "corruption", "last_unix_ms", 1e-3},
+    {"connections", "gauge", "Open client connections.", NULL, "connections", 1},
+    {"sessions", "gauge", "Open sessions in the cluster.", NULL, "sessions", 1},
+    {"locks_held", "gauge", "Locks currently held.", NULL, "locks_held", 1},
+    {"locks_waiting", "gauge", "Requests waiting for a lock.", NULL, "locks_waiting", 1},
+    {"registrations", "gauge", "Event bus registrations.", NULL, "registrations", 1},
+    {"requests_total", "counter", "Requests received.", NULL, "requests_total", 1},
+    {"errors_total", "counter", "Requests that returned an error.", NULL, "errors_total", 1},
     {"slow_requests_total", "counter", "Requests that took longer than --slow-request.", NULL,
      "slow_requests_total", 1},
-    {"events_total", "counter", "Events that were sent to clients.", NULL, "events_total", 1},
-    {"entries_total", "counter", "Entries that this node wrote as the primary.", NULL,
-     "entries_total", 1},
-    {"connections_refused_total", "counter", "Connections for which there was no place.", NULL,
+    {"events_total", "counter", "Events sent to clients.", NULL, "events_total", 1},
+    {"entries_total", "counter", "Raft log entries written as primary.", NULL, "entries_total", 1},
+    {"connections_refused_total", "counter", "Connections rejected at the connection limit.", NULL,
      "connections_refused_total", 1},
-    {"sessions_expired_total", "counter", "Sessions that ended because nothing was heard of them.",
-     NULL, "sessions_silent_total", 1},
-    {"cache_hits_total", "counter", "Rows that were in memory when they were needed.", "table",
-     "hits_total", 1},
-    {"cache_misses_total", "counter", "Rows that were read from the file of the state.", "table",
+    {"sessions_expired_total", "counter", "Sessions whose lease expired.", NULL,
+     "sessions_silent_total", 1},
+    {"cache_hits_total", "counter", "Row lookups served from memory.", "table", "hits_total", 1},
+    {"cache_misses_total", "counter", "Row lookups that read the state file.", "table",
      "misses_total", 1},
 };
 
 /* Of a node that makes backups. */
 static const struct metric backups[] = {
-    {"backup_last_timestamp_seconds", "gauge",
-     "When the newest backup was made, since 1970; 0 = never.", "backup", "last_unix_ms", 1e-3},
-    {"backup_interval_seconds", "gauge", "So often a backup is due.", "backup", "every_ms", 1e-3},
-    {"backup_last_bytes", "gauge", "Size of the newest backup.", "backup", "last_bytes", 1},
-    {"backups_total", "counter", "Backups that this node has made.", "backup", "made_total", 1},
-    {"backup_failures_total", "counter", "Backups that this node could not make.", "backup",
+    {"backup_last_timestamp_seconds", "gauge", "Unix time of the latest backup; 0 if none.",
+     "backup", "last_unix_ms", 1e-3},
+    {"backup_interval_seconds", "gauge", "Configured backup interval.", "backup", "every_ms", 1e-3},
+    {"backup_last_bytes", "gauge", "Size of the latest backup.", "backup", "last_bytes", 1},
+    {"backups_total", "counter", "Backups completed by this node.", "backup", "made_total", 1},
+    {"backup_failures_total", "counter", "Backups that failed on this node.", "backup",
      "failed_total", 1},
 };
 
@@ -128,12 +125,12 @@ static void put_role(struct vxc_buffer *out, struct vxc_slice status)
 {
     char version[128];
 
-    vxc_metrics_head(out, "build_info", "gauge", "Always 1; the label is the release.");
+    vxc_metrics_head(out, "build_info", "gauge", "Always 1; the label is the version.");
     vxc_metrics_put(out, "vxc_build_info{version=\"%s\"} 1\n",
                     vxc_json_get_string(status, "version", version, sizeof version));
     vxc_metrics_head(out, "is_primary", "gauge", "1 on the primary.");
     vxc_metrics_put(out, "vxc_is_primary %d\n", is_primary(status));
-    vxc_metrics_head(out, "has_primary", "gauge", "1 while this node knows a primary.");
+    vxc_metrics_head(out, "has_primary", "gauge", "1 if this node knows the primary.");
     vxc_metrics_put(out, "vxc_has_primary %d\n", vxc_json_get_integer(status, "primary_id") != 0);
 }
 
@@ -145,7 +142,7 @@ static void put_certificate(struct vxc_buffer *out, struct vxc_slice status)
     (void)vxc_json_get_string(status, "certificate_until", until, sizeof until);
     if (strptime(until, "%Y-%m-%dT%H:%M:%SZ", &parts) != NULL) {
         vxc_metrics_head(out, "certificate_expiry_timestamp_seconds", "gauge",
-                         "Earliest expiry in the node's certificate chain, since 1970.");
+                         "Unix time of the earliest expiry in the certificate chain.");
         vxc_metrics_put(out, "vxc_certificate_expiry_timestamp_seconds %" PRId64 "\n",
                         (int64_t)timegm(&parts));
     }
@@ -206,10 +203,8 @@ static void put_voters(struct vxc_buffer *out, struct vxc_slice status)
     int voters = 0, heard = 0;
     struct vxc_slice key;
 
-    vxc_metrics_head(
-        out, "voters_to_lose", "gauge",
-        "Voters that may still fall silent until nothing can be written; the primary alone "
-        "knows.");
+    vxc_metrics_head(out, "voters_to_lose", "gauge",
+                     "Voters that can still fail without quorum loss (primary only).");
     if (!is_primary(status)) {
         return;
     }
@@ -225,8 +220,8 @@ static void put_voters(struct vxc_buffer *out, struct vxc_slice status)
 static void put_bounds(struct vxc_buffer *out, struct vxc_slice status)
 {
     static const char *const kinds[][3] = {
-        {"bound_used", "used", "How much of a bound is taken, in its unit."},
-        {"bound_limit", "limit", "The bound itself, in its unit."},
+        {"bound_used", "used", "Usage of a node limit, in its own unit."},
+        {"bound_limit", "limit", "Value of a node limit, in its own unit."},
     };
 
     for (int i = 0; i < 2; i++) {
@@ -273,26 +268,26 @@ static void put_latency(struct vxc_buffer *out, struct vxc_slice latency, const 
 static void put_latencies(struct vxc_buffer *out, struct vxc_slice latency)
 {
     put_latency(out, latency, "write", "write_duration_seconds",
-                "A write, from its request to its answer.");
+                "Write latency, from request to response.");
     put_latency(out, latency, "flush", "flush_duration_seconds",
-                "Writing a part of the log until it is durable.");
+                "Latency of Raft log writes, including fsync.");
     put_latency(out, latency, "commit", "commit_duration_seconds",
-                "Writing changed rows to the file of the state.");
+                "Latency of commits to the state file.");
     put_latency(out, latency, "apply", "apply_duration_seconds",
-                "Applying the entries of a turn to the state in memory.");
+                "Time spent applying entries, per loop iteration.");
 }
 
 static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *out)
 {
     vxc_metrics_head(out, "up", "gauge",
-                     "1 while the node answers; while it is 0 most others are gone.");
+                     "1 if the event loop responds; if 0, most other metrics are absent.");
     vxc_metrics_put(out, "vxc_up %d\n", status.size > 0);
     vxc_metrics_put_process(out);
     if (status.size == 0) {
         return;
     }
     vxc_metrics_head(out, "loop_delay_seconds", "gauge",
-                     "From the question for these numbers to the node's answer.");
+                     "Time the event loop took to respond to this scrape.");
     vxc_metrics_put(out, "vxc_loop_delay_seconds %.6f\n", delay_s);
     put_role(out, status);
     put_cluster_id(out, status);
@@ -301,12 +296,12 @@ static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *
         put_metrics(out, backups, sizeof backups / sizeof backups[0], status);
     }
     put_certificate(out, status);
-    put_members(out, status, "member_reachable", "1 while this node can talk to that member.",
+    put_members(out, status, "member_reachable", "1 if this node can reach the member.",
                 read_reachable);
-    put_members(out, status, "member_silent_seconds", "Since that member was last heard.",
-                read_silence);
+    put_members(out, status, "member_silent_seconds",
+                "Time since the last message from the member.", read_silence);
     put_members(out, status, "member_behind_entries",
-                "Entries that the member lacks; the primary alone knows.", read_lag);
+                "Replication lag of the member (primary only).", read_lag);
     put_voters(out, status);
     put_bounds(out, status);
     vxc_metrics_put_limits(out, status);

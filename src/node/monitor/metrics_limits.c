@@ -135,10 +135,10 @@ void vxc_metrics_put_limits(struct vxc_buffer *out, struct vxc_slice status)
     struct vxc_slice resource, of_resource;
 
     put_gauges(out, resources, "limit", "limit",
-               "A limit of a namespace or user; only the 100 fullest per resource are reported.");
-    put_gauges(out, resources, "limit_used", "used", "Usage of that limit.");
+               "Value of a tenant limit; only the 100 fullest per resource are reported.");
+    put_gauges(out, resources, "limit_used", "used", "Usage of a tenant limit.");
     vxc_metrics_head(out, "limit_rejections_total", "counter",
-                     "Requests that this node rejected because of such a limit.");
+                     "Requests that this node rejected because of a tenant limit.");
     while (vxc_json_next(&resources, &resource, &of_resource)) {
         vxc_metrics_put(out, "vxc_limit_rejections_total{resource=\"%.*s\"} %" PRId64 "\n",
                         (int)resource.size, (const char *)resource.data,

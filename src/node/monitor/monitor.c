@@ -68,7 +68,9 @@ int vxc_node_readiness(struct vxc_node *n, int format, const char *exclude, char
 
     *report = NULL;
     if (format < VXC_READINESS_BRIEF || format > VXC_READINESS_JSON) {
-        return vxc_error_set(err, VXC_EINVAL, "%d is not an enum vxc_readiness_format", format);
+        return vxc_error_set(err, VXC_EINVAL,
+                             "invalid readiness format %d; expected an enum vxc_readiness_format",
+                             format);
     }
     if (rv == 0 && atomic_load(&n->stops_asked) > 0) {
         return vxc_error_set(err, VXC_ECLOSED, "the node was stopped");

@@ -77,7 +77,8 @@ static int ask_driver(struct vxc_probe *p, struct vxc_buffer *status, double *de
     while (p->pending && p->asked_ns == asked_ns) {
         if (pthread_cond_timedwait(&p->changed, &p->lock, &deadline) != 0 && p->pending &&
             p->asked_ns == asked_ns) {
-            return vxc_error_set(err, VXC_ETIMEOUT, "its loop has stood still for %" PRIu64 " ms",
+            return vxc_error_set(err, VXC_ETIMEOUT,
+                                 "the event loop has been stalled for %" PRIu64 " ms",
                                  (now_ns() - asked_ns) / NS_PER_MS);
         }
     }

@@ -69,23 +69,23 @@ check 'other paths are told what there is' answers /metric 404 /metrics
 # ---- credentials, where none are required ----
 
 vxc -q user add shop --grant write:shop --token-out "$work/shop"
-check 'a token is not widened to implicit access' answers /metrics 403 'is no operator' -u "any:$(cat "$work/shop")"
+check 'a token is not widened to implicit access' answers /metrics 403 'lacks the monitor' -u "any:$(cat "$work/shop")"
 check 'nor is an empty one' answers /metrics 401 'empty or malformed' -H 'Authorization: Bearer'
-check 'nor a wrong one' answers /metrics 401 'no user has this token' -H "Authorization: Bearer shop.$(printf %043d 0)"
+check 'nor a wrong one' answers /metrics 401 'unknown or revoked token' -H "Authorization: Bearer shop.$(printf %043d 0)"
 check "a reverse proxy's own login is ignored" answers /metrics 200 vxc_up -u proxy:password
 check 'so is its bearer token' answers /metrics 200 vxc_up -H "Authorization: Bearer eyJhbGc.eyJzdWI.$(printf %043d 0)"
 
 # ---- a loop that stands still ----
 
 touch "$STAND_STILL" # what the loop said before is good for 0.2 s
-check 'a loop that stands still is not alive' wait_until "$hang_seconds" answers /livez 503 'stood still'
-check 'nor is it ready' answers /readyz 503 'stood still'
+check 'a loop that stands still is not alive' wait_until "$hang_seconds" answers /livez 503 'has been stalled'
+check 'nor is it ready' answers /readyz 503 'has been stalled'
 equal 'metrics say so as well' 0 "$(metric vxc_up)"
 rm "$STAND_STILL"
 vxc ping >/dev/null
 nap 0.3 # the answer that nobody waited for is old by now
 touch "$STAND_STILL"
-check 'an old answer is no sign of life' answers /livez 503 'stood still'
+check 'an old answer is no sign of life' answers /livez 503 'has been stalled'
 rm "$STAND_STILL"
 check 'it is alive when it goes on' wait_until "$hang_seconds" answers /livez 200 alive
 

@@ -55,7 +55,7 @@ def get(path, *authorizations, on=None, headers=None):
 
     def answers():
         responses.append(get_once(connection, path, authorizations, headers or {}))
-        return "does not answer" not in responses[-1].text or responses[-1].status != 503
+        return "is not responding" not in responses[-1].text or responses[-1].status != 503
     until(answers, HANG_SECONDS, f"no answer to {path}")
     if on is None:
         connection.close()
@@ -167,7 +167,7 @@ def a_flood_displaces_only_its_own_connections():
 def metrics_need_no_primary():
     for pid in OTHERS:
         os.kill(pid, signal.SIGKILL)
-    until(lambda: "no primary" in get("/readyz").text, HANG_SECONDS, "there is still a primary")
+    until(lambda: "no known primary" in get("/readyz").text, HANG_SECONDS, "there is still a primary")
     assert "\nvxc_up " in get("/metrics", bearer("prometheus")).text
     assert get("/metrics", "Bearer prometheus." + "A" * 43).status == 401
 

@@ -47,12 +47,12 @@ done
 check 'an administrator does' answers /metrics 200 vxc_up $(as certs/admin)
 check 'so does the token of an operator' answers /metrics 200 vxc_up -H "Authorization: Bearer $(cat watcher)"
 check 'and a browser, as a password' answers /v1/status 200 cluster_id -u "any:$(cat watcher)"
-check 'another user does not' answers /metrics 403 'shop is no operator' -H "Authorization: Bearer $(cat shop)"
-check 'nor a token that is none' answers /metrics 401 'the token is not one' -H 'Authorization: Bearer x'
-check 'nor one of somebody else' answers /metrics 401 'no user has this token' \
+check 'another user does not' answers /metrics 403 'shop lacks the monitor' -H "Authorization: Bearer $(cat shop)"
+check 'nor a token that is none' answers /metrics 401 'malformed token' -H 'Authorization: Bearer x'
+check 'nor one of somebody else' answers /metrics 401 'unknown or revoked token' \
     -H "Authorization: Bearer watcher.$(cut -d. -f2 shop)"
 # shellcheck disable=SC2046
-check "nor an application's certificate" answers /metrics 403 'is no operator' $(as certs/client)
+check "nor an application's certificate" answers /metrics 403 'lacks the monitor' $(as certs/client)
 # shellcheck disable=SC2046
 check 'nor an administrator of others' answers /metrics 401 'not in ca.crt' $(as strangers/admin)
 # shellcheck disable=SC2046
@@ -88,14 +88,14 @@ vxc -q cert issue certs admin
 equal 'a refused key is refused on an open connection' '200 401' \
     "$(around earlier 'vxc -q --yes cert refuse certs/admin/tls.crt')"
 # shellcheck disable=SC2046
-check 'a refused certificate is refused here, too' answers /metrics 401 'has refused this certificate' $(as certs/admin)
+check 'a refused certificate is refused here, too' answers /metrics 401 'has been revoked' $(as certs/admin)
 check 'clear text is not answered' eval "! curl -sS --max-time $hang_seconds http://127.0.0.1:$port/livez"
 
 # ---- a loop that stands still judges nobody ----
 
 touch "$STAND_STILL" # what the loop said before is good for 0.2 s
-check 'probes are told' wait_until "$hang_seconds" answers /livez 503 'stood still'
-check 'and so are operators' answers /metrics 503 'stood still' -H "Authorization: Bearer $(cat watcher)"
+check 'probes are told' wait_until "$hang_seconds" answers /livez 503 'has been stalled'
+check 'and so are operators' answers /metrics 503 'has been stalled' -H "Authorization: Bearer $(cat watcher)"
 rm "$STAND_STILL"
 check 'until it goes on' wait_until "$hang_seconds" answers /metrics 200 vxc_up -H "Authorization: Bearer $(cat watcher)"
 

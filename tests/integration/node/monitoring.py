@@ -1,5 +1,6 @@
-"""The alert rules and the dashboard fit docs/monitoring.md, whose table of metrics a unit test compares with the node;
-run by monitoring.sh: monitoring.py REPOSITORY FOLDER. Writes the expressions of the dashboard to FOLDER as rules."""
+"""The alert rules and the dashboard match the runbook in docs/recovery.md and the metrics in docs/monitoring.md, which
+a unit test compares with the node. Run by monitoring.sh: monitoring.py REPOSITORY FOLDER. Writes the expressions of the
+dashboard to FOLDER as rules."""
 import json
 import pathlib
 import re
@@ -7,6 +8,8 @@ import sys
 
 root, work = map(pathlib.Path, sys.argv[1:])
 page = (root / "docs/monitoring.md").read_text()
+recovery = (root / "docs/recovery.md").read_text()
+runbook = recovery.partition("\n## Alert runbook\n")[2]
 rules = (root / "tools/packaging/monitoring/alerts.yml").read_text()
 tests = (root / "tests/integration/node/alerts_test.yml").read_text()
 dashboard = json.loads((root / "tools/packaging/monitoring/grafana.json").read_text())
@@ -27,7 +30,9 @@ def metrics_in(text: str) -> set[str]:
 alerts = set(re.findall(r"alert: (\w+)", rules))
 known = set(re.findall(r"(?m)^\| `((?:vxc|process)_\w+)`", page))
 expressions = [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])]
-same("each alert stands in the page", alerts, set(re.findall(r"(?m)^\| `(VertxCluster\w+)`", page)))
+same("each alert is in the runbook", alerts, set(re.findall(r"(?m)^\| `(VertxCluster\w+)`", runbook)))
+same("alerts refer to sections that exist",
+     set(re.findall(r"docs/recovery\.md, ([\w ]+)", rules)) - set(re.findall(r"(?m)^#+ (.+)", recovery)), set())
 for state, samples in (("firing", "value: 1"), ("at rest", r"exp_samples: \[\]")):
     tested = {name for name in alerts if re.search(f'alertname="{name}".*{samples}', tests)}
     same(f"each alert is tested {state}", alerts, tested)

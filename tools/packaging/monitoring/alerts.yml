@@ -1,7 +1,7 @@
-# Alert rules for vertx-cluster, for rule_files of Prometheus. docs/monitoring.md says what to do about each.
+# Prometheus alert rules for vertx-cluster. The runbook is in docs/recovery.md, "Alert runbook".
 #
-# The job of all nodes is called vertx-cluster: change it here if scrape_configs has another name.
-# severity: critical = now, at night too; warning = today.
+# The rules assume that the scrape job is named vertx-cluster; edit them if yours has another name.
+# Severity: critical = page the on-call operator; warning = handle within a day.
 groups:
   - name: vertx-cluster
     rules:
@@ -12,125 +12,125 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No node of the cluster reports metrics.
-          description: 'All nodes are down or unreachable, or Prometheus has lost its targets: vxc status, vxc check'
+          description: 'All nodes are down or unreachable, or Prometheus has lost its targets. Run vxc status.'
       - alert: VertxClusterNoPrimary
         expr: max by (job) (vxc_is_primary) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: Nobody is the primary, so nothing can be written.
-          description: 'A majority of the voters has to run and reach each other: vxc status, vxc check'
+          summary: The cluster has no primary; writes are rejected.
+          description: 'A majority of the voters must be running and able to reach each other. Run vxc check.'
       - alert: VertxClusterSplitBrain
         expr: count by (job) (count by (job, cluster_id) (vxc_cluster_info)) > 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: The nodes belong to {{ $value }} different clusters, so clients see different data and locks.
-          description: 'Run vxc status with all endpoints, and stop the nodes of the wrong cluster: docs/recovery.md, Two clusters'
+          description: 'Run vxc status with all endpoints and stop the nodes of the wrong cluster. See docs/recovery.md, Split brain.'
       - alert: VertxClusterConflict
         expr: vxc_cluster_conflicts > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: A peer of {{ $labels.instance }} belongs to another cluster or lists other founders.
-          description: 'vxc status prints the reason: docs/recovery.md, Two clusters'
+          summary: A peer of {{ $labels.instance }} belongs to another cluster or has a different --initial-cluster.
+          description: 'vxc status prints the reason. See docs/recovery.md, Split brain.'
       - alert: VertxClusterNodeDown
         expr: up{job="vertx-cluster"} == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} cannot be asked.'
-          description: 'Does vxcd run there? Its log ends with the reason. docs/events.md says what the status of its end means.'
+          summary: '{{ $labels.instance }} cannot be scraped.'
+          description: 'Check whether vxcd is running. If it exited, its server log and exit status give the reason (vxc explain).'
       - alert: VertxClusterNodeHangs
         expr: vxc_up == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The node at {{ $labels.instance }} runs, but its loop stands still.
-          description: 'Look for a disk or a network drive that hangs (dmesg), and restart the node if it stays so.'
+          summary: The node at {{ $labels.instance }} is running, but its event loop is stalled.
+          description: 'Check dmesg for an unresponsive disk or network file system. Restart the node if it does not recover.'
       - alert: VertxClusterMemberSilent
         expr: vxc_member_reachable == 0 and on (job, instance) vxc_is_primary == 1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: The primary hears nothing of member {{ $labels.member }}.
-          description: 'Start it again, or replace it: vxc member list, vxc member remove, vxc member add'
+          summary: The primary cannot reach member {{ $labels.member }}.
+          description: 'Restart the member, or replace it with vxc member remove and vxc member add.'
       - alert: VertxClusterNoVoterToLose
         expr: vxc_voters_to_lose == 0 and on (job, instance) min by (job, instance) (vxc_member_reachable) == 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: If one more voter falls silent, nothing can be written.
-          description: 'Bring the silent member back before anything else is restarted: vxc check'
+          summary: One more voter failure will cause quorum loss.
+          description: 'Bring the unreachable member back before you restart any other. vxc check names it.'
       - alert: VertxClusterMemberBehind
         expr: vxc_member_behind_entries > 10000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Member {{ $labels.member }} lacks {{ $value }} entries.
-          description: 'Its disk or its network is slower than the others: compare vxc_flush_duration_seconds.'
+          summary: Member {{ $labels.member }} is {{ $value }} entries behind the primary.
+          description: 'Its disk or network is too slow for replication. Compare vxc_flush_duration_seconds across members.'
       - alert: VertxClusterElections
         expr: increase(vxc_elections_total[15m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: The cluster elects a primary again and again.
-          description: 'Writes pause each time. Look for slow flushes, lost packets or paused machines; logs name the reason.'
+          summary: The cluster has frequent leader elections.
+          description: 'Each election pauses writes. Check for slow fsync, packet loss and paused VMs; the server logs give the reason.'
       - alert: VertxClusterDiskFull
         expr: vxc_disk_full == 1
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: The disk of {{ $labels.instance }} is full; writes that need room are refused.
-          description: 'Make room on that volume; the node goes on by itself.'
+          summary: The disk of {{ $labels.instance }} is full; writes that need disk space are rejected.
+          description: 'Free space on the data volume. The node resumes automatically.'
       - alert: VertxClusterDiskFillsUp
         expr: vxc_disk_free_bytes / vxc_disk_size_bytes < 0.1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} left.
-          description: 'Make room before it is full: old snapshots and backups lie there as well.'
+          summary: The disk of {{ $labels.instance }} has only {{ $value | humanizePercentage }} free.
+          description: 'Free space before the disk is full, for example by deleting old snapshots and backups.'
       - alert: VertxClusterDiskHangs
         expr: vxc_disk_slow_seconds > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Flushes on {{ $labels.instance }} take half a second or do not end.
-          description: 'Who else writes to that disk? On the primary all writes wait: vxc member transfer'
+          summary: The disk of {{ $labels.instance }} is unresponsive, or fsync takes more than 500 ms.
+          description: 'Check for other I/O on that disk. If the node is the primary, all writes wait: run vxc member transfer.'
       - alert: VertxClusterFlushesSlow
         expr: histogram_quantile(0.99, rate(vxc_flush_duration_seconds_bucket[10m])) > 0.1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: One in a hundred flushes on {{ $labels.instance }} takes {{ $value | humanizeDuration }}.
-          description: 'No write is faster than that. Give the data directory a disk of its own: vxc doctor'
+          summary: The p99 fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}.
+          description: 'Every write waits for an fsync. Use a dedicated disk for the data directory; vxc doctor measures it.'
       - alert: VertxClusterWritesSlow
         expr: histogram_quantile(0.99, rate(vxc_write_duration_seconds_bucket[10m])) > 0.25
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: One in a hundred writes takes {{ $value | humanizeDuration }}.
-          description: 'Compare flushes of the members, and their lag: a write waits for a majority.'
+          summary: The p99 write latency is {{ $value | humanizeDuration }}.
+          description: 'A write waits for a quorum. Compare the fsync latency and replication lag of the members.'
       - alert: VertxClusterLoopSlow
         expr: min_over_time(vxc_loop_delay_seconds[5m]) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The node at {{ $labels.instance }} takes {{ $value | humanizeDuration }} for an answer.
-          description: 'It lacks processor time, or its clients ask for very much at once.'
+          summary: The event loop of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to respond.
+          description: 'The node is short of CPU or overloaded by clients.'
       - alert: VertxClusterBoundNearlyTaken
         expr: vxc_bound_used{bound=~"connections|sessions|quota"} / vxc_bound_limit > 0.85
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.bound }}: {{ $value | humanizePercentage }} of the limit is taken on {{ $labels.instance }}.'
-          description: 'Beyond it clients are refused. Who has them: vxc session list, vxc namespace list'
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.bound }} limit.'
+          description: 'Requests above the limit are rejected. Find the consumers with vxc session list and vxc namespace list.'
       - alert: VertxClusterTenantNearLimit
         expr: max without (instance) (vxc_limit_used / vxc_limit) > 0.9
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: '"{{ $labels.name }}" uses {{ $value | humanizePercentage }} of its {{ $labels.resource }} limit.'
-          description: 'Requests above the limit are rejected. Reduce the usage, or raise the limit: vxc limit list, vxc limit set'
+          description: 'Requests above the limit are rejected. Reduce the usage (vxc limit list) or raise the limit (vxc limit set).'
       # A timestamp, because increase() misses corruption that was found before the first scrape. changes() covers
       # a node whose clock is wrong.
       - alert: VertxClusterCorruption
@@ -141,27 +141,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} detected corrupt data in the last 24 hours.'
-          description: 'Check its disk and memory, even if it has repaired itself: vxc check, docs/recovery.md'
+          description: 'Check its disk and memory, even if it has repaired itself. See docs/recovery.md, Corruption.'
       - alert: VertxClusterStatePinned
         expr: vxc_state_pinned_bytes > 1e9
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: Another process keeps {{ $value | humanize1024 }}B of old pages on {{ $labels.instance }}.
-          description: 'The file of the state grows meanwhile. The log names the process (reader_pins): end it.'
+          summary: Another process pins {{ $value | humanize1024 }}B of old state pages on {{ $labels.instance }}.
+          description: 'The state file grows until that process exits. The reader_pins event in the server log identifies it.'
       - alert: VertxClusterCertificateEnds
         expr: vxc_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
-          description: 'Copy a new one to the node, which takes it within a minute: vxc cert issue certs node'
+          summary: The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
+          description: 'Renew it (vxc cert issue certs node) and copy it to the node, which reloads it within a minute.'
       - alert: VertxClusterCertificateNearEnd
         expr: vxc_certificate_expiry_timestamp_seconds - time() < 3 * 86400
         labels: {severity: critical}
         annotations:
-          summary: The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}; clients refuse it then.
-          description: 'Copy a new one to the node, which takes it within a minute: vxc cert issue certs node'
+          summary: The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}; clients will then reject the node.
+          description: 'Renew it (vxc cert issue certs node) and copy it to the node, which reloads it within a minute.'
       - alert: VertxClusterBackupOld
         expr: >
           time() - vxc_backup_last_timestamp_seconds > 3 * vxc_backup_interval_seconds
@@ -169,18 +169,18 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The newest backup is older than three intervals.
-          description: 'vxc check says why, and so does the log. By hand: vxc snapshot save FILE'
+          summary: The latest backup is more than three intervals old.
+          description: 'vxc check and the server log give the reason. To take a snapshot manually, run vxc snapshot save FILE.'
       - alert: VertxClusterBackupFails
         expr: increase(vxc_backup_failures_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} could not make a backup.'
-          description: 'vxc check says why: no room, no such folder, no right to write there.'
+          summary: A backup failed on {{ $labels.instance }}.
+          description: 'vxc check gives the reason, such as a full disk, a missing directory or no write permission.'
       - alert: VertxClusterVersionsDiffer
         expr: count by (job) (count by (job, version) (vxc_build_info)) > 1
         for: 1d
         labels: {severity: warning}
         annotations:
-          summary: Members have run {{ $value }} releases for a day.
-          description: 'Finish the upgrade, one member after the other: docs/upgrade.md'
+          summary: The members have been running {{ $value }} different versions for a day.
+          description: 'Finish the rolling upgrade. See docs/upgrade.md.'

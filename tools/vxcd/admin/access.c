@@ -48,7 +48,7 @@ static int probe(const struct access *a, bool *has_state, struct vxc_error *why)
     } else {
         const struct vxc_error cause = *why;
 
-        (void)vxc_error_set(why, rv, "the node does not answer: %s", cause.text);
+        (void)vxc_error_set(why, rv, "the node is not responding: %s", cause.text);
     }
     vxc_buffer_free(&status);
     return rv;
@@ -70,8 +70,8 @@ static enum access_status authorize(const struct access *a, const struct access_
     if ((identity.levels & bit) == 0) {
         (void)vxc_error_set(&d->why, VXC_EDENIED,
                             needs_operator
-                                ? "user %s is no operator: this page needs the operator permission"
-                                : "user %s is no operator and lacks the monitor permission",
+                                ? "user %s lacks the operator permission, which the web UI requires"
+                                : "user %s lacks the monitor or operator permission",
                             identity.user);
         return refuse(a, request, ACCESS_FORBIDDEN, identity.user, &d->why);
     }
@@ -96,7 +96,7 @@ static enum access_status decide(const struct access *a, const struct access_req
 
     if (a->is_implicit && !names_loopback(request->host)) {
         (void)vxc_error_set(&d->why, VXC_EDENIED,
-                            "ask for it by an address of loopback, as 127.0.0.1");
+                            "the Host header must be a loopback address, such as 127.0.0.1");
         return probe(a, &has_state, &(struct vxc_error){0}) == 0
                    ? refuse(a, request, ACCESS_FORBIDDEN, NULL, &d->why)
                    : ACCESS_FORBIDDEN;
@@ -111,14 +111,14 @@ static enum access_status decide(const struct access *a, const struct access_req
     if (request->authorization_count > 0 &&
         (kind == CREDENTIALS_MALFORMED || kind == CREDENTIALS_FOREIGN)) {
         (void)vxc_error_set(&d->why, VXC_EDENIED,
-                            "the Authorization header is empty or malformed: send one, with a "
-                            "token as bearer token or as basic password");
+                            "the Authorization header is empty or malformed: send a token as a "
+                            "bearer token or basic authentication password");
         return refuse(a, request, ACCESS_UNAUTHENTICATED, NULL, &d->why);
     }
     if (request->authorization_count == 0 && request->shown == NULL) {
         (void)vxc_error_set(&d->why, VXC_EDENIED,
-                            "authentication required: send a client certificate, or a token as "
-                            "bearer token or as basic password");
+                            "authentication required: send a client certificate, or a token as a "
+                            "bearer token or basic authentication password");
         return refuse(a, request, ACCESS_UNAUTHENTICATED, NULL, &d->why);
     }
     return authorize(a, request, has_state, d);

@@ -60,7 +60,7 @@ static bool ask(struct admin *a)
 static unsigned say_silent(struct admin *a)
 {
     a->type = plain;
-    say(a, "the node does not answer: ");
+    say(a, "the node is not responding: ");
     say(a, a->why.text);
     say(a, "\n");
     return MHD_HTTP_SERVICE_UNAVAILABLE;
@@ -221,7 +221,7 @@ static unsigned write_page_data(struct admin *a, struct MHD_Connection *connecti
 static unsigned write_nothing(struct admin *a, struct MHD_Connection *connection)
 {
     (void)connection;
-    say(a, "there is /metrics, /livez, /readyz?verbose, /startupz and /v1/status\n");
+    say(a, "not found; available: /metrics, /livez, /readyz?verbose, /startupz and /v1/status\n");
     return MHD_HTTP_NOT_FOUND;
 }
 
@@ -245,8 +245,9 @@ static const struct page pages[] = {
 static void challenge(struct MHD_Connection *connection, struct MHD_Response *response)
 {
     if (MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "X-Requested-With") == NULL) {
-        (void)MHD_add_response_header(response, "WWW-Authenticate",
-                                      "Basic realm=\"vertx-cluster: the token as password\"");
+        (void)MHD_add_response_header(
+            response, "WWW-Authenticate",
+            "Basic realm=\"vertx-cluster: enter a token as the password\"");
     }
     (void)MHD_add_response_header(response, "WWW-Authenticate", "Bearer realm=\"vertx-cluster\"");
 }
@@ -329,12 +330,12 @@ static unsigned check_form(struct admin *a, struct MHD_Connection *connection, c
     const char *size = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
 
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
-        say(a, "this address is for reading: GET\n");
+        say(a, "method not allowed: use GET or HEAD\n");
         return MHD_HTTP_METHOD_NOT_ALLOWED;
     }
     if ((size != NULL && strcmp(size, "0") != 0) ||
         MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Transfer-Encoding") != NULL) {
-        say(a, "this address is for reading: a request has no body\n");
+        say(a, "request bodies are not accepted: the admin port is read-only\n");
         return MHD_HTTP_BAD_REQUEST;
     }
     return 0;
@@ -430,9 +431,11 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
     if (a == NULL || a->daemon == NULL) {
         (void)close(fd); /* nothing was written */
         admin_stop(a);
-        return rv != 0
-                   ? rv
-                   : vxc_error_set(err, VXC_ENOMEM, "--admin %s: no memory or no thread", address);
+        return rv != 0 ? rv
+                       : vxc_error_set(
+                             err, VXC_ENOMEM,
+                             "--admin %s: cannot start the HTTP server: out of memory or threads",
+                             address);
     }
     if (a->https != NULL) {
         vxc_visitor_on_tls_reload(node, a->https, https_reload);

@@ -74,7 +74,7 @@ int listen_on(const char *address, bool has_tls, int backlog, int *out, struct v
                                  "another one",
                                  address);
         }
-        return vxc_error_set(err, VXC_EADDRESS, "--admin %s: cannot listen there: %s", address,
+        return vxc_error_set(err, VXC_EADDRESS, "--admin %s: cannot listen: %s", address,
                              strerror(failure));
     }
     *out = fd;

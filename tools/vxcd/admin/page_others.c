@@ -366,7 +366,7 @@ static void add(json_t *member, const struct other *o)
         }
     } else {
         (void)json_object_set_new(member, "why",
-                                  json_string(o->why[0] != '\0' ? o->why : "no answer yet"));
+                                  json_string(o->why[0] != '\0' ? o->why : "no response yet"));
     }
 }
 

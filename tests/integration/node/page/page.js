@@ -133,7 +133,7 @@ async function locksAndNames(page, clients) {
             "a\\u001b[31m\\u202eb\\u0000",
         );
         equal(await page.evaluate(() => document.querySelectorAll("main img, main script").length), 0);
-        equal(await page.title(), "All is well – vertx-cluster");
+        equal(await page.title(), "The cluster is healthy – vertx-cluster");
         await clients.tell("close", markup);
     });
 }
@@ -253,15 +253,24 @@ async function troubles(page) {
         equal(titles, [
             [],
             [
-                "Node 3 has no room on its disk",
-                "The certificate of node 1 ends in 5 d",
-                "Node 2 has a slow disk",
+                "Node 3 is out of disk space",
+                "The certificate of node 1 expires in 5 d",
+                "Node 2 has a slow or unresponsive disk",
                 "The last backup failed",
             ],
-            ["There is no primary: writes are refused"],
-            ["There is no primary"],
-            ["Node 1 is nearly full", "Node 2 is behind", "Backups are late"],
+            ["No quorum: writes are rejected"],
+            ["No primary"],
+            ["Node 1 is near a limit", "Node 2 is lagging", "Backups are overdue"],
         ]);
+    });
+}
+
+async function stalledStateFile(page) {
+    await check("a stalled state file is described in the member's own words", async () => {
+        const texts = await page.evaluate(() =>
+            diskTroubles("Node 1", { flush_slow_ms: 12000, trouble: "state file hangs for 12 s" }).map((f) => f.text),
+        );
+        equal(texts, ["It reports: state file hangs for 12 s. To diagnose it, run this on its host:"]);
     });
 }
 
@@ -277,7 +286,7 @@ async function failover(page) {
         await until(page, shown, primary.id);
         measure("page.failover_ms", Date.now() - began);
     });
-    await check("it says who is missing", () => says(page, `Node ${primary.id} does not answer`));
+    await check("it says who is missing", () => says(page, `Node ${primary.id} is unreachable`));
 }
 
 async function rest(page) {
@@ -316,7 +325,7 @@ async function denial(page) {
 async function silence(page) {
     await check("when its node ends, the page says so", async () => {
         process.kill(other.pid, "SIGKILL");
-        await says(page, "This node does not answer");
+        await says(page, "This node is not responding");
         await picture(page, "silent");
     });
 }
@@ -335,9 +344,10 @@ async function main() {
     });
     const clients = new Clients(primary);
     const page = await open(browser, other);
-    await check("the page shows that all is well", () => says(page, "All is well"));
+    await check("the page shows that all is well", () => says(page, "The cluster is healthy"));
     await size(page);
     await troubles(page);
+    await stalledStateFile(page);
     await locksAndNames(page, clients);
     await accessibility(page, "well");
     clients.end();

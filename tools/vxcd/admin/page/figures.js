@@ -65,9 +65,9 @@ function showFigures() {
     const times = history.map((_, i) => p99(history.slice(Math.max(0, i + 1 - WINDOW), i + 1)));
     if (history.length < 2) return;
     say("rate", number(rates.at(-1)));
-    draw("rate-line", rates, "the last two minutes: at most " + number(Math.max(...rates)));
+    draw("rate-line", rates, "last two minutes, maximum " + number(Math.max(...rates)));
     say("p99", short(times.at(-1)));
-    draw("p99-line", times, "the last two minutes: at most " + short(Math.max(0, ...times.filter(Boolean))));
+    draw("p99-line", times, "last two minutes, maximum " + short(Math.max(0, ...times.filter(Boolean))));
 }
 
 /* A page that is loaded anew goes on with its lines. */

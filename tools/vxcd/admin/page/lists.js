@@ -1,7 +1,7 @@
 /* Locks and sessions. In what the node tells of them, all that is empty or 0 is left out. */
 
 const NAMES_MAX = 3; // locks of a session that are named
-const BUSY = "The node is busy, and does not tell now.";
+const BUSY = "Unavailable while the node is busy.";
 
 const asLock = (l) => ({ name: "", namespace: "", owner: "", waiting: 0, queue: [], ...l });
 const nothingOwned = { idle_ms: 0, locks: 0, waiting: 0, registrations: 0, watches: 0 };
@@ -41,13 +41,13 @@ function lockCells(l, now) {
 
 function showLocks(data, locks, now) {
     const isPart = data.total_locks > locks.length;
-    const part = `${locks.length} of ${number(data.total_locks)} are shown. Any of the others: vxc lock get NAME`;
+    const part = `${locks.length} of ${number(data.total_locks)} shown. To inspect another lock: vxc lock get NAME`;
     fill(
         "locks",
         locks.map((l) => ({ key: l.key, cells: lockCells(l, now) })),
     );
     say("locks-count", `${number(data.locks_held)} held, ${number(data.locks_waiting)} waiting`);
-    say("locks-note", !data.locks ? BUSY : isPart ? part : locks.length === 0 ? "Nobody holds a lock." : "");
+    say("locks-note", !data.locks ? BUSY : isPart ? part : locks.length === 0 ? "No locks are held." : "");
 }
 
 // ---- sessions ----
@@ -58,9 +58,9 @@ function ownedBy(s, locks) {
     const rest = s.locks - held.length;
     const more = [
         rest > 0 && (held.length > 0 ? number(rest) + " more" : several(rest, "lock")),
-        s.waiting > 0 && several(s.waiting, "place in a queue", "places in queues"),
+        s.waiting > 0 && several(s.waiting, "pending lock request"),
         s.registrations > 0 && several(s.registrations, "registration"),
-        s.node && "its node entry",
+        s.node && "node entry",
         s.watches > 0 && several(s.watches, "watch", "watches"),
     ].filter(Boolean);
     const nodes = () => {
@@ -71,8 +71,8 @@ function ownedBy(s, locks) {
 }
 
 function stateOf(s, isKnown) {
-    if (s.connected) return s.idle_ms > s.lease_ms / 2 ? "silent for " + duration(s.idle_ms) : "connected";
-    return isKnown ? "cut off for " + duration(s.idle_ms) : "open";
+    if (s.connected) return s.idle_ms > s.lease_ms / 2 ? "idle for " + duration(s.idle_ms) : "connected";
+    return isKnown ? "disconnected for " + duration(s.idle_ms) : "open";
 }
 
 function sessionCells(s, locks, isKnown) {
@@ -92,11 +92,11 @@ function showSessions(data, locks) {
     const sessions = (told ?? data.sessions ?? []).map(asSession);
     const isKnown = told !== undefined || data.node_id === data.primary_id;
     const total = number(data.total_sessions);
-    let note = isKnown ? "" : `Who is connected, the page of the primary tells: node ${data.primary_id}.`;
+    let note = isKnown ? "" : `For connection states, open the web UI of the primary (node ${data.primary_id}).`;
     if (!told && !data.sessions) note = BUSY;
-    else if (sessions.length === 0) note = "No client has a session.";
+    else if (sessions.length === 0) note = "No open sessions.";
     else if (data.total_sessions > sessions.length) {
-        note = `${sessions.length} of ${total} are shown. All of them: vxc session list`;
+        note = `${sessions.length} of ${total} shown. To list all: vxc session list`;
     }
     fill(
         "sessions",

@@ -21,18 +21,18 @@ function membersOf(data) {
 }
 
 function roleOf(m) {
-    const usual = { primary: ["★ primary", "primary"], backup: ["backup", ""], standby: ["standby", ""] };
+    const usual = { primary: ["★ primary", "primary"], backup: ["follower", ""], standby: ["standby", ""] };
     if (m.role !== "unreachable") return usual[m.role] ?? [m.role, "warn"];
-    return [m.silent_ms > SILENT_MS ? "silent for " + duration(m.silent_ms) : "no answer", "bad"];
+    return [m.silent_ms > SILENT_MS ? "unreachable for " + duration(m.silent_ms) : "unreachable", "bad"];
 }
 
 function memberCells(m, isOwn) {
     const f = m.figures ?? {};
     const [role, look] = roleOf(m);
-    const why = m.figures || m.role === "unreachable" ? "" : "Its own figures are missing: " + m.why;
+    const why = m.figures || m.role === "unreachable" ? "" : "Status unavailable: " + m.why;
     const who = () => [
         make("strong", "", "Node " + m.id),
-        make("small", "", isOwn ? " this one" : ""),
+        make("small", "", isOwn ? " this node" : ""),
         make("span", "sub", m.address),
         make("span", "sub", why),
     ];
@@ -69,7 +69,7 @@ function backupOf(data) {
 
 function showBackup(backup) {
     const isThere = backup?.last_unix_ms > 0;
-    const none = backup ? "The first one is due." : "The option --backup DIR lets a node make them.";
+    const none = backup ? "The first backup is pending." : "Enable scheduled backups with vxcd --backup DIR.";
     say("backup", isThere ? duration(backup.age_ms) + " ago" : "none");
-    say("backup-note", backup?.trouble || (isThere ? bytes(backup.last_bytes) + ", read back and whole" : none));
+    say("backup-note", backup?.trouble || (isThere ? bytes(backup.last_bytes) + ", verified" : none));
 }

@@ -52,16 +52,16 @@ function showLife(look, text) {
 
 /* What is shown stays there when the node falls silent, with its age. */
 function showSilence(why) {
-    const kept = heard ? "The page shows what it said last. " : "";
-    const text = `${why} ${kept}The pages of the other members go on.`;
-    showLife("old", heard ? duration(Date.now() - heard) + " old" : "no answer");
-    showVerdict([{ look: "bad", title: "This node does not answer", text }]);
+    const kept = heard ? "The data below is from its last response. " : "";
+    const text = `${why} ${kept}Try the web UI of another member.`;
+    showLife("old", heard ? duration(Date.now() - heard) + " old" : "no response");
+    showVerdict([{ look: "bad", title: "This node is not responding", text }]);
 }
 
 /* Asking again would only fill the audit log, so the page stops until it is reloaded. */
 function showDenial(status, why) {
     const title = status === 401 ? "Authentication failed" : "Permission denied";
-    const remedy = status === 401 ? "Reload the page to enter a valid token." : "Reload it as an operator.";
+    const remedy = status === 401 ? "Reload the page to enter a valid token." : "Reload it and log in as an operator.";
     showLife("old", "not updated");
     showVerdict([{ look: "bad", title, text: `${why} The page is no longer updated. ${remedy}` }]);
 }
@@ -73,9 +73,9 @@ async function look() {
         const answer = await fetch("v1/page", { cache: "no-store", headers, signal: AbortSignal.timeout(PATIENCE_MS) });
         if (answer.ok) return { data: await answer.json() };
         const said = (await answer.text()).trim().split("\n");
-        return { why: `It says: ${said.at(-1)}.`, status: answer.status };
+        return { why: `Error: ${said.at(-1)}.`, status: answer.status };
     } catch {
-        return { why: "It has ended, or cannot be reached." };
+        return { why: "It is down or unreachable." };
     }
 }
 

@@ -20,24 +20,24 @@ function withoutPrimary(members) {
     const { voters, alive, need } = majorityOf(members);
     const lost = lostOf(members);
     if (alive >= need) {
-        const text = "The members elect one. Writes wait for it, for a moment.";
-        return { look: "bad", title: "There is no primary", text };
+        const text = "A leader election is in progress. Writes resume when it completes.";
+        return { look: "bad", title: "No primary", text };
     }
     const text =
-        `Of ${voters} members ${alive} can be reached, and ${need} are needed. ` +
-        `Start ${nodes(lost).toLowerCase()} again. When the disks are lost, docs/recovery.md says what to do.`;
-    return { look: "bad", title: "There is no primary: writes are refused", text };
+        `Reachable voters: ${alive} of ${voters}; a quorum needs ${need}. ` +
+        `Restart ${nodes(lost).toLowerCase()}. If the data is lost, see docs/recovery.md, Quorum loss.`;
+    return { look: "bad", title: "No quorum: writes are rejected", text };
 }
 
 function lostMembers(members) {
     const { spare } = majorityOf(members);
     const lost = lostOf(members);
-    const rest = spare > 0 ? `and ${spare > 1 ? spare : "one"} more may fail.` : "but if one more fails, writes stop.";
+    const rest = spare > 0 ? `and tolerates ${several(spare, "more failure")}.` : "but one more failure stops writes.";
     const them = lost.length > 1 ? "them" : "it";
     return {
         look: "warn",
-        title: nodes(lost) + (lost.length > 1 ? " do not answer" : " does not answer"),
-        text: `The cluster goes on, ${rest} Start ${them} again. If a disk is lost, remove its node and add another:`,
+        title: nodes(lost) + (lost.length > 1 ? " are unreachable" : " is unreachable"),
+        text: `The cluster is available, ${rest} Restart ${them}. To replace a lost node, start with:`,
         run: "vxc member remove " + lost[0],
     };
 }
@@ -46,25 +46,26 @@ function lostMembers(members) {
 
 function diskTroubles(what, f) {
     if (f.no_space) {
-        const text = `${bytes(f.disk_free_bytes)} are free where its data lie. Writes that need room wait for more.`;
-        return [{ look: "bad", title: what + " has no room on its disk", text }];
+        const text = `${bytes(f.disk_free_bytes)} left. Free disk space; the node then resumes automatically.`;
+        return [{ look: "bad", title: what + " is out of disk space", text }];
     }
     if (f.flush_slow_ms > 0) {
         // Set for a slow Raft log and for a stalled state file alike; `trouble` describes which.
         const text = `${f.trouble ? `It reports: ${f.trouble}. ` : ""}To diagnose it, run this on its host:`;
         return [{ look: "warn", title: what + " has a slow or unresponsive disk", text, run: "vxc doctor" }];
     }
-    return f.trouble ? [{ look: "warn", title: `${what}: ${f.trouble}`, text: "Its log says more." }] : [];
+    return f.trouble ? [{ look: "warn", title: `${what}: ${f.trouble}`, text: "See its server log for details." }] : [];
 }
 
 function certificateTroubles(what, f) {
     const left = Date.parse(f.certificate_until ?? "") - Date.now();
     if (!(left < SOON_MS)) return []; // nor without a certificate
+    const expiry = left < 0 ? "has expired" : "expires in " + duration(left);
     return [
         {
             look: left < 0 ? "bad" : "warn",
-            title: `The certificate of ${what.toLowerCase()} ${left < 0 ? "has ended" : "ends in " + duration(left)}`,
-            text: "Put a new one into its folder; it is read within a minute:",
+            title: `The certificate of ${what.toLowerCase()} ${expiry}`,
+            text: "Install a new one in its TLS directory; the node reloads it within a minute:",
             run: "vxc cert issue DIR NAME",
         },
     ];
@@ -75,16 +76,16 @@ function troublesOf(m) {
     const what = nodes([m.id]);
     const found = [...diskTroubles(what, f), ...certificateTroubles(what, f)];
     if (f.full) {
-        const text = `${f.full.percent} % of its ${f.full.bound} are taken. Beyond that clients are refused.`;
-        found.push({ look: f.full.percent >= 100 ? "bad" : "warn", title: what + " is nearly full", text });
+        const text = `It uses ${f.full.percent}% of its ${f.full.bound} limit. Requests above the limit are rejected.`;
+        found.push({ look: f.full.percent >= 100 ? "bad" : "warn", title: what + " is near a limit", text });
     }
     if (m.role === "repairing") {
-        const text = "It gets it from another member, and serves again when it has it.";
-        found.push({ look: "warn", title: what + " repairs its state", text });
+        const text = "It is fetching a snapshot from another member and will then serve clients again.";
+        found.push({ look: "warn", title: what + " is repairing its state", text });
     }
     if (m.behind > BEHIND && m.role !== "unreachable") {
-        const text = `It lacks ${number(m.behind)} entries. Until it has them it cannot take over.`;
-        found.push({ look: "warn", title: what + " is behind", text });
+        const text = `It is ${number(m.behind)} entries behind and cannot become primary until it catches up.`;
+        found.push({ look: "warn", title: what + " is lagging", text });
     }
     return found;
 }
@@ -94,9 +95,9 @@ function troublesOf(m) {
 function backupTroubles(backup) {
     if (backup?.trouble) return [{ look: "warn", title: "The last backup failed", text: backup.trouble }];
     if (!backup?.last_unix_ms || !backup.every_ms || backup.age_ms < 2 * backup.every_ms) return [];
-    const due = `one is due every ${duration(backup.every_ms)}`;
-    const text = `The newest is ${duration(backup.age_ms)} old, and ${due}. The logs of the members say why.`;
-    return [{ look: "warn", title: "Backups are late", text }];
+    const due = `the interval is ${duration(backup.every_ms)}`;
+    const text = `The latest backup is ${duration(backup.age_ms)} old, but ${due}. Check the server logs.`;
+    return [{ look: "warn", title: "Backups are overdue", text }];
 }
 
 function findings(data, members, backup) {
@@ -108,12 +109,12 @@ function findings(data, members, backup) {
 
 function wellness(data, members) {
     const { voters, spare } = majorityOf(members);
-    if (members.length === 1) return "One node alone. While it is down, no other takes over.";
+    if (members.length === 1) return "Single-node cluster: there is no failover.";
     const rest =
         spare > 0
-            ? (spare > 1 ? spare : "One") + " may fail, and writes go on."
-            : `With ${voters} voters none may fail: add a third.`;
-    return `All ${members.length} members answer, and node ${data.primary_id} is the primary. ${rest}`;
+            ? `The cluster tolerates ${several(spare, "failure")}.`
+            : `With ${several(voters, "voter")}, no failure is tolerated; use at least three.`;
+    return `All ${members.length} members are reachable, and node ${data.primary_id} is the primary. ${rest}`;
 }
 
 function showMore(found) {
@@ -126,7 +127,7 @@ function showMore(found) {
 }
 
 function showVerdict(found, well) {
-    const first = found[0] ?? { look: "well", title: "All is well", text: well };
+    const first = found[0] ?? { look: "well", title: "The cluster is healthy", text: well };
     at("verdict").className = first.look;
     at("sign").setAttribute("d", first.look === "well" ? "m7 12.5 3.5 3.5L17 9" : "M12 6.5v6.5m0 4v.1");
     say("verdict-title", first.title);
