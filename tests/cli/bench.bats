@@ -92,7 +92,7 @@ counter_sum() { # of the counters bench/…
     TMPDIR=$BATS_TEST_TMPDIR run tests/bench/run --quick \
         --only machine,throughput,latency,readiness --out "$BATS_TEST_TMPDIR/report.md"
     [ "$status" -eq 0 ] || { echo "$output" >&2; false; }
-    for heading in '## The machine' '## Operations per second' '## One at a time' '## Ready, and at rest'; do
+    for heading in '## Hardware' '## Throughput' '## Latency' '## Start-up time and idle memory'; do
         grep -qxF "$heading" report.md
     done
     grep -q '| map-put, 50 x 16 | [1-9][0-9,]* |' report.md

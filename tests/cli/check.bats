@@ -70,16 +70,16 @@ becomes() {
 @test "one node alone" {
     becomes 0 'the node is ready' ready -e "$(place 2)"
     becomes 0 'the node is alive' live -e "$(place 2)"
-    judged 3 'several are given' ready
-    becomes 2 'does not answer' live -e "$(place 4)"
+    judged 3 'several endpoints are set' ready
+    becomes 2 'is not responding' live -e "$(place 4)"
 }
 
 @test "what cannot be asked is unknown" {
-    judged 3 'there is primary, caught_up, ' --exclude typo
-    judged 3 'expected ready, live' raedy
+    judged 3 'expected one of primary, caught_up, ' --exclude typo
+    judged 3 'expected "ready", "live"' raedy
     unset VERTX_CLUSTER_ENDPOINTS
     judged 3 UNKNOWN 2>/dev/null
-    becomes 2 'no node answers' -e "$(place 4)"
+    becomes 2 'no node is reachable' -e "$(place 4)"
     [ "$(vxc check --exclude typo -o json | jq -r .status)" = unknown ]
 }
 
@@ -89,14 +89,14 @@ becomes() {
     echo $((primary % 3 + 1)) >"$BATS_FILE_TMPDIR/first"
     echo $(((primary + 1) % 3 + 1)) >"$BATS_FILE_TMPDIR/second"
     signal STOP "$(cat "$BATS_FILE_TMPDIR/first")"
-    becomes 1 "member $(cat "$BATS_FILE_TMPDIR/first"): silent; 2 of 3 voters are left"
+    becomes 1 "member $(cat "$BATS_FILE_TMPDIR/first"): unreachable; only 2 of 3 voters are reachable"
     becomes 0 OK --exclude members
     becomes 0 ready ready -e "$(place "$primary")" # no reason to restart a container
 }
 
 @test "without a majority it is critical" {
     signal STOP "$(cat "$BATS_FILE_TMPDIR/second")"
-    becomes 2 'there is no primary: nothing can be written'
+    becomes 2 'the cluster has no primary: writes are rejected'
     eventually_prints 2 '.findings[0].check == "primary"' "${check[@]}" -o json
 }
 
@@ -107,6 +107,6 @@ becomes() {
 }
 
 @test "help has these exit statuses, and not those of other commands" {
-    vxc help check | grep -q '0 ok · 1 warning · 2 critical · 3 unknown'
+    vxc help check | grep -q '0 OK, 1 warning, 2 critical, 3 unknown'
     ! vxc help check | grep -q '7 unsafe'
 }

@@ -32,7 +32,7 @@ value_of() { # OPTION
 @test "show tells what vxcd would refuse, and shows the rest" {
     exits 2 env VERTX_CLUSTER_PORT=seven vxc config show -o json
     says 'VERTX_CLUSTER_PORT: "seven" is not a number'
-    says 'vxcd would refuse'
+    says 'vxcd would not start'
     [ "$(jq length <<<"$output")" -gt 20 ]
     exits 2 vxc config show --config /nowhere/at/all
     says 'cannot read the configuration file /nowhere/at/all'
@@ -56,13 +56,13 @@ END
     prints ''
     says 'bad.conf:1: unknown option "prt"; did you mean "port"?'
     says 'bad.conf:2: port: "70000" is not a number from 0 to 65535'
-    says 'bad.conf:3: a section without its ]'
-    says 'bad.conf:4: neither a section nor name = value'
+    says 'bad.conf:3: missing ] after the section name'
+    says 'bad.conf:4: expected name = value or [section]'
     says 'bad.conf:5: refusing to listen on 0.0.0.0'
-    says 'bad.conf:6: --heartbeat 400 does not fit --election-timeout 500'
+    says 'bad.conf:6: --heartbeat 400 is more than half of --election-timeout 500'
     says 'bad.conf:7: log-format: "xml" is not one of text|json'
-    says 'warning: bad.conf:9: node-id: stands in line 8, too'
-    says 'bad.conf:10: --admin 0.0.0.0:7402: others could read along'
+    says 'warning: bad.conf:9: node-id: also set on line 8'
+    says 'bad.conf:10: --admin 0.0.0.0:7402: a non-loopback address requires TLS'
     says 'bad.conf:11: --advertise: '
     exits 2 vxc config check bad.conf -o json
     says_nothing
@@ -121,7 +121,7 @@ both_exit() { # STATUS LINES [FLAG…]
     cd "$BATS_TEST_TMPDIR"
     warnings() { # LINES: the options that both warn of
         verdicts "$1" >/dev/null
-        sed -n '/stands in line/d;s/^warning: case.conf:[0-9]*: //p' check.log >checked
+        sed -n '/also set on line/d;s/^warning: case.conf:[0-9]*: //p' check.log >checked
         sed -n 's/.*config_warning.* warning="\(.*\)"$/\1/p' node.log | diff - checked && cut -d: -f1 checked | xargs
     }
     [ "$(warnings 'backup = s3://bucket/vxc\nbackup-every = 3600')" = 'backup backup-every' ]
@@ -138,7 +138,7 @@ both_exit() { # STATUS LINES [FLAG…]
     printf 'host = 10.1.2.3\ni-accept-plaintext-on = 10.1.2.3\nsecret-file = /nowhere/secret\n' >good.conf
     exits 0 vxc config check good.conf
     says 'warning: secret-file: cannot read the secret file /nowhere/secret'
-    says 'good.conf: vxcd takes it, but see above'
+    says 'good.conf: the configuration is valid, with warnings'
     exits 2 env VERTX_CLUSTER_HOST=10.9.9.9 vxc config check good.conf
     says 'refusing to listen on 10.9.9.9'
     exits 0 vxc config check - <good.conf
@@ -151,7 +151,7 @@ both_exit() { # STATUS LINES [FLAG…]
     printf '%s\n' "$output" >vxcd.conf
     [ "$(grep -c '^#[a-z]' vxcd.conf)" -eq $(($(vxcd --help | grep -c '^  --') - 3)) ] # less config, version, help
     exits 0 vxc config check vxcd.conf
-    says 'vxcd.conf: vxcd takes it'
+    says 'vxcd.conf: the configuration is valid'
     sed 's/^#\([a-z]\)/\1/' vxcd.conf >all.conf
     exits 0 vxc config check all.conf
     diff <(vxc config show --config all.conf) <(vxc config show)
@@ -168,9 +168,9 @@ both_exit() { # STATUS LINES [FLAG…]
     echo $! >"$BATS_FILE_TMPDIR/pid"
     cli_wait_until cli_node_is_ready
     cli_stop_node
-    grep -q 'VERTX_CLUSTER_HEARTBAET is no variable of vxcd; did you mean VERTX_CLUSTER_HEARTBEAT?' \
+    grep -q 'VERTX_CLUSTER_HEARTBAET is not a vxcd variable; did you mean VERTX_CLUSTER_HEARTBEAT?' \
         "$BATS_FILE_TMPDIR/node.log"
-    [ "$(grep -c 'no variable' "$BATS_FILE_TMPDIR/node.log")" -eq 1 ]
+    [ "$(grep -c 'not a vxcd variable' "$BATS_FILE_TMPDIR/node.log")" -eq 1 ]
 }
 
 # The tables of the page are these rows: when this fails, its output is what the page has to say.

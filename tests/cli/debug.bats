@@ -64,7 +64,7 @@ saves_both_statuses() { # ARCHIVE
     cli_wait_until saves_both_statuses report.tar.gz
     prints report.tar.gz
     says 'status-1.json'
-    says 'keys, values, names of maps, locks and users, and secrets are not'
+    says 'no keys, values, secrets, or names of maps, locks and users'
     [ "$(stat -c %a report.tar.gz)" = 600 ]
     opened report.tar.gz
     has_no_word
@@ -104,7 +104,7 @@ saves_both_statuses() { # ARCHIVE
     says_nothing
     opened "$output"
     grep -q '^database meta' opened/state.txt
-    grep -q 'No process' opened/process.txt
+    grep -q 'No visible process' opened/process.txt
 }
 
 @test "a damaged state costs one part, not the archive" {
@@ -122,7 +122,7 @@ saves_both_statuses() { # ARCHIVE
     vxc -q debug - | tar -tz | grep -q '/status-2.json$'
     echo mine >there
     exits 5 vxc debug there
-    says 'File exists; name another file'
+    says 'File exists; remove it or choose another name'
     [ "$(cat there)" = mine ]
     exits 5 vxc debug nowhere/file
     exits 2 vxc debug --data nowhere file

@@ -11,13 +11,13 @@ examined() {
 # answered [ARGUMENT…]: like examined, but fails if anything missed a fixed deadline of vxc doctor.
 answered() {
     examined "$@" && jq -e 'all(.unknown[]; .check != "server") and
-        all(.findings[]; .check != "primary" and (.what | test("(no|not) answer") | not))' <<<"$report"
+        all(.findings[]; .check != "primary" and (.what | test("no response|not respond") | not))' <<<"$report"
 }
 
 # finds_only [CHECK…]: there are no other findings, except those due to load or to TMPDIR.
 finds_only() {
     jq -e 'all(.findings[]; IN(.check; $ARGS.positional[], "flushes", "processor", "swap") or
-        (.what | test("in memory .tmpfs|says: (slow disk|little room)")))' --args "$@" <<<"$report" >/dev/null ||
+        (.what | test("in memory .tmpfs|reports: (slow disk|low disk space)")))' --args "$@" <<<"$report" >/dev/null ||
         { echo "$report" >&2; return 1; }
 }
 

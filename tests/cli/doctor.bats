@@ -32,7 +32,7 @@ slowly() {
     cd here
     examined
     finds_nothing
-    says_unknown server 'there is none'
+    says_unknown server '^not found'
     jq -e '.well[], .findings[] | select(.check == "room")' <<<"$report"
     is_empty .
 }
@@ -57,7 +57,7 @@ reports_memory_and_slow_disk() {
     unset VERTX_CLUSTER_ENDPOINTS
     cli_wait_until reports_memory_and_slow_disk
     end_another "$another"
-    grep -A 2 '^critical  memory: the node may take 1000 GiB' text | sed -n 3p | grep -q '/proc/'
+    grep -A 2 '^critical  memory: the node may use 1000 GiB' text | sed -n 3p | grep -q '/proc/'
     [ "$(grep -n '^critical  memory' text | cut -d: -f1)" -lt "$(grep -n '^warning   flushes' text | cut -d: -f1)" ]
     p50_ms=$(sed -n 's/^warning   flushes: .*p50 \([0-9]*\).*/\1/p' text)
     [ "$p50_ms" -ge 130 ]
@@ -71,7 +71,7 @@ reports_memory_and_slow_disk() {
     began=$(now_ms)
     slowly 600000 examined --data disk --timeout 4s 3>&-
     measure doctor.hung_disk_ms $(($(now_ms) - began))
-    finds flushes 'hangs' critical
+    finds flushes 'is unresponsive' critical
     rm slow
     cli_wait_until is_empty disk
 }
@@ -89,7 +89,7 @@ reports_memory_and_slow_disk() {
 
 @test "it says how long the room lasts, once the data are some days old" {
     report=$(LD_PRELOAD=wrong_clock.so WRONG_CLOCK_S=300000 vxc -o json doctor) || true
-    jq -e '.well[], .findings[] | select(.check == "room") | .what | test("at the usual growth that lasts for")' <<<"$report"
+    jq -e '.well[], .findings[] | select(.check == "room") | .what | test("enough for .* at the average growth rate")' <<<"$report"
 }
 
 @test "limits of the shell, and of the process where one runs" {
@@ -112,11 +112,11 @@ reports_memory_and_slow_disk() {
     kill -STOP "$another"
     unset VERTX_CLUSTER_ENDPOINTS
     examined --data still --timeout 1s
-    finds node "process $another runs .* does not answer" critical
+    finds node "process $another is running .* is not responding" critical
     end_another "$another"
     examined --data still
     finds_nothing
-    says_unknown server 'nobody answers'
+    says_unknown server 'cannot reach'
 }
 
 names_lost_member() {
@@ -133,7 +133,7 @@ names_lost_member() {
     unset VERTX_CLUSTER_ENDPOINTS
     cli_wait_until vxc -e "127.0.0.1:${ports% *}" map put m k v
     cli_wait_until answered --data one
-    finds voters 'there are two' warning
+    finds voters 'has two voters' warning
     finds clocks 'member 2 is (8[7-9]|9[0-2])\.[0-9] s behind that of member 1' warning
     end_another "$one"
     cli_wait_until names_lost_member # the other one is known from there
@@ -151,9 +151,9 @@ is_asked_for_tls() {
     start_another sure --tls certs/node
     unset VERTX_CLUSTER_ENDPOINTS
     cli_wait_until answered --data sure --tls certs/admin
-    finds certificates 'that of member 1 ends in (9|10) days' warning
-    finds certificates 'our own \(admin.vxc.internal\)' warning
-    finds certificates 'authority' warning
+    finds certificates 'the certificate of member 1 expires in (9|10) days' warning
+    finds certificates 'the client certificate \(admin.vxc.internal\)' warning
+    finds certificates 'the CA certificate' warning
     cli_wait_until is_asked_for_tls # without a certificate: the machine alone
     end_another "$another"
     finds_nothing
@@ -178,7 +178,7 @@ is_asked_for_tls() {
     cli_wait_until answered
     exec 7<&-
     end_another "$reader" "$another"
-    finds readers "process $reader .* reads an old state" warning
+    finds readers "process $reader .* holds an old read transaction" warning
 }
 
 dumps_whole() { # DATA: is the value in LMDB?
@@ -194,8 +194,8 @@ state_has_all() {
     says "No such file or directory"
     touch file
     exits 2 vxc doctor --data file
-    says "not a folder"
+    says "not a directory"
     exits 2 vxc doctor -e 'x y'
-    says "not a list of endpoints"
+    says "not a valid endpoint list"
     exits 2 vxc doctor more
 }

@@ -33,7 +33,7 @@ load doctor
     unshare --map-root-user --mount sh -c 'mount -t overlay -o lowerdir=below,upperdir=above,workdir=work none container
         vxc -o json doctor --data container >one' || [ $? -eq 1 ]
     report=$(cat one)
-    finds 'file system' 'part of a container \(overlay\)' critical
+    finds 'file system' 'writable layer \(overlay\)' critical
 }
 
 @test "--memory beyond what the group of the process has" {
@@ -48,5 +48,5 @@ load doctor
     cli_wait_until answered --data bound
     end_another "$bound"
     cli_wait_until rmdir "$group"
-    finds memory 'may take 1.0 GiB, and there is 256 MiB' critical
+    finds memory 'may use 1.0 GiB, but only 256 MiB is available' critical
 }

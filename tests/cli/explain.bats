@@ -18,7 +18,7 @@ names() { # ARGUMENTS…: what it finds, as "topic name number"
     [ "$(names not found)" = 'error ENOTFOUND -6' ]
     exits 0 vxc explain EBUSY
     says_nothing
-    [[ $output == 'EBUSY (error -5): busy'*'To do: '* ]]
+    [[ $output == 'EBUSY (error -5): busy'*'Action: '* ]]
 }
 
 @test "a status leads to the programs that end with it" {
@@ -34,7 +34,7 @@ names() { # ARGUMENTS…: what it finds, as "topic name number"
     done
     [ "$(names peer refused)" = 'event peer refused ' ]
     exits 0 vxc explain disk_full
-    [[ $output == *'Over with: disk_has_room'* ]]
+    [[ $output == *'Resolved by: disk_has_room'* ]]
 }
 
 @test "a whole line of the log: the event, and the codes in it" {

@@ -38,11 +38,11 @@ map get script none
 map put script c 3
 SCRIPT
     prints $'a\t1\nb\t2'
-    says 'standard input, line 6: status 1'
+    says 'standard input, line 6: exit status 1'
     exits 1 vxc map get script c
     script 1 --keep-going <<<$'map get script none\ncounter add script x\nmap get script a'
     prints 1
-    says 'line 2: status 2'
+    says 'line 2: exit status 2'
     script 9 <<<$'exit 9\nmap put script c 3'
     exits 1 vxc map get script c
     script 0 <<<''
@@ -79,11 +79,12 @@ SCRIPT
     prints '*'
     # shellcheck disable=SC2016 # the same
     script 2 <<<'map put quotes k $HOME'
-    says 'nothing is put in place of'
+    # shellcheck disable=SC2016 # the same
+    says 'expansion of $H is not supported'
     script 2 <<<'map put quotes k v > file'
-    says 'there is no ">"'
+    says 'the operator ">" is not supported'
     script 2 <<<"map put quotes k 'v"
-    says 'within a quote'
+    says 'unterminated quote'
     exits 1 vxc map contains quotes k
 }
 
@@ -188,7 +189,7 @@ completes() {
 @test "a command is limited to 262144 words" {
     { echo exit && yes 0 | head -n 262143; } | tr '\n' ' ' >script
     exits 2 vxc shell script
-    says 'exit: expected nothing'
+    says 'exit: expected no argument'
     echo 0 >>script
     exits 2 vxc shell script
     says 'more than 262144 words'
@@ -197,13 +198,13 @@ completes() {
 @test "a quote that is never closed is reported in a long script" {
     { echo "map put m k 'v" && yes "map put m k 'v'" | head -n 100000; } >script
     exits 2 vxc shell script
-    says 'the end came within a quote'
+    says 'unterminated quote'
 }
 
 @test "a script that is binary or unreadable is an error" {
     printf 'exit 0\0 1\n' >script
     exits 2 vxc shell script
-    says 'line 1: contains a zero byte'
+    says 'line 1: contains a NUL byte'
     exits 2 vxc shell .
     says 'Is a directory'
 }

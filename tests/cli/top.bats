@@ -61,7 +61,7 @@ primary() {
     cli_wait_until bash -c 'vxc map size bench | grep -qx 100'
     eventually_prints 0 'all(.members[]; .answers and .commit_index > 0 and .flush_p99_us > 0) and
         any(.members[]; .role == "primary" and .writes_per_second > 0 and .reads_per_second > 0) and
-        all(.members[]; .lag_entries < 10000 and (.trouble | test("^$|slow disk|little room")))' \
+        all(.members[]; .lag_entries < 10000 and (.trouble | test("^$|slow disk|low disk space")))' \
         vxc top --once -o json --every 300ms
     [ "$(wc -l <<<"$output")" -eq 1 ]
     holds '[.members[].id] == [1, 2, 3]'
@@ -102,7 +102,7 @@ draws_four_lines() {
 }
 
 @test "keys, sizes and colours of a terminal" {
-    exits 0 "$talk" 'q quit' ' ' 'paused' 's' 'by silence' ' ' 'space pause' 'q' -- vxc top --every 100ms
+    exits 0 "$talk" 'q quit' ' ' 'paused' 's' 'by idle time' ' ' 'space pause' 'q' -- vxc top --every 100ms
     [[ $output == *$'\e[1m'* ]]
     exits 0 "$talk" 'q quit' 'q' -- vxc top --no-color
     [[ $output != *$'\e[1m'* && $output != *$'\e[31m'* ]]
@@ -139,7 +139,7 @@ draws_four_lines() {
 
 @test "a member that hangs holds nobody up, and top goes on when the primary is killed" {
     old=$(primary)
-    "$talk" "primary $old " '' "primary [^$old] " '' 'no answer' 'q' -- vxc top --every 200ms >shown 3>&- &
+    "$talk" "primary $old " '' "primary [^$old] " '' 'unreachable' 'q' -- vxc top --every 200ms >shown 3>&- &
     talking=$!
     cli_wait_until grep -q "primary $old " shown
     kill -9 "$(cat "$BATS_FILE_TMPDIR/pid$old")"
@@ -150,5 +150,5 @@ draws_four_lines() {
     kill -STOP "$(cat "$BATS_FILE_TMPDIR/pid$(primary)")"
     eventually_prints 3 '.primary_id == null and .members_answering == 1' \
         vxc top --once -o json
-    says 'there is no primary'
+    says 'has no primary'
 }

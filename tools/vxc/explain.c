@@ -217,7 +217,7 @@ static int fail(const struct vxc_cli *cli, const char *text)
     simplify(text, strlen(text), name);
     meant = name[0] == '\0' ? NULL : vxc_text_suggest(name, words, count);
     if (vxc_text_escape(&shown, vxc_slice_of_string(text)) == VXC_OK) {
-        (void)vxc_cli_fail(cli, VXC_EXIT_FALSE, "there is no error, event or exit status \"%.*s\"",
+        (void)vxc_cli_fail(cli, VXC_EXIT_FALSE, "unknown error code, event or exit status \"%.*s\"",
                            (int)(shown.size < 200 ? shown.size : 200), (const char *)shown.data);
     }
     vxc_buffer_free(&shown);
@@ -228,7 +228,7 @@ static int fail(const struct vxc_cli *cli, const char *text)
             break;
         }
     }
-    (void)fprintf(stderr, "  all of them: vxc explain\n");
+    (void)fprintf(stderr, "  to list them all, run: vxc explain\n");
     return VXC_EXIT_FALSE;
 }
 
@@ -336,13 +336,13 @@ static void put_explanation(struct vxc_out *out, const struct vxc_explanation *r
         (void)snprintf(head, sizeof head, "%s (event, %s)\n", row->name, row->text);
         break;
     case VXC_TOPIC_EXIT:
-        (void)snprintf(head, sizeof head, "%s ended with %d\n", row->name, row->number);
+        (void)snprintf(head, sizeof head, "%s exit status %d\n", row->name, row->number);
         break;
     }
     vxc_out_plain(out, vxc_slice_of_string(head));
     put_prose(out, "", row->means);
-    put_prose(out, "Over with: ", row->over);
-    put_prose(out, "To do: ", row->remedy);
+    put_prose(out, "Resolved by: ", row->over);
+    put_prose(out, "Action: ", row->remedy);
 }
 
 static int list_all(struct vxc_cli *cli)
@@ -400,7 +400,13 @@ static int run(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_explain_commands[] = {
     {.name = "",
      .arguments = "[CODE|EVENT|STATUS|LINE]",
-     .help = "what an error, an event of the log or an exit status means, and what to do",
+     .help = "explain an error code, a log event or an exit status",
+     .details = "Accepts the name or number of an error, the name of an event, an exit status, or "
+                "a whole line of the server log in text or JSON format. Without an argument, lists "
+                "all of them. No server is needed.",
+     .example = "vxc explain EBUSY\n"
+                "vxc explain disk_slow\n"
+                "vxc explain vxcd 6",
      .args_max = -1,
      .run = run},
     {0},

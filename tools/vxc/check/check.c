@@ -133,7 +133,7 @@ static const char *not_applicable(const struct check_report *r, const char *name
 {
     static const char *const reasons[] = {
         [CHECK_BACKUPS_NOT_CHECKED] = "not checked",
-        [CHECK_BACKUPS_OFF] = "not configured on any member that answered (see vxcd --backup)",
+        [CHECK_BACKUPS_OFF] = "not configured on any reachable member (see vxcd --backup)",
         [CHECK_BACKUPS_PENDING] = "configured, but there is no recent backup yet",
         [CHECK_BACKUPS_RECENT] = NULL,
     };
@@ -262,14 +262,15 @@ static int check_node(struct vxc_cli *cli, bool is_ready_asked)
 
     if (strchr(cli->endpoints, ',') != NULL) {
         return give_up(cli, CHECK_OK,
-                       "this asks one node, and several are given: name it with -e HOST:PORT");
+                       "ready and live check one node, but several endpoints are set; select one "
+                       "with -e HOST:PORT");
     }
     status = vxc_census_ask(cli, cli->endpoints, timeout_ms, &denial);
     if (denial.code != 0) {
         return give_up(cli, CHECK_OK, denial.text);
     }
     if (status == NULL) {
-        (void)snprintf(why, sizeof why, "the node at %.300s does not answer", cli->endpoints);
+        (void)snprintf(why, sizeof why, "the node at %.300s is not responding", cli->endpoints);
         return give_up(cli, CHECK_CRITICAL, why);
     }
     check_ready(status, excludes, cli, &report);
@@ -296,7 +297,8 @@ static int check_all(struct vxc_cli *cli)
     if (rv != VXC_OK) {
         members.count = 0; /* an older node, or none any more: the endpoints are left */
     }
-    (void)snprintf(text, sizeof text, "no node answers: %.300s", vxc_client_message(cli->client));
+    (void)snprintf(text, sizeof text, "no node is reachable: %.300s",
+                   vxc_client_message(cli->client));
     rv = vxc_census_take(cli, &members, &census);
     for (size_t i = 0; i < census.count; i++) {
         answers += census.rows[i].status != NULL;
@@ -307,8 +309,8 @@ static int check_all(struct vxc_cli *cli)
                        : give_up(cli, CHECK_CRITICAL, text);
     }
     check_cluster(&census, &members, excludes, cli, &report);
-    (void)snprintf(text, sizeof text, "%zu member%s, %" PRIu64 " is the primary", report.members,
-                   report.members == 1 ? "" : "s", report.primary_id);
+    (void)snprintf(text, sizeof text, "%zu member%s, node %" PRIu64 " is the primary",
+                   report.members, report.members == 1 ? "" : "s", report.primary_id);
     rv = show(cli, &report, text);
     vxc_census_free(&census);
     return rv;
@@ -333,7 +335,8 @@ static bool knows_exclusions(struct vxc_cli *cli, char *why, size_t size)
         if (name != NULL) {
             continue;
         }
-        used = (size_t)snprintf(why, size, "--exclude \"%.40s\": there is", given);
+        used = (size_t)snprintf(why, size, "--exclude \"%.40s\": unknown check; expected one of",
+                                given);
         for (at = 0; (name = name_at(at, &help)) != NULL && used < size; at++) {
             used += (size_t)snprintf(why + used, size - used, "%s %s", at == 0 ? "" : ",", name);
         }
@@ -351,10 +354,12 @@ static int run_check(struct vxc_cli *cli)
         return give_up(cli, CHECK_OK, why);
     }
     if (what[0] != '\0' && strcmp(what, "ready") != 0 && strcmp(what, "live") != 0) {
-        return give_up(cli, CHECK_OK, "expected ready, live, or nothing for the whole cluster");
+        return give_up(cli, CHECK_OK,
+                       "expected \"ready\", \"live\", or no argument to check the whole cluster");
     }
     if (vxc_cli_client(cli) != 0) {
-        return give_up(cli, CHECK_OK, "it is not known whom to ask; standard error says why");
+        return give_up(cli, CHECK_OK,
+                       "the endpoints or credentials are missing or invalid; see standard error");
     }
     return what[0] == '\0' ? check_all(cli) : check_node(cli, strcmp(what, "ready") == 0);
 }
@@ -362,10 +367,18 @@ static int run_check(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_check_commands[] = {
     {.name = "",
      .arguments = "[ready | live]",
-     .help =
-         "is the cluster well? one line with numbers, as plugins of Nagios and Icinga print it\n"
-         "ready: should clients go to this one node?  live: does it answer?  (for containers)\n\n"
-         "Exit status: 0 ok · 1 warning · 2 critical · 3 unknown, for it could not be asked",
+     .help = "check the health of the cluster or of one node",
+     .details =
+         "Without an argument, checks the whole cluster and prints one line with performance data, "
+         "in the format of a Nagios or Icinga plugin.\n"
+         "\"ready\" checks whether one node should receive clients, like /readyz. \"live\" checks "
+         "whether it responds, like /livez. Use these two for container health checks.",
+     .example = "vxc check\n"
+                "vxc check -v --exclude backup\n"
+                "vxc check ready -e 127.0.0.1:7400",
+     .option_help = VXC_OPTION_HELP({VXC_OPTION_EXCLUDE, "skip this check; repeatable"},
+                                    {VXC_OPTION_VERBOSE, "list every check with its result"}),
+     .exit_statuses = "0 OK, 1 warning, 2 critical, 3 unknown (the check could not run)",
      .args_max = 1,
      .options = VXC_OPTION_BIT(EXCLUDE),
      .run = run_check},

@@ -8,8 +8,8 @@
 
 const struct check_name check_cluster_names[] = {
     {"one_cluster", "all endpoints and their peers belong to the same cluster"},
-    {"members", "every member is heard, and one more may be lost"},
-    {"behind", "every member has what the primary has"},
+    {"members", "all members are reachable"},
+    {"behind", "no member lags far behind the primary"},
     {"versions", "all members run the same release"},
     {0},
 };
@@ -124,14 +124,14 @@ static void judge_members(struct work *w, const struct vxc_census *census,
         alive += m->rank != VXC_RANK_STANDBY && !silent;
         w->report->silent += silent;
         if (silent) {
-            add(w, "members", m->id, CHECK_WARNING, "silent");
+            add(w, "members", m->id, CHECK_WARNING, "unreachable");
         } else if (status_of(census, m->id) == NULL) {
-            add(w, "members", m->id, CHECK_WARNING, "does not answer here");
+            add(w, "members", m->id, CHECK_WARNING, "unreachable from this host");
         }
     }
     if (voters > alive && alive == voters / 2 + 1) {
         add(w, "members", 0, CHECK_WARNING,
-            "%zu of %zu voters are left: if one more falls silent, nothing can be written", alive,
+            "only %zu of %zu voters are reachable: one more failure loses the quorum", alive,
             voters);
     }
 }
@@ -186,7 +186,8 @@ static void judge_identity(struct work *w, const struct vxc_census *census)
     for (size_t i = 0; i < census->count; i++) {
         if (vxc_census_number(census->rows[i].status, "cluster_conflicts") > 0) {
             add(w, "one_cluster", census->rows[i].id, CHECK_CRITICAL,
-                "a peer belongs to another cluster or lists other founders (see vxc status)");
+                "a peer belongs to another cluster or has a different --initial-cluster (see vxc "
+                "status)");
         }
     }
 }
@@ -283,7 +284,7 @@ void check_cluster(const struct vxc_census *census, const struct vxc_members *me
     judge_identity(&w, census);
     w.has_primary = vxc_trouble_has_primary(census, members);
     if (!w.has_primary) {
-        add(&w, "primary", 0, CHECK_CRITICAL, "there is no primary: nothing can be written");
+        add(&w, "primary", 0, CHECK_CRITICAL, "the cluster has no primary: writes are rejected");
     }
     judge_members(&w, census, members, primary);
     judge_behind(&w, primary);

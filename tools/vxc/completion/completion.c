@@ -15,7 +15,7 @@ enum {
 /* bash breaks words at ":" and "=" too, and replaces only what stands behind the last of them.
  * Inside quotes it takes a name as it is: one that would not stay a name there is left out. */
 static const char bash[] =
-    "# bash completion for vxc, which says itself what may stand where the cursor is\n"
+    "# bash completion for vxc; vxc itself computes the candidates\n"
     "_vxc() {\n"
     "    local line=${COMP_LINE:0:COMP_POINT} candidate word quoted\n"
     "    word=${line##*[[:space:]]}\n"
@@ -43,7 +43,7 @@ static const char bash[] =
 
 static const char zsh[] =
     "#compdef vxc\n"
-    "# zsh completion for vxc, which says itself what may stand where the cursor is\n"
+    "# zsh completion for vxc; vxc itself computes the candidates\n"
     "_vxc() {\n"
     "    local candidate\n"
     "    local -a found\n"
@@ -67,7 +67,7 @@ static const char zsh[] =
     "fi\n";
 
 static const char fish[] =
-    "# fish completion for vxc, which says itself what may stand where the cursor is\n"
+    "# fish completion for vxc; vxc itself computes the candidates\n"
     "function __vxc_candidates\n"
     "    set -l words (commandline -opc) (commandline -ct)\n"
     "    for candidate in (vxc completion words -- $words[2..] 2>/dev/null)\n"
@@ -195,24 +195,36 @@ static int run_line(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_completion_commands[] = {
     {.name = "bash",
      .arguments = "",
-     .help = "script for bash: source <(vxc completion bash)",
+     .help = "print the completion script for bash",
+     .details = "Add the example line to ~/.bashrc.",
+     .example = "source <(vxc completion bash)",
      .run = run_bash},
     {.name = "zsh",
      .arguments = "",
-     .help = "script for zsh: source <(vxc completion zsh), behind compinit",
+     .help = "print the completion script for zsh",
+     .details = "Add the example line to ~/.zshrc, after compinit.",
+     .example = "source <(vxc completion zsh)",
      .run = run_zsh},
     {.name = "fish",
      .arguments = "",
-     .help = "script for fish: vxc completion fish | source",
+     .help = "print the completion script for fish",
+     .details = "Add the example line to ~/.config/fish/config.fish.",
+     .example = "vxc completion fish | source",
      .run = run_fish},
     {.name = "words",
      .arguments = "-- [WORD…]",
-     .help = "what may stand in place of the last word, one a line, with its help behind a tab",
+     .help = "list the completions of the last word",
+     .details = "Used by the completion scripts. Prints one candidate per line, followed by a tab "
+                "and its description if it has one.",
+     .example = "vxc completion words -- map p",
      .args_max = -1,
      .run = run_words},
     {.name = "line",
      .arguments = "LINE",
-     .help = "the same for a line up to the cursor, with the quotes of a shell",
+     .help = "list the completions of a partial command line",
+     .details = "Like \"completion words\", but takes the line up to the cursor as one argument, "
+                "with shell quoting.",
+     .example = "vxc completion line 'vxc map p'",
      .args_min = 1,
      .args_max = 1,
      .run = run_line},

@@ -125,11 +125,12 @@ static int run_show(struct vxc_cli *cli)
         return rv;
     }
     if (!good) {
-        (void)fprintf(stderr, "vxc: vxcd would refuse to start with this\n");
+        (void)fprintf(stderr, "vxc: the configuration is invalid; vxcd would not start\n");
         return VXC_EXIT_USAGE;
     }
     if (file == NULL && cli->argc == 0 && access(SERVICE_FILE, R_OK) == 0) {
-        vxc_cli_say(cli, "the service of this machine has a file: --config " SERVICE_FILE);
+        vxc_cli_say(cli, "to include the configuration file of the installed service, add "
+                         "--config " SERVICE_FILE);
     }
     return VXC_EXIT_DONE;
 }
@@ -163,8 +164,9 @@ static int run_check(struct vxc_cli *cli)
         return rv;
     }
     if (good && !look.as_rows) {
-        vxc_cli_say(cli, "%s: vxcd takes it%s", file == NULL ? "the environment" : file,
-                    look.warnings == 0 ? "" : ", but see above");
+        vxc_cli_say(cli, "%s: the configuration is valid%s",
+                    file == NULL ? "the environment" : file,
+                    look.warnings == 0 ? "" : ", with warnings");
     }
     return good ? VXC_EXIT_DONE : VXC_EXIT_USAGE;
 }
@@ -172,19 +174,34 @@ static int run_check(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_config_commands[] = {
     {.name = "show",
      .arguments = "[-- OPTIONS OF VXCD]",
-     .help = "what a node would run with here: of the file, the environment and the defaults",
+     .help = "print the effective configuration of vxcd",
+     .details = "Combines the defaults, the configuration file, the environment and the flags "
+                "after \"--\", as vxcd would. It does not query a running node. Exits with 2 if "
+                "the configuration is invalid.",
+     .example = "vxc config show --config vxcd.conf --origin\n"
+                "vxc config show -- --port 7401",
+     .option_help =
+         VXC_OPTION_HELP({VXC_OPTION_CONFIG, "configuration file to read, as with vxcd --config"},
+                         {VXC_OPTION_ORIGIN, "show the source of each value"}),
      .args_max = -1,
      .options = VXC_OPTION_BIT(CONFIG) | VXC_OPTION_BIT(ORIGIN),
      .run = run_show},
     {.name = "check",
      .arguments = "[FILE] [-- OPTIONS OF VXCD]",
-     .help = "all that is wrong with a configuration file; exit 2 when vxcd would refuse it",
+     .help = "validate a configuration file",
+     .details = "Reports every error and warning with its line number. FILE may be \"-\" for "
+                "standard input. Exits with 2 if vxcd would reject the configuration.",
+     .example = "vxc config check vxcd.conf",
+     .option_help =
+         VXC_OPTION_HELP({VXC_OPTION_CONFIG, "configuration file to validate, instead of FILE"}),
      .args_max = -1,
      .options = VXC_OPTION_BIT(CONFIG),
      .run = run_check},
     {.name = "default",
      .arguments = "",
-     .help = "a configuration file with every option, its meaning and its default",
+     .help = "print a configuration file with all options and their defaults",
+     .details = "Every option is described and commented out.",
+     .example = "vxc config default >vxcd.conf",
      .run = vxc_config_run_default},
     {0},
 };

@@ -62,13 +62,10 @@ static void put_file(struct vxc_cli *cli)
     struct vxc_config_description d;
     const char *section = "";
 
-    put(cli,
-        "# Options of a node: vxcd --config FILE\n"
-        "#\n"
-        "# Each stands here with its default; remove the # in front of a name to set it. A flag\n"
-        "# (--port 7400) or a variable (VERTX_CLUSTER_PORT=7400) counts more than this file.\n"
-        "# Times and sizes may have a unit: 500ms, 20s, 1h30m; 512M, 4G. See: vxc config "
-        "check\n\n");
+    put(cli, "# Node configuration: vxcd --config FILE\n#\n# Every option is listed with its "
+             "default; remove the leading # to set it. Flags\n# (--port 7400) and environment "
+             "variables (VERTX_CLUSTER_PORT=7400) override this file.\n# Durations and sizes "
+             "accept units: 500ms, 20s, 1h30m; 512M, 4G. Validate: vxc config check\n\n");
     for (size_t i = 0; vxc_config_describe(i, &d); i++) {
         if (strcmp(section, d.section) != 0) {
             section = d.section;

@@ -26,12 +26,12 @@ static const struct part {
     const char *what;
     void (*write)(void *data, FILE *out);
 } parts[] = {
-    {"options.txt", "options of the node, and where each comes from", vxc_debug_write_options},
-    {"process.txt", "its process: threads, limits, memory", vxc_debug_write_process},
-    {"log.txt", "its newest log lines, without names and keys", vxc_debug_write_log},
-    {"files.txt", "files of the data directory: sizes and times", vxc_debug_write_files},
-    {"state.txt", "what LMDB says of the state: pages, rows, readers", vxc_debug_write_state},
-    {"machine.txt", "versions, limits and memory of this machine", vxc_debug_write_machine},
+    {"options.txt", "the node's options and their sources", vxc_debug_write_options},
+    {"process.txt", "threads, limits and memory of the process", vxc_debug_write_process},
+    {"log.txt", "recent server log, with names and keys redacted", vxc_debug_write_log},
+    {"files.txt", "file sizes and times in the data directory", vxc_debug_write_files},
+    {"state.txt", "LMDB statistics: pages, rows, readers", vxc_debug_write_state},
+    {"machine.txt", "versions, limits and memory of this host", vxc_debug_write_machine},
 };
 
 enum { PARTS = sizeof parts / sizeof parts[0], FILES_MAX = PARTS + 4 };
@@ -96,14 +96,16 @@ static void add_parts(struct debug *g)
         const enum vxc_apart end = vxc_apart(parts[i].write, &g->doctor, PATIENCE_MS, bytes);
 
         if (end != VXC_APART_DONE) {
-            static const char hangs[] = "\nthe rest did not come within 4 s: the disk hangs\n";
-            static const char crashed[] = "\nreading the rest ended by a signal: it is damaged\n";
+            static const char hangs[] =
+                "\nincomplete: timed out after 4 s; the disk may be unresponsive\n";
+            static const char crashed[] =
+                "\nincomplete: the reader was killed by a signal; the data may be corrupt\n";
             const char *why = end == VXC_APART_HANGS ? hangs : crashed;
 
             (void)vxc_buffer_append(bytes, why, strlen(why));
-            vxc_cli_say(g->cli, "%s is not whole: %s", parts[i].name,
-                        end == VXC_APART_HANGS ? "what it asks does not answer"
-                                               : "reading ended by a signal");
+            vxc_cli_say(g->cli, "%s is incomplete: %s", parts[i].name,
+                        end == VXC_APART_HANGS ? "collecting it timed out"
+                                               : "the reader was killed by a signal");
         }
     }
 }
@@ -118,7 +120,7 @@ static int gather(struct debug *g)
         return rv;
     }
     add_json(g, "status-1.json", "status of all members", status_json(census));
-    add_json(g, "doctor.json", "what vxc doctor finds", vxc_doctor_json(&g->doctor));
+    add_json(g, "doctor.json", "findings of vxc doctor", vxc_doctor_json(&g->doctor));
     add_parts(g);
     if (g->cli->client != NULL) {
         const uint64_t took_ms = vxc_clock_now_ms() - began_ms;
@@ -129,7 +131,8 @@ static int gather(struct debug *g)
         vxc_census_free(census);
         g->doctor.status = NULL; /* it was part of that */
         rv = vxc_census_take(g->cli, &g->doctor.members, census);
-        add_json(g, "status-2.json", "the same some seconds later", status_json(census));
+        add_json(g, "status-2.json", "status of all members a few seconds later",
+                 status_json(census));
     }
     return rv;
 }
@@ -144,7 +147,7 @@ static int open_archive(const struct debug *g, struct vxc_aside *file, int *fd)
     if (strcmp(g->path, "-") != 0) {
         if (lstat(g->path, &status) == 0) {
             return vxc_cli_fail(g->cli, VXC_EXIT_REFUSED,
-                                "%s: %s; name another file, or remove that", g->path,
+                                "%s: %s; remove it or choose another name", g->path,
                                 strerror(EEXIST));
         }
         if (vxc_aside_open_destination(file, g->path, &err) != 0) {
@@ -154,7 +157,7 @@ static int open_archive(const struct debug *g, struct vxc_aside *file, int *fd)
     } else if (vxc_terminal_is(stdout)) {
         return vxc_cli_fail(
             g->cli, VXC_EXIT_USAGE,
-            "an archive is nothing for a terminal: name a file, or leave \"-\" out");
+            "cannot write an archive to a terminal; specify a file or redirect the output");
     } else {
         *fd = dup(STDOUT_FILENO);
     }
@@ -188,16 +191,16 @@ static void describe(const struct debug *g)
         vxc_cli_say(g->cli, "  %-14s %8zu bytes  %s", g->files[i].name, g->files[i].bytes.size,
                     g->files[i].what);
     }
-    vxc_cli_say(g->cli, "names and addresses of machines and paths of files are in it; keys, "
-                        "values, names of maps, locks and users, and secrets are not");
+    vxc_cli_say(g->cli, "the archive contains host names, addresses and file paths, but no keys, "
+                        "values, secrets, or names of maps, locks and users");
     if (access(g->doctor.data, X_OK) != 0) {
         vxc_cli_say(g->cli,
-                    "%s is closed to this user: root, or the user that vxcd runs as, gets "
-                    "more into it",
+                    "no permission to read %s; for a complete archive, run as root or as the user "
+                    "that runs vxcd",
                     g->doctor.data);
     }
     if (strcmp(g->path, "-") != 0) {
-        vxc_cli_say(g->cli, "look at it before you send it: tar -xzf %s && less %s/*", g->path,
+        vxc_cli_say(g->cli, "review it before you share it: tar -xzf %s && less %s/*", g->path,
                     g->folder);
     }
 }
@@ -259,8 +262,17 @@ static int run(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_debug_commands[] = {
     {.name = "",
      .arguments = "[FILE]",
-     .help = "one archive for a bug report, without keys, values and secrets; \"-\" is standard "
-             "output",
+     .help = "collect diagnostics into an archive for a bug report",
+     .details = "Writes a .tar.gz file with the status of all members, the findings of vxc doctor, "
+                "the node's options and recent server log, and details of the host. It contains "
+                "addresses and file paths, but no keys, values or secrets.\n"
+                "FILE defaults to vxc-debug-TIME.tar.gz, and \"-\" is standard output. An existing "
+                "file is never overwritten.",
+     .example = "vxc debug\n"
+                "vxc debug --data /var/lib/vertx-cluster report.tar.gz",
+     .option_help =
+         VXC_OPTION_HELP({VXC_OPTION_DATA, "data directory of the node, which may be stopped or "
+                                           "unresponsive; default: that of the local node"}),
      .args_max = 1,
      .options = VXC_OPTION_BIT(DATA),
      .run = run},

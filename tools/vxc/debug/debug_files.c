@@ -80,13 +80,13 @@ void vxc_debug_write_files(void *data, FILE *out)
     unsigned files = 0;
 
     (void)fprintf(out, "%s\n%6s %5s %14s %14s %-20s %s\n", d->data, "mode", "owner", "bytes",
-                  "on the disk", "changed", "name");
+                  "allocated", "modified", "name");
     if (folder < 0) {
         (void)fprintf(out, "%s\n", strerror(errno));
     } else if (d->has_data) {
         write_folder(folder, "", 0, &files, out);
     } else {
-        (void)fprintf(out, "there are no data of a node\n");
+        (void)fprintf(out, "not a data directory\n");
         (void)close(folder); /* nothing was read */
     }
 }
@@ -98,7 +98,7 @@ void vxc_debug_write_state(void *data, FILE *out)
 
     (void)snprintf(path, sizeof path, "%s/state", d->data);
     if (access(path, F_OK) != 0) {
-        (void)fprintf(out, "there is no state: %s\n", strerror(errno));
+        (void)fprintf(out, "cannot access the state: %s\n", strerror(errno));
         return;
     }
     vxc_store_write_figures(path, out);

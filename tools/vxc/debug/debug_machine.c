@@ -79,12 +79,12 @@ void vxc_debug_write_process(void *data, FILE *out)
     DIR *threads;
 
     if (d->pid == 0) {
-        (void)fprintf(out, "No process of this machine has the lock of %s.\n", d->data);
+        (void)fprintf(out, "No visible process holds the lock on %s.\n", d->data);
         return;
     }
     (void)snprintf(path, sizeof path, "/proc/%d/task", d->pid);
     threads = opendir(path);
-    (void)fprintf(out, "%-8s %-16s %-16s %s\n", "thread", "name", "state", "waits in");
+    (void)fprintf(out, "%-8s %-16s %-16s %s\n", "thread", "name", "state", "wait channel");
     while (threads != NULL && (entry = readdir(threads)) != NULL) {
         if (entry->d_name[0] != '.') {
             write_thread(d->pid, entry->d_name, out);

@@ -101,9 +101,9 @@ static void write_one(struct options *o, const char *from, size_t size, const ch
 
     plain_name(from, size, name);
     at = find(name);
-    (void)fprintf(o->out, "%-22s %-40s %s%s\n", at < 0 ? "(another option)" : name,
+    (void)fprintf(o->out, "%-22s %-40s %s%s\n", at < 0 ? "(unknown option)" : name,
                   at < 0 || !is_plain(value) ? VXC_DEBUG_LEFT_OUT : value, where,
-                  at >= 0 && o->given[at] ? ", does not count" : "");
+                  at >= 0 && o->given[at] ? ", overridden" : "");
     if (at >= 0) {
         o->given[at] = true;
     }
@@ -186,7 +186,7 @@ static void write_file(struct options *o, int pid)
     }
     o->file[0] = '\0';
     if (vxc_settings_read(path, &text, on_setting, o, &err) != 0) {
-        (void)fprintf(o->out, "the file of --config cannot be read\n"); /* err may quote a line */
+        (void)fprintf(o->out, "cannot read the --config file\n"); /* err may quote a line */
     }
     vxc_buffer_free(&text);
 }
@@ -200,10 +200,8 @@ void vxc_debug_write_options(void *data, FILE *out)
     struct options o = {.out = out};
 
     if (d->pid == 0) {
-        (void)fprintf(
-            out,
-            "No node that can be seen from here runs on %s. Variables of the shell that asked:\n",
-            d->data);
+        (void)fprintf(out, "No visible node is running on %s. Variables of the calling shell:\n",
+                      d->data);
         for (char **one = environ; *one != NULL; one++) {
             write_variable(&o, *one);
         }
@@ -217,7 +215,9 @@ void vxc_debug_write_options(void *data, FILE *out)
         write_variable(&o, at);
     }
     if (size == 0) {
-        (void)fprintf(out, "its environment cannot be read: ask as its user, or as root\n");
+        (void)fprintf(
+            out,
+            "cannot read the process environment; run as root or as the user that runs vxcd\n");
     }
     write_file(&o, d->pid);
 }

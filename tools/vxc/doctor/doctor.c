@@ -263,8 +263,17 @@ static int run(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_doctor_commands[] = {
     {.name = "",
      .arguments = "",
-     .help = "what on this machine could harm a node, and what to do; exit 1 when there is "
-             "something",
+     .help = "diagnose problems of this host and of the cluster",
+     .details = "Checks the file system, disk space, fsync latency, resource limits, memory, "
+                "quorum, clocks and certificates. Findings are listed by severity, each with a "
+                "suggested command. If no node is reachable, only this host is checked.\n"
+                "To measure fsync, it writes about 1 MiB to a temporary file. Exits with 1 if "
+                "there is a finding.",
+     .example = "vxc doctor\n"
+                "vxc doctor --data /var/lib/vertx-cluster",
+     .option_help =
+         VXC_OPTION_HELP({VXC_OPTION_DATA, "data directory to check, or any directory on a "
+                                           "candidate disk; default: that of the local node"}),
      .options = VXC_OPTION_BIT(DATA),
      .run = run},
     {0},

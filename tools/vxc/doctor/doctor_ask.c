@@ -128,8 +128,8 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
     }
     if (!found) {
         vxc_doctor_unknown(d, "server",
-                           "there is none: no -e HOST:PORT, no VERTX_CLUSTER_ENDPOINTS, and no "
-                           "node on %s; only this machine was looked at",
+                           "not found: neither -e nor VERTX_CLUSTER_ENDPOINTS is set, and no node "
+                           "uses %s; only this host was checked",
                            cli->value[VXC_OPTION_DATA] != NULL ? cli->value[VXC_OPTION_DATA]
                                                                : "./vxc-data");
         return 0;
@@ -150,13 +150,12 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
         rv = take_census(d);
     }
     if (rv == 0 && !anybody_answers(d) && code == VXC_EDENIED) {
-        vxc_doctor_unknown(d, "server", "%s denies access; only this machine was looked at",
+        vxc_doctor_unknown(d, "server", "%s denies access; only this host was checked",
                            cli->endpoints);
     } else if (rv == 0 && !anybody_answers(d)) {
         const char *why = vxc_client_message(cli->client);
 
-        vxc_doctor_unknown(d, "server",
-                           "nobody answers at %s (%s); only this machine was looked at",
+        vxc_doctor_unknown(d, "server", "cannot reach %s (%s); only this host was checked",
                            cli->endpoints, why[0] != '\0' ? why : vxc_strerror(code));
     }
     return rv;

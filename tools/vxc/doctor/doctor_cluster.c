@@ -39,22 +39,21 @@ static void check_voters(struct vxc_doctor *d)
     if (!vxc_trouble_has_primary(&d->census, &d->members) || 2 * count_silent(d) >= voters) {
         vxc_doctor_find(
             d, VXC_DOCTOR_CRITICAL, "primary",
-            "more than half of the voters have to hear each other, and do not: nothing can "
-            "be written");
-        vxc_doctor_do(d, "start the members that do not answer; more than half have to",
-                      "%s status", d->vxc);
+            "no quorum: a majority of the voters cannot reach each other, so writes are rejected");
+        vxc_doctor_do(d, "restart the unreachable members until a majority is running", "%s status",
+                      d->vxc);
         return;
     }
     if (voters == 2) {
         vxc_doctor_find(d, VXC_DOCTOR_WARNING, "voters",
-                        "there are two: when either one ends, nothing can be written");
-        vxc_doctor_do(d, "add a third one", "%s member add HOST:7400", d->vxc);
+                        "the cluster has two voters: if either fails, writes stop");
+        vxc_doctor_do(d, "add a third voter", "%s member add HOST:7400", d->vxc);
     } else if (voters > 0 && voters % 2 == 0) {
         vxc_doctor_find(d, VXC_DOCTOR_NOTICE, "voters",
-                        "%zu of them survive the loss of %zu, as %zu would, and each write asks "
-                        "one more",
+                        "%zu voters tolerate the loss of %zu, no more than %zu would, and each "
+                        "write needs one more acknowledgment",
                         voters, voters / 2 - 1, voters - 1);
-        vxc_doctor_do(d, "add another one, or remove one", "%s member list", d->vxc);
+        vxc_doctor_do(d, "add or remove a voter to get an odd number", "%s member list", d->vxc);
     } else if (voters > 1) {
         vxc_doctor_well(d, "voters", "%zu, of which %zu may fail", voters, voters / 2);
     }
@@ -94,10 +93,10 @@ static void check_versions(struct vxc_doctor *d)
 
     if (differ(&d->census, "version", &one, &other)) {
         vxc_doctor_find(d, VXC_DOCTOR_NOTICE, "versions",
-                        "member %" PRIu64 " runs %s, and member %" PRIu64
-                        " runs %s: that is meant to last as long as an upgrade",
+                        "member %" PRIu64 " runs %s and member %" PRIu64
+                        " runs %s; mixed versions are intended only for rolling upgrades",
                         one->id, text_of(one, "version"), other->id, text_of(other, "version"));
-        vxc_doctor_do(d, "see who runs what, and upgrade the others", "%s status", d->vxc);
+        vxc_doctor_do(d, "list the versions and finish the upgrade", "%s status", d->vxc);
     } else if (one != NULL) {
         vxc_doctor_well(d, "versions", "%s%s", text_of(one, "version"),
                         d->census.count > 1 ? " on all members" : "");
@@ -116,9 +115,10 @@ static void check_digests(struct vxc_doctor *d)
                 strcmp(text_of(a, "checkpoint_digest"), text_of(b, "checkpoint_digest")) != 0) {
                 vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "states",
                                 "members %" PRIu64 " and %" PRIu64
-                                " have different states at entry %" PRIu64 ": one is damaged",
+                                " have different state digests at index %" PRIu64
+                                ": one of them is corrupt",
                                 b->id, a->id, index);
-                vxc_doctor_do(d, "look again, and then at docs/recovery.md, States that differ",
+                vxc_doctor_do(d, "compare the digests again, then see docs/recovery.md, Corruption",
                               "%s status --checkpoint", d->vxc);
                 return;
             }
@@ -151,20 +151,21 @@ static void check_clocks(struct vxc_doctor *d)
                                   vxc_census_number(early->status, "clock_ms");
 
         if (apart_ms > CLOCKS_MS + d->asked_ms) {
-            vxc_doctor_find(d, apart_ms > CLOCKS_BAD_MS ? VXC_DOCTOR_WARNING : VXC_DOCTOR_NOTICE,
-                            "clocks",
-                            "that of member %" PRIu64 " is %.1f s behind that of member %" PRIu64
-                            ": logs, certificates and the tokens of a restored cluster go by them",
-                            early->id, (double)apart_ms / 1000, late->id);
-            vxc_doctor_do(d, "see on both machines whether NTP synchronises them", "timedatectl");
+            vxc_doctor_find(
+                d, apart_ms > CLOCKS_BAD_MS ? VXC_DOCTOR_WARNING : VXC_DOCTOR_NOTICE, "clocks",
+                "the clock of member %" PRIu64 " is %.1f s behind that of member %" PRIu64
+                "; this affects log timestamps, certificate validation and fencing tokens after a "
+                "restore",
+                early->id, (double)apart_ms / 1000, late->id);
+            vxc_doctor_do(d, "check NTP synchronization on both hosts", "timedatectl");
             return;
         }
         vxc_doctor_well(d, "clocks", "less than %.1f s apart",
                         (double)(apart_ms + d->asked_ms) / 1000 + 0.1);
     } else if (adjtimex(&kernel) >= 0 && (kernel.status & STA_UNSYNC) == 0) {
-        vxc_doctor_well(d, "clock", "synchronised");
+        vxc_doctor_well(d, "clock", "synchronized");
     } else {
-        vxc_doctor_unknown(d, "clock", "the kernel does not know whether it is synchronised (NTP)");
+        vxc_doctor_unknown(d, "clock", "the kernel does not report it as synchronized (NTP)");
     }
 }
 
@@ -184,11 +185,11 @@ static void check_bounds(struct vxc_doctor *d)
 
         if (limit > 0 && used >= limit / 100 * FULL_PERCENT && used > 0) {
             vxc_doctor_find(d, VXC_DOCTOR_WARNING, "bounds",
-                            "member %" PRIu64 " has %" PRIu64 " of at most %" PRIu64
-                            " %s: beyond that, requests are refused",
+                            "member %" PRIu64 " uses %" PRIu64 " of %" PRIu64
+                            " %s; requests above the limit are rejected",
                             row->id, used, limit,
                             i % 3 == 2 ? "bytes of keys and values" : names[i % 3]);
-            vxc_doctor_do(d, "see who takes them", "%s %s list", d->vxc,
+            vxc_doctor_do(d, "find out what uses them", "%s %s list", d->vxc,
                           i % 3 == 2 ? "map" : "session");
         }
     }

@@ -107,10 +107,12 @@ static bool is_type(const struct sight *s, const char *names)
 static void advise_to_move(struct vxc_doctor *d)
 {
     if (d->has_data) {
-        vxc_doctor_do(d, "stop the node, copy its directory as a whole, and start it there",
+        vxc_doctor_do(d,
+                      "stop the node, copy the whole data directory to a local disk, and start the "
+                      "node there",
                       "cp -a %s /ANOTHER/DISK/", d->word);
     } else {
-        vxc_doctor_do(d, "choose a disk of this machine, and ask about that",
+        vxc_doctor_do(d, "choose a local disk and check it",
                       "df -hT -x tmpfs -x overlay; vxc doctor --data /ANOTHER/DISK");
     }
 }
@@ -118,23 +120,24 @@ static void advise_to_move(struct vxc_doctor *d)
 static void judge_kind(struct vxc_doctor *d, const struct sight *s)
 {
     if (s->kind == VXC_VOLUME_REMOTE) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
-                        "%s lies on another machine (%s), which does not keep what a node needs of "
-                        "a disk",
-                        d->data, s->type);
+        vxc_doctor_find(
+            d, VXC_DOCTOR_CRITICAL, "file system",
+            "%s is on a network file system (%s), which lacks the guarantees that a node needs",
+            d->data, s->type);
     } else if (is_type(s, "tmpfs ramfs")) {
         vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
-                        "%s lies in memory (%s): it is gone when the machine restarts", d->data,
+                        "%s is in memory (%s): the data is lost when the host restarts", d->data,
                         s->type);
     } else if (is_type(s, "overlay aufs fuse.fuse-overlayfs")) {
         vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
-                        "%s is part of a container (%s): it is gone with it; mount a volume there",
+                        "%s is in a container's writable layer (%s): the data is deleted with the "
+                        "container; mount a volume there",
                         d->data, s->type);
     } else if (s->kind == VXC_VOLUME_DOUBTFUL) {
         vxc_doctor_find(d, VXC_DOCTOR_WARNING, "file system",
-                        "%s lies on %s, which may lose what a node has flushed", d->data, s->type);
+                        "%s is on %s, which may lose data even after fsync", d->data, s->type);
     } else {
-        vxc_doctor_well(d, "file system", "%s", s->type[0] != '\0' ? s->type : "of this machine");
+        vxc_doctor_well(d, "file system", "%s", s->type[0] != '\0' ? s->type : "local");
         return;
     }
     advise_to_move(d);
@@ -144,16 +147,16 @@ static void judge_mount(struct vxc_doctor *d, const struct sight *s)
 {
     if (s->read_only) {
         vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
-                        "%s is mounted read-only; the kernel does that to a disk with errors",
-                        d->data);
-        vxc_doctor_do(d, "see why", "dmesg | grep -i -e error -e remount | tail -n 30");
+                        "%s is mounted read-only, possibly because of disk errors", d->data);
+        vxc_doctor_do(d, "check the kernel log",
+                      "dmesg | grep -i -e error -e remount | tail -n 30");
     }
     if (strstr(s->options, ",nobarrier,") != NULL || strstr(s->options, ",barrier=0,") != NULL) {
         vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
-                        "the volume of %s is mounted without barriers: a power cut takes writes "
-                        "that were acknowledged",
+                        "the volume of %s is mounted without write barriers: a power failure can "
+                        "lose acknowledged writes",
                         d->data);
-        vxc_doctor_do(d, "mount it with barriers, in /etc/fstab too",
+        vxc_doctor_do(d, "remount it with barriers, and update /etc/fstab",
                       "mount -o remount,barrier=1 \"$(findmnt -no TARGET -T %s)\"", d->word);
     }
 }
@@ -176,32 +179,33 @@ static void judge_room(struct vxc_doctor *d, const struct sight *s)
     const int64_t days = lasts_days(s);
 
     if (days >= YEARS_DAYS) {
-        (void)snprintf(lasts, sizeof lasts, "; at the usual growth that lasts for years");
+        (void)snprintf(lasts, sizeof lasts, "; enough for years at the average growth rate");
     } else if (days >= 0) {
-        (void)snprintf(lasts, sizeof lasts, "; at the usual growth that lasts for %lld days",
+        (void)snprintf(lasts, sizeof lasts, "; enough for %lld days at the average growth rate",
                        (long long)days);
     }
     if (s->free_bytes < ROOM_CRITICAL) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "room",
-                        "%s free for %s: writes that need room are refused, or will be soon%s",
-                        room.text, d->data, lasts);
+        vxc_doctor_find(
+            d, VXC_DOCTOR_CRITICAL, "room",
+            "%s free for %s: writes that need disk space are rejected, or will be soon%s",
+            room.text, d->data, lasts);
     } else if (s->free_bytes < ROOM_LOW || (days >= 0 && days < LASTS_DAYS_MIN)) {
         vxc_doctor_find(d, VXC_DOCTOR_WARNING, "room", "only %s free for %s%s", room.text, d->data,
                         lasts);
     } else if (d->members.count > 1 && s->free_bytes < 2 * s->state_bytes) {
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "room",
-                        "%s free for %s: a repair gets the state from another member, and needs "
-                        "room for two more of %s",
-                        room.text, d->data, vxc_doctor_size(s->state_bytes).text);
+        vxc_doctor_find(
+            d, VXC_DOCTOR_WARNING, "room",
+            "%s free for %s: a repair by snapshot transfer needs twice the size of the state (%s)",
+            room.text, d->data, vxc_doctor_size(s->state_bytes).text);
     } else if (s->files > 0 && s->free_files < INODES_MIN) {
         vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "room",
-                        "the volume of %s has room for only %llu more files", d->data,
+                        "the volume of %s has only %llu free inodes", d->data,
                         (unsigned long long)s->free_files);
     } else {
         vxc_doctor_well(d, "room", "%s free%s", room.text, lasts);
         return;
     }
-    vxc_doctor_do(d, "see what takes the room",
+    vxc_doctor_do(d, "find out what uses the disk space",
                   "du -xh \"$(findmnt -no TARGET -T %s)\" 2>/dev/null | sort -h | tail -n 20",
                   d->word);
 }
@@ -218,13 +222,12 @@ void vxc_doctor_check_disk(struct vxc_doctor *d)
     vxc_buffer_free(&got);
     if (end == VXC_APART_HANGS) {
         vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
-                        "the volume of %s does not answer within %d s", d->data,
+                        "the volume of %s did not respond within %d s", d->data,
                         PATIENCE_MS / 1000);
-        vxc_doctor_do(d, "see what the kernel says of it", "dmesg | tail -n 30");
+        vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
     } else if (s.error != 0) {
-        vxc_doctor_unknown(d, "file system",
-                           "%s: %s; ask as the user that vxcd runs as, or as root", d->data,
-                           strerror(s.error));
+        vxc_doctor_unknown(d, "file system", "%s: %s; run as root or as the user that runs vxcd",
+                           d->data, strerror(s.error));
     } else {
         judge_kind(d, &s);
         judge_mount(d, &s);

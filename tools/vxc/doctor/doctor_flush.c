@@ -132,16 +132,16 @@ static void judge(struct vxc_doctor *d, const struct figures *f)
     const double p50 = (double)f->p50_us / 1000, p99 = (double)f->p99_us / 1000;
 
     if (f->p50_us < USUAL_SLOW_US && f->p99_us < WORST_SLOW_US) {
-        vxc_doctor_well(d, "flushes", "p50 %.1f ms, p99 %.1f ms; %s were written to %s", p50, p99,
+        vxc_doctor_well(d, "flushes", "fsync p50 %.1f ms, p99 %.1f ms; wrote %s to %s", p50, p99,
                         vxc_doctor_size(FILE_SIZE + f->count * VXC_LOG_BLOCK_SIZE).text, d->data);
         return;
     }
     vxc_doctor_find(d, f->p50_us < USUAL_SLOW_US ? VXC_DOCTOR_NOTICE : VXC_DOCTOR_WARNING,
                     "flushes",
-                    "the disk of %s is slow: p50 %.1f ms, p99 %.1f ms, the longest %.1f ms; every "
-                    "write waits for a flush",
+                    "the disk of %s is slow: fsync p50 %.1f ms, p99 %.1f ms, max %.1f ms; every "
+                    "write waits for an fsync",
                     d->data, p50, p99, (double)f->max_us / 1000);
-    vxc_doctor_do(d, "see how much of the time processes wait for disks; then measure another disk",
+    vxc_doctor_do(d, "check the I/O pressure, then measure another disk",
                   "cat /proc/pressure/io; vxc doctor --data /ANOTHER/DISK");
 }
 
@@ -151,13 +151,13 @@ static void judge_by_node(struct vxc_doctor *d, int error)
     const json_t *log = json_object_get(d->status, "log");
 
     if (log == NULL) {
-        vxc_doctor_unknown(d, "flushes", "%s: %s; ask as the user that vxcd runs as, or as root",
+        vxc_doctor_unknown(d, "flushes", "%s: %s; run as root or as the user that runs vxcd",
                            d->data, strerror(error));
         return;
     }
     vxc_doctor_unknown(d, "flushes",
-                       "%s: %s; the node says that its last flush took %.1f ms, and the longest "
-                       "since its start %.1f ms",
+                       "%s: %s; the node reports %.1f ms for its last fsync and a maximum of %.1f "
+                       "ms since it started",
                        d->data, strerror(error),
                        (double)vxc_census_number(log, "flush_us_last") / 1000,
                        (double)vxc_census_number(log, "flush_us_max") / 1000);
@@ -180,15 +180,15 @@ void vxc_doctor_check_flushes(struct vxc_doctor *d)
     vxc_buffer_free(&got);
     if (end == VXC_APART_HANGS) {
         vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "flushes",
-                        "the disk of %s hangs: a flush has not ended after %.1f s", d->data,
-                        d->patience_ms / 1000.0);
-        vxc_doctor_do(d, "see what the kernel says of the disk", "dmesg | tail -n 30");
+                        "the disk of %s is unresponsive: fsync did not complete within %.1f s",
+                        d->data, d->patience_ms / 1000.0);
+        vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
     } else if (f.error == ENOSPC || f.error == EDQUOT || f.error == EROFS) {
         vxc_doctor_unknown(d, "flushes", "%s: %s", d->data, strerror(f.error));
     } else if (f.error != 0 && f.error != EACCES && f.error != EPERM) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "flushes", "the disk of %s fails: %s", d->data,
+        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "flushes", "a test write to %s failed: %s", d->data,
                         strerror(f.error));
-        vxc_doctor_do(d, "see what the kernel says of the disk", "dmesg | tail -n 30");
+        vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
     } else if (f.error != 0 || f.count == 0) {
         judge_by_node(d, f.error == 0 ? EAGAIN : f.error);
     } else {

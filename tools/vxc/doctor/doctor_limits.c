@@ -44,11 +44,11 @@ static void advise(struct vxc_doctor *d, const char *directive, const char *lett
                    const char *value)
 {
     if (d->unit[0] == '\0') {
-        vxc_doctor_do(d, "before vxcd is started, in the same shell, by root where it is refused",
+        vxc_doctor_do(d, "raise the limit in the shell that starts vxcd (this may require root)",
                       "ulimit -%s %s", letter, value);
         return;
     }
-    vxc_doctor_do(d, "in its service",
+    vxc_doctor_do(d, "raise the limit in the systemd unit",
                   "mkdir -p /etc/systemd/system/%s.d && printf '[Service]\\n%s=%s\\n' "
                   ">/etc/systemd/system/%s.d/%s.conf && systemctl daemon-reload && systemctl "
                   "restart %s",
@@ -72,12 +72,12 @@ static void check_files(struct vxc_doctor *d)
         soft = hard;
     }
     if (soft >= FILES_NEEDED || (told > 0 && told + VXC_DESCRIPTORS_RESERVED < soft)) {
-        vxc_doctor_well(d, "open files", "%llu allowed", (unsigned long long)soft);
+        vxc_doctor_well(d, "open files", "the limit is %llu", (unsigned long long)soft);
         return;
     }
     vxc_doctor_find(
         d, VXC_DOCTOR_WARNING, "open files",
-        "only %llu are allowed: the node takes at most %llu connections in place of %u",
+        "the limit is only %llu, so the node accepts at most %llu connections instead of %u",
         (unsigned long long)soft,
         (unsigned long long)(soft > VXC_DESCRIPTORS_RESERVED ? soft - VXC_DESCRIPTORS_RESERVED : 0),
         VXC_CONNECTIONS_MAX);
@@ -91,14 +91,14 @@ static void check_sizes(struct vxc_doctor *d)
 
     if (limit_of(d, "Max address space", &soft, &hard) && soft < VXC_LMDB_MAP_SIZE) {
         vxc_doctor_find(d, VXC_DOCTOR_WARNING, "address space",
-                        "it is limited to %s: the state can grow to a part of that only, and is "
-                        "mapped as a whole",
+                        "the limit is %s; the whole state is memory-mapped, so it can grow to only "
+                        "a part of that",
                         vxc_doctor_size(soft).text);
         advise(d, "LimitAS", "v", "unlimited");
     }
     if (limit_of(d, "Max file size", &soft, &hard) && soft != UINT64_MAX) {
         vxc_doctor_find(d, VXC_DOCTOR_WARNING, "file size",
-                        "files may have at most %s: the state ends there, and the node with it",
+                        "the limit is %s; the node exits when its state file reaches that size",
                         vxc_doctor_size(soft).text);
         advise(d, "LimitFSIZE", "f", "unlimited");
     }
@@ -120,16 +120,16 @@ static void check_processor(struct vxc_doctor *d)
     throttled =
         vxc_apart_line(path, "nr_throttled", value, sizeof value) ? strtoull(value, NULL, 10) : 0;
     if (d->pid != 0 && periods >= PERIODS_MIN && throttled * 100 > periods * THROTTLED_PERCENT) {
-        vxc_doctor_find(
-            d, VXC_DOCTOR_WARNING, "processor",
-            "the node was stopped in %llu %% of the time slices, for its group had used "
-            "up its share: others may take it for dead",
-            throttled * 100 / periods);
+        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "processor",
+                        "the node was throttled by its CPU quota in %llu%% of the scheduling "
+                        "periods; other members may consider it failed",
+                        throttled * 100 / periods);
         if (d->unit[0] != '\0') {
-            vxc_doctor_do(d, "take the bound away", "systemctl set-property %s CPUQuota=", d->unit);
+            vxc_doctor_do(d, "remove the CPU quota",
+                          "systemctl set-property %s CPUQuota=", d->unit);
         } else {
-            vxc_doctor_do(d, "give its container more, or no bound, and look again", "cat %s",
-                          path);
+            vxc_doctor_do(d, "raise or remove the container's CPU limit, then check again",
+                          "cat %s", path);
         }
     }
 }

@@ -25,10 +25,9 @@ static void check_process(struct vxc_doctor *d)
         return;
     }
     vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "node",
-                    "process %d runs on %s and does not answer; it may still be starting", d->pid,
-                    d->data);
-    vxc_doctor_do(d, "keep what there is to see before it is restarted", "vxc debug --data %s",
-                  d->word);
+                    "process %d is running on %s but is not responding; it may still be starting",
+                    d->pid, d->data);
+    vxc_doctor_do(d, "collect diagnostics before you restart it", "vxc debug --data %s", d->word);
 }
 
 static void check_trouble(struct vxc_doctor *d, const struct vxc_census_row *row)
@@ -41,14 +40,15 @@ static void check_trouble(struct vxc_doctor *d, const struct vxc_census_row *row
     }
     if (row->status == NULL) {
         vxc_doctor_find(d, VXC_DOCTOR_WARNING, "members",
-                        "member %" PRIu64 " at %s: %s; the cluster survives fewer failures",
-                        row->id, row->address, trouble);
-        vxc_doctor_do(d, "start it again by the same command; if it is gone for good, replace it",
+                        "member %" PRIu64 " at %s: %s; fault tolerance is reduced", row->id,
+                        row->address, trouble);
+        vxc_doctor_do(d,
+                      "restart it with the same options, or replace it if it is permanently lost",
                       "%s member list", d->vxc);
     } else {
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "members", "member %" PRIu64 " at %s says: %s",
+        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "members", "member %" PRIu64 " at %s reports: %s",
                         row->id, row->address, trouble);
-        vxc_doctor_do(d, "look on its machine", "vxc doctor");
+        vxc_doctor_do(d, "run this on the member's host", "vxc doctor");
     }
 }
 
@@ -61,11 +61,12 @@ static void check_reader(struct vxc_doctor *d, const struct vxc_census_row *row)
     if (pinned >= VXC_HEALTH_PINNED_BYTES) {
         const uint64_t pid = vxc_census_number(store, "pinned_by_pid");
 
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "readers",
-                        "process %" PRIu64 " on the machine of member %" PRIu64
-                        " reads an old state, and %s cannot be used again: the file grows",
-                        pid, row->id, vxc_doctor_size(pinned).text);
-        vxc_doctor_do(d, "see what it is, on that machine, and end it", "ps -fp %" PRIu64, pid);
+        vxc_doctor_find(
+            d, VXC_DOCTOR_WARNING, "readers",
+            "process %" PRIu64 " on the host of member %" PRIu64
+            " holds an old read transaction that prevents the reuse of %s, so the state file grows",
+            pid, row->id, vxc_doctor_size(pinned).text);
+        vxc_doctor_do(d, "identify the process on that host and stop it", "ps -fp %" PRIu64, pid);
     }
 }
 
@@ -82,15 +83,15 @@ static bool judge_certificate(struct vxc_doctor *d, const char *whose, const cha
     }
     vxc_doctor_find(
         d, left_s < CERTIFICATE_DAYS_CRITICAL * DAY_S ? VXC_DOCTOR_CRITICAL : VXC_DOCTOR_WARNING,
-        "certificates", left_s < 0 ? "%s ended %lld days ago" : "%s ends in %lld days", whose,
+        "certificates", left_s < 0 ? "%s expired %lld days ago" : "%s expires in %lld days", whose,
         (long long)(left_s < 0 ? -left_s : left_s) / DAY_S);
     if (name == NULL) {
-        vxc_doctor_do(d, "docs/security.md, Rotate the CA, has the steps; they begin with",
+        vxc_doctor_do(d, "follow docs/security.md, Rotate the CA, starting with",
                       "vxc cert init new");
     } else {
         vxc_doctor_do(d,
-                      "renew it where its authority lies, and copy the folder to where it is used; "
-                      "no restart is needed",
+                      "renew it on the host that has the CA key and deploy the new files; no "
+                      "restart is needed",
                       "vxc cert issue certs %s", name);
     }
     return false;
@@ -108,10 +109,11 @@ static const char *check_certificate(struct vxc_doctor *d, const struct vxc_cens
         return NULL;
     }
     if (name != NULL && json_is_true(json_object_get(row->status, "certificate_is_authority"))) {
-        (void)snprintf(whose, sizeof whose, "the authority %s of member %" PRIu64, name, row->id);
+        (void)snprintf(whose, sizeof whose, "the CA certificate %s of member %" PRIu64, name,
+                       row->id);
         return judge_certificate(d, whose, NULL, timegm(&utc)) ? until : NULL;
     }
-    (void)snprintf(whose, sizeof whose, "that of member %" PRIu64, row->id);
+    (void)snprintf(whose, sizeof whose, "the certificate of member %" PRIu64, row->id);
     return judge_certificate(d, whose, "node", timegm(&utc)) ? until : NULL;
 }
 
@@ -121,7 +123,8 @@ static void on_certificate(void *data, const struct vxc_tls_certificate *one)
     struct vxc_buffer name = {0};
     char whose[700];
 
-    (void)snprintf(whose, sizeof whose, "%s%s (%s)", authority ? "the authority of " : "our own",
+    (void)snprintf(whose, sizeof whose, "%s%s (%s)",
+                   authority ? "the CA certificate in " : "the client certificate",
                    authority ? one->file : "", one->names);
     if (vxc_start_put_word(&name, one->names) == 0 && vxc_buffer_put_u8(&name, 0) == 0) {
         (void)judge_certificate(data, whose, authority ? NULL : (const char *)name.data,
@@ -160,6 +163,6 @@ void vxc_doctor_check_members(struct vxc_doctor *d)
     }
     check_own_certificates(d);
     if (until != NULL) {
-        vxc_doctor_well(d, "certificates", "good until %s", until);
+        vxc_doctor_well(d, "certificates", "valid until %s", until);
     }
 }

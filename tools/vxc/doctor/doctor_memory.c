@@ -37,22 +37,23 @@ static void check_share(struct vxc_doctor *d)
 
     if (d->pid != 0 && takes > there_is / 100 * SHARE_PERCENT && takes > 2ull * VXC_MIB) {
         vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "memory",
-                        "the node may take %s, and there is %s: the kernel ends it when it has "
-                        "taken that",
+                        "the node may use %s, but only %s is available; it risks being killed by "
+                        "the OOM killer",
                         vxc_doctor_size(takes).text, vxc_doctor_size(there_is).text);
         if (d->unit[0] != '\0') {
-            vxc_doctor_do(d, "leave --memory out there, and it takes half of what there is",
-                          "systemctl edit --full %s", d->unit);
+            vxc_doctor_do(
+                d, "remove --memory from the unit; the default is half of the available memory",
+                "systemctl edit --full %s", d->unit);
         } else {
             vxc_doctor_do(d,
-                          "start it without --memory, and it takes half of what there is; this "
-                          "shows its command",
+                          "restart it without --memory (default: half of the available memory); to "
+                          "see its command line",
                           "tr '\\0' ' ' </proc/%d/cmdline; echo", d->pid);
         }
         return;
     }
     if (takes > 0) {
-        vxc_doctor_well(d, "memory", "the node takes up to %s of %s", vxc_doctor_size(takes).text,
+        vxc_doctor_well(d, "memory", "the node uses up to %s of %s", vxc_doctor_size(takes).text,
                         vxc_doctor_size(there_is).text);
     } else {
         vxc_doctor_well(d, "memory", "%s", vxc_doctor_size(there_is).text);
@@ -71,14 +72,14 @@ static void check_swap(struct vxc_doctor *d)
     swapped = strtoull(value, NULL, 10) * 1024; /* "0 kB" */
     if (swapped >= SWAPPED_BYTES) {
         vxc_doctor_find(d, VXC_DOCTOR_WARNING, "swap",
-                        "%s of the node are swapped out: it stands still while it gets them back, "
-                        "and others may take it for dead",
+                        "%s of the node's memory is swapped out; it stalls while paging in, and "
+                        "other members may consider it failed",
                         vxc_doctor_size(swapped).text);
         if (d->unit[0] != '\0') {
-            vxc_doctor_do(d, "keep it in memory", "systemctl set-property %s MemorySwapMax=0",
-                          d->unit);
+            vxc_doctor_do(d, "disable swap for the service",
+                          "systemctl set-property %s MemorySwapMax=0", d->unit);
         } else {
-            vxc_doctor_do(d, "let the system swap as a last resort only",
+            vxc_doctor_do(d, "make the kernel swap only as a last resort",
                           "sysctl -w vm.swappiness=1");
         }
     }
@@ -94,10 +95,10 @@ static void check_pages(struct vxc_doctor *d)
         vxc_apart_line("/sys/kernel/mm/transparent_hugepage/enabled", "", value, sizeof value) &&
         strstr(value, "[never]") != NULL) {
         vxc_doctor_find(d, VXC_DOCTOR_NOTICE, "huge pages",
-                        "they are off, and the node has %s of rows: it would read them a third "
-                        "faster",
+                        "transparent huge pages are disabled; they would speed up reads of the "
+                        "node's %s of cached rows by about a third",
                         vxc_doctor_size(used).text);
-        vxc_doctor_do(d, "allow them to who asks for them, and restart the node",
+        vxc_doctor_do(d, "enable them in madvise mode and restart the node",
                       "echo madvise >/sys/kernel/mm/transparent_hugepage/enabled");
     }
 }

@@ -194,10 +194,10 @@ static int find_data(struct vxc_doctor *d)
 
     if (given != NULL) {
         if (strlen(given) >= sizeof d->data || stat(given, &st) != 0 || !S_ISDIR(st.st_mode)) {
-            return vxc_cli_fail(d->cli, VXC_EXIT_USAGE,
-                                "--data %s: %s; name a data directory, or a folder on the disk "
-                                "that one is to lie on",
-                                given, stat(given, &st) != 0 ? strerror(errno) : "not a folder");
+            return vxc_cli_fail(
+                d->cli, VXC_EXIT_USAGE,
+                "--data %s: %s; specify a data directory, or any directory on the disk to check",
+                given, stat(given, &st) != 0 ? strerror(errno) : "not a directory");
         }
         (void)snprintf(d->data, sizeof d->data, "%s", given);
         return 0;

@@ -133,7 +133,7 @@ static int decide_fill(struct vxc_cli *cli, struct vxc_load_options *options)
     }
     options->fill = rv == 0 && !right;
     if (options->fill) {
-        vxc_cli_say(cli, "filling map bench with %" PRIu64 " keys of %" PRIu32 " bytes, untimed",
+        vxc_cli_say(cli, "filling map bench with %" PRIu64 " keys of %" PRIu32 " bytes (not timed)",
                     keys, options->value_size);
     }
     return rv;
@@ -237,7 +237,7 @@ static int tell_primary(struct vxc_cli *cli, const char *before)
     rv = vxc_cli_call(cli, &request, &reply);
     return rv != 0 ? rv
                    : vxc_cli_fail(cli, VXC_EXIT_UNREACHED,
-                                  "%s is not the primary any more; it is %s now: measure again",
+                                  "the primary changed from %s to %s; run the benchmark again",
                                   before, vxc_client_endpoint(cli->client));
 }
 
@@ -296,7 +296,16 @@ static int run_bench(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_bench_commands[] = {
     {.name = "",
      .arguments = "",
-     .help = "operations per second and latencies, with pipelined connections from one thread",
+     .help = "measure throughput and latency",
+     .details = "Sends pipelined requests to the primary from one thread and validates every "
+                "response. It writes to the map \"bench\" and the counters \"bench/N\", and leaves "
+                "that data in place. Exits with 5 if any operation fails.",
+     .example = "vxc bench\n"
+                "vxc bench --op mixed --connections 50 --pipeline 16 --seconds 30",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_PIPELINE, "requests in flight per connection; default 64"},
+         {VXC_OPTION_COUNT, "stop after N operations"},
+         {VXC_OPTION_SECONDS, "duration of the run; default 5, or unlimited with --count"}),
      .options = VXC_OPTION_BIT(OP) | VXC_OPTION_BIT(CONNECTIONS) | VXC_OPTION_BIT(PIPELINE) |
                 VXC_OPTION_BIT(COUNT) | VXC_OPTION_BIT(SECONDS) | VXC_OPTION_BIT(KEYS) |
                 VXC_OPTION_BIT(VALUE_SIZE) | VXC_OPTION_BIT(NO_FILL),

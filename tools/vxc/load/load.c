@@ -113,7 +113,7 @@ static int turn(struct load *l)
         rv = vxc_load_conn_serve(l, events[i].data.ptr, events[i].events);
     }
     if (rv == VXC_OK && l->now_ns - l->heard_ns > l->options->timeout_ms * 1000000ull) {
-        return vxc_error_set(l->err, VXC_ETIMEOUT, "the server did not answer for %llu ms",
+        return vxc_error_set(l->err, VXC_ETIMEOUT, "no response from the server for %llu ms",
                              (unsigned long long)l->options->timeout_ms);
     }
     rv = rv == VXC_OK ? look_at_time(l, successes) : rv;

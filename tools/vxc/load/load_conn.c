@@ -99,7 +99,7 @@ static int fail_refused(struct load *l, const struct load_conn *c, int64_t code,
 {
     return vxc_error_set(l->err,
                          code == VXC_EDENIED || code == VXC_ELIMIT ? (int)code : VXC_ECLOSED,
-                         "connection %u: the server refused it: %.*s", c->index, (int)why.size,
+                         "connection %u: rejected by the server: %.*s", c->index, (int)why.size,
                          why.size > 0 ? (const char *)why.data : "");
 }
 
@@ -108,7 +108,7 @@ static int on_handshake(struct load *l, struct load_conn *c, const struct vxc_fr
     struct vxc_message m;
 
     if (vxc_message_decode(frame->kind, frame->payload, &m) != VXC_OK) {
-        return fail_conn(l, c, "the server refused it");
+        return fail_conn(l, c, "rejected by the server");
     }
     if (frame->kind == VXC_KIND_ERROR_REPLY) {
         return fail_refused(l, c, m.error_reply.code, m.error_reply.message);
@@ -162,7 +162,8 @@ static int on_answer(struct load *l, struct load_conn *c, const struct vxc_frame
 
     if (c->sent == c->answered ||
         frame->request_id != c->request_id - (uint32_t)(c->sent - c->answered) + 1) {
-        (void)vxc_error_set(l->err, VXC_EPROTO, "connection %u: an answer out of order", c->index);
+        (void)vxc_error_set(l->err, VXC_EPROTO, "connection %u: received a response out of order",
+                            c->index);
         return VXC_EPROTO;
     }
     if (l->phase == PHASE_FILL) {
@@ -303,7 +304,7 @@ static int read_conn(struct load *l, struct load_conn *c)
         return VXC_OK;
     }
     if (got <= 0) {
-        return fail_conn(l, c, got == 0 ? "the server closed it" : strerror(errno));
+        return fail_conn(l, c, got == 0 ? "closed by the server" : strerror(errno));
     }
     l->now_ns = l->heard_ns = l->clock->monotonic_ns(l->clock->data);
     return c->tls == NULL ? take_input(l, c, (size_t)got)
@@ -316,7 +317,7 @@ static int send_hello(struct load *l, struct load_conn *c)
 
     if (l->token.size > 0 && c->tls == NULL && !vxc_socket_is_loopback(c->fd)) {
         return vxc_error_set(l->err, VXC_EDENIED,
-                             "a token is sent to another machine only over TLS: use --tls");
+                             "cannot send a token to a remote host in plaintext; use --tls");
     }
     m.hello.token = vxc_slice((const uint8_t *)l->token.text, l->token.size);
     m.hello.version_min = m.hello.version_max = VXC_PROTOCOL_VERSION;

@@ -42,7 +42,7 @@ int vxc_load_tls_shake(struct load *l, struct load_conn *c)
 
     if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) {
         return vxc_error_set(l->err, VXC_ECLOSED, "connection %u: %s", c->index,
-                             got == 0 ? "the server closed it" : strerror(errno));
+                             got == 0 ? "closed by the server" : strerror(errno));
     }
     return vxc_tls_shake(c->tls, &in, &c->sealed, l->err);
 }

@@ -31,7 +31,7 @@ static int run_exit(struct shell *sh, const struct vxc_words *words)
 
     if (words->count > 2 ||
         (words->count == 2 && (vxc_text_u64(words->list[1], &status) != VXC_OK || status > 255))) {
-        (void)fprintf(stderr, "vxc: exit: expected nothing, or a status from 0 to 255\n");
+        (void)fprintf(stderr, "vxc: exit: expected no argument or a status from 0 to 255\n");
         return VXC_EXIT_USAGE;
     }
     sh->ends = true;
@@ -45,13 +45,12 @@ static bool is_word(const struct vxc_words *words, const char *word)
 
 static void explain_shell(void)
 {
-    (void)printf("Here the commands are typed without \"vxc\". Besides, there is:\n\n"
-                 "  exit [STATUS]  or Ctrl-D\n"
-                 "  Tab            completes commands, options and names that the cluster has\n"
-                 "  Ctrl-C         ends the command that runs, or drops the line\n"
-                 "  Ctrl-R         finds a line that was typed before\n\n"
-                 "Quotes are those of sh. A line that begins with a space, or names a password, a\n"
-                 "secret or a token, is not written to the history.\n\n");
+    (void)printf(
+        "Type commands without the leading \"vxc\". The shell also provides:\n\n  exit [STATUS]  "
+        "exit the shell (also Ctrl-D)\n  Tab            complete commands, options and names "
+        "stored in the cluster\n  Ctrl-C         interrupt the running command, or discard the "
+        "line\n  Ctrl-R         search the history\n\nQuoting works as in sh. Lines that start "
+        "with a space or mention a password,\nsecret or token are not saved in the history.\n\n");
     (void)fflush(stdout);
 }
 
@@ -69,7 +68,7 @@ static int run_words(struct shell *sh, struct vxc_words *words)
         return run_exit(sh, words);
     }
     if (is_word(words, "shell")) {
-        (void)fprintf(stderr, "vxc: this is the shell\n");
+        (void)fprintf(stderr, "vxc: shell: already in a shell\n");
         return VXC_EXIT_USAGE;
     }
     if (is_word(words, "help") && words->count == 1) {
@@ -137,7 +136,7 @@ static enum vxc_line_end read_script(struct shell *sh, size_t used, const char *
             break;
         }
         if (c == '\0') {
-            return reject_script(sh, "contains a zero byte; a script must be text in UTF-8");
+            return reject_script(sh, "contains a NUL byte; a script must be UTF-8 text");
         }
         if (vxc_buffer_put_u8(&sh->read, (uint8_t)c) != VXC_OK) {
             return reject_script(sh, "out of memory");
@@ -180,7 +179,7 @@ static enum vxc_line_end read_command(struct shell *sh, struct vxc_buffer *whole
             return rv;
         }
         if (rv == VXC_LINE_OVER) {
-            (void)fprintf(stderr, "vxc: the end came within a quote\n");
+            (void)fprintf(stderr, "vxc: unexpected end of input: unterminated quote\n");
             return VXC_LINE_TYPED;
         }
         if (continues) {
@@ -227,7 +226,7 @@ static bool turn(struct shell *sh)
 
 static int run_typed(struct shell *sh)
 {
-    vxc_cli_say(sh->cli, "Tab completes, help explains, Ctrl-D ends");
+    vxc_cli_say(sh->cli, "type help for a list of commands; Tab completes, Ctrl-D exits");
     while (turn(sh)) {
         const int number = vxc_worker_signal();
         if (number == SIGTERM || number == SIGHUP) {
@@ -254,11 +253,11 @@ static int run_script(struct shell *sh)
         }
         first = first == 0 ? sh->status : first;
         if (!sh->goes_on || sh->status > VXC_EXIT_SIGNAL) {
-            vxc_cli_say(sh->cli, "%s, line %lu: status %d; the script ends there", sh->script_name,
-                        sh->line_number, sh->status);
+            vxc_cli_say(sh->cli, "%s, line %lu: exit status %d; stopping the script",
+                        sh->script_name, sh->line_number, sh->status);
             return sh->status;
         }
-        vxc_cli_say(sh->cli, "%s, line %lu: status %d", sh->script_name, sh->line_number,
+        vxc_cli_say(sh->cli, "%s, line %lu: exit status %d", sh->script_name, sh->line_number,
                     sh->status);
         sh->status = 0;
     }
@@ -333,8 +332,17 @@ static int run(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_shell_commands[] = {
     {.name = "",
      .arguments = "[SCRIPT]",
-     .help = "type commands one after the other, with history and Tab; a script ends with the "
-             "status of the first command that fails",
+     .help = "run commands interactively or from a script",
+     .details =
+         "Reads commands without the leading \"vxc\" and runs them over one connection. On a "
+         "terminal it provides history and Tab completion. Global options apply to every command.\n"
+         "A script, from SCRIPT or standard input, stops at the first command that fails and exits "
+         "with its status.",
+     .example = "vxc shell -n orders\n"
+                "printf 'map put m k v\\nmap get m k\\n' | vxc shell",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_KEEP_GOING,
+          "continue after a failed command; exit with the status of the first failure"}),
      .args_max = 1,
      .options = VXC_OPTION_BIT(KEEP_GOING),
      .run = run},

@@ -314,7 +314,7 @@ static void open_history(struct vxc_line *line)
     (void)history(line->history, &event, H_SETUNIQUE, 1);
     line->file = vxc_history_open(recall, line, &failed);
     if (failed != 0) {
-        vxc_cli_say(line->cli, "this shell's history is not kept: %s", strerror(failed));
+        vxc_cli_say(line->cli, "the history will not be saved: %s", strerror(failed));
     }
 }
 
@@ -350,7 +350,7 @@ struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *work
     (void)el_set(line->edit, EL_EDITOR, "emacs");
     (void)el_set(line->edit, EL_HIST, history, line->history);
     /* el_set() would copy both texts and lose them. */
-    (void)el_wset(line->edit, EL_ADDFN, L"vxc-complete", L"what may follow", on_tab);
+    (void)el_wset(line->edit, EL_ADDFN, L"vxc-complete", L"complete the current word", on_tab);
     (void)el_set(line->edit, EL_BIND, "^I", "vxc-complete", NULL);
     (void)el_set(line->edit, EL_BIND, "^R", "em-inc-search-prev", NULL);
     (void)el_source(line->edit, NULL); /* ~/.editrc has the last word */

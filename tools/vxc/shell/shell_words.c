@@ -67,11 +67,13 @@ static enum vxc_words_end refuse(struct splitter *s)
 {
     if (*s->at == '$' || *s->at == '`') {
         (void)snprintf(s->words->why, sizeof s->words->why,
-                       "nothing is put in place of %.2s here; for the text itself write '%.2s…'",
+                       "expansion of %.2s is not supported; for the literal text, write '%.2s…'",
                        s->at, s->at);
     } else {
-        (void)snprintf(s->words->why, sizeof s->words->why,
-                       "there is no \"%c\" here; for the text itself write '%c'", *s->at, *s->at);
+        (void)snprintf(
+            s->words->why, sizeof s->words->why,
+            "the operator \"%c\" is not supported; for the literal character, write '%c'", *s->at,
+            *s->at);
     }
     return VXC_WORDS_REFUSED;
 }

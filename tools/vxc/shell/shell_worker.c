@@ -320,7 +320,8 @@ static int run(struct vxc_worker *worker, const char *const *words, size_t count
     for (int attempt = 0; attempt < 2; attempt++) {
         const int failed = worker->pid == 0 ? start(worker) : 0;
         if (failed != 0) {
-            (void)fprintf(stderr, "vxc: shell: no process for the command: %s\n", strerror(failed));
+            (void)fprintf(stderr, "vxc: shell: cannot create a process for the command: %s\n",
+                          strerror(failed));
             return VXC_EXIT_REFUSED;
         }
         if (order(worker, words, count, captured)) {

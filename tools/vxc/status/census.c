@@ -41,7 +41,7 @@ bool vxc_census_find_split(const struct vxc_census *census, char *text, size_t s
     for (const struct vxc_census_row *b = census->rows; b < census->rows + census->count; b++) {
         if (b->is_other_cluster) {
             (void)snprintf(text, size,
-                           "%.100s, the address of member %llu, leads to a different cluster",
+                           "%.100s, the address of member %llu, belongs to a different cluster",
                            b->address, (unsigned long long)b->id);
             return true;
         }
@@ -140,7 +140,7 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
     }
     for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
         if (r->is_other_cluster) {
-            vxc_cli_say(cli, "%s, the address of member %llu, leads to a different cluster",
+            vxc_cli_say(cli, "%s, the address of member %llu, belongs to a different cluster",
                         r->address, (unsigned long long)r->id);
         }
         if (r->err.code == VXC_EDENIED && has_response) {

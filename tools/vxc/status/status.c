@@ -287,24 +287,26 @@ static int judge_checkpoint(struct vxc_cli *cli, const struct vxc_census *census
 {
     for (size_t i = 0; i < census->count; i++) {
         if (census->rows[i].status == NULL) {
-            vxc_cli_say(cli, "%s does not answer, and was not compared", census->rows[i].address);
+            vxc_cli_say(cli, "%s is unreachable; its digest was not compared",
+                        census->rows[i].address);
         }
     }
     if (!c->reached) {
-        return vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
-                            "not every member has written its state at index %" PRIu64 " yet",
-                            c->index);
+        return vxc_cli_fail(
+            cli, VXC_EXIT_TIMEOUT,
+            "timed out waiting for all members to reach the checkpoint at index %" PRIu64 "",
+            c->index);
     }
     if (!c->comparable) {
         return vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
-                            "the members have gone on from index %" PRIu64
-                            " and were not seen at the same one",
+                            "cannot compare digests: the members moved past index %" PRIu64
+                            " and never reported the same index; retry",
                             c->index);
     }
     if (!c->equal) {
         return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
-                            "the members' states differ at index %" PRIu64
-                            "; docs/recovery.md says how to find the wrong one",
+                            "state digests differ at index %" PRIu64
+                            "; to find the corrupt member, see docs/recovery.md, Corruption",
                             c->index);
     }
     vxc_cli_say(cli, "all digests are equal at index %" PRIu64, c->index);
@@ -333,7 +335,7 @@ static int ask_first(struct vxc_cli *cli, json_t **status)
     *status = json_loadb(reply.value.data, reply.value.size, JSON_ALLOW_NUL, &error);
     if (!json_is_object(*status)) {
         json_decref(*status);
-        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "the server's status is not JSON: %s",
+        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "the status response is not valid JSON: %s",
                             error.text);
     }
     return 0;
@@ -363,7 +365,8 @@ static int judge_identity(struct vxc_cli *cli, const struct vxc_census *census)
         }
     }
     return vxc_census_find_split(census, split, sizeof split)
-               ? vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "%s (docs/recovery.md, Two clusters)", split)
+               ? vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "%s (see docs/recovery.md, Split brain)",
+                              split)
                : VXC_EXIT_DONE;
 }
 
@@ -400,9 +403,8 @@ static int run_status(struct vxc_cli *cli)
         rv = judge_checkpoint(cli, &census, &c);
     }
     if (rv == 0 && !vxc_trouble_has_primary(&census, &members)) {
-        rv = vxc_cli_fail(
-            cli, VXC_EXIT_UNREACHED,
-            "there is no primary now: writes are refused, and reads may be out of date");
+        rv = vxc_cli_fail(cli, VXC_EXIT_UNREACHED,
+                          "the cluster has no primary: writes are rejected and reads may be stale");
     }
     vxc_census_free(&census);
     json_decref(status);
@@ -412,9 +414,17 @@ static int run_status(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_status_commands[] = {
     {.name = "",
      .arguments = "",
-     .help =
-         "every member's role and indexes, one node's bounds and their fill; JSON: -o json; exit 3 "
-         "without a primary, 6 if the endpoints belong to different clusters",
+     .help = "show the role, indexes and health of every member",
+     .details = "Polls all members concurrently, for at most 2 seconds. The list of members is "
+                "followed by the details and limits of the first node reached.\n"
+                "Exits with 3 if there is no primary, and with 6 if the endpoints belong to "
+                "different clusters.",
+     .example = "vxc status\n"
+                "vxc status -o json | jq '.members[].role'\n"
+                "vxc status --checkpoint",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_CHECKPOINT,
+          "compare the state digests of all members at one index; exit 6 if they differ"}),
      .options = VXC_OPTION_BIT(CHECKPOINT),
      .run = run_status},
     {0},
@@ -458,7 +468,10 @@ static int run_ping(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_ping_commands[] = {
     {.name = "",
      .arguments = "",
-     .help = "ask the server once; exit 3 when it is not reached",
+     .help = "measure the round trip to one node",
+     .details = "Prints the endpoint, its node id, whether it is the primary, and the round-trip "
+                "time. Exits with 3 if no node is reachable.",
+     .example = "vxc ping -e 127.0.0.1:7400",
      .run = run_ping},
     {0},
 };
@@ -484,6 +497,11 @@ static int run_version(struct vxc_cli *cli)
 }
 
 const struct vxc_cli_command vxc_version_commands[] = {
-    {.name = "", .arguments = "", .help = "show the version of vxc", .run = run_version},
+    {.name = "",
+     .arguments = "",
+     .help = "print the version of vxc",
+     .details = "For the versions of the members, use vxc status.",
+     .example = "vxc version",
+     .run = run_version},
     {0},
 };

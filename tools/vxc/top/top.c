@@ -197,7 +197,8 @@ static int live_on_screen(struct top *t)
     int rv;
 
     if (failed != 0) {
-        return vxc_cli_fail(t->cli, VXC_EXIT_REFUSED, "the terminal: %s", strerror(failed));
+        return vxc_cli_fail(t->cli, VXC_EXIT_REFUSED, "cannot set up the terminal: %s",
+                            strerror(failed));
     }
     t->on_screen = t->frame.screen = true;
     t->frame.color = t->cli->out.color;
@@ -249,7 +250,7 @@ static int begin(struct top *t)
     }
     look_once(t); /* rates begin here: to connect was load too */
     if (vxc_namespace_filter(t->cli) != NULL && vxc_top_lists_why(t->lists)[0] != '\0') {
-        vxc_cli_say(t->cli, "no sessions or locks are shown: %s", vxc_top_lists_why(t->lists));
+        vxc_cli_say(t->cli, "cannot list sessions and locks: %s", vxc_top_lists_why(t->lists));
     }
     return 0;
 }
@@ -267,9 +268,8 @@ static int show_once(struct top *t)
     look_once(t);
     rv = show(t);
     if (rv == 0 && vxc_top_primary(&t->look) == NULL) {
-        rv = vxc_cli_fail(
-            t->cli, VXC_EXIT_UNREACHED,
-            "there is no primary now: writes are refused, and reads may be out of date");
+        rv = vxc_cli_fail(t->cli, VXC_EXIT_UNREACHED,
+                          "the cluster has no primary: writes are rejected and reads may be stale");
     }
     return rv;
 }
@@ -300,8 +300,18 @@ static int run(struct vxc_cli *cli)
 const struct vxc_cli_command vxc_top_commands[] = {
     {.name = "",
      .arguments = "",
-     .help = "all members, live: roles, indexes, lag, flushes, rates; locks that are waited for, "
-             "sessions. q ends it, space pauses",
+     .help = "show a live view of members, contended locks and sessions",
+     .details = "Shows the role, replication lag, fsync latency and request rates of every member. "
+                "An unresponsive member does not delay the others.\n"
+                "Keys: q quits, space pauses, s changes the order of the sessions. With -o json, "
+                "prints one object per refresh.",
+     .example = "vxc top\n"
+                "vxc top --once -o json | jq '.members[].lag_entries'",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_ONCE, "print one sample and exit; exit 3 if there is no primary"},
+         {VXC_OPTION_EVERY,
+          "refresh interval, 100ms to 1h; default 1s (with --once: sampling time, default 500ms)"},
+         {VXC_OPTION_NAMESPACE, "show only the sessions and locks of this namespace"}),
      .options = VXC_OPTION_BIT(ONCE) | VXC_OPTION_BIT(EVERY),
      .run = run},
     {0},

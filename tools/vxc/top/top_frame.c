@@ -13,7 +13,7 @@ enum { TEXT_WIDTH_MIN = 8 }; /* a text that gives way keeps so much of itself */
 static void keep(int rv)
 {
     if (rv != VXC_OK) {
-        vxc_fatal("out of memory for the output");
+        vxc_fatal("out of memory");
     }
 }
 

@@ -74,7 +74,7 @@ static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *
         (void)strftime(clock, sizeof clock, "%H:%M:%S", &tm);
     }
     if (primary == NULL) {
-        (void)snprintf(line, sizeof line, "%s  NO PRIMARY  %zu of %zu members answer%s", clock,
+        (void)snprintf(line, sizeof line, "%s  NO PRIMARY  %zu of %zu members reachable%s", clock,
                        vxc_top_answering(view->look), view->look->census.count,
                        view->paused ? "  (paused)" : "");
         vxc_top_frame_line(frame, VXC_TOP_RED, line);
@@ -83,7 +83,7 @@ static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *
     const struct vxc_top_rates rates = vxc_top_rates_of(primary);
     (void)snprintf(line, sizeof line,
                    "%s  primary %" PRIu64 "  term %" PRIu64 "  %s writes/s  %" PRIu64
-                   " sessions  %" PRIu64 " locks held, %" PRIu64 " waited for%s",
+                   " sessions  %" PRIu64 " locks held, %" PRIu64 " waiting%s",
                    clock, primary->id, vxc_census_number(primary->status, "term"),
                    rate_text(rates.known, rates.writes, writes),
                    vxc_census_number(primary->status, "sessions"),
@@ -157,7 +157,7 @@ static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *
         if (m->status != NULL) {
             put_member(&t, look, m);
         } else {
-            vxc_top_table_cell(&t, "no answer");
+            vxc_top_table_cell(&t, "unreachable");
         }
     }
     vxc_top_table_end(&t, frame);
@@ -171,8 +171,9 @@ static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame 
     const char *why = vxc_top_lists_why(view->lists);
 
     if (vxc_top_primary(view->look) == NULL) {
-        vxc_top_frame_line(frame, VXC_TOP_RED,
-                           "there is no primary: writes are refused, reads may be out of date");
+        vxc_top_frame_line(
+            frame, VXC_TOP_RED,
+            "the cluster has no primary: writes are rejected and reads may be stale");
     }
     for (size_t i = 0; i < view->look->census.count; i++) {
         const struct vxc_census_row *m = &view->look->census.rows[i];
@@ -186,7 +187,7 @@ static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame 
         }
     }
     if (why[0] != '\0' && vxc_top_primary(view->look) != NULL) {
-        (void)snprintf(line, sizeof line, "sessions and locks could not be listed: %s", why);
+        (void)snprintf(line, sizeof line, "cannot list sessions and locks: %s", why);
         vxc_top_frame_line(frame, VXC_TOP_RED, line);
     }
 }
@@ -263,14 +264,14 @@ static void draw_sessions(const struct vxc_top_page *page, struct vxc_top_frame 
 
 static void draw_keys(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
-    static const char *const orders[] = {"locks", "silence", "name"};
+    static const char *const orders[] = {"locks", "idle time", "name"};
     char line[128];
 
     while (vxc_top_frame_left(frame) > 1) {
         vxc_top_frame_line(frame, VXC_TOP_PLAIN, "");
     }
     (void)snprintf(line, sizeof line, "q quit  space %s  s sessions by %s",
-                   view->paused ? "go on" : "pause", orders[view->order]);
+                   view->paused ? "resume" : "pause", orders[view->order]);
     vxc_top_frame_line(frame, VXC_TOP_DIM, line);
 }
 
