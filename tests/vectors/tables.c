@@ -48,14 +48,20 @@ static const char *vector_of(uint16_t kind)
     exit(2);
 }
 
-static bool is_legacy(const struct vxc_message_schema *schema)
+/* Each protocol has its own tables. */
+enum protocol { PROTOCOL_LEGACY, PROTOCOL_CLIENT, PROTOCOL_PEER };
+
+static enum protocol protocol_of(const struct vxc_message_schema *schema)
 {
-    return schema->kind < VXC_KIND_ERROR_REPLY;
+    if (schema->kind < VXC_KIND_ERROR_REPLY) {
+        return PROTOCOL_LEGACY;
+    }
+    return schema->kind < VXC_KIND_PEER_HELLO ? PROTOCOL_CLIENT : PROTOCOL_PEER;
 }
 
 static const char *right_of(const struct vxc_message_schema *schema)
 {
-    if (schema->kind >= VXC_KIND_PEER_HELLO) {
+    if (protocol_of(schema) == PROTOCOL_PEER) {
         return "–"; /* nodes prove the secret instead */
     }
     switch (schema->right) {
@@ -65,22 +71,22 @@ static const char *right_of(const struct vxc_message_schema *schema)
         VXC_LEVEL_MAP(X)
 #undef X
     default:
-        fprintf(stderr, "tables: kind %u asks for several rights\n", schema->kind);
+        fprintf(stderr, "tables: kind %u requires several permissions\n", schema->kind);
         exit(2);
     }
 }
 
-static void print_requests(FILE *out, bool legacy)
+static void print_requests(FILE *out, enum protocol protocol)
 {
     size_t count;
     const struct vxc_message_schema *all = vxc_message_schemas(&count);
 
-    fputs("| kind | message | right | fields | precondition and effect | reply | on error | reply "
-          "over the frame limit | vector |\n|---|---|---|---|---|---|---|---|---|\n",
+    fputs("| kind | message | permission | fields | description | response | errors | if the "
+          "response exceeds a frame | vector |\n|---|---|---|---|---|---|---|---|---|\n",
           out);
     for (size_t i = 0; i < count; i++) {
         struct semantics s = semantics_of(all[i].kind);
-        if (!vxc_message_is_request(all[i].kind) || is_legacy(&all[i]) != legacy) {
+        if (!vxc_message_is_request(all[i].kind) || protocol_of(&all[i]) != protocol) {
             continue;
         }
         fprintf(out, "| %u | %s | %s | ", all[i].kind, all[i].name, right_of(&all[i]));
@@ -91,14 +97,14 @@ static void print_requests(FILE *out, bool legacy)
     }
 }
 
-static void print_others(FILE *out, enum vxc_message_role role, bool legacy)
+static void print_others(FILE *out, enum vxc_message_role role, enum protocol protocol)
 {
     size_t count;
     const struct vxc_message_schema *all = vxc_message_schemas(&count);
 
-    fputs("| kind | message | fields | meaning | vector |\n|---|---|---|---|---|\n", out);
+    fputs("| kind | message | fields | description | vector |\n|---|---|---|---|---|\n", out);
     for (size_t i = 0; i < count; i++) {
-        if (all[i].role != role || is_legacy(&all[i]) != legacy) {
+        if (all[i].role != role || protocol_of(&all[i]) != protocol) {
             continue;
         }
         fprintf(out, "| %u | %s | ", all[i].kind, all[i].name);
@@ -132,17 +138,23 @@ static void print_errors(FILE *out)
 bool print_table(FILE *out, const char *name)
 {
     if (strcmp(name, "legacy-requests") == 0) {
-        print_requests(out, true);
+        print_requests(out, PROTOCOL_LEGACY);
     } else if (strcmp(name, "legacy-replies") == 0) {
-        print_others(out, VXC_ROLE_REPLY, true);
+        print_others(out, VXC_ROLE_REPLY, PROTOCOL_LEGACY);
     } else if (strcmp(name, "requests") == 0) {
-        print_requests(out, false);
+        print_requests(out, PROTOCOL_CLIENT);
     } else if (strcmp(name, "replies") == 0) {
-        print_others(out, VXC_ROLE_REPLY, false);
+        print_others(out, VXC_ROLE_REPLY, PROTOCOL_CLIENT);
     } else if (strcmp(name, "events") == 0) {
-        print_others(out, VXC_ROLE_EVENT, false);
+        print_others(out, VXC_ROLE_EVENT, PROTOCOL_CLIENT);
     } else if (strcmp(name, "records") == 0) {
-        print_others(out, VXC_ROLE_RECORD, false);
+        print_others(out, VXC_ROLE_RECORD, PROTOCOL_CLIENT);
+    } else if (strcmp(name, "peer-requests") == 0) {
+        print_requests(out, PROTOCOL_PEER);
+    } else if (strcmp(name, "peer-replies") == 0) {
+        print_others(out, VXC_ROLE_REPLY, PROTOCOL_PEER);
+    } else if (strcmp(name, "peer-events") == 0) {
+        print_others(out, VXC_ROLE_EVENT, PROTOCOL_PEER);
     } else if (strcmp(name, "operations") == 0) {
         print_operations(out);
     } else if (strcmp(name, "errors") == 0) {
