@@ -94,9 +94,9 @@ static void refuse_as_backup(struct vxc_caller *caller, uint16_t kind, struct vx
     if (status.primary_id == 0) {
         (void)snprintf(text, room, "not the primary; no primary is currently known");
     } else if (status.primary_id == g->options.node_id) {
-        (void)snprintf(
-            text, room,
-            "this node became the primary after the request or connection began; reconnect");
+        (void)snprintf(text, room,
+                       "this node is now the primary, but was not the primary when the request "
+                       "began; reconnect");
     } else {
         (void)snprintf(text, room, "not the primary; the primary is node %" PRIu64 "%s%.*s",
                        status.primary_id, address.size != 0 ? " at " : "",

@@ -1231,11 +1231,11 @@ static void options_that_contradict_the_data_are_refused(void **state)
                    world.ports[1]);
     m->options.initial_cluster = other;
     assert_int_equal(start(m, &err), VXC_EINVAL);
-    assert_non_null(strstr(err.text, "names other members"));
+    assert_non_null(strstr(err.text, "was created with 1,2,3"));
     (void)snprintf(other, sizeof other, "1=127.0.0.1:%u,2=127.0.0.1:%u,4=127.0.0.1:%u",
                    world.ports[0], world.ports[1], world.ports[2]);
     assert_int_equal(start(m, &err), VXC_EINVAL);
-    assert_non_null(strstr(err.text, "names other members"));
+    assert_non_null(strstr(err.text, "was created with 1,2,3"));
 
     m->options.initial_cluster = world.initial; /* the same again is fine, and so is none */
     assert_int_equal(start(m, &err), 0);

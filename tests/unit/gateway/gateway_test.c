@@ -457,7 +457,7 @@ static void a_namespace_that_a_backup_has_not_got_is_empty_until_it_has(void **s
     expect_read(&reader, id, NULL);
     world_lead(w);
     /* it said hello to a backup: what it writes has no namespace yet */
-    client_expect_error(&reader, put(&reader, "k", "v"), VXC_ENOTPRIMARY, "became the primary");
+    client_expect_error(&reader, put(&reader, "k", "v"), VXC_ENOTPRIMARY, "is now the primary");
     id = hello(&writer, "orders");
     world_commit(w);
     client_expect(&writer, id, VXC_KIND_HELLO_REPLY, &m);

@@ -24,7 +24,7 @@ static void a_token_gives_the_rights_of_its_user(void **state)
     enter(w, &c, "shop", "shop." SECRET);
     expect_put(&c, "m");
     expect_get(&c, "m", true);
-    expect_denied(&c, send_kind(&c, VXC_KIND_DUMP), "user shop is no operator (dump)");
+    expect_denied(&c, send_kind(&c, VXC_KIND_DUMP), "user shop lacks operator permission (dump)");
     expect_denied(&c, send_kind(&c, VXC_KIND_SESSION_EXPIRE), "lacks admin permission");
     expect_denied(&c, send_kind(&c, VXC_KIND_USER_REMOVE), "lacks operator permission");
     client_close(&c);
