@@ -117,7 +117,7 @@ check 'the data are there' says red user 'vxc map get fruit apple'
 check 'the new release runs' pgrep -x vxcd
 check 'the service restarts' service vertx-cluster restart
 check 'and says that it runs' service vertx-cluster status
-check 'a second start is none' says 'runs already' service vertx-cluster start
+check 'a second start is none' says 'already running' service vertx-cluster start
 echo 'port = 7400, or so' >>/etc/vertx-cluster/vxcd.conf
 check 'with a wrong option it says which, and where' \
     says 'vxcd.conf' sh -c '! service vertx-cluster restart'

@@ -55,6 +55,7 @@ check 'the job adds the user' sh -c "${job// \/tls/ $pods/certs/admin}"
 export VERTX_CLUSTER_ENDPOINTS=$endpoints VERTX_CLUSTER_CLIENT_TLS=$pods/certs/shop
 check 'the application writes' vxc -n "$namespace" map put m k v
 equal 'and reads' v "$(vxc -n "$namespace" map get m k)"
-check 'the generic client certificate is denied' grep -q 'may not' <(vxc --tls "$pods/certs/client" map put m k v 2>&1)
+check 'the generic client certificate is denied' \
+    grep -q 'lacks write permission' <(vxc --tls "$pods/certs/client" map put m k v 2>&1)
 check 'the cluster is well' wait_until "$hang_seconds" vxc --tls "$pods/certs/admin" check
 finish

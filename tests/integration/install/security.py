@@ -259,11 +259,11 @@ def served_certificate(node, port):
             return secure.getpeercert(binary_form=True)
 
 
-NO_PERMISSION = "may not|is no operator"
+NO_PERMISSION = r"lacks \w+ permission"
 BAD_TOKEN = "token"
 REFUSED = "refused|revoked"
 UNKNOWN_CA = r"ca\.crt"
-NO_CREDENTIALS = "certificate or a token|token or a certificate"
+NO_CREDENTIALS = "authentication required"
 
 
 # ---- a new cluster ----
@@ -512,7 +512,7 @@ def secure_running_cluster(c):
     c.rolling_restart(page.take("Enable TLS"))
     generic.check_running("a TLS client is not disturbed while plaintext is turned off")
     wait_for("plaintext is rejected",  # vxc retries this until its timeout
-             lambda: "speaks TLS" in "".join(c.host.run(f"vxc -e {ENDPOINTS} --timeout 500ms ping")[1]))
+             lambda: "requires TLS" in "".join(c.host.run(f"vxc -e {ENDPOINTS} --timeout 500ms ping")[1]))
     print("ok plaintext is rejected")
 
     follow("Require authentication", c.admin)
