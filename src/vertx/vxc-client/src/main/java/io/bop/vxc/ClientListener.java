@@ -1,49 +1,61 @@
 package io.bop.vxc;
 
 /**
- * What happens to a client's connection and session. Called on the client's executor, in one order with stages and
- * watch events. Must not wait for a stage of the same client.
+ * Receives changes in the state of a client's connection and session. Methods are called on the client's executor, in
+ * order with stage completions and watch events. They must not block on a stage of the same client.
  */
 public interface ClientListener {
-    /** Ready for requests. @param session its id, 0 when there is none */
+    /**
+     * Called when the client is ready for requests.
+     *
+     * @param session the session id, or 0 if there is no session
+     */
     default void connected(long session) {
     }
 
-    /** The connection is gone, and is being made again. */
+    /** Called when the connection is lost. The client reconnects automatically. */
     default void disconnected(String reason) {
     }
 
     /**
-     * The cluster does not admit this client: authentication has failed (EDENIED), or the user's connection limit
-     * keeps it from resuming its session (ELIMIT). Calls fail with the same error until {@link #connected}. The client
-     * rereads its credentials and retries by itself. Called once, not for each attempt.
+     * Called when the cluster rejects this client because authentication failed (EDENIED) or because the user's
+     * connection limit prevents it from resuming its session (ELIMIT). Calls fail with the same error until
+     * {@link #connected}. The client rereads its credentials and retries automatically. Called once, not for each
+     * attempt.
      */
     default void denied(VxcException reason) {
     }
 
     /**
-     * Nothing was heard for nine tenths of the session's lease: it may be over soon. Its locks count as lost from here
-     * on, each is told. Then comes {@link #sessionConfirmed} or {@link #sessionLost}.
+     * Called when the cluster has not responded for 90% of the session timeout, so the session may expire soon. Its
+     * locks count as lost from now on, and {@link #lockLost} is called for each. Either {@link #sessionConfirmed} or
+     * {@link #sessionLost} follows.
      */
     default void sessionDoubtful(long session) {
     }
 
-    /** It was in doubt, and lives: with its registrations, watches and node entry, but without its locks. */
+    /**
+     * Called when a session that was in doubt turns out to be alive. It keeps its registrations, watches and node
+     * entry, but not its locks.
+     */
     default void sessionConfirmed(long session) {
     }
 
     /**
-     * The session has expired or was ended by somebody else; its locks, registrations, watches and node entry are gone.
-     * Writes fail with ESESSION until {@link VxcClient#openSession} opens another one.
+     * Called when the session has expired or another client has closed it. Its locks, registrations, watches and node
+     * entry are removed. Writes fail with ESESSION until {@link VxcClient#openSession} opens a new session.
      */
     default void sessionLost(long session, String reason) {
     }
 
-    /** A lock that this client held is held no more; told for each one before {@link #sessionLost}. */
+    /**
+     * Called when this client loses a lock. If the session is lost, it is called for each lock before
+     * {@link #sessionLost}.
+     */
     default void lockLost(String name, long token, String reason) {
     }
 
-    /** Events were missed: what is watched is to be read again. Each watch is told too. */
+    /** Called when events were missed, so watched data must be read again. Each watch is notified as well. */
     default void resync(long index) {
     }
 

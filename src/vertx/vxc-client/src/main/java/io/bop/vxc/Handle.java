@@ -7,15 +7,15 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * What the handles on maps, sets, counters … share: a client, how long a call may take, and which node may answer
- * reads.
+ * The base class of the handles for maps, sets, counters and other objects. A handle holds a client, a call timeout and
+ * the read consistency.
  *
- * <p>A handle is immutable, cheap and thread-safe; {@link #withTimeout} and {@link #stale} make others. Methods answer
- * at once with a stage that always completes: with the result, or with a {@link VxcException} that tells whether the
- * operation can have taken effect. {@code null} arguments throw NullPointerException. Byte arrays given are to be left
- * alone until the stage completes; those returned are the caller's.
+ * <p>Handles are immutable, cheap to create and thread-safe; {@link #withTimeout} and {@link #stale} return copies.
+ * Methods return immediately with a stage that always completes, either with the result or with a {@link VxcException}
+ * that indicates whether the operation may have taken effect. A {@code null} argument throws NullPointerException. Do
+ * not modify a byte array argument until the stage completes. Returned arrays belong to the caller.
  *
- * @param <H> the handle's own type
+ * @param <H> the type of the concrete handle
  */
 public abstract class Handle<H extends Handle<H>> {
     final VxcClient client;
@@ -33,7 +33,7 @@ public abstract class Handle<H extends Handle<H>> {
 
     abstract H with(long timeoutMs, boolean stale);
 
-    /** The same with another time limit for each call, in milliseconds. */
+    /** Returns a copy of this handle with a different timeout for each call, in milliseconds. */
     public H withTimeout(long timeoutMs) {
         if (timeoutMs <= 0) {
             throw new IllegalArgumentException("invalid timeout: " + timeoutMs + " ms");
@@ -41,7 +41,7 @@ public abstract class Handle<H extends Handle<H>> {
         return with(timeoutMs, stale);
     }
 
-    /** The same, whose reads may be answered by any node from what it has applied: they may be old. */
+    /** Returns a copy of this handle that allows stale reads: any node may serve them from its local state. */
     public H stale() {
         return with(timeoutMs, true);
     }

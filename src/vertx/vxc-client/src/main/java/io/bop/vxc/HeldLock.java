@@ -4,7 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** A lock that was granted. Thread-safe. */
+/** A granted lock. Thread-safe. */
 public final class HeldLock {
     private final VxcLock lock;
     private final long token;
@@ -21,16 +21,19 @@ public final class HeldLock {
         return lock.name();
     }
 
-    /** Larger with every grant of any lock: give it along, and let what the lock protects refuse smaller ones. */
+    /**
+     * Returns the fencing token, which increases with every grant of any lock. Pass it to the protected resource, which
+     * should reject tokens lower than the highest it has seen.
+     */
     public long token() {
         return token;
     }
 
     /**
-     * False once it was released or lost. A lock counts as lost, for good, as soon as its session may be over by this
-     * client's own clock, which is before the cluster gives it to anybody else; also when nothing can be heard of the
-     * cluster, and at once after a pause of the process. What was begun while it was true may end later: the token
-     * is what protects then.
+     * Returns false once the lock is released or lost. A lock is permanently lost as soon as its session may have
+     * expired according to this client's clock, which is before the cluster can grant it to another client. This is
+     * detected even if the cluster is unreachable, and immediately after a process pause. An operation started while
+     * the lock was held can still finish after it is lost; only the fencing token protects against that.
      */
     public boolean isHeld() {
         if (release.get() != null || over || lost.isDone()) {
@@ -44,14 +47,14 @@ public final class HeldLock {
         return false;
     }
 
-    /** Completes, with the reason, if the lock is lost before it is released; see {@link #isHeld} for when that is. */
+    /** Returns a stage that completes with the reason if the {@linkplain #isHeld lock is lost} before its release. */
     public CompletionStage<String> lost() {
         return lost;
     }
 
     /**
-     * Gives it to whoever is next. True when it was held until now. Releasing again asks nobody: it is the same stage,
-     * unless that failed.
+     * Releases the lock to the next waiter. The result is true if the lock was still held. Calling this again returns
+     * the same stage without a new request, unless that stage failed.
      */
     public CompletionStage<Boolean> release() {
         CompletionStage<Boolean> before = release.get();

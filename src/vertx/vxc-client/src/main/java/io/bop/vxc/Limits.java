@@ -1,33 +1,33 @@
 package io.bop.vxc;
 
-/** Every bound of the client: name, unit, reason. Those of the wire are {@code src/base/limits.h}'s. */
+/** The limits and timing constants of the client. The protocol limits match {@code src/base/limits.h}. */
 public final class Limits {
     // ---- what travels ----
 
-    /** Bytes; a reader can buffer one whole frame. */
+    /** Maximum frame size in bytes, chosen so that a reader can buffer a whole frame. */
     public static final int FRAME_SIZE_MAX = 16 << 20;
-    /** Bytes of a map key, set value, multimap key or value. */
+    /** Maximum size of a map key, a set value, or a multimap key or value, in bytes. */
     public static final int KEY_SIZE_MAX = 64 << 10;
-    /** Bytes of the name of a map, lock, node, address … in UTF-8. */
+    /** Maximum size of a name (of a map, lock, node, address and so on), in bytes of UTF-8. */
     public static final int NAME_SIZE_MAX = 64 << 10;
-    /** Bytes; key, name and heads fit beside. */
+    /** Maximum value size in bytes. It leaves space in the frame for the key, the name and the headers. */
     public static final int VALUE_SIZE_MAX = FRAME_SIZE_MAX - (128 << 10);
-    /** Bytes of a node's info. */
+    /** Maximum size of a node's info, in bytes. */
     public static final int INFO_SIZE_MAX = 64 << 10;
 
     // ---- what is under way ----
 
-    /** Calls without answer; one more ends with EBUSY. A session's window is as wide. */
+    /** Maximum number of calls in flight, equal to a session's sequence window. Further calls fail with EBUSY. */
     public static final int PENDING_MAX = 4096;
-    /** Bytes of their payloads; a server takes half as much from one connection before it stops reading. */
+    /** Maximum payload bytes in flight. A server stops reading from a connection at half this amount. */
     public static final long PENDING_BYTES_MAX = 64L << 20;
-    /** Bytes of calls that wait for their turn, in a client that has a queue: as many again as are under way. */
+    /** Maximum bytes of queued calls, if the client has a queue. Equal to the limit for calls in flight. */
     public static final long QUEUE_BYTES_MAX = 64L << 20;
-    /** Events that came before the answer to their watch; then the watch is told to read again. */
+    /** Maximum number of events buffered before their watch is confirmed. Beyond it, the watch must resync. */
     public static final int EARLY_EVENTS_MAX = 4096;
-    /** Bytes asked of the socket per read. */
+    /** Bytes requested from the socket per read. */
     public static final int READ_SIZE = 64 << 10;
-    /** Reads per turn; then deadlines and writers get theirs. */
+    /** Maximum reads per loop iteration, so that deadlines and writes are not starved. */
     public static final int READS_PER_TURN = 16;
 
     // ---- sessions ----
@@ -38,68 +38,75 @@ public final class Limits {
 
     // ---- where to connect ----
 
-    /** Endpoints that a client is given. */
+    /** Maximum number of configured endpoints. */
     public static final int ENDPOINTS_MAX = 16;
-    /** Addresses of members that it learns besides: all of a cluster. */
+    /** Maximum number of learned member addresses, enough for a whole cluster. */
     public static final int LEARNED_MAX = 16;
-    /** Milliseconds until a place that failed is tried again: doubled by each failure, half of it chance. */
+    /** Delay before retrying a failed endpoint, in milliseconds. It doubles with each failure; half is jitter. */
     public static final int RECONNECT_MS_MIN = 20;
     public static final int RECONNECT_MS_MAX = 1000;
     /**
-     * Milliseconds until a client that the cluster has denied tries again with the same credentials: doubled by each
-     * denial, half of it random. The maximum is also the time it takes to notice a correction on the server.
+     * Delay before a denied client retries with the same credentials, in milliseconds. It doubles with each denial, and
+     * half of it is jitter. The maximum is also the time it takes to notice a correction on the server.
      */
     public static final int DENIED_MS_MIN = 100;
     public static final int DENIED_MS_MAX = 2000;
-    /** Milliseconds for which only followers must have refused a client: one may be about to apply a new token. */
+    /** How long denials by followers alone are retried, in milliseconds: a follower may not have a new token yet. */
     public static final int FOLLOWER_DENIAL_MS = 300;
-    /** Milliseconds between two reads of the credential files by a denied, idle client: far less than a lease. */
+    /**
+     * Interval at which a denied, idle client rereads its credential files, in milliseconds. It is far below a session
+     * timeout.
+     */
     public static final int CREDENTIALS_POLL_MS = 200;
     /**
-     * Milliseconds until a node that is not the primary is asked again. An election takes one election timeout or
-     * two, and a write is to be possible within a second of the old primary's end …
+     * Delay before retrying a node that is not the primary, in milliseconds. It is short because a leader election
+     * takes one or two election timeouts, and writes should resume within a second of the old primary's failure.
      */
     public static final int SEARCH_MS_MIN = 10;
     public static final int SEARCH_MS_MAX = 100;
-    /** … but a cluster that has had no primary for so long (ms) is asked so many times less often. */
+    /** After this many milliseconds without a primary, the search slows down by {@link #SEARCH_LAZY_TIMES}. */
     public static final int SEARCH_EAGER_MS = 5000;
     public static final int SEARCH_LAZY_TIMES = 5;
-    /** Milliseconds for a connection to be accepted: with nowhere else to go, and else (doubled by each failure). */
+    /** Connect timeouts in milliseconds: for the only endpoint, and for one of several (doubled after each failure). */
     public static final int CONNECT_MS_ALONE = 3000;
     public static final int CONNECT_MS = 300;
-    /** Milliseconds for a name to be looked up, if there are other places (doubled by each failure). */
+    /** Timeout for resolving a host name if there are other endpoints, in milliseconds. Doubles after each failure. */
     public static final int RESOLVE_MS = 500;
-    /** The same while the last name had no answer: the name server is silent for all, or answers when we come back. */
+    /**
+     * The shorter timeout that applies after a lookup has timed out: the name server is either unresponsive for all
+     * names, or has responded by the next attempt.
+     */
     public static final int RESOLVE_MS_SILENT = 100;
     /**
-     * Milliseconds until a node is left that accepts but does not answer the hello, if there are others (doubled by
-     * each failure: a link may be long).
+     * Timeout for the response to the hello if there are other endpoints, in milliseconds. It doubles after each
+     * failure, to allow for high-latency links.
      */
     public static final int HELLO_MS = 500;
     /**
-     * Milliseconds for the handshake of TLS, if there are other nodes (doubled by each failure): a new primary has to
-     * do it with all clients of the old one, a thousand in a second. With nowhere else to go: the largest.
+     * Timeout for the TLS handshake if there are other endpoints, in milliseconds. It doubles after each failure,
+     * because a new primary must handshake with all clients of the old one, at about a thousand per second. With a
+     * single endpoint, the maximum applies.
      */
     public static final int GREET_MS = 500;
     public static final int GREET_MS_MAX = 8000;
     /**
-     * Milliseconds without a word after which a server with a call under way is pinged, and after which one that was
-     * pinged is left, if there are others; the latter doubles each time the same node is left so.
+     * If there are other endpoints, a server that has not responded to a call for {@code ASK_MS} is pinged, and it is
+     * abandoned {@code SILENCE_MS} after the ping. The latter doubles each time the same node is abandoned.
      */
     public static final int ASK_MS = 500;
     public static final int SILENCE_MS = 2000;
-    /** With nowhere else to go: three pings, but no longer than this (ms). */
+    /** With a single endpoint, the client waits three ping intervals, but at most this many milliseconds. */
     public static final int SILENCE_MS_ALONE = 20_000;
     /**
-     * Milliseconds that a client stays with a node that lost its primaryship, for the fate of what cannot be asked
-     * again elsewhere; the node answers at once or is cut off.
+     * How long the client stays connected to a node that is no longer the primary, in milliseconds, to learn the
+     * outcome of calls that cannot be retried elsewhere. The node either responds immediately or is unreachable.
      */
     public static final int LEAVE_MS = 300;
-    /** The same for a connection that is replaced in order to present new credentials: a slow commit fits into it. */
+    /** The same wait for a connection that is replaced to present new credentials. It allows for a slow commit. */
     public static final int RENEW_MS = 2000;
-    /** Milliseconds between two looks at the list of members. */
+    /** Interval between refreshes of the member list, in milliseconds. */
     public static final int MEMBERS_MS = 30_000;
-    /** Milliseconds until what a busy server refused is asked again: doubled by each refusal, half of it chance. */
+    /** Delay before retrying a call after EBUSY, in milliseconds. It doubles with each rejection; half is jitter. */
     public static final int BUSY_RETRY_MS_MIN = 5;
     public static final int BUSY_RETRY_MS_MAX = 250;
 

@@ -3,7 +3,7 @@ package io.bop.vxc;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 
-/** A lock as the server shows it. Immutable. */
+/** The state of a lock as reported by the server. Immutable. */
 public final class LockInfo {
     private final Message info;
 
@@ -23,12 +23,12 @@ public final class LockInfo {
         return info.truth("held");
     }
 
-    /** Of the holder. */
+    /** Returns the id of the holder's session. */
     public long session() {
         return info.number("session");
     }
 
-    /** Name or node id of the holder's session. */
+    /** Returns the name or node id of the holder's session. */
     public String owner() {
         return info.text("owner");
     }
@@ -37,7 +37,7 @@ public final class LockInfo {
         return info.number("token");
     }
 
-    /** How many wait. */
+    /** Returns the number of waiters. */
     public long waiting() {
         return info.number("waiting");
     }

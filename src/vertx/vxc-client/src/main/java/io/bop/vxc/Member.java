@@ -5,7 +5,7 @@ import io.bop.vxc.wire.Message;
 
 /** A member of the cluster. Immutable. */
 public final class Member {
-    /** What it may do. */
+    /** The role of a member in the cluster. */
     public enum Role {
         STANDBY,
         VOTER,
@@ -36,17 +36,20 @@ public final class Member {
         return ROLES[(int) info.number("role")];
     }
 
-    /** "host:port"; "" when it is not known. */
+    /** Returns the address as "host:port", or "" if it is unknown. */
     public String address() {
         return info.text("address");
     }
 
-    /** On the primary: up to where the member is known to have the log, durably. */
+    /** Returns the highest Raft log index that the member is known to have stored durably. Set by the primary only. */
     public long matchIndex() {
         return info.number("match_index");
     }
 
-    /** On the primary: milliseconds since something was heard of it; -1 = never, or the primary itself. */
+    /**
+     * Returns the milliseconds since the primary last received a message from this member, or -1 if it never has or
+     * this member is the primary. Set by the primary only.
+     */
     public long silentMs() {
         Long silentMs = info.optional("silent_ms");
         return silentMs == null ? -1 : silentMs;

@@ -3,7 +3,9 @@ package io.bop.vxc;
 import java.util.Collections;
 import java.util.List;
 
-/** The members of the namespace at one point of the log, as a base for {@linkplain WatchEvent#isDelta deltas}. */
+/**
+ * The application nodes of a namespace at one Raft log position, as a base for {@linkplain WatchEvent#isDelta deltas}.
+ */
 public final class NodeView {
     private final List<String> nodeIds;
     private final long index;
@@ -16,7 +18,7 @@ public final class NodeView {
         this.epoch = epoch;
     }
 
-    /** In join order. */
+    /** Returns the node ids in join order. */
     public List<String> nodeIds() {
         return nodeIds;
     }

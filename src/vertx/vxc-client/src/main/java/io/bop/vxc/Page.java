@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Rows of a scan or a list, and where it goes on. Immutable but for the arrays, which are the caller's. */
+/** One page of a scan or a listing. Immutable except for the arrays, which belong to the caller. */
 public final class Page {
     private final List<Entry> entries;
     private final byte[] next;
@@ -23,12 +23,12 @@ public final class Page {
         return new Page(entries, reply.bytes("next"));
     }
 
-    /** In the order of their keys. What was not asked for (keys or values) is empty. */
+    /** Returns the entries in key order. Keys or values that were not requested are empty. */
     public List<Entry> entries() {
         return entries;
     }
 
-    /** The cursor of the next page; {@code null}: this was the last. */
+    /** Returns the cursor of the next page, or {@code null} if this is the last page. */
     public byte[] next() {
         return next;
     }

@@ -6,7 +6,7 @@ import io.bop.vxc.wire.Pair;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One registration of an event-bus address: which node, under which number, with what data. Immutable. */
+/** A registration at an event bus address: a node id, a sequence number and opaque data. Immutable. */
 public final class Registration {
     private final String nodeId;
     private final long seq;
@@ -31,12 +31,12 @@ public final class Registration {
         return nodeId;
     }
 
-    /** Tells several registrations of one node under one address apart. */
+    /** Returns the number that distinguishes registrations of the same node at the same address. */
     public long seq() {
         return seq;
     }
 
-    /** Whatever the registrant gave. */
+    /** Returns the opaque data that was supplied with the registration. */
     public byte[] data() {
         return data;
     }

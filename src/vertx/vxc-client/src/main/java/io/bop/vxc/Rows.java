@@ -1,6 +1,6 @@
 package io.bop.vxc;
 
-/** What a scan gives. */
+/** Selects what a scan returns: keys, values or both. */
 public enum Rows {
     KEYS(1),
     VALUES(2),

@@ -1,6 +1,6 @@
 package io.bop.vxc;
 
-/** The node at the other end of the connection. Immutable. */
+/** Describes the node that the client is connected to. Immutable. */
 public final class ServerInfo {
     public static final ServerInfo UNKNOWN = new ServerInfo(0, new byte[0], "", false);
 
@@ -22,7 +22,7 @@ public final class ServerInfo {
         this.deltaEvents = deltaEvents;
     }
 
-    /** The same node, in this role. */
+    /** Returns a copy with the given role. */
     public ServerInfo as(boolean primary) {
         return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents);
     }
@@ -31,12 +31,12 @@ public final class ServerInfo {
         return nodeId;
     }
 
-    /** 16 bytes, the same for all nodes of a cluster. */
+    /** Returns the 16-byte cluster id, which is the same on all nodes of a cluster. */
     public byte[] clusterId() {
         return clusterId.clone();
     }
 
-    /** Of its program. */
+    /** Returns the version of the server software. */
     public String version() {
         return version;
     }

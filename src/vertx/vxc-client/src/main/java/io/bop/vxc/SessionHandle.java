@@ -1,13 +1,16 @@
 package io.bop.vxc;
 
-/** What it takes to go on with a session in another client or process. Immutable; the secret is to be kept secret. */
+/**
+ * The data needed to resume a session in another client or process. It includes the session secret, so keep it
+ * confidential. Immutable.
+ */
 public final class SessionHandle {
     private final long session;
     private final byte[] secret;
     private final long nextSequence;
     private final long leaseMs;
 
-    /** @param nextSequence above all that were used within the session */
+    /** @param nextSequence a sequence number higher than any used in the session */
     public SessionHandle(long session, byte[] secret, long nextSequence, long leaseMs) {
         this.session = session;
         this.secret = secret.clone();
@@ -27,7 +30,7 @@ public final class SessionHandle {
         return nextSequence;
     }
 
-    /** Milliseconds without a word after which the session ends. */
+    /** Returns the session timeout in milliseconds. */
     public long leaseMs() {
         return leaseMs;
     }

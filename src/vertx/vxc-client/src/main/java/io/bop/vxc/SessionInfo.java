@@ -3,7 +3,7 @@ package io.bop.vxc;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 
-/** A session as the server shows it. Immutable. */
+/** The state of a session as reported by the server. Immutable. */
 public final class SessionInfo {
     private final Message info;
 
@@ -23,17 +23,17 @@ public final class SessionInfo {
         return info.text("name");
     }
 
-    /** Under which it has joined; "" when it has not. */
+    /** Returns the node id under which the session has joined, or "" if it has not joined. */
     public String nodeId() {
         return info.text("node_id");
     }
 
-    /** The user who opened it; "" if that was not recorded. */
+    /** Returns the user that opened the session, or "" if none was recorded. */
     public String user() {
         return info.text("user");
     }
 
-    /** Milliseconds. */
+    /** Returns the session timeout in milliseconds. */
     public long leaseMs() {
         return info.number("timeout_ms");
     }
@@ -42,7 +42,7 @@ public final class SessionInfo {
         return info.truth("connected");
     }
 
-    /** Where its connection comes from; "" when there is none. */
+    /** Returns the remote address of the session's connection, or "" if it is not connected. */
     public String address() {
         return info.text("address");
     }

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * The client of vertx-cluster: talks to a cluster over one connection at a time.
+ * An asynchronous client for vertx-cluster. It uses one connection at a time.
  *
  * <pre>
  *     VxcClient client = VxcClient.create(new VxcOptions("127.0.0.1:7400"));
@@ -34,26 +34,26 @@ import java.util.function.LongConsumer;
  *     client.close();
  * </pre>
  *
- * <p>The connection is made on demand, and made again with a jittered, growing delay when it breaks. The client finds
- * the primary from any endpoint and learns where all members are. What a broken connection means for a call under way:
- *
+ * <p>The client finds the primary from any endpoint, learns the addresses of all members, and reconnects with
+ * exponential backoff and jitter. If the connection fails while a call is in flight:
  * <ul>
- *   <li>a read is asked again;
- *   <li>a write within a session is sent again under the same sequence: it takes effect once, and its caller sees the
- *       first effect's answer;
- *   <li>a write without a session that may have reached the server ends as {@linkplain VxcException#isUnknown unknown}.
+ * <li>a read is retried;
+ * <li>a write in a session is resent with the same sequence number, takes effect exactly once, and returns the result
+ *     of that one execution;
+ * <li>a write without a session fails with an {@linkplain VxcException#isUnknown unknown outcome} if it may have
+ *     reached the server.
  * </ul>
  *
- * <p>Every stage completes: with the result, a failure, or by the call's time limit. At most {@link Limits#PENDING_MAX}
- * calls and {@link Limits#PENDING_BYTES_MAX} bytes of them are under way; one more fails with EBUSY at once, or waits
- * ({@link VxcOptions#queueMax}).
+ * <p>Every stage completes, with a result or a failure, by the call's timeout at the latest. At most
+ * {@link Limits#PENDING_MAX} calls and {@link Limits#PENDING_BYTES_MAX} bytes are in flight. Further calls fail
+ * immediately with EBUSY, or wait in a {@linkplain VxcOptions#queueMax queue}.
  *
- * <p>Thread-safe. One thread of the client's does the I/O; stages complete and listeners run on
- * {@linkplain VxcOptions#executor the executor}, in one order: a write's stage completes behind the events that the
- * write caused. Nothing that runs there may wait for a stage of the same client.
+ * <p>Thread-safe. Each client has one I/O thread. Stages complete and listeners run on {@linkplain VxcOptions#executor
+ * the executor} in a single order, in which a write's stage completes after the events that the write caused. Code on
+ * the executor must not block on a stage of the same client.
  */
 public final class VxcClient implements AutoCloseable {
-    /** The time of {@link #openSession(long, String, long)} that does not end. */
+    /** Disables the timeout of {@link #openSession(long, String, long)}. */
     public static final long FOREVER = Long.MAX_VALUE / 4;
 
     private final VxcOptions options;
@@ -86,10 +86,10 @@ public final class VxcClient implements AutoCloseable {
     }
 
     /**
-     * Makes a client; it begins to connect at once.
+     * Creates a client, which starts to connect immediately.
      *
      * @throws IllegalArgumentException for invalid endpoints, unusable credentials and conflicting TLS settings
-     * @throws UncheckedIOException when no descriptor is left
+     * @throws UncheckedIOException if the process is out of file descriptors
      */
     public static VxcClient create(VxcOptions options) {
         try {
@@ -104,7 +104,8 @@ public final class VxcClient implements AutoCloseable {
     // ---- what is in the cluster ----
 
     /**
-     * No request is made. A name over {@link Limits#NAME_SIZE_MAX} throws {@link VxcException} ETOOBIG; as all below.
+     * Returns a handle for a map without sending a request. Like the other methods that return handles, it throws
+     * {@link VxcException} with ETOOBIG if the name exceeds {@link Limits#NAME_SIZE_MAX}.
      */
     public VxcMap map(String name) {
         return new VxcMap(this, Arguments.utf8(name), options.timeoutMs, false);
@@ -139,8 +140,8 @@ public final class VxcClient implements AutoCloseable {
     }
 
     /**
-     * Watches something, within the session: every change from here on is told, once and in order, also over a broken
-     * connection and a change of the primary, or the listener is told to read again.
+     * Adds a watch to the session. Every later change is delivered once and in order, even across reconnects and a
+     * change of primary. If that is impossible, {@link WatchListener#resync} is called.
      */
     public CompletionStage<Watch> watch(WatchTarget target, WatchListener listener) {
         try {
@@ -161,25 +162,26 @@ public final class VxcClient implements AutoCloseable {
     // ---- the session ----
 
     /**
-     * Opens a session, one per client. From here on writes are sequenced: they wait for its answer and then take effect
-     * exactly once. EEXISTS when there is one.
+     * Opens the client's session. Later writes wait for it, carry sequence numbers and take effect exactly once. Fails
+     * with EEXISTS if the client already has a session.
      *
-     * @param leaseMs it ends when nothing is heard of the client for so long; {@link Limits#SESSION_TIMEOUT_MS_MIN} to
-     *     {@link Limits#SESSION_TIMEOUT_MS_MAX}, 0 = the server's default
-     * @return its id
+     * @param leaseMs the session timeout: the session expires if the cluster receives nothing from the client for this
+     *     long. From {@link Limits#SESSION_TIMEOUT_MS_MIN} to {@link Limits#SESSION_TIMEOUT_MS_MAX}, or 0 for the
+     *     server's default
+     * @return the session id
      */
     public CompletionStage<Long> openSession(long leaseMs) {
         return openSession(leaseMs, options.clientName);
     }
 
-    /** The same under a name of its own, shown in the server's lists. */
+    /** Opens a session with a name, which the server shows in its listings. */
     public CompletionStage<Long> openSession(long leaseMs, String name) {
         return openSession(leaseMs, name, options.timeoutMs);
     }
 
     /**
-     * The same, given up after so many milliseconds; {@link #FOREVER}: when the client is closed. Writes wait for it
-     * meanwhile, each for its own time.
+     * Opens a named session, failing after {@code timeoutMs}. With {@link #FOREVER}, it keeps trying until the client
+     * is closed. Meanwhile, writes wait for the session, each up to its own timeout.
      */
     public CompletionStage<Long> openSession(long leaseMs, String name, long timeoutMs) {
         if (leaseMs < 0 || leaseMs > 0xffffffffL) {
@@ -189,8 +191,9 @@ public final class VxcClient implements AutoCloseable {
     }
 
     /**
-     * Goes on with a session that another client has let go. Locks that it holds stay its own, but only those that this
-     * client acquires are told as lost. ESESSION, ESECRET: it is gone, or another's.
+     * Resumes a session that another client has abandoned. The session keeps its locks, but only the loss of locks
+     * acquired through this client is reported. Fails with ESESSION if the session no longer exists, and with ESECRET
+     * if the secret is wrong.
      */
     public CompletionStage<Long> resumeSession(SessionHandle handle) {
         return wantSession(handle.session(), handle.secret(), handle.nextSequence(), handle.leaseMs(), new byte[0],
@@ -216,7 +219,7 @@ public final class VxcClient implements AutoCloseable {
         return opened;
     }
 
-    /** What it takes to go on with the session elsewhere; {@code null} when none is open. */
+    /** Returns the handle with which another client can resume the session, or {@code null} if none is open. */
     public CompletionStage<SessionHandle> sessionHandle() {
         CompletableFuture<SessionHandle> handle = new CompletableFuture<>();
         execute(nowMs -> {
@@ -228,12 +231,13 @@ public final class VxcClient implements AutoCloseable {
     }
 
     /**
-     * For whoever owns something by the session that takes time to give up, work that another one would begin: from now
-     * on {@link ClientListener#sessionDoubtful} is told so many milliseconds before the session's possible end, or with
-     * half of its time left when that is short. It is told too when the connection was closed and does not come back.
+     * Requests an earlier warning of session expiry, for applications that need time to stop work that another client
+     * would take over. From now on, {@link ClientListener#sessionDoubtful} is called {@code aheadMs} before the session
+     * could expire, but not before half of the timeout has passed. It is also called if the connection was closed and
+     * cannot be restored.
      *
-     * @param graceMs the server waits at least so long for this client when its connection was closed, if it does not
-     *     wait for the whole lease ({@link VxcOptions#closeGraceMs}): long enough to find another primary
+     * @param graceMs the minimum time that the server waits for this client after its connection closes, if it does not
+     *     wait for the whole session timeout ({@link VxcOptions#closeGraceMs}). Allow enough time to find a new primary
      */
     public void doubtAhead(long aheadMs, long graceMs) {
         if (aheadMs < 0 || graceMs < 0 || graceMs > 0xffffffffL) {
@@ -243,7 +247,7 @@ public final class VxcClient implements AutoCloseable {
         execute(nowMs -> core.doubtAhead(aheadMs, graceMs), () -> { });
     }
 
-    /** Closes it: its locks, registrations, watches and node entry are gone when the stage completes. */
+    /** Closes the session. Its locks, registrations, watches and node entry are removed when the stage completes. */
     public CompletionStage<Void> closeSession() {
         return submit(new ClientCall<>(this, new Message(Kind.SESSION_CLOSE), options.timeoutMs, false, reply -> {
             sessionEnded("the session was closed");
@@ -260,12 +264,12 @@ public final class VxcClient implements AutoCloseable {
 
     // ---- the connection ----
 
-    /** Completes when a server has answered; it need not be the primary. */
+    /** Returns a stage that completes when any server, not necessarily the primary, has responded. */
     public CompletionStage<ServerInfo> connect() {
         return submit(new ClientCall<>(this, new Message(Kind.STATUS), options.timeoutMs, false, reply -> server));
     }
 
-    /** Who was at the other end last. */
+    /** Returns the server that the client was most recently connected to. */
     public ServerInfo server() {
         return server;
     }
@@ -274,14 +278,14 @@ public final class VxcClient implements AutoCloseable {
         this.server = server;
     }
 
-    /** The local address of the last connection that stood; {@code null} before the first. */
+    /** Returns the local address of the most recent connection, or {@code null} before the first. */
     public SocketAddress localAddress() {
         return connection.localAddress();
     }
 
     // ---- the end ----
 
-    /** Closes the session, if there is one, then the client; calls under way end with ECANCELED. Always completes. */
+    /** Closes the session, if any, and then the client. Calls in flight fail with ECANCELED. Always completes. */
     public CompletionStage<Void> shutdown() {
         if (!closing.compareAndSet(false, true)) {
             return ended;
@@ -296,13 +300,15 @@ public final class VxcClient implements AutoCloseable {
         return ended;
     }
 
-    /** Ends the client at once, as if the process had ended: the session is left to its lease. Always completes. */
+    /**
+     * Closes the client immediately and leaves the session to expire, as if the process had exited. Always completes.
+     */
     public CompletionStage<Void> abandon() {
         loop.stop();
         return ended;
     }
 
-    /** {@link #shutdown}, and waits for it; on the client's executor without waiting. */
+    /** Calls {@link #shutdown} and waits for it. On the client's executor, it returns without waiting. */
     @Override
     public void close() {
         CompletionStage<Void> end = shutdown();

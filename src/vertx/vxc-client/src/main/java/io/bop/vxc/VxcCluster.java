@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The cluster itself: its members, its status, the sessions of this namespace's clients and others. */
+/** Operations on the cluster itself: members, status and client sessions. */
 public final class VxcCluster extends Handle<VxcCluster> {
     VxcCluster(VxcClient client, long timeoutMs, boolean stale) {
         super(client, null, timeoutMs, stale);
@@ -16,7 +16,7 @@ public final class VxcCluster extends Handle<VxcCluster> {
         return new VxcCluster(client, timeoutMs, stale);
     }
 
-    /** All members by id, as the primary knows them; {@link #stale}: as any of them does. */
+    /** Returns all members ordered by id, as known to the primary or, with {@link #stale}, to any node. */
     public CompletionStage<List<Member>> members() {
         return call(() -> message(Kind.MEMBER_LIST), reply -> {
             List<Member> members = new ArrayList<>();
@@ -25,7 +25,7 @@ public final class VxcCluster extends Handle<VxcCluster> {
         });
     }
 
-    /** Of the node at the other end, whatever its role: a JSON object, as {@code vxc status -o json} prints it. */
+    /** Returns the status of the connected node, whatever its role, as the JSON of {@code vxc status -o json}. */
     public CompletionStage<String> status() {
         return call(() -> message(Kind.STATUS), reply -> {
             byte[] json = reply.bytes("value");
@@ -33,18 +33,21 @@ public final class VxcCluster extends Handle<VxcCluster> {
         });
     }
 
-    /** Hands the primaryship to a member; 0 = to the best there is. Within a session or not: nothing is sent twice. */
+    /**
+     * Transfers the primary role to a member, or to the most suitable member if the id is 0. The request is never
+     * resent, even within a session.
+     */
     public CompletionStage<Void> transferPrimary(long memberId) {
         return done(() -> message(Kind.MEMBER_TRANSFER, memberId));
     }
 
-    /** All sessions, as {@link VxcMap#keys}. */
+    /** Returns all sessions, reading page by page like {@link VxcMap#keys}. */
     public CompletionStage<List<SessionInfo>> sessions() {
         return Pages.all(cursor -> page(() -> message(Kind.SESSION_LIST, cursor, 0L)),
                 entry -> SessionInfo.of(entry.value()));
     }
 
-    /** Ends a session as if its client had been silent for too long; whether there was one. */
+    /** Expires a session as if it had timed out. Returns whether it existed. */
     public CompletionStage<Boolean> expireSession(long session) {
         return truth(() -> message(Kind.SESSION_EXPIRE, session));
     }

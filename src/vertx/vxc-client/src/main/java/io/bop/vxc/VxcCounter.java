@@ -4,8 +4,8 @@ import io.bop.vxc.wire.Kind;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A counter of the cluster, of 64 bits, which wraps. One that does not exist is 0. See {@link Handle} for how calls
- * end; within a session an addition takes effect once, whatever happens to the connection.
+ * A 64-bit counter that wraps on overflow. A counter that does not exist reads as 0. Within a session, an addition
+ * takes effect exactly once, even if the connection fails. See {@link Handle} for how calls complete.
  */
 public final class VxcCounter extends Handle<VxcCounter> {
     VxcCounter(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
@@ -21,22 +21,22 @@ public final class VxcCounter extends Handle<VxcCounter> {
         return number(() -> message(Kind.COUNTER_GET, name));
     }
 
-    /** The value after. */
+    /** Adds {@code delta} atomically and returns the new value. */
     public CompletionStage<Long> addAndGet(long delta) {
         return number(() -> message(Kind.COUNTER_ADD, name, delta, false));
     }
 
-    /** The value before. */
+    /** Adds {@code delta} atomically and returns the previous value. */
     public CompletionStage<Long> getAndAdd(long delta) {
         return number(() -> message(Kind.COUNTER_ADD, name, delta, true));
     }
 
-    /** Sets the value when it is the expected one; whether it did. */
+    /** Sets the value if the current value equals {@code expected}. Returns whether it did. */
     public CompletionStage<Boolean> compareAndSet(long expected, long value) {
         return truth(() -> message(Kind.COUNTER_COMPARE_AND_SET, name, expected, value));
     }
 
-    /** Removes the counter; false when there was none. */
+    /** Removes the counter. Returns false if it did not exist. */
     public CompletionStage<Boolean> destroy() {
         return truth(() -> message(Kind.COUNTER_DESTROY, name));
     }

@@ -1,6 +1,6 @@
 package io.bop.vxc;
 
-/** The codes of the protocol. Their numbers never change meaning. Thread-safe: constants. */
+/** The error codes of the protocol. The meaning of a number never changes. */
 public enum VxcError {
     /** Invalid argument. */
     EINVAL(-1, "invalid argument"),
@@ -8,17 +8,17 @@ public enum VxcError {
     ENOMEM(-2, "out of memory"),
     /** Input/output error. */
     EIO(-3, "input/output error"),
-    /** No space. */
+    /** Out of disk space. */
     ENOSPC(-4, "no space"),
-    /** Busy. */
+    /** The operation cannot be accepted now; retry later. */
     EBUSY(-5, "busy"),
     /** Not found. */
     ENOTFOUND(-6, "not found"),
     /** Already exists. */
     EEXISTS(-7, "already exists"),
-    /** Compare failed. */
+    /** A comparison failed. */
     ECONFLICT(-8, "compare failed"),
-    /** Outcome unknown. */
+    /** The outcome is unknown: the operation may have taken effect. */
     EUNKNOWN(-9, "outcome unknown"),
     /** Timed out. */
     ETIMEOUT(-10, "timed out"),
@@ -26,15 +26,15 @@ public enum VxcError {
     ECANCELED(-11, "canceled"),
     /** Not the primary. */
     ENOTPRIMARY(-12, "not the primary"),
-    /** No quorum. */
+    /** A majority of the voters is not available. */
     ENOQUORUM(-13, "no quorum"),
     /** Session unknown or expired. */
     ESESSION(-14, "session unknown or expired"),
     /** Wrong session secret. */
     ESECRET(-15, "wrong session secret"),
-    /** Stale sequence. */
+    /** The request's sequence number is stale. */
     ESEQUENCE(-16, "stale sequence"),
-    /** Too big. */
+    /** A name, key, value or frame exceeds its size limit. */
     ETOOBIG(-17, "too big"),
     /** Malformed message. */
     EPROTO(-18, "malformed message"),
@@ -44,7 +44,7 @@ public enum VxcError {
     EKIND(-20, "unknown message kind"),
     /** Checksum mismatch. */
     ECRC(-21, "checksum mismatch"),
-    /** Damaged data. */
+    /** Corrupt data. */
     ECORRUPT(-22, "damaged data"),
     /** Data of another node or cluster. */
     EFOREIGN(-23, "data of another node or cluster"),
@@ -60,24 +60,24 @@ public enum VxcError {
     ELIMIT(-28, "limit reached"),
     /** Lock not held. */
     ENOTHELD(-29, "lock not held"),
-    /** Queued. */
+    /** The request is waiting in a queue. */
     EQUEUED(-30, "queued"),
-    /** Events no longer kept, resynchronise. */
+    /** The events are no longer available; read the data again. */
     ERESYNC(-31, "events no longer kept, resynchronise"),
     /** Not supported. */
     EUNSUPPORTED(-32, "not supported"),
-    /** Bad address. */
+    /** Invalid address. */
     EADDRESS(-33, "bad address"),
-    /** Denied: who asks is nobody there, or may not do it. */
+    /** Authentication failed, or the user lacks permission. */
     EDENIED(-34, "denied"),
-    /** A code that this client does not know: a failure. */
+    /** An error code that this client does not know. */
     EUNDEFINED(0, "unknown error");
 
     private static final VxcError[] VALUES = values();
 
-    /** The number on the wire, negative; 0 for {@link #EUNDEFINED}. */
+    /** The negative number used in the protocol, or 0 for {@link #EUNDEFINED}. */
     public final int code;
-    /** For people. */
+    /** A short human-readable description. */
     public final String text;
 
     VxcError(int code, String text) {
@@ -85,7 +85,7 @@ public enum VxcError {
         this.text = text;
     }
 
-    /** The error with that code, {@link #EUNDEFINED} when there is none. */
+    /** Returns the error with this code, or {@link #EUNDEFINED} if the code is unknown. */
     public static VxcError of(long code) {
         return code < 0 && code > -VALUES.length ? VALUES[(int) -code - 1] : EUNDEFINED;
     }

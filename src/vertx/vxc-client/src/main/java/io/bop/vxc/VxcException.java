@@ -1,11 +1,13 @@
 package io.bop.vxc;
 
 /**
- * How an operation fails: a code, a text, and whether it can have taken effect.
+ * The failure of an operation: an error code, a message, and whether the operation may have taken effect.
  *
- * <p>{@link #isUnknown()} tells the two kinds of failure apart. {@code false}: the operation has not taken effect and
- * will not. {@code true}: nobody can tell whether it took effect, wholly or not at all, or still will; it must not be
- * reported as failed. Only writes end so. No stack trace: it would show this library's thread. Thread-safe.
+ * <p>If {@link #isUnknown()} is false, the operation has not taken effect and never will. If it is true, the outcome is
+ * unknown: the operation may have taken effect, or may still do so, but never partially. Do not report it as failed.
+ * Only writes can have an unknown outcome.
+ *
+ * <p>The exception has no stack trace, which would show only this library's thread. Thread-safe.
  */
 public final class VxcException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -21,17 +23,17 @@ public final class VxcException extends RuntimeException {
         this.denied = denied;
     }
 
-    /** It has not taken effect. */
+    /** Creates an exception for an operation that has not taken effect. */
     public static VxcException failed(VxcError error, String message) {
         return new VxcException(error, message, false, error == VxcError.EDENIED);
     }
 
-    /** It may have taken effect. */
+    /** Creates an exception for an operation that may have taken effect. */
     public static VxcException unknown(VxcError error, String message) {
         return new VxcException(error, message, true, false);
     }
 
-    /** The retry of a write was denied, and the first attempt may have taken effect. The code is EUNKNOWN. */
+    /** Creates an EUNKNOWN exception for a write whose retry was denied; the first attempt may have taken effect. */
     public static VxcException deniedOnRetry(String reason) {
         return new VxcException(VxcError.EUNKNOWN, "the retry was denied (" + reason
                 + "); the first attempt may have taken effect", true, true);
@@ -41,17 +43,17 @@ public final class VxcException extends RuntimeException {
         return error;
     }
 
-    /** The message without the code in front of it. */
+    /** Returns the message without the leading error name. */
     public String text() {
         return getMessage().substring(error.name().length() + 2);
     }
 
-    /** Its number on the wire. */
+    /** Returns the numeric error code. */
     public int code() {
         return error.code;
     }
 
-    /** May the operation have taken effect, or take effect yet? */
+    /** Returns whether the operation may have taken effect, or may still do so. */
     public boolean isUnknown() {
         return unknown;
     }

@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A lock of the cluster: one holder at a time, first come first served, not reentrant, each grant with a fencing token
- * larger than all before. It belongs to the client's session ({@link VxcClient#openSession} first) and goes with it.
- * See {@link Handle} for how calls end.
+ * A distributed lock. It is exclusive, fair (first come, first served) and not reentrant. Each grant has a fencing
+ * token higher than all earlier ones. The lock belongs to the client's session, so call {@link VxcClient#openSession}
+ * first; it is released when the session closes or expires. See {@link Handle} for how calls complete.
  */
 public final class VxcLock extends Handle<VxcLock> {
-    /** Wait until the lock is granted, or the session ends. */
+    /** Waits until the lock is granted or the session is lost. */
     public static final long FOREVER = -1;
 
     VxcLock(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
@@ -25,11 +25,12 @@ public final class VxcLock extends Handle<VxcLock> {
     }
 
     /**
-     * Acquires the lock: empty when it was not granted within the wait. The server measures the wait, from when it
-     * hears of it; the call's own time limit begins behind that. A caller that gives up, by that limit or by
-     * {@code toCompletableFuture().cancel(true)}, leaves the queue, and a grant that comes all the same is given back.
+     * Acquires the lock. The result is empty if it was not granted within {@code waitMs}. The server measures the wait
+     * from when it receives the request, and the call's own timeout starts after the wait. If that timeout expires, or
+     * the caller cancels with {@code toCompletableFuture().cancel(true)}, the request leaves the queue, and a grant
+     * that arrives anyway is released.
      *
-     * @param waitMs 0 = not at all, {@link #FOREVER} = until it is granted
+     * @param waitMs how long to wait: 0 to try once, {@link #FOREVER} to wait indefinitely
      */
     public CompletionStage<Optional<HeldLock>> acquire(long waitMs) {
         if (waitMs < FOREVER) {
@@ -44,7 +45,7 @@ public final class VxcLock extends Handle<VxcLock> {
         return client.submit(new Acquire(message(Kind.LOCK_ACQUIRE, name, waitMs), limitMs));
     }
 
-    /** Who holds it and who waits; empty when nobody does. */
+    /** Returns the holder and the waiters, or an empty result if there are none. */
     public CompletionStage<Optional<LockInfo>> info() {
         return call(() -> message(Kind.LOCK_GET, name),
                 reply -> Optional.ofNullable(reply.bytes("value")).map(LockInfo::of));

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A map of the cluster: byte arrays to byte arrays, in the order of their keys. It comes into being by its first
- * write; one that does not exist is empty. Values are compared byte by byte. Times to live are in milliseconds, above
- * 0; an entry may live a little longer than its own, never shorter. See {@link Handle} for how calls end.
+ * A replicated map from byte arrays to byte arrays, ordered by key. The first write creates it, and a map that does not
+ * exist reads as empty. Values are compared byte by byte. TTLs are in milliseconds and must be positive; an entry may
+ * expire slightly late, but never early. See {@link Handle} for how calls complete.
  */
 public final class VxcMap extends Handle<VxcMap> {
     VxcMap(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
@@ -25,7 +25,7 @@ public final class VxcMap extends Handle<VxcMap> {
 
     // ---- reads ----
 
-    /** The value, {@code null} when there is none. */
+    /** Returns the value, or {@code null} if the key is absent. */
     public CompletionStage<byte[]> get(byte[] key) {
         return bytes(() -> message(Kind.MAP_GET, name, key(key)));
     }
@@ -39,55 +39,59 @@ public final class VxcMap extends Handle<VxcMap> {
     }
 
     /**
-     * A page of what {@code what} says.
+     * Returns one page of keys, values or both.
      *
-     * @param cursor {@link Page#next} of the page before, {@code null} for the first
-     * @param limitRows at most so many rows; 0 = the server's own bound, 10,000
+     * @param cursor {@link Page#next} of the previous page, or {@code null} for the first page
+     * @param limitRows the maximum number of rows, or 0 for the server's limit of 10,000
      */
     public CompletionStage<Page> scan(Rows what, byte[] cursor, int limitRows) {
         return page(() -> message(Kind.MAP_SCAN, name, what.number, cursor, (long) limitRows, 0L));
     }
 
     /**
-     * All keys, page by page; what is put or removed meanwhile may be among them or not. The time limit is per page.
+     * Returns all keys, reading page by page. Keys that are added or removed concurrently may or may not be included.
+     * The timeout applies to each page.
      */
     public CompletionStage<List<byte[]>> keys() {
         return Pages.all(cursor -> scan(Rows.KEYS, cursor, 0), Entry::key);
     }
 
-    /** All values, as {@link #keys}. */
+    /** Returns all values, reading page by page like {@link #keys}. */
     public CompletionStage<List<byte[]>> values() {
         return Pages.all(cursor -> scan(Rows.VALUES, cursor, 0), Entry::value);
     }
 
-    /** All entries, as {@link #keys}. */
+    /** Returns all entries, reading page by page like {@link #keys}. */
     public CompletionStage<List<Entry>> entries() {
         return Pages.all(cursor -> scan(Rows.ENTRIES, cursor, 0), entry -> entry);
     }
 
     // ---- writes ----
 
-    /** Sets the value and cancels a time to live. */
+    /** Sets the value and removes any TTL. */
     public CompletionStage<Void> put(byte[] key, byte[] value) {
         return done(() -> message(Kind.MAP_PUT, name, key(key), value(value), 0L, false));
     }
 
-    /** Sets the value, which goes after so many milliseconds. */
+    /** Sets the value with a TTL in milliseconds. */
     public CompletionStage<Void> put(byte[] key, byte[] value, long ttlMs) {
         return done(() -> message(Kind.MAP_PUT, name, key(key), value(value), ttl(ttlMs), false));
     }
 
-    /** As {@link #put(byte[], byte[])}; the value before, {@code null} when there was none. */
+    /** Like {@link #put(byte[], byte[])}, but returns the previous value, or {@code null} if there was none. */
     public CompletionStage<byte[]> getAndPut(byte[] key, byte[] value) {
         return bytes(() -> message(Kind.MAP_PUT, name, key(key), value(value), 0L, true));
     }
 
-    /** As {@link #put(byte[], byte[], long)}; the value before, {@code null} when there was none. */
+    /** Like {@link #put(byte[], byte[], long)}, but returns the previous value, or {@code null} if there was none. */
     public CompletionStage<byte[]> getAndPut(byte[] key, byte[] value, long ttlMs) {
         return bytes(() -> message(Kind.MAP_PUT, name, key(key), value(value), ttl(ttlMs), true));
     }
 
-    /** Puts only when the key is not there: {@code null}; else the value that is there, whose time to live goes on. */
+    /**
+     * Sets the value and returns {@code null} if the key is absent. Otherwise, returns the existing value and leaves
+     * its TTL unchanged.
+     */
     public CompletionStage<byte[]> putIfAbsent(byte[] key, byte[] value) {
         return bytes(() -> message(Kind.MAP_PUT_IF_ABSENT, name, key(key), value(value), 0L));
     }
@@ -96,22 +100,22 @@ public final class VxcMap extends Handle<VxcMap> {
         return bytes(() -> message(Kind.MAP_PUT_IF_ABSENT, name, key(key), value(value), ttl(ttlMs)));
     }
 
-    /** Removes the entry; the value before, {@code null} when there was none. */
+    /** Removes the entry. Returns the previous value, or {@code null} if there was none. */
     public CompletionStage<byte[]> remove(byte[] key) {
         return bytes(() -> message(Kind.MAP_REMOVE, name, key(key), true));
     }
 
-    /** The same, whoever does not want to know what was there. */
+    /** Removes the entry without returning the previous value. */
     public CompletionStage<Void> delete(byte[] key) {
         return done(() -> message(Kind.MAP_REMOVE, name, key(key), false));
     }
 
-    /** Removes the entry when its value is the expected one; whether it did. */
+    /** Removes the entry if its value equals {@code expected}. Returns whether it did. */
     public CompletionStage<Boolean> removeIf(byte[] key, byte[] expected) {
         return truth(() -> message(Kind.MAP_REMOVE_IF, name, key(key), value(expected)));
     }
 
-    /** Puts only when the key is there: the value before; {@code null}: it is not there and nothing was put. */
+    /** Sets the value only if the key is present. Returns the previous value, or {@code null} if nothing was set. */
     public CompletionStage<byte[]> replace(byte[] key, byte[] value) {
         return bytes(() -> message(Kind.MAP_REPLACE, name, key(key), value(value), 0L));
     }
@@ -120,7 +124,7 @@ public final class VxcMap extends Handle<VxcMap> {
         return bytes(() -> message(Kind.MAP_REPLACE, name, key(key), value(value), ttl(ttlMs)));
     }
 
-    /** Puts only when the value is the expected one; whether it did. */
+    /** Sets the value if the current value equals {@code expected}. Returns whether it did. */
     public CompletionStage<Boolean> replaceIf(byte[] key, byte[] expected, byte[] value) {
         return truth(() -> message(Kind.MAP_REPLACE_IF, name, key(key), value(expected), value(value), 0L));
     }
@@ -129,17 +133,17 @@ public final class VxcMap extends Handle<VxcMap> {
         return truth(() -> message(Kind.MAP_REPLACE_IF, name, key(key), value(expected), value(value), ttl(ttlMs)));
     }
 
-    /** Removes all entries in one step; how many there were. */
+    /** Removes all entries atomically and returns their number. */
     public CompletionStage<Long> clear() {
         return number(() -> message(Kind.MAP_CLEAR, name));
     }
 
-    /** Makes an empty map; false when it is there. */
+    /** Creates an empty map. Returns false if it already exists. */
     public CompletionStage<Boolean> create() {
         return truth(() -> message(Kind.MAP_CREATE, name));
     }
 
-    /** Removes the map with all entries; false when there was none. */
+    /** Removes the map and all its entries. Returns false if it did not exist. */
     public CompletionStage<Boolean> destroy() {
         return truth(() -> message(Kind.MAP_DESTROY, name));
     }

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The node registry of the namespace: who has joined, in which order, with what info. An entry belongs to the session
- * that joined and goes with it. See {@link Handle} for how calls end.
+ * The node registry of the namespace: the application nodes that have joined, in join order, with their info. An entry
+ * belongs to the session that joined and is removed with it. See {@link Handle} for how calls complete.
  */
 public final class VxcNodes extends Handle<VxcNodes> {
     VxcNodes(VxcClient client, long timeoutMs, boolean stale) {
@@ -25,21 +25,21 @@ public final class VxcNodes extends Handle<VxcNodes> {
         return new VxcNodes(client, timeoutMs, stale);
     }
 
-    /** Joins under this id, which moves here if it had joined elsewhere; all node ids, in join order. */
+    /** Joins under this node id, taking it over if another session has it. Returns all node ids in join order. */
     public CompletionStage<List<String>> join(String nodeId, byte[] info) {
         return join(nodeId, info, null);
     }
 
     /**
-     * The same; the map of that name is emptied in the same step when nobody had joined before.
+     * Like {@link #join(String, byte[])}, and atomically clears a map if the registry was empty.
      *
-     * @param mapToClearIfFirst {@code null} = none
+     * @param mapToClearIfFirst the name of the map, or {@code null} for none
      */
     public CompletionStage<List<String>> join(String nodeId, byte[] info, String mapToClearIfFirst) {
         return call(() -> joining(nodeId, info, mapToClearIfFirst), reply -> texts(reply.items("nodes")));
     }
 
-    /** The same, with a result to which delta events can be applied. */
+    /** Like {@link #join(String, byte[], String)}, but returns a view to which delta events can be applied. */
     public CompletionStage<NodeView> joinWithView(String nodeId, byte[] info, String mapToClearIfFirst) {
         return call(() -> joining(nodeId, info, mapToClearIfFirst),
                 reply -> new NodeView(texts(reply.items("nodes")), reply.number("index"), reply.number("epoch")));
@@ -50,7 +50,7 @@ public final class VxcNodes extends Handle<VxcNodes> {
                 mapToClearIfFirst == null ? null : name(mapToClearIfFirst));
     }
 
-    /** The current members, to which delta events can be applied. */
+    /** Returns the current nodes as a view to which delta events can be applied. */
     public CompletionStage<NodeView> view() {
         return call(() -> message(Kind.NODE_LIST), reply -> {
             List<String> ids = new ArrayList<>();
@@ -59,17 +59,17 @@ public final class VxcNodes extends Handle<VxcNodes> {
         });
     }
 
-    /** Sets the info of the node that this session joined as; at most 64 KiB. */
+    /** Sets the info of this session's node, at most 64 KiB. */
     public CompletionStage<Void> setInfo(byte[] info) {
         return done(() -> message(Kind.NODE_SET_INFO, info(info)));
     }
 
-    /** Its info; {@code null} when it is no member or has none yet. */
+    /** Returns the info of a node, or {@code null} if it has not joined or has no info yet. */
     public CompletionStage<byte[]> get(String nodeId) {
         return bytes(() -> message(Kind.NODE_GET, name(nodeId)));
     }
 
-    /** All node ids with their info, in join order. */
+    /** Returns all node ids with their info, in join order. */
     public CompletionStage<Map<String, byte[]>> list() {
         return call(() -> message(Kind.NODE_LIST), reply -> {
             Map<String, byte[]> nodes = new LinkedHashMap<>();
@@ -78,7 +78,7 @@ public final class VxcNodes extends Handle<VxcNodes> {
         });
     }
 
-    /** Takes the node's registrations away, then the node; the session stays. */
+    /** Removes the node's registrations and then the node. The session stays open. */
     public CompletionStage<Boolean> leave() {
         return truth(() -> message(Kind.NODE_LEAVE));
     }

@@ -9,8 +9,8 @@ import java.util.concurrent.Executor;
 import javax.net.ssl.SSLContext;
 
 /**
- * How a client is made. Set what differs from the defaults, then give it to {@link VxcClient#create}, which copies it.
- * Not thread-safe.
+ * The configuration of a client. Set the options that differ from the defaults and pass the object to
+ * {@link VxcClient#create}, which copies it. Not thread-safe.
  */
 public final class VxcOptions {
     String endpoints;
@@ -28,7 +28,7 @@ public final class VxcOptions {
     Executor executor;
     ClientListener listener = new ClientListener() { };
 
-    /** @param endpoints "host:port", several with commas between; one member of a cluster is enough to begin with */
+    /** @param endpoints a comma-separated list of "host:port"; one member is enough to discover the others */
     public VxcOptions(String endpoints) {
         this.endpoints = Objects.requireNonNull(endpoints, "endpoints");
     }
@@ -50,26 +50,27 @@ public final class VxcOptions {
         listener = other.listener;
     }
 
-    /** Clients of different namespaces see nothing of each other; default "", the one that all share. */
+    /** Sets the namespace. Namespaces are isolated from each other. Default: "", the default namespace. */
     public VxcOptions namespace(String namespace) {
         this.namespace = Objects.requireNonNull(namespace, "namespace");
         return this;
     }
 
-    /** Shown in the server's lists; default "vxc-client". */
+    /** Sets the name that the server shows in its listings. Default: "vxc-client". */
     public VxcOptions clientName(String name) {
         this.clientName = Objects.requireNonNull(name, "name");
         return this;
     }
 
-    /** From a call to its end, in milliseconds, where the call says nothing else; default 5000. */
+    /** Sets the timeout in milliseconds for calls that do not specify their own. Default: 5000. */
     public VxcOptions timeoutMs(long timeoutMs) {
         this.timeoutMs = positive(timeoutMs);
         return this;
     }
 
     /**
-     * At least one frame in so many milliseconds while connected, and in a third of a session's lease; default 20000.
+     * Sets the longest time in milliseconds that a connected client goes without sending a frame. With a session, it is
+     * at most a third of the session timeout. Default: 20000.
      */
     public VxcOptions pingIntervalMs(long intervalMs) {
         this.pingIntervalMs = positive(intervalMs);
@@ -77,10 +78,12 @@ public final class VxcOptions {
     }
 
     /**
-     * How long the server waits for a client whose connection was closed, before it ends the session; default 0: for
-     * the whole lease. The connections of a process that was killed are closed at once, so a short grace makes its
-     * registrations go at once. A client that lives is back within a few milliseconds, unless the network closes
-     * connections and then fails: who must be sure of its session for the whole lease (a holder of locks) sets none.
+     * Sets how long the server keeps the session after the client's connection closes. Default: 0, which means the
+     * whole session timeout.
+     *
+     * <p>The connections of a killed process close immediately, so a short grace period removes its registrations
+     * quickly. A live client reconnects within milliseconds, unless the network closes the connection and then fails. A
+     * client that relies on the full session timeout, such as a lock holder, should not set a grace period.
      */
     public VxcOptions closeGraceMs(long graceMs) {
         if (graceMs < 0 || graceMs > 0xffffffffL) {
@@ -91,9 +94,10 @@ public final class VxcOptions {
     }
 
     /**
-     * So many calls wait, in order, while {@link Limits#PENDING_MAX} are under way; at most
-     * {@link Limits#QUEUE_BYTES_MAX} bytes of them. What a call waits is taken off its time, and one whose time is over
-     * ends when its turn comes: after two times its time at the latest. Default 0: a call too many fails with EBUSY.
+     * Sets how many calls may queue, in order, while {@link Limits#PENDING_MAX} are in flight. The queue also holds at
+     * most {@link Limits#QUEUE_BYTES_MAX} bytes. Time in the queue counts toward a call's timeout. A call that times
+     * out there fails when it reaches the front, after at most twice its timeout. Default: 0, so excess calls fail with
+     * EBUSY.
      */
     public VxcOptions queueMax(int calls) {
         if (calls < 0) {
@@ -104,8 +108,8 @@ public final class VxcOptions {
     }
 
     /**
-     * Only the given endpoints are used, not those that the server names: for tools that ask certain nodes, and for
-     * clients that reach the members through forwarded ports.
+     * Connects only to the configured endpoints, never to addresses that the servers advertise. Use it for tools that
+     * query specific nodes and for clients that reach the members through forwarded ports.
      */
     public VxcOptions onlyGivenEndpoints() {
         this.onlyGiven = true;
@@ -123,11 +127,11 @@ public final class VxcOptions {
     }
 
     /**
-     * All connections are encrypted, by TLS 1.3. Default: none is.
+     * Enables TLS 1.3 for all connections. Default: plaintext.
      *
-     * @param folder with {@code ca.crt}, the authorities that nodes must be certified by, and perhaps {@code tls.crt}
-     *     and {@code tls.key}, which say who this client is. They are looked at again before each connection; files
-     *     that cannot be used then leave those before them in use, and the log says why.
+     * @param folder a directory with {@code ca.crt}, the CA certificates that verify the nodes, and optionally
+     *     {@code tls.crt} and {@code tls.key}, which authenticate this client. The files are reread before each
+     *     connection. If they are unusable then, the client logs the reason and keeps their previous contents.
      */
     public VxcOptions tls(String folder) {
         credentials.tls = path("tls", folder);
@@ -143,7 +147,7 @@ public final class VxcOptions {
         return this;
     }
 
-    /** The password is copied. Default: none. */
+    /** Sets the password of the trust store. The array is copied. Default: none. */
     public VxcOptions trustStorePassword(char[] password) {
         credentials.trustStore.password = password.clone();
         return this;
@@ -161,7 +165,7 @@ public final class VxcOptions {
         return this;
     }
 
-    /** For the store and its key. The password is copied. Default: none. */
+    /** Sets the password of the key store and its key. The array is copied. Default: none. */
     public VxcOptions keyStorePassword(char[] password) {
         credentials.keyStore.password = password.clone();
         return this;
@@ -184,8 +188,8 @@ public final class VxcOptions {
     }
 
     /**
-     * The name that the certificates of nodes must have; default {@code node.vxc.internal}. {@code address}: that of
-     * the endpoint.
+     * Sets the name that node certificates must contain. The value {@code address} stands for the host of the endpoint.
+     * Default: {@code node.vxc.internal}.
      */
     public VxcOptions tlsName(String name) {
         if (name.isEmpty() || name.chars().anyMatch(c -> c <= ' ')) {
@@ -196,8 +200,8 @@ public final class VxcOptions {
     }
 
     /**
-     * The client says who it is by the token in this file, one line. It is read again before each connection, and sent
-     * only over TLS or to loopback addresses; elsewhere all calls fail with EDENIED.
+     * Authenticates the client with the token on the first line of this file, which is reread before each connection.
+     * The token is sent only over TLS or to loopback addresses; otherwise all calls fail with EDENIED.
      */
     public VxcOptions tokenFile(String file) {
         if (TokenFile.isToken(file)) {
@@ -217,28 +221,28 @@ public final class VxcOptions {
         return this;
     }
 
-    /** How connections are made; default {@link TcpTransport}. */
+    /** Sets the transport that opens connections. Default: {@link TcpTransport}. */
     public VxcOptions transport(Transport transport) {
         this.transport = Objects.requireNonNull(transport, "transport");
         return this;
     }
 
-    /** How host names are looked up; default {@link Resolver#system}. */
+    /** Sets the resolver for host names. Default: {@link Resolver#system}. */
     public VxcOptions resolver(Resolver resolver) {
         this.resolver = Objects.requireNonNull(resolver, "resolver");
         return this;
     }
 
     /**
-     * Where stages complete and listeners run. It must run tasks one after the other, in their order. {@code
-     * Runnable::run} is the client's own I/O thread: nothing that blocks may run there. Default: one thread per client.
+     * Sets the executor on which stages complete and listeners run. It must run tasks one at a time, in order. With
+     * {@code Runnable::run}, they run on the client's I/O thread and must never block. Default: one thread per client.
      */
     public VxcOptions executor(Executor executor) {
         this.executor = Objects.requireNonNull(executor, "executor");
         return this;
     }
 
-    /** Who hears of the connection and the session. */
+    /** Sets the listener for changes of the connection and the session. */
     public VxcOptions listener(ClientListener listener) {
         this.listener = Objects.requireNonNull(listener, "listener");
         return this;

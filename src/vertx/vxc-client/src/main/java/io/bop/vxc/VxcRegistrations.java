@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Who listens on which event-bus address of the namespace. A registration belongs to the session that added it and goes
- * with it; when the stage of an addition completes, every later read sees it. See {@link Handle} for how calls end.
+ * The event bus registrations of the namespace. A registration belongs to the session that added it and is removed with
+ * it. Once an addition has completed, every later read sees it. See {@link Handle} for how calls complete.
  */
 public final class VxcRegistrations extends Handle<VxcRegistrations> {
     VxcRegistrations(VxcClient client, long timeoutMs, boolean stale) {
@@ -24,24 +24,22 @@ public final class VxcRegistrations extends Handle<VxcRegistrations> {
         return new VxcRegistrations(client, timeoutMs, stale);
     }
 
-    /** This session owns it from now on, whoever did before. */
+    /** Adds a registration. This session becomes its owner, even if another session owned it before. */
     public CompletionStage<Void> add(String address, Registration registration) {
         return done(() -> adding(address, registration));
     }
 
-    /** Whether it was there; whoever owns it. */
+    /** Removes a registration, whichever session owns it. Returns whether it existed. */
     public CompletionStage<Boolean> remove(String address, String nodeId, long seq) {
         return truth(() -> message(Kind.REGISTRATION_REMOVE, name(address), name(nodeId), seq));
     }
 
-    /** All of the address, in the order of adding. */
+    /** Returns all registrations of the address, in the order in which they were added. */
     public CompletionStage<List<Registration>> get(String address) {
         return call(() -> message(Kind.REGISTRATION_GET, name(address)), reply -> Registration.of(reply.pairs("rows")));
     }
 
-    /**
-     * The whole own set, by address: what the session has beyond it is removed, what is missing is added, in one step.
-     */
+    /** Atomically replaces all registrations of this session with the given ones, which are keyed by address. */
     public CompletionStage<Void> resync(Map<String, List<Registration>> own) {
         return done(() -> {
             List<Part> parts = new ArrayList<>();
@@ -51,16 +49,16 @@ public final class VxcRegistrations extends Handle<VxcRegistrations> {
         });
     }
 
-    /** All addresses of the namespace, as {@link VxcMap#keys}. */
+    /** Returns all addresses of the namespace, reading page by page like {@link VxcMap#keys}. */
     public CompletionStage<List<String>> addresses() {
         return Pages.all(cursor -> page(() -> message(Kind.REGISTRATION_LIST, cursor, 0L)),
                 entry -> Arguments.text(entry.key()));
     }
 
     /**
-     * As {@link VxcClient#watch}, with this handle's timeout.
+     * Adds a watch like {@link VxcClient#watch}, with this handle's timeout.
      *
-     * @param address {@code null} for all addresses
+     * @param address the address, or {@code null} for all addresses
      */
     public CompletionStage<Watch> watch(String address, WatchListener listener) {
         try {

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A set of the cluster, in the order of its values. See {@link VxcMap} for its life, {@link Handle} for how calls end.
+ * A replicated set, ordered by value. Like a {@link VxcMap}, it is created by the first write. See {@link Handle} for
+ * how calls complete.
  */
 public final class VxcSet extends Handle<VxcSet> {
     VxcSet(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
@@ -19,12 +20,12 @@ public final class VxcSet extends Handle<VxcSet> {
         return new VxcSet(client, name, timeoutMs, stale);
     }
 
-    /** Whether it is new. */
+    /** Adds the value. Returns whether it is new. */
     public CompletionStage<Boolean> add(byte[] value) {
         return truth(() -> message(Kind.SET_ADD, name, key(value)));
     }
 
-    /** Whether it was there. */
+    /** Removes the value. Returns whether it was present. */
     public CompletionStage<Boolean> remove(byte[] value) {
         return truth(() -> message(Kind.SET_REMOVE, name, key(value)));
     }
@@ -37,27 +38,27 @@ public final class VxcSet extends Handle<VxcSet> {
         return number(() -> message(Kind.SET_SIZE, name));
     }
 
-    /** A page; values are the keys of its entries. Cursor and limit as {@link VxcMap#scan}. */
+    /** Returns one page, with the values as the keys of its entries. See {@link VxcMap#scan} for the parameters. */
     public CompletionStage<Page> scan(byte[] cursor, int limitRows) {
         return page(() -> message(Kind.SET_SCAN, name, cursor, (long) limitRows, 0L));
     }
 
-    /** All values, as {@link VxcMap#keys}. */
+    /** Returns all values, reading page by page like {@link VxcMap#keys}. */
     public CompletionStage<List<byte[]>> values() {
         return Pages.all(cursor -> scan(cursor, 0), Entry::key);
     }
 
-    /** Removes all values in one step; how many there were. */
+    /** Removes all values atomically and returns their number. */
     public CompletionStage<Long> clear() {
         return number(() -> message(Kind.SET_CLEAR, name));
     }
 
-    /** Makes an empty set; false when it is there. */
+    /** Creates an empty set. Returns false if it already exists. */
     public CompletionStage<Boolean> create() {
         return truth(() -> message(Kind.SET_CREATE, name));
     }
 
-    /** Removes the set with all values; false when there was none. */
+    /** Removes the set and all its values. Returns false if it did not exist. */
     public CompletionStage<Boolean> destroy() {
         return truth(() -> message(Kind.SET_DESTROY, name));
     }

@@ -2,7 +2,7 @@ package io.bop.vxc;
 
 import java.util.concurrent.CompletionStage;
 
-/** A standing interest; until {@link #close}, or the session ends. Thread-safe. */
+/** A subscription to changes. It lasts until {@link #close} or until the session closes or expires. Thread-safe. */
 public final class Watch {
     private final VxcClient client;
     private final long id;
@@ -16,7 +16,7 @@ public final class Watch {
         return id;
     }
 
-    /** Ends it: once the stage completes nothing more is told. */
+    /** Cancels the watch. No events are delivered after the stage completes. */
     public CompletionStage<Void> close() {
         return client.unwatch(id);
     }

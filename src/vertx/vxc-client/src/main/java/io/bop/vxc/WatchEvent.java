@@ -5,14 +5,14 @@ import io.bop.vxc.wire.Message;
 import java.util.Collections;
 import java.util.List;
 
-/** Something that is watched has changed. Immutable but for the arrays, which are the listener's. */
+/** A change to a watched object. Immutable except for the arrays, which belong to the listener. */
 public final class WatchEvent {
-    /** What happened. */
+    /** The type of a change. */
     public enum Type {
-        /** Put, added, or a counter changed. */
+        /** An entry was put, a value was added, or a counter changed. */
         PUT(1),
         REMOVED(2),
-        /** Removed by its time to live. */
+        /** The entry's TTL expired. */
         EXPIRED(3),
         CLEARED(4),
         DESTROYED(5),
@@ -23,7 +23,7 @@ public final class WatchEvent {
         NODE_INFO(22),
         /** The registrations of an address: the full new list, or a {@linkplain #isDelta delta}. */
         REGISTRATIONS(-1),
-        /** A type of a later version. */
+        /** A type from a newer server version that this client does not know. */
         OTHER(-2);
 
         private final long number;
@@ -62,12 +62,12 @@ public final class WatchEvent {
         return event.kind == Kind.EVENT_MEMBERS_DELTA || event.kind == Kind.EVENT_REGISTRATIONS_DELTA;
     }
 
-    /** Place in the log. */
+    /** Returns the Raft log index of the change. */
     public long index() {
         return event.number("index");
     }
 
-    /** Place within the index. */
+    /** Returns the position of the event among those with the same index. */
     public long ordinal() {
         return event.number("ordinal");
     }
@@ -76,7 +76,7 @@ public final class WatchEvent {
         return event.number("watch");
     }
 
-    /** Of the map, set, multimap, counter or lock; the address of registrations; the node id of node events. */
+    /** Returns the name of the object, the address of a registration event, or the node id of a node event. */
     public String name() {
         switch (event.kind) {
             case EVENT_DATA:
@@ -89,14 +89,12 @@ public final class WatchEvent {
         }
     }
 
-    /** The key, or the value of a set; {@code null} where there is none. */
+    /** Returns the key, or the value for a set; {@code null} if the event has none. */
     public byte[] key() {
         return event.kind == Kind.EVENT_DATA ? event.bytes("key") : null;
     }
 
-    /**
-     * The new value, or the info of a node; {@code null} where there is none, and when it is too large for the event.
-     */
+    /** Returns the new value or the node's info; {@code null} if there is none or it is too large for the event. */
     public byte[] value() {
         switch (event.kind) {
             case EVENT_DATA:
@@ -109,7 +107,7 @@ public final class WatchEvent {
         }
     }
 
-    /** The value of a counter; for node events the epoch, which counts changes of membership. */
+    /** Returns the value of a counter or, for a node event, the epoch, which counts membership changes. */
     public long number() {
         switch (event.kind) {
             case EVENT_DATA:
@@ -122,27 +120,30 @@ public final class WatchEvent {
         }
     }
 
-    /** The fencing token of {@link Type#LOCKED}. */
+    /** Returns the fencing token of a {@link Type#LOCKED} event. */
     public long token() {
         return event.kind == Kind.EVENT_DATA ? event.number("token") : 0;
     }
 
-    /** For node events: all node ids after it, in join order; the same for everybody. Empty in a delta. */
+    /** Returns all node ids after a node event, in join order and identical for all clients. Empty in a delta. */
     public List<String> view() {
         return event.kind == Kind.EVENT_MEMBERS ? VxcNodes.texts(event.items("view")) : Collections.emptyList();
     }
 
-    /** For {@link Type#REGISTRATIONS}: the full new list. Empty in a delta. */
+    /** Returns the full new list of a {@link Type#REGISTRATIONS} event. Empty in a delta. */
     public List<Registration> registrations() {
         return registrations(Kind.EVENT_REGISTRATIONS, "registrations");
     }
 
-    /** For a delta of registrations: those that were removed, without their data. */
+    /** Returns the registrations that a delta removes, without their data. */
     public List<Registration> removed() {
         return registrations(Kind.EVENT_REGISTRATIONS_DELTA, "removed");
     }
 
-    /** For a delta of registrations. One that exists keeps its position and gets the new data; others are appended. */
+    /**
+     * Returns the registrations that a delta adds. An existing one keeps its position and gets the new data; the others
+     * are appended.
+     */
     public List<Registration> added() {
         return registrations(Kind.EVENT_REGISTRATIONS_DELTA, "added");
     }

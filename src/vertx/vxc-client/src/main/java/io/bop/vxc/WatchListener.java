@@ -1,19 +1,22 @@
 package io.bop.vxc;
 
 /**
- * Who is told of a watch's events, on the client's executor: each once, in the order of the log, in one stream with
- * replies; of several lists that one address has in quick succession the last may come alone, but no delta is
- * skipped. What a write causes is told before the write's own stage completes. Must not wait for a stage of the same
- * client.
+ * Receives the events of a watch on the client's executor, each once, in Raft log order and in order with responses. If
+ * the full registration list of an address changes several times in quick succession, only the last list may be
+ * delivered; deltas are never skipped. The events caused by a write are delivered before that write's stage completes.
+ * Methods must not block on a stage of the same client.
  */
 public interface WatchListener {
     void event(WatchEvent event);
 
-    /** Events were missed; what the state shows at this index is complete, and later events follow. Read again. */
+    /**
+     * Called when events were missed. Read the data again: the state at this index includes the missed changes, and
+     * later events follow.
+     */
     default void resync(long index) {
     }
 
-    /** The session has ended, and the watch with it. Nothing follows. */
+    /** Called when the session is lost, and the watch with it. No further calls follow. */
     default void lost(String reason) {
     }
 }

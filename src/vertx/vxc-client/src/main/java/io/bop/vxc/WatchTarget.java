@@ -6,7 +6,7 @@ import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import java.util.Objects;
 
-/** What is watched; it need not exist. Immutable. */
+/** The object to watch, which need not exist yet. Immutable. */
 public final class WatchTarget {
     private static final byte[] NO_NAME = new byte[0];
 
@@ -24,7 +24,7 @@ public final class WatchTarget {
         return new WatchTarget(1, utf8(name), null);
     }
 
-    /** Only that key. */
+    /** Watches one key of a map. */
     public static WatchTarget map(String name, byte[] key) {
         return new WatchTarget(1, utf8(name), Objects.requireNonNull(key, "key"));
     }
@@ -45,17 +45,17 @@ public final class WatchTarget {
         return new WatchTarget(5, utf8(name), null);
     }
 
-    /** Who joins, leaves, or sets its info. */
+    /** Watches nodes joining, leaving and setting their info. */
     public static WatchTarget nodes() {
         return new WatchTarget(6, NO_NAME, null);
     }
 
-    /** Registrations of all addresses. */
+    /** Watches the registrations of all addresses. */
     public static WatchTarget registrations() {
         return new WatchTarget(7, NO_NAME, null);
     }
 
-    /** Registrations of that address. */
+    /** Watches the registrations of one address. */
     public static WatchTarget registrations(String address) {
         return new WatchTarget(7, utf8(address), null);
     }

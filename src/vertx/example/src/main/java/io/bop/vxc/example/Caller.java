@@ -12,8 +12,8 @@ import io.vertx.core.shareddata.Lock;
 import java.util.function.Consumer;
 
 /**
- * Calls a {@link Greeter} of whatever instance, and counts the calls of all instances, once a second. Besides it waits
- * to become the leader: the one instance that holds the lock. The map {@code example} tells who that is.
+ * Once a second, calls the {@link Greeter} of any instance and increments a shared counter. It also waits to become the
+ * leader, which is the instance that holds the lock. The map {@code example} records the current leader.
  */
 public final class Caller extends VerticleBase {
     static final String LEADER = "leader";
@@ -44,7 +44,7 @@ public final class Caller extends VerticleBase {
                 .onSuccess(calls -> this.calls = calls);
     }
 
-    /** Until the program ends. */
+    /** Repeats the call until the program exits. */
     void callForEver() {
         leadForEver();
         rounds();
@@ -62,7 +62,7 @@ public final class Caller extends VerticleBase {
         round().onComplete(done -> vertx.setTimer(BETWEEN_ROUNDS_MS, timer -> rounds()));
     }
 
-    /** One call; what fails is told, and the next round tries again. */
+    /** Makes one call. A failure is printed, and the next round retries. */
     Future<Void> round() {
         return vertx.eventBus().<String>request(Greeter.ADDRESS, node, CALL)
                 .map(Message::body)
@@ -73,7 +73,7 @@ public final class Caller extends VerticleBase {
                 .mapEmpty();
     }
 
-    /** Completes when this instance is the leader; fails when another one has been for the whole time. */
+    /** Completes when this instance becomes the leader. Fails if another instance leads for the whole wait. */
     Future<Void> lead() {
         return vertx.sharedData().getLockWithTimeout(LEADER, leaderWaitMs).compose(this::leads);
     }

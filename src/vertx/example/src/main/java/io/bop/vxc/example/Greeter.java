@@ -3,7 +3,7 @@ package io.bop.vxc.example;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 
-/** Answers who calls. Every instance of the program has one, and the event bus takes turns with all of them. */
+/** Replies to calls. Every instance has one, and the event bus distributes the calls among them round-robin. */
 public final class Greeter extends VerticleBase {
     static final String ADDRESS = "greeter";
 

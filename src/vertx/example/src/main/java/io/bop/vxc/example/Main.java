@@ -10,13 +10,13 @@ import io.vertx.core.spi.cluster.NodeListener;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Joins the cluster, runs a {@link Greeter} and a {@link Caller}, and tells what happens. */
+/** Joins the cluster, runs a {@link Greeter} and a {@link Caller}, and prints what happens. */
 public final class Main {
     private static final int FAILED = 1;
     private static final int USAGE = 2;
     private static final int NO_SERVER = 3;
     private static final long END_S_MAX = 10;
-    private static final long LEADER_WAIT_MS = TimeUnit.DAYS.toMillis(365); // it may be a long reign
+    private static final long LEADER_WAIT_MS = TimeUnit.DAYS.toMillis(365); // effectively unlimited
     private static final long ONCE_LEADER_WAIT_MS = 500;
 
     private final BopClusterManager manager;
@@ -72,7 +72,7 @@ public final class Main {
         Future<String> deployed = vertx.deployVerticle(new Greeter(node)).compose(id -> vertx.deployVerticle(caller));
         if (once) {
             return deployed
-                    .compose(id -> caller.lead().otherwiseEmpty()) // another one leads
+                    .compose(id -> caller.lead().otherwiseEmpty()) // another instance is the leader
                     .compose(done -> caller.round())
                     .compose(done -> vertx.close());
         }
@@ -80,7 +80,7 @@ public final class Main {
         return deployed.onSuccess(id -> caller.callForEver());
     }
 
-    /** On Ctrl-C: the others hear at once that this node is gone, and its lock is free. */
+    /** Leaves on Ctrl-C, so that the other nodes are notified and the lock is released immediately. */
     private void leave(Vertx vertx) {
         try {
             vertx.close().await(END_S_MAX, TimeUnit.SECONDS);
@@ -94,7 +94,7 @@ public final class Main {
         System.out.println(node + "  " + what);
     }
 
-    /** The first letters of a node's id, as vxc node list shows it. */
+    /** The first characters of a node's id, as vxc node list shows it. */
     private static String nameOf(String id) {
         return id.substring(0, Math.min(id.length(), 8));
     }

@@ -5,11 +5,11 @@ import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 
 /**
- * One request of a caller, and who is told its outcome. Exactly one of {@link #done} and {@link #failed} is called,
- * once, on the thread that drives the {@link Core}; they must neither block nor call the core.
+ * A request and the callbacks for its outcome. Exactly one of {@link #done} and {@link #failed} is called, once, on the
+ * thread that drives the {@link Core}. They must not block or call the core.
  */
 public abstract class Call {
-    /** No deadline: its end is the session's or the client's. */
+    /** No deadline: the call lasts until it completes, the session is lost or the client closes. */
     public static final long FOREVER = -1;
 
     final Kind kind;
@@ -19,8 +19,8 @@ public abstract class Call {
     private long sequence;
 
     /**
-     * @param timeoutMs from its submission to its end, or {@link #FOREVER}
-     * @param stale a read that any node may answer from what it has applied
+     * @param timeoutMs the timeout, counted from submission, or {@link #FOREVER}
+     * @param stale whether any node may serve this read from its local state
      */
     protected Call(Message request, long timeoutMs, boolean stale) {
         this.kind = request.kind;
@@ -29,7 +29,7 @@ public abstract class Call {
         this.stale = stale;
     }
 
-    /** It succeeded with this reply; for an acquire always a LOCK_REPLY, however the outcome came. */
+    /** Called on success. For an acquire, the reply is always a LOCK_REPLY, even if the outcome arrived as an event. */
     protected abstract void done(Message reply);
 
     protected abstract void failed(VxcException failure);
@@ -39,19 +39,19 @@ public abstract class Call {
         return false;
     }
 
-    /** Bytes that it holds while it is under way. */
+    /** Returns the number of bytes that the call holds while it is in flight. */
     public int size() {
         return payload.length;
     }
 
-    /** So much of its time has passed before its submission. */
+    /** Deducts the time that the call was queued before submission from its timeout. */
     public void waited(long ms) {
         if (timeoutMs != FOREVER) {
             timeoutMs = Math.max(0, timeoutMs - ms);
         }
     }
 
-    /** Its place in the session's sequence, 0 when it is not sequenced; known once it was submitted. */
+    /** Returns the call's sequence number in the session, or 0 if it has none. Valid after submission. */
     protected long sequence() {
         return sequence;
     }

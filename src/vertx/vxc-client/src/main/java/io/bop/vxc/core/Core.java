@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * The client core: calls in, bytes out; bytes in, outcomes and notices out. No I/O, no clock; one thread. Semantics are
- * those of {@code src/client/core.h}.
+ * The client's protocol state machine. It turns calls into bytes to send, and received bytes into outcomes and
+ * notifications. It does no I/O, reads no clock and is used by one thread. Its semantics match
+ * {@code src/client/core.h}.
  *
  * <pre>
  *     DOWN ── connected ──→ HELLO ── hello_reply ──→ SESSION ── session_reply ──→ READY
@@ -24,15 +25,15 @@ import java.util.Random;
  *       └────── disconnected ─┴─────────────────────────────────────────────────────┘
  * </pre>
  *
- * <p>Calls stand in one list in the order of their submission, which is the order of their sequences. In READY they are
- * written as they come; after a break those that may be asked again go back to waiting and are written again, in order,
- * when READY is reached once more. The floor sent with each sequenced request is one less than the oldest sequence
- * without answer. A server that is not the primary is left, for the one that it names if it does. Refused requests were
- * not carried out and are asked again elsewhere, sequenced or not.
+ * <p>Calls are kept in one list in submission order, which is also the order of their sequence numbers. In READY they
+ * are sent as they arrive. After a disconnect, the calls that can be retried wait for the next READY and are resent in
+ * order. The floor in each sequenced request is one less than the oldest unanswered sequence number. The client leaves
+ * a server that is not the primary and follows its redirect, if any. Requests that such a server rejected were not
+ * executed and are retried elsewhere, whether or not they are sequenced.
  *
- * <p>An acquire that was told "queued" keeps its place (and holds the floor down) until its outcome comes: after a
- * break it is sent again and so re-attaches. When its caller gives up, it is canceled at the server; a late grant is
- * released so.
+ * <p>A queued acquire stays in the list, and holds back the floor, until its outcome arrives. After a disconnect it is
+ * resent, which reattaches it to its place in the queue. If the caller gives up, the acquire is canceled on the server,
+ * which also releases a late grant.
  */
 public final class Core {
     enum Phase { DOWN, HELLO, SESSION, READY }
@@ -80,7 +81,7 @@ public final class Core {
 
     // ---- the connection ----
 
-    /** Applies from the next connection on. */
+    /** Requests delta events, starting with the next connection. */
     public void setDeltaEvents(boolean enabled) {
         handshake.deltaEvents = enabled;
     }
@@ -98,7 +99,7 @@ public final class Core {
         connected(nowMs, NO_TOKEN);
     }
 
-    /** The same for a client that says who it is. */
+    /** Starts the handshake on a new connection, authenticating with this token. */
     public void connected(long nowMs, byte[] token) {
         in.clear();
         out.clear();
@@ -116,7 +117,7 @@ public final class Core {
         write(handshake.request(), Frame.REQUEST, handshakeId);
     }
 
-    /** Ends what cannot be asked again (unknown), keeps the rest. */
+    /** Fails the calls that cannot be retried, with an unknown outcome, and keeps the others. */
     public void disconnected(String reason, long nowMs) {
         patience.disconnected(nowMs);
         refusals.disconnected();
@@ -150,7 +151,7 @@ public final class Core {
         }
     }
 
-    /** A server refuses what this client speaks, or the client what the server does. To be said before the end. */
+    /** Records that the client and the server are incompatible. Call it before {@link #disconnected}. */
     public void refused(String reason) {
         trouble = reason;
         refused = true;
@@ -158,14 +159,14 @@ public final class Core {
 
     // ---- denied access ----
 
-    /** Whether it is the primary that has refused this client. Valid until {@link #disconnected}. */
+    /** Returns whether the primary itself has denied this client. Valid until {@link #disconnected}. */
     public boolean isDeniedByPrimary() {
         return refusals.byPrimary;
     }
 
     /**
-     * The cluster does not admit this client, and there is no connection: calls fail. The session is kept until its
-     * lease has expired.
+     * Fails the waiting calls because the cluster has denied this client and there is no connection. The session is
+     * kept until its timeout expires.
      *
      * @return the delay before the next attempt, in milliseconds
      */
@@ -205,7 +206,10 @@ public final class Core {
         return refusals.takeDenied();
     }
 
-    /** Calls wait for a connection with the new credentials. An open one ends when no outcome would become unknown. */
+    /**
+     * Lets calls wait for a connection with the new credentials. An open connection is closed once that would leave no
+     * outcome unknown.
+     */
     public void credentialsRenewed(long nowMs) {
         denial.suspend();
         if (mayWrite()) {
@@ -215,25 +219,25 @@ public final class Core {
         }
     }
 
-    /** Whether the connection is being left for {@link #credentialsRenewed}. */
+    /** Returns whether the connection is being closed because of {@link #credentialsRenewed}. */
     public boolean isRenewing() {
         return phase == Phase.READY && renewing;
     }
 
     // ---- bytes and time ----
 
-    /** Are there other servers to go to? Then silence ends a connection much sooner. */
+    /** Sets whether other servers are available. If so, an unresponsive connection is dropped much sooner. */
     public void setOthers(boolean others) {
         patience.setOthers(others);
     }
 
-    /** After how long without an answer to the hello the next connection is of no use, at most. */
+    /** Sets the maximum time that the next connection waits for the response to its hello. */
     public void setHelloMs(long ms) {
         patience.setHelloMs(ms);
     }
 
     /**
-     * Room for bytes that arrive; say {@link #received} behind it.
+     * Returns the buffer for incoming bytes. Call {@link #received} after filling it.
      *
      * @throws VxcException ENOMEM: drop the connection
      */
@@ -255,10 +259,10 @@ public final class Core {
     }
 
     /**
-     * Bytes have arrived in {@link #space}.
+     * Processes the bytes that were read into {@link #space}.
      *
-     * @throws VxcException this connection is of no use any more; ENOTPRIMARY: go to {@link #primaryAddress}, or look
-     *     for the primary elsewhere
+     * @throws VxcException if the connection must be dropped. After ENOTPRIMARY, connect to {@link #primaryAddress} or
+     *     search for the primary
      */
     public void received(long nowMs) {
         patience.heard(nowMs);
@@ -274,7 +278,7 @@ public final class Core {
         return phase != Phase.DOWN && !out.isEmpty();
     }
 
-    /** What is to be sent first: whoever sends moves the positions, then says {@link #sent}. */
+    /** Returns the next buffers to send. The sender advances their positions and then calls {@link #sent}. */
     public ByteBuffer[] output() {
         return out.parts();
     }
@@ -285,9 +289,10 @@ public final class Core {
     }
 
     /**
-     * Deadlines, retries, pings.
+     * Handles deadlines, retries and pings.
      *
-     * @throws VxcException drop the connection: ETIMEOUT, the server is silent; ENOTPRIMARY as above
+     * @throws VxcException if the connection must be dropped: ETIMEOUT if the server is unresponsive, or ENOTPRIMARY as
+     *     for {@link #received}
      */
     public void tick(long nowMs) {
         if (nextDueMs <= nowMs) {
@@ -312,7 +317,7 @@ public final class Core {
         patience.check(nowMs);
     }
 
-    /** When tick is wanted next; {@code Long.MAX_VALUE} when not. */
+    /** Returns when {@link #tick} is next due, or {@code Long.MAX_VALUE} if it is not. */
     public long dueMs() {
         patience.publish();
         long dueMs = Math.min(nextDueMs, session.wish == null ? Long.MAX_VALUE : session.wishDeadlineMs);
@@ -345,7 +350,7 @@ public final class Core {
         }
     }
 
-    /** Its caller does not want it any more: what was not sent is not; an acquire gives up its place or its lock. */
+    /** Cancels a call. An unsent request is dropped, and an acquire leaves the queue or releases its lock. */
     public void cancel(Call call, long nowMs) {
         Pending p = pending.of(call);
         if (p == null) {
@@ -387,7 +392,7 @@ public final class Core {
         };
     }
 
-    /** Ends everything: calls, and a session that is being opened. */
+    /** Fails all calls and any session that is being opened. */
     public void failAll(VxcError error, String text) {
         out.clear(); // the client may be ending for lack of memory
         for (Pending p = pending.first(), next; p != null; p = next) {
@@ -400,7 +405,7 @@ public final class Core {
 
     // ---- the session ----
 
-    /** EEXISTS when there is one. The wish is answered, or ends by its deadline. */
+    /** Opens or resumes a session by the request's deadline. Fails with EEXISTS if there already is one. */
     public void openSession(SessionWish wish, long nowMs) {
         if (session.wanted) {
             wish.failed(VxcException.failed(VxcError.EEXISTS, "the client already has a session"));
@@ -426,8 +431,8 @@ public final class Core {
     }
 
     /**
-     * From now on the doubt in the session comes so many milliseconds before its possible end, or with half of its time
-     * left when that is short; and the server waits at least so long for a client whose connection was closed.
+     * Reports the session as doubtful {@code aheadMs} before it could expire, but not before half of its timeout has
+     * passed. The server waits at least {@code graceMs} after the connection closes.
      */
     public void doubtAhead(long aheadMs, long graceMs) {
         patience.setAhead(aheadMs);
@@ -456,7 +461,7 @@ public final class Core {
         }
     }
 
-    /** The same for one whose holder has seen by the clock that it may be over. */
+    /** Gives up a lock whose holder has determined by its clock that the session may have expired. */
     public void giveUpLock(long token, long nowMs) {
         Locks.Held lock = session.locks.take(token);
         if (lock != null) {
@@ -887,17 +892,17 @@ public final class Core {
         return handshake.authenticated || session.isOpen();
     }
 
-    /** Has this server said that it is not the primary, and is left? */
+    /** Returns whether the client is leaving this server because it is not the primary. */
     public boolean isLeaving() {
         return phase == Phase.READY && leaving && !renewing;
     }
 
-    /** Is a primary being looked for, none of the servers asked last having been it? */
+    /** Returns whether the client is searching for the primary because none of the servers tried last was it. */
     public boolean isSearching() {
         return searching;
     }
 
-    /** Where the server says the primary is; "" when it is here or nobody knows. */
+    /** Returns the primary's address as reported by the server, or "" if it is this server or is unknown. */
     public String primaryAddress() {
         return primaryAddress;
     }
@@ -906,7 +911,7 @@ public final class Core {
         return server;
     }
 
-    /** Of the open session; 0 when there is none. */
+    /** Returns the id of the open session, or 0 if there is none. */
     public long sessionId() {
         return session.id;
     }
@@ -920,7 +925,7 @@ public final class Core {
         return session.secret.clone();
     }
 
-    /** Of the next sequenced request. */
+    /** Returns the sequence number of the next sequenced request. */
     public long nextSequence() {
         return session.nextSequence;
     }
@@ -929,7 +934,7 @@ public final class Core {
         return session.leaseMs;
     }
 
-    /** May the session be over by now, and what it owned be another's? Any thread. */
+    /** Returns whether the session may have expired, so that others may own what it owned. Thread-safe. */
     public boolean mayBeOver(long nowMs) {
         return patience.mayBeOver(nowMs);
     }

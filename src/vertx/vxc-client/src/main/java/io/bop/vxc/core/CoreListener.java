@@ -5,9 +5,13 @@ import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Message;
 import java.util.List;
 
-/** What the core tells beside the outcomes of calls; on the thread that drives it. Must not call the core. */
+/** Receives the core's notifications other than call outcomes, on the thread that drives it. Must not call the core. */
 public interface CoreListener {
-    /** Ready for requests. @param session its id, 0 when there is none */
+    /**
+     * The client is ready for requests.
+     *
+     * @param session the session id, or 0 if there is no session
+     */
     void connected(ServerInfo server, long session);
 
     void disconnected(String reason);
@@ -17,13 +21,13 @@ public interface CoreListener {
         // calls fail with the same reason
     }
 
-    /** The session is gone with all that it owned; {@link #lockLost} was told for each lock before. */
+    /** The session and everything it owned are lost. {@link #lockLost} has already been called for each lock. */
     void sessionLost(long session, String reason);
 
-    /** The lease may be over soon: by this client's own clock, before the server can think so. */
+    /** The session may expire soon. This is determined by the client's clock, before the server can expire it. */
     void sessionDoubtful(long session);
 
-    /** It was in doubt, and the server says that it lives. */
+    /** The server has confirmed that a doubtful session is alive. */
     default void sessionConfirmed(long session) {
         // only who acts on the doubt has something to undo
     }
@@ -33,7 +37,7 @@ public interface CoreListener {
     /** Watch events (data, members, registrations and their deltas), each once and in order. */
     void event(Message event);
 
-    /** Events up to this index were missed: what is watched is to be read again. */
+    /** Events up to this index were missed, so watched data must be read again. */
     void resync(long index);
 
     /** The addresses of all members, as the server knows them. */

@@ -4,7 +4,7 @@ import io.bop.vxc.Limits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A host, by name or number, and a port. Immutable. */
+/** A host name or IP address, and a port. Immutable. */
 public final class Endpoint {
     private static final int HOST_SIZE_MAX = 253;
     private static final int PORT_MAX = 65_535;
@@ -18,9 +18,9 @@ public final class Endpoint {
     }
 
     /**
-     * Reads "host:port", several with commas between; a version-6 address stands in brackets.
+     * Parses a comma-separated list of "host:port". An IPv6 address must be in brackets.
      *
-     * @throws IllegalArgumentException when it is something else, or more than {@link Limits#ENDPOINTS_MAX}
+     * @throws IllegalArgumentException if the list is malformed or longer than {@link Limits#ENDPOINTS_MAX}
      */
     public static List<Endpoint> parse(String text) {
         List<Endpoint> endpoints = new ArrayList<>();

@@ -7,12 +7,12 @@ import static io.bop.vxc.wire.Kind.MEMBER_TRANSFER;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Role;
 
-/** What kind of request a kind is. */
+/** Classifies request kinds. */
 public final class Operations {
     private Operations() {
     }
 
-    /** May it be asked twice? It changes nothing; nor does one checkpoint more change what the state says. */
+    /** Returns whether the request is safe to repeat because it does not change the state. Checkpoints qualify. */
     public static boolean isRead(Kind kind) {
         return kind.role == Role.READ || kind == CHECKPOINT;
     }

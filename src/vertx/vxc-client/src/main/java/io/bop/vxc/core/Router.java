@@ -11,25 +11,26 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Where to connect, and when: the endpoints that were given, the members that were learned, and what became of each
- * attempt. No I/O, no clock; one thread. The rules are those of {@code src/client/router.h}:
+ * Decides where and when to connect, based on the configured endpoints, the learned members and the outcome of each
+ * attempt. It does no I/O, reads no clock and is used by one thread. Its rules match {@code src/client/router.h}:
  *
  * <pre>
- *     at a place ── failed ──→ the next place; this one again after a growing, jittered delay
+ *     attempt ── failed ──→ next endpoint; retry this one after a growing, jittered delay
  *         │
- *         ├── refused, names another ──→ that one at once, unless it failed or refused a moment ago
- *         ├── refused ──→ the next place; this one again in 10 to 100 ms: an election may be under way
- *         ├── denied by a follower ──→ the primary that it names, or the next place: it may lag behind a new token
- *         ├── denied by the primary ──→ this place again; the caller decides when
- *         └── found ──→ all is forgotten
+ *         ├── redirected ──→ the target immediately, unless it has just failed or rejected the client
+ *         ├── not the primary ──→ next endpoint; retry this one in 10 to 100 ms, as an election may be in progress
+ *         ├── denied by a follower ──→ its primary or the next endpoint, as it may not have a new token yet
+ *         ├── denied by the primary ──→ this endpoint again; the caller decides when
+ *         └── succeeded ──→ all failures are forgotten
  * </pre>
  *
- * <p>The next place is the one whose time comes first, and of equals the one that follows in the list. So everything
- * that can be tried now is tried now, nothing is tried in a loop without a pause, and two nodes that name each other
- * lead nobody in a circle.
+ * <p>The next endpoint is the one that is due first, with ties broken by list order. As a result, every endpoint that
+ * is due is tried without delay, no endpoint is retried in a busy loop, and two nodes that redirect to each other
+ * cannot trap the client.
  *
- * <p>The given endpoints define which cluster the client belongs to. A learned address is used only if the node there
- * has the cluster id that a given endpoint reported last. When that id changes, all learned addresses are forgotten.
+ * <p>The configured endpoints define which cluster the client belongs to. A learned address is used only if its node
+ * has the cluster id that a configured endpoint last reported. When that id changes, all learned addresses are
+ * discarded.
  */
 public final class Router implements ClusterCheck {
     private static final long NEVER = -1;
@@ -57,7 +58,7 @@ public final class Router implements ClusterCheck {
     private boolean denied; // by a place, since one last admitted the client …
     private long deniedMs; // … first at this time; NEVER: by the primary
 
-    /** @param fixed nothing is learned, and a named place is followed only if it was given */
+    /** @param fixed if true, no addresses are learned, and redirects are followed only to configured endpoints */
     public Router(List<Endpoint> given, boolean fixed, Random random) {
         given.forEach(endpoint -> places.add(new Place(endpoint)));
         this.givenCount = given.size();
@@ -72,32 +73,32 @@ public final class Router implements ClusterCheck {
         return at.endpoint;
     }
 
-    /** Connect there then. */
+    /** Returns when to connect to the current endpoint. */
     public long dueMs() {
         return at.dueMs;
     }
 
-    /** Which of its addresses is to be tried first; to be taken modulo their number. */
+    /** Returns the index of the endpoint's address to try first, modulo the number of its addresses. */
     public int turn() {
         return at.turn;
     }
 
-    /** And give up after so many milliseconds; sooner if this is not the last address of the place. */
+    /** Returns the connect timeout in milliseconds. It is shorter unless this is the endpoint's last address. */
     public long connectMs(boolean isLast) {
         return patienceMs(Limits.CONNECT_MS, !isLast || hasOthers());
     }
 
-    /** The same for its name; {@code silent}: the last one that was looked up had no answer. */
+    /** Returns the timeout for resolving the host name. {@code silent} means that the previous lookup timed out. */
     public long resolveMs(boolean silent) {
         return patienceMs(silent ? Limits.RESOLVE_MS_SILENT : Limits.RESOLVE_MS, hasOthers());
     }
 
-    /** The same for the answer to the hello. */
+    /** Returns the timeout for the response to the hello. */
     public long helloMs(boolean isLast) {
         return isLast && !hasOthers() ? Long.MAX_VALUE : patienceMs(Limits.HELLO_MS, true);
     }
 
-    /** The same for the handshake of encryption, which many clients may want of a node at once. */
+    /** Returns the timeout for the TLS handshake, which many clients may start with a node concurrently. */
     public long greetMs(boolean isLast) {
         return isLast && !hasOthers() ? Limits.GREET_MS_MAX
                 : Math.min((long) Limits.GREET_MS << Math.min(at.failures, 4), Limits.GREET_MS_MAX);
@@ -113,10 +114,10 @@ public final class Router implements ClusterCheck {
     }
 
     /**
-     * Whether a denial is final: it came from the primary, or every place has been tried since and none has admitted
-     * the client. If so, the next denial begins a new round.
+     * Returns whether a denial is final: it came from the primary, or every endpoint has been tried since and none has
+     * accepted the client. If so, the next denial starts a new round.
      *
-     * @param graceMs for how long followers are asked again first
+     * @param graceMs how long denials by followers are retried first
      */
     public boolean takeFinalDenial(long nowMs, long graceMs) {
         boolean complete = denied && (deniedMs == NEVER
@@ -157,7 +158,7 @@ public final class Router implements ClusterCheck {
 
     // ---- what became of it ----
 
-    /** The place serves. */
+    /** Records that the current endpoint is serving requests. */
     public void found() {
         at.failures = 0;
         at.dueMs = 0;
@@ -166,25 +167,25 @@ public final class Router implements ClusterCheck {
         redirect.clear();
     }
 
-    /** The credentials have changed: earlier denials say nothing, and every place may be tried at once. */
+    /** Discards earlier denials because the credentials have changed. Every endpoint may be tried immediately. */
     public void credentialsRenewed() {
         denied = false;
         places.forEach(place -> place.dueMs = 0);
     }
 
-    /** The primary is here, and has refused the client. */
+    /** Records that the current endpoint is the primary and has denied the client. */
     public void deniedByPrimary() {
         found();
         denied = true;
         deniedMs = NEVER;
     }
 
-    /** Its connection ended so; {@code primary} is the address that the node named, "" when none. */
+    /** Records why the connection closed. {@code primary} is the address that the node redirected to, or "". */
     public void ended(long nowMs, VxcError why, String primary) {
         ended(nowMs, why, why.text, primary);
     }
 
-    /** The same, with the reason that {@link #unreachablePrimary} reports. */
+    /** Records why the connection closed, with the reason that {@link #unreachablePrimary} reports. */
     public void ended(long nowMs, VxcError why, String reason, String primary) {
         if (why == VxcError.EDENIED && !denied) {
             denied = true;
@@ -266,7 +267,7 @@ public final class Router implements ClusterCheck {
         }
     }
 
-    /** These are all members: what was learned before and is not among them is forgotten. */
+    /** Replaces the learned addresses with this complete list of members. */
     public void learn(List<String> addresses) {
         if (fixed) {
             return;

@@ -2,7 +2,7 @@ package io.bop.vxc.core;
 
 import io.bop.vxc.VxcException;
 
-/** A session that somebody wants opened or resumed. One of its two outcomes is told, once. */
+/** A request to open or resume a session. Exactly one of its two callbacks is called, once. */
 public abstract class SessionWish {
     final long session; // 0 = a new one
     final byte[] secret;
@@ -13,10 +13,12 @@ public abstract class SessionWish {
     final long closeGraceMs;
 
     /**
-     * @param session 0 to open one, else which to resume, with its secret and a sequence above all that were used
-     * @param leaseMs of a new one; 0 = the server's default
-     * @param timeoutMs until it is given up
-     * @param closeGraceMs how long the server waits for a client that has closed its connection; 0 = the lease
+     * @param session 0 to open a session, or the id of the session to resume, which also requires its secret and a
+     *     sequence number higher than any used in it
+     * @param leaseMs the timeout of a new session, or 0 for the server's default
+     * @param timeoutMs the timeout of this request
+     * @param closeGraceMs how long the server keeps the session after the connection closes, or 0 for the session
+     *     timeout
      */
     protected SessionWish(long session, byte[] secret, long firstSequence, long leaseMs, byte[] name, long timeoutMs,
             long closeGraceMs) {

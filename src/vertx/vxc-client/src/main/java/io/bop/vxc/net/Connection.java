@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/** The connection of a client: where to connect and when, reading, writing. One thread; it never blocks. */
+/** A client's connection: it connects, reconnects, reads and writes. It is used by one thread and never blocks. */
 public final class Connection {
     private final Core core;
     private final Router router;
@@ -56,14 +56,17 @@ public final class Connection {
         core.setOthers(router.hasOthers());
     }
 
-    /** Before the first turn. The token is sent in each hello, but never where others could read it. */
+    /**
+     * Sets the credentials; call it before the first {@link #turn}. The token is sent in each hello, but only over a
+     * private link.
+     */
     public void setCredentials(Credentials credentials) {
         this.credentials = credentials;
     }
 
     // ---- a turn ----
 
-    /** Does what can be done now: connect, read (if something may be there), look at the clock, write. */
+    /** Runs one loop iteration: connects, reads if data may be available, handles deadlines and writes. */
     public void turn(long nowMs, boolean readable) {
         if (core.isDenied()) {
             reviewDenial(nowMs);
@@ -96,7 +99,7 @@ public final class Connection {
         }
     }
 
-    /** When a turn is wanted next; {@code Long.MAX_VALUE} when not. */
+    /** Returns when {@link #turn} is next due, or {@code Long.MAX_VALUE} if it is not. */
     public long dueMs() {
         if (isOpen() && link.hasInput()) {
             return 0;
@@ -105,12 +108,12 @@ public final class Connection {
         return core.isDenied() ? Math.min(nextMs, pollMs) : nextMs;
     }
 
-    /** What to wait on; {@code null} while there is no connection. */
+    /** Returns the link to wait on, or {@code null} while there is no connection. */
     public Link link() {
         return link;
     }
 
-    /** For what to wait on it. */
+    /** Returns the selection operations to wait for. */
     public int interest() {
         return link.interest(core.hasOutput());
     }
@@ -358,7 +361,7 @@ public final class Connection {
         drop(why.error(), isDenial(why.error()) ? why.text() : why.getMessage(), nowMs);
     }
 
-    /** Closes the connection for good. */
+    /** Closes the connection permanently. */
     public void close() {
         resolving = false;
         left = 0;
@@ -390,18 +393,18 @@ public final class Connection {
 
     // ---- what else is known ----
 
-    /** Tells the router who the members are. */
+    /** Passes the addresses of the members to the router. */
     public void learn(List<String> addresses) {
         router.learn(addresses);
         core.setOthers(router.hasOthers());
     }
 
-    /** Has any server accepted a connection? */
+    /** Returns whether any server has accepted a connection. */
     public boolean wasReached() {
         return reached;
     }
 
-    /** Of the last connection that stood; {@code null} before. Any thread. */
+    /** Returns the local address of the most recent connection, or {@code null} before the first. Thread-safe. */
     public SocketAddress localAddress() {
         return localAddress;
     }

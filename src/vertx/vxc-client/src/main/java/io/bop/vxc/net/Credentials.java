@@ -21,12 +21,12 @@ public interface Credentials {
     /** The current token; {@code null} if none is configured. */
     byte[] token();
 
-    /** Why the files could not be used when they were last read; "" if they could. */
+    /** Returns why the files were unusable when they were last read, or "" if they were usable. */
     default String problem() {
         return "";
     }
 
-    /** The cluster has denied the current ones, so a replacement is held to fewer conditions. */
+    /** Records that the cluster has denied the current credentials, so a replacement is validated less strictly. */
     default void denied() {
     }
 }

@@ -7,44 +7,47 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectableChannel;
 
 /**
- * One connection, never blocking; used by one thread. A link that encrypts hands out plain bytes here; it says by
- * {@link #interest} what its greeting waits for, and by {@link #hasInput} that it holds bytes that were read already.
+ * A non-blocking connection, used by one thread. An encrypting link reads and writes plaintext through this interface.
+ * It reports what its handshake is waiting for through {@link #interest}, and buffered input through {@link #hasInput}.
  */
 public interface Link extends Closeable {
-    /** What to wait on; {@code null} for a link of a test that nobody waits on. */
+    /** Returns the channel to wait on, or {@code null} for a test link that is never selected. */
     SelectableChannel channel();
 
-    /** True once bytes may be read and written: connected, and for TLS greeted. */
+    /** Returns true once the link can be read and written: it is connected, and any TLS handshake is complete. */
     boolean finishConnect() throws IOException;
 
-    /** As {@link java.nio.channels.ReadableByteChannel#read}: -1 at the end, 0 when nothing is there. */
+    /**
+     * Reads like {@link java.nio.channels.ReadableByteChannel#read}: returns -1 at end of stream, and 0 if no data is
+     * available.
+     */
     int read(ByteBuffer to) throws IOException;
 
-    /** As {@link java.nio.channels.GatheringByteChannel#write}: 0 when nothing can be taken now. */
+    /** Writes like {@link java.nio.channels.GatheringByteChannel#write}: returns 0 if nothing can be written now. */
     long write(ByteBuffer[] parts) throws IOException;
 
     /**
-     * What to wait for on the channel: operations of {@link java.nio.channels.SelectionKey}.
+     * Returns the {@link java.nio.channels.SelectionKey} operations to wait for on the channel.
      *
-     * @param output there is something to be written
+     * @param output whether the caller has data to write
      */
     int interest(boolean output);
 
-    /** Can something be read although the channel has nothing? */
+    /** Returns whether buffered data can be read even though the channel is not readable. */
     default boolean hasInput() {
         return false;
     }
 
-    /** Is it connected, but has its encryption not been agreed upon yet? That has its own time limit. */
+    /** Returns whether the link is connected but still in its TLS handshake, which has a separate timeout. */
     default boolean isGreeting() {
         return false;
     }
 
-    /** Sends what {@link #write} has taken and kept, and what the link itself has to say, as far as it goes now. */
+    /** Sends as much as possible of the data buffered by {@link #write} and of the link's own protocol messages. */
     default void flush() throws IOException {
     }
 
-    /** May a secret be sent? Only what encrypts, or does not leave this machine, says so. */
+    /** Returns whether secrets may be sent, which is true only if the link is encrypted or local to this machine. */
     default boolean isPrivate() {
         return false;
     }
@@ -52,8 +55,8 @@ public interface Link extends Closeable {
     SocketAddress localAddress() throws IOException;
 
     /**
-     * Closes a connection whose other side is silent. If the network is cut, its end should not be told once that is
-     * whole again, for a server may take it for the end of this process.
+     * Closes a connection whose peer is unresponsive. After a network partition heals, the close should not reach the
+     * server, which could mistake it for the exit of this process.
      */
     default void abort() throws IOException {
         close();

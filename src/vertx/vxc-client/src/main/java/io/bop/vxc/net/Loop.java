@@ -11,15 +11,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The thread that drives a client's core and connection: tasks of other threads, the socket, the clock. It never blocks
- * but in its selector. Whatever ends it, every call ends too.
+ * The I/O thread of a client. It drives the core and the connection, runs tasks from other threads, and blocks only in
+ * its selector. When it exits for any reason, all calls complete.
  */
 public final class Loop {
-    /** Something to be done on the loop's thread, or told that it never will. */
+    /** A task that either runs on the loop's thread or is rejected. */
     public interface Task {
         void run(long nowMs);
 
-        /** The loop has ended; on whatever thread finds out. */
+        /** Called if the loop has exited, on whichever thread detects that. */
         void rejected();
     }
 
@@ -43,7 +43,7 @@ public final class Loop {
     private volatile boolean ended;
     private volatile Throwable failure;
 
-    /** @param onEnd runs once, on the loop's thread, when all calls have ended */
+    /** @param onEnd runs once on the loop's thread, after all calls have completed */
     public Loop(Core core, Connection connection, Runnable onEnd) throws IOException {
         this.core = core;
         this.connection = connection;
@@ -53,7 +53,7 @@ public final class Loop {
         thread.setDaemon(true);
     }
 
-    /** The clock of the cores: never goes back, and counts pauses of the process. */
+    /** Returns the time of the monotonic clock that the core uses. It advances during process pauses. */
     public static long nowMs() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
@@ -62,7 +62,7 @@ public final class Loop {
         thread.start();
     }
 
-    /** Any thread. */
+    /** Submits a task. Thread-safe. */
     public void execute(Task task) {
         tasks.add(task);
         if (ended) {
@@ -72,7 +72,7 @@ public final class Loop {
         }
     }
 
-    /** Ends the loop soon: calls under way end with ECANCELED. Any thread; again is fine. */
+    /** Asks the loop to exit. Calls in flight fail with ECANCELED. Thread-safe and idempotent. */
     public void stop() {
         stopped = true;
         wake();
@@ -90,7 +90,7 @@ public final class Loop {
         return ended;
     }
 
-    /** What ended the loop; {@code null} if it is running or was stopped. Any thread. */
+    /** Returns the error that terminated the loop, or {@code null} if it is running or was stopped. Thread-safe. */
     public Throwable failure() {
         return failure;
     }

@@ -4,9 +4,9 @@ import java.net.InetAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Looks host names up without keeping the caller waiting: a name server may take longer than any deadline. */
+/** Resolves host names asynchronously, because a name server may take longer than any deadline. */
 public interface Resolver {
-    /** The host's addresses, at least one, or why there are none. */
+    /** Returns at least one address of the host, or fails with the reason why there is none. */
     CompletionStage<InetAddress[]> resolve(String host);
 
     /**

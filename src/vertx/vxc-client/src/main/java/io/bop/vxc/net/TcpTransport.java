@@ -9,7 +9,7 @@ import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 
-/** Plain TCP. */
+/** A transport for plaintext TCP. */
 public final class TcpTransport implements Transport {
     @Override
     public Link open(InetSocketAddress address, String host) throws IOException {

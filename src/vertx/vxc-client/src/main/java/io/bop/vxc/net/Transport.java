@@ -3,13 +3,13 @@ package io.bop.vxc.net;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/** Makes connections: TCP ({@link TcpTransport}); TLS over it, or over a program's own. */
+/** Opens connections. The default is {@link TcpTransport}. TLS is layered over it, or over a custom transport. */
 public interface Transport {
     /**
-     * Begins to connect, without waiting.
+     * Starts to connect, without blocking.
      *
-     * @param address resolved
-     * @param host as it was configured: the name that a certificate must be for
+     * @param address the resolved address
+     * @param host the host as configured, which is the name to verify in a certificate
      */
     Link open(InetSocketAddress address, String host) throws IOException;
 }

@@ -12,7 +12,7 @@ public final class ClientCredentials implements Credentials {
     private final TokenFile token;
     private final List<Latest<?>> files = new ArrayList<>();
 
-    /** Either may be {@code null}. */
+    /** Either argument may be {@code null}. */
     public ClientCredentials(Tls tls, TokenFile token) {
         this.tls = tls;
         this.token = token;
@@ -24,7 +24,7 @@ public final class ClientCredentials implements Credentials {
         }
     }
 
-    /** The transport of one client: with TLS over it, if that is configured. */
+    /** Returns the transport for one client, wrapped in TLS if that is configured. */
     public Transport secure(Transport under) {
         return tls == null ? under : new TlsTransport(under, tls);
     }

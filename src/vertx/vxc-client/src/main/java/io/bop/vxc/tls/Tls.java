@@ -14,13 +14,13 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.StandardConstants;
 
 /**
- * How a client speaks TLS: with files, which are read again before each connection, or with the application's context.
- * The factory methods throw {@link IllegalArgumentException} if that cannot be used. Thread-safe.
+ * The TLS configuration of a client: either files, which are reread before each connection, or the application's
+ * SSLContext. The factory methods throw {@link IllegalArgumentException} if it is unusable. Thread-safe.
  */
 public final class Tls {
-    /** What all nodes have certificates for, wherever they are. */
+    /** The name in the certificates of all nodes, regardless of their addresses. */
     public static final String NODE_NAME = "node.vxc.internal";
-    /** In place of a name: that of the endpoint. */
+    /** A special name that stands for the host of the endpoint. */
     public static final String BY_ADDRESS = "address";
     static final String PROTOCOL = "TLSv1.3";
 
@@ -39,12 +39,12 @@ public final class Tls {
         }
     }
 
-    /** @param name that a server's certificate must have, or {@link #BY_ADDRESS}; as below */
+    /** @param name the name that a server's certificate must contain, or {@link #BY_ADDRESS}; likewise below */
     public static Tls ofDirectory(Path directory, String name) {
         return new Tls(new PemDirectory(directory), null, name);
     }
 
-    /** @param keys {@code null}: the client has no certificate */
+    /** @param keys the key store, or {@code null} if the client has no certificate */
     public static Tls ofStores(KeyStoreFile keys, KeyStoreFile trust, String name) {
         return new Tls(new KeyStores(keys, trust), null, name);
     }

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** The token by which a client says who it is, in the first line of a file. No text of this class shows any of it. */
+/** A file whose first line is the client's authentication token. No message of this class reveals the token. */
 public final class TokenFile implements Supplier<byte[]> {
     /** Bytes: a long name and its secret. */
     private static final int SIZE_MAX = 4096;
@@ -17,7 +17,7 @@ public final class TokenFile implements Supplier<byte[]> {
 
     private final Latest<byte[]> token;
 
-    /** @throws IllegalArgumentException when there is no token in it */
+    /** @throws IllegalArgumentException if the file does not contain a token */
     public TokenFile(Path file) {
         token = new Latest<>(before -> read(file, before));
     }
@@ -35,7 +35,7 @@ public final class TokenFile implements Supplier<byte[]> {
         return Arrays.equals(token, before) ? before : token;
     }
 
-    /** For who finds one where the name of its file should be. */
+    /** Returns whether the text looks like a token, to detect a token that was given in place of a file name. */
     public static boolean isToken(String text) {
         return TOKEN.matcher(text).matches();
     }
@@ -44,7 +44,7 @@ public final class TokenFile implements Supplier<byte[]> {
         return token;
     }
 
-    /** As the file has it now. */
+    /** Returns the token that the file currently contains. */
     @Override
     public byte[] get() {
         return token.get();

@@ -8,10 +8,10 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32;
 
 /**
- * A frame: 16 bytes of header, a sequence and a floor when it is SEQUENCED, and the payload.
+ * A frame: a 16-byte header, a sequence number and a floor if it is SEQUENCED, and the payload.
  *
- * <p>The checksum is CRC-32 (IEEE) of everything behind it. What is wrong with received bytes is told by a
- * {@link VxcException}; the bytes behind them cannot be trusted then. Not to be changed once made.
+ * <p>The checksum is the CRC-32 (IEEE) of everything after it. Invalid input throws a {@link VxcException}, after which
+ * the rest of the stream cannot be trusted. A frame must not be modified.
  */
 public final class Frame {
     private static final String NO_SERVER = ": the server is not vxcd, or the stream is corrupt";
@@ -33,10 +33,10 @@ public final class Frame {
     public final int flags;
     public final int kind;
     public final int requestId;
-    /** 0 when the frame is not SEQUENCED. */
+    /** The sequence number, or 0 if the frame is not SEQUENCED. */
     public final long sequence;
     public final long floor;
-    /** Of the whole frame, in bytes. */
+    /** The size of the whole frame in bytes. */
     public final int size;
     private final byte[] bytes;
     private final int payloadAt;
@@ -60,11 +60,11 @@ public final class Frame {
     }
 
     /**
-     * Cuts the next frame off the buffer, between its position and its limit; {@code null} when it is not whole yet.
-     * The frame refers to the buffer's array: read its message before the buffer changes.
+     * Consumes the next frame between the buffer's position and limit, or returns {@code null} if it is incomplete. The
+     * frame shares the buffer's array, so read its message before the buffer changes.
      *
-     * @param in has an array
-     * @throws VxcException EPROTO, ETOOBIG, ECRC or EVERSION: no frame; the buffer is as before
+     * @param in a buffer that is backed by an array
+     * @throws VxcException EPROTO, ETOOBIG, ECRC or EVERSION if the frame is invalid; the buffer is unchanged
      */
     public static Frame decode(ByteBuffer in) {
         in.order(ByteOrder.LITTLE_ENDIAN);
@@ -97,9 +97,9 @@ public final class Frame {
     }
 
     /**
-     * How many bytes the frame at the buffer's position needs to be whole, as far as is known.
+     * Returns the size of the frame at the buffer's position, as far as it is known yet.
      *
-     * @return at least {@link #HEADER_SIZE}; what {@link #decode} refuses may be anything
+     * @return at least {@link #HEADER_SIZE}; unspecified for input that {@link #decode} rejects
      */
     public static long sizeNeeded(ByteBuffer in) {
         in.order(ByteOrder.LITTLE_ENDIAN);
@@ -126,12 +126,12 @@ public final class Frame {
 
     // ---- writing ----
 
-    /** A whole frame, from its header to the end of the payload. ETOOBIG when it is over the limit. */
+    /** Encodes a whole frame, including its header. Throws ETOOBIG if it exceeds the size limit. */
     public static ByteBuffer encode(int flags, int kind, int requestId, byte[] payload) {
         return encode(flags, kind, requestId, 0, 0, payload);
     }
 
-    /** The same; with the flag SEQUENCED, sequence and floor stand before the payload. */
+    /** Encodes a whole frame. With the SEQUENCED flag, the sequence number and the floor precede the payload. */
     public static ByteBuffer encode(int flags, int kind, int requestId, long sequence, long floor, byte[] payload) {
         boolean sequenced = (flags & SEQUENCED) != 0;
         int head = sequenced ? HEADER_SIZE + SEQUENCED_SIZE : HEADER_SIZE;

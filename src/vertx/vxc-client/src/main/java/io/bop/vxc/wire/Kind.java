@@ -9,10 +9,10 @@ import static io.bop.vxc.wire.Role.WRITE;
 import java.util.Locale;
 
 /**
- * The vocabulary of the wire: number, role, usual reply and fields of each message kind.
+ * The message kinds of the protocol, each with its number, role, usual reply and fields.
  *
- * <p>A copy of {@code src/wire/message.def}, row by row; {@code KindTest} reads that file and fails, naming the
- * row, when the two differ. Thread-safe: constants.
+ * <p>This is a copy of {@code src/wire/message.def}. {@code KindTest} compares the two and reports any row that
+ * differs.
  */
 public enum Kind {
     JOIN(1, WRITE, "join_reply", "node_id:BYTES"),
@@ -265,7 +265,7 @@ public enum Kind {
     PEER_IMAGE_BYTES(323, EVENT, null, "image:U64 offset:U64 code:I64 bytes:BYTES"),
     PEER_DISK_FULL(330, EVENT, null, "free_bytes:U64");
 
-    /** Kinds below are the original protocol's, whose fields never change; from here on fields may be added. */
+    /** The first extensible kind. Lower numbers belong to the original protocol, whose fields never change. */
     public static final int EXTENSION_FIRST = 100;
 
     private static final Kind[] BY_NUMBER = byNumber();
@@ -284,7 +284,7 @@ public enum Kind {
         this.fields = Field.parse(fields);
     }
 
-    /** The kind with that number, {@code null} when there is none. */
+    /** Returns the kind with this number, or {@code null} if there is none. */
     public static Kind of(int number) {
         return number >= 0 && number < BY_NUMBER.length ? BY_NUMBER[number] : null;
     }
@@ -298,7 +298,7 @@ public enum Kind {
         return kinds;
     }
 
-    /** The kind of the usual reply, {@code null} when there is none. */
+    /** Returns the kind of the usual reply, or {@code null} if there is none. */
     public Kind reply() {
         return reply;
     }

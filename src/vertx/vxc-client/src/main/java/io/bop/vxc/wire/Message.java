@@ -6,19 +6,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * One message: a kind and the values of its fields, in the order of the wire.
+ * A message: a kind and the values of its fields, in wire order.
  *
- * <p>Encoding and decoding follow the table of {@link Kind}; nothing else knows a layout. Values are what
- * {@link FieldType} says; byte arrays are neither copied in nor out. Not to be changed once made.
+ * <p>Encoding and decoding are driven entirely by the table in {@link Kind}. {@link FieldType} defines the Java type of
+ * each value. Byte arrays are never copied. A message must not be modified.
  */
 public final class Message {
     public final Kind kind;
     final Object[] values;
 
     /**
-     * Makes a message of all its fields, in their order.
+     * Creates a message from the values of all its fields, in order.
      *
-     * @throws IllegalArgumentException for another number of values than the kind has fields
+     * @throws IllegalArgumentException if the number of values differs from the kind's number of fields
      */
     public Message(Kind kind, Object... values) {
         if (values.length != kind.fields.length) {
@@ -29,10 +29,10 @@ public final class Message {
     }
 
     /**
-     * Reads a payload. Bytes behind the last known field are passed over; fields of extensions that are missing at
-     * the end read as zero, empty or absent.
+     * Decodes a payload. Bytes after the last known field are ignored. Missing trailing fields of extensible kinds read
+     * as zero, empty or absent.
      *
-     * @throws VxcException EKIND for a kind that is not known, EPROTO for a payload that does not parse
+     * @throws VxcException EKIND for an unknown kind, EPROTO for a malformed payload
      */
     public static Message decode(int number, byte[] bytes, int offset, int size) {
         Kind kind = Kind.of(number);
@@ -42,19 +42,19 @@ public final class Message {
         return new Message(kind, new Reader(bytes, offset, size).fields(kind.fields, kind.isExtension()));
     }
 
-    /** As above, of a whole array: a record or a part. */
+    /** Decodes a whole array, such as a record or a part. */
     public static Message decode(int number, byte[] bytes) {
         return decode(number, bytes, 0, bytes.length);
     }
 
-    /** The payload. */
+    /** Returns the encoded payload. */
     public byte[] encode() {
         Writer writer = new Writer();
         writer.fields(kind.fields, values);
         return writer.toBytes();
     }
 
-    /** A number of any width; those of 64 bits that are unsigned are to be compared so. */
+    /** Returns a numeric field of any width. Compare unsigned 64-bit values as unsigned. */
     public long number(String field) {
         return (Long) values[kind.indexOf(field)];
     }
@@ -63,17 +63,17 @@ public final class Message {
         return (Boolean) values[kind.indexOf(field)];
     }
 
-    /** Bytes; {@code null} for optional ones that are absent. */
+    /** Returns a bytes field, or {@code null} for an absent optional field. */
     public byte[] bytes(String field) {
         return (byte[]) values[kind.indexOf(field)];
     }
 
-    /** Bytes read as UTF-8. */
+    /** Returns a bytes field decoded as UTF-8. */
     public String text(String field) {
         return new String(bytes(field), StandardCharsets.UTF_8);
     }
 
-    /** An optional number; {@code null} when absent. */
+    /** Returns an optional number, or {@code null} if it is absent. */
     public Long optional(String field) {
         return (Long) values[kind.indexOf(field)];
     }

@@ -1,6 +1,6 @@
 package io.bop.vxc.wire;
 
-/** Two byte strings that stand together in a list of pairs. */
+/** Two byte strings that form one element of a list of pairs. */
 public final class Pair {
     public final byte[] first;
     public final byte[] second;

@@ -1,6 +1,6 @@
 package io.bop.vxc.wire;
 
-/** A message within a list of messages: its kind's number, and its payload as it travels. */
+/** An element of a list of messages: the number of its kind and its encoded payload. */
 public final class Part {
     public final int kind;
     public final byte[] payload;

@@ -1,15 +1,15 @@
 package io.bop.vxc.wire;
 
-/** Who sends a message, or where it stands. */
+/** How a message kind is used. */
 public enum Role {
-    /** A client asks, and changes nothing. */
+    /** A client request that changes nothing. */
     READ,
-    /** A client asks for anything else. */
+    /** Any other client request. */
     WRITE,
-    /** A node answers. */
+    /** A node's response. */
     REPLY,
-    /** A node speaks unasked. */
+    /** An unsolicited message from a node. */
     EVENT,
-    /** Stands within values, rows and lists; never a frame. */
+    /** A structure within values, rows and lists, which is never sent as a frame. */
     RECORD
 }

@@ -1,9 +1,9 @@
 package io.bop.vxc.wire;
 
 /**
- * What kind 73 carries besides: state-sync operations of the original protocol, a tag and fields each.
+ * The state-sync operations of the original protocol, which kind 73 carries. Each has a tag and fields.
  *
- * <p>A copy of {@code src/wire/message.def}, compared with it by {@code KindTest}. The tag is the ordinal.
+ * <p>This is a copy of {@code src/wire/message.def}, and {@code KindTest} compares the two. The tag is the ordinal.
  */
 public enum SyncOperation {
     MAP_CREATED("map_name:BYTES"),

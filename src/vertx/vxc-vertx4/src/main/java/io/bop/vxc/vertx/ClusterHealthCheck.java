@@ -11,7 +11,7 @@ import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.ext.healthchecks.Status;
 
 /**
- * A procedure for Vert.x's health checks (vertx-health-check): is this node a member of a cluster that has its quorum?
+ * A procedure for vertx-health-check that verifies that this node is a member of a cluster that has a quorum.
  *
  * <pre>
  *     HealthChecks checks = HealthChecks.create(vertx);
@@ -22,12 +22,15 @@ public final class ClusterHealthCheck {
     private ClusterHealthCheck() {
     }
 
-    /** Answers within the second that Vert.x gives a check; with how many nodes there are, or with what is wrong. */
+    /**
+     * Creates a procedure that reports the number of nodes or the reason for failure, within the one-second timeout of
+     * Vert.x health checks.
+     */
     public static Handler<Promise<Status>> createProcedure(Vertx vertx) {
         return createProcedure(vertx, true);
     }
 
-    /** @param detailed false: the status is only up or down, without data */
+    /** @param detailed if false, the status is only up or down, without data */
     public static Handler<Promise<Status>> createProcedure(Vertx vertx, boolean detailed) {
         ClusterManager manager = ((VertxInternal) vertx).getClusterManager();
         if (!(manager instanceof BopClusterManager)) {

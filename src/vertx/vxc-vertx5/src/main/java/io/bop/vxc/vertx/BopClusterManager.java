@@ -31,28 +31,28 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /**
- * The cluster manager of vertx-cluster for Vert.x 5: a thin adapter of {@link ClusterNode}. Vert.x finds it on the
- * class path by itself, or it is given:
+ * The vertx-cluster cluster manager for Vert.x 5, a thin adapter around {@link ClusterNode}. Vert.x discovers it on the
+ * class path automatically, or you can set it explicitly:
  *
  * <pre>
  *     Vertx.builder().withClusterManager(new BopClusterManager()).buildClustered();
  * </pre>
  *
- * <p>Configuration is looked for in {@code vxc.json} on the class path, the file that {@code -Dvxc.config} names,
- * {@code VERTX_CLUSTER_ENDPOINTS}, {@code -Dvxc.endpoints} and others like them, and what the constructor was given;
- * the last one wins.
- * Thread-safe; one manager belongs to one Vert.x.
+ * <p>In order of increasing precedence, it is configured by {@code vxc.json} on the class path, the file named by
+ * {@code -Dvxc.config}, environment variables such as {@code VERTX_CLUSTER_ENDPOINTS}, system properties such as
+ * {@code -Dvxc.endpoints}, and the constructor argument. See {@link io.bop.vxc.vertx.config.VxcConfig} for the keys.
+ * Thread-safe. Each Vert.x instance needs its own manager.
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
     private Vertx vertx; // that joins next
     private RegistrationListener registrationListener; // its
 
-    /** Configured from outside alone. */
+    /** Creates a manager that is configured only by files, environment variables and system properties. */
     public BopClusterManager() {
         this(null);
     }
 
-    /** @param config wins over what is found outside; the keys are in docs/vertx.md */
+    /** @param config settings that take precedence over all other sources */
     public BopClusterManager(JsonObject config) {
         super(config);
         VertxGeneration.require(5);

@@ -3,7 +3,7 @@ package io.bop.vxc.example.quarkus;
 import io.quarkus.vertx.ConsumeEvent;
 import jakarta.enterprise.context.ApplicationScoped;
 
-/** Answers whoever asks on the event bus, in any instance. */
+/** Replies to event bus requests from any instance. */
 @ApplicationScoped
 public class Greeter {
     private final long process = ProcessHandle.current().pid();

@@ -8,8 +8,8 @@ import jakarta.inject.Inject;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Each instance asks one of all of them, shows the answer, and stays until it is ended; with the argument
- * {@code --once} it asks as often as there are instances, and ends.
+ * Sends a request to any instance, prints the reply and keeps running. With {@code --once}, it sends as many requests
+ * as there are instances and exits.
  */
 @QuarkusMain
 public class Main implements QuarkusApplication {

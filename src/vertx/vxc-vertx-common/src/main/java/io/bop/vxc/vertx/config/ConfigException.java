@@ -1,6 +1,6 @@
 package io.bop.vxc.vertx.config;
 
-/** A configuration that cannot be used: which source, which key, and what was expected. */
+/** Reports an invalid configuration: the source, the key and what was expected. */
 public final class ConfigException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 
@@ -25,12 +25,12 @@ public final class ConfigException extends IllegalArgumentException {
         return new ConfigException("unknown key \"" + key + "\" in " + source + ": " + hint, source, key, null);
     }
 
-    /** A file, a variable, a property, or the object that the program gave. */
+    /** Returns the source: a file, an environment variable, a system property or the application's JsonObject. */
     public String source() {
         return source;
     }
 
-    /** With the keys above it, as in {@code serialization.allow}; {@code null} when the source as a whole is wrong. */
+    /** Returns the full key, such as {@code serialization.allow}, or {@code null} if the whole source is invalid. */
     public String key() {
         return key;
     }

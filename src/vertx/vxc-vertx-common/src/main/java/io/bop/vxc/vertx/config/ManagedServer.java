@@ -27,18 +27,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A vxcd for development and tests. The first of a JVM that acquires a directory starts its vxcd, the last that
- * releases it stops it; those in between share it, as do those without a directory whose settings are the same. A vxcd
- * that another process runs upon the directory is used as it is, and left running. What is not released ends with
- * the JVM, unless that is killed: then the next one finds its vxcd still running.
+ * A vxcd child process for development and tests. Within a JVM, the first {@link #acquire} of a directory starts its
+ * vxcd and the last {@link #release} stops it. Callers share a vxcd if they name the same directory, or if they name
+ * none and have the same settings. A vxcd that another process runs on the directory is used as it is and left running.
+ * An unreleased vxcd is stopped when the JVM exits. If the JVM is killed, the next JVM finds the vxcd still running.
  *
- * <p>What vxcd says goes to {@code DIRECTORY.log} beside the directory. A temporary directory goes with its vxcd.
- * Thread-safe. Blocks, so it is not for event loops.
+ * <p>The server log is written to {@code DIRECTORY.log}, next to the directory. A temporary directory is deleted when
+ * its vxcd stops. Thread-safe. The methods block, so do not call them on an event loop.
  */
 public final class ManagedServer {
-    /** Milliseconds until a started vxcd is ready; it may have a long log to read. */
+    /** How long vxcd may take to become ready, in milliseconds. It may have a long Raft log to replay. */
     public static final int START_MS_MAX = 30_000;
-    /** Milliseconds until a vxcd that was asked to stop is killed, which its data survives too. */
+    /** How long vxcd may take to stop before it is killed, in milliseconds. Killing it loses no data. */
     public static final int STOP_MS_MAX = 10_000;
 
     private static final int CONNECT_MS_MAX = 1000;
@@ -84,10 +84,10 @@ public final class ManagedServer {
     }
 
     /**
-     * Starts it, or shares the one that runs. Blocks until it is ready.
+     * Starts vxcd, or shares the running one, and blocks until it is ready.
      *
-     * @throws IllegalStateException when it cannot be started, is not ready in {@link #START_MS_MAX}, or runs in this
-     *     JVM with other settings
+     * @throws IllegalStateException if it cannot be started, is not ready within {@link #START_MS_MAX}, or already runs
+     *     in this JVM with different settings
      */
     public static ManagedServer acquire(ServerConfig config) {
         Object key = config.directory() == null ? config : Paths.get(config.directory()).toAbsolutePath().normalize();
@@ -113,22 +113,22 @@ public final class ManagedServer {
         }
     }
 
-    /** Its "host:port". */
+    /** Returns the server's address as "host:port". */
     public String endpoint() {
         return endpoint;
     }
 
-    /** Where its data is. */
+    /** Returns the data directory. */
     public Path directory() {
         return directory;
     }
 
-    /** Did this JVM start it, so that it ends with the last release? */
+    /** Returns whether this JVM started the server, in which case the last release stops it. */
     public boolean isOwn() {
         return process != null;
     }
 
-    /** Gives it back, once for each {@link #acquire}. The last one blocks until it has ended. */
+    /** Releases the server; call it once for each {@link #acquire}. The last call blocks until vxcd has exited. */
     public void release() {
         synchronized (SERVERS) {
             if (users == 0) {

@@ -7,7 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 
-/** The vxcd that a {@link ManagedServer} is to start. Immutable; equal when all parts are. */
+/** The settings of a {@link ManagedServer}. Immutable; instances with the same settings are equal. */
 public final class ServerConfig {
     private final String binary;
     private final String directory;
@@ -15,10 +15,10 @@ public final class ServerConfig {
     private final List<String> arguments;
 
     /**
-     * @param binary a path, or a name that is looked up in {@code PATH}
-     * @param directory of its data; {@code null}: a temporary one
-     * @param port 0: any free one
-     * @param arguments further ones
+     * @param binary a path, or a name to look up in {@code PATH}
+     * @param directory the data directory, or {@code null} for a temporary one
+     * @param port the port, or 0 for any free port
+     * @param arguments additional arguments for vxcd
      */
     public ServerConfig(String binary, String directory, int port, List<String> arguments) {
         this.binary = Objects.requireNonNull(binary, "binary");
@@ -43,7 +43,7 @@ public final class ServerConfig {
         return binary;
     }
 
-    /** {@code null}: a temporary one. */
+    /** Returns the data directory, or {@code null} for a temporary one. */
     public String directory() {
         return directory;
     }

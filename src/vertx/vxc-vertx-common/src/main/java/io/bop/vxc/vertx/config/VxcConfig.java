@@ -29,67 +29,67 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 
 /**
- * How a cluster manager finds its cluster and behaves in it. Immutable.
+ * The configuration of a cluster manager. Immutable.
  *
- * <p>Each source overrides those before it, key by key, also within objects; an array replaces the other as a whole:
+ * <p>Each source overrides the earlier ones key by key, including within nested objects. Arrays are replaced whole.
  * <ol>
- * <li>the defaults: {@code io/bop/vxc/vertx/config/vxc-default.json} in our jar shows all keys
+ * <li>the defaults, in {@code io/bop/vxc/vertx/config/vxc-default.json} in this jar
  * <li>{@code vxc.json} on the class path
- * <li>the file that the system property {@code vxc.config} names: a path, or {@code classpath:name}
- * <li>the environment variables {@code VERTX_CLUSTER_ENDPOINTS}, {@code VERTX_CLUSTER_CLIENT_TLS}, {@code
- *     VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}, {@code VERTX_CLUSTER_NAMESPACE}
+ * <li>the file named by the system property {@code vxc.config}: a path, or {@code classpath:name}
+ * <li>the environment variables {@code VERTX_CLUSTER_ENDPOINTS}, {@code VERTX_CLUSTER_CLIENT_TLS},
+ *     {@code VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}, {@code VERTX_CLUSTER_NAMESPACE}
  * <li>the system properties {@code vxc.endpoints}, {@code vxc.tls}, {@code vxc.tlsName}, {@code vxc.token},
  *     {@code vxc.namespace}
- * <li>the object that the program gives
+ * <li>the JsonObject that the application passes
  * </ol>
- * A key that is unknown, or holds what it may not, is a {@link ConfigException}. An empty variable or property
- * counts as unset, except that an empty {@code vxc.tls} or {@code vxc.token} is an error.
+ * An unknown key or an invalid value throws a {@link ConfigException}. An empty variable or property counts as unset,
+ * except that an empty {@code vxc.tls} or {@code vxc.token} is an error.
  *
  * <table>
  * <caption>Keys</caption>
  * <tr><th>key</th><th>default</th><th>meaning</th></tr>
- * <tr><td>{@code endpoints}</td><td>127.0.0.1:7400</td><td>where nodes are: {@code "host:port,host:port"}, or an array
- *     of strings; one member is enough to begin with</td></tr>
+ * <tr><td>{@code endpoints}</td><td>127.0.0.1:7400</td><td>the vxcd nodes, as {@code "host:port,host:port"} or an array
+ *     of strings; one member is enough to discover the others</td></tr>
  * <tr><td>{@code onlyGivenEndpoints}</td><td>false</td><td>connect only to {@code endpoints}, never to the addresses
  *     that the servers advertise</td></tr>
- * <tr><td>{@code tls}</td><td>null</td><td>a folder with {@code ca.crt}, and perhaps {@code tls.crt} and {@code
- *     tls.key}: with it all connections to nodes are encrypted</td></tr>
- * <tr><td>{@code trustStore}</td><td>null</td><td>instead of {@code tls}: a PKCS #12 file with the authorities of the
- *     nodes</td></tr>
+ * <tr><td>{@code tls}</td><td>null</td><td>enables TLS: a directory with {@code ca.crt} and optionally {@code tls.crt}
+ *     and {@code tls.key}</td></tr>
+ * <tr><td>{@code trustStore}</td><td>null</td><td>instead of {@code tls}: a PKCS #12 file with the CA certificates of
+ *     the nodes</td></tr>
  * <tr><td>{@code keyStore}</td><td>null</td><td>a PKCS #12 file with the application's key and certificate; requires
  *     {@code trustStore}</td></tr>
- * <tr><td>{@code trustStorePasswordFile}, {@code keyStorePasswordFile}</td><td>null</td><td>files with their
- *     passwords</td></tr>
- * <tr><td>{@code tlsName}</td><td>node.vxc.internal</td><td>the name that nodes have certificates for; {@code address}:
- *     that of the endpoint</td></tr>
- * <tr><td>{@code token}</td><td>null</td><td>a file with the token that says which user this is</td></tr>
- * <tr><td>{@code namespace}</td><td>""</td><td>clusters in different namespaces see nothing of each other</td></tr>
- * <tr><td>{@code clientName}</td><td>vertx</td><td>shown in the server's lists</td></tr>
- * <tr><td>{@code sessionTimeoutMs}</td><td>10000</td><td>silence after which the cluster takes this member for dead;
- *     100 to 3600000</td></tr>
- * <tr><td>{@code closeGraceMs}</td><td>500</td><td>the same when the connection of this member was closed, as that of a
- *     killed process is; 0: as long as silence</td></tr>
- * <tr><td>{@code timeoutMs}</td><td>5000</td><td>from a call to its end</td></tr>
- * <tr><td>{@code joinTimeoutMs}</td><td>20000</td><td>from the start of joining to its end</td></tr>
- * <tr><td>{@code onExpired}</td><td>rejoin</td><td>what a member does that was taken for dead: {@code rejoin}, or
- *     {@code close} its Vert.x</td></tr>
- * <tr><td>{@code clusterHost}</td><td>null</td><td>where the event bus listens; null: the address by which this machine
- *     reaches the server</td></tr>
- * <tr><td>{@code clusterPublicHost}</td><td>null</td><td>where others reach the event bus, if elsewhere</td></tr>
- * <tr><td>{@code serialization.allow}</td><td>[]</td><td>classes that Java serialization may write and read besides
- *     those of the JDK: {@code com.acme.Order}, {@code com.acme.*}, {@code com.acme.**}</td></tr>
- * <tr><td>{@code serialization.maxDepth}</td><td>256</td><td>how deeply the objects in a Java-serialized value may be
- *     nested; 1 to 10000</td></tr>
- * <tr><td>{@code server}</td><td>null</td><td>a vxcd that the manager starts, for development and tests; its endpoint
- *     is used instead of {@code endpoints}</td></tr>
- * <tr><td>{@code server.binary}</td><td>vxcd</td><td>a path, or a name looked up in {@code PATH}</td></tr>
- * <tr><td>{@code server.directory}</td><td>null</td><td>of its data; null: a temporary one</td></tr>
- * <tr><td>{@code server.port}</td><td>0</td><td>0: any free one</td></tr>
- * <tr><td>{@code server.arguments}</td><td>[]</td><td>further arguments of vxcd</td></tr>
+ * <tr><td>{@code trustStorePasswordFile}, {@code keyStorePasswordFile}</td><td>null</td><td>files with the passwords of
+ *     the stores</td></tr>
+ * <tr><td>{@code tlsName}</td><td>node.vxc.internal</td><td>the name that node certificates must contain, or
+ *     {@code address} for the endpoint's host</td></tr>
+ * <tr><td>{@code token}</td><td>null</td><td>a file with the authentication token</td></tr>
+ * <tr><td>{@code namespace}</td><td>""</td><td>isolates this Vert.x cluster from those in other namespaces</td></tr>
+ * <tr><td>{@code clientName}</td><td>vertx</td><td>the name in the server's session list</td></tr>
+ * <tr><td>{@code sessionTimeoutMs}</td><td>10000</td><td>how long this node may be unresponsive before the cluster
+ *     removes it; 100 to 3600000</td></tr>
+ * <tr><td>{@code closeGraceMs}</td><td>500</td><td>the shorter timeout after this node's connection closes, for example
+ *     because it was killed; 0 means the session timeout</td></tr>
+ * <tr><td>{@code timeoutMs}</td><td>5000</td><td>the timeout of a call</td></tr>
+ * <tr><td>{@code joinTimeoutMs}</td><td>20000</td><td>the timeout for joining the cluster</td></tr>
+ * <tr><td>{@code onExpired}</td><td>rejoin</td><td>what to do after the session expires: {@code rejoin}, or
+ *     {@code close} Vert.x</td></tr>
+ * <tr><td>{@code clusterHost}</td><td>null</td><td>the host on which the event bus listens; by default, the local
+ *     address of the connection to vxcd</td></tr>
+ * <tr><td>{@code clusterPublicHost}</td><td>null</td><td>the host that the event bus advertises, if different</td></tr>
+ * <tr><td>{@code serialization.allow}</td><td>[]</td><td>additional classes that Java serialization may write and read:
+ *     {@code com.acme.Order}, {@code com.acme.*}, {@code com.acme.**}</td></tr>
+ * <tr><td>{@code serialization.maxDepth}</td><td>256</td><td>the nesting limit of a Java-serialized value; 1 to
+ *     10000</td></tr>
+ * <tr><td>{@code server}</td><td>null</td><td>starts a vxcd for development and tests, and uses it instead of
+ *     {@code endpoints}</td></tr>
+ * <tr><td>{@code server.binary}</td><td>vxcd</td><td>a path, or a name to look up in {@code PATH}</td></tr>
+ * <tr><td>{@code server.directory}</td><td>null</td><td>the data directory; temporary by default</td></tr>
+ * <tr><td>{@code server.port}</td><td>0</td><td>the port, or 0 for any free port</td></tr>
+ * <tr><td>{@code server.arguments}</td><td>[]</td><td>additional arguments for vxcd</td></tr>
  * </table>
  */
 public final class VxcConfig {
-    /** The name of the file on the class path. */
+    /** The name of the configuration file on the class path. */
     public static final String FILE = "vxc.json";
     public static final String CONFIG_PROPERTY = "vxc.config";
     public static final String ENDPOINTS_PROPERTY = "vxc.endpoints";
@@ -102,18 +102,18 @@ public final class VxcConfig {
     public static final String TOKEN_VARIABLE = "VERTX_CLUSTER_TOKEN_FILE";
     public static final String NAMESPACE_PROPERTY = "vxc.namespace";
     public static final String NAMESPACE_VARIABLE = "VERTX_CLUSTER_NAMESPACE";
-    /** Bytes of a file. */
+    /** Maximum size of a configuration file in bytes. */
     public static final int FILE_SIZE_MAX = 1 << 20;
 
     private static final String CLASSPATH = "classpath:";
     private static final String ENVIRONMENT = "the environment variable ";
     private static final String PROPERTIES = "the system property ";
 
-    /** What a member does when the cluster took it for dead. */
+    /** What a node does after its session has expired. */
     public enum OnExpired {
-        /** Comes back as a new member of the same name. */
+        /** Rejoins the cluster under the same node id. */
         REJOIN,
-        /** Closes its Vert.x. */
+        /** Closes its Vert.x instance. */
         CLOSE
     }
 
@@ -125,16 +125,16 @@ public final class VxcConfig {
     }
 
     /**
-     * From all sources.
+     * Loads the configuration from all sources.
      *
-     * @param given by the program; {@code null}: nothing
-     * @throws ConfigException when a source cannot be read or used
+     * @param given the application's settings, or {@code null}
+     * @throws ConfigException if a source is unreadable or invalid
      */
     public static VxcConfig load(JsonObject given) {
         return load(given, System::getenv, System::getProperty);
     }
 
-    /** The same with a context for TLS, which no file can express; {@code null}: none. */
+    /** Like {@link #load(JsonObject)}, with an SSLContext for TLS, which may be {@code null}. */
     public static VxcConfig load(JsonObject given, SSLContext sslContext) {
         VxcConfig config = load(given);
         config.sslContext = sslContext;
@@ -169,7 +169,7 @@ public final class VxcConfig {
         return config;
     }
 
-    /** "host:port", several with commas between. */
+    /** Returns the endpoints as a comma-separated list of "host:port". */
     public String endpoints() {
         return json.getString("endpoints");
     }
@@ -179,17 +179,17 @@ public final class VxcConfig {
         return json.getBoolean("onlyGivenEndpoints");
     }
 
-    /** The folder with the files of TLS; {@code null}: none. */
+    /** Returns the directory with the TLS files, or {@code null} if none is set. */
     public String tls() {
         return json.getString("tls");
     }
 
-    /** That certificates of nodes must have. */
+    /** Returns the name that node certificates must contain. */
     public String tlsName() {
         return json.getString("tlsName");
     }
 
-    /** The file that has it; {@code null}: none. */
+    /** Returns the path of the token file, or {@code null} if none is set. */
     public String token() {
         return json.getString("token");
     }
@@ -222,12 +222,12 @@ public final class VxcConfig {
         return json.getString("onExpired").equals("close") ? OnExpired.CLOSE : OnExpired.REJOIN;
     }
 
-    /** {@code null}: to be found. */
+    /** Returns the host on which the event bus listens, or {@code null} to detect it. */
     public String clusterHost() {
         return json.getString("clusterHost");
     }
 
-    /** {@code null}: to be found. */
+    /** Returns the host that the event bus advertises, or {@code null} to detect it. */
     public String clusterPublicHost() {
         return json.getString("clusterPublicHost");
     }
@@ -242,7 +242,7 @@ public final class VxcConfig {
         return json.getJsonObject("serialization").getInteger("maxDepth");
     }
 
-    /** {@code null}: none is to be started. */
+    /** Returns the settings of the vxcd to start, or {@code null} if none should be started. */
     public ServerConfig server() {
         JsonObject server = json.getJsonObject("server");
         return server == null ? null : ServerConfig.of(server);
@@ -280,12 +280,12 @@ public final class VxcConfig {
         return new Values(AllowList.of(serializationAllow()), serializationMaxDepth());
     }
 
-    /** All keys as they apply: a copy. */
+    /** Returns a copy of the effective configuration. */
     public JsonObject toJson() {
         return json.copy();
     }
 
-    /** The sources that said something, the strongest last. */
+    /** Returns the sources that contributed settings, in order of increasing precedence. */
     public List<String> sources() {
         return Collections.unmodifiableList(sources);
     }

@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The classes that Java serialization may write and read: value types of the JDK, and what the user adds. Bytes that
- * somebody put into a shared map cannot bring any other class to life. Arrays are judged by their elements. A class
- * needs its serializable superclasses, nested classes, enums and the classes of its fields on the list too. Immutable.
+ * The classes that Java serialization may write and read: JDK value types and those that the application adds. Data in
+ * a shared map cannot instantiate any other class. An array is allowed if its element type is. A class's serializable
+ * superclasses, nested classes, enums and field types must be on the list too. Immutable.
  */
 public final class AllowList {
     private static final Pattern CLASS_NAME = Pattern.compile("[^.\\s*\\[/;]+(\\.[^.\\s*\\[/;]+)*");
@@ -85,11 +85,11 @@ public final class AllowList {
     }
 
     /**
-     * What the JDK has, and these.
+     * Returns a list of the JDK value types and the given patterns.
      *
-     * @param patterns {@code com.acme.Order}, {@code com.acme.*} for a package, {@code com.acme.**} for it and all
-     *     below it
-     * @throws IllegalArgumentException when one is something else
+     * @param patterns {@code com.acme.Order} for a class, {@code com.acme.*} for a package, {@code com.acme.**} for a
+     *     package and its subpackages
+     * @throws IllegalArgumentException if a pattern is malformed
      */
     public static AllowList of(Collection<String> patterns) {
         AllowList list = new AllowList();
@@ -113,7 +113,7 @@ public final class AllowList {
         }
     }
 
-    /** @param className as {@link Class#getName} tells it, arrays too */
+    /** @param className a class or array name as returned by {@link Class#getName} */
     public boolean allows(String className) {
         String name = elementOf(className);
         return name.isEmpty() || classes.contains(name) || packages.contains(packageOf(name))

@@ -8,15 +8,14 @@ import io.vertx.core.shareddata.Lock;
 import java.util.function.Consumer;
 
 /**
- * A lock of the cluster, which {@code SharedData.getLock} and its like answer with: cast to it for the fencing token.
+ * A cluster-wide lock with a fencing token. Cast the result of {@code SharedData.getLock} or a related method to this
+ * class. Thread-safe.
  *
  * <pre>
  *     FencedLock lock = (FencedLock) granted;
  *     lock.lost().onSuccess(reason -&gt; stopWriting());
  *     store.write(row, lock.fencingToken()); // the store refuses tokens smaller than the largest it has seen
  * </pre>
- *
- * Thread-safe.
  */
 public final class FencedLock implements Lock {
     private final HeldLock held;
@@ -29,22 +28,22 @@ public final class FencedLock implements Lock {
         this.release = release;
     }
 
-    /** Larger with every grant of any lock of the cluster, for ever. */
+    /** Returns the fencing token, which increases with every grant of any lock in the cluster. */
     public long fencingToken() {
         return held.token();
     }
 
-    /** False once it was released or is known to be lost. True is no proof, the token is. */
+    /** Returns false once the lock is released or known to be lost. True is no guarantee; rely on the token. */
     public boolean isHeld() {
         return held.isHeld();
     }
 
-    /** Completes, with the reason, if the lock is lost before it is released. */
+    /** Returns a future that completes with the reason if the lock is lost before it is released. */
     public Future<String> lost() {
         return Future.fromCompletionStage(Stages.unwrapped(held.lost()), context);
     }
 
-    /** Gives it to whoever is next. Releasing again does nothing. */
+    /** Releases the lock to the next waiter. Calling it again has no effect. */
     @Override
     public void release() {
         release.accept(held);

@@ -3,22 +3,22 @@ package io.bop.vxc.vertx.data;
 import io.bop.vxc.WatchEvent;
 
 /**
- * What has happened to a {@link SharedMap}. Key and value are read when they are asked for, and fail with a
- * {@link ValueException} if another program wrote what is none. Thread-safe.
+ * A change to a {@link SharedMap}. The key and the value are decoded on access, which throws a {@link ValueException}
+ * if another program wrote invalid data. Thread-safe.
  */
 public final class MapChange<K, V> {
-    /** What kind of change it is. */
+    /** The type of a change. */
     public enum Type {
-        /** An entry is new, has another value, or another time to live. */
+        /** An entry was added, or its value or TTL changed. */
         PUT,
         REMOVED,
-        /** Removed by its time to live. */
+        /** The entry's TTL expired. */
         EXPIRED,
-        /** The map is empty now. */
+        /** The map was cleared. */
         CLEARED,
         /**
-         * Changes may have been missed: the node was away for longer than its session, access was revoked, or the
-         * handler was too slow. What the map shows from now on has them all.
+         * Changes may have been missed because the node's session expired, access was revoked or the handler was too
+         * slow. Reads from now on reflect all of them.
          */
         MISSED
     }
@@ -67,20 +67,20 @@ public final class MapChange<K, V> {
         return type;
     }
 
-    /** Whose entry it is; {@code null} for {@link Type#CLEARED} and {@link Type#MISSED}, which are about all. */
+    /** Returns the key, or {@code null} for {@link Type#CLEARED} and {@link Type#MISSED}, which affect all keys. */
     public K key() {
         return key == null ? null : classes.with(() -> contents.key(key));
     }
 
     /**
-     * The value that was put; {@code null} for all other types, and where key and value fill a frame so that they are
-     * not told together: {@code get} it then.
+     * Returns the value that was put, or {@code null} for other types of change. It is also {@code null} if the key and
+     * the value do not fit in one frame; call {@code get} in that case.
      */
     public V value() {
         return value == null ? null : classes.with(() -> contents.value(key, value));
     }
 
-    /** Bytes of memory, roughly. */
+    /** Returns the approximate memory size in bytes. */
     int size() {
         return SIZE + (key == null ? 0 : key.length) + (value == null ? 0 : value.length);
     }

@@ -17,9 +17,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A handler that hears of the changes of a {@link SharedMap}, on the context that asked for it, until {@link #close} or
- * the end of its Vert.x. The server's watch ends with the node's session; the next session gets a new one, and the
- * handler hears {@link MapChange.Type#MISSED}. It also hears that when the cluster refuses the new watch; see
+ * A subscription to the changes of a {@link SharedMap}. Its handler runs on the context that created the watch, until
+ * {@link #close} is called or Vert.x closes. If the node's session expires, the watch is renewed in the next session
+ * and the handler receives {@link MapChange.Type#MISSED}. It also receives that if the cluster rejects the renewal; see
  * {@link #exceptionHandler}. Thread-safe.
  */
 public final class MapWatch {
@@ -123,8 +123,9 @@ public final class MapWatch {
     }
 
     /**
-     * Sets what is called, once per interruption and on the handler's context, when the watch cannot be renewed because
-     * access was revoked (EDENIED) or a limit is reached (ELIMIT). The watch is retried until it is closed.
+     * Sets the handler to call if the watch cannot be renewed because access was revoked (EDENIED) or a limit was
+     * reached (ELIMIT). It is called once per interruption, on the watch's context. Renewal is retried until the watch
+     * is closed.
      */
     public synchronized MapWatch exceptionHandler(Handler<Throwable> receiver) {
         exceptionHandler = receiver;
@@ -136,7 +137,10 @@ public final class MapWatch {
         return closed;
     }
 
-    /** Nothing more is told once it completes; from now on, if this is called on the handler's context. */
+    /**
+     * Cancels the watch. No changes are delivered after the future completes or, if this is called on the watch's
+     * context, after it returns.
+     */
     public Future<Void> close() {
         Watch last;
         synchronized (this) {

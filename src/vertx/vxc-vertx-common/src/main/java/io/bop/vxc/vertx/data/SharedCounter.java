@@ -8,7 +8,7 @@ import io.vertx.core.shareddata.Counter;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** A counter of the cluster: linearizable, durable, and each change takes effect once. Thread-safe. */
+/** A cluster-wide counter. It is linearizable and durable, and each change takes effect exactly once. Thread-safe. */
 public final class SharedCounter implements Counter {
     private final ClusterNode node;
     private final String name;

@@ -26,11 +26,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A map of the cluster: linearizable and durable, with all of Vert.x's operations, those with a time to live included.
- * Keys are compared by their bytes, values by their state ({@link Values}). Their classes are looked for by the context
- * class loader of the thread that calls, then by that of the thread that asked for the map. Thread-safe.
+ * A linearizable, durable, cluster-wide map that implements all {@code AsyncMap} operations, including those with a
+ * TTL. Keys are compared by their bytes and values by their state; see {@link Values}. Their classes are loaded by the
+ * context class loader of the calling thread, and then by that of the thread that obtained the map. Thread-safe.
  *
- * <p>It can do more than Vert.x asks for:
+ * <p>It also supports watches, streams and TTL updates:
  *
  * <pre>
  *     vertx.sharedData().&lt;String, String&gt;getClusterWideMap("prices").map(SharedMap::of).compose(prices -&gt;
@@ -52,10 +52,10 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     }
 
     /**
-     * The same map, with all that it can do.
+     * Returns the underlying map of a Vert.x wrapper, which gives access to the additional operations.
      *
-     * @param map as {@code SharedData.getClusterWideMap} and {@code getAsyncMap} answer with it
-     * @throws IllegalArgumentException when it is one of this JVM alone, or of another cluster manager
+     * @param map a result of {@code SharedData.getClusterWideMap} or {@code getAsyncMap}
+     * @throws IllegalArgumentException if the map is local or belongs to another cluster manager
      */
     public static <K, V> SharedMap<K, V> of(AsyncMap<K, V> map) {
         // Vert.x 5 does not export the class of its wrapper from its module, but the wrapper passes keys on.
@@ -210,16 +210,16 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     // ---- times to live ----
 
     /**
-     * Lets the entry go after so many milliseconds from now, whatever it had before; its value stays as it is. Both
-     * copies of the value travel in one request: it may have half of {@link io.bop.vxc.Limits#VALUE_SIZE_MAX}.
+     * Sets the entry's TTL in milliseconds from now, replacing any earlier TTL. The value is unchanged. The request
+     * contains the value twice, so it may be at most half of {@link io.bop.vxc.Limits#VALUE_SIZE_MAX}.
      *
-     * @return false when it is not there
+     * @return false if the entry does not exist
      */
     public Future<Boolean> setTtl(K key, long ttlMs) {
         return retime(key, (map, keyBytes, value) -> map.replaceIf(keyBytes, value, value, ttlMs));
     }
 
-    /** Lets the entry stay until it is removed; otherwise as {@link #setTtl}. */
+    /** Removes the entry's TTL, so that it never expires. Otherwise like {@link #setTtl}. */
     public Future<Boolean> removeTtl(K key) {
         return retime(key, (map, keyBytes, value) -> map.replaceIf(keyBytes, value, value));
     }
@@ -250,16 +250,16 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     // ---- changes ----
 
     /**
-     * Lets the handler hear, on the caller's context, of every change of the map from when the future completes: once
-     * and in order, whoever makes it. A change by this node is told before its own future completes.
+     * Watches the map. After the future completes, the handler receives every change by any client, once and in order,
+     * on the caller's context. A change by this node is delivered before its own future completes.
      *
-     * @return what ends it; a verticle does so when it stops
+     * @return the watch, which a verticle should close when it stops
      */
     public Future<MapWatch> watch(Handler<MapChange<K, V>> handler) {
         return watch(() -> WatchTarget.map(name), classes.behindCaller(), Objects.requireNonNull(handler, "handler"));
     }
 
-    /** The same for the entry under that key. */
+    /** Watches one key, like {@link #watch(Handler)}. */
     public Future<MapWatch> watch(K key, Handler<MapChange<K, V>> handler) {
         Objects.requireNonNull(handler, "handler");
         Classes known = classes.behindCaller();

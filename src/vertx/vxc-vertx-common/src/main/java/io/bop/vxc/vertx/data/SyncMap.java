@@ -26,12 +26,12 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * The blocking view of a map of the cluster, of the same one as {@link SharedMap} under this name. Each call waits for
- * the server, so that it belongs on worker threads. Thread-safe.
+ * A blocking view of the same data as the {@link SharedMap} of the same name. Every call waits for the server, so use
+ * it on worker threads only. Thread-safe.
  *
- * <p>Operations on one key are atomic across the cluster. {@link #compute} and its relatives call their function again
- * if the entry changes before the result is stored. The collection views are live: they write through, and their
- * iterators read the map page by page and are weakly consistent. Neither keys nor values may be null.
+ * <p>Operations on one key are atomic across the cluster. {@link #compute} and related methods call their function
+ * again if the entry changes before the result is stored. The collection views are live: they write through, and their
+ * iterators read the map page by page and are weakly consistent. Keys and values must not be null.
  */
 public final class SyncMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
     private final ClusterNode node;

@@ -3,8 +3,9 @@ package io.bop.vxc.vertx.data;
 import io.vertx.core.VertxException;
 
 /**
- * A value that cannot be written into a shared map, or bytes of one that cannot be read. The message names the type or
- * the tag and, of an entry that is there, map and key. The map is as it was, unless the message says that it is done.
+ * Reports a key or value that cannot be encoded for a shared map or decoded from one. The message names the type or the
+ * type tag and, for a stored entry, the map and the key. The map is unchanged unless the message states that the write
+ * succeeded.
  */
 public final class ValueException extends VertxException {
     private static final long serialVersionUID = 1;

@@ -14,33 +14,34 @@ import java.nio.charset.Charset;
 import java.util.Arrays;
 
 /**
- * Keys and values of shared maps as bytes, readable by other languages and by {@code vxc map get}: a letter, a colon,
- * and what follows. Equal objects may have different bytes: those of a HashMap include its capacity. Conditional
- * operations therefore compare the decoded state when the bytes differ. Thread-safe.
+ * Encodes the keys and values of shared maps in a format that other languages and {@code vxc map get} can read: a
+ * one-letter type tag, a colon and the payload. Equal objects can have different encodings; for example, that of a
+ * HashMap includes its capacity. Conditional operations therefore compare the decoded state if the bytes differ.
+ * Thread-safe.
  *
  * <table>
- * <caption>The format</caption>
- * <tr><th>tag</th><th>type</th><th>what follows</th></tr>
+ * <caption>Encoding</caption>
+ * <tr><th>tag</th><th>type</th><th>payload</th></tr>
  * <tr><td>{@code s:}</td><td>String</td><td>UTF-8</td></tr>
- * <tr><td>{@code u:}</td><td>String with half a surrogate pair</td><td>UTF-16, big end first</td></tr>
- * <tr><td>{@code i:}</td><td>Integer</td><td>decimal, as in {@code -7}</td></tr>
+ * <tr><td>{@code u:}</td><td>String with an unpaired surrogate</td><td>UTF-16, big-endian</td></tr>
+ * <tr><td>{@code i:}</td><td>Integer</td><td>decimal, such as {@code -7}</td></tr>
  * <tr><td>{@code l:}</td><td>Long</td><td>decimal</td></tr>
  * <tr><td>{@code h:}</td><td>Short</td><td>decimal</td></tr>
  * <tr><td>{@code y:}</td><td>Byte</td><td>decimal</td></tr>
- * <tr><td>{@code f:}</td><td>Float</td><td>as {@link Float#toString} writes it: {@code 1.5}, {@code -0.0},
+ * <tr><td>{@code f:}</td><td>Float</td><td>the output of {@link Float#toString}: {@code 1.5}, {@code -0.0},
  *     {@code 1.0E10}, {@code NaN}, {@code -Infinity}</td></tr>
- * <tr><td>{@code d:}</td><td>Double</td><td>likewise</td></tr>
+ * <tr><td>{@code d:}</td><td>Double</td><td>the output of {@link Double#toString}</td></tr>
  * <tr><td>{@code t:}</td><td>Boolean</td><td>{@code true} or {@code false}</td></tr>
- * <tr><td>{@code c:}</td><td>Character</td><td>its UTF-16 code unit, decimal</td></tr>
- * <tr><td>{@code b:}</td><td>byte[]</td><td>the bytes</td></tr>
- * <tr><td>{@code B:}</td><td>Buffer</td><td>the bytes</td></tr>
- * <tr><td>{@code j:}</td><td>JsonObject</td><td>JSON, keys in the order of their insertion</td></tr>
+ * <tr><td>{@code c:}</td><td>Character</td><td>the UTF-16 code unit in decimal</td></tr>
+ * <tr><td>{@code b:}</td><td>byte[]</td><td>raw bytes</td></tr>
+ * <tr><td>{@code B:}</td><td>Buffer</td><td>raw bytes</td></tr>
+ * <tr><td>{@code j:}</td><td>JsonObject</td><td>JSON, with keys in insertion order</td></tr>
  * <tr><td>{@code a:}</td><td>JsonArray</td><td>JSON</td></tr>
- * <tr><td>{@code k:}</td><td>ClusterSerializable</td><td>the name of its class in UTF-8, a zero byte, and what its
- *     {@code writeToBuffer} wrote; any such class of the class path will do, if it is public and has a public
- *     constructor without parameters</td></tr>
- * <tr><td>{@code o:}</td><td>other Serializable</td><td>a stream of Java serialization, if all its classes are on the
- *     {@linkplain AllowList list}</td></tr>
+ * <tr><td>{@code k:}</td><td>ClusterSerializable</td><td>the class name in UTF-8, a zero byte and the output of
+ *     {@code writeToBuffer}. Any public class on the class path with a public no-argument constructor is
+ *     accepted</td></tr>
+ * <tr><td>{@code o:}</td><td>other Serializable</td><td>a Java serialization stream, all of whose classes must be on
+ *     the {@linkplain AllowList allow-list}</td></tr>
  * </table>
  */
 public final class Values {
@@ -48,7 +49,7 @@ public final class Values {
 
     private final JavaObjects javaObjects;
 
-    /** @param allowed what Java serialization may write and read */
+    /** @param allowed the classes that Java serialization may write and read */
     public Values(AllowList allowed) {
         this(allowed, JavaObjects.DEPTH_MAX);
     }
@@ -62,10 +63,10 @@ public final class Values {
     }
 
     /**
-     * The bytes of a key or value.
+     * Encodes a key or value.
      *
-     * @throws NullPointerException when it is null
-     * @throws ValueException when it is of no type that could be read back
+     * @throws NullPointerException if it is null
+     * @throws ValueException if it could not be decoded again
      */
     public byte[] encode(Object value) {
         if (value == null) {
@@ -82,9 +83,9 @@ public final class Values {
     }
 
     /**
-     * The key or value that these bytes are.
+     * Decodes a key or value.
      *
-     * @throws ValueException when they are none, whatever they are
+     * @throws ValueException for any input that is not a valid encoding
      */
     @SuppressWarnings("unchecked") // the caller knows what it put
     public <T> T decode(byte[] bytes) {

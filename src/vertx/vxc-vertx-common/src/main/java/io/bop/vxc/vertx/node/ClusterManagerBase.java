@@ -20,11 +20,11 @@ import java.util.concurrent.CompletionStage;
 import javax.net.ssl.SSLContext;
 
 /**
- * What the cluster managers of both generations have in common: the methods of Vert.x's SPI that did not change.
+ * The part of the cluster manager that Vert.x 4 and 5 share: the SPI methods that are the same in both.
  *
- * <p>Quarkus copies a manager that it finds on the class path into the application that it builds. It calls the getters
- * of lists, long before anything is joined, and refuses a field that is named like a property without a setter
- * ({@code nodeId}, {@code nodes}, {@code nodeInfo}, {@code active}).
+ * <p>Quarkus copies a manager that it finds on the class path into the application at build time. It calls list getters
+ * long before the manager joins, and rejects a field that is named like a property without a setter ({@code nodeId},
+ * {@code nodes}, {@code nodeInfo}, {@code active}).
  */
 public abstract class ClusterManagerBase {
     private final JsonObject given;
@@ -47,7 +47,7 @@ public abstract class ClusterManagerBase {
         givenContext = Objects.requireNonNull(sslContext, "sslContext");
     }
 
-    /** Fails when another Vert.x has joined by this manager and has not left: that one goes on. */
+    /** Joins the cluster. Fails if another Vert.x instance is using this manager; that instance is not affected. */
     protected CompletionStage<Void> join(Vertx vertx, Host host) {
         ClusterNode joining;
         synchronized (this) {
@@ -70,22 +70,23 @@ public abstract class ClusterManagerBase {
         return joined;
     }
 
-    /** A Vert.x begins to close: from now on it waits for nothing that a cluster which is away would have to answer. */
+    /** Called when Vert.x starts to close. From then on, it does not wait for an unreachable cluster. */
     protected synchronized void closing(Vertx vertx) {
         if (vertx == owner) {
             farewell.begin();
         }
     }
 
-    /** Always completes, and may be repeated. */
+    /** Leaves the cluster. Always completes, and is idempotent. */
     protected CompletionStage<Void> leave() {
         return leave(null);
     }
 
     /**
-     * Always completes, and may be repeated.
+     * Leaves the cluster. Always completes, and is idempotent.
      *
-     * @param caller whose place is given back; one that was refused has none. {@code null}: it is not known
+     * @param caller the instance that is leaving, or {@code null} if unknown. The call has no effect for an instance
+     *     whose join was rejected
      */
     protected CompletionStage<Void> leave(Vertx caller) {
         synchronized (this) {
@@ -97,7 +98,7 @@ public abstract class ClusterManagerBase {
         return farewell.leave();
     }
 
-    /** The node in the cluster, for what Vert.x does not ask for. */
+    /** Returns the cluster node, which has the operations that are not part of the Vert.x SPI. */
     public ClusterNode node() {
         ClusterNode now = node;
         if (now == null) {
@@ -106,7 +107,7 @@ public abstract class ClusterManagerBase {
         return now;
     }
 
-    /** As {@link ClusterNode#health}, but answers within the second that Vert.x' health checks have. */
+    /** Like {@link ClusterNode#health}, but completes within the one-second timeout of Vert.x health checks. */
     public CompletionStage<JsonObject> health() {
         return Stages.of(() -> new Answers(node()).health());
     }
@@ -115,7 +116,7 @@ public abstract class ClusterManagerBase {
         return node != null && node.isActive();
     }
 
-    /** The address of this host from which the cluster was reached, unless the configuration names another. */
+    /** Returns the configured host or, by default, the local address of the connection to the cluster. */
     public String clusterHost() {
         return node == null ? null : node.clusterHost();
     }
@@ -125,8 +126,8 @@ public abstract class ClusterManagerBase {
     }
 
     /**
-     * Vert.x stamps it into every message, for its life. It is made when it is first asked for: a manager may be part
-     * of an image from which many processes start.
+     * Returns the node id, which Vert.x puts in every message for as long as it runs. The id is generated on first use,
+     * because a manager may be part of a prebuilt application image from which many processes start.
      */
     public synchronized String getNodeId() {
         if (id == null) {
@@ -135,12 +136,12 @@ public abstract class ClusterManagerBase {
         return id;
     }
 
-    /** Nobody before joining. */
+    /** Returns the ids of all nodes, or an empty list before joining. */
     public List<String> getNodes() {
         return node == null ? Collections.emptyList() : node.nodes();
     }
 
-    /** One that is set before joining is told of every cluster that this manager joins. */
+    /** Adds a listener. One that is added before joining applies to every cluster that this manager joins. */
     public synchronized void nodeListener(NodeListener listener) {
         if (owner != null) {
             node.nodeListener(listener);
@@ -149,7 +150,7 @@ public abstract class ClusterManagerBase {
         }
     }
 
-    /** {@code null} before the event bus listens. */
+    /** Returns this node's info, or {@code null} before the event bus is listening. */
     public NodeInfo getNodeInfo() {
         return node == null ? null : node.info();
     }
@@ -158,7 +159,7 @@ public abstract class ClusterManagerBase {
         return node().setInfo(info).thenRun(addressCheck::begin);
     }
 
-    /** While Vert.x closes, what the cluster does not take back ends with the session. */
+    /** Removes a registration. While Vert.x is closing, one that cannot be removed disappears with the session. */
     protected CompletionStage<Void> removeRegistration(String address, RegistrationInfo registration) {
         return farewell.unlessAway(node().removeRegistration(address, registration));
     }

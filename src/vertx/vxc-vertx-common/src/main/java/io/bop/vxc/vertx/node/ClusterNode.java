@@ -40,15 +40,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * One Vert.x as a node of the cluster: what the cluster managers of both generations are thin adapters of.
+ * A Vert.x instance as a node of the cluster. The managers for Vert.x 4 and 5 are thin adapters around this class.
  *
- * <p>It lives in one session of the server. While the connection is broken the event bus goes on with the lists that it
- * has, and calls wait for their time. When the session has expired (the JVM was paused, or cut off, for longer than the
- * lease), the node comes back under the same id: session, node entry and info, HA info, own registrations; then the
- * event bus is told each list anew. What the old session held is gone: locks are told as lost.
+ * <p>The node is tied to one session. While it is disconnected, the event bus uses its cached registrations, and calls
+ * wait until their timeout. If the session expires, because the JVM was paused or partitioned for longer than the
+ * session timeout, the node rejoins under the same id. It restores the session, the node entry and info, the HA info
+ * and its own registrations, in that order, and then refreshes each list of the event bus. The locks of the old session
+ * are reported as lost.
  *
- * <p>Thread-safe; nothing blocks but {@link #syncMap maps}. Stages complete on the dispatcher, one thread that keeps
- * the order of the log.
+ * <p>Thread-safe. Only {@linkplain #syncMap sync maps} block. Stages complete on the dispatcher, a single thread that
+ * preserves Raft log order.
  */
 public final class ClusterNode {
     /** Calls of an application that registers all its addresses, or fills a map, in one go. */
@@ -86,7 +87,7 @@ public final class ClusterNode {
     private final Backoff rejoinBackoff = new Backoff();
     private volatile String obstacle; // why it cannot come back yet; null: nothing is known against it
 
-    /** @param id of the node, for as long as the Vert.x lives */
+    /** @param id the node id, which is fixed for the lifetime of the Vert.x instance */
     public ClusterNode(String id, VxcConfig config, Vertx vertx, Host host) {
         this.id = id;
         this.config = config;
@@ -107,7 +108,10 @@ public final class ClusterNode {
 
     // ---- coming and going ----
 
-    /** Fails with a text that says what to do; then, and after leaving, it cannot be joined again. */
+    /**
+     * Joins the cluster, or fails with a message that suggests a remedy. A node cannot join again after a failure or
+     * after leaving.
+     */
     public CompletionStage<Void> join() {
         if (!state.compareAndSet(State.NEW, State.JOINING)) {
             return Stages.failed(new VertxException("cannot join the cluster: node " + id + " is already in state "
@@ -321,7 +325,10 @@ public final class ClusterNode {
         }
     }
 
-    /** Gives everything back in one step. Always completes, and may be repeated, also while the node joins. */
+    /**
+     * Atomically releases everything that the node owns. Always completes, is idempotent, and may be called during a
+     * join.
+     */
     public CompletionStage<Void> leave() {
         boolean first = state.getAndSet(State.LEFT) != State.LEFT;
         VxcClient own = client;
@@ -348,7 +355,8 @@ public final class ClusterNode {
     }
 
     /**
-     * What is configured, else the address from which this program reaches the cluster; {@code null} before it does.
+     * Returns the configured host or, by default, the local address of the connection to the cluster, which is
+     * {@code null} before the first connection.
      */
     public String clusterHost() {
         if (config.clusterHost() != null) {
@@ -392,8 +400,8 @@ public final class ClusterNode {
     }
 
     /**
-     * Is all well? It is when the primary, with a majority behind it, says within the time of a call that this node is
-     * a member. For people: the nodes, and who was asked.
+     * Succeeds if the primary, backed by a quorum, confirms within the call timeout that this node is a member. The
+     * result is informational: the node id, the number of nodes and the server that responded.
      */
     public CompletionStage<JsonObject> health() {
         return call(() -> client.nodes().list().thenApply(nodes -> {
@@ -415,12 +423,15 @@ public final class ClusterNode {
         return call(() -> registrations.add(address, registration));
     }
 
-    /** After leaving there is nothing to remove: the session's end took it away. */
+    /** Removes a registration. It does nothing after leaving, because closing the session has removed it. */
     public CompletionStage<Void> removeRegistration(String address, RegistrationInfo registration) {
         return isActive() ? registrations.remove(address, registration) : CompletableFuture.completedFuture(null);
     }
 
-    /** Its failure is one that the event bus hands to whoever sent a request there; of any other he never hears. */
+    /**
+     * Returns the registrations of an address. It fails with a ReplyException, the only type of failure that the event
+     * bus passes on to the sender of a request.
+     */
     public CompletionStage<List<RegistrationInfo>> registrations(String address) {
         CompletableFuture<List<RegistrationInfo>> found = new CompletableFuture<>();
         Stages.whenDone(call(() -> registrations.get(address)), (list, failure) -> Stages.complete(found, list,
@@ -449,7 +460,7 @@ public final class ClusterNode {
         return new SharedCounter(this, Objects.requireNonNull(name, "name"));
     }
 
-    /** Fails with "Timed out waiting to get lock …" when it was not granted in time. */
+    /** Acquires a lock. Fails with "Timed out waiting to get lock …" if it is not granted in time. */
     public CompletionStage<Lock> lock(String name, long timeoutMs) {
         Context context = vertx.getOrCreateContext();
         return call(() -> locks.acquire(name, timeoutMs)
@@ -467,17 +478,19 @@ public final class ClusterNode {
         return vertx;
     }
 
-    /** A call within the session; one that was refused because the session had just ended is made again in the next. */
+    /**
+     * Runs a call in the session. If it is rejected because the session has just expired, it is retried in the next.
+     */
     public <T> CompletionStage<T> inSession(Function<VxcClient, CompletionStage<T>> call) {
         return call(() -> sessions.retried(() -> call.apply(client)));
     }
 
-    /** Is this thread the one that completes stages? Then it must not wait for one. */
+    /** Returns whether the current thread completes stages, in which case it must not block on one. */
     public boolean isDispatcher() {
         return dispatcher.isHere();
     }
 
-    /** Does this node tell the others of HA verticles? Then it has to know ahead that they may be taken over. */
+    /** Enables HA handling if this node is publishing its HA info, because it must then be warned before a failover. */
     public void haInfoPut(String map, Object key, Object json) {
         if (map.equals(HaRegistry.MAP) && id.equals(key)) {
             ha.enable();

@@ -9,19 +9,19 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /**
- * Brings answers from the dispatcher to the context of Vert.x that a call came from. What is left to do with an answer
- * is done there: a value that takes long to read must not hold up everybody else's answers.
+ * Moves results from the dispatcher to the Vert.x context of the caller. Further processing happens there, so that a
+ * value that is slow to decode does not delay other results.
  */
 public final class Contexts {
     private Contexts() {
     }
 
-    /** A future of the caller's context, completed there. A thread without a context gets one, as by Vert.x itself. */
+    /** Returns a future that completes on the caller's context. As in Vert.x, a thread without a context gets one. */
     public static <T> Future<T> future(Vertx vertx, CompletionStage<T> stage) {
         return future(vertx, stage, result -> result);
     }
 
-    /** @param read makes the result of what the stage tells, on the context too: it may take long */
+    /** @param read converts the stage's result; it runs on the context and may be slow */
     public static <T, R> Future<R> future(Vertx vertx, CompletionStage<T> stage, Function<T, R> read) {
         Context context = vertx.getOrCreateContext();
         return Future.fromCompletionStage(Stages.unwrapped(on(context, stage).thenApply(read)), context);
@@ -33,7 +33,7 @@ public final class Contexts {
         return there;
     }
 
-    /** Runs the task there, later; here and now when its threads have ended with their Vert.x. */
+    /** Schedules the task on the context, or runs it immediately if Vert.x has closed. */
     public static void run(Context context, Runnable task) {
         try {
             context.runOnContext(none -> task.run());

@@ -2,15 +2,15 @@ package io.bop.vxc.vertx.node;
 
 import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
 
-/** The Vert.x that a node is part of, as far as the generations differ. Called on the node's threads. */
+/** The operations of a node's Vert.x instance that differ between Vert.x 4 and 5. Called on the node's threads. */
 public interface Host {
-    /** All registrations of an address as they are now. */
+    /** Passes all current registrations of an address to the event bus. */
     void registrationsUpdated(RegistrationUpdateEvent event);
 
-    /** Does the event bus keep the registrations of that address? */
+    /** Returns whether the event bus caches the registrations of this address. */
     boolean wantsUpdatesFor(String address);
 
-    /** Ends the whole Vert.x: its place in the cluster is lost, and the policy says so. */
+    /** Closes the Vert.x instance, because its session has expired and {@code onExpired} is {@code close}. */
     void closeVertx();
 
     Log log();

@@ -1,6 +1,6 @@
 package io.bop.vxc.vertx.node;
 
-/** Vert.x's logger, which lives in another package in each generation. Thread-safe. */
+/** An adapter for the Vert.x logger, whose package differs between Vert.x 4 and 5. Thread-safe. */
 public interface Log {
     void info(String message);
 

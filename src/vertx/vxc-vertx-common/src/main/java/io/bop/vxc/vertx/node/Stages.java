@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** What completion stages lack. */
+/** Utilities for completion stages. */
 public final class Stages {
     private Stages() {
     }
@@ -22,17 +22,17 @@ public final class Stages {
         return stage;
     }
 
-    /** The failure itself, not the wrapping that dependent stages put around it. */
+    /** Returns the original failure, without the wrapper that dependent stages add. */
     public static Throwable unwrap(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
-    /** Hears of the outcome, with the failure itself. */
+    /** Calls the action with the result or the unwrapped failure. */
     public static <T> void whenDone(CompletionStage<T> stage, BiConsumer<T, Throwable> action) {
         stage.whenComplete((result, failure) -> action.accept(result, failure == null ? null : unwrap(failure)));
     }
 
-    /** The same outcome, with the failure itself. */
+    /** Returns a future with the same result or the unwrapped failure. */
     public static <T> CompletableFuture<T> unwrapped(CompletionStage<T> stage) {
         CompletableFuture<T> plain = new CompletableFuture<>();
         into(plain, stage);
@@ -44,7 +44,7 @@ public final class Stages {
         whenDone(stage, (result, failure) -> complete(target, result, failure));
     }
 
-    /** @param failure null: there is a result */
+    /** @param failure the failure, or {@code null} to complete with the result */
     public static <T> void complete(CompletableFuture<T> stage, T result, Throwable failure) {
         if (failure == null) {
             stage.complete(result);
@@ -53,7 +53,7 @@ public final class Stages {
         }
     }
 
-    /** What the call answers; what it throws is a failed stage. */
+    /** Returns the stage of the call, or a failed stage if the call throws. */
     public static <T> CompletionStage<T> of(Supplier<CompletionStage<T>> call) {
         try {
             return call.get();

@@ -103,7 +103,7 @@ class HostileValuesTest {
     @Test
     void lambdasAndProxiesAreRefused() {
         assertTrue(refusal(stream((Supplier<String> & Serializable) () -> "x"))
-                .startsWith("java.lang.invoke.SerializedLambda may not"));
+                .startsWith("java.lang.invoke.SerializedLambda is not allowed"));
         Object proxy = Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Runnable.class},
                 new Handler());
         assertEquals("dynamic proxies are not allowed to be deserialized", refusal(stream(proxy)));
