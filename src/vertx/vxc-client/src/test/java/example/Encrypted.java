@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
 
-/** Talks to nodes over TLS, as a user with a token. */
+/** Connects over TLS and authenticates with a token. */
 public final class Encrypted {
     private Encrypted() {
     }
 
-    /** @param arguments endpoints, the folder with ca.crt, the file with the token */
+    /** @param arguments endpoints, the directory with ca.crt, the token file */
     public static void main(String[] arguments) {
         VxcOptions options = new VxcOptions(arguments[0])
                 .tls(arguments[1]) // certs/client

@@ -4,7 +4,7 @@ import io.bop.vxc.HeldLock;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
 
-/** One at a time in the whole cluster, with a token that a late one cannot pass. */
+/** Acquires a cluster-wide lock with a fencing token. */
 public final class Locks {
     private Locks() {
     }

@@ -9,14 +9,14 @@ import io.bop.vxc.VxcOptions;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
-/** Puts and gets, and what a failure means. */
+/** Writes and reads a map, and handles an unknown outcome. */
 public final class Maps {
     private Maps() {
     }
 
     public static void main(String[] arguments) {
         try (VxcClient client = VxcClient.create(new VxcOptions(arguments[0]))) {
-            client.openSession(20_000); // calls need not wait for it
+            client.openSession(20_000); // later calls wait for the session automatically
             VxcMap greetings = client.map("greetings");
             CompletionStage<String> greeting = greetings.put(utf8("hello"), utf8("world"))
                     .thenCompose(done -> greetings.get(utf8("hello")))

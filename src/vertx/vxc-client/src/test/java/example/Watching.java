@@ -9,7 +9,7 @@ import io.bop.vxc.WatchEvent;
 import io.bop.vxc.WatchListener;
 import io.bop.vxc.WatchTarget;
 
-/** A node that joins, hears who else does, and comes back when its session was lost. */
+/** Joins the node registry, watches the other nodes, and rejoins after losing its session. */
 public final class Watching {
     private final VxcClient client;
 

@@ -6,7 +6,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.util.function.Consumer;
 
-/** The ways to a clustered Vert.x. */
+/** Ways to start a clustered Vert.x instance. */
 public final class Clustered {
     private Clustered() {
     }

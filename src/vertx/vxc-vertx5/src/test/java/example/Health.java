@@ -6,7 +6,7 @@ import io.vertx.core.Vertx;
 import io.vertx.ext.healthchecks.CheckResult;
 import io.vertx.ext.healthchecks.HealthChecks;
 
-/** Is this node a member of a cluster that can write? */
+/** Checks that this node is a member of a cluster that has a quorum. */
 public final class Health {
     private Health() {
     }

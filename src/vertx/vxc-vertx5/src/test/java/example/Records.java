@@ -6,7 +6,7 @@ import io.vertx.servicediscovery.Record;
 import io.vertx.servicediscovery.ServiceDiscovery;
 import java.util.stream.Collectors;
 
-/** Records of service discovery that do not outlive the node that has published them. */
+/** Service discovery records that are removed after their node has left. */
 public final class Records {
     private Records() {
     }
@@ -16,15 +16,15 @@ public final class Records {
         return discovery.publish(record);
     }
 
-    /** Removes those whose node is gone. */
+    /** Removes the records of nodes that have left. */
     public static Future<?> clean(ServiceDiscovery discovery, BopClusterManager manager) {
         return discovery.getRecords(record -> record.getMetadata().containsKey("node"), true)
-                .compose(records -> Future // asked for behind the records: whoever has published one is in it, or gone
+                .compose(records -> Future // list the nodes after the records, so that no live publisher is missing
                         .fromCompletionStage(manager.node().inSession(client -> client.nodes().list()))
                         .compose(nodes -> Future.join(records.stream()
                                 .filter(record -> !nodes.containsKey(record.getMetadata().getString("node")))
                                 .map(record -> discovery.unpublish(record.getRegistration()))
                                 .collect(Collectors.toList()))))
-                .otherwiseEmpty(); // another node was faster, or the cluster is away: the next time will do
+                .otherwiseEmpty(); // another node was faster, or the cluster is unreachable: the next run retries
     }
 }

@@ -10,7 +10,7 @@ import io.vertx.core.streams.ReadStream;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** What nodes share. */
+/** Shared data: maps, counters and locks. */
 public final class Shared {
     private Shared() {
     }
@@ -30,7 +30,7 @@ public final class Shared {
         return vertx.sharedData().getLockWithTimeout("deploy", 10_000).map(granted -> {
             FencedLock lock = (FencedLock) granted;
             lock.lost().onSuccess(reason -> System.out.println("stop: " + reason));
-            long token = lock.fencingToken(); // a store that remembers the largest one refuses whoever was overtaken
+            long token = lock.fencingToken(); // send it with each write to the protected store
             lock.release();
             return token;
         });
@@ -44,13 +44,13 @@ public final class Shared {
         });
     }
 
-    /** What the maps of this manager can do beyond those of Vert.x. */
+    /** Map operations beyond the Vert.x API. */
     public static Future<MapWatch> follow(Vertx vertx, Consumer<String> news) {
         return vertx.sharedData().<String, String>getClusterWideMap("prices").compose(map -> {
             SharedMap<String, String> prices = SharedMap.of(map);
             return prices.watch(change -> news.accept(change.type() + " " + change.key() + " " + change.value()))
                     .compose(watch -> prices.put("tea", "3.20").map(watch))
-                    .compose(watch -> prices.setTtl("tea", 60_000).map(watch)); // the value stays as it is
+                    .compose(watch -> prices.setTtl("tea", 60_000).map(watch)); // the value is unchanged
         });
     }
 }
