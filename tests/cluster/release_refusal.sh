@@ -22,14 +22,15 @@ says() { # TEXT DIRECTORY WORD…
 PATH=$old:$PATH node_start data --tls certs/node
 check 'the release makes vxc warn, also when quiet' says 'other certificates for the same key are still accepted' \
     certs/admin -q cert refuse certs/client/tls.crt
+# This error text comes from the released server.
 check 'it refuses the certificate' says 'has refused this certificate' certs/client map put m k v
 node_stop
 
 node_start data --tls certs/node
-check 'the refusal survives the upgrade' says 'has refused this certificate' certs/client map put m k v
+check 'the refusal survives the upgrade' says 'has been revoked' certs/client map put m k v
 check 'the earlier certificate is still accepted' as earlier map put m k v
-check 'refusing again adds the key' wait_until "$hang_seconds" says 'with every other one for its key' \
+check 'refusing again adds the key' wait_until "$hang_seconds" says 'and all other certificates for its key' \
     certs/admin cert refuse certs/client/tls.crt
-check 'the earlier certificate is refused too' says 'has refused this certificate' earlier map put m k v
+check 'the earlier certificate is refused too' says 'has been revoked' earlier map put m k v
 node_stop
 finish

@@ -121,7 +121,7 @@ def clear_to_tls(t):
     while t.time():
         t.pause(0.3, 0.5)
     t.cluster.environment = {}
-    is_refused(t, "clear text is refused at the end", "this port speaks TLS", "ping")
+    is_refused(t, "clear text is refused at the end", "this port requires TLS", "ping")
     certificates.arm_clients()
 
 
@@ -144,7 +144,7 @@ def new_authority(t):
         rounds += 1
     shutil.copy(os.path.join(certificates.clients, "ca.crt"), stranger)
     t.cluster.environment = {"VERTX_CLUSTER_CLIENT_TLS": stranger}
-    is_refused(t, "certificates of the old authority are refused", "of an authority that is not in ca.crt",
+    is_refused(t, "certificates of the old authority are refused", "by a CA that is not in ca.crt",
                "map", "get", "m", "k")
     certificates.arm_clients()
     t.check("the authority changed", True, "%d times" % rounds)

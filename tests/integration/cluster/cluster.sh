@@ -82,7 +82,7 @@ for starts in 1 2; do # since the copy was made
     mv "$work/$lost" "$work/kept"
     mv "$work/copy" "$work/$lost"
     member_start "$lost" "${options[@]}"
-    ends_for "older copy, $starts starts later" "$lost" 'older copy of its data directory'
+    ends_for "older copy, $starts starts later" "$lost" 'outdated copy of its data directory'
     rm -rf "${work:?}/$lost"
     mv "$work/kept" "$work/$lost"
     member_start "$lost" "${options[@]}"

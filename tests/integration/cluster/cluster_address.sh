@@ -127,7 +127,7 @@ check 'a member can be added' vxc -q member add "127.0.0.1:${member_ports[6]}" -
 for address in "127.0.0.1:${member_ports[6]}" "localhost:${member_ports[1]}"; do
     vxc member add "$address" --no-wait >"$work/added" 2>&1
     equal "$address is not given again" 1 $(($? != 0))
-    check 'and the message says who has it' grep -q 'member [0-9]* \(has this address\|answers at\)' "$work/added"
+    check 'and the message says who has it' grep -q 'member [0-9]* \(already has this address\|is already running at\)' "$work/added"
 done
 
 # ---- the disk of a member is not there ----
@@ -145,7 +145,7 @@ for secret in '' "$work/secret"; do
     else
         member_wait 2
         equal 'an empty disk in the place of a member begins no cluster' 6 "$member_status"
-        check 'which says why' member_said 'is a disk not mounted' 2
+        check 'which says why' member_said 'check that its disk is mounted' 2
         check 'and has served nobody' eval '! member_said "ready in" 2'
         again 2 --port "${member_ports[2]}"
         member_wait 2

@@ -100,7 +100,7 @@ check 'the same directory can join instead' eventually member_said 'is not a mem
 wipe 4
 member_stop 3
 check 'a list that is edited after founding is rejected' \
-    rejected 2 'other members (1,2,3,4,5)' 3 --initial-cluster "$five"
+    rejected 2 'lists the members 1,2,3,4,5, but' 3 --initial-cluster "$five"
 mv "$work/3" "$work/kept"
 check 'a wiped member cannot found a cluster with another list' \
     rejected 2 'node 3 lists the members 3,4,5' 3 --initial-cluster "$(list 3 4 5)"
@@ -118,7 +118,7 @@ check 'and with the pin of the old cluster' rejected 6 'a restore creates a new 
 wipe 3
 vxc -q snapshot restore "$work/s.snap" --data "$work/3" --node-id 3 --initial-cluster "$(list 3 4 5)" >/dev/null
 check 'so is one that was restored with other members' \
-    rejected 2 'restored with the members 3,4,5, but --initial-cluster names 1,2,3' 3 --initial-cluster "$three"
+    rejected 2 'restored with the members 3,4,5, but --initial-cluster lists 1,2,3' 3 --initial-cluster "$three"
 wipe 3
 VERTX_CLUSTER_SECRET_FILE='' member_start 5
 member_stop 5
@@ -129,7 +129,7 @@ wipe 5
 
 check 'an invalid id is an error' rejected 2 '32 hexadecimal digits' 4 --cluster-id "${cluster_id}0"
 check 'so are the zeros of a node without one' rejected 2 'all zeros' 4 --cluster-id "${cluster_id//?/0}"
-check 'an empty node that is alone founds nothing' rejected 6 'forbids founding' 4 --cluster-id "$cluster_id"
+check 'an empty node that is alone founds nothing' rejected 6 'prevents creating' 4 --cluster-id "$cluster_id"
 other=0123456789ABCDEF0123456789abcdef
 member_start 4 --join "127.0.0.1:${member_ports[1]}" --cluster-id "$other"
 check 'a node does not join another cluster than it is pinned to' eventually has_conflict 4

@@ -28,7 +28,7 @@ check 'the first node answers' vxc map put kept k v
 status=0
 vxc member add 127.0.0.1:7401 --no-wait >refused 2>&1 || status=$?
 equal 'a place on loopback, where no other member finds it, is refused' 2 "$status"
-check 'and the message says what to name' grep -q 'on its own machine only' refused
+check 'and the message says what to name' grep -q 'is a loopback address' refused
 
 places=([2]=10.0.0.2:7400 [3]=10.0.0.3:7400 [4]=node-b:7500)
 for id in 2 3 4; do
@@ -45,10 +45,10 @@ done
 check 'the command names the secret' grep -qF -- "--secret-file 'our secret'" printed2
 
 kill -9 "${pids[4]}"
-table_says_silent() { vxc member list -o table | grep -qE 'node-b:7500.*silent for [0-9]+ s'; }
+table_says_silent() { vxc member list -o table | grep -qE 'node-b:7500.*unreachable for [0-9]+ s'; }
 check 'the table says that the lost member is silent' eventually table_says_silent
 check 'a script removes it' vxc member remove 4 </dev/null
 check 'three are left' test "$(vxc member list -o json | jq length)" = 3
 vxc member remove 3 </dev/null 2>said
-check 'and a script is told what is left' grep -q 'now 2 voters, of which none may fail' said
+check 'and a script is told what is left' grep -q 'now: 2 voters, failure tolerance 0' said
 finish

@@ -55,7 +55,8 @@ check 'which takes writes' eventually vxc -q map put m k second
 nap "$election_seconds" # a member counts as up until it has been silent for this long
 living=$([ "$primary" = 6 ] && echo "${others[3]}" || echo 6)
 counts_voters() { # a new primary may say first that it is not ready for changes
-    ! tries member remove "$living" && grep -q '1 of the 2 voters would be up, and it takes 2' "$work/change"
+    ! tries member remove "$living" &&
+        grep -q 'only 1 of 2 voters would be reachable, but a quorum requires 2' "$work/change"
 }
 check 'a living one is not removed where the lost one would be half, and the refusal says so' \
     eventually counts_voters

@@ -88,7 +88,7 @@ differs() {
     check "$what: it does not notice at once" put "rotten$id" "the value that went over it"
     eventually members_agree || give_up "members agree"
     vxc --timeout 5s status --checkpoint >"$work/checkpoint.log" 2>&1
-    check "$what: the checkpoint finds it" eventually member_said 'state_damaged.*its digest at entry' "$id"
+    check "$what: the checkpoint finds it" eventually member_said 'state_damaged.*the digest at entry' "$id"
     check "$what: the others go on" eventually put during "$id"
     check "$what: it gets another state" eventually member_said state_repaired "$id"
     check "$what: a client is still served" eventually is_served_after "$(now_ms)"
@@ -123,7 +123,7 @@ member_start "$backup"
 check 'a start finds the repaired state whole' eventually members_agree
 if member_said state_damaged "$backup"; then not_ok 'and says nothing of damage'; else ok 'and says nothing of damage'; fi
 check 'the corruption is still counted after the restart' member_reports "$backup" corruption.state_total 1
-check 'and vxc check reports it' grep 'damaged data was detected' <(vxc check -v)
+check 'and vxc check reports it' grep 'corruption was detected [0-9]* min ago' <(vxc check -v)
 members_elect
 differs 'a primary' "$primary"
 
@@ -165,7 +165,7 @@ rot "$backup" 'the value of read as it was'
 if answer=$(vxc map get m read 2>&1); then # from another one, when it ended first
     equal 'a primary meets a damaged row: the reader gets what was written' 'the value of read as it was' "$answer"
 else
-    equal 'a primary meets a damaged row: the reader is told' 'vxc: map get m: the state on this node is damaged' "$answer"
+    equal 'a primary meets a damaged row: the reader is told' 'vxc: map get m: the state on this node is corrupt' "$answer"
 fi
 equal 'asked again, another one has it' 'the value of read as it was' "$(vxc map get m read)"
 ended 'a primary meets a damaged row' "$backup" $((number + 2))

@@ -82,7 +82,7 @@ check 'fencing tokens are above those that were given after the save' \
 
 check 'a third node from another snapshot is made' move_away_and_restore 3 "$work/later.snap" "$list"
 start 3
-check 'the others refuse it: it belongs to another cluster' eventually grep -q 'node 3 belongs to another cluster' "$work/log3"
+check 'the others refuse it: it belongs to another cluster' eventually grep -q 'node 3 belongs to a different cluster' "$work/log3"
 equal 'and it tells nobody what it has' value1 "$(vxc map get kept key1)"
 end 3 KILL
 
