@@ -152,7 +152,7 @@ equal 'a file is no folder' 2 "$node_status"
 mkdir "$work/alone/backups"
 node_try "$work/alone" --backup "$work/alone/backups"
 equal 'the data directory is no place' 2 "$node_status"
-check 'which is said' said "$node_log" 'lies in the data directory'
+check 'which is said' said "$node_log" 'is inside the data directory'
 rmdir "$work/alone/backups"
 
 dd if=/dev/zero of="$small/balloon" bs=1M 2>/dev/null
@@ -160,7 +160,7 @@ node_start "$work/alone" --backup "$small" --backup-every 1s
 fails() { [ "$(backup_value failed_total)" -ge "$1" ]; }
 check 'a full folder fails' wait_until "$hang_seconds" fails 3
 check 'which is logged once' says "$node_log" backup_failed 1
-has_trouble() { [[ $(status_value 'members[0].trouble') = *'no backups' ]]; }
+has_trouble() { [[ $(status_value 'members[0].trouble') = *'backups failing' ]]; }
 check 'the status has it as a trouble' wait_until "$hang_seconds" has_trouble
 check 'the node goes on' vxc map put after full yes
 rm "$small/balloon"
@@ -172,7 +172,7 @@ mount -o remount,rw "$small"
 check 'until it can be written' wait_until "$hang_seconds" says "$node_log" backup_works 2
 wait_until "$hang_seconds" umount "$small" 2>/dev/null # busy during a backup
 wait_until "$hang_seconds" rm -r "$small" # a backup may have been written since
-check 'a folder that is gone is logged once' wait_until "$hang_seconds" said "$node_log" 'there is no such folder'
+check 'a folder that is gone is logged once' wait_until "$hang_seconds" said "$node_log" 'the directory does not exist'
 mkdir "$small"
 check 'until it is there' wait_until "$hang_seconds" says "$node_log" backup_works 3
 equal 'three troubles, three lines' 3 "$(grep -c ' backup_failed ' "$node_log")"
@@ -208,7 +208,7 @@ leave_12_mib() { # fails if the log preallocates a segment in between
 }
 wait_until "$hang_seconds" leave_12_mib || give_up 'the disk is filled'
 check 'the disk of the data is left alone when it is nearly full' \
-    wait_until "$hang_seconds" said "$node_log" 'no room for the image of a backup beside the data'
+    wait_until "$hang_seconds" said "$node_log" 'not enough disk space for the temporary snapshot of a backup'
 count=$(backups "$work/shared" | wc -l)
 check 'which is tried again' wait_until "$hang_seconds" fails 3
 equal 'and nothing is written' "$count" "$(backups "$work/shared" | wc -l)"

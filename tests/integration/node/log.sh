@@ -46,7 +46,7 @@ check 'SIGUSR1 makes it debug' wait_until "$hang_seconds" has_event '.event == "
 vxc status >"$work/ping" 2>&1
 check 'so closed connections are told' wait_until "$hang_seconds" has_event '.level == "debug" and .event == "conn_closed"'
 kill -USR1 "$node"
-check 'the next one takes it back' wait_until "$hang_seconds" has_event '.message == "the log'"'"'s level is what the options say"'
+check 'the next one takes it back' wait_until "$hang_seconds" has_event '.message == "the log level is back to its configured value"'
 closed=$(grep -c conn_closed "$node_log")
 vxc status >"$work/ping" 2>&1
 vxc status >"$work/ping" 2>&1

@@ -123,7 +123,7 @@ static void an_address_is_advertised_before_the_start(void **state)
     assert_int_equal(vxc_node_advertise(p.node, "node-a:7400", &err), 0);
     assert_int_equal(vxc_node_advertise(p.node, NULL, &err), 0);
     assert_int_equal(vxc_node_advertise(p.node, "0.0.0.0:7400", &err), VXC_EINVAL);
-    assert_non_null(strstr(err.text, "\"0.0.0.0:7400\" has no host that others could reach"));
+    assert_non_null(strstr(err.text, "\"0.0.0.0:7400\": invalid host"));
     assert_int_equal(vxc_node_start(p.node, &err), 0);
     assert_int_equal(vxc_node_advertise(p.node, "node-a:7400", &err), VXC_EEXISTS);
     remove_place(&p);

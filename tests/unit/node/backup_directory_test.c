@@ -125,8 +125,9 @@ static void what_is_lacking_is_told(void **state)
     assert_int_equal(vxc_backup_dir_check_room("/tmp", 0, 0, "it", &err), 0);
     assert_int_equal(vxc_backup_dir_check_room("/tmp", 1ull << 60, 0, "a backup", &err),
                      VXC_ENOSPC);
-    assert_non_null(strstr(err.text, "/tmp: no room for a backup: 1152921.5 TB have to be free, "));
-    assert_non_null(strstr(err.text, " are lacking"));
+    assert_non_null(
+        strstr(err.text, "/tmp: not enough disk space for a backup: 1152921.5 TB required, "));
+    assert_non_null(strstr(err.text, " missing"));
     assert_int_equal(vxc_backup_dir_check_room("/tmp/none-there", 0, 0, "it", &err), VXC_ENOTFOUND);
 }
 

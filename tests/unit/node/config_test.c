@@ -176,7 +176,7 @@ static void the_variable_of_a_kubernetes_service_is_nobodys_choice(void **state)
     assert_int_equal(config.port, 1001);
     unlink(path);
     expect_refusal(LOAD("--node-id", "1"), "VERTX_CLUSTER_PORT: \"tcp://10.0.0.1:7400\"");
-    expect_refusal(LOAD("--node-id", "1"), "Kubernetes sets it");
+    expect_refusal(LOAD("--node-id", "1"), "Kubernetes sets this variable");
     expect_refusal(LOAD("--node-id", "1"), "enableServiceLinks: false");
 }
 
@@ -264,10 +264,10 @@ static void a_file_that_is_none_is_refused(void **state)
         const char *text;
         const char *says;
     } bad[] = {
-        {"port = 1\n\ndata = \"d\n", ":3: a quote is opened and not closed"},
-        {"data = \"d\" e\n", ":1: there is text behind the closing quote"},
-        {"\n[node\n", ":2: a section without its ]"},
-        {"port = 1\r\n= 2\r\n", ":2: neither a section nor name = value"},
+        {"port = 1\n\ndata = \"d\n", ":3: missing closing quote"},
+        {"data = \"d\" e\n", ":1: unexpected text after the closing quote"},
+        {"\n[node\n", ":2: missing ] after the section name"},
+        {"port = 1\r\n= 2\r\n", ":2: expected name = value or [section]"},
         {"port =\n", ":1: port: \"\" is not a number from 0 to 65535"},
         {"port = # none\n", ":1: port: \"\" is not a number"},
         {"data =\n", ":1: data: "},
@@ -280,7 +280,7 @@ static void a_file_that_is_none_is_refused(void **state)
         unlink(path);
     }
     expect_refusal(LOAD("--config", "/tmp"), "/tmp: Is a directory");
-    expect_refusal(LOAD("--config", "/dev/zero"), "it is not a configuration file");
+    expect_refusal(LOAD("--config", "/dev/zero"), "is too large for a configuration file");
 }
 
 /* It may have been cut off. One of comments alone is somebody's will. */
@@ -333,10 +333,10 @@ static void a_heartbeat_has_to_fit_the_election_timeout(void **state)
 {
     (void)state;
     expect_refusal(LOAD("--heartbeat", "500", "--election-timeout", "100"),
-                   "--heartbeat 500 does not fit --election-timeout 100");
-    expect_refusal(LOAD("--heartbeat", "500", "--election-timeout", "100"), "give --heartbeat 20");
+                   "--heartbeat 500 is more than half of --election-timeout 100");
+    expect_refusal(LOAD("--heartbeat", "500", "--election-timeout", "100"), "use --heartbeat 20");
     expect_refusal(LOAD("--heartbeat", "300"), "--election-timeout 500");
-    expect_refusal(LOAD("--heartbeat", "100", "--election-timeout", "100"), "does not fit");
+    expect_refusal(LOAD("--heartbeat", "100", "--election-timeout", "100"), "is more than half of");
     assert_int_equal(LOAD("--heartbeat", "250"), 0);
     assert_int_equal(LOAD("--election-timeout", "100"), 0); /* the other one was nobody's choice */
     assert_int_equal(config.heartbeat_ms, 20);
@@ -373,7 +373,7 @@ static void a_file_describes_a_node_off_loopback_and_no_variable_does(void **sta
     expect_refusal(LOAD("--config", path), "refusing to listen on 10.1.2.4");
     unlink(path);
     file_with("i-accept-plaintext-on = 10.1.2.4\n", path);
-    expect_refusal(LOAD("--config", path), "no variable opens a node to a network");
+    expect_refusal(LOAD("--config", path), "must not come from an environment variable");
     assert_int_equal(LOAD("--config", path, "--host", "10.1.2.4"), 0);
     setenv("VERTX_CLUSTER_HOST", "127.0.0.1", 1);
     assert_int_equal(LOAD("--config", path), 0);
@@ -421,7 +421,7 @@ static void names_that_are_near_ours_are_told(void **state)
     assert_string_equal(strays, "");
     setenv("VERTX_CLUSTER_INITAL_CLUSTER", "x", 1);
     vxc_config_stray_variables(NULL, on_stray);
-    assert_string_equal(strays, "VERTX_CLUSTER_INITAL_CLUSTER is no variable of vxcd; did you mean "
+    assert_string_equal(strays, "VERTX_CLUSTER_INITAL_CLUSTER is not a vxcd variable; did you mean "
                                 "VERTX_CLUSTER_INITIAL_CLUSTER?\n");
     unsetenv("VERTX_CLUSTER_INITAL_CLUSTER");
     strays[0] = '\0';
@@ -429,7 +429,7 @@ static void names_that_are_near_ours_are_told(void **state)
     setenv("VERTX_CLUSTER_I_ACCEPT_PLAINTEXT_ON", "0.0.0.0", 1);
     vxc_config_stray_variables(NULL, on_stray);
     assert_non_null(strstr(strays, "did you mean VERTX_CLUSTER_ENDPOINTS?\n"));
-    assert_non_null(strstr(strays, "say --i-accept-plaintext-on, or write it into the file"));
+    assert_non_null(strstr(strays, "pass --i-accept-plaintext-on, or set it in the --config file"));
     unsetenv("VERTX_CLUSTER_ENDPOINT");
     unsetenv("VERTX_CLUSTER_I_ACCEPT_PLAINTEXT_ON");
     for (size_t i = 0; i < count; i++) {
@@ -469,12 +469,14 @@ static void the_cluster_is_read_from_wherever_options_come(void **state)
 static void a_cluster_that_this_node_is_not_in_is_refused(void **state)
 {
     (void)state;
-    expect_refusal(LOAD("--initial-cluster", "1=nonsense"), "--initial-cluster: part 1");
-    expect_refusal(LOAD("--join", "nonsense"), "--join: part 1");
-    expect_refusal(LOAD("--initial-cluster", LIST, "--join", "127.0.0.1:1"), "give one of them");
-    expect_refusal(LOAD("--initial-cluster", LIST, "--node-id", "4"), "does not name node 4");
-    expect_refusal(LOAD("--initial-cluster", LIST, "--port", "7402"), "node 1 listens on");
-    expect_refusal(LOAD("--initial-cluster", LIST, "--host", "127.0.0.2"), "node 1 listens on");
+    expect_refusal(LOAD("--initial-cluster", "1=nonsense"), "--initial-cluster: item 1");
+    expect_refusal(LOAD("--join", "nonsense"), "--join: item 1");
+    expect_refusal(LOAD("--initial-cluster", LIST, "--join", "127.0.0.1:1"),
+                   "specify only one of them");
+    expect_refusal(LOAD("--initial-cluster", LIST, "--node-id", "4"),
+                   "does not list this node (--node-id 4)");
+    expect_refusal(LOAD("--initial-cluster", LIST, "--port", "7402"), "lists node 1 at");
+    expect_refusal(LOAD("--initial-cluster", LIST, "--host", "127.0.0.2"), "lists node 1 at");
     assert_int_equal(LOAD("--initial-cluster", LIST, "--port", "7401"), 0);
     assert_int_equal(LOAD("--initial-cluster", LIST, "--node-id", "3", "--host", "::1"), 0);
 }
@@ -488,7 +490,7 @@ static void the_higher_rank_decides_between_a_new_cluster_and_a_running_one(void
     assert_int_equal(LOAD("--initial-cluster", ""), 0);
     assert_string_equal(config.join, "127.0.0.1:7409");
     setenv("VERTX_CLUSTER_INITIAL_CLUSTER", LIST, 1);
-    expect_refusal(LOAD("--node-id", "1"), "give one of them");
+    expect_refusal(LOAD("--node-id", "1"), "specify only one of them");
     unsetenv("VERTX_CLUSTER_INITIAL_CLUSTER");
     unsetenv("VERTX_CLUSTER_JOIN");
 }
@@ -569,7 +571,7 @@ static void a_secret_is_nothing_for_others_and_long_enough(void **state)
     expect_refusal(read_secret(path, &size), "fewer than 16 bytes");
     unlink(path);
     expect_refusal(read_secret(path, &size), "No such file");
-    expect_refusal(read_secret("/tmp", &size), "not a file");
+    expect_refusal(read_secret("/tmp", &size), "not a regular file");
     memset(text, 'x', sizeof text);
     text[VXC_PEER_SECRET_SIZE_MAX] = '\0';
     file_with(text, path);

@@ -151,7 +151,7 @@ static void the_data_directory_is_rejected(void **state)
     make_place(&h.place);
     create(&h, h.place.data);
     assert_int_equal(vxc_node_start(h.place.node, &err), VXC_EINVAL);
-    assert_non_null(strstr(err.text, "lies in the data directory"));
+    assert_non_null(strstr(err.text, "is inside the data directory"));
     remove_place(&h.place);
 }
 

@@ -76,12 +76,12 @@ static void what_cannot_be_asked_is_refused_with_a_reason(void **state)
     (void)state;
     acquire.name = size.name = vxc_text("x");
     make_place(&p);
-    expect(NULL, &size, VXC_EINVAL, "there is no node");
+    expect(NULL, &size, VXC_EINVAL, "the node is NULL");
     assert_int_equal(vxc_node_create(&p.options, &p.node, NULL), 0);
     expect(p.node, &size, VXC_EINVAL, "not started");
     vxc_node_free(p.node);
     start(&p);
-    expect(p.node, NULL, VXC_EINVAL, "there is no request");
+    expect(p.node, NULL, VXC_EINVAL, "the request is NULL");
     expect(p.node, &acquire, VXC_EINVAL, "vxc_node_connect()");
     expect(p.node, &none, VXC_EINVAL, "");
     vxc_node_stop(p.node);

@@ -142,7 +142,7 @@ static void the_heartbeat_follows_the_election_timeout_unless_it_is_set(void **s
     assert_string_equal(value_in(config, "heartbeat"), "100ms");
     set("heartbeat", "100");
     set("election-timeout", "100");
-    expect_invalid(vxc_node_create_from_config(config, &place.node, &err), "does not fit");
+    expect_invalid(vxc_node_create_from_config(config, &place.node, &err), "is more than half of");
 }
 
 static void a_variable_cannot_open_the_node_to_a_network(void **state)

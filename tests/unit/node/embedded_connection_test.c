@@ -55,7 +55,7 @@ static void bytes_that_are_no_frame_end_the_connection(void **state)
     pthread_mutex_lock(&e.lock);
     wait_for(&e, 0, true);
     assert_int_equal(e.code, VXC_EPROTO);
-    assert_non_null(strstr(e.reason, "not a frame"));
+    assert_non_null(strstr(e.reason, "invalid protocol frame"));
     pthread_mutex_unlock(&e.lock);
     while (vxc_node_process(e.connection, nonsense, 1) != VXC_ECLOSED) {
         /* on_close has run; that it has returned shows here */

@@ -122,7 +122,7 @@ static void create_refuses_options_out_of_their_bounds(void **state)
     o = vxc_node_options();
     o.heartbeat_ms = 400;
     assert_int_equal(vxc_node_create(&o, &node, &err), VXC_EINVAL);
-    assert_non_null(strstr(err.text, "does not fit --election-timeout 500"));
+    assert_non_null(strstr(err.text, "is more than half of --election-timeout 500"));
     assert_null(node);
 }
 

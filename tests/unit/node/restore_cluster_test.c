@@ -300,9 +300,9 @@ static void a_list_that_is_wrong_makes_nothing(void **state)
 
     path_of(w, 4, data);
     assert_int_equal(restore(w, w->snapshot, 4, LIST, NULL, &err), VXC_EINVAL);
-    assert_string_equal(err.text, "node 4 is not in the initial cluster");
+    assert_string_equal(err.text, "node 4 is not listed in the initial cluster");
     assert_int_equal(restore(w, w->snapshot, 4, "4=a:1,4=b:1", NULL, &err), VXC_EINVAL);
-    assert_non_null(strstr(err.text, "initial cluster: part 2"));
+    assert_non_null(strstr(err.text, "initial cluster: item 2"));
     assert_int_equal(restore(w, w->snapshot, 4, "", NULL, &err), VXC_EINVAL);
     assert_int_not_equal(access(data, F_OK), 0);
 }

@@ -103,7 +103,8 @@ static void a_program_has_both(void **state)
     assert_int_equal(connect_to(node, world.own, "shop", TIMEOUT_MS, &client), 0);
     int rv = 0;
     for (const time_t start_s = test_now_s();
-         strstr(vxc_client_message(client), "is not for shop") == NULL; test_check_hang(start_s)) {
+         strstr(vxc_client_message(client), "is not valid for shop") == NULL;
+         test_check_hang(start_s)) {
         rv = put_and_get(client); /* can time out before the handshake fails */
         assert_int_not_equal(rv, 0);
     }
