@@ -69,7 +69,7 @@ check 'the error shows both lists' member_said 'error cluster_conflict .*members
 member_start 2 --initial-cluster "$three"
 for id in 4 5; do member_start "$id" --initial-cluster "$five"; done
 check 'neither majority founds a cluster' takes_no_write '1 2 3 4 5'
-check 'vxc check is critical' exits 2 'lists other founders' at '1 2' check
+check 'vxc check is critical' exits 2 'has a different --initial-cluster' at '1 2' check
 check 'vxc status shows the reason' exits 3 '--initial-cluster differs' at '1 2' status
 
 # Order and spelling of the addresses do not matter, and no directory has to be emptied.
