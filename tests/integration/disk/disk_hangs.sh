@@ -50,7 +50,7 @@ direct=$!
 status=0
 timeout -s KILL "$hang_seconds" vxc --timeout 10m map put m k after 2>"$work/error" || status=$?
 equal 'a write that the hang holds up is answered' 124 "$status"
-check 'its outcome is told as unknown' grep -E 'outcome unknown|not known' "$work/error"
+check 'its outcome is told as unknown' grep -E 'outcome (is )?unknown' "$work/error"
 wait "$direct"
 equal 'the node answers a client that keeps waiting with EUNKNOWN' -9 "$(cat "$work/code")"
 check 'another member is the primary' wait_until "$hang_seconds" another_leads

@@ -78,8 +78,9 @@ node = Node("node", "--tls", os.path.join(CERTS, "node"))
 
 @check
 def who_comes_too_late_or_too_early_hears_the_dates():
-    for name, begin, end, why in (("late", "20200101000000Z", "20200201123000Z", "was good until 2020-02-01 12:30 UTC"),
-                                  ("early", "20490101000000Z", "20490201000000Z", "is good from 2049-01-01 00:00 UTC")):
+    for name, begin, end, why in (
+            ("late", "20200101000000Z", "20200201123000Z", "expired on 2020-02-01 12:30 UTC"),
+            ("early", "20490101000000Z", "20490201000000Z", "is not valid before 2049-01-01 00:00 UTC")):
         folder = copy("admin", name)
         redate(folder, begin, end)
         before = time.gmtime()
@@ -87,7 +88,7 @@ def who_comes_too_late_or_too_early_hears_the_dates():
         reply = connection.ask("map_put", map="m", key="k", value="v")
         text = reply.get("message", b"").decode()
         assert reply.get("code") == DENIED and "admin.vxc.internal" in text and why in text, reply
-        assert any(time.strftime("the clock here says %Y-%m-%d", day) in text for day in (before, time.gmtime())), text
+        assert any(time.strftime("the local time is %Y-%m-%d", day) in text for day in (before, time.gmtime())), text
         connection.close()
         said = vxc("-e", node.endpoint, "--tls", folder, "map", "put", "m", "k", "v", status=5)
         assert why in said, said
@@ -106,7 +107,7 @@ def an_old_certificate_of_the_nodes_costs_no_quorum():
                 return one
         return None
     first = until(primary, what="nobody is the primary")
-    cannot_connect("the certificate node.vxc.internal was good until 2020-02-01 00:00 UTC",
+    cannot_connect("the certificate node.vxc.internal expired on 2020-02-01 00:00 UTC",
                    "-e", endpoints, "--tls", os.path.join(CERTS, "client"), "ping")
     first.kill()
     nodes.remove(first)
@@ -139,8 +140,8 @@ def a_refused_certificate_ends_everywhere_and_another_key_goes_on():
     took = time.monotonic() - began
     measure("certificates.refusal_s", took)
     assert all(one.ask("ping").kind_name == "pong" for one in others)
-    assert "has refused this certificate" in vxc("-e", endpoints, "--tls", stolen, "map", "get", "m", "k", status=5)
-    again = said.split("to take that back: vxc ")[1].split()
+    assert "has been revoked" in vxc("-e", endpoints, "--tls", stolen, "map", "get", "m", "k", status=5)
+    again = said.split("to undo this, run: vxc ")[1].split()
     vxc(*admin, *again, "--yes")
     until(lambda: Secure(nodes[0], stolen).ask("map_get", stale=True, map="m", key="k").get("code", 0) == 0,
           what="it is still refused")
@@ -159,8 +160,8 @@ def a_lost_authority_is_replaced_without_a_restart():
         both.write(added.read())
     with open(os.path.join(new, "admin", "ca.crt"), "a", encoding="ascii") as trusted:
         trusted.write(read(os.path.join(own, "ca.crt")))
-    assert "is no operator" in vxc("-e", lonely.endpoint, "--tls", os.path.join(CERTS, "client"), "user", "list",
-                                   status=5)
+    assert "lacks operator permission" in vxc("-e", lonely.endpoint, "--tls", os.path.join(CERTS, "client"),
+                                              "user", "list", status=5)
     lonely.signal(signal.SIGHUP)
     until(lambda: subprocess.run([VXC, "-e", lonely.endpoint, "--tls", os.path.join(new, "admin"), "user", "list"],
                                  stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=False).returncode == 0,
@@ -175,7 +176,7 @@ def a_company_names_its_own_administrator_and_nodes():
     theirs = Node("theirs", "--tls", os.path.join(CERTS, "vxc.example.com"), "--admin-name", "ops.example.com")
     ops = ["-e", theirs.endpoint, "--tls", os.path.join(CERTS, "ops.example.com")]
     vxc(*ops, "--tls-name", "vxc.example.com", "user", "list")
-    cannot_connect("is not for node.vxc.internal", *ops, "user", "list")
+    cannot_connect("is not valid for node.vxc.internal", *ops, "user", "list")
     said = vxc("-e", theirs.endpoint, "--tls", os.path.join(CERTS, "admin"), "--tls-name", "vxc.example.com", "map",
                "get", "m", "k", status=5)
     assert "no name in the certificate belongs to a user" in said, said
@@ -209,7 +210,7 @@ def a_reload_keeps_the_valid_certificate_until_the_next_one_is_valid():
     server = Node("reloader", "--tls", own)
     install(own, files([root], issuer.leaf(root, "DNS:" + NODE, dates=EXPIRED)))
     server.signal(signal.SIGHUP)
-    until(lambda: "tls.crt: the certificate node.vxc.internal was good until" in server.log_text(),
+    until(lambda: "tls.crt: the certificate node.vxc.internal expired on" in server.log_text(),
           what="the expired certificate is not reported")
     assert presents(server, good)
     begin_s = int(time.time()) + 2
@@ -239,8 +240,9 @@ def the_authority_that_expires_first_is_named_everywhere():
         assert status["certificate_until"] < time.strftime("%Y-%m-%d", time.gmtime(time.time() + 7 * DAY_S)), status
         assert '/%s certificate="%s"' % (file, name) in server.log_text(), server.log_text()
         said = vxc(*ask, "check", "--exclude", "disk_flushes", "--exclude", "disk_room", status=1)
-        assert "the certificate of the authority %s expires in 5 days" % name in said, said
-        assert "%s: the chain expires with the authority %s" % (file, name) in vxc("cert", "show", own)
+        assert "the certificate of the CA %s expires in 5 days" % name in said, said
+        said = vxc("cert", "show", own)
+        assert "%s: the certificate chain is valid only until the CA %s expires" % (file, name) in said, said
         assert server.stop() == 0
 
 

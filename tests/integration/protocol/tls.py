@@ -95,7 +95,7 @@ def clear_text_gets_a_sentence_in_its_own_dialect():
     for name, error, text in (("hello", "error_reply", "message"), ("get_nodes", "legacy_error", "error")):
         connection = wire.Connection(node.endpoint)
         reply = connection.ask(name)
-        assert reply.kind_name == error and b"this port speaks TLS" in reply[text], reply
+        assert reply.kind_name == error and b"this port requires TLS" in reply[text], reply
         assert connection.receive() is None
         connection.close()
 
@@ -152,7 +152,7 @@ def new_files_count_and_those_that_do_not_fit_are_left():
     shutil.copy(os.path.join(CERTS, "admin", "tls.key"), own)
     node.signal(signal.SIGHUP)
     until(lambda: "tls_files_refused" in node.log_text(), what="no word about a key that does not fit")
-    assert "own/tls.key is not the key of tls.crt" in node.log_text()
+    assert "own/tls.key does not match tls.crt" in node.log_text()
     assert serial() == before
     issue("node")
     for name in ("tls.key", "tls.crt"):

@@ -37,13 +37,13 @@ refuses() { # NAME FOLDER TEXT
     equal "$1 is refused" '5 ' "$status $(cat out)"
     check "$1 hears why" grep -q "$3" said
 }
-refuses 'a client without a certificate' bare 'this node serves whoever has a certificate or a token'
-refuses 'a client of another authority' stranger 'client.vxc.internal is of an authority that is not in ca.crt'
+refuses 'a client without a certificate' bare 'authentication required: use a client certificate'
+refuses 'a client of another authority' stranger 'client.vxc.internal was issued by a CA that is not in ca.crt'
 
 check 'a user gets a token' vxc --tls certs/admin user add shop --grant write:shop --token-file shop.token
 check 'a token alone is enough' vxc --tls bare --token-file shop.token -n shop map put m k v
 vxc --token-file shop.token -n shop map get m k >out 2>said
-check 'the token does not leave this machine in the clear' grep -q 'the token does not leave' said
+check 'the token does not leave this machine in the clear' grep -q 'refusing to send the token in plaintext' said
 
 # ---- peers of a node without a secret ----
 
@@ -99,17 +99,17 @@ survives() { # WHAT PATTERN OPTION…
     halt "$launched"
 }
 launch single --port 7411 --tls certs/node
-check 'the dialer checks the certificate too' logs f2 'not authenticated .*authority'
+check 'the dialer checks the certificate too' logs f2 'not authenticated .*issued by a CA that is not in ca.crt'
 halt "$launched" "$second"
 cat certs/node/ca.crt >>others/node/ca.crt # so that the dialer is not the one to refuse
 launch f2 --node-id 2 --port 7412 --tls others/node
-survives 'a node with --require-auth' 'peer refused .*not authenticated .*authority' --require-auth
+survives 'a node with --require-auth' 'peer refused .*not authenticated .*issued by a CA that is not in ca.crt' --require-auth
 survives 'a node on all addresses' 'peer refused .*not authenticated' --host 0.0.0.0
 survives 'a node on loopback' 'peer refused .*not authenticated'
 
 launch n1 --node-id 1 --port 7421 --tls certs/node --require-auth
 launch n2 --node-id 2 --port 7422 --tls certs/client --join 127.0.0.1:7421
-check 'a client certificate does not authenticate a peer' logs n1 'peer refused .*not for node.vxc.internal'
+check 'a client certificate does not authenticate a peer' logs n1 'peer refused .*not valid for node.vxc.internal'
 
 unstartable() { # WHAT OPTION…
     local what=$1
