@@ -6,9 +6,9 @@
  * that any of them carries, or that the base record carries, decides: if it reaches the missing
  * unit, that one was durable once, and this is damage: reported, never cut. If not, it is a torn
  * tail: at most VXC_LOG_INFLIGHT_MAX units that were in flight together, none of which was ever
- * acknowledged unless the last marker was lost with it (the uncovered window of docs/format.md). A
- * torn tail is cut: the base record stops counting later segments, these are unlinked, the rest of
- * this one is zeroed, and all is flushed before open returns.
+ * acknowledged unless the last marker was lost with it (docs/format.md, "Undetectable
+ * corruption"). A torn tail is cut: the base record stops counting later segments, these are
+ * unlinked, the rest of this one is zeroed, and all is flushed before open returns.
  */
 #include "storage/log/log_internal.h"
 

@@ -34,5 +34,22 @@ for page in sorted(pages):
         if " ".join(quote.split()) not in source:
             wrong.append(f"{page.relative_to(root)}: {path}: {quote.strip().splitlines()[0]}")
 print("\n".join(["not ok all quotes are true", *wrong]) if wrong else "ok all quotes are true")
-sys.exit(bool(bad or wrong))
+
+TERMS = ("authentication", "authorization", "leader election", "split brain", "rolling upgrade", "downgrade",
+         "disaster recovery", "disk full", "corruption", "fsync", "out of memory", "TTL", "linearizable")
+headings = [head.lower() for page in root.glob("docs/*.md") for head in re.findall(r"(?m)^#+ (.+)", text(page))]
+absent = [term for term in TERMS if not any(term.lower() in head for head in headings)]
+print("\n".join(["not ok common search terms have a section", *absent]) if absent
+      else "ok common search terms have a section")
+
+stale = []
+for source in (path for folder in ("include", "src", "storage", "tools") for path in (root / folder).glob("**/*")
+               if path.suffix in (".c", ".h", ".def", ".yml", ".js")):
+    joined = re.sub(r'"\s*\n\s*"|(?<= )\s*\* ', "", re.sub(r"\n(?=\s*\* )", " ", source.read_text())).replace("\\", "")
+    for page, head in re.findall(r'(docs/\w+\.md), "([A-Z][^"\n]*)"', joined):
+        if re.sub(r"[^\w\- ]", "", head.lower()).replace(" ", "-") not in anchors(root / page):
+            stale.append(f"{source.relative_to(root)}: {page}: {head}")
+print("\n".join(["not ok sections named in the source exist", *stale]) if stale
+      else "ok sections named in the source exist")
+sys.exit(bool(bad or wrong or absent or stale))
 END
