@@ -138,7 +138,7 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
     if (vxc_endpoint_parse(address, strlen(address), &endpoint) != 0) {
         return vxc_error_set(err, VXC_EINVAL,
                              "--admin \"%.100s\": expected an address and a port, as in "
-                             "127.0.0.1:7402",
+                             "127.0.0.1:7480",
                              address);
     }
     if (!vxc_host_is_loopback(endpoint.host) && !has_tls) {
