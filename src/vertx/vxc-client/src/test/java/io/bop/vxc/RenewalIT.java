@@ -64,9 +64,9 @@ class RenewalIT extends Renewal {
                 .trustStore(authority.trustStore("trust").toString()).trustStorePassword("trust".toCharArray()));
         long session = of(client.openSession(Wait.NEVER_MS));
         users.vxc("cert", "refuse", first.resolve("tls.crt").toString());
-        assertTrue(of(denied).getMessage().contains("refused"));
+        assertTrue(of(denied).getMessage().contains("revoked"));
         Users.install(authority.keyStore(authority.issue("DNS:shop"), "second"), store);
-        assertDenied(client, "refused");
+        assertDenied(client, "revoked");
         notices.clear();
         Files.write(password, "second".getBytes(UTF_8));
         Wait.until("the session is resumed", () -> notices.contains("connected " + session));

@@ -148,7 +148,7 @@ public abstract class BadValues extends Scenario {
             FencedLock lock = of(one.locking(name, 1000));
             failure(two.locking(name, 0), QUICK_MS, "Timed out waiting to get lock " + name);
             if (name.isEmpty()) {
-                failure(one.consuming(name), QUICK_MS, "a registration needs an address");
+                failure(one.consuming(name), QUICK_MS, "a registration requires an address");
             } else {
                 one.consume(name);
                 assertEquals(one.id(), two.ask(name));
