@@ -75,7 +75,7 @@ denials() {
 
 @test "the table has every command" {
     for family in $(vxc help | sed -n '/^usage/,/^options/s/^  \([a-z]*\) .*/\1/p'); do
-        commands=$(vxc help "$family" | sed -n "s/^  vxc \($family [a-z-]*\) .*/\1/p")
+        commands=$(vxc help "$family" | sed -n "/^usage/q; s/^  vxc \($family [a-z-]*\) .*/\1/p")
         while read -r command; do
             grep -qE "^[a-z]+ +[^ ]+ +$command( |$)" "$TABLE" || { echo "no row for: $command" >&2; false; }
             count=$((count + 1))
@@ -117,7 +117,7 @@ run_with_bad_tokens() {
     attempt "$status" vxc --tls certs/admin --token-file empty.token -n shop --yes "$@"
     says 'empty.token: the token file is empty'
     attempt "$status" vxc --tls certs/admin --token-file revoked.token -n shop --yes "$@"
-    grep -q 'no user has this token' err out || { cat err out >&2; false; }
+    grep -q 'unknown or revoked token' err out || { cat err out >&2; false; }
 }
 
 @test "no command falls back to the certificate when the token is unusable" {

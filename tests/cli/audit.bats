@@ -83,6 +83,6 @@ logged() { # PATTERN
 @test "a failed authentication is logged with its cause, and without the secret" {
     echo "carl.$(printf 'S%.0s' {1..43})" >carl.token
     vxc --token-file carl.token -n shop map get m k || true
-    logged 'user=carl address=127.0.0.1:[0-9]* what=hello name=- result=EDENIED left_out=0 .*cause="no user has this'
+    logged 'user=carl address=127.0.0.1:[0-9]* what=hello name=- result=EDENIED left_out=0 .*cause="unknown or revoked'
     exits 1 grep SSSS "$BATS_FILE_TMPDIR/node.log"
 }

@@ -17,7 +17,7 @@ verified() { # FOLDER
 
 @test "init makes all that a cluster needs, once" {
     exits 0 vxc cert init certs
-    says 'certs/ca/ca.key makes further certificates'
+    says "certs/ca/ca.key is the CA's private key"
     for name in node admin client; do
         verified "certs/$name"
         [ "$(stat -c %a "certs/$name/tls.key")" = 600 ]
@@ -26,7 +26,7 @@ verified() { # FOLDER
     done
     sha256sum certs/*/* >before
     exits 4 vxc cert init certs
-    says 'certs/ca is there already, and nothing was changed'
+    says 'certs/ca already exists; nothing was changed'
     sha256sum -c --quiet before
 }
 
@@ -74,11 +74,11 @@ verified() { # FOLDER
     cmp both certs/node/ca.crt
     cp new/ca/ca.crt certs/node/ca.crt
     exits 0 vxc cert issue certs node
-    says 'it was appended'
+    says 'appended the issuing CA to ca.crt'
     cmp both certs/node/ca.crt
     head -c -100 both >certs/node/ca.crt
     exits 2 vxc cert issue certs node
-    says 'certs/node/ca.crt: certificate 2 is truncated or damaged'
+    says 'certs/node/ca.crt: certificate 2 is truncated or corrupt'
 }
 
 @test "show tells names, issuer and dates" {
@@ -95,13 +95,13 @@ verified() { # FOLDER
     says 'vxc cert init'
     exits 0 vxc -q cert init certs
     exits 2 vxc cert issue certs ../shop
-    says 'no name for a certificate'
+    says 'is not a valid certificate name'
     exits 2 vxc cert init other --days 0
     says 'expected a number from 1 to 36500'
     [ ! -e other ]
     exits 1 vxc cert show nowhere
     exits 2 vxc cert show certs/node/tls.key
-    says 'there is no certificate in it'
+    says 'no PEM certificate found'
     exits 2 vxc cert issue certs
-    says 'an argument is missing'
+    says 'missing argument'
 }

@@ -35,7 +35,7 @@ setup() {
     VERTX_CLUSTER_CONTEXT=away exits 0 vxc ping --context here
     VERTX_CLUSTER_CONTEXT=here eventually_exits 3 '' "$VXC_BIN/vxc" ping --context=away
     exits 2 vxc --context '' ping
-    says 'no address of the cluster'
+    says 'no cluster address'
     VERTX_CLUSTER_CONTEXT='' exits 2 vxc ping
     exits 0 vxc context use ''
     exits 2 vxc ping
@@ -102,7 +102,7 @@ setup() {
     exits 0 vxc context list -o json
     prints '[]'
     exits 1 vxc context show
-    says 'no context is in use'
+    says 'no context is selected'
     vxc context add a -e "$NODE"
     vxc -q context add b -e h1:1,h2:2 --tls t/ --tls-name x --token-file 'a "token"' -n n --timeout 1m
     vxc context use b
@@ -115,7 +115,7 @@ setup() {
     exits 0 vxc context show a -o json
     jq -e '.name == "a"' <<<"$output"
     exits 0 vxc context remove b
-    says 'now no context is'
+    says 'no context is selected now'
     exits 1 vxc context remove b
     exits 1 vxc context show
     exits 0 vxc context list -o json
@@ -146,11 +146,11 @@ setup() {
     says 'vxc context add NAME'
     vxc context add production -e "$NODE"
     exits 2 vxc --context prodution ping
-    says 'there is no context "prodution"; did you mean "production"?'
+    says 'context "prodution" not found; did you mean "production"?'
     exits 1 vxc context use prodution
     says 'did you mean "production"?'
     VERTX_CLUSTER_CONTEXT=other exits 2 vxc map clear m --yes
-    says 'there is no context "other"'
+    says 'context "other" not found'
     VERTX_CLUSTER_CONTEXT=other exits 0 vxc version
     exits 4 vxc context add production -e "$NOWHERE"
     says 'vxc context remove production'
@@ -159,7 +159,7 @@ setup() {
 @test "what can be no context" {
     for name in '' 'a b' $'a\tb' $'a\nb' $'a\eb' $'a\xffb' 'a"b' "$(printf '%065d' 0)"; do
         exits 2 vxc context add "$name" -e "$NODE"
-        says 'this can be no name'
+        says 'invalid context name'
     done
     exits 2 vxc context add a
     says '-e HOST:PORT'
@@ -178,7 +178,7 @@ setup() {
         echo "$text" >"$FILE"
         exits 2 vxc ping
         says "$FILE"
-        says 'mend that file'
+        says 'fix that file'
         exits 2 vxc context list
         exits 2 vxc context add b -e "$NODE"
         [ "$(cat "$FILE")" = "$text" ]
@@ -188,17 +188,17 @@ setup() {
     rm "$FILE"
     mkfifo "$FILE"
     exits 2 vxc ping
-    says 'is not a file'
+    says 'is not a regular file'
 }
 
 @test "without a home there are no contexts, and everything else goes on" {
     unset HOME
     exits 0 vxc ping -e "$NODE"
     exits 2 vxc ping
-    says 'no address of the cluster'
+    says 'no cluster address'
     exits 0 vxc context list
     exits 5 vxc context add a -e "$NODE"
-    says 'HOME is not set'
+    says 'set HOME or XDG_CONFIG_HOME'
 }
 
 @test "the question of a destructive command names the cluster" {
@@ -206,7 +206,7 @@ setup() {
     vxc context use here
     vxc map put m k v
     "$BATS_TEST_DIRNAME/../lib/keys.py" vxc map clear m -- \
-        '' "here ($NODE): this cannot be undone" 'n\n' 'not done'
+        '' "here ($NODE): this cannot be undone" 'n\n' 'canceled'
     exits 0 vxc map get m k
 }
 

@@ -29,7 +29,7 @@ load helper
 @test "map: conditional writes, exit 4 when they do not hold" {
     exits 0 vxc map put-if-absent cond k 1
     exits 4 vxc map put-if-absent cond k 2
-    says 'unchanged'
+    says 'the key already exists; nothing was changed'
     exits 0 vxc map get cond k
     prints 1
     exits 0 vxc map replace cond k 2
@@ -100,7 +100,7 @@ load helper
     exits 0 vxc map get bin ''
     prints ''
     exits 2 vxc map put bin k
-    says 'a value is missing'
+    says 'missing value'
     exits 2 vxc map put bin k v --file bytes
     exits 2 vxc map put bin k --file nosuchfile
 }
@@ -285,7 +285,7 @@ JSON
    "ttl": 500}
 ]}
 JSON
-    says 'line 3: then[0]: unknown member "ttl"; did you mean "ttl_ms"?'
+    says 'line 3: then[0]: unknown field "ttl"; did you mean "ttl_ms"?'
     exits 2 vxc txn - <<<'{"then":[{"op":"counter add","counter":"strict","delta":1,"ttl_ms":5}]}'
     says '"ttl_ms"'
     exits 2 vxc txn - <<<'{"then":[{"op":"map get","map":"strict","key":"k","value":"v"}]}'
@@ -316,8 +316,8 @@ watches() {
 @test "who watches a namespace that is new is told so" {
     vxc -n known map put m k v
     watches konwn
-    says 'there is no namespace "konwn"; did you mean "known"?'
-    says 'watching creates it'
+    says 'namespace "konwn" does not exist; did you mean "known"?'
+    says 'creating the namespace for this watch'
     watches known
     [[ $errors != *namespace* ]]
 }
@@ -328,7 +328,7 @@ watches() {
         'counter destroy c --yes' 'map destroy m --yes' 'lock info l' 'node get n' 'registration get a'; do
         read -ra command <<<"$words"
         exits 1 vxc -n knwon "${command[@]}"
-        says 'there is no namespace "knwon"; did you mean "known"?'
+        says 'namespace "knwon" does not exist; did you mean "known"?'
         prints ''
     done
     for words in 'map size m' 'counter get c' 'set size s' 'map clear m --yes'; do

@@ -36,7 +36,7 @@ follow_the_advice() {
     done
     printf '\xff\xfe\x00\xd8x\x00' >broken
     exits 2 vxc map import broken broken
-    says 'line 1: the file is UTF-16, and broken here'
+    says 'line 1: invalid UTF-16'
     for encoding in UTF-8 UTF-16; do
         printf '\ufeff{"then":[{"op":"map put","map":"tw","key":"k","value":"Zoë"}]}\r\n' |
             iconv -f UTF-8 -t "$encoding" >txn
@@ -57,11 +57,11 @@ follow_the_advice() {
         exits 0 vxc --yes map destroy other
     }
     gzip <<<"$users" >"$file" && try gzip
-    jq -s . <<<"$users" >"$file" && try 'a list'
-    jq -cs . <<<"$users" >"$file" && try 'a list'
-    jq -cs . <<<"$users" | iconv -f UTF-8 -t UTF-16 >"$file" && try 'a list'
+    jq -s . <<<"$users" >"$file" && try 'a JSON array'
+    jq -cs . <<<"$users" >"$file" && try 'a JSON array'
+    jq -cs . <<<"$users" | iconv -f UTF-8 -t UTF-16 >"$file" && try 'a JSON array'
     jq . <<<"$users" >"$file" && try 'several lines'
-    tr '\n' '\r' <<<"$users" >"$file" && try Macintosh
+    tr '\n' '\r' <<<"$users" >"$file" && try 'CR line endings'
     printf '%s\n' "${users%%$'\n'*}" | iconv -f UTF-8 -t WINDOWS-1252 >"$file" && try UTF-8
     printf 'user:1,Zoë\nuser:2,"a, b"\n' >"$file" && try CSV
     printf '\ufeffKey;Value\r\nuser:1;Zoë\r\n' >"$file" && try CSV

@@ -48,11 +48,11 @@ audited() {
     exits 2 vxc limit set namespace-bytes '*' 1G
     says 'not a wildcard'
     exits 1 vxc limit set user-sessions nobody 1
-    says 'no such user'
+    says 'user not found'
     exits 1 vxc -n shop limit remove namespace-bytes other
     says '--namespace is ignored'
     exits 1 vxc -n shpo limit list
-    says 'there is no namespace "shpo"'
+    says 'namespace "shpo" does not exist'
     exits 0 vxc limit set namespace-bytes shpo 1G
     says 'the namespace did not exist and was created'
 }

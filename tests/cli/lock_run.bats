@@ -43,7 +43,7 @@ lock_is_free() { # LOCK
 
 @test "what the command leaves behind ends before the lock is given back" {
     exits 3 vxc lock run ends -- sh -c "$(leaving 'exit 3')"
-    says 'ending what it left running'
+    says 'terminating the processes that it left running'
     all_are_gone left
     lock_is_free ends
 }
@@ -117,7 +117,7 @@ lock_is_free() { # LOCK
     cli_wait_until test -e begun
     kill -STOP "$(child_called "$run" 'lock keeper')"
     ends_with 143 "$run"
-    grep -q 'its keeper is silent' said
+    grep -q 'the lock keeper process is not responding' said
     all_are_gone left
 }
 
@@ -210,7 +210,7 @@ time.sleep(600)' >port 3>&- &
     vxc lock run busy -- sh -c 'touch held; until [ -e go ]; do sleep 0.02; done' 3>&- &
     holder=$!
     cli_wait_until test -e held
-    on_a_terminal "vxc lock run busy -- sh -c 'echo begun >>log; cat'\n" 'number 1 in the queue' '\x1a' \
+    on_a_terminal "vxc lock run busy -- sh -c 'echo begun >>log; cat'\n" 'position 1 in the queue' '\x1a' \
         'Stopped.*\s+ready> ' 'touch go; sleep 1; ls log\n' 'No such file[^>]*ready> ' 'fg\n' 'lock run.*\n' 'typed\n' \
         'typed\r\ntyped' '\x04' 'ready> ' 'cat log; exit\n'
     wait "$holder"

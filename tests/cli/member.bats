@@ -112,7 +112,7 @@ teardown_file() {
     exits 1 vxc member transfer 9
     says '9 is not a member; the members are 1, 2, 3'
     exits 5 vxc member transfer "$(primary)"
-    says 'is the primary already'
+    says 'is already the primary'
 }
 
 @test "bench ends when its node is not the primary any more, and says who is" {
@@ -125,7 +125,7 @@ teardown_file() {
     exits 0 vxc member transfer "$second"
     wait "$load" || status=$?
     [ "$status" -eq 3 ]
-    grep -q "$(place "$first") is not the primary any more; it is $(place "$second") now" errors
+    grep -q "the primary changed from $(place "$first") to $(place "$second")" errors
     [ ! -s out ]
 }
 
@@ -141,7 +141,7 @@ teardown_file() {
     jq -e ".members | map(select(.id == $first)) == [.[$((first - 1))]] and .[$((first - 1))].role == \"unreachable\" and
         .[$((first - 1))].commit_index == null" <<<"$output"
     exits 0 vxc status --checkpoint -o json
-    says 'does not answer'
+    says 'is unreachable; its digest was not compared'
     start_member "$first" --initial-cluster "$INITIAL"
     cli_wait_until status_is '.members | all(.role != "unreachable")'
 }
@@ -171,7 +171,7 @@ teardown_file() {
     jq -e '.id == 5 and (.command | startswith("vxcd "))' <<<"$output"
     members_are '.[4].role == "standby"'
     exits 5 vxc member transfer 5
-    says '5 is a standby, and only a voter can be the primary'
+    says '5 is a standby, and only a voter can become the primary'
     exits 0 vxc member remove 5 -o json
     jq -e '.index > 0' <<<"$output"
     members_are 'length == 4'
@@ -185,8 +185,8 @@ teardown_file() {
     status=0
     "$talk" 'remove it\? \[y/N\] ' '\n' -- vxc member remove "$victim" >shown || status=$?
     [ "$status" -eq 7 ]
-    grep -q 'now  *4 voters, of which 1 more may fail' shown
-    grep -q 'without it  *3 voters, of which 1 more may fail' shown
+    grep -q 'now  *4 voters, failure tolerance 1' shown
+    grep -q 'without it  *3 voters, failure tolerance 1' shown
     members_are 'length == 4'
     exits 2 vxc member remove 4x
 }
@@ -208,8 +208,8 @@ lines_of_bar() {
         [ "$(sort -u lines | wc -l)" -eq 1 ] # one over the other
         [ "$(wc -L <lines)" -lt "$columns" ]
         grep -q '^waiting     \[\.*' lines
-        [ "$columns" -eq 40 ] || grep -q '0 %  for the node to be started$' lines
-        tail -n 2 drawn | grep -q 'has not caught up yet'
+        [ "$columns" -eq 40 ] || grep -q '0 %  for the node to start$' lines
+        tail -n 2 drawn | grep -q 'timed out waiting for node [0-9]* to catch up'
         exits 0 vxc member remove "$(vxc member list -o json | jq '.[-1].id')"
     done
 }
@@ -223,7 +223,7 @@ nobody_is_primary() {
     end_member 9 2
     end_member 9 3
     cli_wait_until nobody_is_primary
-    eventually_exits 3 'the cluster has no primary now' vxc --timeout 2s -e "$(place 4)" map put alone k v
+    eventually_exits 3 'the cluster has no primary' vxc --timeout 2s -e "$(place 4)" map put alone k v
     eventually_exits 3 'no primary' vxc --timeout 2s -e "$(place 4)" status -o json
     jq -e '.members | map(select(.role == "unreachable" and .trouble != "")) | length == 3' <<<"$output"
     eventually_exits 3 'no primary' vxc --timeout 2s -e "$(place 4)" member list -o json

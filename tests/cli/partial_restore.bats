@@ -68,7 +68,7 @@ setup_file() {
     local status=0 import
     exits 6 vxc namespace import cut - < <(head -n 4 "$SHOP")
     says 'the input is truncated'
-    says '2 entries were imported before'
+    says 'the import stopped after 2 entries'
     mkfifo fifo
     vxc map import interrupted - <fifo 2>said 3>&- &
     import=$!
@@ -78,7 +78,7 @@ setup_file() {
     kill -TERM "$import"
     wait "$import" || status=$?
     [ "$status" -eq 143 ]
-    grep -q '1 entries were imported before; it is safe to run the import again' said
+    grep -q 'the import stopped after 1 entries; it is safe to run the import again' said
 }
 
 @test "an array on one line is refused without being read to its end" {

@@ -66,7 +66,7 @@ teardown_file() {
 @test "status and top do not show a node of another cluster as a member" {
     vxc -e "$FOLLOWER" status -o json >status.json 2>errors || true
     jq -e '[.members[].id] == [1, 2] and .members[0].role == "unreachable"' status.json
-    grep "$ADVERTISED, the address of member 1, leads to a different cluster" errors
+    grep "$ADVERTISED, the address of member 1, belongs to a different cluster" errors
     vxc -e "$FOLLOWER" top --once -o json >top.json || true
     jq -e '[.members[].id] == [1, 2] and .members[0].role == "unreachable"' top.json
 }

@@ -126,12 +126,12 @@ watch_into() { # FILE WATCH…
     [ "$(jq -r .event lock.events | tr '\n' ' ')" = 'locked unlocked ' ]
 }
 
-@test "watch: tells that no server answers, and goes on with the next one" {
+@test "watch: tells that no server is reachable, and goes on with the next one" {
     watch_into events map away --count 1
     cli_kill_node
-    cli_wait_until grep -q 'no server answers' events.err
+    cli_wait_until grep -q 'no server is reachable' events.err
     cli_start_node
-    cli_wait_until grep -q 'answers again' events.err
+    cli_wait_until grep -q 'reconnected to the cluster' events.err
     vxc map put away k 1
     wait "$watcher"
     grep -q '"value":"1"' events

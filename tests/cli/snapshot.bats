@@ -131,7 +131,7 @@ flip() { # FILE OFFSET
     end_restored TERM
     mkdir -p other/lost+found other/mine
     exits 7 vxc snapshot restore s.snap --data other
-    says 'the folder is not empty (mine is in it)'
+    says 'the directory is not empty (it contains mine)'
 }
 
 # started_as_printed: runs the line of the last restore, as a shell reads it.
@@ -177,16 +177,16 @@ started_as_printed() {
         vxc dump --data "r$id" >"r$id.jsonl"
     done
     says 'vxcd --data r3 --node-id 3 --host ::1 --port 7403 --initial-cluster 1=127.0.0.1:7401,2='
-    says 'the same file with the same list'
+    says 'the same file with the same member list'
     cmp r1.jsonl r2.jsonl
     cmp r1.jsonl r3.jsonl
     grep -q '"member":2,"address":"node-b.example:7402"' r1.jsonl
     exits 0 vxc snapshot restore s.snap --data r9 --initial-cluster "$list,4=d:1" -o json
     [ "$(jq -r .cluster_id <<<"$output")" != "$(jq -r 'select(.db == "meta").cluster_id' r1.jsonl)" ]
     exits 2 vxc snapshot restore s.snap --data r4 --node-id 4 --initial-cluster "$list"
-    says 'node 4 is not in the initial cluster'
+    says 'node 4 is not listed in the initial cluster'
     exits 2 vxc snapshot restore s.snap --data r4 --initial-cluster 1=a:0
-    says 'the port is not a number'
+    says 'the port must be a number'
     exits 2 vxc snapshot restore s.snap --data r4 --initial-cluster ''
     [ ! -e r4 ]
 }
@@ -274,7 +274,7 @@ started_as_printed() {
     exits 0 vxc -e "127.0.0.1:$port" lock acquire another --no-wait
     wait "$watch" || other=$?
     [ "$other" -eq 5 ]
-    grep -q 'events may be missing' messages
+    grep -q 'later events are not delivered' messages
     end_restored TERM
 }
 
@@ -306,7 +306,7 @@ files_of() { # FOLDER: what is in it, to the byte
     exits 0 vxc snapshot save clean.snap --data clean
     rm -r clean/log
     exits 0 vxc snapshot save without.snap --data clean
-    says 'clean has no log'
+    says 'clean has no Raft log'
     exits 0 vxc snapshot diff clean.snap without.snap
     prints ''
 }
@@ -319,7 +319,7 @@ files_of() { # FOLDER: what is in it, to the byte
     says 'absent: open: No such file'
     mkdir empty
     exits 2 vxc snapshot save s.snap --data empty
-    says 'neither a state nor a log'
+    says 'neither a state nor a Raft log'
     cli_kill_node
     cp -r "$BATS_FILE_TMPDIR/data" bad
     cli_start_node
@@ -327,7 +327,7 @@ files_of() { # FOLDER: what is in it, to the byte
     cp -r bad young
     python3 -c 'import sys; f = open(sys.argv[1], "r+b"); n = f.seek(0, 2); f.seek(8192); f.write(b"?" * (n - 8192))' young/state/data.mdb
     exits 0 vxc snapshot save young.snap --data young
-    says 'young/state is damaged; the log has all of it'
+    says 'young/state is corrupt; rebuilding the state from the Raft log'
     exits 0 vxc snapshot save whole.snap --data newer
     exits 0 vxc snapshot diff young.snap whole.snap
     prints ''
@@ -335,7 +335,7 @@ files_of() { # FOLDER: what is in it, to the byte
     flip "$file" 4200
     exits 6 vxc snapshot save s.snap --data bad
     says "$file"
-    says 'a copy of bad without log/ gives the state alone'
+    says 'use a copy of bad without log/'
     python3 - newer/node <<'END'
 import struct, sys, zlib
 raw = bytearray(open(sys.argv[1], "rb").read())
@@ -347,7 +347,7 @@ END
     says 'written by a newer version (format 99)'
     touch bad/install
     exits 5 vxc snapshot save s.snap --data bad
-    says 'start vxcd on it'
+    says 'start vxcd on this directory'
     nothing_is_left s.snap
     [ -z "$(ls "$TMPDIR")" ]
 }

@@ -31,7 +31,7 @@ setup_file() {
     set -o pipefail
     vxc snapshot save - 2>said | head -c 100000 >cut.snap || status=$?
     [ "$status" -eq 141 ]
-    grep -q 'its reader ended after [0-9]* bytes; what it got is no whole snapshot' said
+    grep -q 'the reader closed the pipe after [0-9]* bytes; the snapshot is incomplete' said
     exits 6 vxc snapshot verify cut.snap
     status=0
     vxc snapshot save - 2>said >/dev/full || status=$?
@@ -55,7 +55,7 @@ setup_file() {
     exits 0 vxc snapshot restore - --data restored < <(cat s.snap)
     [ -s restored/node ]
     exits 6 vxc snapshot verify - < <(head -c 100000 s.snap)
-    says 'standard input: offset 100000: the file ends here'
+    says 'standard input: offset 100000: unexpected end of file'
     exits 2 "$BATS_TEST_DIRNAME/../lib/terminal.py" 80 vxc snapshot verify -
     [ -z "$(find "$TMPDIR" -maxdepth 1 -name 'vxc-input.*')" ]
 }
@@ -74,7 +74,7 @@ setup_file() {
     { head -c 100000; cli_kill_node; cat; } <pipe >cut.snap
     wait "$save" || status=$?
     [ "$status" -ne 0 ]
-    grep -q 'no whole snapshot' said
+    grep -q 'snapshot.* is incomplete' said
     exits 6 vxc snapshot verify cut.snap
     cli_start_node
 }

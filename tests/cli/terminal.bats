@@ -59,7 +59,7 @@ bad=$'\e]0;title\a\u009b31m\u202eabc'
     shows 'unknown command'
     shows_only_text
     on_terminal 200 vxc counter add c "$bad"
-    shows 'is not a 64-bit number'
+    shows 'is not a 64-bit integer'
     shows_only_text
     on_terminal 200 vxc map import m "no$bad"
     shows 'No such file'

@@ -42,14 +42,14 @@ setup_file() {
 
 @test "who is refused hears why" {
     exits 3 vxc map get m k
-    says 'this port speaks TLS'
+    says 'this port requires TLS'
     exits 3 vxc --tls "$BATS_FILE_TMPDIR/others/client" map get m k
-    says 'the certificate node.vxc.internal is of an authority that is not in ca.crt'
+    says 'the certificate node.vxc.internal was issued by a CA that is not in ca.crt'
     says 'vxc cert show'
     exits 3 vxc --tls "$CERTS/client" --tls-name shop map get m k
-    says 'the certificate node.vxc.internal is not for shop'
+    says 'the certificate node.vxc.internal is not valid for shop'
     exits 3 vxc --tls "$CERTS/client" --tls-name address map get m k
-    says 'is not for 127.0.0.1'
+    says 'is not valid for 127.0.0.1'
     exits 2 vxc --tls nowhere map get m k
     says '--tls: nowhere/ca.crt: No such file or directory'
     VERTX_CLUSTER_CLIENT_TLS=nowhere exits 2 vxc map get m k
@@ -78,7 +78,7 @@ time.sleep(600)' >silent.port 2>&1 3>&- &
     cli_wait_until test -s silent.port
     both=$VERTX_CLUSTER_ENDPOINTS,127.0.0.1:$(cat silent.port)
     status=0
-    eventually_exits 3 'is of an authority that is not in ca.crt' \
+    eventually_exits 3 'was issued by a CA that is not in ca.crt' \
         vxc -e "$both" --timeout 1s --tls "$BATS_FILE_TMPDIR/others/client" map get m k || status=1
     kill "$pid"
     [ "$status" = 0 ]
@@ -89,7 +89,7 @@ time.sleep(600)' >silent.port 2>&1 3>&- &
     pid=$!
     cli_wait_until grep -q ready plain.log
     status=0
-    eventually_exits 3 'no TLS at all' \
+    eventually_exits 3 'does not use TLS' \
         vxc -e "$(cat plain/endpoint)" --timeout 500ms --tls "$CERTS/client" ping || status=1
     kill "$pid"
     wait "$pid"
@@ -108,10 +108,10 @@ time.sleep(600)' >silent.port 2>&1 3>&- &
     vxc user list | grep "key:$key"
     exits 5 vxc --tls stolen -n shop map put m k v
     exits 0 vxc cert refuse stolen/tls.crt
-    says 'its key is already refused'
+    says 'key is already revoked'
     says '--new-key'
     exits 0 vxc cert issue "$CERTS" shop
-    says 'the previous key is refused'
+    says 'the previous one is revoked'
     exits 0 vxc --tls "$CERTS/shop" -n shop map put m k v
 }
 
@@ -137,7 +137,7 @@ time.sleep(600)' >silent.port 2>&1 3>&- &
     exits 0 vxc --yes user remove "$(grep -o 'refused:[0-9a-f]*' <<<"$errors")"
     cp "$CERTS/ca/ca.crt" root.pem
     exits 2 vxc cert refuse root.pem
-    says 'an authority is not refused'
+    says 'cannot revoke a CA certificate'
     [ "$before" = "$(vxc user list)" ]
 }
 

@@ -42,10 +42,10 @@ LINES
 @test "bad lines are told by number; what came before is in" {
     printf '{"key":"a","value":"1"}\n\n{"key":"b"}\n' >in.jsonl
     exits 2 vxc map import bad in.jsonl --acked acked
-    says 'line 3: there is no value'
+    says 'line 3: missing value'
     [ "$(cat acked)" = a ]
     exits 2 vxc map import bad - <<<'xx'
-    says 'line 1: not JSON'
+    says 'line 1: invalid JSON'
     exits 2 vxc map import bad - <<<'[1]'
     exits 2 vxc map import bad - <<<'{"key":"a","value":1}'
     says '"value" must be a string'
@@ -83,7 +83,7 @@ LINES
     eventually_exits 3 '' vxc -e "$NOWHERE" --timeout 300ms lock run l -- true
     eventually_exits 3 '' vxc -e "$NOWHERE" --timeout 300ms bench --count 1
     kill -STOP "$(cli_node)"
-    eventually_exits 124 'no answer in time' vxc --timeout 300ms map get m k
+    eventually_exits 124 'timed out waiting for a response' vxc --timeout 300ms map get m k
     eventually_exits 124 '' vxc --timeout 300ms map put m k v
     eventually_exits 124 '' vxc --timeout 300ms lock run l -- true
     kill -CONT "$(cli_node)"
@@ -101,7 +101,7 @@ while True:
     client.close()' >port.other 3>&- &
     other=$!
     cli_wait_until test -s port.other
-    eventually_exits 3 'the server refused the hello: version 9 is spoken here' \
+    eventually_exits 3 'the server rejected the handshake: version 9 is spoken here' \
         vxc -e "127.0.0.1:$(cat port.other)" --timeout 500ms map get m k
     kill "$other"
     [[ $errors != *"is vxcd running"* ]]
@@ -166,7 +166,7 @@ while True:
     cli_start_node
     exits 2 vxc dump --data /nosuchfolder
     exits 2 vxc dump --data .
-    says 'there is no log in it'
+    says 'it contains no Raft log'
 }
 
 @test "damaged files: exit 6, with the file named" {
@@ -229,7 +229,7 @@ PYTHON
     exits 0 vxc counter get last
     prints 100
     exits 2 vxc set import out - <<<'{"key":"a","value":"b"}'
-    says 'unknown member "key"'
+    says 'unknown field "key"'
     vxc -n in counter list -o json >list.json
     exits 2 vxc counter import list.json
     says "jq -c '.[]' <list.json | vxc counter import -"

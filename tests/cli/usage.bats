@@ -99,7 +99,7 @@ load helper
     endpoints=$VERTX_CLUSTER_ENDPOINTS
     unset VERTX_CLUSTER_ENDPOINTS
     exits 2 vxc map get usage where
-    says 'no address of the cluster'
+    says 'no cluster address'
     mkdir vxc-data
     echo "$endpoints" >vxc-data/endpoint
     exits 0 vxc map get usage where
@@ -127,6 +127,6 @@ load helper
     says 'whole seconds'
     for time in 5 1h30 30m1h 1,5h '1h 30m' 0s ''; do
         exits 2 vxc map put usage time v --ttl "$time"
-        says 'expected a time'
+        says 'expected a duration'
     done
 }

@@ -21,9 +21,9 @@ has() {
     grep -qxE 'shop\.[A-Za-z0-9_-]{43}' shop.token
     [ "$(stat -c %a shop.token)" = 600 ]
     exits 4 vxc user add shop
-    says 'there is a user of this name'
+    says 'a user with this name already exists'
     exits 4 vxc user add other --token-file shop.token
-    says 'it may have the token of somebody else'
+    says "it may contain another user's token"
     exits 4 vxc user add shop --token-file new.token
     [ ! -e new.token ] && [ ! -e new.token.part ]
 }
@@ -40,9 +40,9 @@ has() {
     has app grants operator
     has app tokens 0
     exits 1 vxc user set nobody --grant read:app
-    says 'there is no user of this name'
+    says 'no such user'
     exits 4 vxc user add thief --certificate app.example
-    says 'another user has a certificate of this name'
+    says 'this certificate name already belongs to another user'
 }
 
 @test "grants are read as they are shown" {
@@ -91,14 +91,14 @@ has() {
     exits 0 env VERTX_CLUSTER_TOKEN_FILE=limited.token vxc -n limited map get m k
     prints v
     exits 5 vxc --token-file limited.token -n other map get m k
-    says 'user limited may not read that in namespace "other"'
+    says 'user limited lacks read permission in namespace "other"'
     exits 5 vxc --token-file limited.token dump
-    says 'is no operator'
+    says 'lacks operator permission'
     exits 0 vxc --token-file limited.token namespace list
     prints limited
     echo limited.wrong >wrong.token
     exits 5 vxc --token-file wrong.token -n limited map get m k
-    says 'm: the token is not one'
+    says 'm: invalid token'
     exits 3 vxc --token-file absent.token map get m k
     says 'absent.token'
 }
@@ -135,7 +135,7 @@ authenticates() {
     for file in dan.token notes both link; do
         for option in --token-out --token-file; do
             exits 4 vxc user set eva "$option" "$file" --revoke
-            says 'is not overwritten'
+            says 'refusing to overwrite'
             exits 4 vxc user set eva "$option" "$file"
             exits 4 vxc user add new "$option" "$file"
         done
@@ -224,7 +224,7 @@ teardown() {
     exits 1 vxc user set nobody --add-grant read:a
     vxc user add lea
     exits 4 vxc user set lea --add-grant read:a --certificate '*.kim.example'
-    says 'another user has a certificate of this name'
+    says 'this certificate name already belongs to another user'
 }
 
 @test "--add-grant does not undo a concurrent revocation" {
@@ -236,7 +236,7 @@ teardown() {
 
 @test "removing the generic client says what its certificate may do" {
     exits 1 vxc -q --yes user remove client.vxc.internal
-    says 'may write in every namespace; to end that, run vxc user add client.vxc.internal'
+    says 'can write to every namespace; to prevent that, run vxc user add client.vxc.internal'
     vxc user add client.vxc.internal
     exits 0 vxc --yes user remove client.vxc.internal
     says 'is now denied'

@@ -348,7 +348,8 @@ static int check_globals(struct vxc_cli *cli)
     }
     cli->timeout_ms = 5000;
     if (timeout != NULL && vxc_text_duration(timeout, &cli->timeout_ms) != VXC_OK) {
-        (void)fprintf(stderr, "vxc: --timeout \"%s\": expected a time such as 500ms, 2s or 1m30s\n",
+        (void)fprintf(stderr,
+                      "vxc: --timeout \"%s\": expected a duration such as 500ms, 2s or 1m30s\n",
                       timeout);
         return VXC_EXIT_USAGE;
     }

@@ -70,18 +70,17 @@ static void a_time_to_live_may_come_out_of_a_table(void **state)
 static void what_is_wrong_is_named(void **state)
 {
     static const char *const cases[][2] = {
-        {"{\"key\":\"a\",\"value\":\"b\",\"ttl\":5}",
-         "unknown member \"ttl\"; did you mean ttl_ms"},
+        {"{\"key\":\"a\",\"value\":\"b\",\"ttl\":5}", "unknown field \"ttl\"; did you mean ttl_ms"},
         {"{\"key\":\"a\",\"value\":\"b\",\"banana\":5}",
-         "unknown member \"banana\"; expected a line"},
-        {"{\"key\":\"a\",\"value\":\"b\",\"\\u001b[1m\":5}", "unknown member \"\\1b[1m\""},
+         "unknown field \"banana\"; expected a line"},
+        {"{\"key\":\"a\",\"value\":\"b\",\"\\u001b[1m\":5}", "unknown field \"\\1b[1m\""},
         {"{\"key\":\"a\",\"value\":1}", "\"value\" must be a string"},
         {"{\"key\":\"a\",\"value\":\"b\",\"ttl_ms\":-1}", "\"ttl_ms\" must be a number"},
-        {"{\"key\":\"a\",\"key64\":\"YQ==\",\"value\":\"b\"}", "the key is given twice"},
+        {"{\"key\":\"a\",\"key64\":\"YQ==\",\"value\":\"b\"}", "the key is specified twice"},
         {"{\"key\":\"a\",\"value\":\"b\",\"ttl_ms\":0.5}", "\"ttl_ms\" must be a number"},
-        {"{\"value\":\"b\"}", "there is no key"},
-        {"[]", "not an object"},
-        {"\x1b]0;x", "not JSON"},
+        {"{\"value\":\"b\"}", "missing key"},
+        {"[]", "expected a JSON object"},
+        {"\x1b]0;x", "invalid JSON"},
     };
 
     (void)state;
@@ -105,20 +104,20 @@ static void each_kind_has_its_members(void **state)
     } cases[] = {
         {VXC_ENTRY_OF_SET, "{\"value\":\"a\"}", NULL},
         {VXC_ENTRY_OF_SET, "{\"value64\":\"/w==\"}", NULL},
-        {VXC_ENTRY_OF_SET, "{\"key\":\"a\",\"value\":\"a\"}", "unknown member \"key\""},
-        {VXC_ENTRY_OF_SET, "{}", "there is no value"},
+        {VXC_ENTRY_OF_SET, "{\"key\":\"a\",\"value\":\"a\"}", "unknown field \"key\""},
+        {VXC_ENTRY_OF_SET, "{}", "missing value"},
         {VXC_ENTRY_OF_MULTIMAP, "{\"key\":\"a\",\"value\":\"b\"}", NULL},
-        {VXC_ENTRY_OF_MULTIMAP, "{\"key\":\"a\",\"value\":\"b\",\"ttl_ms\":5}", "unknown member"},
+        {VXC_ENTRY_OF_MULTIMAP, "{\"key\":\"a\",\"value\":\"b\",\"ttl_ms\":5}", "unknown field"},
         {VXC_ENTRY_OF_COUNTERS, "{\"name\":\"a\",\"value\":-5}", NULL},
-        {VXC_ENTRY_OF_COUNTERS, "{\"name\":\"a\",\"value\":\"5\"}", "must be a whole number"},
-        {VXC_ENTRY_OF_COUNTERS, "{\"name\":\"a\"}", "there is no value"},
-        {VXC_ENTRY_OF_COUNTERS, "{\"value\":5}", "there is no name (name or name64)"},
+        {VXC_ENTRY_OF_COUNTERS, "{\"name\":\"a\",\"value\":\"5\"}", "must be an integer"},
+        {VXC_ENTRY_OF_COUNTERS, "{\"name\":\"a\"}", "missing value"},
+        {VXC_ENTRY_OF_COUNTERS, "{\"value\":5}", "missing name (field name or name64)"},
         {VXC_ENTRY_OF_NAMESPACE, "{\"set64\":\"/w==\"}", NULL},
         {VXC_ENTRY_OF_NAMESPACE, VXC_ENTRY_LINE_END, NULL},
-        {VXC_ENTRY_OF_NAMESPACE, "{\"counter\":\"c\"}", "there is no value"},
-        {VXC_ENTRY_OF_NAMESPACE, "{\"map\":\"m\",\"key\":\"a\"}", "there is no value"},
-        {VXC_ENTRY_OF_NAMESPACE, "{\"map\":\"m\",\"set\":\"s\"}", "unknown member \"set\""},
-        {VXC_ENTRY_OF_NAMESPACE, "{\"key\":\"a\",\"value\":\"b\"}", "it names no map"},
+        {VXC_ENTRY_OF_NAMESPACE, "{\"counter\":\"c\"}", "missing value"},
+        {VXC_ENTRY_OF_NAMESPACE, "{\"map\":\"m\",\"key\":\"a\"}", "missing value"},
+        {VXC_ENTRY_OF_NAMESPACE, "{\"map\":\"m\",\"set\":\"s\"}", "unknown field \"set\""},
+        {VXC_ENTRY_OF_NAMESPACE, "{\"key\":\"a\",\"value\":\"b\"}", "missing field map"},
     };
 
     (void)state;

@@ -69,7 +69,7 @@ const char *vxc_context_value_fault(enum vxc_context_setting setting, const char
         return "expected a comma-separated list of HOST:PORT, such as 127.0.0.1:7400";
     }
     if (setting == VXC_CONTEXT_TIMEOUT && vxc_text_duration(value, &ms) != VXC_OK) {
-        return "expected a time such as 500ms, 2s or 1m30s";
+        return "expected a duration such as 500ms, 2s or 1m30s";
     }
     if (strpbrk(value, "\r\n") != NULL || (strchr(value, '"') != NULL && strchr(value, '\''))) {
         return "a context setting cannot contain a line break, or both single and double quotes";
