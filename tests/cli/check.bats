@@ -108,5 +108,5 @@ becomes() {
 
 @test "help has these exit statuses, and not those of other commands" {
     vxc help check | grep -q '0 OK, 1 warning, 2 critical, 3 unknown'
-    ! vxc help check | grep -q '7 unsafe'
+    ! vxc help check | grep -qE '124|exit statuses, run'
 }

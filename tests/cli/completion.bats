@@ -19,7 +19,7 @@ every() {
 
 @test "commands come from the table, each with its help" {
     exits 0 vxc completion words -- ma
-    prints "map"$'\t'"entries by key"
+    prints "map"$'\t'"read and write key-value maps"
     offers map get
     prints get
     offers ''
@@ -85,7 +85,7 @@ every() {
     says_nothing
     measure completion.without_server_ms $(($(now_ms) - began))
     exits 0 env -u VERTX_CLUSTER_ENDPOINTS vxc completion words -- counter ge
-    prints "get"$'\t'"show the value; 0 when there is none"
+    prints "get"$'\t'"print the value of a counter"
 }
 
 @test "bash" {

@@ -96,7 +96,7 @@ reports_memory_and_slow_disk() {
     mkdir disk
     (ulimit -n 1000 && ulimit -f 2000000 && ulimit -v 40000000 && vxc -o json doctor --data disk >one) || true
     report=$(cat one)
-    finds 'open files' 'only 1000 .* at most 808 connections'
+    finds 'open files' 'only 1000, .* at most 808 connections'
     finds 'address space' '38 GiB'
     finds 'file size' '1.9 GiB'
     (ulimit -n 700 && exec vxcd --data bound >bound.log 2>&1 3>&-) &

@@ -98,7 +98,7 @@ SCRIPT
     vxc map put asked k v
     script 7 <<<'map clear asked'
     says '--yes'
-    typed 0 'vxc> ' 'map clear asked\n' 'y/N' 'n\n' 'not done' '' 'vxc \[7\]> ' 'map clear asked\n' \
+    typed 0 'vxc> ' 'map clear asked\n' 'y/N' 'n\n' 'canceled' '' 'vxc \[7\]> ' 'map clear asked\n' \
         'y/N' 'y\n' 'vxc> ' '\x04'
     exits 0 vxc map size asked
     prints 0
