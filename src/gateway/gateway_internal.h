@@ -20,7 +20,11 @@
 #define VXC_NAMESPACE_NONE UINT64_MAX
 
 /* The bits of `features` in hello that this node supports. */
-enum { VXC_FEATURE_DELTAS = 1 };
+enum {
+    VXC_FEATURE_DELTAS = 1,
+    VXC_FEATURE_RESUME_LIMIT = 2, /* the client keeps its session if a resume fails with ELIMIT */
+    VXC_FEATURES = VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT,
+};
 
 /* A message with all fields zero, absent, empty. */
 static inline struct vxc_message vxc_message_of(uint16_t kind)

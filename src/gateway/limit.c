@@ -191,9 +191,11 @@ bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (session != 0 && inherit_slot(caller, session)) {
         return true;
     }
-    /* Clients give a session up when its resume fails with anything but a temporary error. */
-    vxc_pending_refuse_frame(caller, frame,
-                             m->kind == VXC_KIND_SESSION_RESUME ? VXC_EBUSY : VXC_ELIMIT,
+    /* Without the feature, a client abandons its session unless the error is a temporary one. */
+    const bool needs_busy =
+        m->kind == VXC_KIND_SESSION_RESUME && (caller->features & VXC_FEATURE_RESUME_LIMIT) == 0;
+
+    vxc_pending_refuse_frame(caller, frame, needs_busy ? VXC_EBUSY : VXC_ELIMIT,
                              text_user_connections);
     return false;
 }

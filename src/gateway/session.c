@@ -401,7 +401,7 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
         vxc_pending_refuse(r, rv, NULL);
     } else if (m->kind == VXC_KIND_HELLO) {
         if (r->caller->lease == NULL) { /* the form of a session's events does not change */
-            r->caller->features = m->hello.features & VXC_FEATURE_DELTAS;
+            r->caller->features = m->hello.features & VXC_FEATURES;
         }
         vxc_identity_hello(r->caller, m->hello.token);
         if (r->caller->refusal != NULL) {

@@ -34,9 +34,10 @@ def set_limit(node, resource, name, limit):
     assert reply.kind_name == "number_reply", reply
 
 
-def enter(node, user, namespace, secret=SECRET):
+def enter(node, user, namespace, secret=SECRET, features=0):
     c = node.connect()
-    c.ask("hello", version_min=1, version_max=1, namespace_name=namespace, token="%s.%s" % (user, secret))
+    c.ask("hello", version_min=1, version_max=1, features=features, namespace_name=namespace,
+          token="%s.%s" % (user, secret))
     return c
 
 
@@ -131,6 +132,8 @@ def a_session_is_resumed_while_its_old_connection_holds_the_last_slot():
     set_limit(primary, CONNECTIONS, "mobile", 1)
     old = enter(primary, "mobile", "app")
     old.open_session()
+    announced = enter(primary, "mobile", "app", features=2)  # it accepts ELIMIT for a resume
+    rejected(resume(announced, (old.session[0], b"x" * 16)), "user mobile has 1 connection(s)")
     new = enter(primary, "mobile", "app")
     rejected(resume(new, (old.session[0], b"x" * 16)), "user mobile has 1 connection(s)", wire.BUSY)
     assert resume(new, old.session).resumed

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
  */
 final class Handshake {
     private static final long FEATURE_DELTA_EVENTS = 1;
+    private static final long FEATURE_RESUME_LIMIT = 2; // a resume over the connection limit fails with ELIMIT
     private static final byte[] NONE = new byte[0];
 
     private final byte[] clientName;
@@ -39,7 +40,8 @@ final class Handshake {
 
     Message request() {
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION,
-                deltaEvents ? FEATURE_DELTA_EVENTS : 0, clientName, probing ? NONE : namespace, probing ? NONE : token);
+                FEATURE_RESUME_LIMIT | (deltaEvents ? FEATURE_DELTA_EVENTS : 0), clientName,
+                probing ? NONE : namespace, probing ? NONE : token);
     }
 
     /**

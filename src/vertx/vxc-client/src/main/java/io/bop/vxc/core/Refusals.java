@@ -74,7 +74,7 @@ final class Refusals {
         if (error == VxcError.ENOTPRIMARY) {
             throw core.redirected(Replies.primary(m));
         }
-        if (Replies.isConnectionLimit(m)) {
+        if (error == VxcError.ELIMIT && core.session.isOpen()) { // the connection limit: the session is alive
             throw notAdmitted(VxcError.ELIMIT, text);
         }
         if (isForAWhile(error)) {

@@ -7,9 +7,6 @@ import java.nio.charset.StandardCharsets;
 
 /** What a reply says, whichever of the error kinds it comes in. */
 final class Replies {
-    /** The name of the tenant limit, as in {@code vxc limit set}. It is a stable identifier. */
-    private static final String CONNECTION_LIMIT = "user-connections";
-
     private Replies() {
     }
 
@@ -41,16 +38,6 @@ final class Replies {
             default:
                 return "";
         }
-    }
-
-    /**
-     * Returns whether a session resume was rejected because the user has too many connections.
-     *
-     * <p>The server responds with EBUSY instead of ELIMIT so that 0.1 clients keep their session. No field
-     * distinguishes this from other EBUSY replies, so the limit's name is looked up in the message.
-     */
-    static boolean isConnectionLimit(Message reply) {
-        return error(reply) == VxcError.EBUSY && reply.text("message").contains(CONNECTION_LIMIT);
     }
 
     /** Why a hello reply refuses the authentication, behind the user that the client claimed to be. */

@@ -314,7 +314,7 @@ class CoreTest {
     @Test
     void deltaEventsAreNegotiatedAndDeliveredOnce() {
         peer.connect();
-        assertEquals(0, peer.asked.element().message.number("features"));
+        assertEquals(2, peer.asked.element().message.number("features"));
         peer.answerHello(true, "");
         assertFalse(peer.core.server().supportsDeltaEvents());
         peer.disconnect();
@@ -323,7 +323,7 @@ class CoreTest {
         peer.wantSession(0);
         peer.connect();
         Asked hello = peer.take(Kind.HELLO);
-        assertEquals(1, hello.message.number("features"));
+        assertEquals(3, hello.message.number("features"));
         peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
                 Peer.NONE, Peer.NONE, 1L);
         peer.answerSession();
@@ -444,15 +444,15 @@ class CoreTest {
     }
 
     @Test
-    void theConnectionLimitIsRecognizedByItsNameInAnyWording() {
+    void aResumeOverTheConnectionLimitKeepsTheSession() {
         peer.wantSession(0);
         peer.ready();
-        for (String text : new String[] {"user-connections", "raise user-connections for this user"}) {
+        for (VxcError error : new VxcError[] {VxcError.ELIMIT, VxcError.EBUSY}) { // only the code counts
             peer.disconnect();
             peer.connect();
             peer.answerHello(true, "");
             Asked resume = peer.take(Kind.SESSION_RESUME);
-            assertEquals(VxcError.ELIMIT, refused(() -> peer.error(resume, VxcError.EBUSY.code, text)));
+            assertEquals(error, refused(() -> peer.error(resume, error.code, "user-connections")));
             assertEquals(42, peer.core.sessionId());
         }
     }
