@@ -126,7 +126,8 @@ def denials_are_audited_with_the_peer_address():
         connection.close()
     logged(r"user=\? address=127.0.0.7:\d+ what=http_get name=/v1/page result=EDENIED left_out=0 source=admin_port")
     logged(r"user=prometheus address=127.0.0.8:\d+ what=http_get name=/v1/page result=EDENIED .*operator permission")
-    logged(r"user=ops address=127.0.0.9:\d+ what=hello name=- result=EDENIED .*source=admin_port cause=.unknown or revoked token")
+    logged(r"user=ops address=127.0.0.9:\d+ what=hello name=- result=EDENIED .*source=admin_port "
+           r"cause=.unknown or revoked token")
 
 
 @check
