@@ -101,7 +101,7 @@ while True:
     client.close()' >port.other 3>&- &
     other=$!
     cli_wait_until test -s port.other
-    eventually_exits 3 'the server rejected the handshake: version 9 is spoken here' \
+    eventually_exits 3 'the server rejected the connection: version 9 is spoken here' \
         vxc -e "127.0.0.1:$(cat port.other)" --timeout 500ms map get m k
     kill "$other"
     [[ $errors != *"is vxcd running"* ]]
