@@ -387,8 +387,7 @@ static int check_place(struct vxc_cli *cli, const char *address)
         json_equal(json_object_get(there, "cluster_id"), json_object_get(ours, "cluster_id"))) {
         rv = vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
                           "member %" PRIu64 " is already running at %s: use another address, or "
-                                            "remove that member first (vxc member remove %" PRIu64
-                          ")",
+                          "remove that member first (vxc member remove %" PRIu64 ")",
                           id, address, id);
     }
     json_decref(ours);
