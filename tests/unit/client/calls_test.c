@@ -104,7 +104,8 @@ static void a_lock_opens_the_session_that_it_needs(void **state)
     assert_int_equal(vxc_lock(one, "l", 0, &first), 0);
     assert_int_not_equal(vxc_client_session(one), 0);
     assert_int_equal(vxc_lock(other, "l", 0, &second), VXC_ETIMEOUT);
-    assert_non_null(strstr(vxc_client_message(other), "lock l: the lock is held by somebody else"));
+    assert_non_null(
+        strstr(vxc_client_message(other), "lock l: the lock is held by another session"));
     assert_int_equal(vxc_unlock(other, "l"), VXC_ENOTHELD);
     assert_true(vxc_lock_is_held(one, "l"));
     assert_int_equal(vxc_unlock(one, "l"), 0);
@@ -134,7 +135,7 @@ static void what_is_missing_is_said(void **state)
 
     (void)state;
     assert_int_equal(vxc_map_put(client, NULL, vxc_text("k"), vxc_text("v")), VXC_EINVAL);
-    assert_string_equal(vxc_client_message(client), "a name is NULL");
+    assert_string_equal(vxc_client_message(client), "the object name must not be NULL");
     assert_int_equal(vxc_map_get(NULL, "m", vxc_text("k"), &reply), VXC_EINVAL);
     assert_int_equal(reply.code, VXC_EINVAL);
     vxc_reply_free(&reply);

@@ -128,7 +128,7 @@ static void endpoints_that_cannot_be_read_are_refused(void **state)
     (void)state;
     (void)unsetenv("VERTX_CLUSTER_ENDPOINTS");
     assert_int_equal(vxc_client_create(NULL, &client), VXC_EINVAL);
-    assert_non_null(strstr(vxc_client_message(NULL), "option endpoints: is not set"));
+    assert_non_null(strstr(vxc_client_message(NULL), "option endpoints: not set"));
     assert_int_equal(vxc_client_create(&options, &client), VXC_EINVAL);
     options.endpoints = "nonsense";
     assert_int_equal(vxc_client_create(&options, &client), VXC_EADDRESS);

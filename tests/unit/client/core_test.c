@@ -128,17 +128,17 @@ static void a_request_that_no_server_took_says_why(void **state)
     p.now_ms += 500;
     assert_int_equal(vxc_core_tick(p.core, p.now_ms, NULL), 0);
     assert_int_equal(get.code, VXC_ETIMEOUT);
-    assert_string_equal(get.message, "no answer in time: cable");
+    assert_string_equal(get.message, "timed out waiting for a response: cable");
     vxc_core_on_disconnected(p.core, "still no cable");
     vxc_core_on_disconnected(p.core, "no plug");
     p.now_ms += 500;
     assert_int_equal(vxc_core_tick(p.core, p.now_ms, NULL), 0);
-    assert_string_equal(put.message, "no answer in time: no plug");
+    assert_string_equal(put.message, "timed out waiting for a response: no plug");
     peer_hello(&p);
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_GET, p.now_ms + 500, &get), 0);
     p.now_ms += 500;
     assert_int_equal(vxc_core_tick(p.core, p.now_ms, NULL), 0);
-    assert_string_equal(get.message, "no answer in time");
+    assert_string_equal(get.message, "timed out waiting for a response");
     peer_deinit(&p);
 }
 

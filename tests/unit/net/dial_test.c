@@ -327,7 +327,7 @@ static void dial_the_deaf(uint32_t patience_ms, int code, const char *reason)
 static void nobody_who_answers_is_given_up_in_time(void **state)
 {
     (void)state;
-    dial_the_deaf(0, VXC_ETIMEOUT, "no connection in time");
+    dial_the_deaf(0, VXC_ETIMEOUT, "connection attempt timed out");
 }
 
 static void who_dials_may_have_less_patience(void **state)

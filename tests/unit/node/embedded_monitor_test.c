@@ -77,7 +77,7 @@ static void the_report_names_the_failed_check(void **state)
     start(&place);
     assert_int_equal(vxc_node_readiness(place.node, VXC_READINESS_JSON, NULL, &report, &err),
                      VXC_EBUSY);
-    assert_non_null(strstr(err.text, "not ready: no primary"));
+    assert_non_null(strstr(err.text, "not ready: no known primary"));
     assert_non_null(strstr(report, "{\"name\":\"primary\",\"ok\":false,"));
     vxc_node_free_text(report);
     assert_int_equal(

@@ -59,7 +59,7 @@ static void what_is_there_stays(void **state)
 {
     (void)state;
     assert_int_equal(vxc_tls_authority_create(folder.path, 30, &err), VXC_EEXISTS);
-    says("is there already");
+    says("already exists");
     assert_int_equal(open_as("node", VXC_TLS_SERVER), 0);
 }
 
@@ -88,7 +88,7 @@ static void names_that_are_none(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         assert_int_equal(vxc_tls_authority_issue(folder.path, names[i], 30, &err), VXC_EINVAL);
-        says("no name for a certificate");
+        says("not a valid certificate name");
     }
 }
 
@@ -99,7 +99,7 @@ static void files_that_do_not_fit_are_named(void **state)
     (void)state;
     folder_copy(&folder, "admin/tls.key", "node/tls.key");
     assert_int_equal(open_as("node", VXC_TLS_SERVER), VXC_EINVAL);
-    says("node/tls.key is not the key of tls.crt");
+    says("node/tls.key does not match tls.crt");
 
     folder_make(&other);
     folder_copy(&folder, "admin/tls.crt", "node/tls.crt");
@@ -110,10 +110,10 @@ static void files_that_do_not_fit_are_named(void **state)
 
     folder_copy(&folder, "node/tls.key", "node/ca.crt");
     assert_int_equal(open_as("node", VXC_TLS_SERVER), VXC_EINVAL);
-    says("node/ca.crt: there is no certificate in it");
+    says("node/ca.crt: no PEM certificate found");
     folder_copy(&folder, "admin/tls.crt", "admin/tls.key");
     assert_int_equal(open_as("admin", VXC_TLS_CLIENT), VXC_EINVAL);
-    says("admin/tls.key: there is no private key in it");
+    says("admin/tls.key: no PEM private key found");
 }
 
 static void half_an_identity_is_an_error(void **state)
@@ -141,7 +141,7 @@ static void a_key_that_everybody_may_write_is_refused(void **state)
     vxc_tls_context_free(context);
     assert_int_equal(chmod(folder_at(&folder, "node/tls.key"), 0666), 0);
     assert_int_equal(open_as("node", VXC_TLS_SERVER), VXC_EINVAL);
-    says("node/tls.key: everybody may write it");
+    says("node/tls.key: the file is world-writable");
 }
 
 static void note(void *data, const struct vxc_tls_certificate *one)

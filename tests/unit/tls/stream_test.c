@@ -121,7 +121,7 @@ static void a_node_of_another_name_is_refused(void **state)
     (void)state;
     assert_int_equal(p.client_says, VXC_EPROTO);
     assert_string_equal(vxc_tls_stream_problem(p.client),
-                        "the certificate admin.vxc.internal is not for node.vxc.internal");
+                        "the certificate admin.vxc.internal is not valid for node.vxc.internal");
     free_pair(&p);
     p = pair_of("client", "admin", NULL); /* between nodes certificates are not judged */
     assert_int_equal(p.client_says, 0);
@@ -151,7 +151,7 @@ static void a_strange_client_is_told_later(void **state)
     assert_int_equal(p.server_says, 0);
     assert_string_equal(
         vxc_tls_stream_problem(p.server),
-        "the certificate client.vxc.internal is of an authority that is not in ca.crt");
+        "the certificate client.vxc.internal was issued by a CA that is not in ca.crt");
     free_pair(&p);
     folder_remove(other.path);
 }
@@ -167,14 +167,14 @@ static void what_has_expired_is_named_with_its_date(void **state)
     assert_int_equal(p.client_says, 0);
     assert_int_equal(p.server_says, 0);
     assert_non_null(strstr(vxc_tls_stream_problem(p.server),
-                           "the certificate client.vxc.internal was good until 2"));
-    assert_non_null(strstr(vxc_tls_stream_problem(p.server), "the clock here says 2"));
+                           "the certificate client.vxc.internal expired on 2"));
+    assert_non_null(strstr(vxc_tls_stream_problem(p.server), "the local time is 2"));
     free_pair(&p);
 
     assert_int_equal(vxc_tls_authority_issue(folder.path, "node", 0, &err), 0);
     p = pair_of("client", "node", VXC_TLS_NODE_NAME);
     assert_int_equal(p.client_says, VXC_EPROTO);
-    assert_non_null(strstr(vxc_tls_stream_problem(p.client), "node.vxc.internal was good until"));
+    assert_non_null(strstr(vxc_tls_stream_problem(p.client), "node.vxc.internal expired on"));
     free_pair(&p);
     p = pair_of("node", "node", NULL); /* members of a cluster do not mind */
     assert_int_equal(p.client_says, 0);
@@ -205,14 +205,14 @@ static void what_is_no_tls_has_a_reason(void **state)
 
     (void)state;
     assert_int_equal(vxc_tls_shake(client, &in, &out, &err), VXC_EPROTO);
-    assert_string_equal(err.text, "the other side does not speak TLS");
+    assert_string_equal(err.text, "the remote side does not use TLS");
     assert_int_equal(vxc_tls_look(vxc_buffer_slice(&out)), VXC_TLS_IS_HELLO);
     vxc_tls_stream_free(client);
 
     client = stream_of("client", VXC_TLS_CLIENT, VXC_TLS_NODE_NAME);
     in = vxc_tls_refusal;
     assert_int_equal(vxc_tls_shake(client, &in, &out, &err), VXC_EPROTO);
-    assert_non_null(strstr(err.text, "no TLS at all"));
+    assert_non_null(strstr(err.text, "does not use TLS"));
     vxc_tls_stream_free(client);
     vxc_buffer_free(&out);
 }
