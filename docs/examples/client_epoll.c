@@ -101,7 +101,7 @@ int main(int argc, char **argv)
         return 1;
     }
     if (vxc_client_create(&options, &p.client) != VXC_OK) {
-        fprintf(stderr, "%s: not an endpoint\n", options.endpoints);
+        fprintf(stderr, "%s: invalid endpoint\n", options.endpoints);
         return 1;
     }
     run(&p, timer);
