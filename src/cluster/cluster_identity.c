@@ -351,7 +351,7 @@ void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct intro
         (void)vxc_error_set(&err, VXC_EINVAL,
                             "--initial-cluster differs: node %" PRIu64
                             " lists the members %s, but node %" PRIu64
-                            " does not know it as a member; restart founding members with the same "
+                            " has a different list; restart founding members with the same "
                             "list, or a new member with --join and vxc member add",
                             c->node_id, ids, who->id);
         take_founding_conflict(c, who, err.text);

@@ -138,6 +138,9 @@ run_as_tenant() {
     says 'select a namespace with -n'
     exits 5 vxc --context tenant -n bank map put m k v
     says '--add-grant LEVEL:NAMESPACE'
+    vxc --tls certs/admin user add viewer --grant read:shop --token-out viewer.token
+    exits 5 vxc --tls trust --token-file viewer.token -n shop bench --keys 3 --count 1
+    says 'user viewer lacks write permission'
     exits 5 vxc --context tenant -n bank session list
     says 'namespace "bank" does not exist, or this user has no permission'
     exits 5 vxc --tls trust status

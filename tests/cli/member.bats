@@ -224,6 +224,7 @@ nobody_is_primary() {
     end_member 9 3
     cli_wait_until nobody_is_primary
     eventually_exits 3 'the cluster has no primary' vxc --timeout 2s -e "$(place 4)" map put alone k v
+    says 'start the members that are down'
     eventually_exits 3 'no primary' vxc --timeout 2s -e "$(place 4)" status -o json
     jq -e '.members | map(select(.role == "unreachable" and .trouble != "")) | length == 3' <<<"$output"
     eventually_exits 3 'no primary' vxc --timeout 2s -e "$(place 4)" member list -o json

@@ -46,6 +46,9 @@ setup_file() {
     exits 3 vxc --tls "$BATS_FILE_TMPDIR/others/client" map get m k
     says 'the certificate node.vxc.internal was issued by a CA that is not in ca.crt'
     says 'vxc cert show'
+    exits 3 vxc --tls "$BATS_FILE_TMPDIR/others/client" top --once
+    says 'vxc cert show'
+    [[ $errors != *'timed out'* ]]
     exits 3 vxc --tls "$CERTS/client" --tls-name shop map get m k
     says 'the certificate node.vxc.internal is not valid for shop'
     exits 3 vxc --tls "$CERTS/client" --tls-name address map get m k

@@ -84,6 +84,7 @@ LINES
     eventually_exits 3 '' vxc -e "$NOWHERE" --timeout 300ms bench --count 1
     kill -STOP "$(cli_node)"
     eventually_exits 124 'timed out waiting for a response' vxc --timeout 300ms map get m k
+    says 'check that it is the client port'
     eventually_exits 124 '' vxc --timeout 300ms map put m k v
     eventually_exits 124 '' vxc --timeout 300ms lock run l -- true
     kill -CONT "$(cli_node)"

@@ -32,6 +32,8 @@ load helper
 @test "a typo is told with what was meant" {
     exits 2 vxc mpa get m k
     says 'did you mean "vxc map"?'
+    exits 2 vxc put k v
+    says 'did you mean "vxc map put"?'
     exits 2 vxc map gte m k
     says 'did you mean "vxc map get"?'
     exits 2 vxc map get m k --timout 1s

@@ -103,13 +103,18 @@ int vxc_cli_exit_of(const struct vxc_cli *cli, int code)
     }
 }
 
-static const char *connection_advice(const struct vxc_cli *cli, enum vxc_failure_cause cause)
+static const char *connection_advice(const struct vxc_cli *cli, int code,
+                                     enum vxc_failure_cause cause)
 {
     if (cause == VXC_FAILURE_CERTIFICATE) {
-        return "compare vxc cert show DIR for your --tls directory and for the node's";
+        return "check --tls and --tls-name; vxc cert show DIR prints the names and the CA of a "
+               "certificate";
     }
     if (cause != VXC_FAILURE_OTHER) {
         return NULL;
+    }
+    if (code != VXC_ECLOSED && code != VXC_ETIMEOUT) { /* a node responded */
+        return "start the members that are down, or see docs/recovery.md, No primary";
     }
     if (vxc_installed_is_asked()) {
         return "the local node is not responding; start it: service vertx-cluster start";
@@ -130,11 +135,16 @@ static const char *advice(const struct vxc_cli *cli, int code, int status)
         return vxc_credentials_advice(cli, cause);
     }
     if (status == VXC_EXIT_UNREACHED) {
-        return connection_advice(cli, cause);
+        return connection_advice(cli, code, cause);
     }
-    return status == VXC_EXIT_TIMEOUT && cause != VXC_FAILURE_CREDENTIALS
-               ? "increase --timeout, and check the cluster with: vxc status"
-               : NULL;
+    if (status != VXC_EXIT_TIMEOUT || cause == VXC_FAILURE_CREDENTIALS) {
+        return NULL;
+    }
+    if (cli->client != NULL && vxc_client_silence_ms(cli->client) < 0) {
+        return "nothing has responded there: check that it is the client port of vxcd (--port), "
+               "and that the node is not stalled";
+    }
+    return "increase --timeout, and check the cluster with: vxc status";
 }
 
 int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)

@@ -122,10 +122,12 @@ const char *vxc_credentials_advice(const struct vxc_cli *cli, enum vxc_failure_c
     if (cause != VXC_FAILURE_NAMESPACE) {
         return vxc_credentials_token_file() != NULL
                    ? "the token comes from --token-file, " TOKEN_VARIABLE " or the context"
-                   : "authenticate with --token-file FILE, or with a client certificate: --tls DIR";
+                   : "authenticate with --token-file FILE, or with a client certificate (--tls "
+                     "DIR) from a CA in the node's ca.crt";
     }
     if (cli->value[VXC_OPTION_NAMESPACE] == NULL) {
-        return "select a namespace with -n; vxc namespace list shows those that you can access";
+        return "select a namespace with -n (see vxc namespace list), or another user with "
+               "--token-file";
     }
     return "an operator can grant the permission: vxc user set USER --add-grant LEVEL:NAMESPACE";
 }

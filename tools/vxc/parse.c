@@ -132,7 +132,11 @@ static int unknown_family(const char *word)
         words[count++] = f->name;
     }
     (void)fprintf(stderr, "vxc: unknown command \"%s\"\n", word);
-    say_suggestion(word, words, count, "vxc ");
+    if (vxc_command_find(vxc_family_find("map"), word) != NULL) { /* as in etcdctl get */
+        (void)fprintf(stderr, "  did you mean \"vxc map %s\"?\n", word);
+    } else {
+        say_suggestion(word, words, count, "vxc ");
+    }
     (void)fprintf(stderr, "  to list the commands, run: vxc help\n");
     return VXC_EXIT_USAGE;
 }

@@ -156,6 +156,20 @@ static void take_latency(struct load *l, struct load_conn *c, uint64_t count)
     }
 }
 
+static int fail_fill(struct load *l, const struct vxc_frame *frame, int code)
+{
+    struct vxc_slice why = vxc_slice_of_string(vxc_strerror(code));
+    struct vxc_message m;
+
+    if (frame->kind == VXC_KIND_ERROR_REPLY &&
+        vxc_message_decode(frame->kind, frame->payload, &m) == VXC_OK &&
+        m.error_reply.message.size > 0) {
+        why = m.error_reply.message;
+    }
+    return vxc_error_set(l->err, code, "filling map bench: %.*s", (int)why.size,
+                         (const char *)why.data);
+}
+
 static int on_answer(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
 {
     int code;
@@ -169,7 +183,7 @@ static int on_answer(struct load *l, struct load_conn *c, const struct vxc_frame
     if (l->phase == PHASE_FILL) {
         code = vxc_load_judge_fill(frame);
         if (code != VXC_OK) {
-            return vxc_error_set(l->err, code, "filling map bench: %s", vxc_strerror(code));
+            return fail_fill(l, frame, code);
         }
     } else {
         code = vxc_load_judge(&l->ops, c->index, c->answered, frame);

@@ -404,7 +404,7 @@ static int run_status(struct vxc_cli *cli)
     }
     if (rv == 0 && !vxc_trouble_has_primary(&census, &members)) {
         rv = vxc_cli_fail(cli, VXC_EXIT_UNREACHED,
-                          "the cluster has no primary: writes are rejected and reads may be stale");
+                          "the cluster has no primary: reads and writes are rejected");
     }
     vxc_census_free(&census);
     json_decref(status);

@@ -269,7 +269,7 @@ static int show_once(struct top *t)
     rv = show(t);
     if (rv == 0 && vxc_top_primary(&t->look) == NULL) {
         rv = vxc_cli_fail(t->cli, VXC_EXIT_UNREACHED,
-                          "the cluster has no primary: writes are rejected and reads may be stale");
+                          "the cluster has no primary: reads and writes are rejected");
     }
     return rv;
 }

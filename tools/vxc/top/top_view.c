@@ -171,9 +171,8 @@ static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame 
     const char *why = vxc_top_lists_why(view->lists);
 
     if (vxc_top_primary(view->look) == NULL) {
-        vxc_top_frame_line(
-            frame, VXC_TOP_RED,
-            "the cluster has no primary: writes are rejected and reads may be stale");
+        vxc_top_frame_line(frame, VXC_TOP_RED,
+                           "the cluster has no primary: reads and writes are rejected");
     }
     for (size_t i = 0; i < view->look->census.count; i++) {
         const struct vxc_census_row *m = &view->look->census.rows[i];
