@@ -161,16 +161,17 @@ bool vxc_health_is_silent(const struct vxc_health *h, uint64_t member_id)
     return false;
 }
 
+/* These are released values of the status field "trouble": do not reword them. */
 void vxc_health_describe(const struct vxc_health *h, char *text, size_t size)
 {
-    const char *room = h->full.told ? "no space" : h->low.told ? "low disk space" : "";
+    const char *room = h->full.told ? "no space" : h->low.told ? "little room" : "";
     char slow[64] = "";
 
     if (h->state_stalled_ms != 0) {
         (void)snprintf(slow, sizeof slow, "state file hangs for %" PRIu64 " s",
                        h->state_stalled_ms / 1000);
     } else if (h->slow.told) {
-        (void)snprintf(slow, sizeof slow, "slow disk: %" PRIu64 ".%" PRIu64 " s per fsync",
+        (void)snprintf(slow, sizeof slow, "slow disk: %" PRIu64 ".%" PRIu64 " s a flush",
                        h->flush_us / 1000000, h->flush_us / 100000 % 10);
     }
     (void)snprintf(text, size, "%s%s%s", room, room[0] != '\0' && slow[0] != '\0' ? "; " : "",

@@ -61,7 +61,7 @@ primary() {
     cli_wait_until bash -c 'vxc map size bench | grep -qx 100'
     eventually_prints 0 'all(.members[]; .answers and .commit_index > 0 and .flush_p99_us > 0) and
         any(.members[]; .role == "primary" and .writes_per_second > 0 and .reads_per_second > 0) and
-        all(.members[]; .lag_entries < 10000 and (.trouble | test("^$|slow disk|low disk space")))' \
+        all(.members[]; .lag_entries < 10000 and (.trouble | test("^$|slow disk|little room")))' \
         vxc top --once -o json --every 300ms
     [ "$(wc -l <<<"$output")" -eq 1 ]
     holds '[.members[].id] == [1, 2, 3]'

@@ -45,7 +45,7 @@ done
 check 'the command names the secret' grep -qF -- "--secret-file 'our secret'" printed2
 
 kill -9 "${pids[4]}"
-table_says_silent() { vxc member list -o table | grep -qE 'node-b:7500.*unreachable for [0-9]+ s'; }
+table_says_silent() { vxc member list -o table | grep -qE 'node-b:7500.*silent for [0-9]+ s'; }
 check 'the table says that the lost member is silent' eventually table_says_silent
 check 'a script removes it' vxc member remove 4 </dev/null
 check 'three are left' test "$(vxc member list -o json | jq length)" = 3

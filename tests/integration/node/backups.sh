@@ -160,7 +160,7 @@ node_start "$work/alone" --backup "$small" --backup-every 1s
 fails() { [ "$(backup_value failed_total)" -ge "$1" ]; }
 check 'a full folder fails' wait_until "$hang_seconds" fails 3
 check 'which is logged once' says "$node_log" backup_failed 1
-has_trouble() { [[ $(status_value 'members[0].trouble') = *'backups failing' ]]; }
+has_trouble() { [[ $(status_value 'members[0].trouble') = *'no backups' ]]; }
 check 'the status has it as a trouble' wait_until "$hang_seconds" has_trouble
 check 'the node goes on' vxc map put after full yes
 rm "$small/balloon"

@@ -94,12 +94,12 @@ static void slow_flushes_are_told_once_and_so_is_their_end(void **state)
     assert_string_equal(events, "disk_slow ");
     assert_non_null(strstr(last_line, "flush_ms=2150"));
     vxc_health_describe(health, text, sizeof text);
-    assert_string_equal(text, "slow disk: 2.1 s per fsync");
+    assert_string_equal(text, "slow disk: 2.1 s a flush");
     assert_true(vxc_health_slow_ms(health, now_ms) >= 60000);
     sight.no_space = true;
     see(health, &sight, 1, &now_ms);
     vxc_health_describe(health, text, sizeof text);
-    assert_string_equal(text, "no space; slow disk: 2.1 s per fsync");
+    assert_string_equal(text, "no space; slow disk: 2.1 s a flush");
     sight.flush_us = 900;
     see(health, &sight, 5000, &now_ms);
     assert_string_equal(events, "disk_slow disk_full disk_well ");
@@ -203,7 +203,7 @@ static void little_room_is_told_before_there_is_none(void **state)
     see(health, &sight, 60000, &now_ms);
     assert_string_equal(events, "disk_low ");
     vxc_health_describe(health, text, sizeof text);
-    assert_string_equal(text, "low disk space");
+    assert_string_equal(text, "little room");
     sight.free_bytes = 200ull * VXC_MIB;
     see(health, &sight, 60000, &now_ms);
     assert_string_equal(events, "disk_low disk_enough ");

@@ -43,13 +43,13 @@ static void request_error_replaces_only_the_generic_text(void **state)
 
     (void)state;
     vxc_trouble_detail(&census, &census.rows[1], text);
-    assert_string_equal(text, "no response");
+    assert_string_equal(text, "no answer");
     (void)vxc_error_set(&census.rows[1].err, VXC_ECLOSED, "refused");
     vxc_trouble_detail(&census, &census.rows[1], text);
     assert_string_equal(text, "refused");
     (void)vxc_error_set(&census.rows[2].err, VXC_ECLOSED, "refused");
     vxc_trouble_detail(&census, &census.rows[2], text);
-    assert_string_equal(text, "unreachable for 7 s; refused");
+    assert_string_equal(text, "silent for 7 s; refused");
 }
 
 int main(void)

@@ -247,7 +247,7 @@ void vxc_census_dispatch(struct vxc_census *census)
         if (!vxc_client_reached(row->client) && failure[0] != '\0') {
             fail_connection(row, VXC_ECLOSED, failure); /* do not wait for the client's retries */
         } else if (now_ms - row->requested_ms >= census->timeout_ms) {
-            fail(row, VXC_ETIMEOUT, "no response"); /* the request may still complete */
+            fail(row, VXC_ETIMEOUT, "no answer"); /* the request may still complete */
         }
     }
 }

@@ -54,11 +54,11 @@ void vxc_trouble_text(const struct vxc_census *census, const struct vxc_census_r
 
     text[0] = '\0';
     if (silent_ms > 0) {
-        (void)snprintf(silent, sizeof silent, "unreachable for %llu s",
+        (void)snprintf(silent, sizeof silent, "silent for %llu s",
                        (unsigned long long)(silent_ms / 1000));
         add(text, silent);
     } else if (row->status == NULL) {
-        add(text, "no response");
+        add(text, "no answer");
     }
     if (vxc_census_number(row->status, "cluster_conflicts") > 0) {
         add(text, "cluster conflict");
@@ -69,7 +69,7 @@ void vxc_trouble_text(const struct vxc_census *census, const struct vxc_census_r
         add(text, "no space");
     }
     if (of_backups != NULL && of_backups[0] != '\0') {
-        add(text, "backups failing");
+        add(text, "no backups");
     }
 }
 

@@ -8,7 +8,7 @@
 #define VXC_TROUBLE_DETAIL_SIZE (VXC_TROUBLE_SIZE + VXC_ERROR_TEXT_MAX)
 
 /* A full disk, slow flushes, silence, in a few words that it says itself or that the primary says
- * of it; "" when nothing is wrong. */
+ * of it; "" when nothing is wrong. These are released JSON values: do not reword them. */
 void vxc_trouble_text(const struct vxc_census *census, const struct vxc_census_row *row,
                       char text[VXC_TROUBLE_SIZE]);
 /* The same with the error of the failed request, if there is one. */
