@@ -147,7 +147,8 @@ static enum check_level judge_corruption(struct vxc_slice status, char why[CHECK
                ? CHECK_OK
                : say(why, CHECK_WARNING,
                      "corruption was detected %" PRId64 " min ago (counts: state %" PRId64
-                     ", log %" PRId64 ", snapshot %" PRId64 "); check the disk",
+                     ", log %" PRId64 ", snapshot %" PRId64
+                     "); check the disk, even if the node has repaired itself",
                      age_s < 0 ? 0 : age_s / 60, vxc_json_get_integer(corruption, "state_total"),
                      vxc_json_get_integer(corruption, "log_total"),
                      vxc_json_get_integer(corruption, "snapshot_total"));
