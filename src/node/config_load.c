@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/settings.h"
+#include "base/wrap.h"
 #include "node/config_internal.h"
 
 #include <string.h>
@@ -231,13 +232,10 @@ static void print_help_row(FILE *out, const char *flag, const char *text)
     enum { FLAG_WIDTH = 34, TEXT_WIDTH = 63 }; /* 100 columns in all */
 
     while (*text != '\0') {
-        size_t size = strcspn(text, " ");
+        const char *line = text;
+        const size_t size = vxc_wrap_next(&text, TEXT_WIDTH);
 
-        while (text[size] != '\0' && size + 1 + strcspn(text + size + 1, " ") <= TEXT_WIDTH) {
-            size += 1 + strcspn(text + size + 1, " ");
-        }
-        fprintf(out, "  %-*s %.*s\n", FLAG_WIDTH, flag, (int)size, text);
-        text += size + strspn(text + size, " ");
+        fprintf(out, "  %-*s %.*s\n", FLAG_WIDTH, flag, (int)size, line);
         flag = "";
     }
 }

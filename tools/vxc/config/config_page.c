@@ -2,6 +2,7 @@
 
 #include "tools/vxc/cli.h"
 
+#include "base/wrap.h"
 #include "node/config_view.h"
 
 #include <stdarg.h>
@@ -26,18 +27,10 @@ static void put(struct vxc_cli *cli, const char *format, ...)
 static void put_comment(struct vxc_cli *cli, const char *text)
 {
     while (*text != '\0') {
-        size_t size = strlen(text);
+        const char *line = text;
+        const size_t size = vxc_wrap_next(&text, WIDTH - 2);
 
-        if (size > WIDTH - 2) {
-            size = WIDTH - 2;
-            while (size > 0 && text[size] != ' ') {
-                size--;
-            }
-            size = size == 0 ? strcspn(text, " ") : size;
-        }
-        put(cli, "# %.*s\n", (int)size, text);
-        text += size;
-        text += strspn(text, " ");
+        put(cli, "# %.*s\n", (int)size, line);
     }
 }
 
