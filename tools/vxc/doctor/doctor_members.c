@@ -90,7 +90,7 @@ static bool judge_certificate(struct vxc_doctor *d, const char *whose, const cha
                       "vxc cert init new");
     } else {
         vxc_doctor_do(d,
-                      "renew it on the host that has the CA key and deploy the new files; no "
+                      "renew it on the host that has ca.key, and deploy the new files; no "
                       "restart is needed",
                       "vxc cert issue certs %s", name);
     }
