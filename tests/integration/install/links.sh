@@ -11,9 +11,16 @@ def text(page):  # without examples
     return re.sub(r"(?ms)^ *```.*?^ *```", "", page.read_text())
 
 
+def headings(page):
+    return re.findall(r"(?m)^#+ (.+)", text(page))
+
+
+def slug(head):
+    return re.sub(r"[^\w\- ]", "", head.lower()).replace(" ", "-")
+
+
 def anchors(page):
-    heads = re.findall(r"(?m)^#+ (.+)", text(page))
-    return {re.sub(r"[^\w\- ]", "", head.lower()).replace(" ", "-") for head in heads}
+    return set(map(slug, headings(page)))
 
 
 bad = []
@@ -37,8 +44,8 @@ print("\n".join(["not ok all quotes are true", *wrong]) if wrong else "ok all qu
 
 TERMS = ("authentication", "authorization", "leader election", "split brain", "rolling upgrade", "downgrade",
          "disaster recovery", "disk full", "corruption", "fsync", "out of memory", "TTL", "linearizable")
-headings = [head.lower() for page in root.glob("docs/*.md") for head in re.findall(r"(?m)^#+ (.+)", text(page))]
-absent = [term for term in TERMS if not any(term.lower() in head for head in headings)]
+titles = [head.lower() for page in root.glob("docs/*.md") for head in headings(page)]
+absent = [term for term in TERMS if not any(term.lower() in head for head in titles)]
 print("\n".join(["not ok common search terms have a section", *absent]) if absent
       else "ok common search terms have a section")
 
@@ -47,7 +54,7 @@ for source in (path for folder in ("include", "src", "storage", "tools") for pat
                if path.suffix in (".c", ".h", ".def", ".yml", ".js")):
     joined = re.sub(r'"\s*\n\s*"|(?<= )\s*\* ', "", re.sub(r"\n(?=\s*\* )", " ", source.read_text())).replace("\\", "")
     for page, head in re.findall(r'(docs/\w+\.md), "([A-Z][^"\n]*)"', joined):
-        if re.sub(r"[^\w\- ]", "", head.lower()).replace(" ", "-") not in anchors(root / page):
+        if slug(head) not in anchors(root / page):
             stale.append(f"{source.relative_to(root)}: {page}: {head}")
 print("\n".join(["not ok sections named in the source exist", *stale]) if stale
       else "ok sections named in the source exist")

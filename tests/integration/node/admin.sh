@@ -78,7 +78,7 @@ check 'so is its bearer token' answers /metrics 200 vxc_up -H "Authorization: Be
 # ---- a loop that stands still ----
 
 touch "$STAND_STILL" # what the loop said before is good for 0.2 s
-check 'a loop that stands still is not alive' wait_until "$hang_seconds" answers /livez 503 'has been stalled'
+check 'a stalled event loop fails the liveness probe' wait_until "$hang_seconds" answers /livez 503 'has been stalled'
 check 'nor is it ready' answers /readyz 503 'has been stalled'
 equal 'metrics say so as well' 0 "$(metric vxc_up)"
 rm "$STAND_STILL"

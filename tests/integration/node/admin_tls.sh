@@ -49,7 +49,7 @@ check 'so does the token of an operator' answers /metrics 200 vxc_up -H "Authori
 check 'and a browser, as a password' answers /v1/status 200 cluster_id -u "any:$(cat watcher)"
 check 'another user does not' answers /metrics 403 'shop lacks the monitor' -H "Authorization: Bearer $(cat shop)"
 check 'nor a token that is none' answers /metrics 401 'malformed token' -H 'Authorization: Bearer x'
-check 'nor one of somebody else' answers /metrics 401 'unknown or revoked token' \
+check 'an unknown token is rejected' answers /metrics 401 'unknown or revoked token' \
     -H "Authorization: Bearer watcher.$(cut -d. -f2 shop)"
 # shellcheck disable=SC2046
 check "nor an application's certificate" answers /metrics 403 'lacks the monitor' $(as certs/client)

@@ -43,7 +43,7 @@ refuses 'a client of another authority' stranger 'client.vxc.internal was issued
 check 'a user gets a token' vxc --tls certs/admin user add shop --grant write:shop --token-file shop.token
 check 'a token alone is enough' vxc --tls bare --token-file shop.token -n shop map put m k v
 vxc --token-file shop.token -n shop map get m k >out 2>said
-check 'the token does not leave this machine in the clear' grep -q 'refusing to send the token in plaintext' said
+check 'the token is not sent in plaintext off loopback' grep -q 'refusing to send the token in plaintext' said
 
 # ---- peers of a node without a secret ----
 

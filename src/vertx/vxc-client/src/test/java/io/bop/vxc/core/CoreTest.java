@@ -427,18 +427,22 @@ class CoreTest {
         assertEquals(1, peer.take(Kind.COUNTER_ADD).frame.sequence);
     }
 
+    private void assertRejectedResumeKeepsTheSession(VxcError error, String text) {
+        peer.disconnect();
+        peer.connect();
+        peer.answerHello(true, "");
+        Asked resume = peer.take(Kind.SESSION_RESUME);
+        assertEquals(error, refused(() -> peer.error(resume, error.code, text)));
+        assertEquals(42, peer.core.sessionId());
+    }
+
     @Test
     void aRefusedResumeThatSaysNothingOfTheSessionIsAskedAgain() {
         peer.wantSession(0);
         peer.ready();
         for (VxcError error : new VxcError[] {
             VxcError.EBUSY, VxcError.ENOQUORUM, VxcError.EUNKNOWN, VxcError.ENOSPC, VxcError.ENOMEM}) {
-            peer.disconnect();
-            peer.connect();
-            peer.answerHello(true, "");
-            Asked resume = peer.take(Kind.SESSION_RESUME);
-            assertEquals(error, refused(() -> peer.error(resume, error.code, "not now")));
-            assertEquals(42, peer.core.sessionId());
+            assertRejectedResumeKeepsTheSession(error, "not now");
         }
         assertFalse(peer.told.contains("lost 42"));
     }
@@ -448,12 +452,7 @@ class CoreTest {
         peer.wantSession(0);
         peer.ready();
         for (VxcError error : new VxcError[] {VxcError.ELIMIT, VxcError.EBUSY}) { // only the code counts
-            peer.disconnect();
-            peer.connect();
-            peer.answerHello(true, "");
-            Asked resume = peer.take(Kind.SESSION_RESUME);
-            assertEquals(error, refused(() -> peer.error(resume, error.code, "user-connections")));
-            assertEquals(42, peer.core.sessionId());
+            assertRejectedResumeKeepsTheSession(error, "user-connections");
         }
     }
 
