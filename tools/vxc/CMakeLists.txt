@@ -1,6 +1,5 @@
 # vxc, the command line: what main.c calls is a library, so that its parts can be tested.
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
-pkg_check_modules(SMARTCOLS REQUIRED IMPORTED_TARGET smartcols)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 vxc_layer(cli
     SOURCES
@@ -29,8 +28,7 @@ vxc_layer(cli
         top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c
         top/top_screen.c top/top_view.c
         user/grant.c user/token.c user/token_option.c user/user.c user/user_set.c
-    LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::SMARTCOLS
-        PkgConfig::ZLIB PkgConfig::EDIT)
+    LINK vxc_client vxc_node vxc_tls PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::EDIT)
 vxc_program(vxc SOURCES main.c LINK vxc_cli)
 # Of the node only the identity of a data directory is used: libuv need not be loaded.
 target_link_options(vxc PRIVATE LINKER:--as-needed)

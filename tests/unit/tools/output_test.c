@@ -3,6 +3,7 @@
 #include "base/error.h"
 
 #include <errno.h>
+#include <locale.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -49,7 +50,35 @@ static void rows_stand_in_every_mode(void **state)
                               " {\"name64\":\"/yI=\",\"count\":null}]\n");
     expect_rows(VXC_OUT_TABLE, "NAME COUNT\n"
                                "a    18446744073709551615\n"
-                               "\\ff\"  \n");
+                               "\\ff\" \n");
+}
+
+static void columns_are_aligned_by_display_width(void **state)
+{
+    static const char *const names[] = {"日本語", "e\xcc\x81", "a\nb", "\xef\xbf\xbe"};
+    FILE *file = tmpfile();
+    struct vxc_out out;
+    char text[512];
+
+    (void)state;
+    assert_non_null(setlocale(LC_CTYPE, "C.UTF-8"));
+    vxc_out_init(&out, file, VXC_OUT_TABLE, false);
+    vxc_out_begin(&out, columns);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        vxc_out_text(&out, names[i]);
+        vxc_out_u64(&out, i);
+        vxc_out_end_row(&out);
+    }
+    vxc_out_end(&out);
+    assert_int_equal(vxc_out_finish(&out), 0);
+    rewind(file);
+    text[fread(text, 1, sizeof text - 1, file)] = '\0';
+    assert_string_equal(text, "NAME         COUNT\n"
+                              "日本語       0\n"
+                              "e\xcc\x81            1\n"
+                              "a\\0ab        2\n"
+                              "\\xef\\xbf\\xbe 3\n");
+    (void)fclose(file);
 }
 
 static void nothing_is_an_empty_list(void **state)
@@ -107,6 +136,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_stand_in_every_mode),
+        cmocka_unit_test(columns_are_aligned_by_display_width),
         cmocka_unit_test(nothing_is_an_empty_list),
         cmocka_unit_test(a_write_that_fails_is_told_at_the_end),
         cmocka_unit_test(modes_are_known_by_name),

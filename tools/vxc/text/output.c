@@ -8,8 +8,8 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <libsmartcols/libsmartcols.h>
 #include <stdlib.h>
+#include <wchar.h>
 
 #define TEXT_COLUMNS_MIN 16u /* of a text that gives way to the width of a terminal */
 
@@ -60,116 +60,128 @@ static bool is_json(const struct vxc_out *out)
 
 /* ---- tables ---- */
 
-static void begin_table(struct vxc_out *out)
+/* The cells of a table follow each other in out->cells, row by row, each ending with a NUL. */
+static struct vxc_slice next_cell(const struct vxc_out *out, size_t *at)
 {
-    out->table = scols_new_table();
-    if (out->table == NULL) {
-        vxc_fatal("out of memory while formatting the output");
-    }
-    (void)scols_table_set_stream(out->table, out->file);
-    /* The library would cut what does not fit, without a word: fit_last_column() does it better. */
-    (void)scols_table_set_termforce(out->table, SCOLS_TERMFORCE_NEVER);
-    (void)scols_table_enable_noheadings(out->table, out->headed ? 1 : 0);
-    (void)scols_table_enable_colors(out->table, out->color ? 1 : 0);
-    for (size_t i = 0; out->columns[i] != NULL; i++) {
-        char heading[64];
-        size_t n = 0;
-        for (; out->columns[i][n] != '\0' && n + 1 < sizeof heading; n++) {
-            heading[n] = out->columns[i][n] == '_' ? ' ' : (char)toupper(out->columns[i][n]);
-        }
-        heading[n] = '\0';
-        struct libscols_column *column = scols_table_new_column(out->table, heading, 0, 0);
-        /* What cannot be printed is escaped before; the library shall not escape the escapes. */
-        if (column == NULL || scols_column_set_safechars(column, "\\") != 0) {
-            vxc_fatal("out of memory while formatting the output");
-        }
-    }
-    out->table_rows = 0;
-}
+    const struct vxc_slice cell = vxc_slice_of_string((const char *)out->cells.data + *at);
 
-static size_t cell_width(struct libscols_line *line, unsigned column)
-{
-    const char *text = scols_cell_get_data(scols_line_get_cell(line, column));
-    return text == NULL ? 0 : vxc_text_width(vxc_slice_of_string(text));
-}
-
-/* What is left of a line of the terminal for the last column. */
-static size_t room_for(const struct vxc_out *out, unsigned last, struct libscols_iter *lines)
-{
-    const size_t all = (size_t)vxc_terminal_columns(out->file);
-    size_t widths[VXC_OUT_COLUMNS_MAX] = {0};
-    struct libscols_line *line;
-    size_t taken = 0;
-
-    scols_reset_iter(lines, SCOLS_ITER_FORWARD);
-    while (scols_table_next_line(out->table, lines, &line) == 0) {
-        for (unsigned c = 0; c < last; c++) {
-            const size_t width = cell_width(line, c);
-            widths[c] = width > widths[c] ? width : widths[c];
-        }
-    }
-    for (unsigned c = 0; c < last; c++) {
-        const size_t heading = strlen(out->columns[c]);
-        taken += (heading > widths[c] ? heading : widths[c]) + 1;
-    }
-    return all > taken + TEXT_COLUMNS_MIN ? all - taken : TEXT_COLUMNS_MIN;
-}
-
-static void cut_cell(struct libscols_line *line, unsigned column, size_t room)
-{
-    const char *whole = scols_cell_get_data(scols_line_get_cell(line, column));
-    const struct vxc_slice text = vxc_text_fit(vxc_slice_of_string(whole), room - 1);
-    struct vxc_buffer cut = {0};
-
-    keep(vxc_buffer_append(&cut, text.data, text.size));
-    keep(vxc_buffer_append(&cut, "…", sizeof "…")); /* with its end */
-    keep(scols_line_set_data(line, column, (const char *)cut.data) == 0 ? VXC_OK : VXC_ENOMEM);
-    vxc_buffer_free(&cut);
-}
-
-/* On a terminal a long text in the last column ends with "…" where the line does. */
-static void fit_last_column(struct vxc_out *out)
-{
-    struct libscols_iter *lines;
-    struct libscols_line *line;
-    unsigned last = 0;
-
-    while (out->columns[last + 1] != NULL) {
-        last++;
-    }
-    vxc_check(last < VXC_OUT_COLUMNS_MAX);
-    if (!out->terminal || !out->cuts_text) {
-        return;
-    }
-    lines = scols_new_iter(SCOLS_ITER_FORWARD);
-    keep(lines == NULL ? VXC_ENOMEM : VXC_OK);
-    const size_t room = room_for(out, last, lines);
-    scols_reset_iter(lines, SCOLS_ITER_FORWARD);
-    while (scols_table_next_line(out->table, lines, &line) == 0) {
-        if (cell_width(line, last) > room) {
-            cut_cell(line, last, room);
-        }
-    }
-    scols_free_iter(lines);
-}
-
-static void print_table(struct vxc_out *out)
-{
-    if (out->table == NULL) {
-        return;
-    }
-    if (out->table_rows > 0) {
-        fit_last_column(out);
-        (void)scols_print_table(out->table); /* a failed write shows in ferror() at the end */
-        out->headed = true;
-    }
-    scols_unref_table(out->table);
-    out->table = NULL;
+    *at += cell.size + 1;
+    return cell;
 }
 
 static void put_cell(struct vxc_out *out, const char *text)
 {
-    keep(scols_line_set_data(out->table_line, out->column, text) == 0 ? VXC_OK : VXC_ENOMEM);
+    keep(vxc_buffer_append(&out->cells, text, strlen(text) + 1));
+}
+
+static void put_headings(struct vxc_out *out)
+{
+    for (size_t c = 0; out->columns[c] != NULL; c++) {
+        for (const char *p = out->columns[c]; *p != '\0'; p++) {
+            keep(vxc_buffer_put_u8(&out->cells, *p == '_' ? ' ' : (uint8_t)toupper(*p)));
+        }
+        keep(vxc_buffer_put_u8(&out->cells, 0));
+    }
+}
+
+/* Appends a cell and returns its width. What has no defined width (an unassigned code point, or a
+ * tab within JSON) is shown as \xNN. */
+static size_t show_cell(struct vxc_buffer *line, struct vxc_slice cell)
+{
+    size_t width = 0;
+
+    for (size_t at = 0; at < cell.size;) {
+        uint32_t point = 0;
+        const size_t size = vxc_utf8_decode(cell.data + at, cell.size - at, &point);
+        const int columns = size == 0 ? -1 : wcwidth((wchar_t)point);
+        char escape[sizeof "\\xNN"];
+
+        if (columns >= 0) {
+            keep(vxc_buffer_append(line, cell.data + at, size));
+            width += (size_t)columns;
+            at += size;
+        } else {
+            (void)snprintf(escape, sizeof escape, "\\x%02x", cell.data[at++]);
+            keep(vxc_buffer_append(line, escape, strlen(escape)));
+            width += strlen(escape);
+        }
+    }
+    return width;
+}
+
+/* Returns the number of columns. A heading counts even when it was printed with earlier rows. */
+static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUMNS_MAX])
+{
+    unsigned count = 0;
+
+    while (out->columns[count] != NULL) {
+        count++;
+    }
+    vxc_check(count > 0 && count <= VXC_OUT_COLUMNS_MAX);
+    for (size_t at = 0, i = 0; at < out->cells.size; i++) {
+        const size_t width = show_cell(&out->line, next_cell(out, &at));
+
+        widths[i % count] = width > widths[i % count] ? width : widths[i % count];
+        vxc_buffer_clear(&out->line);
+    }
+    return count;
+}
+
+/* How wide a text in the last column may be. Only a terminal limits it. */
+static size_t last_width_max(const struct vxc_out *out, const size_t *widths, unsigned last)
+{
+    size_t taken = 0;
+
+    if (!out->terminal || !out->cuts_text) {
+        return SIZE_MAX;
+    }
+    for (unsigned c = 0; c < last; c++) {
+        taken += widths[c] + 1;
+    }
+    const size_t all = (size_t)vxc_terminal_columns(out->file);
+    return all > taken + TEXT_COLUMNS_MIN ? all - taken : TEXT_COLUMNS_MIN;
+}
+
+/* Formats the row at *at into out->line. The last cell is not padded, and may end with "…". */
+static void format_row(struct vxc_out *out, size_t *at, const size_t *widths, unsigned last,
+                       size_t width_max)
+{
+    vxc_buffer_clear(&out->line);
+    for (unsigned c = 0; c < last; c++) {
+        for (size_t n = show_cell(&out->line, next_cell(out, at)); n <= widths[c]; n++) {
+            keep(vxc_buffer_put_u8(&out->line, ' '));
+        }
+    }
+    const struct vxc_slice cell = next_cell(out, at);
+    if (vxc_text_width(cell) > width_max) {
+        (void)show_cell(&out->line, vxc_text_fit(cell, width_max - 1));
+        keep(vxc_buffer_append(&out->line, "…", strlen("…")));
+    } else {
+        (void)show_cell(&out->line, cell);
+    }
+    keep(vxc_buffer_put_u8(&out->line, '\n'));
+}
+
+static void print_table(struct vxc_out *out)
+{
+    size_t widths[VXC_OUT_COLUMNS_MAX] = {0};
+    size_t at = 0;
+
+    if (out->table_rows == 0) {
+        return;
+    }
+    const unsigned last = measure_columns(out, widths) - 1;
+    const size_t width_max = last_width_max(out, widths, last);
+
+    for (unsigned row = 0; row <= out->table_rows; row++) { /* row 0 has the headings */
+        format_row(out, &at, widths, last, row == 0 ? SIZE_MAX : width_max);
+        if (row > 0 || !out->headed) {
+            (void)fwrite(out->line.data, 1, out->line.size, out->file); /* seen by finish */
+        }
+    }
+    out->headed = true;
+    out->table_rows = 0;
+    vxc_buffer_clear(&out->cells);
 }
 
 /* ---- rows ---- */
@@ -201,12 +213,8 @@ static void begin_field(struct vxc_out *out)
         vxc_buffer_clear(&out->line);
         if (is_json(out)) {
             keep(vxc_buffer_put_u8(&out->line, '{'));
-        } else if (out->mode == VXC_OUT_TABLE) {
-            if (out->table == NULL) {
-                begin_table(out);
-            }
-            out->table_line = scols_table_new_line(out->table, NULL);
-            keep(out->table_line == NULL ? VXC_ENOMEM : VXC_OK);
+        } else if (out->mode == VXC_OUT_TABLE && out->table_rows == 0) {
+            put_headings(out);
         }
     } else if (is_json(out)) {
         keep(vxc_buffer_put_u8(&out->line, ','));
@@ -352,5 +360,6 @@ int vxc_out_finish(struct vxc_out *out)
         failed = out->error != 0 ? out->error : errno != 0 ? errno : EIO;
     }
     vxc_buffer_free(&out->line);
+    vxc_buffer_free(&out->cells);
     return failed;
 }

@@ -27,9 +27,6 @@
 
 enum vxc_out_mode { VXC_OUT_AUTO, VXC_OUT_TABLE, VXC_OUT_JSON, VXC_OUT_JSONL, VXC_OUT_RAW };
 
-struct libscols_table;
-struct libscols_line;
-
 struct vxc_out {
     FILE *file; /* borrowed */
     enum vxc_out_mode mode;
@@ -47,8 +44,7 @@ struct vxc_out {
     bool cuts_text;
     int error; /* errno of the first plain write that failed */
     struct vxc_buffer line;
-    struct libscols_table *table;
-    struct libscols_line *table_line;
+    struct vxc_buffer cells; /* of the table rows that are not printed yet */
     unsigned table_rows;
 };
 
