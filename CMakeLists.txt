@@ -60,23 +60,21 @@ if(VXC_NODE)
             list(APPEND missing ${module})
         endif()
     endforeach()
-    # The consensus engine is linked statically and must be exactly this version (src/consensus/README.md).
-    find_library(RAFT_ARCHIVE libraft.a)
-    if(NOT RAFT_ARCHIVE)
-        list(APPEND missing libraft.a)
-    endif()
     if(missing)
         list(JOIN missing ", " missing)
         message(FATAL_ERROR "The node of vertx-cluster needs ${missing}: install the development packages. "
-            "Who needs only the client, vxc::client, sets VXC_NODE to OFF.")
+            "To build only the client, vxc::client, set VXC_NODE to OFF.")
     endif()
+    add_subdirectory(tools/packaging/libraft)
 endif()
 
 add_compile_definitions(VXC_VERSION="${VXC_BUILD_VERSION}" _GNU_SOURCE=)
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes
     -Wmissing-prototypes -Wold-style-definition -Wvla -Wformat=2 -Wundef -Wpointer-arith
-    -Wcast-qual -Wwrite-strings -fstack-protector-strong -fno-strict-aliasing
-    $<$<C_COMPILER_ID:GNU>:-ftrivial-auto-var-init=zero>)
+    -Wcast-qual -Wwrite-strings -fstack-protector-strong -fno-strict-aliasing)
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+    add_compile_options(-ftrivial-auto-var-init=zero)
+endif()
 # What this one says depends on how much a compiler's optimizer sees: the next compiler may err.
 add_compile_options($<$<C_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")

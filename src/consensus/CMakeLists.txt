@@ -1,9 +1,8 @@
 # The Raft server: the one shim in front of the engine, proposals, cluster time, write-behind policy.
-# libraft is linked statically (its archive has no version symbol: engine.c refuses other headers); it
-# needs libuv at link time only, no file here includes it.
+# vxc_raft is libraft (tools/packaging/libraft).
 vxc_layer(consensus
     SOURCES admission.c configuration.c disk_watch.c engine.c engine_message.c flow.c freeze.c
         membership.c outbox.c proposal.c read_index.c recovery.c replica.c replica_apply.c
         replica_disk.c replica_peers.c replica_primary.c replica_space.c replica_stall.c
         replica_time.c space.c stamp.c
-    LINK vxc_fsm vxc_log vxc_state vxc_base ${RAFT_ARCHIVE} PkgConfig::UV)
+    LINK vxc_fsm vxc_log vxc_state vxc_base vxc_raft)

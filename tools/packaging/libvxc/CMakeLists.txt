@@ -112,8 +112,8 @@ if(VXC_NODE)
     set(engine ${CMAKE_CURRENT_BINARY_DIR}/libraft.a)
     add_custom_command(OUTPUT ${engine}
         COMMAND ${CMAKE_OBJCOPY} --redefine-sym stderr=vxc_engine_stderr
-            --redefine-sym __progname=vxc_engine_progname ${RAFT_ARCHIVE} ${engine}
-        DEPENDS ${RAFT_ARCHIVE} VERBATIM)
+            --redefine-sym __progname=vxc_engine_progname $<TARGET_FILE:vxc_raft> ${engine}
+        DEPENDS $<TARGET_FILE:vxc_raft> VERBATIM)
     vxc_library(vxc vxc libvxc_shared libvxc_static
         LAYERS vxc_engine_data vxc_node vxc_gateway vxc_cluster vxc_client vxc_net vxc_consensus
             vxc_fsm vxc_image vxc_state vxc_log vxc_disk vxc_tls vxc_wire vxc_base
