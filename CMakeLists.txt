@@ -4,7 +4,7 @@
 #                                    → consensus → fsm → state → disk → base
 #                                    → image → state, log → disk
 #           client → wire, tls → base
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 
 # The product has one version. It is stored in the POM because Maven cannot read it from another file.
 set(version_file ${CMAKE_CURRENT_SOURCE_DIR}/src/vertx/pom.xml)
