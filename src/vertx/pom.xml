@@ -33,6 +33,8 @@
     <!-- the folder of vxcd and vxc; VXC_BIN or -Dvxc.bin name another one -->
     <vxc.root>${project.basedir}/../../..</vxc.root>
     <vxc.bin>${vxc.root}/build/release</vxc.bin>
+    <!-- Modules without Java code set this to "verify": their sources and Javadoc jars contain their README.md. -->
+    <readme.jars.phase>none</readme.jars.phase>
     <!-- set by -DskipITs: only the tests that need no vxcd -->
     <skipITs>false</skipITs>
     <!-- those of Vert.x that run against vxcd; -Dvxc.suites=**/suites/BopHATest.java: one of them -->
@@ -169,6 +171,61 @@
               </manifestEntries>
             </archive>
           </configuration>
+          <executions>
+            <execution>
+              <id>readme-sources</id>
+              <phase>${readme.jars.phase}</phase>
+              <goals><goal>jar</goal></goals>
+              <configuration>
+                <classifier>sources</classifier>
+                <classesDirectory>${project.basedir}</classesDirectory>
+                <includes><include>README.md</include></includes>
+              </configuration>
+            </execution>
+            <execution>
+              <id>readme-javadoc</id>
+              <phase>${readme.jars.phase}</phase>
+              <goals><goal>jar</goal></goals>
+              <configuration>
+                <classifier>javadoc</classifier>
+                <classesDirectory>${project.basedir}</classesDirectory>
+                <includes><include>README.md</include></includes>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <!-- The next two run after "package", so that building for the tests does not pay for them. -->
+        <plugin>
+          <artifactId>maven-source-plugin</artifactId>
+          <version>3.3.1</version>
+          <executions>
+            <execution>
+              <phase>verify</phase>
+              <goals><goal>jar-no-fork</goal></goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>3.11.2</version>
+          <configuration>
+            <doclint>all,-missing</doclint>
+            <quiet>true</quiet>
+            <notimestamp>true</notimestamp>
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <legacyMode>true</legacyMode> <!-- class path, not module path -->
+            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+          </configuration>
+          <executions>
+            <execution>
+              <phase>verify</phase>
+              <goals><goal>jar</goal></goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.1.0</version>
         </plugin>
         <!-- target/classpath: what a program of the module runs with -->
         <plugin>
@@ -227,6 +284,19 @@
   </build>
 
   <profiles>
+    <!-- The artifacts that contain vxcd need the output of `tools/package static`. -DskipEmbedded omits them. -->
+    <profile>
+      <id>embedded</id>
+      <activation>
+        <file><exists>${basedir}/../../build/packages/static/x86_64/vxcd</exists></file>
+        <property><name>!skipEmbedded</name></property>
+      </activation>
+      <modules>
+        <module>vxc-node</module>
+        <module>vxc-vertx4-embedded</module>
+        <module>vxc-vertx5-embedded</module>
+      </modules>
+    </profile>
     <!-- -DskipQuarkus omits the Quarkus example. Merely reading its POM downloads parts of Quarkus. -->
     <profile>
       <id>quarkus</id>

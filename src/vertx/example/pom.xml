@@ -20,16 +20,6 @@
   <dependencies>
     <dependency>
       <groupId>io.bop</groupId>
-      <artifactId>vxc-vertx5</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-core</artifactId>
-      <version>${vertx5.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.bop</groupId>
       <artifactId>vxc-testing</artifactId>
       <scope>test</scope>
     </dependency>
@@ -54,6 +44,13 @@
           <systemPropertyVariables>
             <example.jar>${project.build.directory}/${project.build.finalName}.jar</example.jar>
           </systemPropertyVariables>
+        </configuration>
+      </plugin>
+      <!-- Otherwise the previous shaded jar counts as up to date, and its old contents override the dependencies. -->
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <forceCreation>true</forceCreation>
         </configuration>
       </plugin>
       <!-- one jar with all it needs -->
@@ -95,4 +92,61 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The application's only dependency. The activation is that of the parent's profile. -->
+    <profile>
+      <id>embedded</id>
+      <activation>
+        <file><exists>${basedir}/../../../build/packages/static/x86_64/vxcd</exists></file>
+        <property><name>!skipEmbedded</name></property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.bop</groupId>
+          <artifactId>vxc-vertx5-embedded</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <!-- Without the static programs, the application needs a separate vxcd. -->
+    <profile>
+      <id>separate-server</id>
+      <activation>
+        <activeByDefault>true</activeByDefault>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.bop</groupId>
+          <artifactId>vxc-vertx5</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-core</artifactId>
+          <version>${vertx5.version}</version>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>embedded-omitted</id>
+                <phase>install</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <echo level="warning" message="vxc-vertx4-embedded and vxc-vertx5-embedded were not built."/>
+                    <echo level="warning" message="To install them, run ./tools/up vertx on Linux."/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -1,0 +1,41 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.bop</groupId>
+    <artifactId>vxc-parent</artifactId>
+    <version>${revision}</version>
+  </parent>
+
+  <artifactId>vxc-node</artifactId>
+  <name>vertx-cluster embedded node</name>
+  <description>The static vxcd server for Linux on x86-64 and arm64. It contains third-party libraries; see
+    THIRD-PARTY-NOTICES in the jar.</description>
+
+  <properties>
+    <module.name>io.bop.vxc.node</module.name>
+    <readme.jars.phase>verify</readme.jars.phase>
+  </properties>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>programs</id>
+            <phase>generate-resources</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <ant antfile="${project.basedir}/programs.xml"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>

@@ -1,0 +1,43 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- Verifies the output of `tools/package static` and copies it into the jar. It runs no program, so it works on any
+     operating system. -->
+<project default="all">
+  <property name="static" location="${vxc.root}/build/packages/static"/>
+  <property name="remedy" value="run tools/package static, or omit the embedded artifacts with -DskipEmbedded"/>
+
+  <macrodef name="pack">
+    <attribute name="arch"/>
+    <sequential>
+      <local name="sha256"/>
+      <fail message="${static}/@{arch} is missing or incomplete: ${remedy}">
+        <condition>
+          <resourcecount when="ne" count="4">
+            <fileset dir="${static}/@{arch}" includes="vxcd SHA256SUMS THIRD-PARTY-NOTICES VERSION"
+                     erroronmissingdir="false"/>
+          </resourcecount>
+        </condition>
+      </fail>
+      <loadfile property="@{arch}.version" srcfile="${static}/@{arch}/VERSION">
+        <filterchain><striplinebreaks/></filterchain>
+      </loadfile>
+      <fail message="${static}/@{arch}/vxcd has version ${@{arch}.version}, not ${project.version}: ${remedy}">
+        <condition><not><equals arg1="${@{arch}.version}" arg2="${project.version}"/></not></condition>
+      </fail>
+      <checksum file="${static}/@{arch}/vxcd" algorithm="SHA-256" property="sha256"/>
+      <fail message="${static}/@{arch}/vxcd does not match SHA256SUMS: ${remedy}">
+        <condition>
+          <not><resourcecontains resource="${static}/@{arch}/SHA256SUMS" substring="${sha256}  vxcd"/></not>
+        </condition>
+      </fail>
+      <!-- Timestamps do not show whether an earlier copy is current. -->
+      <copy todir="${project.build.outputDirectory}/io/bop/vxc/node/@{arch}" overwrite="true">
+        <fileset dir="${static}/@{arch}" includes="vxcd SHA256SUMS THIRD-PARTY-NOTICES"/>
+      </copy>
+    </sequential>
+  </macrodef>
+
+  <target name="all">
+    <pack arch="x86_64"/>
+    <pack arch="aarch64"/>
+  </target>
+</project>
