@@ -5,6 +5,7 @@ all of them. A release whose source is not available is an error.
 """
 import fcntl
 import os
+import shlex
 import shutil
 import subprocess
 import sys
@@ -29,14 +30,24 @@ def run(*command: str | Path, **environment: str) -> str:
     return done.stdout
 
 
+def libraft(tree: Path) -> tuple[str, str]:
+    """Returns the archive and the include directory of libraft, which the releases expect the system to have."""
+    run("cmake", "-S", LIB.parent.parent / "tools/packaging/libraft", "-B", tree, "-G", "Ninja")
+    run("cmake", "--build", tree)
+    archive, include = (tree / "locations.txt").read_text(encoding="utf-8").splitlines()
+    return archive, include
+
+
 def build(source: Path, target: Path) -> None:
     tree = target.with_suffix(".build")
     shutil.rmtree(tree, ignore_errors=True)
+    archive, include = libraft(tree / "libraft")
     launcher = ["-DCMAKE_C_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
     # -w: a newer compiler must not trip the release's -Werror. The ceiling keeps the release from deriving its
     # version from the enclosing checkout.
     run("cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=None",
-        "-DCMAKE_C_FLAGS=-O0 -DNDEBUG -w", "-DVXC_TESTS=OFF", *launcher, GIT_CEILING_DIRECTORIES=str(source.parent))
+        "-DCMAKE_C_FLAGS=-O0 -DNDEBUG -w -I" + shlex.quote(include), "-DRAFT_ARCHIVE=" + archive,
+        "-DVXC_TESTS=OFF", *launcher, GIT_CEILING_DIRECTORIES=str(source.parent))
     run("cmake", "--build", tree, "-j", str(os.cpu_count() or 2), "--target", *PROGRAMS)
     staging = tree / "staging"
     staging.mkdir()
