@@ -19,6 +19,14 @@ if(NOT VXC_BUILD_VERSION)
     set(VXC_BUILD_VERSION ${PROJECT_VERSION})
 endif()
 
+include(CheckSymbolExists)
+check_symbol_exists(__GLIBC__ features.h VXC_HAVE_GLIBC)
+if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux" OR NOT VXC_HAVE_GLIBC)
+    unset(VXC_HAVE_GLIBC CACHE) # check again once the headers are installed
+    message(FATAL_ERROR "The C code of vertx-cluster needs Linux and the headers of glibc. With musl, use the static "
+        "programs; on macOS and Windows, use the container image. See docs/install.md.")
+endif()
+
 include(CMakeDependentOption)
 # Another project that includes this source (FetchContent) gets the libraries, built when it links them.
 option(VXC_NODE "build the node: OFF leaves the client, vxc::client, which needs libdeflate and OpenSSL alone" ON)

@@ -29,6 +29,9 @@ build() {
 configure() {
     configure_preset=$1
     shift
+    # An older CMake would only report that it cannot read the presets.
+    cmake --version 2>/dev/null | awk -F '[ .]' 'NR == 1 { ok = $3 > 3 || $3 == 3 && $4 >= 22 } END { exit !ok }' ||
+        die 2 "the build needs CMake 3.22 or newer in PATH"
     launcher=''
     command -v ccache >/dev/null && launcher=-DCMAKE_C_COMPILER_LAUNCHER=ccache
     # shellcheck disable=SC2086 # an option or nothing

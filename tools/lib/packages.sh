@@ -1,30 +1,43 @@
 # shellcheck shell=sh disable=SC2034 # install_packages reads the groups by name
-# Debian packages that the project needs, in groups, and their installation.
-#
-# Nothing is asked and nothing is downloaded when all is there: dpkg-query decides, apt only acts.
-# Debian 12 and 13 are served alike; the one difference is libraft (see install_raft_source).
-# Needs tools/lib/common.sh.
+# The packages that the project needs, in groups, and their installation on Debian, Ubuntu and their derivatives.
+# platforms.sh covers other systems. Nothing is downloaded when all packages are installed, and apt's
+# configuration is never changed. Needs tools/lib/common.sh.
 
-# The C programs and the tools that read their data.
-packages_build='gcc libc6-dev cmake ninja-build pkgconf
+# shellcheck source=platforms.sh
+. "${root:?the top of the checkout}/tools/lib/platforms.sh"
+
+# The C programs and the tools that read their data. CMake obtains libraft (tools/packaging/libraft).
+packages_build='gcc libc6-dev cmake ninja-build ca-certificates
     liblmdb-dev lmdb-utils libuv1-dev zlib1g-dev liblz4-dev libssl-dev liburing-dev libdeflate-dev
-    libxxhash-dev libjansson-dev libsmartcols-dev uthash-dev libmicrohttpd-dev
-    libgnutls28-dev libedit-dev'
+    libxxhash-dev libjansson-dev uthash-dev libevent-dev libedit-dev'
+# On Ubuntu 22.04, pkgconf conflicts with pkg-config, which works as well.
+command -v pkg-config >/dev/null || packages_build="$packages_build pkgconf"
 
-# What tools/up vertx and the java test tier build and run with.
-packages_java='maven default-jdk-headless procps'
+# The static programs: a compiler for the other architecture. Their libraries come from a sysroot.
+case $(uname -m) in
+aarch64) packages_static='gcc-x86-64-linux-gnu' ;;
+*) packages_static='gcc-aarch64-linux-gnu' ;;
+esac
+
+# The container image.
+packages_image='umoci skopeo jq'
+
+# The Java modules. tools/up vertx and the java tier also put the static programs into a jar.
+packages_maven='maven default-jdk-headless procps'
+packages_java="$packages_maven $packages_static unzip"
 
 # The test tiers. Each also gets the groups build and default.
 packages_default='libcmocka-dev bats jq python3 openssl'
-packages_lint="clang clang-format clang-tidy shellcheck python3-venv golang-go ca-certificates $packages_java"
+packages_lint="clang clang-format clang-tidy shellcheck python3-venv golang-go $packages_maven"
 packages_sanitizers=''
-packages_extended='golang-go ca-certificates curl strace less shellcheck zsh fish'
-packages_system='golang-go ca-certificates curl rclone procps iproute2 mount e2fsprogs
-    btrfs-progs xfsprogs g++ make mandoc systemd'
-# The oldest release builds with libinih.
-packages_compatibility="git libinih-dev abigail-tools golang-go ca-certificates iproute2 mount $packages_java"
-packages_packaging="git g++ make curl prometheus chromium debhelper lintian mandoc mmdebstrap mount systemd
-    systemd-container $packages_java"
+packages_extended='golang-go curl strace less shellcheck zsh fish'
+packages_system="golang-go curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs g++ make mandoc systemd
+    qemu-user-static bubblewrap docker-compose python3-yaml $packages_java $packages_image"
+# Earlier releases link libraries that the current source does not.
+packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_maven
+    libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
+packages_packaging="git g++ make prometheus chromium debhelper lintian mandoc mmdebstrap mount systemd
+    systemd-container python3-venv python3-yaml gradle $packages_extended $packages_java $packages_image"
 # Third-party Node.js packages include npm and conflict with Debian's.
 command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"
 packages_soak="clang clang-tidy libclang-rt-dev e2fsprogs $packages_compatibility"
@@ -36,30 +49,26 @@ linters='ruff==0.17.8 mypy==2.5.0'
 # What tools/test coverage needs.
 packages_coverage='gcovr'
 
-# The consensus engine must be exactly this upstream version: older ones contradict committed
-# entries (src/consensus/README.md), newer ones have not been studied.
-raft_version=0.22.1
-
 # What tests/bench/run measures beside this program, and with; it installs nothing by itself.
 packages_bench="redis-server redis-tools golang-go zookeeper default-jre-headless
-    libzookeeper-mt-dev libnghttp2-dev linux-perf util-linux python3 $packages_java"
+    libzookeeper-mt-dev libnghttp2-dev linux-perf util-linux python3 $packages_maven"
 
-# install_packages GROUP…: makes sure that all packages of the groups are there.
+# install_packages GROUP…: installs the missing packages of the groups. On a system without apt, it names them and
+# exits with status 2.
 install_packages() {
-    wanted='' raft_missing=''
+    wanted=''
     for group in "$@"; do
         eval "wanted=\"\$wanted \${packages_$group?no such package group}\""
     done
-    command -v dpkg-query >/dev/null || die 2 "this is not a Debian system: manually install" \
-        "the packages listed in tools/lib/packages.sh, then use --no-install"
+    require_supported_platform
+    if [ "$(distribution_family)" != debian ]; then
+        require_dependencies "$@"
+        return
+    fi
     # shellcheck disable=SC2086 # a list of words
     missing=$(missing_packages $wanted)
-    raft_installed || raft_missing=libraft-dev
-    if [ -z "$missing" ] && [ -z "${raft_missing:-}" ]; then
-        return 0
-    fi
-    # shellcheck disable=SC2086
-    say "missing packages:" $missing ${raft_missing:+"libraft-dev $raft_version"}
+    [ -n "$missing" ] || return 0
+    say "missing packages: ${missing% }"
     install_missing
 }
 
@@ -84,32 +93,13 @@ missing_packages() {
             }'
 }
 
-raft_installed() {
-    # shellcheck disable=SC2016
-    case $(dpkg-query -W -f='${db:Status-Status} ${Version}' libraft-dev 2>/dev/null) in
-    "installed $raft_version"-*) return 0 ;;
-    esac
-    return 1
-}
-
 install_missing() {
     become_root
     install_log=$(mktemp)
     started=$(now_ms)
     apt_get update || die 2 "apt-get update failed: check the network connection (log: $install_log)"
-    if [ -n "${raft_missing:-}" ]; then
-        raft=$(raft_candidate)
-        if [ -z "$raft" ]; then
-            install_raft_source
-            apt_get update || die 2 "apt-get update failed after adding $raft_source"
-            raft=$(raft_candidate)
-        fi
-        [ -n "$raft" ] || die 2 "no libraft-dev $raft_version in Debian's main or backports suite" \
-            "for this system: see /etc/apt/sources.list.d"
-        missing="$missing $raft"
-    fi
     # shellcheck disable=SC2086
-    apt_get install --no-install-recommends --allow-downgrades $missing ||
+    apt_get install --no-install-recommends --no-remove $missing ||
         die 2 "apt-get install failed (log: $install_log)"
     rm -f "$install_log"
     say "installed in $(seconds_since "$started")"
@@ -128,96 +118,4 @@ apt_get() {
     # shellcheck disable=SC2086
     quietly "$install_log" $as_root env DEBIAN_FRONTEND=noninteractive apt-get -y \
         -o Acquire::Retries=3 -o DPkg::Lock::Timeout=300 "$@"
-}
-
-# libraft-dev of the right version together with its shared library, each as name=version; they are
-# named one by one because apt would take the library from another suite otherwise.
-raft_candidate() {
-    raft_exact=$(apt-cache madison libraft-dev 2>/dev/null |
-        awk -v prefix="$raft_version-" 'index($3, prefix) == 1 { print $3; exit }')
-    [ -n "$raft_exact" ] || return 0
-    raft_library=$(apt-cache show "libraft-dev=$raft_exact" | sed -n 's/^Depends:.*\(libraft[0-9][a-z0-9]*\) .*/\1/p')
-    printf '%s ' "libraft-dev=$raft_exact" "${raft_library:-libraft0}=$raft_exact"
-}
-
-# Debian 12's main suite has a libraft that must not be used; its backports suite has the right one.
-# The entry is the machine's own entry for its main suite with the suite's name changed, so that it
-# points to wherever this machine gets its packages. The pin lets nothing but libraft come from there.
-install_raft_source() {
-    codename=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
-    [ -n "$codename" ] || die 2 "/etc/os-release has no VERSION_CODENAME: cannot find libraft $raft_version"
-    suite=$codename-backports
-    entry=$(mktemp)
-    if deb822_entry "$codename" "$suite" >"$entry" && [ -s "$entry" ]; then
-        raft_source=/etc/apt/sources.list.d/vertx-cluster-raft.sources
-    elif list_entry "$codename" "$suite" >"$entry" && [ -s "$entry" ]; then
-        raft_source=/etc/apt/sources.list.d/vertx-cluster-raft.list
-    else
-        die 2 "no entry for the suite '$codename' in /etc/apt: add the suite '$suite' manually"
-    fi
-    say "adding the suite $suite, for libraft only ($raft_source)"
-    pin=$(mktemp)
-    cat >"$pin" <<PIN
-Package: *
-Pin: release n=$suite
-Pin-Priority: 1
-
-Package: libraft-dev libraft0
-Pin: release n=$suite
-Pin-Priority: 600
-PIN
-    if ! $as_root install -m 644 "$entry" "$raft_source" ||
-        ! $as_root install -m 644 "$pin" /etc/apt/preferences.d/vertx-cluster-raft; then
-        die 2 "cannot write to /etc/apt"
-    fi
-    rm -f "$entry" "$pin"
-}
-
-# deb822_entry CODENAME SUITE: the first enabled stanza that has the suite CODENAME, for SUITE.
-deb822_entry() {
-    for file in /etc/apt/sources.list.d/*.sources; do
-        [ -f "$file" ] || continue
-        # A blank line between files ends the last stanza of the one before.
-        cat "$file"
-        echo
-    done | awk -v codename="$1" -v suite="$2" '
-        BEGIN { RS = "" }
-        {
-            count = split($0, line, "\n")
-            types = found = disabled = 0
-            stanza = ""
-            for (i = 1; i <= count; i++) {
-                text = line[i]
-                if (text ~ /^#/) continue
-                lower = tolower(text)
-                if (lower ~ /^types:/) { types = (text ~ /(^|[ \t:])deb([ \t]|$)/); text = "Types: deb" }
-                if (lower ~ /^enabled:[ \t]*(no|false|0|off)/) disabled = 1
-                if (lower ~ /^suites:/) {
-                    words = split(text, word, /[ \t]+/)
-                    for (w = 2; w <= words; w++) if (word[w] == codename) found = 1
-                    text = "Suites: " suite
-                }
-                if (lower ~ /^components:/) text = "Components: main"
-                stanza = stanza text "\n"
-            }
-            if (types && found && !disabled) { printf "%s", stanza; exit }
-        }'
-}
-
-# list_entry CODENAME SUITE: the same from the one-line format, "deb [options] URI SUITE COMPONENT…".
-list_entry() {
-    for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.list; do
-        [ -f "$file" ] && cat "$file"
-    done | awk -v codename="$1" -v suite="$2" '
-        $1 == "deb" {
-            options = ""
-            rest = $0
-            sub(/^[ \t]*deb[ \t]+/, "", rest)
-            if (match(rest, /^\[[^]]*\][ \t]*/)) {
-                options = substr(rest, 1, RLENGTH)
-                rest = substr(rest, RLENGTH + 1)
-            }
-            split(rest, word, /[ \t]+/)
-            if (word[2] == codename) { print "deb " options word[1], suite, "main"; exit }
-        }'
 }

@@ -1,0 +1,115 @@
+# shellcheck shell=sh
+# Systems without apt: which of them can build the project, and what they call its dependencies. Nothing is
+# installed there. Needs tools/lib/common.sh.
+
+# Columns: the group in packages.sh, how the dependency is detected, and its package on Fedora, Arch and openSUSE.
+dependencies='
+build   program:cc                gcc                 gcc         gcc
+build   header:stdio.h            glibc-devel         glibc       glibc-devel
+build   program:cmake             cmake               cmake       cmake
+build   program:ninja             ninja-build         ninja       ninja
+build   program:pkg-config        pkgconf-pkg-config  pkgconf     pkgconf-pkg-config
+build   program:mdb_dump          lmdb                lmdb        lmdb
+build   module:lmdb               lmdb-devel          lmdb        lmdb-devel
+build   module:libuv              libuv-devel         libuv       libuv-devel
+build   module:zlib               zlib-devel          zlib        zlib-devel
+build   module:liblz4             lz4-devel           lz4         liblz4-devel
+build   module:libssl>=3          openssl-devel       openssl     libopenssl-3-devel
+build   module:liburing           liburing-devel      liburing    liburing-devel
+build   module:libdeflate         libdeflate-devel    libdeflate  libdeflate-devel
+build   module:libxxhash          xxhash-devel        xxhash      xxhash-devel
+build   module:jansson            jansson-devel       jansson     libjansson-devel
+build   module:libevent_openssl   libevent-devel      libevent    libevent-devel
+build   module:libedit            libedit-devel       libedit     libedit-devel
+build   header:uthash.h           uthash-devel        uthash      uthash-devel
+default module:cmocka             libcmocka-devel     cmocka      libcmocka-devel
+default program:bats              bats                bats        bats
+default program:jq                jq                  jq          jq
+default program:python3           python3             python      python3
+default program:openssl           openssl             openssl     openssl
+java    program:mvn               maven               maven       maven
+java    program:javac             java-devel          jdk-openjdk java-devel
+java    program:ps                procps-ng           procps-ng   procps'
+
+# Prints debian, fedora, rhel, arch, suse, alpine or other.
+distribution_family() {
+    # shellcheck disable=SC1091 # the system's file
+    for name in $([ -r /etc/os-release ] && . /etc/os-release && echo "${ID:-} ${ID_LIKE:-}"); do
+        case $name in
+        debian | ubuntu) echo debian && return ;;
+        rhel | centos) echo rhel && return ;;
+        fedora | arch) echo "$name" && return ;;
+        suse | opensuse* | sles) echo suse && return ;;
+        alpine) echo alpine && return ;;
+        esac
+    done
+    echo other
+}
+
+# Exits with status 2 on a system where the C code does not compile.
+require_supported_platform() {
+    case $(uname -s) in
+    Linux) ;;
+    MINGW* | MSYS* | CYGWIN* | Windows*)
+        die 2 "the server needs Linux: run this command in WSL 2, or use the container image" \
+            "(docs/containers.md). The Java client works on Windows (docs/java.md)."
+        ;;
+    *)
+        die 2 "the server needs Linux: run this command in a Linux virtual machine, or use the container image" \
+            "(docs/containers.md). The Java client works on any system with a JVM (docs/java.md)."
+        ;;
+    esac
+    if [ "$(distribution_family)" = alpine ] || ldd --version 2>&1 | grep -q musl; then
+        die 2 "the source does not compile with musl: use the static programs, which" \
+            "'tools/package static' builds on Debian (docs/install.md)"
+    fi
+}
+
+# has_dependency KIND:NAME
+has_dependency() {
+    case $1 in
+    program:cc) command -v "${CC:-cc}" ;;
+    program:*) command -v "${1#*:}" ;;
+    module:*) pkg-config --exists "$(echo "${1#*:}" | sed 's/>=/ >= /')" ;;
+    header:*)
+        # shellcheck disable=SC2086 # a command and its options
+        echo "#include <${1#*:}>" | ${CC:-cc} ${CFLAGS:-} -E -x c -
+        ;;
+    esac >/dev/null 2>&1
+}
+
+# missing_dependencies FAMILY GROUP: the family's package names, one per line. An unknown family gets the names of
+# the programs, headers and pkg-config modules.
+missing_dependencies() {
+    echo "$dependencies" | while read -r row_group probe fedora arch suse; do
+        if [ "$row_group" != "$2" ] || has_dependency "$probe"; then continue; fi
+        case $1 in
+        fedora | rhel) echo "$fedora" ;;
+        arch) echo "$arch" ;;
+        suse) echo "$suse" ;;
+        *) echo "${probe#*:}" ;;
+        esac
+    done
+}
+
+# require_dependencies GROUP…: exits with status 2 and an installation command if a dependency is missing.
+require_dependencies() {
+    family=$(distribution_family)
+    for group; do
+        echo "$dependencies" | grep -q "^$group " ||
+            say "not checking the package group '$group': tools/lib/packages.sh lists its Debian packages"
+    done
+    missing=$(for group; do missing_dependencies "$family" "$group"; done | awk '!seen[$0]++' | xargs)
+    [ -n "$missing" ] || return 0
+    case $family in
+    fedora) say "dnf install $missing" ;;
+    rhel)
+        say "# Needs release 9 or newer, with the CRB and EPEL repositories. On 8, use the static programs."
+        say "dnf install $missing"
+        ;;
+    arch) say "pacman -S --needed $missing" ;;
+    suse) say "zypper install $missing" ;;
+    *) die 2 "missing programs, headers or pkg-config modules: $missing. Install their packages and try again." ;;
+    esac
+    die 2 "dependencies are missing: run the command above as root and try again"
+}
