@@ -9,7 +9,9 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
 endif()
 
 set(raft_version 0.22.1)
-set(raft_sha256 7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a)
+# Debian's archive and upstream's contain the same files, but were made from different commits.
+set(raft_sha256_debian 7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a)
+set(raft_sha256_upstream 385f91a0b542ebe8b81c8f8500310dcd575fd028ea0cd2ede8807fa920dcf604)
 
 option(VXC_SYSTEM_RAFT "use the system's libraft if it is ${raft_version} and VXC_RAFT_SOURCE is empty" ON)
 set(VXC_RAFT_SOURCE "" CACHE STRING "file or URL of the source archive of libraft ${raft_version}")

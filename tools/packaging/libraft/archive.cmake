@@ -1,17 +1,20 @@
-# Obtains the source archive of libraft (raft_version) and verifies it (raft_sha256).
+# Obtains the source archive of libraft (raft_version) and verifies its SHA-256.
 
 set(raft_file raft_${raft_version}.orig.tar.gz)
 set(raft_upstream https://github.com/cowsql/raft/archive/refs/tags/v${raft_version}.tar.gz)
-string(CONCAT raft_remedy "Set VXC_RAFT_SOURCE (a CMake or environment variable) to a file or URL of ${raft_file}, "
-    "which every Debian mirror has in pool/main/r/raft.")
+set(raft_hashes ${raft_sha256_debian} ${raft_sha256_upstream})
+string(CONCAT raft_remedy
+    "Set VXC_RAFT_SOURCE, a CMake or environment variable, to the URL or a copy of either file:\n"
+    "  ${raft_upstream}\n  DEBIAN-MIRROR/pool/main/r/raft/${raft_file}\n")
 set(raft_stall_seconds 60) # a download that receives nothing for this long has failed
 
-# vxc_raft_accept(SOURCE ORIGIN FILE): copies SOURCE to FILE if it has the right hash. Errors name ORIGIN.
+# vxc_raft_accept(SOURCE ORIGIN FILE): copies SOURCE to FILE if it has a known hash. Errors name ORIGIN.
 function(vxc_raft_accept source origin file)
     file(SHA256 ${source} actual)
-    if(NOT actual STREQUAL raft_sha256)
+    if(NOT actual IN_LIST raft_hashes)
         message(FATAL_ERROR "Refusing the libraft source archive: wrong SHA-256.\n"
-            "  archive:  ${origin}\n  expected: ${raft_sha256}\n  actual:   ${actual}\n${raft_remedy}")
+            "  archive:  ${origin}\n  actual:   ${actual}\n  expected: ${raft_sha256_upstream} (upstream)\n"
+            "        or: ${raft_sha256_debian} (Debian)\n${raft_remedy}")
     endif()
     file(COPY_FILE ${source} ${file}.verified)
     file(RENAME ${file}.verified ${file})
@@ -98,7 +101,7 @@ function(vxc_raft_archive result)
     if(EXISTS ${file})
         file(SHA256 ${file} actual)
     endif()
-    if(NOT actual STREQUAL raft_sha256)
+    if(NOT actual IN_LIST raft_hashes)
         vxc_raft_download(${file})
     endif()
 endfunction()
