@@ -46,8 +46,10 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test-programs)
     # -O3 makes this program larger, not faster.
     set(CMAKE_C_FLAGS_RELEASE "-O2 -DNDEBUG")
-    # Not for others: their compiler may know warnings that ours does not.
-    add_compile_options(-Werror)
+    # Only for the compilers of Debian 12 and 13, which the tests use: a new warning must not stop a user's build.
+    if("${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU (12|14)|Clang (14|19))[.]")
+        add_compile_options(-Werror)
+    endif()
 elseif(NOT VXC_TOOLS AND NOT VXC_INSTALL)
     set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
 endif()
