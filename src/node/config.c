@@ -37,6 +37,9 @@ const struct vxc_option vxc_option_table[] = {
     {"apply", "each|fast", KIND_APPLY, ANYWHERE, AT(apply_each), 0, 0, "fast",
      "how writes are applied to LMDB; each = one commit per message, a slow reference mode",
      IN(node)},
+    {"owner-lock", "FILE", KIND_TEXT, ANYWHERE, AT(owner_lock), 0, 0, "",
+     "stop when no other process holds a POSIX lock on this file; for programs that start vxcd",
+     IN(node)},
 
     {"host", "ADDRESS", KIND_ADDRESS, ANYWHERE, AT(host), 0, 0, "127.0.0.1",
      "numeric address to listen on, or localhost", IN(listen)},
@@ -121,6 +124,13 @@ const struct vxc_option vxc_option_table[] = {
 const size_t vxc_option_count = sizeof vxc_option_table / sizeof vxc_option_table[0];
 static_assert(sizeof vxc_option_table / sizeof vxc_option_table[0] <= VXC_OPTIONS_MAX,
               "raise VXC_OPTIONS_MAX");
+
+void vxc_config_logger(const struct vxc_config *config, enum vxc_log_level level,
+                       struct vxc_logger *logger)
+{
+    vxc_logger_init(logger, level);
+    logger->node_id = config->node_id;
+}
 
 const struct vxc_option *vxc_option_find(const char *name, size_t size)
 {

@@ -31,6 +31,7 @@ struct vxc_config {
     uint64_t clean_cache_mib;
     uint64_t state_quota_mib;
     bool apply_each;
+    const char *owner_lock;
 
     const char *host; /* NULL = the node does not listen */
     uint64_t port;
@@ -86,6 +87,11 @@ struct vxc_config vxc_config_defaults(void);
 int vxc_config_assign(struct vxc_config *to, const struct vxc_config *from, struct vxc_error *err);
 /* Frees the texts. */
 void vxc_config_release(struct vxc_config *config);
+
+/* Initializes a logger for messages about this node that come from outside it. */
+struct vxc_logger;
+void vxc_config_logger(const struct vxc_config *config, enum vxc_log_level level,
+                       struct vxc_logger *logger);
 
 /* Makes one path option absolute, or all of them, so that the host program may change its working
  * directory. vxcd keeps its paths as they were given. VXC_ENOMEM. */

@@ -229,6 +229,11 @@ int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error
             "HTTP admin port; unset it for an embedded node",
             config->admin);
     }
+    if (is_given(config->owner_lock) && !config->is_vxcd) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "option owner-lock (VERTX_CLUSTER_OWNER_LOCK) is set, but only vxcd "
+                             "supports it; unset it for an embedded node");
+    }
     return 0;
 }
 

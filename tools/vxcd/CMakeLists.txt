@@ -5,7 +5,7 @@ vxc_layer(admin
     SOURCES admin/access.c admin/admin.c admin/credentials.c admin/https.c admin/listen.c
         admin/page.c admin/visitors.c
     LINK vxc_node PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::JANSSON)
-vxc_program(vxcd SOURCES main.c notify.c reload.c signals.c surroundings.c
+vxc_program(vxcd SOURCES main.c notify.c owner.c reload.c signals.c surroundings.c
     LINK vxc_node vxc_admin)
 
 # What the page shows, and its files, which become part of the program by the assembler: it knows nothing of -flto.

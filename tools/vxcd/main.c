@@ -2,6 +2,7 @@
 #include "admin/admin.h"
 #include "admin/listen.h"
 #include "notify.h"
+#include "owner.h"
 #include "reload.h"
 #include "signals.h"
 #include "surroundings.h"
@@ -117,8 +118,7 @@ static void tell_strays(const struct vxc_config *config)
 {
     struct vxc_logger logger;
 
-    vxc_logger_init(&logger, VXC_LOG_WARN);
-    logger.node_id = config->node_id;
+    vxc_config_logger(config, VXC_LOG_WARN, &logger);
     vxc_config_stray_variables(&logger, on_stray);
 }
 
@@ -168,8 +168,7 @@ static int await_addresses(const struct vxc_config *config, struct vxc_error *er
 {
     struct vxc_logger logger;
 
-    vxc_logger_init(&logger, config->log_level);
-    logger.node_id = config->node_id;
+    vxc_config_logger(config, config->log_level, &logger);
     return vxc_await_addresses(config, &logger, err) == 0 ? 0 : VXC_EIO;
 }
 
@@ -243,6 +242,7 @@ int main(int argc, char **argv)
     signals_log_as(&config);
     raise_descriptor_limit();
     bound_the_heap();
-    rv = run(&config, &err);
+    rv = owner_watch(&config, &err);
+    rv = rv != 0 ? rv : run(&config, &err);
     return rv == 0 ? 0 : fail(rv, err.text);
 }

@@ -1,0 +1,62 @@
+#include "owner.h"
+
+#include "base/logger.h"
+#include "base/thread.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    RETRY_MS = 100
+}; /* after a transient failure, such as a deadlock that the kernel suspects */
+
+struct watch {
+    int descriptor;
+    struct vxc_logger logger;
+};
+
+static void *await_last_owner(void *data)
+{
+    const struct watch *watch = data;
+    struct flock whole = {.l_type = F_WRLCK};
+
+    (void)pthread_setname_np(pthread_self(), "vxcd-owner"); /* only for diagnostics */
+    while (fcntl(watch->descriptor, F_SETLKW, &whole) != 0) {
+        (void)poll(NULL, 0, RETRY_MS);
+    }
+    vxc_logger_event(&watch->logger, VXC_LOGGED_OWNERS_GONE, "action=stop");
+    (void)kill(getpid(), SIGTERM); /* cannot fail for the own process */
+    return NULL;
+}
+
+int owner_watch(const struct vxc_config *config, struct vxc_error *err)
+{
+    static struct watch watch;
+    struct flock whole = {.l_type = F_WRLCK};
+    pthread_t thread;
+    int rc;
+
+    if (config->owner_lock[0] == '\0') {
+        return 0;
+    }
+    watch.descriptor = open(config->owner_lock, O_RDWR | O_CLOEXEC);
+    if (watch.descriptor < 0 || fcntl(watch.descriptor, F_GETLK, &whole) != 0) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--owner-lock: cannot lock %.300s: %s; the program that starts vxcd "
+                             "must create this file and lock a part of it first",
+                             config->owner_lock, strerror(errno));
+    }
+    (void)setsid(); /* fails only in a process that already leads its group */
+    vxc_config_logger(config, config->log_level, &watch.logger);
+    rc = vxc_thread_create(&thread, await_last_owner, &watch);
+    if (rc != 0) {
+        return vxc_error_set(err, vxc_error_from_errno(rc),
+                             "--owner-lock: cannot start a thread: %s", strerror(rc));
+    }
+    (void)pthread_detach(thread); /* it is joinable */
+    return 0;
+}
