@@ -99,6 +99,10 @@ int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MA
  * up? */
 bool vxc_address_is_same(const char *a, const char *b);
 
+/* An address that is too long becomes "". */
+void vxc_address_copy(char to[VXC_ADDRESS_TEXT_MAX], struct vxc_slice from);
+bool vxc_address_is_loopback(const char *address);
+
 /* Where `id` is to be reached; NULL: it is not in there. */
 const char *vxc_cluster_spec_address(const struct vxc_cluster_spec *spec, uint64_t id);
 

@@ -232,8 +232,6 @@ void vxc_peer_hurry(struct peer *peer, int code);
 
 /* ---- cluster_address.c ---- */
 
-void vxc_address_copy(char to[VXC_ADDRESS_TEXT_MAX], struct vxc_slice from);
-bool vxc_address_is_loopback(const char *address);
 /* Is `a` a name, and `b` a number of the same port? */
 bool vxc_address_outlives(const char *a, const char *b);
 

@@ -67,6 +67,8 @@ struct vxc_replica_options {
     const struct vxc_configuration *initial;
     /* An empty node writes no entry 1: it waits until a cluster that has added it sends its log. */
     bool joins;
+    /* The id that a new cluster gets, 16 bytes; NULL = a random one. Borrowed. */
+    const uint8_t *cluster_id;
 
     /* How closely the state follows the log to LMDB and how much log is kept; 0: what limits.h and
      * freeze.h say. For tests and the simulator, which want in seconds what else takes hours. */
@@ -187,6 +189,8 @@ int vxc_replica_promote(struct vxc_replica *replica, uint64_t id, struct vxc_pro
                         struct vxc_error *err);
 int vxc_replica_remove(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
                        struct vxc_error *err);
+/* On the primary: the newest configuration is not committed yet. */
+bool vxc_replica_is_changing_members(const struct vxc_replica *replica);
 /* Hands the primaryship to `id` (0: to the best there is); on_role tells the outcome. */
 int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err);
 

@@ -7,6 +7,7 @@
 #include "consensus/membership.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 /* ---- proposals ---- */
 
@@ -300,6 +301,11 @@ static uint64_t match_index(void *data, uint64_t id)
 }
 
 /* A change may begin: a primary that is sure of its log, and nothing of the kind under way. */
+bool vxc_replica_is_changing_members(const struct vxc_replica *replica)
+{
+    return replica->change.index != 0 || vxc_engine_pending_configuration(replica->engine) != 0;
+}
+
 static int need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err)
 {
     if (replica->stopping || replica->role != VXC_ENGINE_LEADER) {
@@ -309,7 +315,7 @@ static int need_quiet_members(const struct vxc_replica *replica, struct vxc_erro
         return vxc_error_set(err, VXC_EBUSY,
                              "the primary is not ready for a membership change; retry later");
     }
-    if (replica->change.index != 0 || vxc_engine_pending_configuration(replica->engine) != 0) {
+    if (vxc_replica_is_changing_members(replica)) {
         return vxc_error_set(err, VXC_EBUSY,
                              "another membership change is in progress; retry later");
     }
@@ -570,7 +576,11 @@ static void propose_bootstrap(struct vxc_replica *replica, const struct vxc_engi
                                   .value = vxc_slice(cluster_id, sizeof cluster_id)};
     int rv;
 
-    clock->random(clock->data, cluster_id, sizeof cluster_id);
+    if (replica->options.cluster_id != NULL) {
+        memcpy(cluster_id, replica->options.cluster_id, sizeof cluster_id);
+    } else {
+        clock->random(clock->data, cluster_id, sizeof cluster_id);
+    }
     command.a = (int64_t)clock->wall_us(clock->data);
     vxc_need_memory(vxc_proposals_add(&replica->proposals, &command, NULL) == 0,
                     "the bootstrap command");

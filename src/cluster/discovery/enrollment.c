@@ -1,0 +1,169 @@
+#include "cluster/discovery/enrollment.h"
+
+#include "base/order.h"
+#include "base/planted.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+/* The membership, as it concerns the sender of one request. */
+struct survey {
+    const struct vxc_discovery_request *request;
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t count;
+    uint32_t voters;
+    uint64_t highest_id; /* that was ever used */
+    uint64_t id;         /* of the row with the sender's incarnation; 0 = there is none */
+    uint64_t life;       /* in that row */
+    const struct vxc_replica_member *member; /* with that id; NULL = none */
+};
+
+static void survey_row(void *data, const struct vxc_member_view *row)
+{
+    struct survey *s = data;
+
+    s->highest_id = vxc_max_u64(s->highest_id, row->id);
+    if (!row->gone && row->incarnation == s->request->incarnation) {
+        s->id = row->id;
+        s->life = row->life;
+    }
+}
+
+static void survey(const struct vxc_enrollment *e, struct survey *s)
+{
+    vxc_fsm_each_member(e->fsm, survey_row, s);
+    s->count = vxc_replica_members(e->replica, s->members);
+    for (uint32_t i = 0; i < s->count; i++) {
+        s->highest_id = vxc_max_u64(s->highest_id, s->members[i].id);
+        s->voters += s->members[i].role == VXC_MEMBER_VOTER;
+        if (s->members[i].id == s->id) {
+            s->member = &s->members[i];
+        }
+    }
+}
+
+/* 0, or why the candidate has to wait. */
+static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
+                         struct vxc_error *err)
+{
+    const char *wanted = s->request->address;
+
+    if (wanted[0] == '\0') {
+        return vxc_error_set(err, VXC_EADDRESS,
+                             "this node has no address that the members can reach: set --host or "
+                             "--advertise");
+    }
+    for (uint32_t i = 0; i < s->count; i++) {
+        const struct vxc_replica_member *m = &s->members[i];
+        const char *address = e->address_of(e->data, m->id);
+        const bool has_address = vxc_address_is_same(address, wanted);
+        const bool is_up = m->id == e->node_id || m->heard_ms <= e->silence_ms;
+
+        if (has_address && is_up) {
+            return vxc_error_set(err, VXC_EEXISTS,
+                                 "member %" PRIu64 " is running with this node's address, %.100s: "
+                                 "give each node its own --advertise",
+                                 m->id, wanted);
+        }
+        if (!is_up && (has_address || (m->role == VXC_MEMBER_VOTER && s->voters >= e->expect))) {
+            return vxc_error_set(err, VXC_EEXISTS,
+                                 "member %" PRIu64 " (%.100s) is unreachable: restart it with its "
+                                 "data, or if that is lost, remove it first with vxc member remove "
+                                 "%" PRIu64,
+                                 m->id, address, m->id);
+        }
+    }
+    if (s->count == VXC_CONFIGURATION_MEMBERS_MAX) {
+        return vxc_error_set(err, VXC_ELIMIT,
+                             "the cluster has reached the limit of %d members; remove one first",
+                             VXC_CONFIGURATION_MEMBERS_MAX);
+    }
+    return 0;
+}
+
+/* A new primary first marks the rows that are not in the configuration as removed. A row that it
+ * has written itself comes after that, so it is safe to add. Such a row has the term as its life,
+ * which is below the life of any start of a node. */
+static int add(const struct vxc_enrollment *e, const struct survey *s, uint64_t term,
+               struct vxc_error *err)
+{
+    struct vxc_command set = {.op = VXC_OP_MEMBER_SET,
+                              .a = (int64_t)(s->id != 0 ? s->id : s->highest_id + 1),
+                              .b = s->request->incarnation,
+                              .name = vxc_slice_of_string(s->request->address)};
+    uint8_t life[8];
+    int rv = check_vacancy(e, s, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    if (s->id != 0 && s->life == term) {
+        rv = vxc_replica_add_standby(e->replica, s->id, NULL, err);
+        if (rv == 0) {
+            vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
+                             "member=%" PRIu64 " role=standby address=%s", s->id,
+                             s->request->address);
+        }
+        return rv;
+    }
+    vxc_store_u64(life, term);
+    set.value = vxc_slice(life, sizeof life);
+    rv = vxc_replica_propose(e->replica, &set, NULL);
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "the primary cannot add it: %s", vxc_strerror(rv));
+}
+
+static void promote(const struct vxc_enrollment *e, const struct survey *s)
+{
+    if (s->member != NULL && s->member->role == VXC_MEMBER_STANDBY && s->voters < e->expect &&
+        vxc_replica_promote(e->replica, s->id, NULL, NULL) == 0) { /* else at its next request */
+        vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
+                         "member=%" PRIu64 " role=voter address=%s", s->id,
+                         e->address_of(e->data, s->id));
+    }
+}
+
+void vxc_enroll(const struct vxc_enrollment *e, const struct vxc_discovery_request *request,
+                struct vxc_discovery_response *response)
+{
+    struct survey s = {.request = request};
+    struct vxc_replica_status status;
+    struct vxc_error err = {0};
+
+    if (e->replica == NULL) {
+        return;
+    }
+    vxc_replica_status(e->replica, &status);
+    response->is_primary = vxc_replica_is_primary(e->replica);
+    if (!response->is_primary && status.primary_id != 0) {
+        (void)snprintf(response->primary, sizeof response->primary, "%s",
+                       e->address_of(e->data, status.primary_id));
+    }
+    if (!vxc_replica_is_ready(e->replica) || !request->has_cluster_id ||
+        memcmp(request->cluster_id, vxc_fsm_cluster_id(e->fsm), VXC_CLUSTER_ID_SIZE) != 0) {
+        return;
+    }
+    survey(e, &s);
+    if (request->node_id != 0) {
+        promote(e, &s);
+    } else if (s.member != NULL) {
+        /* A member that has started once may have voted, and must not start empty again. */
+        if (s.life > UINT32_MAX) {
+            (void)vxc_error_set(&err, VXC_EFOREIGN,
+                                "this directory is an early copy of that of member %" PRIu64
+                                ": restart this node with an empty directory",
+                                s.id);
+        } else if (!vxc_replica_is_changing_members(e->replica) ||
+                   VXC_PLANTED(discovery_admits_uncommitted)) {
+            response->admitted_id = s.id;
+        }
+    } else if (e->expect == 0) {
+        (void)vxc_error_set(&err, VXC_EINVAL,
+                            "its primary runs without --discover and adds no members: set "
+                            "--discover and --expect on all members, or use vxc member add and "
+                            "--join");
+    } else {
+        (void)add(e, &s, status.term, &err); /* the reason is the result */
+    }
+    (void)snprintf(response->reason, sizeof response->reason, "%s", err.text);
+}

@@ -1,0 +1,56 @@
+/* The request and the response of discovery (peer_discover), decoded and authenticated.
+ *
+ * A *candidate* is a node with an empty data directory that has no node id yet. It is known by the
+ * incarnation of its directory, a random number that no other directory has. */
+#ifndef VXC_CLUSTER_DISCOVERY_EXCHANGE_H
+#define VXC_CLUSTER_DISCOVERY_EXCHANGE_H
+
+#include "cluster/cluster.h"
+
+struct vxc_discovery_request {
+    uint64_t incarnation;
+    uint64_t node_id; /* 0 = a candidate */
+    /* Set: the sender asks to be added to this cluster, or as a standby to be promoted. */
+    bool has_cluster_id;
+    uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
+    char address[VXC_ADDRESS_TEXT_MAX]; /* of the sender; "" = not known */
+};
+
+/* The nodes that are to found a cluster, in the order of their ids from 1. */
+struct vxc_founders {
+    uint32_t count;
+    struct vxc_founder {
+        uint64_t incarnation;
+        uint64_t attempt;
+    } list[VXC_CONFIGURATION_MEMBERS_MAX];
+};
+
+struct vxc_discovery_response {
+    uint64_t incarnation;
+    uint64_t life;    /* differs between processes, also on copies of one directory */
+    uint64_t node_id; /* 0 = a candidate */
+
+    /* Of a candidate: */
+    uint32_t expect;
+    uint64_t attempt;
+    struct vxc_founders promised;       /* durable; count 0 = no promise in this attempt */
+    char address[VXC_ADDRESS_TEXT_MAX]; /* its own; "" = not known yet */
+
+    /* Of a member: */
+    bool has_cluster_id;
+    uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
+    char primary[VXC_ADDRESS_TEXT_MAX]; /* of another node; "" = this one, or not known */
+    bool is_primary;
+    uint64_t admitted_id;            /* the sender is a committed member with this id; 0 = not */
+    char reason[VXC_ERROR_TEXT_MAX]; /* why it is not, for the log */
+};
+
+/* The outcome of asking one address in a round. */
+struct vxc_discovery_answer {
+    char address[VXC_ADDRESS_TEXT_MAX]; /* numeric, or a name that did not resolve */
+    bool is_referral;                   /* a member named it as the primary; not in --discover */
+    struct vxc_error error;             /* code 0 = there is a response */
+    struct vxc_discovery_response response;
+};
+
+#endif

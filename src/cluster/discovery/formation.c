@@ -1,0 +1,433 @@
+#include "cluster/discovery/formation.h"
+
+#include "base/planted.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The answers of one round. */
+struct round {
+    const struct vxc_discovery_answer *answers;
+    size_t count;
+};
+
+/* The distinct candidates of a round, in the order of their future ids. */
+struct view {
+    uint32_t count; /* may exceed the list, which then holds the first ones */
+    const struct vxc_discovery_response *list[VXC_CONFIGURATION_MEMBERS_MAX];
+};
+
+static enum vxc_formation_step wait_for(struct vxc_formation *f, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+static enum vxc_formation_step wait_for(struct vxc_formation *f, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(f->reason, sizeof f->reason, format, args);
+    va_end(args);
+    return VXC_FORMATION_WAIT;
+}
+
+void vxc_formation_request(const struct vxc_formation *f, struct vxc_discovery_request *request)
+{
+    *request = (struct vxc_discovery_request){.incarnation = f->record.incarnation,
+                                              .has_cluster_id = f->wants_cluster};
+    memcpy(request->cluster_id, f->seen_id, sizeof request->cluster_id);
+    memcpy(request->address, f->address, sizeof request->address);
+}
+
+void vxc_formation_respond(const struct vxc_formation *f, struct vxc_discovery_response *response)
+{
+    *response = (struct vxc_discovery_response){.incarnation = f->record.incarnation,
+                                                .life = f->life,
+                                                .expect = f->expect,
+                                                .attempt = f->record.attempt,
+                                                .promised = f->record.promised};
+    memcpy(response->address, f->address, sizeof response->address);
+}
+
+static const struct vxc_discovery_response *response_at(struct round round, size_t i)
+{
+    return round.answers[i].error.code == 0 ? &round.answers[i].response : NULL;
+}
+
+static bool is_same_id(const uint8_t *a, const uint8_t *b)
+{
+    return memcmp(a, b, VXC_CLUSTER_ID_SIZE) == 0;
+}
+
+static bool is_same_list(const struct vxc_founders *a, const struct vxc_founders *b)
+{
+    return a->count == b->count && memcmp(a->list, b->list, a->count * sizeof a->list[0]) == 0;
+}
+
+/* The id that the list gives this candidate in its current attempt; 0 = none. */
+static uint64_t own_id_in(const struct vxc_formation *f, const struct vxc_founders *founders)
+{
+    for (uint32_t i = 0; i < founders->count; i++) {
+        if (founders->list[i].incarnation == f->record.incarnation &&
+            founders->list[i].attempt == f->record.attempt) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+/* Two processes with one incarnation could make two promises in one attempt, or share an id. */
+static bool has_copies(struct vxc_formation *f, struct round round)
+{
+    for (size_t i = 0; i < round.count; i++) {
+        const struct vxc_discovery_response *a = response_at(round, i);
+        bool is_copy = a != NULL && a->incarnation == f->record.incarnation && a->life != f->life;
+
+        for (size_t j = 0; a != NULL && a->node_id == 0 && j < i; j++) {
+            const struct vxc_discovery_response *b = response_at(round, j);
+
+            is_copy =
+                is_copy || (b != NULL && b->incarnation == a->incarnation && b->life != a->life);
+        }
+        if (is_copy) {
+            (void)wait_for(f,
+                           "the node at %.100s and another one run on copies of one data "
+                           "directory: stop the copy and restart it with an empty directory",
+                           round.answers[i].address);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- a cluster exists ---- */
+
+static enum vxc_formation_step become_founder(struct vxc_formation *f)
+{
+    f->record.node_id = own_id_in(f, &f->record.promised);
+    vxc_founders_cluster_id(&f->record.promised, f->record.cluster_id);
+    return VXC_FORMATION_DONE;
+}
+
+static bool is_promised_cluster(const struct vxc_formation *f, const uint8_t *cluster_id)
+{
+    uint8_t promised_id[VXC_CLUSTER_ID_SIZE];
+
+    if (f->record.promised.count == 0) {
+        return false;
+    }
+    vxc_founders_cluster_id(&f->record.promised, promised_id);
+    return is_same_id(promised_id, cluster_id);
+}
+
+/* The member whose answer counts: the primary if it responded. NULL: no acceptable cluster did.
+ * *other is a member of a second cluster, or NULL. */
+static const struct vxc_discovery_answer *find_member(const struct vxc_formation *f,
+                                                      struct round round,
+                                                      const struct vxc_discovery_answer **other)
+{
+    const struct vxc_discovery_answer *member = NULL;
+
+    *other = NULL;
+    for (size_t i = 0; i < round.count; i++) {
+        const struct vxc_discovery_response *r = response_at(round, i);
+        const uint8_t *wanted = f->pinned_id != NULL ? f->pinned_id
+                                : member != NULL     ? member->response.cluster_id
+                                                     : NULL;
+
+        if (r == NULL || !r->has_cluster_id) {
+            continue;
+        }
+        if (wanted != NULL && !is_same_id(wanted, r->cluster_id)) {
+            *other = &round.answers[i];
+        } else if (member == NULL || r->admitted_id != 0 ||
+                   (r->is_primary && !member->response.is_primary)) {
+            member = &round.answers[i];
+        }
+    }
+    return member;
+}
+
+static enum vxc_formation_step join(struct vxc_formation *f,
+                                    const struct vxc_discovery_answer *member, bool has_asked)
+{
+    const struct vxc_discovery_response *r = &member->response;
+    char id[VXC_CLUSTER_ID_TEXT_SIZE];
+
+    if (r->admitted_id != 0) {
+        f->record = (struct vxc_formation_record){.incarnation = f->record.incarnation,
+                                                  .attempt = f->record.attempt + 1,
+                                                  .node_id = r->admitted_id};
+        memcpy(f->record.cluster_id, r->cluster_id, VXC_CLUSTER_ID_SIZE);
+        return VXC_FORMATION_DONE;
+    }
+    f->wants_cluster = true;
+    vxc_cluster_id_text(r->cluster_id, id);
+    if (r->is_primary) {
+        return wait_for(f, "joining cluster %s: %.400s", id,
+                        has_asked && r->reason[0] != '\0' ? r->reason : "requesting a node id");
+    }
+    if (r->primary[0] != '\0') {
+        return wait_for(f, "joining cluster %s: waiting for its primary at %.100s to respond", id,
+                        r->primary);
+    }
+    return wait_for(f,
+                    "cluster %s (node %" PRIu64 " at %.100s) has no primary: start its other "
+                    "members, or see docs/recovery.md, Quorum loss",
+                    id, r->node_id, member->address);
+}
+
+/* ---- this candidate has promised ---- */
+
+static enum vxc_formation_step begin_next_attempt(struct vxc_formation *f)
+{
+    f->record = (struct vxc_formation_record){.incarnation = f->record.incarnation,
+                                              .attempt = f->record.attempt + 1};
+    (void)wait_for(f, "the nodes saw different founders and are trying again");
+    return VXC_FORMATION_SAVE;
+}
+
+static const struct vxc_discovery_response *find_candidate(struct round round, uint64_t incarnation)
+{
+    for (size_t i = 0; i < round.count; i++) {
+        const struct vxc_discovery_response *r = response_at(round, i);
+
+        if (r != NULL && r->node_id == 0 && r->incarnation == incarnation) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+static enum vxc_formation_step await_promises(struct vxc_formation *f, struct round round)
+{
+    const struct vxc_founders *ours = &f->record.promised;
+    const char *absent = NULL;
+    const char *undecided = NULL;
+
+    for (uint32_t i = 0; i < ours->count; i++) {
+        const struct vxc_founder *founder = &ours->list[i];
+        const struct vxc_discovery_response *r = find_candidate(round, founder->incarnation);
+        const char *address = f->record.addresses.members[i].address;
+
+        if (founder->incarnation == f->record.incarnation) {
+            continue;
+        }
+        if (r == NULL) {
+            absent = address;
+        } else if (r->attempt > founder->attempt ||
+                   (r->promised.count > 0 && !is_same_list(&r->promised, ours))) {
+            return begin_next_attempt(f);
+        } else if (r->promised.count == 0) {
+            undecided = address;
+        }
+    }
+    if (absent != NULL && VXC_PLANTED(discovery_promise_released)) {
+        return begin_next_attempt(f);
+    }
+    if (absent != NULL) {
+        return wait_for(f,
+                        "the founder at %.100s does not respond: start it; if it has lost its data "
+                        "directory and no cluster is running, stop all nodes and delete the file "
+                        "'discovery' in their data directories",
+                        absent);
+    }
+    if (undecided != NULL && !VXC_PLANTED(discovery_without_all_promises)) {
+        return wait_for(f, "the founder at %.100s has not agreed yet; its log has the reason",
+                        undecided);
+    }
+    return become_founder(f);
+}
+
+/* ---- no promise yet ---- */
+
+/* Addresses come first, so that node-0 gets the id 1. */
+static int by_address(const void *a, const void *b)
+{
+    const struct vxc_discovery_response *x = *(const struct vxc_discovery_response *const *)a;
+    const struct vxc_discovery_response *y = *(const struct vxc_discovery_response *const *)b;
+    const int order = strverscmp(x->address, y->address);
+
+    return order != 0 ? order
+                      : (x->incarnation > y->incarnation) - (x->incarnation < y->incarnation);
+}
+
+static void gather(struct round round, struct view *view)
+{
+    view->count = 0;
+    for (size_t i = 0; i < round.count; i++) {
+        const struct vxc_discovery_response *r = response_at(round, i);
+
+        if (r != NULL && find_candidate(round, r->incarnation) == r) {
+            if (view->count < VXC_CONFIGURATION_MEMBERS_MAX) {
+                view->list[view->count] = r;
+            }
+            view->count++;
+        }
+    }
+}
+
+/* Whether the round shows exactly the expected candidates; if not, sets the reason. */
+static bool is_complete(struct vxc_formation *f, struct round round, const struct view *view)
+{
+    for (size_t i = 0; i < round.count; i++) {
+        const struct vxc_discovery_answer *a = &round.answers[i];
+
+        if (a->error.code != 0 && !VXC_PLANTED(discovery_ignores_unreachable)) {
+            (void)wait_for(f, "found %" PRIu32 " of %" PRIu32 " nodes; %.100s: %.300s", view->count,
+                           f->expect, a->address, a->error.text);
+            return false;
+        }
+        if (a->error.code == 0 && a->response.node_id != 0) {
+            (void)wait_for(f,
+                           "node %" PRIu64 " at %.100s was started with --initial-cluster or "
+                           "--join, and has no cluster yet",
+                           a->response.node_id, a->address);
+            return false;
+        }
+        if (a->error.code == 0 && a->response.expect != f->expect) {
+            (void)wait_for(f,
+                           "the node at %.100s has --expect %" PRIu32 ", but this node has %" PRIu32
+                           ": use the same value on all nodes",
+                           a->address, a->response.expect, f->expect);
+            return false;
+        }
+    }
+    if (find_candidate(round, f->record.incarnation) == NULL) {
+        (void)wait_for(f,
+                       "no cluster exists yet, and no address of --discover leads to this node, so "
+                       "it is not a founder; if it should be, check --discover, --host and --port");
+        return false;
+    }
+    if (view->count != f->expect) {
+        (void)wait_for(
+            f, "--discover leads to %" PRIu32 " empty nodes, but --expect is %" PRIu32 ": %s",
+            view->count, f->expect,
+            view->count < f->expect ? "start the others"
+                                    : "start only that many, or list only the founders, "
+                                      "until the cluster exists");
+        return false;
+    }
+    return true;
+}
+
+/* Every founder needs an address of its own; if not, sets the reason. */
+static bool has_addresses(struct vxc_formation *f, const struct view *view)
+{
+    for (uint32_t i = 0; i < view->count; i++) {
+        const char *address = view->list[i]->address;
+
+        if (address[0] == '\0') {
+            (void)wait_for(f, "a founder has not found its own address yet");
+            return false;
+        }
+        for (uint32_t j = 0; j < i; j++) {
+            if (vxc_address_is_same(address, view->list[j]->address)) {
+                (void)wait_for(f, "two nodes advertise %.100s: give each its own --advertise",
+                               address);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static enum vxc_formation_step consider_founding(struct vxc_formation *f, struct round round)
+{
+    struct vxc_founders founders = {0};
+    struct view view;
+    bool others_differ = false;
+
+    gather(round, &view);
+    if (!is_complete(f, round, &view) || !has_addresses(f, &view)) {
+        return VXC_FORMATION_WAIT;
+    }
+    qsort((void *)view.list, view.count, sizeof(const struct vxc_discovery_response *), by_address);
+    for (; founders.count < view.count; founders.count++) {
+        const struct vxc_discovery_response *r = view.list[founders.count];
+
+        founders.list[founders.count] = (struct vxc_founder){r->incarnation, r->attempt};
+    }
+    for (uint32_t i = 0; i < view.count; i++) {
+        const struct vxc_founders *theirs = &view.list[i]->promised;
+
+        if (theirs->count > 0 && !is_same_list(theirs, &founders)) {
+            if (own_id_in(f, theirs) != 0) {
+                return begin_next_attempt(f); /* declines, which releases that promise */
+            }
+            others_differ = true;
+        }
+    }
+    /* Its own answer may be older than its current attempt. */
+    if (others_differ || own_id_in(f, &founders) == 0) {
+        return wait_for(f, "another node has agreed to different founders; its log has the reason");
+    }
+    f->record.promised = founders;
+    f->record.addresses.count = view.count;
+    for (uint32_t i = 0; i < view.count; i++) {
+        f->record.addresses.members[i].id = i + 1;
+        memcpy(f->record.addresses.members[i].address, view.list[i]->address, VXC_ADDRESS_TEXT_MAX);
+    }
+    (void)wait_for(f, "waiting for the other founders to agree");
+    return VXC_FORMATION_SAVE;
+}
+
+/* ---- a round ---- */
+
+static bool promised_cluster_exists(const struct vxc_formation *f, struct round round)
+{
+    for (size_t i = 0; i < round.count; i++) {
+        const struct vxc_discovery_response *r = response_at(round, i);
+
+        if (r != NULL && r->has_cluster_id && is_promised_cluster(f, r->cluster_id)) {
+            return f->pinned_id == NULL || is_same_id(f->pinned_id, r->cluster_id);
+        }
+    }
+    return false;
+}
+
+enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
+                                             const struct vxc_discovery_answer *answers,
+                                             size_t count)
+{
+    const struct round round = {answers, count};
+    const struct vxc_discovery_answer *other;
+    const struct vxc_discovery_answer *member = find_member(f, round, &other);
+    const bool has_asked = f->wants_cluster;
+    char id[VXC_CLUSTER_ID_TEXT_SIZE];
+
+    f->wants_cluster = false;
+    if (has_copies(f, round)) {
+        return VXC_FORMATION_WAIT;
+    }
+    if (promised_cluster_exists(f, round)) {
+        return become_founder(f);
+    }
+    if (member != NULL) {
+        f->has_seen_cluster = true;
+        memcpy(f->seen_id, member->response.cluster_id, sizeof f->seen_id);
+        if (other == NULL || f->pinned_id != NULL) {
+            return join(f, member, has_asked);
+        }
+        return wait_for(f,
+                        "the nodes at %.100s and %.100s belong to different clusters: stop the "
+                        "wrong one (docs/recovery.md, Split brain), or choose with --cluster-id",
+                        member->address, other->address);
+    }
+    if (f->pinned_id != NULL) {
+        vxc_cluster_id_text(f->pinned_id, id);
+        return wait_for(f,
+                        "no member of cluster %s responds%s, and --cluster-id prevents creating a "
+                        "new cluster",
+                        id, other != NULL ? " (only another cluster does)" : "");
+    }
+    if (f->has_seen_cluster && !VXC_PLANTED(discovery_forgets_cluster)) {
+        vxc_cluster_id_text(f->seen_id, id);
+        return wait_for(f,
+                        "the members of cluster %s no longer respond: start them, or restart this "
+                        "node if that cluster was deleted on purpose",
+                        id);
+    }
+    return f->record.promised.count > 0 ? await_promises(f, round) : consider_founding(f, round);
+}
