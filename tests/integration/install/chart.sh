@@ -1,0 +1,315 @@
+#!/bin/bash
+# The Helm chart on a real Kubernetes control plane (API server, controllers and scheduler), in namespaces that enforce
+# the Pod Security level "restricted". There is no kubelet, so no container runs; pods.sh runs them.
+# shellcheck source=../../lib/node.sh
+. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../lib/helm.sh
+. "$repository/tests/lib/helm.sh"
+here=$(cd "$(dirname "$0")" && pwd)
+
+from_pypi() {
+    python3 -m venv "$1" && "$1/bin/pip" install --quiet "${@:2}"
+}
+
+command -v micromamba >/dev/null || give_up 'micromamba is in PATH' 'it installs Kubernetes and etcd from conda-forge'
+install_helm
+install_once control-plane from_conda_forge kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16
+install_once models from_pypi cloudcoil-models-prometheus-operator==0.80.1.0 cloudcoil==0.6.0 pydantic==2.14.4
+cd "$work" || exit
+
+# ---- the control plane ----
+
+daemon() {
+    "$@" >"$1.log" 2>&1 &
+    at_exit "{ kill -9 $! && wait $!; } 2>/dev/null"
+}
+
+quiet() {
+    "$@" >"$work/quiet.log" 2>&1
+}
+
+start_control_plane() {
+    local etcd peer port token
+    etcd=http://127.0.0.1:$(free_port) peer=http://127.0.0.1:$(free_port) port=$(free_port)
+    token=$(openssl rand -hex 16)
+    echo "$token,test,test,system:masters" >tokens.csv
+    openssl genrsa -out accounts.key 2048
+    daemon etcd --data-dir etcd --listen-client-urls "$etcd" --advertise-client-urls "$etcd" \
+        --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" --initial-cluster "default=$peer"
+    # Without a kubelet, nothing would remove the taint of a new Node.
+    daemon kube-apiserver --etcd-servers "$etcd" --bind-address 127.0.0.1 --advertise-address 127.0.0.1 \
+        --secure-port "$port" --endpoint-reconciler-type none --cert-dir api --token-auth-file tokens.csv \
+        --authorization-mode RBAC --service-cluster-ip-range 10.96.0.0/24 --service-account-issuer test \
+        --service-account-key-file accounts.key --service-account-signing-key-file accounts.key \
+        --disable-admission-plugins TaintNodesByCondition
+    wait_until "$hang_seconds" test -s api/apiserver.crt || return
+    kubectl config set-cluster test --server "https://127.0.0.1:$port" --certificate-authority "$work/api/apiserver.crt"
+    kubectl config set-credentials test --token "$token"
+    kubectl config set-context test --cluster test --user test
+    kubectl config use-context test
+    wait_until "$hang_seconds" quiet kubectl get --raw /readyz || return
+    local controllers=statefulset,job,serviceaccount,garbagecollector,disruption,pvc-protection,persistentvolume-binder
+    daemon kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
+        --controllers "$controllers" --flex-volume-plugin-dir "$work/plugins"
+    daemon kube-scheduler --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false
+}
+
+# use_namespace NAME: creates it, and makes it the default.
+use_namespace() {
+    kubectl create namespace "$1" && kubectl label namespace "$1" pod-security.kubernetes.io/enforce=restricted &&
+        kubectl config set-context test --namespace "$1" &&
+        wait_until "$hang_seconds" quiet kubectl get serviceaccount default
+} >/dev/null
+
+start_control_plane >start.log 2>&1 || give_up 'the control plane starts' "$(tail start.log kube-apiserver.log)"
+
+# ---- helpers ----
+
+# deploy RELEASE [OPTION…]
+deploy() {
+    helm upgrade --install "$1" "$chart" --set image.repository=registry.example/vertx-cluster "${@:2}"
+}
+
+render() {
+    helm template "$1" "$chart" --set image.repository=registry.example/vertx-cluster "${@:2}" 2>render.log
+}
+
+# rejected NAME TEXT COMMAND…: the command fails, and its output contains TEXT.
+rejected() {
+    local output
+    if ! output=$("${@:3}" 2>&1) && [[ $output == *"$2"* ]]; then ok "$1"; else not_ok "$1" "$output"; fi
+}
+
+# has_pods RELEASE COMPONENT COUNT [KUBECTL-OPTION…]
+has_pods() {
+    [ "$(kubectl get pods -o name -l "app.kubernetes.io/instance=$1,app.kubernetes.io/component=$2" "${@:4}" |
+        wc -l)" -eq "$3" ]
+}
+
+eventually() {
+    check "$1" wait_until "$hang_seconds" "${@:2}"
+}
+
+secrets() {
+    kubectl get secrets -l app.kubernetes.io/instance=vertx-cluster -o json |
+        jq -cS '.items[] | [.metadata.name, .data]'
+}
+
+# save_secret SECRET DIRECTORY
+save_secret() {
+    local key value
+    mkdir -p "$2"
+    kubectl get secret "$1" -o json | jq -r '.data | to_entries[] | "\(.key) \(.value)"' |
+        while read -r key value; do base64 -d <<<"$value" >"$2/$key"; done
+}
+
+trust_each_other() {
+    openssl verify -CAfile "$1/ca.crt" "$2/tls.crt" && openssl verify -CAfile "$2/ca.crt" "$1/tls.crt"
+}
+
+# ---- values ----
+
+use_namespace values
+check 'helm lint accepts the chart' helm lint --strict "$chart" --set image.repository=vertx-cluster
+rejected 'the image repository is required' 'image.repository is not set' helm template a "$chart"
+while read -r setting text; do
+    rejected "$setting is rejected" "$text" deploy a --dry-run=client --set "$setting"
+done <<'CASES'
+replica=3 replica
+replicas=2 replicas
+backup.keeps=3 keeps
+backup.every=3600 every
+storage.size=20 size
+image.repository=registry.example/vertx-cluster:1 repository
+clusterId=abc clusterId
+config.election_timeout=1s election_timeout
+config.require-auth=false require-auth
+resources.limits.memory=null memory
+resources.limits.memory=512m memory
+users.shop.grant={write:shop} grant
+users.shop.grants={shop} grants
+users.Shop.grants={write:shop} Shop
+users.a.grants={monitor},users.a.certificate=admin.vxc.internal occurs twice
+tls.node.secret=mine set all or none
+tls.node.secret=mine,tls.admin.secret=mine,prometheus.enabled=true set all or none
+restore.file=a.snap set both
+restore.claim=a set both
+restore.dataClaim=a,restore.file=- choose one source
+CASES
+
+cat >all.yaml <<'VALUES'
+image: {tag: "1", pullSecrets: [registry]}
+replicas: 7
+clusterId: "12345678901234567890123456789012"
+config: {election-timeout: 1s, memory: 1000000}
+users: {shop: {grants: ["write:shop", "read:a b"]}, web: {grants: ["read:"], certificate: "spiffe://example/web"}}
+clusterSecret: my-secret
+tls: {node: {secret: my-node, name: vxc.example.com}, admin: {secret: my-admin, name: ops.example.com}}
+storage: {class: fast}
+backup: {sharedClaim: shared}
+antiAffinity: preferred
+nodeSelector: {disk: ssd}
+tolerations: [{key: dedicated, operator: Exists}]
+priorityClassName: system-cluster-critical
+podAnnotations: {example.com/note: "true"}
+podLabels: {team: "1", app.kubernetes.io/component: other}
+host: 0.0.0.0
+VALUES
+validate() {
+    kubectl create --dry-run=server --validate=strict -f -
+}
+for options in '--set backup.enabled=false' '-f all.yaml' '--set restore.file=-' '--set restore.dataClaim=a' \
+    '--set restore.file=a.snap,restore.claim=a'; do
+    # shellcheck disable=SC2086 # two words
+    check "strict validation accepts $options" validate < <(render a $options)
+done
+rejected 'and rejects a misspelled field' 'unknown field' validate < <(render a | sed s/readinessProbe/readyProbe/)
+equal 'with existing Secrets, the chart generates none' 0 "$(render a -f all.yaml | grep -c '^kind: Secret')"
+check 'a release with all values is installed' deploy all -f all.yaml
+eventually 'its members are admitted' has_pods all member 7
+
+helm package "$chart" >/dev/null 2>&1
+check 'the packaged chart contains the alert rules' \
+    cmp "$repository/tools/packaging/monitoring/alerts.yml" <(tar -xOzf vertx-cluster-*.tgz vertx-cluster/alerts.yml)
+render a --namespace shop --set prometheus.enabled=true,prometheus.labels.release=main >prometheus.yaml
+check "the Prometheus resources match the operator's schemas" \
+    python3 "$here/chart_prometheus.py" prometheus.yaml "$here/../node/alerts_test.yml" shop/a-vertx-cluster
+check 'their alerts fire for this release and not for another' promtool test rules own_job.yml other_job.yml
+
+# ---- install, upgrade, uninstall ----
+
+use_namespace main
+shop=(--set 'users.shop.grants={write:shop}')
+check 'the chart is installed' deploy vertx-cluster "${shop[@]}"
+eventually 'the members are admitted' has_pods vertx-cluster member 3
+eventually 'the users Job is admitted' has_pods vertx-cluster users 1
+equal "a pod's DNS name is the one that it advertises" vertx-cluster-2.vertx-cluster \
+    "$(kubectl get pod vertx-cluster-2 -o 'jsonpath={.spec.hostname}.{.spec.subdomain}')"
+has_violation() {
+    kubectl get events --field-selector involvedObject.name=root-vertx-cluster | grep 'violates PodSecurity "restricted'
+}
+quiet deploy root --set podSecurityContext.runAsNonRoot=false
+eventually 'pods that may run as root are rejected' has_violation
+check 'and do not exist' has_pods root member 0
+
+installed=$(secrets)
+equal 'five Secrets are generated' 5 "$(wc -l <<<"$installed")"
+check 'an upgrade changes the image and a grant' \
+    deploy vertx-cluster --set 'image.tag=next,users.shop.grants={read:shop}'
+equal 'and no Secret' "$installed" "$(secrets)"
+check 'an upgrade without the user warns that it keeps its access' \
+    grep 'WARNING: user shop' <(deploy vertx-cluster 2>&1)
+check 'the release is rolled back' helm rollback vertx-cluster 1
+check 'and uninstalled' helm uninstall vertx-cluster
+eventually 'its pods are deleted' has_pods vertx-cluster member 0
+equal 'its volume claims remain' 6 "$(kubectl get pvc -l app.kubernetes.io/instance=vertx-cluster -o name | wc -l)"
+rejected 'a reinstallation with fewer members is rejected' 'would stop the member' deploy vertx-cluster --set replicas=1
+check 'it is reinstalled' deploy vertx-cluster "${shop[@]}"
+equal 'with the same Secrets' "$installed" "$(secrets)"
+
+long=a-release-name-with-the-53-characters-that-helm-has-
+for release in "${long}1" "${long}2" 1.starts-with-a-digit; do
+    check "the release $release shares the namespace" deploy "$release" "${shop[@]}"
+    eventually 'its members are admitted' has_pods "$release" member 3
+    eventually 'and its Job' has_pods "$release" users 1
+done
+equal 'a Service selects only the members of its release' 3 "$(kubectl get pods -o name -l "$(kubectl get service \
+    vertx-cluster -o json | jq -r '.spec.selector | to_entries | map("\(.key)=\(.value)") | join(",")')" | wc -l)"
+
+# ---- scale ----
+
+check 'the cluster is scaled up' deploy vertx-cluster "${shop[@]}" --set replicas=5
+eventually 'to five pods' has_pods vertx-cluster member 5
+rejected 'scaling down is rejected' 'first remove the member' deploy vertx-cluster "${shop[@]}"
+quiet kubectl delete pvc --wait=false data-1-vertx-cluster-{3,4} backups-1-vertx-cluster-{3,4}
+check 'until the claims are deleted' deploy vertx-cluster "${shop[@]}"
+eventually 'three pods remain' has_pods vertx-cluster member 3
+
+# ---- rotate the CA ----
+
+save_secret vertx-cluster-user-shop first
+rejected 'replacing the CA in one step is rejected' 'one step at a time' \
+    deploy vertx-cluster --set 'tls.authorities={b}'
+rejected 'and in two steps' 'one step at a time' deploy vertx-cluster --set 'tls.authorities={b,a}'
+for authorities in a,b b,a b; do
+    save_secret vertx-cluster-user-shop before
+    check "tls.authorities becomes $authorities" \
+        deploy vertx-cluster "${shop[@]}" --set "tls.authorities={$authorities}"
+    save_secret vertx-cluster-node node
+    check "the nodes and an application with the previous step's files trust each other" trust_each_other node before
+done
+rejected 'the first certificate is no longer trusted' 'verification failed' \
+    openssl verify -CAfile node/ca.crt first/tls.crt
+rejected 'an upgrade that forgets the new CA is rejected' 'one step at a time' deploy vertx-cluster
+quiet kubectl delete secret vertx-cluster-user-shop
+check "a user's deleted Secret is issued again" deploy vertx-cluster --reuse-values
+save_secret vertx-cluster-user-shop reissued
+check 'by the same CA' trust_each_other node reissued
+rejected 'with a new key' differ cmp before/tls.key reissued/tls.key
+
+kubectl patch secret vertx-cluster-cluster \
+    -p '{"stringData": {"secret": "a new cluster secret", "secret.other": "the old one"}}' >/dev/null
+rotated=$(secrets)
+check 'an upgrade follows a change of the cluster secret' deploy vertx-cluster --reuse-values
+equal 'and keeps it' "$rotated" "$(secrets)"
+
+# ---- restore ----
+
+restore=(--reuse-values --set 'restore.claim=backups-1-vertx-cluster-1,restore.file=a.snap')
+rejected 'a restore over existing volumes is rejected' 'raise storage.generation' deploy vertx-cluster "${restore[@]}"
+check 'a restore into new volumes starts' deploy vertx-cluster "${restore[@]}" --set storage.generation=2
+check 'the notes name its Job' kubectl get "$(helm get notes vertx-cluster | grep -o 'job/.*')"
+eventually 'the members stop' has_pods vertx-cluster member 0
+eventually 'the Job is admitted' has_pods vertx-cluster restore 1
+check 'it is repeated with another source' \
+    deploy vertx-cluster --reuse-values --set restore.claim=,restore.file=,restore.dataClaim=data-1-vertx-cluster-2
+has_init_container() {
+    kubectl get pods -o 'jsonpath={.items[*].spec.initContainers[*].name}' | grep save
+}
+eventually 'that Job is admitted too' has_init_container
+claim=$(kubectl get pvc data-2-vertx-cluster-0 -o 'jsonpath={.metadata.uid}')
+check 'the restore is finished' \
+    deploy vertx-cluster --reuse-values --set restore.dataClaim= --set-string clusterId=12345678901234567890123456789012
+eventually 'the members return' has_pods vertx-cluster member 3
+mounted=$(kubectl get pod vertx-cluster-0 -o 'jsonpath={.spec.volumes[?(@.name=="data-2")].*.claimName}')
+equal 'the first has the restored volume' "$claim" "$(kubectl get pvc "$mounted" -o 'jsonpath={.metadata.uid}')"
+check 'the old volumes remain' kubectl get pvc {data,backups}-1-vertx-cluster-{0,1,2}
+
+# ---- anti-affinity and the disruption budget ----
+
+add_node() {
+    kubectl create -f - >/dev/null <<NODE
+{apiVersion: v1, kind: Node, metadata: {name: $1, labels: {kubernetes.io/hostname: $1}},
+ status: {capacity: {cpu: 8, memory: 8Gi, pods: 10}}}
+NODE
+}
+
+evict() {
+    kubectl create --raw "/api/v1/namespaces/placement/pods/$1/eviction" -f - \
+        <<<"{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"$1\"}}"
+}
+
+is_unschedulable() {
+    kubectl get pods -o 'jsonpath={.items[*].status.conditions[*].message}' | grep "2 node(s) didn't match pod anti-aff"
+}
+
+use_namespace placement
+for i in 0 1 2; do
+    kubectl create -f - >/dev/null <<VOLUME
+{apiVersion: v1, kind: PersistentVolume, metadata: {name: volume-$i},
+ spec: {storageClassName: local, capacity: {storage: 20Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /unused}}}
+VOLUME
+done
+add_node one
+add_node two
+quiet deploy vertx-cluster --set storage.class=local,backup.enabled=false
+eventually 'two Kubernetes nodes cannot hold three members' is_unschedulable
+add_node three
+eventually 'three can' has_pods vertx-cluster member 3 --field-selector spec.nodeName!=
+for i in 0 1 2; do
+    quiet kubectl patch pod "vertx-cluster-$i" --subresource status \
+        -p '{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}'
+done
+eventually 'one member can be evicted' evict vertx-cluster-0
+rejected 'a second one cannot' 'disruption budget' evict vertx-cluster-1
+finish

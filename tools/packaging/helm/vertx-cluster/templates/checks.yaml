@@ -1,0 +1,42 @@
+{{- /* Rejects what the schema cannot express. This file renders nothing. */ -}}
+{{- $name := include "vxc.name" . }}
+{{- $tls := .Values.tls }}
+{{- $restore := .Values.restore }}
+
+{{- if or (ne (empty $tls.node.secret) (empty $tls.admin.secret))
+          (and .Values.prometheus.enabled (ne (empty $tls.node.secret) (empty $tls.monitor.secret))) }}
+  {{- fail (print "existing and generated certificates do not trust each other: set all or none of tls.node.secret, "
+      "tls.admin.secret and, with prometheus.enabled, tls.monitor.secret") }}
+{{- end }}
+
+{{- $names := list $tls.node.name $tls.admin.name $tls.monitor.name }}
+{{- range $user, $settings := .Values.users }}
+  {{- $names = concat $names (list $user $settings.certificate | compact | uniq) }}
+{{- end }}
+{{- range $names }}
+  {{- if gt (sub (len $names) (len (without $names .))) 1 }}
+    {{- fail (printf "the certificate name %s occurs twice in tls and users: give each identity its own name" .) }}
+  {{- end }}
+{{- end }}
+
+{{- if and $restore.dataClaim (or $restore.file $restore.claim) }}
+  {{- fail "restore.dataClaim cannot be combined with restore.file or restore.claim: choose one source" }}
+{{- else if ne (empty $restore.claim) (has $restore.file (list "" "-")) }}
+  {{- fail "set both restore.file and restore.claim, or only restore.file=- to read standard input" }}
+{{- end }}
+
+{{- /* The remaining checks need the API server, so `helm template` skips them. */}}
+{{- $prefix := printf "%s-%s-" (include "vxc.dataVolume" .) $name }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+  {{- if and (regexMatch (printf "^%s[0-9]+$" $prefix) .metadata.name) (not .metadata.deletionTimestamp) }}
+    {{- if include "vxc.restoring" $ }}
+      {{- if ne (dig "labels" "app.kubernetes.io/component" "" .metadata) "restore" }}
+        {{- fail (printf "a restore needs new volumes, but the claim %s exists: %s" .metadata.name
+            "raise storage.generation, or unset the restore values if the restore is complete") }}
+      {{- end }}
+    {{- else if ge (trimPrefix $prefix .metadata.name | atoi) (int $.Values.replicas) }}
+      {{- fail (printf "replicas=%d would stop the member with the claim %s: %s" (int $.Values.replicas) .metadata.name
+          "raise replicas, or first remove the member and delete its claim (see Scale in docs/kubernetes.md)") }}
+    {{- end }}
+  {{- end }}
+{{- end }}
