@@ -36,6 +36,10 @@ import java.util.Random;
  * which also releases a late grant.
  */
 public final class Core {
+    /** The remedy for a client that has never reached a server. */
+    public static final String NO_SERVER =
+            "to get a server, run \"vxcd --port 7400\" or its container image (see docs/containers.md)";
+
     enum Phase { DOWN, HELLO, SESSION, READY }
 
     private static final byte[] NO_TOKEN = new byte[0];
@@ -63,6 +67,7 @@ public final class Core {
     private String primaryAddress = "";
     private String trouble = ""; // why the last connection or attempt ended, until one serves
     private boolean refused; // … and that only its user can mend: the silence of others is no news
+    private boolean accepted; // an endpoint has accepted a TCP connection
     private String unreachablePrimary = "";
     private boolean searching; // the last server was not the primary
     private long graceMsMin; // the server is to wait so long for a closed connection, if it does not for the lease
@@ -225,6 +230,11 @@ public final class Core {
     }
 
     // ---- bytes and time ----
+
+    /** Records that an endpoint has accepted a TCP connection, so errors no longer suggest starting a server. */
+    public void accepted() {
+        accepted = true;
+    }
 
     /** Sets whether other servers are available. If so, an unresponsive connection is dropped much sooner. */
     public void setOthers(boolean others) {
@@ -493,7 +503,7 @@ public final class Core {
         VxcException failure = searching ? noPrimary()
                 : VxcException.failed(phase == Phase.DOWN ? VxcError.ECLOSED : VxcError.ETIMEOUT,
                         "timed out waiting for a session" + (trouble.isEmpty() ? ": the server is not responding"
-                                : because()));
+                                : because() + (accepted || phase != Phase.DOWN ? "" : "; " + NO_SERVER)));
         refuseSession(failure);
         if (phase == Phase.SESSION) {
             phase = Phase.READY; // a late answer is one to nobody

@@ -233,6 +233,7 @@ public final class Connection {
             if (link.finishConnect()) {
                 connecting = false;
                 reached = true;
+                core.accepted();
                 left = 0;
                 lookups.clear(); // too old by the time they are of use again
                 localAddress = link.localAddress();
@@ -240,6 +241,7 @@ public final class Connection {
                 sayHello(nowMs);
             } else if (!greeting && link.isGreeting()) {
                 greeting = true;
+                core.accepted();
                 dueMs = nowMs + router.greetMs(left == 0);
             } else if (nowMs >= dueMs) {
                 leaveAddress(VxcError.ETIMEOUT, greeting ? "the TLS handshake timed out"
