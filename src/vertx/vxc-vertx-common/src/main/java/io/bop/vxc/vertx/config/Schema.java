@@ -21,6 +21,8 @@ final class Schema {
     /** Levels of objects; so many need a thread stack of about 16 MiB. */
     private static final int NESTING_DEPTH_MAX = 10_000;
     private static final int PORT_MAX = 65_535;
+    /** The most members that a cluster can have. */
+    private static final int MEMBERS_MAX = 16;
 
     /** What a key may hold: throws an IllegalArgumentException that tells what was expected. */
     private interface Rule {
@@ -31,12 +33,21 @@ final class Schema {
     private static final Rule TEXT_OR_NULL =
             value -> expect(value == null || isFilled(value), "expected a non-empty string or null", value);
     private static final Rule FILLED = value -> expect(isFilled(value), "expected a non-empty string", value);
+    private static final Rule BOOLEAN = value -> expect(value instanceof Boolean, "expected true or false", value);
 
     private static final Schema SERVER = new Schema()
             .key("binary", FILLED)
             .key("directory", TEXT_OR_NULL)
             .key("port", whole(0, PORT_MAX))
-            .key("arguments", Schema::checkStrings);
+            .key("arguments", Schema::checkStrings)
+            .key("unpackDirectory", TEXT_OR_NULL)
+            .key("host", TEXT_OR_NULL)
+            .key("advertise", Schema::checkAddresses)
+            .key("discover", Schema::checkAddresses)
+            .key("expect", whole(1, MEMBERS_MAX))
+            .key("tls", TEXT_OR_NULL)
+            .key("secretFile", TEXT_OR_NULL)
+            .key("requireAuth", BOOLEAN);
 
     private static final Schema SERIALIZATION = new Schema()
             .key("allow", value -> AllowList.of(checkStrings(value)))
@@ -44,7 +55,7 @@ final class Schema {
 
     static final Schema ROOT = new Schema()
             .key("endpoints", Schema::checkEndpoints)
-            .key("onlyGivenEndpoints", value -> expect(value instanceof Boolean, "expected true or false", value))
+            .key("onlyGivenEndpoints", BOOLEAN)
             .key("tls", TEXT_OR_NULL)
             .key("trustStore", TEXT_OR_NULL)
             .key("trustStorePasswordFile", TEXT_OR_NULL)
@@ -169,6 +180,15 @@ final class Schema {
             expect(value instanceof String, "expected \"host:port,host:port\" or an array of strings", value);
             expect(isFilled(value), "expected at least one endpoint, such as 127.0.0.1:7400", value);
             Endpoint.parse((String) value);
+        }
+    }
+
+    private static void checkAddresses(Object value) {
+        if (value instanceof JsonArray) {
+            MemberAddresses.parse(String.join(",", checkStrings(value)), ServerConfig.MEMBER_PORT);
+        } else if (value != null) {
+            expect(value instanceof String, "expected HOST or HOST:PORT", value);
+            MemberAddresses.parse((String) value, ServerConfig.MEMBER_PORT);
         }
     }
 

@@ -3,16 +3,23 @@ package io.bop.vxc.vertx.config;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 
 /** The settings of a {@link ManagedServer}. Immutable; instances with the same settings are equal. */
 public final class ServerConfig {
-    private final String binary;
-    private final String directory;
-    private final int port;
-    private final List<String> arguments;
+    /** The default port of a cluster member. It must be fixed, because the members find each other by host. */
+    static final int MEMBER_PORT = 7400;
+    /** The keys that are options of vxcd under the same name, and are omitted unless set. */
+    private static final List<String> OPTIONS = Arrays.asList("host", "advertise", "discover", "expect", "tls",
+            "secretFile", "requireAuth");
+    private static final String PREFIX = "VERTX_CLUSTER_";
+
+    private final JsonObject json = new JsonObject();
+    private final BundledProgram bundled; // null: the program is binary()
 
     /**
      * @param binary a path, or a name to look up in {@code PATH}
@@ -21,53 +28,139 @@ public final class ServerConfig {
      * @param arguments additional arguments for vxcd
      */
     public ServerConfig(String binary, String directory, int port, List<String> arguments) {
-        this.binary = Objects.requireNonNull(binary, "binary");
-        this.directory = directory;
-        this.port = port;
-        this.arguments = Collections.unmodifiableList(new ArrayList<>(arguments));
+        this(new JsonObject().put("binary", Objects.requireNonNull(binary, "binary")).put("directory", directory)
+                .put("port", port).put("arguments", new JsonArray(new ArrayList<>(arguments))), null);
     }
 
-    static ServerConfig of(JsonObject json) {
-        List<String> arguments = new ArrayList<>();
-        json.getJsonArray("arguments", new JsonArray()).forEach(one -> arguments.add((String) one));
-        return new ServerConfig(json.getString("binary", "vxcd"), json.getString("directory"),
-                json.getInteger("port", 0), arguments);
+    /** @param available the program in io.bop:vxc-node, or {@code null} */
+    ServerConfig(JsonObject given, BundledProgram available) {
+        bundled = given.containsKey("binary") ? null : available;
+        boolean member = given.getValue("discover") != null;
+        if (bundled == null) {
+            json.put("binary", given.getString("binary", "vxcd"));
+        }
+        // No key stands for the user's default directory, and null for a temporary one.
+        if (given.containsKey("directory") || bundled == null && !member) {
+            json.put("directory", given.getString("directory"));
+        }
+        int port = given.getInteger("port", 0);
+        json.put("port", port == 0 && member ? MEMBER_PORT : port);
+        json.put("arguments", given.getJsonArray("arguments", new JsonArray()).copy());
+        for (String key : OPTIONS) {
+            copy(given, key);
+        }
+        copy(given, "unpackDirectory");
+    }
+
+    private void copy(JsonObject given, String key) {
+        Object value = given.getValue(key);
+        if (value instanceof JsonArray) {
+            value = String.join(",", VxcConfig.strings((JsonArray) value));
+        }
+        if (value != null) {
+            json.put(key, value);
+        }
+    }
+
+    /** The keys that a variable of vxcd can set. */
+    static List<String> keysWithVariables() {
+        List<String> keys = new ArrayList<>(Arrays.asList("directory", "port"));
+        keys.addAll(OPTIONS);
+        return keys;
+    }
+
+    static String variableOf(String key) {
+        return PREFIX + optionOf(key).replace('-', '_').toUpperCase(Locale.ROOT);
+    }
+
+    private static String optionOf(String key) {
+        return key.equals("directory") ? "data" : key.replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT);
     }
 
     JsonObject toJson() {
-        return new JsonObject().put("binary", binary).put("directory", directory).put("port", port)
-                .put("arguments", new JsonArray(new ArrayList<>(arguments)));
+        return json.copy();
     }
 
+    /** Returns the program's path or name, which is "vxcd" for the bundled one. */
     public String binary() {
-        return binary;
+        return json.getString("binary", "vxcd");
     }
 
-    /** Returns the data directory, or {@code null} for a temporary one. */
+    /** Returns the configured data directory, or {@code null} for a temporary one or the user's default. */
     public String directory() {
-        return directory;
+        return json.getString("directory");
     }
 
     public int port() {
-        return port;
+        return json.getInteger("port");
     }
 
     public List<String> arguments() {
-        return arguments;
+        return Collections.unmodifiableList(VxcConfig.strings(json.getJsonArray("arguments")));
+    }
+
+    BundledProgram bundled() {
+        return bundled;
+    }
+
+    String unpackDirectory() {
+        return json.getString("unpackDirectory");
+    }
+
+    boolean isTemporary() {
+        return json.containsKey("directory") && directory() == null;
+    }
+
+    boolean isMember() {
+        return discover() != null;
+    }
+
+    String discover() {
+        return json.getString("discover");
+    }
+
+    String host() {
+        return json.getString("host");
+    }
+
+    String advertise() {
+        return json.getString("advertise");
+    }
+
+    /** The flags of vxcd for the keys that are set, other than the directory and the port. */
+    List<String> options() {
+        List<String> flags = new ArrayList<>();
+        for (String key : OPTIONS) {
+            if (json.containsKey(key)) {
+                flags.add("--" + optionOf(key) + "=" + json.getValue(key));
+            }
+        }
+        return flags;
+    }
+
+    /** Whether the variables of vxcd apply. A standalone {@code server.binary} has always been isolated from them. */
+    boolean readsVariables() {
+        return bundled != null || isMember();
+    }
+
+    /** Whether vxcd inherits a variable. Those with a key have become flags, or were overridden. */
+    boolean inherits(String variable) {
+        return !variable.startsWith(PREFIX) || readsVariables() && !variable.equals(PREFIX + "LOG_FORMAT")
+                && keysWithVariables().stream().map(ServerConfig::variableOf).noneMatch(variable::equals);
     }
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof ServerConfig && toJson().equals(((ServerConfig) other).toJson());
+        return other instanceof ServerConfig && toString().equals(other.toString());
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(binary, directory, port, arguments);
+        return toString().hashCode();
     }
 
     @Override
     public String toString() {
-        return toJson().encode();
+        return json.encode();
     }
 }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -37,13 +38,18 @@ import javax.net.ssl.SSLContext;
  * <li>{@code vxc.json} on the class path
  * <li>the file named by the system property {@code vxc.config}: a path, or {@code classpath:name}
  * <li>the environment variables {@code VERTX_CLUSTER_ENDPOINTS}, {@code VERTX_CLUSTER_CLIENT_TLS},
- *     {@code VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}, {@code VERTX_CLUSTER_NAMESPACE}
+ *     {@code VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}, {@code VERTX_CLUSTER_NAMESPACE}, and, for the
+ *     bundled vxcd or a cluster member, the variables of vxcd, such as {@code VERTX_CLUSTER_DATA}
  * <li>the system properties {@code vxc.endpoints}, {@code vxc.tls}, {@code vxc.tlsName}, {@code vxc.token},
  *     {@code vxc.namespace}
  * <li>the JsonObject that the application passes
  * </ol>
  * An unknown key or an invalid value throws a {@link ConfigException}. An empty variable or property counts as unset,
  * except that an empty {@code vxc.tls} or {@code vxc.token} is an error.
+ *
+ * <p>With io.bop:vxc-node on the class path, the manager starts the vxcd in that artifact unless a source sets {@code
+ * endpoints} or sets {@code server} to null. Credentials or {@code onlyGivenEndpoints} without {@code server} also
+ * prevent it.
  *
  * <table>
  * <caption>Keys</caption>
@@ -80,12 +86,17 @@ import javax.net.ssl.SSLContext;
  *     {@code com.acme.Order}, {@code com.acme.*}, {@code com.acme.**}</td></tr>
  * <tr><td>{@code serialization.maxDepth}</td><td>256</td><td>the nesting limit of a Java-serialized value; 1 to
  *     10000</td></tr>
- * <tr><td>{@code server}</td><td>null</td><td>starts a vxcd for development and tests, and uses it instead of
- *     {@code endpoints}</td></tr>
- * <tr><td>{@code server.binary}</td><td>vxcd</td><td>a path, or a name to look up in {@code PATH}</td></tr>
- * <tr><td>{@code server.directory}</td><td>null</td><td>the data directory; temporary by default</td></tr>
- * <tr><td>{@code server.port}</td><td>0</td><td>the port, or 0 for any free port</td></tr>
+ * <tr><td>{@code server}</td><td>null</td><td>the settings of a vxcd that the manager starts</td></tr>
+ * <tr><td>{@code server.binary}</td><td>the bundled one, or vxcd</td><td>a path, or a name to look up in
+ *     {@code PATH}</td></tr>
+ * <tr><td>{@code server.directory}</td><td></td><td>the data directory, or null for a temporary one; by default one in
+ *     the user's state directory for the bundled vxcd or a cluster member, and otherwise null</td></tr>
+ * <tr><td>{@code server.port}</td><td>0</td><td>the port; 0 means any free port, or 7400 in a cluster</td></tr>
  * <tr><td>{@code server.arguments}</td><td>[]</td><td>additional arguments for vxcd</td></tr>
+ * <tr><td>{@code server.unpackDirectory}</td><td>null</td><td>the preferred directory for the bundled program</td></tr>
+ * <tr><td>{@code server.discover}, {@code server.expect}, {@code server.host}, {@code server.advertise},
+ *     {@code server.tls}, {@code server.secretFile}, {@code server.requireAuth}</td><td></td><td>the options of vxcd
+ *     with these names; {@code discover} makes it a cluster member</td></tr>
  * </table>
  */
 public final class VxcConfig {
@@ -120,6 +131,9 @@ public final class VxcConfig {
     private final JsonObject json = new JsonObject();
     private final List<String> sources = new ArrayList<>();
     private SSLContext sslContext; // null: none
+    private String endpointsSource; // null: the default applies
+    private boolean serverDisabled;
+    private ServerChoice choice;
 
     private VxcConfig() {
     }
@@ -136,15 +150,20 @@ public final class VxcConfig {
 
     /** Like {@link #load(JsonObject)}, with an SSLContext for TLS, which may be {@code null}. */
     public static VxcConfig load(JsonObject given, SSLContext sslContext) {
-        VxcConfig config = load(given);
-        config.sslContext = sslContext;
-        return config;
+        return load(given, sslContext, System::getenv, System::getProperty);
     }
 
     /** With an environment and system properties other than the real ones; they answer {@code null} for what is not. */
     static VxcConfig load(JsonObject given, UnaryOperator<String> environment, UnaryOperator<String> properties) {
+        return load(given, null, environment, properties);
+    }
+
+    private static VxcConfig load(JsonObject given, SSLContext sslContext, UnaryOperator<String> environment,
+            UnaryOperator<String> properties) {
         VxcConfig config = new VxcConfig();
-        config.add("defaults", read(VxcConfig.class.getResource("vxc-default.json")));
+        config.sslContext = sslContext;
+        config.json.mergeIn(read(VxcConfig.class.getResource("vxc-default.json")));
+        config.sources.add("defaults");
         URL onClassPath = resource(FILE);
         if (onClassPath != null) {
             config.add(onClassPath.toString(), read(onClassPath));
@@ -163,10 +182,35 @@ public final class VxcConfig {
         config.addSingle("tlsName", TLS_NAME_PROPERTY, PROPERTIES, properties);
         config.addSingle("token", TOKEN_PROPERTY, PROPERTIES, properties);
         config.addSingle("namespace", NAMESPACE_PROPERTY, PROPERTIES, properties);
+        JsonObject serverOfFiles = config.json.getJsonObject("server");
+        config.json.putNull("server");
+        int givenIndex = config.sources.size();
         if (given != null) {
             config.add("the given JsonObject", given);
         }
+        config.chooseServer(serverOfFiles, environment);
+        config.sources.addAll(givenIndex, config.choice.sources);
         return config;
+    }
+
+    /** The variables of vxcd rank between the files and the given object, which alone is still in json. */
+    private void chooseServer(JsonObject serverOfFiles, UnaryOperator<String> environment) {
+        String connectionKey = sslContext != null ? "sslContext" : onlyGivenEndpoints() ? "onlyGivenEndpoints"
+                : Stream.of("tls", "trustStore", "keyStore", "token").filter(key -> json.getString(key) != null)
+                        .findFirst().orElse(null);
+        choice = new ServerChoice(serverOfFiles, json.getJsonObject("server"), serverDisabled, endpointsSource,
+                connectionKey, environment);
+        JsonObject server = choice.server == null ? null : choice.server.toJson();
+        json.put("server", server);
+        if (server != null && server.containsKey("tls") && !usesTls()
+                && choice.server.arguments().stream().noneMatch(each -> each.startsWith("--i-accept-plaintext-on"))) {
+            throw ConfigException.ofKey("the configuration", "tls", "server.tls enables TLS on vxcd, so the application"
+                    + " needs it too; set \"tls\" or " + TLS_VARIABLE + " to a directory such as certs/client");
+        }
+    }
+
+    private boolean usesTls() {
+        return tls() != null || json.getString("trustStore") != null || sslContext != null;
     }
 
     /** Returns the endpoints as a comma-separated list of "host:port". */
@@ -244,8 +288,17 @@ public final class VxcConfig {
 
     /** Returns the settings of the vxcd to start, or {@code null} if none should be started. */
     public ServerConfig server() {
-        JsonObject server = json.getJsonObject("server");
-        return server == null ? null : ServerConfig.of(server);
+        return choice.server;
+    }
+
+    /** Returns a message for each setting that has no effect. */
+    public List<String> warnings() {
+        return Collections.unmodifiableList(choice.warnings);
+    }
+
+    /** Returns how to get the bundled vxcd, or why it is not started, for an application that reaches no server. */
+    public String serverAdvice() {
+        return choice.advice;
     }
 
     /** Returns the options of a client that connects to {@code endpoints} with this configuration. */
@@ -263,7 +316,7 @@ public final class VxcConfig {
         if (sslContext != null) {
             options.sslContext(sslContext);
         }
-        if (tls() != null || json.getString("trustStore") != null || sslContext != null) {
+        if (usesTls()) {
             options.tlsName(tlsName());
         }
         return options.namespace(namespace()).clientName(clientName()).timeoutMs(timeoutMs());
@@ -304,8 +357,11 @@ public final class VxcConfig {
         }
         json.put("endpoints", Endpoint.parse((String) endpoints).stream().map(Endpoint::toString)
                 .collect(Collectors.joining(",")));
-        if (json.getValue("server") != null) {
-            json.put("server", server().toJson());
+        if (more.containsKey("endpoints")) {
+            endpointsSource = source;
+        }
+        if (more.containsKey("server")) {
+            serverDisabled = more.getValue("server") == null;
         }
         sources.add(source);
     }
@@ -345,7 +401,7 @@ public final class VxcConfig {
         return value != null && !value.isEmpty();
     }
 
-    private static List<String> strings(JsonArray array) {
+    static List<String> strings(JsonArray array) {
         return array.stream().map(String.class::cast).collect(Collectors.toList());
     }
 

@@ -5,6 +5,8 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.VxcOptions;
+import io.bop.vxc.net.TcpTransport;
+import io.bop.vxc.net.Transport;
 import io.bop.vxc.vertx.config.ManagedServer;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.bop.vxc.vertx.data.FencedLock;
@@ -25,6 +27,7 @@ import io.vertx.core.shareddata.Lock;
 import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.core.spi.cluster.NodeListener;
 import io.vertx.core.spi.cluster.RegistrationInfo;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Arrays;
@@ -55,6 +58,8 @@ public final class ClusterNode {
     /** Calls of an application that registers all its addresses, or fills a map, in one go. */
     private static final int CALLS_WAITING_MAX = 262_144;
     private static final byte[] NO_INFO = new byte[0];
+    /** The least milliseconds between the warnings of a member that waits for its cluster. */
+    private static final long MEMBER_JOIN_MS_MIN = 10_000;
 
     private enum State { NEW, JOINING, ACTIVE, REJOINING, LEFT }
 
@@ -75,6 +80,8 @@ public final class ClusterNode {
     private final CompletableFuture<Void> left = new CompletableFuture<>();
     private final AtomicReference<ManagedServer> server = new AtomicReference<>();
     private volatile String endpoints;
+    private volatile Transport transport = new TcpTransport();
+    private volatile String machineAddress; // for the event bus, if the node is reached over loopback; or null
     private volatile VxcClient client;
     private volatile NodeInfo info;
     private final HighAvailability ha;
@@ -135,16 +142,30 @@ public final class ClusterNode {
     }
 
     private CompletionStage<Void> enterFirst() {
-        CompletionStage<String> found = config.server() == null
-                ? CompletableFuture.completedFuture(config.endpoints())
-                : CompletableFuture.supplyAsync(this::startServer, task -> Threads.run("server", task));
-        return found.thenComposeAsync(this::connect, dispatcher);
+        config.warnings().forEach(log::warn);
+        if (config.server() == null) {
+            return CompletableFuture.completedFuture(config.endpoints()).thenComposeAsync(this::connect, dispatcher);
+        }
+        return CompletableFuture.supplyAsync(this::startServer, task -> Threads.run("server", task))
+                .thenComposeAsync(this::connectTo, dispatcher);
     }
 
-    private String startServer() {
-        ManagedServer started = ManagedServer.acquire(config.server());
+    private ManagedServer startServer() {
+        ManagedServer started = ManagedServer.acquire(config.server(), log);
         server.set(started);
-        return started.endpoint();
+        return started;
+    }
+
+    private CompletionStage<Void> connectTo(ManagedServer started) {
+        String at = started.endpoints();
+        transport = started.transport(at);
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        // A member's name may resolve only once it runs, so the address is looked up after the cluster has formed.
+        Stages.into(result, connect(at)
+                .thenRunAsync(() -> machineAddress = started.machineAddress(), task -> Threads.run("server", task))
+                .thenRunAsync(() -> { }, dispatcher));
+        started.failure().thenAcceptAsync(result::completeExceptionally, dispatcher);
+        return result;
     }
 
     /** On the dispatcher, so that all that hangs on the stages is there too. */
@@ -172,19 +193,30 @@ public final class ClusterNode {
     /** A session that is lost before the node has entered is followed by the next, as long as there is time. */
     private CompletionStage<Void> enterWithin(long timeMs) {
         long begunNs = System.nanoTime();
-        CompletionStage<Void> entered = client
-                .openSession(config.sessionTimeoutMs(), config.clientName(), timeMs)
-                .thenCompose(this::enter);
+        CompletableFuture<Long> opened =
+                client.openSession(config.sessionTimeoutMs(), config.clientName(), timeMs).toCompletableFuture();
+        CompletionStage<Void> entered = opened.thenCompose(this::enter);
         CompletableFuture<Void> result = new CompletableFuture<>();
         Stages.whenDone(entered, (done, failure) -> {
             long restMs = timeMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
             if (failure != null && Stages.isSessionOver(failure) && restMs > 0 && state.get() == State.JOINING) {
                 Stages.into(result, enterWithin(restMs));
+            } else if (opened.isCompletedExceptionally() && awaitsOtherMembers(failure) && state.get() == State.JOINING) {
+                log.warn("still joining the cluster; joinTimeoutMs does not apply, because the other members may need"
+                        + " this application's vxcd for a quorum: " + failure.getMessage());
+                Stages.into(result, enterWithin(Math.max(config.joinTimeoutMs(), MEMBER_JOIN_MS_MIN)));
             } else {
                 Stages.complete(result, done, failure);
             }
         });
         return result;
+    }
+
+    /** If members gave up and stopped their nodes, ones that start at different times would never have a quorum. */
+    private boolean awaitsOtherMembers(Throwable failure) {
+        ManagedServer own = server.get();
+        return own != null && own.isRunningMember()
+                && Stages.is(failure, VxcError.ETIMEOUT, VxcError.ENOTPRIMARY, VxcError.ENOQUORUM, VxcError.ECLOSED);
     }
 
     private static VertxException hasLeft() {
@@ -193,15 +225,16 @@ public final class ClusterNode {
 
     private String advice(Throwable failure) {
         VxcError error = failure instanceof VxcException ? ((VxcException) failure).error() : null;
-        if (error == VxcError.ECLOSED) {
+        if (error == VxcError.ECLOSED && config.server() == null) {
             return " (tried for " + config.joinTimeoutMs() + " ms: check that vxcd is running there; endpoints are set"
-                    + " in vxc.json, -Dvxc.endpoints or VERTX_CLUSTER_ENDPOINTS)";
+                    + " in vxc.json, -Dvxc.endpoints or VERTX_CLUSTER_ENDPOINTS; " + config.serverAdvice() + ")";
         }
         return "";
     }
 
     private VxcOptions options() {
         return config.clientOptions(endpoints)
+                .transport(transport)
                 .queueMax(CALLS_WAITING_MAX)
                 .executor(dispatcher);
     }
@@ -356,7 +389,8 @@ public final class ClusterNode {
 
     /**
      * Returns the configured host or, by default, the local address of the connection to the cluster, which is
-     * {@code null} before the first connection.
+     * {@code null} before the first connection. A cluster member that reaches its own vxcd over loopback returns the
+     * address at which the other members reach its machine.
      */
     public String clusterHost() {
         if (config.clusterHost() != null) {
@@ -364,8 +398,11 @@ public final class ClusterNode {
         }
         VxcClient now = client;
         SocketAddress address = now == null ? null : now.localAddress();
-        return address instanceof InetSocketAddress
-                ? ((InetSocketAddress) address).getAddress().getHostAddress() : null;
+        InetAddress local = address instanceof InetSocketAddress ? ((InetSocketAddress) address).getAddress() : null;
+        if (machineAddress != null && (local == null || local.isLoopbackAddress())) {
+            return machineAddress;
+        }
+        return local == null ? null : local.getHostAddress();
     }
 
     // ---- nodes ----

@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.node;
 
+import io.bop.vxc.core.Core;
 import io.bop.vxc.core.Endpoint;
 import io.bop.vxc.vertx.config.VxcConfig;
 import java.io.IOException;
@@ -23,6 +24,7 @@ final class JoinWatch {
     private final CompletableFuture<?> end;
     private final VxcConfig config;
     private final Log log;
+    private volatile boolean reached; // an endpoint accepts connections
 
     private JoinWatch(CompletableFuture<?> end, VxcConfig config, Log log) {
         this.end = end;
@@ -51,12 +53,15 @@ final class JoinWatch {
             }
         }
         if (!endsWithin(LOOK_MS)) {
-            log.warn("still joining the cluster, for at most " + config.joinTimeoutMs()
-                    + " ms (joinTimeoutMs): waiting for "
-                    + (seen.isEmpty() ? "the vxcd configured by \"server\"" : seen.entrySet().stream()
-                            .map(each -> each.getKey() + " (" + each.getValue().getNow("no response") + ")")
-                            .collect(Collectors.joining(", "))));
+            log.warn("still joining the cluster, " + (seen.isEmpty()
+                    ? "waiting for the vxcd that this application starts, or for the other members of its cluster"
+                    : "for at most " + config.joinTimeoutMs() + " ms (joinTimeoutMs): waiting for " + describe(seen)));
         }
+    }
+
+    private String describe(Map<Endpoint, CompletableFuture<String>> seen) {
+        return seen.entrySet().stream().map(each -> each.getKey() + " (" + each.getValue().getNow("no response") + ")")
+                .collect(Collectors.joining(", ")) + (reached ? "" : "; " + Core.NO_SERVER + "; " + config.serverAdvice());
     }
 
     private boolean endsWithin(long ms) {
@@ -70,13 +75,14 @@ final class JoinWatch {
         }
     }
 
-    private static String look(Endpoint endpoint) {
+    private String look(Endpoint endpoint) {
         InetSocketAddress address = new InetSocketAddress(endpoint.host, endpoint.port);
         if (address.isUnresolved()) {
             return "cannot resolve the host name";
         }
         try (Socket socket = new Socket()) {
             socket.connect(address, LOOK_MS);
+            reached = true;
             return "accepts connections, but has not opened a session; check for a primary with \"vxc -e " + endpoint
                     + " status\"";
         } catch (IOException e) {

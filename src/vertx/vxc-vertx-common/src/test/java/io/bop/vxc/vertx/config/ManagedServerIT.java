@@ -113,7 +113,7 @@ class ManagedServerIT {
         release(server);
         assertFalse(process.isAlive());
         assertEquals(0, process.exitValue(), "it was not asked to stop, but killed");
-        assertEquals(Arrays.asList("data", "data.log"), files());
+        assertEquals(Arrays.asList("data", "data.lock", "data.log"), files());
         ManagedServer again = acquire(config());
         assertNotEquals(process, again.process());
         assertEquals("v", get(again, "k"));
@@ -205,7 +205,7 @@ class ManagedServerIT {
             release(server);
             assertTrue(other.isAlive());
             assertEquals("v", get(server, "k"));
-            assertEquals(Arrays.asList("data", "other.txt"), files());
+            assertEquals(Arrays.asList("data", "data.lock", "other.txt"), files());
         } finally {
             other.destroy();
             assertEnds(other);
@@ -249,7 +249,7 @@ class ManagedServerIT {
         return new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8)).readLine();
     }
 
-    /** Acquires one and never releases it. */
+    /** Acquires one, and either holds it for a while or exits without releasing it. */
     static final class OtherJvm {
         public static void main(String[] arguments) throws IOException {
             ManagedServer server = ManagedServer.acquire(
@@ -257,6 +257,7 @@ class ManagedServerIT {
             System.out.println(server.endpoint());
             if (arguments[0].equals("hold")) {
                 System.in.read(); // until the test closes it
+                server.release();
             }
         }
     }
@@ -267,7 +268,7 @@ class ManagedServerIT {
                 Collections.emptyList()));
         assertTrue(message.startsWith("cannot start vxcd (\"server\" in vxc.json): Cannot run program "
                 + "\"/no/such/vxcd\""), message);
-        assertEquals(Collections.emptyList(), files());
+        assertEquals(Arrays.asList("data.lock", "data.log"), files());
     }
 
     @Test

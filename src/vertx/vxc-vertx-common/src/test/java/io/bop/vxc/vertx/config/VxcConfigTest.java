@@ -318,7 +318,8 @@ class VxcConfigTest {
     void unknownNestedKeysToo() throws IOException {
         write("vxc.json", "{\"server\":{\"dir\":\"x\",\"binary\":\"y\"}}");
         String source = folder.resolve("vxc.json").toUri().toURL().toString();
-        assertEquals("unknown key \"server.dir\" in " + source + ": valid keys are binary, directory, port, arguments",
+        assertEquals("unknown key \"server.dir\" in " + source + ": valid keys are binary, directory, port, arguments,"
+                + " unpackDirectory, host, advertise, discover, expect, tls, secretFile, requireAuth",
                 refused(null).getMessage());
         write("vxc.json", "{\"serialization\":{\"allowed\":[]}}");
         assertEquals("unknown key \"serialization.allowed\" in " + source + ": did you mean \"allow\"?",

@@ -60,7 +60,8 @@ public abstract class BadServers extends Scenario {
     void whereNobodyListensJoiningFailsAndSaysWhatToDo() {
         String endpoint = "127.0.0.1:" + Vxcd.freePorts(1)[0];
         failure(Node.joining(impatient(endpoint)), TIMEOUT_MS, "cannot join the cluster at " + endpoint,
-                "Connection refused", "check that vxcd is running there", "-Dvxc.endpoints");
+                "Connection refused", "check that vxcd is running there", "-Dvxc.endpoints", "vxcd --port 7400",
+                "container image", "io.bop:vxc-vertx5-embedded");
     }
 
     @Test

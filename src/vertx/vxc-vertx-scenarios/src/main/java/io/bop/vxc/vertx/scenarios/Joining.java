@@ -91,6 +91,8 @@ public abstract class Joining extends Scenario {
         try (Said said = new Said()) {
             Future<Vertx> joining = join(GENERATION.manager(config("127.0.0.1:" + port)), new VertxOptions());
             Wait.until("it is said", () -> said.count("waiting for 127.0.0.1:" + port + " (Connection refused") == 1);
+            assertEquals(1, said.count("vxcd --port 7400"), said::toString);
+            assertEquals(1, said.count("io.bop:vxc-vertx5-embedded"), said::toString);
             assertFalse(joining.isComplete());
             closing(Vxcd.on(folder.resolve("data"), port)).start();
             closed(of(joining));

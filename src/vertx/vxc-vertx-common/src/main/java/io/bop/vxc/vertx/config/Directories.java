@@ -1,0 +1,214 @@
+package io.bop.vxc.vertx.config;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.Paths;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Chooses and creates the directories of the current user. None of them depends on the working directory. */
+final class Directories {
+    static final FileAttribute<?> PRIVATE_FILE =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+    static final FileAttribute<?> PRIVATE_EXECUTABLE =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+
+    private static final String NAME = "vertx-cluster";
+    private static final String THROWAWAY_PREFIX = "vxcd-";
+    private static final String THROWAWAY_DATA = "data";
+
+    private final UnaryOperator<String> environment;
+    private final UnaryOperator<String> properties;
+
+    Directories(UnaryOperator<String> environment, UnaryOperator<String> properties) {
+        this.environment = environment;
+        this.properties = properties;
+    }
+
+    /** Returns the data directory for these settings. Its parent exists. */
+    Path data(ServerConfig config, Consumer<String> warn) throws IOException {
+        if (config.directory() != null) {
+            Path data = Paths.get(config.directory()).toAbsolutePath().normalize();
+            if (data.getParent() == null) {
+                throw new IOException("the data directory must not be the root directory");
+            }
+            if (!Files.isDirectory(data.getParent())) {
+                Files.createDirectories(data.getParent());
+            }
+            // All names of a directory must lead to the same lock file beside it.
+            return Files.isSymbolicLink(data) ? data.toRealPath() : data;
+        }
+        if (config.isTemporary()) {
+            Path created = Files.createTempDirectory(temporaryRoot(), THROWAWAY_PREFIX);
+            removeAbandoned(created);
+            return created.resolve(THROWAWAY_DATA);
+        }
+        // A standalone node's data would never join a cluster, so members have their own directories.
+        String name = config.isMember() ? "member-" + config.port() : "node";
+        try {
+            return state().resolve(name);
+        } catch (UnusableHome e) {
+            if (config.isMember()) {
+                throw new IOException("a cluster member needs a persistent data directory, but " + e.getMessage()
+                        + "; set server.directory or VERTX_CLUSTER_DATA", e);
+            }
+            Path data = createPrivate(personal(temporaryRoot())).resolve(name);
+            warn.accept("the data of vxcd is in " + data + " and may not survive a reboot, because " + e.getMessage()
+                    + "; set server.directory or VERTX_CLUSTER_DATA to a persistent directory");
+            return data;
+        }
+    }
+
+    /** A full disk is an error and no reason to use another directory, which would hide the data later. */
+    private Path state() throws IOException {
+        Path state = base("XDG_STATE_HOME", ".local/state").resolve(NAME);
+        Path existing = state;
+        while (!Files.exists(existing)) {
+            existing = existing.getParent();
+        }
+        if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
+            throw new UnusableHome(existing + " is not a writable directory");
+        }
+        if (uid() == 0 && ownerOf(existing) != 0) { // as under sudo -E: root's files would lock that user out
+            throw new UnusableHome(existing + " belongs to another user");
+        }
+        return existing.equals(state) ? state : Files.createDirectories(state, PRIVATE_EXECUTABLE);
+    }
+
+    /** Returns this product's directory in the user's cache, which may not exist yet. */
+    Path cache() throws IOException {
+        return base("XDG_CACHE_HOME", ".cache").resolve(NAME);
+    }
+
+    Path temporaryRoot() {
+        return Paths.get(properties.apply("java.io.tmpdir")).toAbsolutePath();
+    }
+
+    /** Returns this user's subdirectory of a directory that users may share. */
+    static Path personal(Path shared) throws IOException {
+        return shared.resolve(NAME + "-" + uid());
+    }
+
+    /** The XDG Base Directory Specification declares relative paths invalid. */
+    private Path base(String variable, String belowHome) throws UnusableHome {
+        String given = environment.apply(variable);
+        if (given != null && given.startsWith("/")) {
+            return Paths.get(given);
+        }
+        String home = environment.apply("HOME");
+        home = home == null || home.isEmpty() ? properties.apply("user.home") : home;
+        if (home == null || !home.startsWith("/") || !Files.isDirectory(Paths.get(home))) {
+            throw new UnusableHome("the home directory \"" + home + "\" does not exist");
+        }
+        return Paths.get(home, belowHome);
+    }
+
+    /** Creates a directory of mode 0700, or verifies that an existing one is just as private. */
+    static Path createPrivate(Path directory) throws IOException {
+        try {
+            Files.createDirectories(directory, PRIVATE_EXECUTABLE);
+        } catch (FileAlreadyExistsException e) {
+            if (!Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+                throw new FileSystemException(e.getFile(), null, "not a directory");
+            }
+        }
+        PosixFileAttributes found =
+                Files.readAttributes(directory, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+        String mode = PosixFilePermissions.toString(found.permissions());
+        String problem = found.isSymbolicLink() ? "is a symbolic link; remove it"
+                : !found.isDirectory() ? "is not a directory; remove it"
+                : ownerOf(directory) != uid() ? "belongs to another user, " + found.owner().getName()
+                : !mode.endsWith("------") ? "is accessible to other users (" + mode + "); check its contents and run"
+                        + " chmod 700 on it"
+                : null;
+        if (problem != null) {
+            throw new FileSystemException(directory.toString(), null, problem);
+        }
+        return directory;
+    }
+
+    /** Removes the temporary data directories that a crash has left beside this new one. */
+    private static void removeAbandoned(Path created) {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(created.getParent(), THROWAWAY_PREFIX + "[0-9]*")) {
+            for (Path other : all) {
+                removeIfAbandoned(other, created);
+            }
+        } catch (IOException | RuntimeException e) {
+            // The next start tries again.
+        }
+    }
+
+    private static void removeIfAbandoned(Path other, Path created) {
+        NodeFiles files = new NodeFiles(other.resolve(THROWAWAY_DATA));
+        try {
+            // The log is created after its first owner has locked the lock file.
+            if (Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS) && ownerOf(other) == ownerOf(created)
+                    && Files.exists(files.log) && Files.exists(files.ownerLock)) {
+                try (LockFile lock = LockFile.open(files.ownerLock)) {
+                    if (lock.tryLockAll() && !files.isRunning()) {
+                        removeTree(other);
+                    }
+                }
+            }
+        } catch (IOException e) {
+            // Another process is removing it.
+        }
+    }
+
+    static void removeTree(Path top) {
+        try (Stream<Path> paths = Files.walk(top)) {
+            for (Path path : paths.sorted(Comparator.reverseOrder()).collect(Collectors.toList())) {
+                Files.deleteIfExists(path);
+            }
+        } catch (IOException | UncheckedIOException e) {
+            // The rest is left to the system's cleanup of temporary files.
+        }
+    }
+
+    /** Some exceptions of java.nio.file name only the file. */
+    static String reason(IOException e) {
+        String cause = e instanceof AccessDeniedException ? ": permission denied"
+                : e instanceof NoSuchFileException ? ": no such file or directory"
+                : e instanceof FileAlreadyExistsException ? ": not a directory"
+                : "";
+        return e.getMessage() + cause;
+    }
+
+    private static int ownerOf(Path path) throws IOException {
+        return (Integer) Files.getAttribute(path, "unix:uid", LinkOption.NOFOLLOW_LINKS);
+    }
+
+    /** The effective user id. In a container, the user may have no name. */
+    private static int uid() throws IOException {
+        for (String line : Files.readAllLines(Paths.get("/proc/self/status"), ISO_8859_1)) {
+            if (line.startsWith("Uid:")) {
+                return Integer.parseUnsignedInt(line.split("\\s+")[2]);
+            }
+        }
+        throw new IOException("/proc/self/status has no user id");
+    }
+
+    private static final class UnusableHome extends IOException {
+        private static final long serialVersionUID = 1;
+
+        UnusableHome(String reason) {
+            super(reason);
+        }
+    }
+}

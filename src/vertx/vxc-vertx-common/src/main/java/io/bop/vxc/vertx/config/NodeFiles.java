@@ -1,0 +1,125 @@
+package io.bop.vxc.vertx.config;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.bop.vxc.core.Endpoint;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.Paths;
+import java.nio.file.attribute.FileTime;
+
+/**
+ * The files in and beside a data directory, and what they reveal about its node, whichever process started it. Used by
+ * one thread at a time.
+ */
+final class NodeFiles {
+    final Path data;
+    final Path log;
+    final Path ownerLock;
+    /** Where the bundled program is unpacked. */
+    final Path programs;
+
+    private final Path nodeLock;
+    /** The entry in /proc through which the node was last seen to have nodeLock open, or null. */
+    private Path descriptor;
+
+    NodeFiles(Path data) {
+        this.data = data;
+        log = data.resolveSibling(data.getFileName() + ".log");
+        ownerLock = data.resolveSibling(data.getFileName() + ".lock");
+        programs = data.resolveSibling(data.getFileName() + ".bin");
+        nodeLock = data.resolve("lock");
+    }
+
+    /**
+     * Whether a visible process has the directory. Java cannot test the node's flock(), and a process id alone may have
+     * been reused, so this checks that the process has the file open.
+     */
+    boolean isRunning() {
+        if (descriptor == null || !isSameFile(descriptor, nodeLock)) {
+            descriptor = descriptorOf(nodeLock);
+        }
+        return descriptor != null;
+    }
+
+    /** Whether the node stops when its last owner leaves. Releases before 0.2.0 and nodes started by hand do not. */
+    boolean watchesOwners() {
+        return descriptorOf(ownerLock) != null;
+    }
+
+    /** The process id of the node that started last, or 0. */
+    int pid() {
+        return number(nodeLock);
+    }
+
+    /** The port of the node that started last, or 0. */
+    int lastPort() {
+        int port = number(data.resolve("port"));
+        Endpoint endpoint = port == 0 ? endpoint() : null;
+        return endpoint == null ? port : endpoint.port;
+    }
+
+    /** When a node last took the directory; the epoch if none has. */
+    FileTime startTime() {
+        return modified(nodeLock);
+    }
+
+    /** The address of the node that started last, or null if it has not listened yet or has stopped cleanly. */
+    Endpoint endpoint() {
+        Path file = data.resolve("endpoint");
+        try {
+            return modified(file).compareTo(startTime()) < 0 ? null : Endpoint.parse(read(file)).get(0);
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
+    }
+
+    private Path descriptorOf(Path file) {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(Paths.get("/proc/" + pid() + "/fd"))) {
+            for (Path each : all) {
+                if (isSameFile(each, file)) {
+                    return each;
+                }
+            }
+            return null;
+        } catch (IOException | DirectoryIteratorException e) {
+            return null; // it has exited, or belongs to another user
+        }
+    }
+
+    private static boolean isSameFile(Path one, Path other) {
+        try {
+            return Files.isSameFile(one, other);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static FileTime modified(Path file) {
+        try {
+            return Files.getLastModifiedTime(file);
+        } catch (IOException e) {
+            return FileTime.fromMillis(0);
+        }
+    }
+
+    private static int number(Path file) {
+        try {
+            return Integer.parseInt(read(file));
+        } catch (NumberFormatException e) {
+            return 0;
+        }
+    }
+
+    /** The first line; "" if there is no such file. */
+    private static String read(Path file) {
+        try {
+            return new String(Files.readAllBytes(file), ISO_8859_1).split("\n", 2)[0].trim();
+        } catch (IOException e) {
+            return "";
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package io.bop.vxc.vertx.config;
+
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Decides from the configuration alone whether a manager starts a vxcd. An application that was meant for an existing
+ * cluster must never get a node of its own: it would run alone and hold every lock.
+ */
+final class ServerChoice {
+    /** The settings of the vxcd to start; null if there is none. */
+    final ServerConfig server;
+    /** Settings that have no effect. */
+    final List<String> warnings = new ArrayList<>();
+    /** The variables that contributed to the server's settings. */
+    final List<String> sources = new ArrayList<>();
+    /** For an application that reaches no server: how to get the bundled one, or why it has not. */
+    final String advice;
+
+    /**
+     * @param files the {@code server} object of the configuration files, or null
+     * @param given that of the application, or null
+     * @param disabled whether {@code server} was explicitly set to null
+     * @param endpointsSource the source that set {@code endpoints}, or null
+     * @param connectionKey a setting that only makes sense for an existing server, or null
+     */
+    ServerChoice(JsonObject files, JsonObject given, boolean disabled, String endpointsSource, String connectionKey,
+            UnaryOperator<String> environment) {
+        BundledProgram bundled = BundledProgram.find();
+        boolean requested = files != null || given != null;
+        boolean discovers = variable("discover", environment) != null;
+        ServerConfig wanted = new ServerConfig(merge(files, given), bundled);
+        String obstacle = disabled ? "\"server\" is null"
+                : endpointsSource != null ? "\"endpoints\" is set in " + endpointsSource
+                : connectionKey != null && !requested && !discovers ? "\"" + connectionKey + "\" is set, which refers"
+                        + " to an existing server"
+                : null;
+        boolean starts = !disabled && (wanted.bundled() != null ? obstacle == null : requested);
+        if (starts && (wanted.readsVariables() || discovers)) {
+            wanted = new ServerConfig(merge(files, variables(environment), given), bundled);
+        }
+        server = starts ? wanted : null;
+        advice = bundled != null ? "the bundled vxcd is not started because " + obstacle
+                : "with the dependency io.bop:vxc-vertx5-embedded or vxc-vertx4-embedded and no endpoints, the"
+                        + " application starts its own vxcd";
+        if (starts) {
+            check(endpointsSource);
+        } else if (!disabled && (requested || discovers && endpointsSource == null)) {
+            warnings.add(requested ? "\"server\" is ignored and no vxcd is started, because " + obstacle
+                    : ServerConfig.variableOf("discover") + " is ignored, because io.bop:vxc-node is not on the class"
+                            + " path and \"server\" is not set");
+        }
+    }
+
+    private void check(String endpointsSource) {
+        if (endpointsSource != null) {
+            warnings.add("\"endpoints\" in " + endpointsSource + " is ignored, because \"server\" starts a vxcd; set"
+                    + " \"server\" to null to use the endpoints");
+        }
+        if (server.bundled() == null && server.unpackDirectory() != null) {
+            warnings.add("server.unpackDirectory is ignored, because the bundled vxcd is not used");
+        }
+        if (server.isMember() && server.isTemporary()) {
+            throw ConfigException.ofKey("the configuration", "server.directory", "a cluster member needs a persistent"
+                    + " directory, not null");
+        }
+    }
+
+    private JsonObject variables(UnaryOperator<String> environment) {
+        JsonObject all = new JsonObject();
+        for (String key : ServerConfig.keysWithVariables()) {
+            String text = variable(key, environment);
+            if (text != null) {
+                String source = "the environment variable " + ServerConfig.variableOf(key);
+                JsonObject one = new JsonObject().put(key, typed(key, text));
+                Schema.ROOT.check(source, new JsonObject().put("server", one));
+                all.mergeIn(one);
+                sources.add(source);
+            }
+        }
+        return all;
+    }
+
+    /** A Kubernetes service named vertx-cluster sets VERTX_CLUSTER_PORT=tcp://… in every container. */
+    private static String variable(String key, UnaryOperator<String> environment) {
+        String text = environment.apply(ServerConfig.variableOf(key));
+        return text == null || text.isEmpty() || key.equals("port") && text.startsWith("tcp://") ? null : text;
+    }
+
+    /** Returns the text itself if it is invalid, so that the schema reports it. */
+    private static Object typed(String key, String text) {
+        if ((key.equals("port") || key.equals("expect")) && text.matches("[0-9]{1,9}")) {
+            return Integer.valueOf(text);
+        }
+        if (key.equals("requireAuth") && text.matches("(?i)true|yes|on|1|false|no|off|0")) {
+            return text.matches("(?i)true|yes|on|1");
+        }
+        return text;
+    }
+
+    /** Later layers take precedence; null ones are skipped. */
+    private static JsonObject merge(JsonObject... layers) {
+        JsonObject merged = new JsonObject();
+        Stream.of(layers).filter(layer -> layer != null).forEach(merged::mergeIn);
+        return merged;
+    }
+}

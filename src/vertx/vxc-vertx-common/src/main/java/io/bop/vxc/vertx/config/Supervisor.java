@@ -1,0 +1,367 @@
+package io.bop.vxc.vertx.config;
+
+import io.bop.vxc.core.Endpoint;
+import io.bop.vxc.vertx.node.Log;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.attribute.FileTime;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The thread that keeps the node of one data directory running. Every owner has one. Each follows the node's address
+ * and log; the one with the {@linkplain Ownership supervisor's lock} also starts the node when none is running. A node
+ * outlives the JVM that started it, so it is observed through {@link NodeFiles} and not only as a child process.
+ *
+ * <p>A failure before the first start has succeeded is final, as are exit statuses 2 and 6, which a restart does not
+ * cure. The thread then releases the supervisor's lock, so that a JVM with other settings can try, and only observes. A
+ * cluster member tolerates more, because the application can use the other members.
+ */
+final class Supervisor {
+    /** Milliseconds between checks while a node is starting or stopping, and otherwise. */
+    private static final int POLL_MS_BUSY = 5;
+    private static final int POLL_MS = 100;
+    /** Milliseconds before a restart. The pause doubles, and stays below the default session timeout. */
+    private static final long PAUSE_MS_MIN = 100;
+    private static final long PAUSE_MS_MAX = 5000;
+    /** A node that ran for this many milliseconds is not in a crash loop, so the pause starts over. */
+    private static final long STABLE_MS = 10_000;
+    private static final int CONNECT_MS_MAX = 1000;
+
+    private static final int STATUS_CONFIGURATION = 2;
+    private static final int STATUS_DIRECTORY = 5;
+    private static final int STATUS_DATA = 6;
+    private static final int STATUS_INTERNAL = 70;
+    private static final int STATUS_SIGNAL_BASE = 128;
+
+    private final ServerConfig config;
+    private final NodeFiles files;
+    private final Launcher launcher;
+    private final Ownership ownership;
+    private final NodeLog nodeLog;
+    private final Log log;
+    private final Thread thread = new Thread(this::run, "vert.x-vxc-supervisor");
+
+    // Guarded by this, which the thread holds except while it waits.
+    private boolean stopping;
+    private boolean started; // a node has been usable
+    private boolean usable; // it has been since the last call of awaitStart
+    private boolean givenUp;
+    private boolean hidden; // the directory is in use by a process that /proc does not show
+    private boolean portReused; // by the last launch
+    private boolean portTaken; // the next launch must use another port
+    private FileTime startTimeAtLaunch;
+    private long launchMs;
+    private long nextLaunchMs = nowMs();
+    private long pauseMs = PAUSE_MS_MIN;
+    private Process cleanup;
+
+    private volatile Process child; // null once its exit has been handled
+    private volatile Process lastChild;
+    private volatile boolean running;
+    private volatile Endpoint endpoint; // null while the node does not listen
+    private volatile Endpoint lastEndpoint;
+    private volatile CompletableFuture<IllegalStateException> failure = new CompletableFuture<>();
+
+    Supervisor(ServerConfig config, NodeFiles files, Directories directories, Log log) throws IOException {
+        this.config = config;
+        this.files = files;
+        this.log = log;
+        launcher = new Launcher(config, files, directories);
+        nodeLog = new NodeLog(files.log);
+        ownership = new Ownership(files.ownerLock);
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    /** Blocks until the node listens or, for a cluster member, runs. It retries a start that was given up. */
+    synchronized void awaitStart() throws InterruptedException {
+        if (started) {
+            resume();
+        }
+        usable = false;
+        notifyAll();
+        long endMs = nowMs() + ManagedServer.START_MS_MAX;
+        while (!usable && !failure.isDone()) {
+            if (nowMs() >= endMs) {
+                throw new IllegalStateException(lastChild != null
+                        ? config.binary() + " did not become ready within " + ManagedServer.START_MS_MAX + " ms"
+                                + nodeLog.excerpt()
+                        : "the data directory " + files.data + " is in use by another process, but no vxcd is ready"
+                                + " there after " + ManagedServer.START_MS_MAX + " ms; see " + files.log
+                                + ", stop that process, or choose another directory");
+            }
+            wait(POLL_MS);
+        }
+        if (failure.isDone()) {
+            throw failure.join();
+        }
+    }
+
+    private void resume() {
+        if (givenUp) {
+            givenUp = false;
+            failure = new CompletableFuture<>();
+        }
+    }
+
+    /** Gives up this JVM's share. Blocks until the node has exited, unless other owners keep it running. */
+    void stop() {
+        synchronized (this) {
+            stopping = true;
+            notifyAll();
+        }
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // the thread finishes on its own
+        }
+    }
+
+    Endpoint endpoint() {
+        return endpoint;
+    }
+
+    Endpoint lastEndpoint() {
+        return lastEndpoint;
+    }
+
+    boolean isRunning() {
+        return running;
+    }
+
+    boolean isOwn() {
+        return child != null;
+    }
+
+    Process lastChild() {
+        return lastChild;
+    }
+
+    /** Completes with the reason when the node is given up and the application cannot do without it. */
+    CompletableFuture<IllegalStateException> failure() {
+        return failure;
+    }
+
+    private synchronized void run() {
+        while (!stopping) {
+            try {
+                check();
+            } catch (IOException | RuntimeException e) {
+                String reason = e instanceof IOException ? Directories.reason((IOException) e) : e.toString();
+                if (nowMs() >= nextLaunchMs) { // a lasting failure is reported once per pause
+                    failed(new IllegalStateException(ManagedServer.cannotStart(config) + reason, e), !started);
+                }
+            }
+            pause(!started || running && endpoint == null && !config.isMember() ? POLL_MS_BUSY : POLL_MS);
+        }
+        try (Ownership share = ownership) {
+            leave(share);
+        } catch (IOException e) {
+            log.error("cannot release the lock on " + files.ownerLock, e);
+        }
+        if (config.isTemporary()) {
+            Directories.removeTree(files.data.getParent());
+        }
+    }
+
+    private void check() throws IOException {
+        if (!ownership.tryOwn()) {
+            return;
+        }
+        nodeLog.forward(log::warn);
+        if (child != null && !child.isAlive()) {
+            exited();
+        }
+        observe();
+        if (givenUp) {
+            ownership.stopSupervising();
+        } else if (ownership.trySupervise()) {
+            nodeLog.rotate();
+            // The previous supervisor may have started a node since it was observed.
+            if (child == null && !running && nowMs() >= nextLaunchMs && !files.isRunning()) {
+                launch();
+            }
+        }
+    }
+
+    private void observe() {
+        hidden = hidden && answers(files.endpoint());
+        boolean visible = files.isRunning();
+        running = visible || hidden || child != null && !files.startTime().equals(startTimeAtLaunch);
+        Endpoint now = running ? files.endpoint() : null;
+        if (now != null && !now.equals(endpoint)) {
+            log.info((child != null ? "started vxcd at " : "using the running vxcd at ") + now + ", data in "
+                    + files.data + (child != null ? "" : "; it keeps the release and settings that it started with"));
+            lastEndpoint = now;
+            if (started) {
+                resume(); // another JVM may have succeeded
+            }
+        }
+        endpoint = now;
+        if (now != null || running && config.isMember()) {
+            if (child != null && cleanup == null && visible && (config.isTemporary() || !files.watchesOwners())) {
+                startCleanup();
+            }
+            markStarted();
+        }
+    }
+
+    private void markStarted() {
+        if (!usable) {
+            started = true;
+            usable = true;
+            notifyAll();
+        }
+    }
+
+    private void launch() throws IOException {
+        int port = config.port() != 0 || portTaken ? config.port() : files.lastPort();
+        portReused = port != config.port();
+        portTaken = false;
+        startTimeAtLaunch = files.startTime();
+        child = launcher.startNode(port, nodeLog, log::warn);
+        lastChild = child;
+        launchMs = nowMs();
+    }
+
+    private void startCleanup() {
+        try {
+            cleanup = launcher.startCleanup();
+        } catch (IOException e) {
+            cleanup = child; // do not try again
+            log.warn("vxcd or its temporary directory may remain if this JVM exits without closing Vert.x: "
+                    + e.getMessage());
+        }
+    }
+
+    private void stopCleanup() {
+        if (cleanup != null) {
+            try {
+                cleanup.destroyForcibly().waitFor(ManagedServer.STOP_MS_MAX, TimeUnit.MILLISECONDS);
+            } catch (InterruptedException e) {
+                // It has been killed; only the wait is cut short.
+            }
+            cleanup = null;
+        }
+    }
+
+    private void exited() {
+        int status = child.exitValue();
+        child = null;
+        endpoint = null;
+        stopCleanup();
+        if (status == STATUS_CONFIGURATION && portReused) {
+            portTaken = true; // or the configuration is invalid, which the next launch shows
+            return;
+        }
+        hidden = status == STATUS_DIRECTORY && !files.isRunning() && answers(files.endpoint());
+        if (hidden || status == STATUS_DIRECTORY && files.isRunning()) {
+            return; // another process was faster
+        }
+        if (nowMs() - launchMs >= STABLE_MS) {
+            pauseMs = PAUSE_MS_MIN;
+        }
+        IllegalStateException exit = new IllegalStateException(config.binary() + " exited with status " + status
+                + " (" + meaning(status) + ")" + (status > STATUS_SIGNAL_BASE && started ? "" : nodeLog.excerpt())
+                + (status == STATUS_DATA && config.bundled() != null ? "\nIf a newer release wrote " + files.data
+                        + ", upgrade this application's dependency, or set server.directory" : ""));
+        if (config.isMember() && status != STATUS_CONFIGURATION) {
+            markStarted();
+        }
+        if (config.isMember() && status == STATUS_DATA) {
+            givenUp = true;
+            log.error("this member is not restarted, and the application uses the others: " + exit.getMessage(), null);
+        } else {
+            failed(exit, !started || status == STATUS_CONFIGURATION || status == STATUS_DATA);
+        }
+    }
+
+    private void failed(IllegalStateException cause, boolean permanently) {
+        if (givenUp) {
+            return;
+        }
+        if (permanently) {
+            givenUp = true;
+            if (started) {
+                log.error("vxcd is not restarted until an application joins again: " + cause.getMessage(), null);
+            }
+            failure.complete(cause);
+            notifyAll();
+            return;
+        }
+        log.warn("restarting vxcd in " + pauseMs + " ms: " + cause.getMessage());
+        nextLaunchMs = nowMs() + pauseMs;
+        pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+    }
+
+    private void leave(Ownership share) throws IOException {
+        long endMs = nowMs() + ManagedServer.STOP_MS_MAX;
+        boolean watching = files.watchesOwners();
+        stopCleanup();
+        if (child != null && !watching) {
+            child.destroy(); // no other owner could stop it; they start their own instead
+            awaitChild(endMs);
+        }
+        while (watching && (child != null ? child.isAlive() : files.isRunning()) && nowMs() < endMs) {
+            if (share.leave()) {
+                return;
+            }
+            pause(POLL_MS_BUSY);
+        }
+        awaitChild(endMs);
+    }
+
+    private void awaitChild(long endMs) {
+        while (child != null && child.isAlive() && nowMs() < endMs) {
+            pause(POLL_MS_BUSY);
+        }
+        if (child != null) {
+            child.destroyForcibly();
+        }
+        child = null;
+    }
+
+    private void pause(long ms) {
+        try {
+            wait(ms);
+        } catch (InterruptedException e) {
+            // Only stop() ends this thread: the node must outlast a container that interrupts all threads.
+        }
+    }
+
+    private static boolean answers(Endpoint at) {
+        if (at == null) {
+            return false;
+        }
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(at.host, at.port), CONNECT_MS_MAX);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static String meaning(int status) {
+        switch (status) {
+            case 0:
+                return "stopped";
+            case STATUS_CONFIGURATION:
+                return "invalid configuration, or the port is in use";
+            case STATUS_DIRECTORY:
+                return "the data directory is locked, read-only or full";
+            case STATUS_DATA:
+                return "corrupt data, data of another node or cluster, or rejected by its cluster";
+            case STATUS_INTERNAL:
+                return "fsync failure or internal error";
+            default:
+                return status > STATUS_SIGNAL_BASE ? "signal " + (status - STATUS_SIGNAL_BASE)
+                        : "not a vxcd exit status";
+        }
+    }
+
+    private static long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+}
