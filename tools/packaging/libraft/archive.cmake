@@ -30,7 +30,9 @@ function(vxc_raft_mirrors result)
     if(NOT codename)
         return()
     endif()
-    execute_process(COMMAND apt-get indextargets --no-release-info --format "$(RELEASE) $(REPO_URI)" "Component: main"
+    # This reads apt's configuration only: it needs no package lists and writes no cache.
+    execute_process(COMMAND apt-get -o Dir::State::status=/dev/null -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache=
+            indextargets --no-release-info --format "$(RELEASE) $(REPO_URI)" "Component: main"
         OUTPUT_VARIABLE mirrors ERROR_QUIET)
     string(REPLACE "\n" ";" mirrors "${mirrors}")
     list(FILTER mirrors INCLUDE REGEX "^(${codename}|(old)*stable|testing|unstable|sid) ")
