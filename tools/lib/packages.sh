@@ -24,7 +24,7 @@ packages_image='umoci skopeo jq'
 
 # The Java modules. tools/up vertx and the java tier also put the static programs into a jar.
 packages_maven='maven default-jdk-headless procps'
-packages_java="$packages_maven $packages_static unzip"
+packages_java="$packages_maven $packages_static"
 
 # The test tiers. Each also gets the groups build and default.
 packages_default='libcmocka-dev bats jq python3 openssl'
@@ -32,12 +32,14 @@ packages_lint="clang clang-format clang-tidy shellcheck python3-venv golang-go $
 packages_sanitizers=''
 packages_extended='golang-go curl strace less shellcheck zsh fish'
 packages_system="golang-go curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs g++ make mandoc systemd
-    qemu-user-static bubblewrap docker-compose python3-yaml $packages_java $packages_image"
+    strace qemu-user-static bubblewrap docker-compose python3-yaml $packages_java $packages_image"
 # Earlier releases link libraries that the current source does not.
 packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_maven
     libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
 packages_packaging="git g++ make prometheus chromium debhelper lintian mandoc mmdebstrap mount systemd
-    systemd-container python3-venv python3-yaml gradle $packages_extended $packages_java $packages_image"
+    systemd-container python3-venv python3-yaml $packages_extended $packages_java $packages_image"
+# Debian 13 has no gcc 11, so source_build.sh needs Debian 12.
+! grep -qsx VERSION_CODENAME=bookworm /etc/os-release || packages_packaging="$packages_packaging gcc-11"
 # Third-party Node.js packages include npm and conflict with Debian's.
 command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"
 packages_soak="clang clang-tidy libclang-rt-dev e2fsprogs $packages_compatibility"

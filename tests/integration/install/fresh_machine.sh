@@ -37,11 +37,18 @@ if [ "$user" != root ]; then
 fi
 chroot "$system" chown -R "$user:" /srv
 
+apt_sources() {
+    find "$system/etc/apt" -type f \( -path '*/sources.list*' -o -path '*/preferences*' \) -exec sha256sum {} + | sort
+}
+
+sources_before=$(apt_sources)
 passes './tools/up' './tools/up'
+check 'libraft was built from source' grep -q 'libraft: building from' "$system/srv/build/release-configure.log"
 passes 'cmake --install after ./tools/up' \
     'cmake --install build/release --prefix /tmp/prefix && /tmp/prefix/bin/vxcd --version'
 passes './tools/test' './tools/test'
 check 'its last line counts the tests' grep -qxE '[1-9][0-9]+ passed, 0 failed' <(tail -n 1 "$work/output")
+equal "apt's sources and preferences are unchanged" "$sources_before" "$(apt_sources)"
 passes 'the packages of other tiers were not installed' \
     '! which git java go clang chromium prometheus systemctl | grep .'
 finish

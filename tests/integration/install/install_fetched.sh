@@ -15,7 +15,7 @@ git -C "$work/origin" -c user.name=test -c user.email=test@localhost commit -q -
 cp "$repository/tests/integration/install/install_program.c" "$work/user/program.c"
 cp "$repository/tests/integration/install/install_program.c" "$work/user/program.cpp"
 cat >"$work/user/CMakeLists.txt" <<END
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 project(user LANGUAGES CXX)
 include(FetchContent)
 FetchContent_Declare(vxc GIT_REPOSITORY file://$work/origin GIT_TAG main)
@@ -52,10 +52,12 @@ check 'there is no target of the node' test ! -e "$work/client/with_vxc"
 equal 'no library but the own one and those of checksums and TLS' 'libcrypto libdeflate libssl libvxc-client' \
     "$(ldd "$work/client/with_client" | grep -oE 'lib(vxc[a-z-]*|lmdb|uv|crypto|lz4|z|uring|xxhash|deflate|ssl)\b' |
         sort -u | xargs)"
+check 'libraft was not looked for' test -z "$(grep RAFT "$work/client/CMakeCache.txt")"
 
-cmake -S "$work/user" -B "$work/all" "${options[@]}" >"$work/configure.log" 2>&1 ||
+cmake -S "$work/user" -B "$work/all" -DVXC_SYSTEM_RAFT=OFF "${options[@]}" >"$work/configure.log" 2>&1 ||
     not_ok 'with the node: configured' "$(tail -n 5 "$work/configure.log")"
 equal 'nothing of ours reaches the including project' '-- leaked: []' "$(grep 'leaked' "$work/configure.log")"
+check 'libraft is built from source' grep -q 'libraft: building from' "$work/configure.log"
 check 'with the node: built' cmake --build "$work/all" -j 2
 works 'C++ with vxc::vxc' "$work/all/with_vxc"
 works 'C++ with vxc::vxc_static' "$work/all/with_vxc_static"
@@ -66,7 +68,7 @@ check 'neither programs nor tests were built' test -z "$(find "$work/all" -name 
 mkdir "$work/external"
 
 cat >"$work/external/CMakeLists.txt" <<END
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 project(external LANGUAGES CXX)
 include(ExternalProject)
 ExternalProject_Add(vxc GIT_REPOSITORY file://$work/origin GIT_TAG main
@@ -77,7 +79,7 @@ END
 mkdir "$work/user-installed"
 cp "$work/user/program.cpp" "$work/user-installed"
 cat >"$work/user-installed/CMakeLists.txt" <<END
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 project(user LANGUAGES CXX)
 find_package(vxc REQUIRED)
 foreach(library vxc vxc_static)
@@ -90,6 +92,6 @@ check 'by ExternalProject: built' env CMAKE_BUILD_PARALLEL_LEVEL=2 cmake --build
 works 'ExternalProject, vxc::vxc' "$work/user-built/with_vxc"
 works 'ExternalProject, vxc::vxc_static' "$work/user-built/with_vxc_static"
 check "the command line's libraries were not asked for" \
-    eval "! grep -rqi 'jansson\|smartcols\|microhttpd\|cmocka' '$work/external-built'/vxc-prefix/src/vxc-build/CMakeCache.txt"
+    eval "! grep -rqi 'jansson\|libedit\|libevent\|cmocka' '$work/external-built'/vxc-prefix/src/vxc-build/CMakeCache.txt"
 node_stop
 finish

@@ -1,0 +1,188 @@
+#!/bin/bash
+# Where the build gets libraft, and what tools/up does about missing packages on each system. The source archive is
+# the checkout's copy. Everything else runs in private namespaces, against a Debian mirror on loopback.
+if [ "${RAFT_SOURCE_INSIDE:-}" != yes ]; then
+    top=$(dirname "$0")/../../..
+    cmake -S "$top/tools/packaging/libraft" -B "$top/build/libraft" -DVXC_SYSTEM_RAFT=OFF >/dev/null || exit
+    RAFT_SOURCE_INSIDE=yes exec unshare --net --mount "$0" "$@"
+fi
+# shellcheck source=../../lib/node.sh
+. "$(dirname "$0")/../../lib/node.sh"
+unset VXC_RAFT_SOURCE "${!PKG_CONFIG_@}" {http,no,all}_proxy {HTTP,HTTPS,NO,ALL}_PROXY
+
+name=raft_0.22.1.orig.tar.gz
+# The directories above $work may be closed to an ordinary user.
+home=/var/local checkout=/var/local/checkout pool=$work/mirror/pool/main/r/raft
+mkdir -p "$work/home/checkout" "$pool" "$work/apt/sources.list.d" "$work/apt/apt.conf.d" "$work/dpkg"
+cp -r "$repository/tools" "$work/home/checkout"
+cp "$repository/build/downloads/$name" "$pool"
+cp "$pool/$name" "$work/home/good.tar.gz"
+{ cat "$pool/$name" && echo; } >"$work/home/bad.tar.gz"
+cp "$work/home/bad.tar.gz" "$work/mirror"
+chown -R nobody: "$work/home"
+
+mirror=http://127.0.0.1:8000
+export https_proxy=$mirror # it refuses every request for upstream
+echo "deb [trusted=yes] $mirror bookworm main" >"$work/apt/sources.list"
+echo "Dir::State::status \"$work/dpkg/status\";" >"$work/apt/apt.conf.d/status"
+packages=$work/mirror/dists/bookworm/main/binary-$(dpkg --print-architecture)
+mkdir -p "$packages"
+touch "$packages/Packages" "$work/dpkg/status" "$work/os-release"
+{
+    ip link set lo up && mount --bind "$work/home" "$home" && mount --bind "$work/apt" /etc/apt &&
+        mount -t tmpfs -o mode=755 tmpfs /var/lib/apt && mount -t tmpfs -o mode=755 tmpfs /var/cache/apt &&
+        mount --bind "$work/os-release" /etc/os-release
+} || give_up 'private namespaces' 'this test needs root'
+apt_configuration() {
+    (cd /etc/apt && find . -type f -exec sha256sum {} + | sort)
+}
+apt_before=$(apt_configuration)
+
+python3 -u -m http.server --bind 127.0.0.1 --directory "$work/mirror" 8000 >"$work/mirror.log" 2>&1 &
+at_exit "kill $!"
+wait_until "$hang_seconds" grep -q Serving "$work/mirror.log" || give_up 'the mirror starts'
+
+# system_is ID [ID_LIKE]
+system_is() {
+    printf 'ID=%s\nID_LIKE="%s"\nVERSION_CODENAME=bookworm\n' "$1" "${2:-}" >"$work/os-release"
+}
+
+as_user() {
+    setpriv --reuid nobody --regid nogroup --clear-groups env --chdir="$home" HOME="$home" TMPDIR="$home" "$@"
+}
+
+# configure DIRECTORY [OPTION…]
+configure() {
+    as_user cmake -G Ninja -S "$checkout/tools/packaging/libraft" -B "$@"
+}
+
+# ends NAME STATUS TEXT COMMAND…: the command exits with STATUS and prints TEXT.
+ends() {
+    local status=0
+    "${@:4}" >"$work/output" 2>&1 || status=$?
+    if [ "$status" -eq "$2" ] && grep -qF -- "$3" "$work/output"; then
+        ok "$1"
+    else
+        not_ok "$1" "expected status $2 and: $3" "got status $status and:" "$(cat "$work/output")"
+    fi
+}
+
+downloads() {
+    grep -c "GET /pool/.*$name.* 200" "$work/mirror.log"
+}
+
+# ---- the system's library ----
+
+# system_raft RELEASE: pkg-config finds a libraft 0.22.RELEASE, and no other.
+system_raft() {
+    mkdir -p "$home/raft"
+    printf 'libdir=%s\nincludedir=%s\nName: raft\nDescription: raft\nVersion: 0.22.%s\n' \
+        "$home/raft" "$home/raft" "$1" >"$home/raft/raft.pc"
+    printf '#define RAFT_VERSION_%s\n' 'MAJOR 0' 'MINOR 22' "RELEASE $1" >"$home/raft/raft.h"
+    touch "$home/raft/libraft.a"
+    export PKG_CONFIG_LIBDIR=$home/raft
+}
+
+system_is debian
+system_raft 1
+ends "the system's 0.22.1 is used" 0 "libraft: using $home/raft/libraft.a" configure "$checkout/build/first"
+equal 'and nothing is downloaded' 0 "$(downloads)"
+ends 'VXC_RAFT_SOURCE takes precedence over it' 0 'libraft: building from' \
+    configure "$home/file" -DVXC_RAFT_SOURCE="$home/good.tar.gz"
+check 'a build outside the checkout does not write to it' test ! -e "$checkout/build/downloads"
+for release in 0 10; do
+    system_raft $release
+    ends "the system's 0.22.$release is not used" 0 'libraft: building from' configure "$checkout/build/first"
+done
+system_raft 1
+rm "$home/raft/libraft.a"
+ends 'nor is a 0.22.1 without a static library' 0 'libraft: building from' \
+    configure "$checkout/build/second" -DCMAKE_BUILD_TYPE=Debug
+
+# ---- the source archive ----
+
+equal "an ordinary user downloads it from apt's mirror, once for all build directories" 1 "$(downloads)"
+check 'it compiles' as_user cmake --build "$checkout/build/second" -j 2
+nm "$checkout/build/second/libraft.a" >"$work/symbols"
+check 'the library has the engine' grep -q 'T raft_step$' "$work/symbols"
+equal "and, like Debian's, no assertions, even in a debug build" 0 "$(grep -c __assert_fail "$work/symbols")"
+
+truncate -s 1000 "$checkout/build/downloads/$name"
+check 'a corrupt download is replaced' configure "$checkout/build/second"
+check 'with the original' cmp "$pool/$name" "$checkout/build/downloads/$name"
+
+ends 'a file with a wrong hash is refused' 1 'wrong SHA-256' \
+    configure "$home/file" -DVXC_RAFT_SOURCE="$home/bad.tar.gz"
+check 'the error has the actual hash' grep -q "$(sha256sum <"$home/bad.tar.gz" | cut -c 1-64)" "$work/output"
+ends 'a missing file is named' 1 "$home/absent" configure "$home/file" -DVXC_RAFT_SOURCE="$home/absent"
+VXC_RAFT_SOURCE=$mirror/bad.tar.gz ends 'a URL with a wrong hash is refused' 1 'wrong SHA-256' configure "$home/url"
+equal 'and nothing is unpacked' '' "$(find "$home/url" -name '*.h')"
+ends 'the right URL then works' 0 'libraft: building from' \
+    configure "$home/url" -DVXC_RAFT_SOURCE="$mirror/pool/main/r/raft/$name"
+
+# Debian's cloud images list their mirrors in a file.
+echo "$mirror" >"$home/mirrors"
+echo "deb mirror+file:$home/mirrors bookworm main" >"$home/sources.list"
+echo "Dir::Etc::sourcelist \"$home/sources.list\";" >"$home/apt.conf"
+APT_CONFIG=$home/apt.conf ends 'a list of mirrors works' 0 'downloading mirror+file:' configure "$home/listed"
+
+cp "$home/bad.tar.gz" "$pool/$name"
+ends "a mirror's file with a wrong hash is refused" 1 'wrong SHA-256' configure "$home/mirror"
+rm "$pool/$name"
+ends 'if the mirror lacks the file, the error says so' 1 ' 404 ' configure "$home/mirror"
+check 'and gives the remedy' grep -q 'Set VXC_RAFT_SOURCE' "$work/output"
+
+system_is ubuntu debian
+ends 'other systems download from upstream' 1 /cowsql/raft/archive/refs/tags/v0.22.1.tar.gz \
+    configure "$home/mirror"
+unset PKG_CONFIG_LIBDIR
+
+# ---- missing packages ----
+
+up() {
+    "$checkout/tools/up" --build-only
+}
+
+# dpkg knows no package here, and the mirror has none to install.
+for system in debian 'ubuntu debian' 'linuxmint ubuntu'; do
+    system_is "${system% *}" "${system#* }"
+    DPKG_ADMINDIR=$work/dpkg ends "${system% *}: apt is asked for the packages" 2 \
+        'Unable to locate package liblmdb-dev' up
+done
+equal "apt's configuration is unchanged" "$apt_before" "$(apt_configuration)"
+
+mkdir "$work/modules"
+for directory in $(pkg-config --variable pc_path pkg-config | tr : ' '); do
+    [ ! -d "$directory" ] || find "$directory" -name '*.pc' ! -name liblz4.pc ! -name jansson.pc \
+        -exec cp -t "$work/modules" {} +
+done
+while IFS='|' read -r id like advice; do
+    system_is "$id" "$like"
+    PKG_CONFIG_LIBDIR=$work/modules ends "$id: the missing packages are named" 2 "$advice" up
+    # This copy has no CMakePresets.json, which is where a build that was not refused stops.
+    ends "$id: with all packages, the build starts" 1 'cmake --preset release' up
+done <<'END'
+fedora||dnf install lz4-devel jansson-devel
+rocky|rhel centos fedora|CRB and EPEL
+manjaro|arch|pacman -S --needed lz4 jansson
+opensuse-tumbleweed|opensuse suse|zypper install liblz4-devel libjansson-devel
+gentoo||modules: liblz4 jansson.
+END
+
+system_is alpine
+ends 'Alpine is pointed to the static programs' 2 'use the static programs' up
+
+system_is debian
+mkdir "$work/bin"
+while read -r kernel advice; do
+    printf '#!/bin/sh\necho %s\n' "$kernel" >"$work/bin/uname"
+    chmod +x "$work/bin/uname"
+    for command in up test; do
+        PATH=$work/bin:$PATH ends "$kernel: tools/$command says what to use" 2 "$advice" \
+            "$checkout/tools/$command" --no-install
+    done
+done <<'END'
+Darwin container image
+MINGW64_NT-10.0 WSL 2
+END
+finish
