@@ -28,6 +28,16 @@ has() {
     [ ! -e new.token ] && [ ! -e new.token.part ]
 }
 
+@test "set --create creates a missing user and changes an existing one" {
+    exits 0 vxc user set declared --create --grant read:app --token-out declared.token
+    has declared grants read:app
+    exits 0 vxc user set declared --create --grant write:app
+    has declared grants write:app
+    has declared tokens 1
+    exits 2 vxc user set declared --create --add-grant monitor
+    says 'list all grants with --grant'
+}
+
 @test "set changes what is given" {
     exits 0 vxc user add app --grant write:app --certificate app.example --token-file app.token
     first=$(cat app.token)

@@ -86,6 +86,7 @@ enum vxc_exit {
     X(TOKEN_FILE, "token-file", 0, "FILE", true, "authenticate with the token in FILE")            \
     X(TOKEN_OUT, "token-out", 0, "FILE", false, "issue a token and write it to FILE")              \
     X(REVOKE, "revoke", 0, NULL, false, "revoke all of the user's earlier tokens")                 \
+    X(CREATE, "create", 0, NULL, false, "create the user if it does not exist")                    \
     X(INFO, "info", 0, "TEXT", false, "info that other application nodes can read")                \
     X(OP, "op", 0, "NAME", false, "map-put, map-get, counter-add, lock, mixed or ping")            \
     X(CONNECTIONS, "connections", 0, "N", false, "number of connections; default 1")               \

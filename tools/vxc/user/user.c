@@ -119,7 +119,7 @@ const struct vxc_cli_command vxc_user_commands[] = {
      .arguments = "NAME",
      .help = "change a user's grants or credentials",
      .details = "Changes only what the options specify. The four newest tokens of a user are "
-                "valid. Exits 1 if the user does not exist.\n"
+                "valid. Exits 1 if the user does not exist, unless --create is given.\n"
                 "A GRANT is read:NAMESPACE, write:NAMESPACE, admin:NAMESPACE, "
                 "read:NAMESPACE/PREFIX, write:NAMESPACE/PREFIX, monitor or operator.",
      .example = "vxc user set shop-app --add-grant read:stock\n"
@@ -131,7 +131,8 @@ const struct vxc_cli_command vxc_user_commands[] = {
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(GRANT) | VXC_OPTION_BIT(ADD_GRANT) | VXC_OPTION_BIT(REMOVE_GRANT) |
-                VXC_OPTION_BIT(CERTIFICATE) | VXC_OPTION_BIT(TOKEN_OUT) | VXC_OPTION_BIT(REVOKE),
+                VXC_OPTION_BIT(CERTIFICATE) | VXC_OPTION_BIT(TOKEN_OUT) | VXC_OPTION_BIT(REVOKE) |
+                VXC_OPTION_BIT(CREATE),
      .run = vxc_run_user_set},
     {.name = "remove",
      .arguments = "NAME",

@@ -211,6 +211,11 @@ static int read_options(struct change *c)
                             "--grant replaces all grants and cannot be combined with --add-grant "
                             "or --remove-grant");
     }
+    if (rv == 0 && is_edit(c) && vxc_cli_has(cli, VXC_OPTION_CREATE)) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "--create cannot be combined with --add-grant or --remove-grant; "
+                            "list all grants with --grant");
+    }
     return rv != 0 || output == NULL ? rv : read_output(c, output);
 }
 
@@ -365,6 +370,9 @@ static int connect_and_check(struct change *c)
     if (is_edit(c)) {
         return rv != 0 ? fail_request(c, rv) : check_edit(c);
     }
+    if (rv == VXC_ENOTFOUND && (c->flags & VXC_USER_KNOWN) == 0) {
+        return 0;
+    }
     /* The change itself is to be denied, so that the audit log names the user concerned. */
     return rv == 0 || rv == VXC_EDENIED ? 0 : fail_request(c, rv);
 }
@@ -477,7 +485,7 @@ int vxc_run_user_set(struct vxc_cli *cli)
 {
     const uint64_t of_grants =
         VXC_OPTION_BIT(GRANT) | VXC_OPTION_BIT(ADD_GRANT) | VXC_OPTION_BIT(REMOVE_GRANT);
-    uint32_t flags = VXC_USER_KNOWN;
+    uint32_t flags = vxc_cli_has(cli, VXC_OPTION_CREATE) ? 0 : VXC_USER_KNOWN;
 
     flags |= (cli->given & of_grants) != 0 ? 0 : VXC_USER_KEEP_GRANTS;
     flags |= vxc_cli_has(cli, VXC_OPTION_CERTIFICATE) ? 0 : VXC_USER_KEEP_CERTIFICATES;
