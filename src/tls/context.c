@@ -10,7 +10,7 @@
 #include <time.h>
 
 static const char *const names[VXC_TLS_FILES] = {"ca.crt", "tls.crt", "tls.key"};
-enum { CA = VXC_TLS_FILE_CA, OWN = VXC_TLS_FILE_CERTIFICATE, KEY = VXC_TLS_FILE_KEY };
+enum { CA, OWN, KEY };
 
 /* Whoever can write the key can be this side. Who can read it can, too, but containers often mount
  * it so: that is told, not refused. */
@@ -26,9 +26,9 @@ static int check_mode(const struct vxc_tls_context *context, struct vxc_error *e
 static int read_file(struct vxc_tls_context *context, int file, EVP_PKEY **key,
                      struct vxc_error *err)
 {
-    int rv = vxc_tls_read_file(context->dir, names[file], &context->pem[file], &context->seen[file],
-                               err);
-    const struct vxc_slice text = vxc_buffer_slice(&context->pem[file]);
+    struct vxc_buffer pem = {0};
+    int rv = vxc_tls_read_file(context->dir, names[file], &pem, &context->seen[file], err);
+    const struct vxc_slice text = vxc_buffer_slice(&pem);
 
     if (rv == 0 && file == KEY) {
         rv = check_mode(context, err);
@@ -37,9 +37,7 @@ static int read_file(struct vxc_tls_context *context, int file, EVP_PKEY **key,
         rv = vxc_tls_read_certificates(context->dir, names[file], text,
                                        file == CA ? &context->ca : &context->own, err);
     }
-    if (context->side == VXC_TLS_CLIENT) {
-        vxc_tls_wipe(&context->pem[file]);
-    }
+    vxc_tls_wipe(&pem);
     return rv;
 }
 
@@ -175,7 +173,7 @@ static void find_expiry(struct vxc_tls_context *context)
 static bool set_up(SSL_CTX *ssl)
 {
     X509_VERIFY_PARAM *rules = SSL_CTX_get0_param(ssl);
-    char groups[] = "X25519:P-256"; /* the macro that takes them drops a const */
+    char groups[] = VXC_TLS_GROUPS; /* the macro that takes them drops a const */
 
     (void)SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
     (void)SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
@@ -184,8 +182,7 @@ static bool set_up(SSL_CTX *ssl)
     return SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION) == 1 &&
            SSL_CTX_set_max_proto_version(ssl, TLS1_3_VERSION) == 1 &&
            SSL_CTX_set1_groups_list(ssl, groups) == 1 &&
-           SSL_CTX_set_ciphersuites(ssl, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:"
-                                         "TLS_CHACHA20_POLY1305_SHA256") == 1 &&
+           SSL_CTX_set_ciphersuites(ssl, VXC_TLS_CIPHERS) == 1 &&
            SSL_CTX_set_num_tickets(ssl, 0) == 1 &&
            X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
            X509_VERIFY_PARAM_set_purpose(rules, X509_PURPOSE_ANY) == 1;
@@ -245,9 +242,6 @@ void vxc_tls_context_free(struct vxc_tls_context *context)
         vxc_tls_chain_deinit(&context->chain);
         sk_X509_pop_free(context->ca, X509_free);
         sk_X509_pop_free(context->own, X509_free);
-        for (int file = 0; file < VXC_TLS_FILES; file++) {
-            vxc_tls_wipe(&context->pem[file]);
-        }
         vxc_free(context->dir);
         vxc_free(context->absolute_dir);
         vxc_free(context);
@@ -292,9 +286,4 @@ const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context
 int64_t vxc_tls_context_until_s(const struct vxc_tls_context *context)
 {
     return context->expiry.until_s;
-}
-
-struct vxc_slice vxc_tls_context_pem(const struct vxc_tls_context *context, enum vxc_tls_file file)
-{
-    return vxc_buffer_slice(&context->pem[file]);
 }

@@ -29,8 +29,6 @@ struct vxc_tls_context;
 
 enum vxc_tls_side { VXC_TLS_SERVER, VXC_TLS_CLIENT };
 
-enum vxc_tls_file { VXC_TLS_FILE_CA, VXC_TLS_FILE_CERTIFICATE, VXC_TLS_FILE_KEY, VXC_TLS_FILES };
-
 /* The certificate whose expiry is the first to make new connections fail. */
 struct vxc_tls_expiry {
     int64_t until_s; /* since 1970 */
@@ -78,8 +76,5 @@ int vxc_tls_context_check(const struct vxc_tls_context *context, struct vxc_erro
  * Borrowed from the context. */
 const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context *context);
 int64_t vxc_tls_context_until_s(const struct vxc_tls_context *context); /* its date alone */
-/* The normalised text of a server's file as it was checked, for another TLS library. Borrowed from
- * the context, and followed by a NUL. */
-struct vxc_slice vxc_tls_context_pem(const struct vxc_tls_context *context, enum vxc_tls_file file);
 
 #endif

@@ -15,6 +15,9 @@
 #define VXC_TLS_HOST_FLAGS                                                                         \
     (X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS)
 
+#define VXC_TLS_GROUPS  "X25519:P-256"
+#define VXC_TLS_CIPHERS "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
+
 /* ---- chain.c ---- */
 
 struct vxc_tls_chain {
@@ -43,13 +46,14 @@ bool vxc_tls_is_for_servers(X509 *certificate);
 
 /* ---- context.c ---- */
 
+enum { VXC_TLS_FILES = 3 }; /* ca.crt, tls.crt, tls.key */
+
 struct vxc_tls_context {
     SSL_CTX *ssl;
     enum vxc_tls_side side;
-    char *dir;                            /* as given, for messages */
-    char *absolute_dir;                   /* for later checks of the files */
-    struct stat seen[VXC_TLS_FILES];      /* the files as they were read; st_ino 0 = not there */
-    struct vxc_buffer pem[VXC_TLS_FILES]; /* their text; only a server keeps it */
+    char *dir;                       /* as given, for messages */
+    char *absolute_dir;              /* for later checks of the files */
+    struct stat seen[VXC_TLS_FILES]; /* the files as they were read; st_ino 0 = not there */
     STACK_OF(X509) * ca;
     STACK_OF(X509) * own; /* all of tls.crt; NULL = there is none */
     struct vxc_tls_chain chain;

@@ -1,10 +1,13 @@
-pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
-pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls) # what libmicrohttpd speaks TLS by
+pkg_check_modules(EVENT REQUIRED IMPORTED_TARGET
+    libevent_extra>=2.1.12 libevent_openssl libevent_core)
+# libevent_openssl.pc requires "libevent", which is a second copy of the other two.
+list(FILTER EVENT_LINK_LIBRARIES EXCLUDE REGEX "/libevent\\.[^/]*$")
+set_property(TARGET PkgConfig::EVENT PROPERTY INTERFACE_LINK_LIBRARIES ${EVENT_LINK_LIBRARIES})
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 vxc_layer(admin
-    SOURCES admin/access.c admin/admin.c admin/credentials.c admin/https.c admin/listen.c
-        admin/page.c admin/visitors.c
-    LINK vxc_node PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::JANSSON)
+    SOURCES admin/access.c admin/admin.c admin/connection.c admin/credentials.c admin/https.c
+        admin/listen.c admin/page.c admin/request.c admin/server.c admin/visitors.c
+    LINK vxc_node PkgConfig::EVENT PkgConfig::JANSSON)
 vxc_program(vxcd SOURCES main.c notify.c owner.c reload.c signals.c surroundings.c
     LINK vxc_node vxc_admin)
 

@@ -2,14 +2,12 @@
 #include "folder.h"
 #include "pair.h"
 
-#include "tls/shown.h"
+#include "tls/external.h"
 
-#include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <time.h>
-
-enum { CHAIN_MAX = 4 };
 
 static char root[192];
 
@@ -97,37 +95,32 @@ static void run_server(const struct row *row)
     vxc_tls_context_free(server);
 }
 
-/* As the admin port does it, with the DER certificates that another library has received. */
-static void look_at_client(const struct row *row, const struct vxc_tls_context *server,
-                           struct vxc_tls_shown *shown)
+/* As the admin port does it, where another library moves the bytes. */
+static void verify_externally(const struct row *row, const struct vxc_tls_context *server,
+                              struct vxc_tls_shown *shown)
 {
-    struct vxc_tls_context *files = NULL;
-    unsigned char *der[CHAIN_MAX];
-    struct vxc_slice chain[CHAIN_MAX];
-    struct vxc_slice text;
-    size_t count = 0;
-    char path[512];
-    long size;
-    BIO *bio;
+    struct vxc_tls_context *client = must_open(row, VXC_TLS_CLIENT);
+    SSL *ssl = vxc_tls_external_create(server);
+    struct pair p = {0};
+    uint8_t bytes[16384];
+    int size;
 
-    (void)snprintf(path, sizeof path, "%s/%s/client", root, row->id);
-    if (vxc_tls_context_create(path, VXC_TLS_SERVER, &files, NULL) != 0) {
-        return; /* only a server's context has the normalised text */
+    assert_int_equal(vxc_tls_stream_create(client, VXC_TLS_NODE_NAME, &p.client, NULL), 0);
+    SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+    for (unsigned i = 0; i < VXC_TLS_HANDSHAKE_STEPS_MAX && !SSL_is_init_finished(ssl); i++) {
+        (void)pair_step(p.client, &p.down, &p.up);
+        assert_int_equal(BIO_write(SSL_get_rbio(ssl), p.up.data, (int)p.up.size), p.up.size);
+        vxc_buffer_clear(&p.up);
+        (void)SSL_accept(ssl);
+        while ((size = BIO_read(SSL_get_wbio(ssl), bytes, sizeof bytes)) > 0) {
+            assert_int_equal(vxc_buffer_append(&p.down, bytes, (size_t)size), 0);
+        }
     }
-    text = vxc_tls_context_pem(files, VXC_TLS_FILE_CERTIFICATE);
-    bio = BIO_new_mem_buf(text.data, (int)text.size);
-    while (count < CHAIN_MAX &&
-           PEM_bytes_read_bio(&der[count], &size, NULL, PEM_STRING_X509, bio, NULL, NULL) == 1) {
-        chain[count] = vxc_slice(der[count], (size_t)size);
-        count++;
-    }
-    assert_true(count > 0);
-    vxc_tls_look_at(server, chain, count, shown);
-    while (count > 0) {
-        OPENSSL_free(der[--count]);
-    }
-    BIO_free(bio);
-    vxc_tls_context_free(files);
+    assert_true(SSL_is_init_finished(ssl));
+    assert_true(vxc_tls_external_verify(server, ssl, shown));
+    SSL_free(ssl);
+    free_pair(&p);
+    vxc_tls_context_free(client);
 }
 
 static void run_client(const struct row *row)
@@ -142,15 +135,12 @@ static void run_client(const struct row *row)
     assert_int_equal(p.server_says, 0);
     vxc_tls_stream_names(p.server, names, sizeof names);
     expect(row, problem[0] == '\0' && strcmp(names, row->name) == 0 ? "accept" : "reject", problem);
-    look_at_client(row, server, &shown);
-    if (strcmp(row->id, "client-client-usage") != 0) { /* which is no server's certificate */
-        expect(row,
-               shown.problem[0] == '\0' && strcmp(shown.names, row->name) == 0 ? "accept"
-                                                                               : "reject",
-               shown.problem);
-        assert_true(vxc_tls_stream_key(p.server, key));
-        assert_string_equal(shown.key, key);
-    }
+    verify_externally(row, server, &shown);
+    expect(row,
+           shown.problem[0] == '\0' && strcmp(shown.names, row->name) == 0 ? "accept" : "reject",
+           shown.problem);
+    assert_true(vxc_tls_stream_key(p.server, key));
+    assert_string_equal(shown.key, key);
     free_pair(&p);
     vxc_tls_context_free(server);
 }

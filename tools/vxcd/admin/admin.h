@@ -16,11 +16,6 @@
 #include "vxc/error.h"
 #include "vxc/node.h"
 
-enum {
-    ADMIN_IDLE_S = 10,         /* a connection that says nothing for so long is closed */
-    ADMIN_REQUEST_SIZE = 16384 /* bytes of a request, headers included */
-};
-
 struct admin;
 
 /* Serves where --admin says: clear text on loopback, elsewhere TLS with the files of --tls, for

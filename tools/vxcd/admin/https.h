@@ -5,9 +5,7 @@
 
 #include "base/error.h"
 #include "gateway/gateway.h"
-#include "tls/shown.h"
-
-#include <microhttpd.h>
+#include "tls/external.h"
 
 struct https;
 
@@ -16,19 +14,19 @@ struct https_peer {
     struct vxc_tls_shown shown;
 };
 
-/* VXC_EINVAL, VXC_ENOMEM: the directory cannot be used, and why. There is one in a process. */
+/* VXC_EINVAL, VXC_ENOMEM: the directory cannot be used, and why. */
 int https_create(const char *dir, struct https **https, struct vxc_error *err);
-void https_free(struct https *https); /* after the daemon; NULL is fine */
+void https_free(struct https *https); /* after the server; NULL is fine */
 
-/* Reads the files if they have changed, as each handshake does. Whether files are accepted depends
+/* Reads the files if they have changed, as each new connection does. Whether files are accepted depends
  * on those in use, so a port without visitors must not skip a step that the node takes. Any thread
  * may call. */
 void https_reload(void *https);
 
-/* What MHD_start_daemon() needs beside MHD_USE_TLS, for MHD_OPTION_ARRAY. */
-struct MHD_OptionItem *https_options(struct https *https);
+/* The TLS state for a new connection (tls/external.h). NULL: out of memory. */
+struct ssl_st *https_accept(struct https *https);
 
 /* Verifies the client's certificate against the current authorities. False: it has sent none. */
-bool https_peer(struct https *https, struct MHD_Connection *connection, struct https_peer *peer);
+bool https_peer(struct https *https, const struct ssl_st *ssl, struct https_peer *peer);
 
 #endif

@@ -9,21 +9,16 @@
 
 struct visitor {
     struct visitor *before, *after;
-    int socket;
+    void *connection; /* borrowed */
     char host[INET6_ADDRSTRLEN];
     char address[VXC_CONNECTION_ADDRESS_SIZE];
-    bool is_listed;
     bool is_authenticated;
 };
 
 static void strike(struct visitors *all, struct visitor *v)
 {
-    if (!v->is_listed) {
-        return;
-    }
     *(v->before == NULL ? &all->oldest : &v->before->after) = v->after;
     *(v->after == NULL ? &all->newest : &v->after->before) = v->before;
-    v->is_listed = false;
     all->count--;
 }
 
@@ -32,7 +27,6 @@ static void enlist(struct visitors *all, struct visitor *v)
     v->before = all->newest;
     *(v->before == NULL ? &all->oldest : &v->before->after) = v;
     all->newest = v;
-    v->is_listed = true;
     all->count++;
 }
 
@@ -80,23 +74,22 @@ static void name_peer(struct visitor *v, const struct sockaddr *peer)
     }
 }
 
-struct visitor *visitors_add(struct visitors *all, int socket, const struct sockaddr *peer)
+struct visitor *visitors_add(struct visitors *all, void *connection, const struct sockaddr *peer)
 {
     struct visitor *v = vxc_calloc(1, sizeof *v);
 
     if (v == NULL) {
         return NULL;
     }
-    v->socket = socket;
+    v->connection = connection;
     name_peer(v, peer);
     enlist(all, v);
-    if (all->count > VISITORS_MAX) {
-        struct visitor *victim = choose_victim(all);
-
-        strike(all, victim);
-        (void)shutdown(victim->socket, SHUT_RDWR); /* the HTTP server notices, and closes it */
-    }
     return v;
+}
+
+void *visitors_surplus(const struct visitors *all)
+{
+    return all->count > VISITORS_MAX ? choose_victim(all)->connection : NULL;
 }
 
 void visitors_remove(struct visitors *all, struct visitor *v)

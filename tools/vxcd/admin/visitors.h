@@ -8,10 +8,7 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
-enum {
-    VISITORS_MAX = 128,   /* some scrapers and some open pages, each with six connections */
-    VISITORS_LEAVING = 32 /* more places, for those who were told to leave and have not yet */
-};
+enum { VISITORS_MAX = 128 }; /* some scrapers and some open pages, each with six connections */
 
 struct visitor;
 
@@ -20,8 +17,10 @@ struct visitors {
     unsigned count;
 };
 
-/* Lists a new connection, and may shut another one down. NULL: out of memory. */
-struct visitor *visitors_add(struct visitors *all, int socket, const struct sockaddr *peer);
+/* Lists a new connection. NULL: out of memory. */
+struct visitor *visitors_add(struct visitors *all, void *connection, const struct sockaddr *peer);
+/* The connection to close because there are too many; NULL = none. */
+void *visitors_surplus(const struct visitors *all);
 /* Its socket is closed. NULL is fine. */
 void visitors_remove(struct visitors *all, struct visitor *visitor);
 

@@ -1,0 +1,307 @@
+#include "connection.h"
+
+#include "base/check.h"
+#include "base/memory.h"
+
+#include <event2/buffer.h>
+#include <event2/bufferevent.h>
+#include <event2/bufferevent_ssl.h>
+#include <event2/event.h>
+#include <event2/http.h>
+#include <event2/listener.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+enum {
+    /* bytes: libevent parses more than is served, so that the client gets our explanation */
+    HEADERS_SIZE_MAX = 2 * REQUEST_SIZE_MAX,
+    /* bytes of a request and of what was read ahead; libevent does not limit chunk size lines */
+    INPUT_SIZE_MAX = 4 * REQUEST_SIZE_MAX,
+    /* parser reads per request, two per line: even an empty header takes 100 bytes of memory */
+    INPUT_PIECES_MAX = 1024,
+    ACCEPT_RETRY_MS = 100 /* after accept() has failed, usually for lack of descriptors */
+};
+
+struct connection {
+    struct connections *all;
+    struct evhttp_connection *http; /* NULL = the slot is free */
+    struct bufferevent *stream;     /* borrowed from `http` */
+    struct visitor *visitor;
+    struct event *deadline;
+    struct evbuffer_cb_entry *meter;
+    size_t request_size;     /* bytes that the parser has taken since the last reply, … */
+    unsigned request_pieces; /* … in so many reads */
+    bool closes;             /* after the reply */
+};
+
+struct connections {
+    struct connection_options options;
+    struct evconnlistener *listener; /* borrowed from the evhttp */
+    struct bufferevent *arriving;    /* accepted, not yet registered; we hold a reference */
+    struct event *arrival;
+    struct visitors visitors;
+    struct connection slots[VISITORS_MAX + 1]; /* the newest one evicts another */
+};
+
+static struct timeval timeval_of(unsigned ms)
+{
+    return (struct timeval){.tv_sec = ms / 1000, .tv_usec = (suseconds_t)(ms % 1000) * 1000};
+}
+
+static struct connection *find_slot(struct connections *all, const struct evhttp_connection *http)
+{
+    for (size_t i = 0; i < sizeof all->slots / sizeof all->slots[0]; i++) {
+        if (all->slots[i].http == http) {
+            return &all->slots[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- closing ---- */
+
+static void on_close(struct evhttp_connection *http, void *data)
+{
+    struct connection *c = data;
+
+    (void)http;
+    if (connection_tls(c) != NULL) {
+        vxc_tls_external_shutdown(connection_tls(c));
+    }
+    if (c->meter != NULL) {
+        (void)evbuffer_remove_cb_entry(bufferevent_get_input(c->stream), c->meter);
+    }
+    if (c->deadline != NULL) {
+        event_free(c->deadline);
+    }
+    visitors_remove(&c->all->visitors, c->visitor);
+    *c = (struct connection){0};
+}
+
+/* For callbacks during which libevent is still using the connection. */
+static void close_soon(const struct connection *c)
+{
+    bufferevent_trigger_event(c->stream, BEV_EVENT_READING | BEV_EVENT_ERROR,
+                              BEV_TRIG_DEFER_CALLBACKS);
+}
+
+/* ---- limits of a request ---- */
+
+static void on_deadline(evutil_socket_t fd, short what, void *data)
+{
+    const struct connection *c = data;
+
+    (void)fd;
+    (void)what;
+    evhttp_connection_free(c->http);
+}
+
+/* A read watermark is no alternative: libevent spins when its parser waits at the mark. */
+static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *change, void *data)
+{
+    struct connection *c = data;
+
+    c->request_size += change->n_deleted;
+    c->request_pieces += change->n_deleted > 0;
+    if (c->request_size + evbuffer_get_length(input) > INPUT_SIZE_MAX ||
+        c->request_pieces > INPUT_PIECES_MAX) {
+        close_soon(c);
+    }
+}
+
+/* libevent's own timeout starts again with every byte. */
+static void await_request(struct connection *c)
+{
+    const struct timeval limit = timeval_of(c->all->options.request_ms);
+
+    c->request_size = 0;
+    c->request_pieces = 0;
+    if (evtimer_add(c->deadline, &limit) != 0) {
+        close_soon(c);
+    }
+}
+
+static void on_reply_sent(struct evhttp_request *request, void *data)
+{
+    struct connection *c = data;
+
+    (void)request;
+    if (c->closes) {
+        close_soon(c); /* libevent ignores "Connection: close" after CONNECT */
+    } else {
+        await_request(c);
+    }
+}
+
+void connection_await_reply(struct connection *c, struct evhttp_request *request, bool closes)
+{
+    c->closes = closes;
+    (void)evtimer_del(c->deadline);
+    evhttp_request_set_on_complete_cb(request, on_reply_sent, c);
+    /* libevent would buffer pipelined requests without limit, and discard the reply when the client
+     * shuts down its sending side. It resumes reading by itself. */
+    (void)bufferevent_disable(c->stream, EV_READ);
+}
+
+/* ---- accepting ---- */
+
+static void add_connection(struct connections *all, struct evhttp_connection *http)
+{
+    struct bufferevent *stream = evhttp_connection_get_bufferevent(http);
+    struct connection *c = find_slot(all, NULL);
+    const struct connection *surplus;
+    struct sockaddr_storage peer;
+    socklen_t peer_size = sizeof peer;
+    const int fd = bufferevent_getfd(stream);
+    const int yes = 1;
+
+    vxc_check(stream == all->arriving);
+    vxc_check(c != NULL);
+    *c = (struct connection){.all = all, .http = http, .stream = stream};
+    evhttp_connection_set_closecb(http, on_close, c);
+    if (getpeername(fd, (struct sockaddr *)&peer, &peer_size) == 0) { /* else it was reset */
+        c->visitor = visitors_add(&all->visitors, c, (struct sockaddr *)&peer);
+    }
+    c->deadline = evtimer_new(bufferevent_get_base(stream), on_deadline, c);
+    c->meter = evbuffer_add_cb(bufferevent_get_input(stream), on_input, c);
+    if (c->visitor == NULL || c->deadline == NULL || c->meter == NULL) {
+        evhttp_connection_free(http);
+        return;
+    }
+    /* A reply takes several writes. A failure costs only latency. */
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+    await_request(c);
+    surplus = visitors_surplus(&all->visitors);
+    if (surplus != NULL) {
+        evhttp_connection_free(surplus->http);
+    }
+}
+
+static void on_accept_retry(evutil_socket_t fd, short what, void *listener)
+{
+    (void)fd;
+    (void)what;
+    (void)evconnlistener_enable(listener); /* fails only if the kernel is out of memory */
+}
+
+/* The socket stays readable, so an immediate retry would spin. */
+static void on_accept_error(struct evconnlistener *listener, void *http)
+{
+    const struct timeval delay = timeval_of(ACCEPT_RETRY_MS);
+
+    (void)http;
+    if (event_base_once(evconnlistener_get_base(listener), -1, EV_TIMEOUT, on_accept_retry,
+                        listener, &delay) == 0) {
+        (void)evconnlistener_disable(listener);
+    }
+}
+
+static void on_arrival(evutil_socket_t fd, short what, void *data)
+{
+    struct connections *all = data;
+    void *http = NULL; /* the argument of the stream's callbacks; NULL = libevent has given up */
+
+    (void)fd;
+    (void)what;
+    bufferevent_getcb(all->arriving, NULL, NULL, NULL, &http);
+    if (http != NULL) {
+        add_connection(all, http);
+    }
+    (void)bufferevent_decref(all->arriving);
+    all->arriving = NULL;
+    if (evconnlistener_enable(all->listener) != 0) {
+        on_accept_error(all->listener, NULL);
+    }
+}
+
+static struct bufferevent *create_stream(struct event_base *base, struct https *https)
+{
+    struct ssl_st *ssl;
+
+    if (https == NULL) {
+        return bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
+    }
+    ssl = https_accept(https);
+    return ssl == NULL ? NULL /* below, libevent frees it on failure, too */
+                       : bufferevent_openssl_socket_new(base, -1, ssl, BUFFEREVENT_SSL_ACCEPTING,
+                                                        BEV_OPT_CLOSE_ON_FREE);
+}
+
+static struct bufferevent *on_accept(struct event_base *base, void *data)
+{
+    struct connections *all = data;
+
+    vxc_check(all->arriving == NULL);
+    all->arriving = create_stream(base, all->options.https);
+    if (all->arriving == NULL) {
+        on_accept_error(all->listener, NULL);
+        return NULL;
+    }
+    bufferevent_incref(all->arriving);
+    (void)evconnlistener_disable(all->listener);
+    event_active(all->arrival, 0, 0);
+    return all->arriving;
+}
+
+struct connections *connections_create(struct event_base *base, struct evhttp *http, int fd,
+                                       const struct connection_options *options)
+{
+    const struct timeval idle = timeval_of(options->idle_ms);
+    struct connections *all = vxc_calloc(1, sizeof *all);
+
+    if (all == NULL) {
+        return NULL;
+    }
+    all->options = *options;
+    all->arrival = event_new(base, -1, 0, on_arrival, all);
+    all->listener = evconnlistener_new(base, NULL, NULL, LEV_OPT_CLOSE_ON_EXEC, 0, fd);
+    if (all->arrival == NULL || all->listener == NULL ||
+        evhttp_bind_listener(http, all->listener) == NULL) {
+        if (all->listener != NULL) {
+            evconnlistener_free(all->listener);
+        }
+        connections_free(all);
+        return NULL;
+    }
+    evconnlistener_set_error_cb(all->listener, on_accept_error);
+    evhttp_set_bevcb(http, on_accept, all);
+    evhttp_set_timeout_tv(http, &idle);
+    evhttp_set_max_headers_size(http, HEADERS_SIZE_MAX);
+    evhttp_set_max_body_size(http, REQUEST_SIZE_MAX);
+    return all;
+}
+
+void connections_free(struct connections *all)
+{
+    if (all != NULL) {
+        if (all->arriving != NULL) {
+            (void)bufferevent_decref(all->arriving);
+        }
+        if (all->arrival != NULL) {
+            event_free(all->arrival);
+        }
+        vxc_free(all);
+    }
+}
+
+/* ---- inspection ---- */
+
+struct connection *connections_find(struct connections *all, struct evhttp_request *request)
+{
+    return find_slot(all, evhttp_request_get_connection(request));
+}
+
+size_t connection_request_size(const struct connection *c)
+{
+    return c->request_size;
+}
+
+struct visitor *connection_visitor(const struct connection *c)
+{
+    return c->visitor;
+}
+
+struct ssl_st *connection_tls(const struct connection *c)
+{
+    return c->all->options.https == NULL ? NULL : bufferevent_openssl_get_ssl(c->stream);
+}
