@@ -2,6 +2,7 @@
 
 #include "tls/tls_internal.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -465,6 +466,19 @@ int vxc_tls_authority_issue_with(const char *dir, const char *name, struct vxc_t
 
 /* ---- init ---- */
 
+/* An empty directory has no keys to lose, and may be the mount point of a volume. */
+static bool is_empty_directory(const char *path)
+{
+    struct dirent **entries = NULL;
+    const int count = scandir(path, &entries, NULL, NULL);
+
+    for (int i = 0; i < count; i++) {
+        free(entries[i]);
+    }
+    free(entries);
+    return count == 2; /* "." and ".." */
+}
+
 static int refuse_what_is_there(const char *dir, struct vxc_error *err)
 {
     static const char *const folders[] = {"ca", "node", "admin", "client"};
@@ -474,7 +488,7 @@ static int refuse_what_is_there(const char *dir, struct vxc_error *err)
         struct stat seen;
 
         (void)snprintf(path, sizeof path, "%s/%s", dir, folders[i]);
-        if (lstat(path, &seen) == 0) {
+        if (lstat(path, &seen) == 0 && !is_empty_directory(path)) {
             return vxc_error_set(
                 err, VXC_EEXISTS,
                 "%s already exists; nothing was changed; to add a certificate, use vxc cert issue",

@@ -21,7 +21,7 @@ enum {
 };
 
 /* Makes the authority and the three certificates that every cluster needs. VXC_EEXISTS: one of the
- * folders is there; then nothing was made. VXC_EIO, VXC_ENOMEM. */
+ * directories exists and is not empty; then nothing was made. VXC_EIO, VXC_ENOMEM. */
 int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *err);
 
 /* Makes DIR/NAME. "node", "admin" and "client" stand for the three known names, which may be given

@@ -30,6 +30,16 @@ verified() { # FOLDER
     sha256sum -c --quiet before
 }
 
+@test "init fills an empty directory, such as a mount point, but no other" {
+    mkdir -p certs/node
+    touch certs/node/.keep
+    exits 4 vxc cert init certs
+    says 'certs/node already exists; nothing was changed'
+    rm certs/node/.keep
+    exits 0 vxc cert init certs
+    openssl verify -CAfile certs/ca/ca.crt certs/node/tls.crt
+}
+
 @test "issue makes a further name, and renews one that is there" {
     exits 0 vxc -q cert init certs
     exits 0 vxc cert issue certs shop-app

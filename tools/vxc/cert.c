@@ -274,7 +274,7 @@ const struct vxc_cli_command vxc_cert_commands[] = {
      .arguments = "DIR",
      .help = "create a private CA and certificates",
      .details = "Creates the CA in DIR/ca, and the directories DIR/node, DIR/admin and DIR/client "
-                "for use with --tls. Exits 4 if one of them exists.",
+                "for use with --tls. Exits 4 if one of them exists and is not empty.",
      .example = "vxc cert init certs",
      .args_min = 1,
      .args_max = 1,
