@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -44,5 +45,45 @@
         <targetPath>META-INF/${project.artifactId}</targetPath>
       </resource>
     </resources>
+    <plugins>
+      <!-- Gradle selects the highest version of a dependency, so this POM would upgrade vertx-core alone in a project
+           with an older Vert.x. Gradle's own metadata can state a version that yields to the project's. -->
+      <plugin>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>gradle-metadata</id>
+            <phase>package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <property name="metadata" value="${project.build.directory}/${project.build.finalName}.module"/>
+                <echo file="${metadata}">{
+  "formatVersion": "1.1",
+  "component": {"group": "io.bop", "module": "${project.artifactId}", "version": "${project.version}"},
+  "variants": [{
+    "name": "runtimeElements",
+    "attributes": {"org.gradle.category": "library", "org.gradle.usage": "java-runtime"},
+    "dependencies": [
+      {"group": "io.bop", "module": "vxc-vertx4", "version": {"requires": "${project.version}"}},
+      {"group": "io.bop", "module": "vxc-node", "version": {"requires": "${project.version}"}},
+      {"group": "io.vertx", "module": "vertx-core", "version": {"prefers": "${vertx4.version}"}}
+    ]
+  }]
+}</echo>
+                <attachartifact file="${metadata}" type="module"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <configuration>
+          <keepCommentsInPom>true</keepCommentsInPom> <!-- the first one makes Gradle read that metadata -->
+        </configuration>
+      </plugin>
+    </plugins>
   </build>
 </project>
