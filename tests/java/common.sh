@@ -1,17 +1,13 @@
 # shellcheck shell=bash
 # Shared by the scripts in this directory.
 
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-project=$root/src/vertx
-tools=$project/target/tools
+# shellcheck source-path=SCRIPTDIR source=project.sh
+. "$(dirname "${BASH_SOURCE[0]}")/project.sh"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 1' INT TERM
 
-# Use the same JDK as Maven.
-PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH
-# These JVMs are too short-lived to repay the CPU cost of C2 and G1. Child JVMs inherit the options.
-jvm_options='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData'
+# Child JVMs inherit the options.
 export JAVA_TOOL_OPTIONS="$jvm_options '-Djava.io.tmpdir=$work' ${JAVA_TOOL_OPTIONS:-}"
 
 fail() {
@@ -30,16 +26,9 @@ check() {
     fi
 }
 
-# property NAME: prints a property of the parent POM.
-property() {
-    sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" "$project/pom.xml"
-}
-
-# package DIRECTORY OPTION...: builds with Maven. The lock serializes downloads into the local
-# repository, which Maven 3.8 does not protect.
+# package DIRECTORY OPTION...: builds with Maven.
 package() {
-    mkdir -p "$project/target"
-    flock "$project/target/maven.lock" mvn -B -q -Pctest -DskipTests -f "$@" package
+    maven -q -Pctest -DskipTests -f "$@" package
 }
 
 # manager GENERATION: prints the path of the jars that an application gets with vxc-vertxGENERATION.

@@ -1,0 +1,22 @@
+# shellcheck shell=bash disable=SC2034 # the variables are for the scripts
+# Locates the Maven project and runs Maven.
+
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+project=$root/src/vertx
+tools=$project/target/tools
+
+# Use the same JDK as Maven.
+PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH
+# These JVMs are too short-lived to repay the CPU cost of C2 and G1.
+jvm_options='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData'
+
+# property NAME: prints a property of the parent POM.
+property() {
+    sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" "$project/pom.xml"
+}
+
+# maven ARGUMENT...: the lock serializes downloads into the local repository, which Maven 3.8 does not protect.
+maven() {
+    mkdir -p "$project/target"
+    flock "$project/target/maven.lock" mvn -B "$@"
+}
