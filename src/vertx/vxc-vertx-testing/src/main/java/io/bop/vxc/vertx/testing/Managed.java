@@ -51,6 +51,8 @@ public final class Managed<M> implements TestRule, BeforeEachCallback, AfterEach
     private final Function<Map<String, Object>, M> factory;
     private final Function<M, String> nodeId;
     private int others;
+    /** Null if the managers use {@link SharedVxcd}. */
+    private String embeddedEndpoint;
     private long leaveTimeoutMs = Wait.HANG_MS;
     private final List<M> managers = new CopyOnWriteArrayList<>();
     private final List<Path> files = new CopyOnWriteArrayList<>();
@@ -73,6 +75,12 @@ public final class Managed<M> implements TestRule, BeforeEachCallback, AfterEach
         return this;
     }
 
+    /** Gives the managers no endpoints, so that they must find the embedded node, which runs at this address. */
+    public Managed<M> onEmbeddedNode(String endpoint) {
+        embeddedEndpoint = endpoint;
+        return this;
+    }
+
     /** Sets how long closed nodes may remain members. */
     Managed<M> withLeaveTimeout(long timeoutMs) {
         leaveTimeoutMs = timeoutMs;
@@ -82,7 +90,9 @@ public final class Managed<M> implements TestRule, BeforeEachCallback, AfterEach
     /** A new manager, for one node of the method that runs. */
     public M manager() {
         Map<String, Object> configuration = new LinkedHashMap<>();
-        configuration.put("endpoints", SharedVxcd.endpoint());
+        if (embeddedEndpoint == null) {
+            configuration.put("endpoints", SharedVxcd.endpoint());
+        }
         configuration.put("namespace", namespace());
         configuration.put("timeoutMs", Wait.HANG_MS);
         configuration.put("joinTimeoutMs", Wait.HANG_MS);
@@ -99,7 +109,8 @@ public final class Managed<M> implements TestRule, BeforeEachCallback, AfterEach
             Path file = Files.createTempFile("vxc-", ".json");
             files.add(file);
             Files.write(file, ("{\"namespace\": \"" + namespace() + "\"}").getBytes(StandardCharsets.UTF_8));
-            return Arrays.asList("-Dvxc.endpoints=" + SharedVxcd.endpoint(), "-Dvxc.config=" + file);
+            return embeddedEndpoint != null ? Collections.singletonList("-Dvxc.config=" + file)
+                    : Arrays.asList("-Dvxc.endpoints=" + SharedVxcd.endpoint(), "-Dvxc.config=" + file);
         } catch (IOException e) {
             throw new UncheckedIOException("no configuration can be written", e);
         }
@@ -144,7 +155,7 @@ public final class Managed<M> implements TestRule, BeforeEachCallback, AfterEach
 
     private void begin() {
         namespace = UUID.randomUUID().toString();
-        witness = new Witness(SharedVxcd.endpoint(), namespace);
+        witness = new Witness(embeddedEndpoint != null ? embeddedEndpoint : SharedVxcd.endpoint(), namespace);
     }
 
     private void end() {

@@ -1,16 +1,23 @@
 package io.bop.vxc.vertx.suites;
 
 import io.bop.vxc.vertx.BopClusterManager;
+import io.bop.vxc.vertx.config.ManagedServer;
+import io.bop.vxc.vertx.config.VxcConfig;
 import io.bop.vxc.vertx.testing.Managed;
 import io.vertx.core.json.JsonObject;
 
 /** What all suites have: a namespace for each method, and the manager under test. */
 final class Suites {
+    /** The node from the vxc-node jar, if tests/java/run asks for it. It runs until the JVM exits. */
+    private static final ManagedServer EMBEDDED = Boolean.getBoolean("vxc.embedded")
+            ? ManagedServer.acquire(VxcConfig.load(new JsonObject()).server()) : null;
+
     private Suites() {
     }
 
     static Managed<BopClusterManager> managed() {
-        return new Managed<>(BopClusterManager.class,
+        Managed<BopClusterManager> managed = new Managed<>(BopClusterManager.class,
                 configuration -> new BopClusterManager(new JsonObject(configuration)), BopClusterManager::getNodeId);
+        return EMBEDDED == null ? managed : managed.onEmbeddedNode(EMBEDDED.endpoint());
     }
 }
