@@ -8,8 +8,8 @@
 /* Third-party clients may be restricted to groups or a cipher that our own never need. */
 struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context)
 {
-    char groups[] = VXC_TLS_GROUPS ":P-384:P-521:X448:ffdhe2048:ffdhe3072:ffdhe4096:ffdhe6144:"
-                                   "ffdhe8192"; /* the macro that takes them drops a const */
+    char groups[] =
+        VXC_TLS_GROUPS ":P-384:P-521:X448"; /* the macro that takes them drops a const */
     SSL *ssl = SSL_new(context->ssl);
 
     if (ssl != NULL &&

@@ -1,5 +1,6 @@
 """Bad HTTP for the side of vxcd that monitoring asks; run by admin.sh: admin.py PORT. One ok / not ok line per check.
 Whatever comes, the next one who asks properly is answered."""
+import functools
 import os
 import random
 import re
@@ -86,6 +87,47 @@ refused = {
 for what, data in refused.items():
     got = status(send(data))
     check(f"{what} is refused ({got})", got == 0 or 400 <= got < 500, got)
+
+
+def request(line: str, headers: str = "", body: str = "") -> bytes:
+    return f"{line} HTTP/1.1\r\nHost: localhost\r\n{headers}\r\n{body}".encode()
+
+
+# The client does not shut down its side: each of these replies must close the connection.
+for expected, data in (
+        *((405, request(f"{method} /livez")) for method in ("POST", "OPTIONS", "TRACE", "PROPFIND", "get")),
+        (405, request("CONNECT localhost:1")),
+        (405, request("POST /livez", "Content-Length: 5\r\n", "hello")),
+        (400, request("GET /livez", "Content-Length: 5\r\n", "hello")),
+        (400, request("GET /livez", "Transfer-Encoding: chunked\r\n", "0\r\n\r\n")),
+        (400, request("HEAD /livez", "Content-Length: 40\r\n")),
+        (414, request("GET /" + "a" * 17_000)),
+        (431, request("GET /livez", f"Cookie: {'a' * 17_000}\r\n")),
+        (401, request("GET /metrics", "Authorization: Bearer\r\n")),
+        (404, request("GET //localhost/livez", "Connection: TE, close\r\n"))):
+    answer = without_stall(functools.partial(pipeline, data + request("GET /livez")))
+    check(f"{data[:24]!r} gets one reply, {expected}, with the security headers",
+          status(answer) == expected and answer.count(b"HTTP/1.1 ") == 1 and b"Content-Security-Policy: " in answer
+          and (b"Allow: GET, HEAD" in answer) == (expected == 405), answer)
+
+answer = pipeline(b"GET /<script> <script>\r\n\r\n")
+check("the error page for a malformed request does not repeat it", status(answer) == 400 and b"script" not in answer)
+check("a large body is rejected before it is sent",
+      status(pipeline(request("POST /livez", "Content-Length: 1000000\r\n"))) == 413)
+check("15 KB of headers are accepted", status(get(headers=f"Cookie: {'a' * 15_000}\r\n")) == 200)
+check("so is a percent-encoded path", status(get("/%6civez")) == 200)
+
+answer = without_stall(lambda: send(b"\r\n" + request("HEAD /livez") + b"\r\n" + request("GET /livez")))
+parts = answer.split(b"\r\n\r\n")
+check("HEAD gets the length but no body, and empty lines between requests are ignored",
+      [status(part) for part in parts] == [200, 200, 0] and b"Content-Length: 6" in parts[0], answer)
+
+for query, shown in (("verbose", True), ("VERBOSE=0", True), ("&=&%76erbose&", True), ("verbose&exclude", True),
+                     ("verbose&exclude=disk+room", True), ("verbose&exclude=disk%5froom", False),
+                     ("verbose%00", False), ("verbose+", False), ("x=verbose", False)):
+    answer = get("/readyz?" + query)
+    check(f"?{query} {'shows' if shown else 'hides'} a check",
+          status(answer) == 200 and (b"disk_room" in answer) == shown, answer)
 
 seed = int(os.environ.get("VXC_TEST_SEED", "16"))
 print(f"# seed {seed} (VXC_TEST_SEED)", flush=True)

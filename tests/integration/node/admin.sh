@@ -30,7 +30,8 @@ answers() {
 }
 
 export STAND_STILL=$work/stand
-VXC_NODE_WRAPPER="env LD_PRELOAD=stand_still.so" node_start "$work/data" --admin "127.0.0.1:$port"
+libevent='EVENT_NOEPOLL=1 EVENT_NOPOLL=1 EVENT_NOSELECT=1 EVENT_SHOW_METHOD=1' # meant for another program
+VXC_NODE_WRAPPER="env LD_PRELOAD=stand_still.so $libevent" node_start "$work/data" --admin "127.0.0.1:$port"
 
 # ---- metrics ----
 
@@ -110,6 +111,7 @@ refuses() {
 check 'a port that is in use is named' refuses "127.0.0.1:$port" "--admin 127.0.0.1:$port: the port is in use"
 check 'clear text stays on this machine' refuses "192.0.2.1:$port" 'add --tls DIR'
 check 'an address needs a port' refuses 127.0.0.1 '--admin "127.0.0.1"'
+equal 'libevent logs nothing' '' "$(grep -E '^\[(msg|warn|err)\]' "$node_log")"
 node_stop
 equal 'it stops cleanly' 0 "$node_status"
 finish

@@ -10,6 +10,7 @@ ip link set lo up
 
 port=$(free_port)
 cases=$(realpath "$(dirname "$0")/../../lib/certificate_cases.py")
+script=$(realpath "$(dirname "$0")/admin_tls.py")
 cd "$work" || exit 1
 for folder in certs strangers; do
     vxc -q cert init $folder || give_up 'there are certificates'
@@ -32,7 +33,7 @@ as() { # FOLDER: the options of curl that show its certificate
 }
 
 export STAND_STILL=$work/stand
-VXC_NODE_WRAPPER="env LD_PRELOAD=stand_still.so" node_start data --tls certs/node --admin "0.0.0.0:$port"
+VXC_NODE_WRAPPER="env LD_PRELOAD=stand_still.so" node_start data --tls certs/node --admin "[::]:$port"
 export VERTX_CLUSTER_CLIENT_TLS=certs/admin
 vxc -q user add watcher --grant operator --token-file watcher || give_up 'there is an operator'
 vxc -q user add shop --grant write:shop --token-file shop
@@ -90,6 +91,7 @@ equal 'a refused key is refused on an open connection' '200 401' \
 # shellcheck disable=SC2046
 check 'a refused certificate is refused here, too' answers /metrics 401 'has been revoked' $(as certs/admin)
 check 'clear text is not answered' eval "! curl -sS --max-time $hang_seconds http://127.0.0.1:$port/livez"
+python3 "$script" "$port" "$(mktemp -d -p "$work")" || checks_failed=$((checks_failed + 1))
 
 # ---- a loop that stands still judges nobody ----
 

@@ -96,6 +96,19 @@ static void on_deadline(evutil_socket_t fd, short what, void *data)
     evhttp_connection_free(c->http);
 }
 
+/* Empty lines may precede a request (RFC 9112, section 2.2), but libevent rejects them. */
+static void skip_empty_lines(struct connection *c)
+{
+    struct evbuffer *input = bufferevent_get_input(c->stream);
+    char first;
+
+    (void)evbuffer_cb_clear_flags(input, c->meter, EVBUFFER_CB_ENABLED);
+    while (evbuffer_copyout(input, &first, 1) == 1 && (first == '\r' || first == '\n')) {
+        (void)evbuffer_drain(input, 1);
+    }
+    (void)evbuffer_cb_set_flags(input, c->meter, EVBUFFER_CB_ENABLED);
+}
+
 /* A read watermark is no alternative: libevent spins when its parser waits at the mark. */
 static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *change, void *data)
 {
@@ -103,6 +116,9 @@ static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *chan
 
     c->request_size += change->n_deleted;
     c->request_pieces += change->n_deleted > 0;
+    if (c->request_size == 0) {
+        skip_empty_lines(c);
+    }
     if (c->request_size + evbuffer_get_length(input) > INPUT_SIZE_MAX ||
         c->request_pieces > INPUT_PIECES_MAX) {
         close_soon(c);
@@ -116,6 +132,7 @@ static void await_request(struct connection *c)
 
     c->request_size = 0;
     c->request_pieces = 0;
+    skip_empty_lines(c);
     if (evtimer_add(c->deadline, &limit) != 0) {
         close_soon(c);
     }

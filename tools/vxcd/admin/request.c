@@ -3,6 +3,7 @@
 #include <event2/buffer.h>
 #include <event2/http.h>
 #include <event2/keyvalq_struct.h>
+#include <event2/util.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,16 +42,30 @@ unsigned request_header_count(const struct request *r, const char *name)
 
 /* ---- path and query ---- */
 
-/* A decoded NUL ends the part. False: out of memory. */
+struct part {
+    char *text;  /* owned; decoded */
+    size_t size; /* more than its strlen() if it contains a NUL */
+};
+
+static const struct part *parts_of(const struct request *r, size_t *count)
+{
+    *count = r->parts.size / sizeof(struct part);
+    return (const struct part *)r->parts.data;
+}
+
+/* False: out of memory. */
 static bool add_part(struct request *r, const char *encoded, size_t size, bool plus_is_space)
 {
     char *copy = strndup(encoded, size);
-    char *part = copy == NULL ? NULL : evhttp_uridecode(copy, plus_is_space, NULL);
-    const bool is_added = part != NULL && vxc_buffer_append(&r->parts, part, strlen(part) + 1) == 0;
+    struct part part = {0};
 
-    free(part);
+    part.text = copy == NULL ? NULL : evhttp_uridecode(copy, plus_is_space, &part.size);
     free(copy);
-    return is_added;
+    if (part.text == NULL || vxc_buffer_append(&r->parts, &part, sizeof part) != 0) {
+        free(part.text);
+        return false;
+    }
+    return true;
 }
 
 /* evhttp_parse_query_str() rejects the whole query if a key has no value, as in "?verbose". */
@@ -71,31 +86,30 @@ static bool split_target(struct request *r, const char *at)
     return is_added;
 }
 
-/* NULL after the last one. */
-static const char *next_part(const struct request *r, const char *part)
-{
-    part += strlen(part) + 1;
-    return part < r->path + r->parts.size ? part : NULL;
-}
-
 bool request_has_flag(const struct request *r, const char *key)
 {
-    const char *part = next_part(r, r->path);
+    size_t count;
+    const struct part *parts = parts_of(r, &count);
 
-    while (part != NULL && strcasecmp(part, key) != 0) {
-        part = next_part(r, next_part(r, part));
+    for (size_t i = 1; i < count; i += 2) {
+        if (parts[i].size == strlen(key) && strcasecmp(parts[i].text, key) == 0) {
+            return true;
+        }
     }
-    return part != NULL;
+    return false;
 }
 
 bool request_has_argument(const struct request *r, const char *key, const char *value)
 {
-    const char *part = next_part(r, r->path);
+    size_t count;
+    const struct part *parts = parts_of(r, &count);
 
-    while (part != NULL && (strcmp(part, key) != 0 || strcmp(next_part(r, part), value) != 0)) {
-        part = next_part(r, next_part(r, part));
+    for (size_t i = 1; i < count; i += 2) {
+        if (strcmp(parts[i].text, key) == 0 && strcmp(parts[i + 1].text, value) == 0) {
+            return true;
+        }
     }
-    return part != NULL;
+    return false;
 }
 
 /* ---- life cycle ---- */
@@ -123,16 +137,29 @@ static const struct request_refusal *check_form(const struct request *r)
 
 void request_init(struct request *r, struct evhttp_request *http, struct connection *connection)
 {
+    const char *target = evhttp_request_get_uri(http);
+    size_t count;
+
     *r = (struct request){.connection = connection, .http = http};
     r->refusal = check_form(r);
-    if (r->refusal == NULL && !split_target(r, evhttp_request_get_uri(http))) {
+    if (r->refusal != NULL) {
+        return;
+    }
+    if (split_target(r, target + strspn(target, " "))) {
+        r->path = parts_of(r, &count)[0].text;
+    } else {
         r->refusal = &no_memory;
     }
-    r->path = (const char *)r->parts.data;
 }
 
 void request_deinit(struct request *r)
 {
+    size_t count;
+    const struct part *parts = parts_of(r, &count);
+
+    for (size_t i = 0; i < count; i++) {
+        free(parts[i].text);
+    }
     vxc_buffer_free(&r->parts);
 }
 
@@ -147,6 +174,7 @@ void reply_add_header(const struct request *r, const char *name, const char *val
 void reply_send(const struct request *r, unsigned status, struct vxc_slice body, bool closes)
 {
     const char *options = request_header(r, "Connection");
+    char date[64];
     char size[24];
 
     /* libevent would send a body after HEAD, too, and no length. */
@@ -157,9 +185,13 @@ void reply_send(const struct request *r, unsigned status, struct vxc_slice body,
     }
     (void)snprintf(size, sizeof size, "%zu", body.size);
     reply_add_header(r, "Content-Length", size);
+    (void)evutil_date_rfc1123(date, sizeof date, NULL); /* libevent omits it for HTTP/1.0 */
+    reply_add_header(r, "Date", date);
     /* libevent does not find "close" in a list. */
     closes = closes || (options != NULL && strcasestr(options, "close") != NULL);
     if (closes) {
+        /* Otherwise libevent would confirm a keep-alive as well. */
+        (void)evhttp_remove_header(evhttp_request_get_input_headers(r->http), "Connection");
         reply_add_header(r, "Connection", "close");
     }
     evhttp_send_reply(r->http, (int)status,

@@ -27,7 +27,7 @@ struct request {
     const char *path; /* percent-decoded */
     /* private: */
     struct evhttp_request *http;
-    struct vxc_buffer parts; /* the path, then each argument's key and value; all end with NUL */
+    struct vxc_buffer parts; /* the path, then each argument's key and value */
 };
 
 /* `connection` may be NULL, as connections_find() says. */
