@@ -9,6 +9,7 @@ build   header:stdio.h            glibc-devel         glibc       glibc-devel
 build   program:cmake             cmake               cmake       cmake
 build   program:ninja             ninja-build         ninja       ninja
 build   program:pkg-config        pkgconf-pkg-config  pkgconf     pkgconf-pkg-config
+build   program:awk               gawk                gawk        gawk
 build   program:mdb_dump          lmdb                lmdb        lmdb
 build   module:lmdb               lmdb-devel          lmdb        lmdb-devel
 build   module:libuv              libuv-devel         libuv       libuv-devel
@@ -99,7 +100,7 @@ require_dependencies() {
         echo "$dependencies" | grep -q "^$group " ||
             say "not checking the package group '$group': tools/lib/packages.sh lists its Debian packages"
     done
-    missing=$(for group; do missing_dependencies "$family" "$group"; done | awk '!seen[$0]++' | xargs)
+    missing=$(for group; do missing_dependencies "$family" "$group"; done | sort -u | paste -sd ' ')
     [ -n "$missing" ] || return 0
     case $family in
     fedora) say "dnf install $missing" ;;

@@ -91,7 +91,8 @@ check 'by ExternalProject: configured' cmake -S "$work/external" -B "$work/exter
 check 'by ExternalProject: built' env CMAKE_BUILD_PARALLEL_LEVEL=2 cmake --build "$work/external-built"
 works 'ExternalProject, vxc::vxc' "$work/user-built/with_vxc"
 works 'ExternalProject, vxc::vxc_static' "$work/user-built/with_vxc_static"
+libraries=$work/external-built/vxc-prefix/src/vxc-build
 check "the command line's libraries were not asked for" \
-    eval "! grep -rqi 'jansson\|libedit\|libevent\|cmocka' '$work/external-built'/vxc-prefix/src/vxc-build/CMakeCache.txt"
+    eval "! grep -rqi 'jansson\|libedit\|libevent\|cmocka' '$libraries/CMakeCache.txt'"
 node_stop
 finish

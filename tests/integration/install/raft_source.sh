@@ -162,12 +162,20 @@ while IFS='|' read -r id like advice; do
     # This copy has no CMakePresets.json, which is where a build that was not refused stops.
     ends "$id: with all packages, the build starts" 1 'cmake --preset release' up
 done <<'END'
-fedora||dnf install lz4-devel jansson-devel
+fedora||dnf install jansson-devel lz4-devel
 rocky|rhel centos fedora|CRB and EPEL
-manjaro|arch|pacman -S --needed lz4 jansson
-opensuse-tumbleweed|opensuse suse|zypper install liblz4-devel libjansson-devel
-gentoo||modules: liblz4 jansson.
+manjaro|arch|pacman -S --needed jansson lz4
+opensuse-tumbleweed|opensuse suse|zypper install libjansson-devel liblz4-devel
+gentoo||modules: jansson liblz4.
 END
+
+# A minimal container has little more than coreutils.
+system_is fedora
+mkdir "$work/minimal"
+for program in dirname grep paste sed sort uname nproc; do ln -s "$(command -v $program)" "$work/minimal"; done
+PATH=$work/minimal up >"$work/minimal.log" 2>&1
+check 'without a compiler, the tools are named too' \
+    grep -qx 'dnf install cmake gawk gcc glibc-devel .*' "$work/minimal.log"
 
 system_is alpine
 ends 'Alpine is pointed to the static programs' 2 'use the static programs' up
