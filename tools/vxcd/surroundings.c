@@ -1,5 +1,6 @@
 #include "surroundings.h"
 
+#include <link.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -37,15 +38,31 @@ static void mark_start(void)
     (void)pthread_sigmask(SIG_SETMASK, &blocked, NULL);
 }
 
+/* Was the program started as "ld.so vxcd"? Then it asks for a loader, but the kernel mapped none.
+ * A static program does not ask for one. */
+static bool was_started_by_loader(void)
+{
+    const ElfW(Phdr) *headers = (const ElfW(Phdr) *)getauxval(AT_PHDR);
+    const size_t count = getauxval(AT_PHNUM);
+
+    for (size_t i = 0; i < count; i++) {
+        if (headers[i].p_type == PT_INTERP) {
+            return getauxval(AT_BASE) == 0;
+        }
+    }
+    return false;
+}
+
 /* The loader takes tunables away from a program that has more rights than its user (setcap). One
  * that was started by naming the loader finds that, and not itself, in /proc/self/exe. */
 static bool can_start_again(void)
 {
+    bool can = getauxval(AT_SECURE) == 0 && !was_started_by_loader();
+
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    return false; /* they have heaps of their own */
-#else
-    return getauxval(AT_SECURE) == 0 && getauxval(AT_BASE) != 0;
+    can = false; /* they have heaps of their own */
 #endif
+    return can;
 }
 
 /* glibc backs its heap with huge pages only when its tunables say so before main(). A large table,
