@@ -33,6 +33,7 @@ option(VXC_NODE "build the node: OFF leaves the client, vxc::client, which needs
 cmake_dependent_option(VXC_TOOLS "build the programs vxcd and vxc" ${PROJECT_IS_TOP_LEVEL} "VXC_NODE" OFF)
 cmake_dependent_option(VXC_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL} "VXC_TOOLS" OFF)
 option(VXC_INSTALL "install what is built" ${PROJECT_IS_TOP_LEVEL})
+option(VXC_STATIC "link vxcd and vxc statically; set by tools/package, which provides the sysroot" OFF)
 option(VXC_FUZZ "build the libFuzzer targets (clang only)" OFF)
 option(VXC_COVERAGE "measure line and branch coverage" OFF)
 set(VXC_SANITIZE "" CACHE STRING "sanitizers, as in -fsanitize=: address,undefined or thread")
@@ -93,7 +94,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     # A message passes many small functions of all layers: across them the programs are a quarter
     # faster. Objects keep ordinary code beside, which all other programs are linked from: to optimize
     # each of those anew would take minutes.
-    if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    if(VXC_STATIC)
+        set(VXC_LTO -flto=auto) # only vxcd and vxc are linked
+    elseif(CMAKE_C_COMPILER_ID STREQUAL "GNU")
         set(VXC_LTO -flto=auto -ffat-lto-objects)
         set(VXC_LTO_OBJECT -flto=auto -flinker-output=nolto-rel)
         add_link_options(-fno-lto)
@@ -155,7 +158,9 @@ foreach(folder ${folders})
     add_subdirectory(${folder})
 endforeach()
 # A library that is measured or sanitized is nothing to install.
-if(NOT VXC_SANITIZE AND NOT VXC_FUZZ AND NOT VXC_COVERAGE)
+if(VXC_STATIC)
+    add_subdirectory(tools/packaging/static)
+elseif(NOT VXC_SANITIZE AND NOT VXC_FUZZ AND NOT VXC_COVERAGE)
     add_subdirectory(tools/packaging/libvxc)
     if(VXC_TOOLS AND VXC_INSTALL)
         add_subdirectory(tools/packaging/system)

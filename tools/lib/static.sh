@@ -1,0 +1,96 @@
+# shellcheck shell=sh disable=SC2030,SC2031 # the other functions run inside the subshell of the first
+# Static vxcd and vxc. Needs tools/lib/common.sh, packages.sh, build.sh and sysroot.sh.
+#
+# Both architectures are built in the same way, against this Debian release's archives in build/static/ARCH/sysroot,
+# whatever the machine's own architecture and installed libraries are.
+
+: "${root:?the top of the checkout}"
+static_architectures='x86_64 aarch64'
+# libc-bin and ncurses-base have data files that vxc embeds. Debian 13's libcrypto needs zstd.
+static_packages='libc6-dev libc-bin ncurses-base libssl-dev libzstd-dev liblmdb-dev libuv1-dev liburing-dev
+    zlib1g-dev liblz4-dev libdeflate-dev libxxhash-dev libjansson-dev uthash-dev libevent-dev libedit-dev'
+
+# build_static OUT: writes OUT/static/ARCH and, with the debug symbols, OUT/debug/ARCH.
+build_static() (
+    codename=$(debian_codename)
+    [ -n "$codename" ] || die 2 "static programs are built from Debian's packages: build them on Debian 12 or 13," \
+        "or in a container of it"
+    mkdir -p "$root/build/static"
+    # Tests and tools/up may ask for the programs at the same time.
+    exec 9>"$root/build/static/lock"
+    flock 9
+    for architecture in $static_architectures; do
+        step "building the static programs for $architecture"
+        triplet=$architecture-linux-gnu directory=$root/build/static/$architecture
+        command -v "$triplet-gcc" >/dev/null ||
+            die 2 "$triplet-gcc is not installed: run tools/package without --no-install"
+        gcc_major=$("$triplet-gcc" -dumpversion)
+        mkdir -p "$directory"
+        static_sysroot
+        static_compile
+        static_publish "$1/static/$architecture" "$1/debug/$architecture"
+    done
+)
+
+static_sysroot() {
+    case $architecture in
+    x86_64) debian_architecture=amd64 ;;
+    aarch64) debian_architecture=arm64 ;;
+    esac
+    # shellcheck disable=SC2086 # a list of words
+    sysroot "$directory/sysroot" "$codename" "$debian_architecture" "libgcc-$gcc_major-dev" $static_packages
+    [ ! -e "$directory/sysroot/.prepared" ] || return 0
+    # Unpacked files have old timestamps, so ninja would not notice that they changed.
+    rm -rf "$directory/cmake"
+    libraries=$directory/sysroot/usr/lib/$triplet
+    # CMake would prefer the shared libraries.
+    rm -f "$libraries"/*.so
+    [ -e "$libraries/libuv.a" ] || ln -s libuv_a.a "$libraries/libuv.a"
+    touch "$directory/sysroot/.prepared"
+}
+
+static_compile() {
+    if [ ! -f "$directory/cmake/build.ninja" ]; then
+        launcher=$(command -v ccache) || true
+        quietly "$directory/configure.log" cmake -S "$root" -B "$directory/cmake" -G Ninja \
+            --toolchain "$root/tools/packaging/static/toolchain.cmake" -DCMAKE_SYSROOT="$directory/sysroot" \
+            -DVXC_STATIC_TRIPLET="$triplet" -DVXC_STATIC_GCC="$gcc_major" -DVXC_STATIC=ON -DVXC_SYSTEM_RAFT=OFF \
+            -DCMAKE_BUILD_TYPE=Release -DVXC_TESTS=OFF -DVXC_INSTALL=OFF -DCMAKE_C_COMPILER_LAUNCHER="$launcher" ||
+            die 1 "configuring the static build failed"
+    fi
+    # shellcheck disable=SC2154 # from build.sh
+    quietly "$directory/build.log" cmake --build "$directory/cmake" -j "$build_jobs" --target vxcd vxc ||
+        die 1 "the static build failed"
+}
+
+# static_publish DIR DEBUG_DIR
+static_publish() {
+    stage=$directory/stage
+    rm -rf "$stage"
+    mkdir -p "$stage" "$1" "$2"
+    sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$directory/cmake/CMakeCache.txt" >"$stage/VERSION"
+    "$root/tools/packaging/static/notices" "$(cat "$stage/VERSION")" "$directory/sysroot" \
+        "$directory/cmake/vxcd.map" "$directory/cmake/vxc.map" >"$stage/THIRD-PARTY-NOTICES"
+    for program in vxcd vxc; do
+        "$triplet-objcopy" --only-keep-debug "$directory/cmake/$program" "$stage/$program.debug"
+        "$triplet-objcopy" --strip-all --remove-section=.comment --add-gnu-debuglink="$stage/$program.debug" \
+            "$directory/cmake/$program" "$stage/$program"
+        replace_if_changed "$stage/$program.debug" "$2"
+    done
+    (cd "$stage" && sha256sum vxcd vxc THIRD-PARTY-NOTICES >SHA256SUMS)
+    # VERSION comes last: the Maven build takes it as the sign of a complete directory.
+    for file in vxcd vxc THIRD-PARTY-NOTICES SHA256SUMS VERSION; do
+        replace_if_changed "$stage/$file" "$1"
+    done
+    rm -r "$stage"
+    say "${1#"$PWD"/}"
+}
+
+# replace_if_changed FILE DIR: an unchanged file keeps its timestamp, and a running program is not overwritten.
+replace_if_changed() {
+    target=$2/${1##*/}
+    if ! cmp -s "$1" "$target"; then
+        cp "$1" "$target.new"
+        mv "$target.new" "$target"
+    fi
+}

@@ -1,0 +1,58 @@
+/* The locale C.UTF-8 in the static vxc, for column widths and for the line editor.
+ *
+ * glibc reads even this locale from a file, which the host may lack or have in another format. The
+ * program therefore contains the LC_CTYPE file of its own glibc. No public function loads a locale
+ * from memory, so this intercepts the function with which glibc opens its data files. If a later
+ * glibc renames that function, the link or install/static.sh fails. */
+#include "embed.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+VXC_EMBED(vxc_ctype, CTYPE_FILE);
+
+static bool ends_with(const char *text, const char *suffix)
+{
+    const size_t size = strlen(text), suffix_size = strlen(suffix);
+
+    return size >= suffix_size && strcmp(text + size - suffix_size, suffix) == 0;
+}
+
+static int open_embedded(void)
+{
+    const ssize_t size = vxc_ctype_end - vxc_ctype;
+    const int fd = memfd_create("LC_CTYPE", MFD_CLOEXEC);
+
+    if (fd >= 0 && (write(fd, vxc_ctype, (size_t)size) != size || lseek(fd, 0, SEEK_SET) != 0)) {
+        (void)close(fd); /* the locale stays "C" */
+        return -1;
+    }
+    return fd;
+}
+
+int __real___open_nocancel(const char *path, int flags, ...);
+int __wrap___open_nocancel(const char *path, int flags, ...);
+
+int __wrap___open_nocancel(const char *path, int flags, ...)
+{
+    mode_t mode = 0;
+
+    if ((flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE) {
+        va_list arguments;
+
+        va_start(arguments, flags);
+        mode = va_arg(arguments, mode_t);
+        va_end(arguments);
+    } else if (ends_with(path, "/C.UTF-8/LC_CTYPE")) {
+        return open_embedded();
+    } else if (ends_with(path, "/locale-archive") || ends_with(path, "/gconv-modules.cache")) {
+        errno = ENOENT; /* they would take precedence; the UTF-8 converter is built in */
+        return -1;
+    }
+    return __real___open_nocancel(path, flags, mode);
+}

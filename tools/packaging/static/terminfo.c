@@ -1,0 +1,47 @@
+/* Terminal descriptions for the line editor of the static vxc, where the host has none for TERM,
+ * as in a container. Practically every terminal understands xterm's cursor movements and keys. */
+#include "embed.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <termcap.h>
+
+VXC_EMBED(vxc_xterm, XTERM_FILE);
+VXC_EMBED(vxc_dumb, DUMB_FILE);
+
+/* A value of TERMINFO that holds the compiled description itself (terminfo(5)). Owned. */
+static char *encode(const unsigned char *entry, const unsigned char *end)
+{
+    static const char prefix[] = "hex:";
+    char *text = malloc(sizeof prefix + 2 * (size_t)(end - entry));
+
+    if (text != NULL) {
+        for (char *at = stpcpy(text, prefix); entry < end; entry++, at += 2) {
+            (void)snprintf(at, 3, "%02x", *entry);
+        }
+    }
+    return text;
+}
+
+__typeof__(tgetent) __real_tgetent, __wrap_tgetent;
+
+int __wrap_tgetent(char *buffer, const char *name)
+{
+    int rc = __real_tgetent(buffer, name);
+
+    if (rc != 1) {
+        const bool dumb = strcmp(name, "dumb") == 0;
+        char *entry = dumb ? encode(vxc_dumb, vxc_dumb_end) : encode(vxc_xterm, vxc_xterm_end);
+        const char *before = getenv("TERMINFO"); /* glibc never frees a value */
+
+        if (entry != NULL && setenv("TERMINFO", entry, 1) == 0) {
+            rc = __real_tgetent(buffer, dumb ? "dumb" : "xterm");
+            /* Commands that the shell starts get the user's own setting. */
+            (void)(before != NULL ? setenv("TERMINFO", before, 1) : unsetenv("TERMINFO"));
+        }
+        free(entry);
+    }
+    return rc;
+}
