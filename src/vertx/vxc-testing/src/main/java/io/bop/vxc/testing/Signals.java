@@ -14,14 +14,18 @@ public final class Signals {
 
     /** As {@code kill -name}: STOP, CONT, KILL … Behind a STOP the process stands still. */
     public static void send(Process process, String name) {
+        send(pid(process), name);
+        if (name.equals("STOP")) { // the threads hear of it one after the other
+            Wait.until("all threads of the process stand still", () -> standsStill(pid(process)));
+        }
+    }
+
+    /** Sends a signal to a process id, or to a process group if the id is negative. */
+    public static void send(long id, String name) {
         try {
-            int status = new ProcessBuilder("kill", "-" + name, String.valueOf(pid(process))).inheritIO().start()
-                    .waitFor();
+            int status = new ProcessBuilder("kill", "-" + name, "--", String.valueOf(id)).inheritIO().start().waitFor();
             if (status != 0) {
                 throw new IllegalStateException("kill -" + name + " ended with " + status);
-            }
-            if (name.equals("STOP")) { // the threads hear of it one after the other
-                Wait.until("all threads of the process stand still", () -> standsStill(pid(process)));
             }
         } catch (IOException | InterruptedException e) {
             throw new IllegalStateException(e);
@@ -43,7 +47,7 @@ public final class Signals {
         }
     }
 
-    private static long pid(Process process) {
+    public static long pid(Process process) {
         try {
             return (Long) Process.class.getMethod("pid").invoke(process);
         } catch (NoSuchMethodException e) {

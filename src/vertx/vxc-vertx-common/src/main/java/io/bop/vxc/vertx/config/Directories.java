@@ -75,14 +75,14 @@ final class Directories {
         }
     }
 
-    /** A full disk is an error and no reason to use another directory, which would hide the data later. */
+    /** A disk that is full or has become read-only is an error: another directory would hide the data. */
     private Path state() throws IOException {
         Path state = base("XDG_STATE_HOME", ".local/state").resolve(NAME);
         Path existing = state;
         while (!Files.exists(existing)) {
             existing = existing.getParent();
         }
-        if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
+        if (!Files.isDirectory(existing) || !Files.isWritable(existing) && !existing.equals(state)) {
             throw new UnusableHome(existing + " is not a writable directory");
         }
         if (uid() == 0 && ownerOf(existing) != 0) { // as under sudo -E: root's files would lock that user out

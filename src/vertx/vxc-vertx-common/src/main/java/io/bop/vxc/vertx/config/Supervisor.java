@@ -56,6 +56,7 @@ final class Supervisor {
     private long nextLaunchMs = nowMs();
     private long pauseMs = PAUSE_MS_MIN;
     private Process cleanup;
+    private Process examined; // the last child for which a cleanup process was considered
 
     private volatile Process child; // null once its exit has been handled
     private volatile Process lastChild;
@@ -148,7 +149,7 @@ final class Supervisor {
         while (!stopping) {
             try {
                 check();
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) { // this thread holds the locks
                 String reason = e instanceof IOException ? Directories.reason((IOException) e) : e.toString();
                 if (nowMs() >= nextLaunchMs) { // a lasting failure is reported once per pause
                     failed(new IllegalStateException(ManagedServer.cannotStart(config) + reason, e), !started);
@@ -201,7 +202,8 @@ final class Supervisor {
         }
         endpoint = now;
         if (now != null || running && config.isMember()) {
-            if (child != null && cleanup == null && visible && (config.isTemporary() || !files.watchesOwners())) {
+            if (child != null && visible && child != examined) {
+                examined = child;
                 startCleanup();
             }
             markStarted();
@@ -228,9 +230,8 @@ final class Supervisor {
 
     private void startCleanup() {
         try {
-            cleanup = launcher.startCleanup();
+            cleanup = config.isTemporary() || !files.watchesOwners() ? launcher.startCleanup() : null;
         } catch (IOException e) {
-            cleanup = child; // do not try again
             log.warn("vxcd or its temporary directory may remain if this JVM exits without closing Vert.x: "
                     + e.getMessage());
         }

@@ -201,7 +201,7 @@ public final class ClusterNode {
             long restMs = timeMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
             if (failure != null && Stages.isSessionOver(failure) && restMs > 0 && state.get() == State.JOINING) {
                 Stages.into(result, enterWithin(restMs));
-            } else if (opened.isCompletedExceptionally() && awaitsOtherMembers(failure) && state.get() == State.JOINING) {
+            } else if (opened.isCompletedExceptionally() && awaitsOtherMembers(failure)) {
                 log.warn("still joining the cluster; joinTimeoutMs does not apply, because the other members may need"
                         + " this application's vxcd for a quorum: " + failure.getMessage());
                 Stages.into(result, enterWithin(Math.max(config.joinTimeoutMs(), MEMBER_JOIN_MS_MIN)));
@@ -215,7 +215,7 @@ public final class ClusterNode {
     /** If members gave up and stopped their nodes, ones that start at different times would never have a quorum. */
     private boolean awaitsOtherMembers(Throwable failure) {
         ManagedServer own = server.get();
-        return own != null && own.isRunningMember()
+        return state.get() == State.JOINING && own != null && own.isRunningMember()
                 && Stages.is(failure, VxcError.ETIMEOUT, VxcError.ENOTPRIMARY, VxcError.ENOQUORUM, VxcError.ECLOSED);
     }
 

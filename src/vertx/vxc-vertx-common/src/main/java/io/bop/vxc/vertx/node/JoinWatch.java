@@ -61,7 +61,8 @@ final class JoinWatch {
 
     private String describe(Map<Endpoint, CompletableFuture<String>> seen) {
         return seen.entrySet().stream().map(each -> each.getKey() + " (" + each.getValue().getNow("no response") + ")")
-                .collect(Collectors.joining(", ")) + (reached ? "" : "; " + Core.NO_SERVER + "; " + config.serverAdvice());
+                .collect(Collectors.joining(", "))
+                + (reached ? "" : "; " + Core.NO_SERVER + "; " + config.serverAdvice());
     }
 
     private boolean endsWithin(long ms) {

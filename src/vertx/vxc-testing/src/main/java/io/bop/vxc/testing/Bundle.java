@@ -1,0 +1,89 @@
+package io.bop.vxc.testing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigInteger;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.Paths;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.function.Supplier;
+import java.util.zip.Deflater;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+
+/** A jar with the layout of io.bop:vxc-node, and the nodes that managers start from it. */
+public final class Bundle {
+    public final Path jar;
+
+    /** Bundles the vxcd under test. */
+    public Bundle(Path jar) {
+        this(jar, read(Project.programs().resolve("vxcd")));
+    }
+
+    public Bundle(Path jar, byte[] program) {
+        this(jar, program, sha256(program));
+    }
+
+    public Bundle(Path jar, byte[] program, String hash) {
+        this.jar = jar;
+        String directory = "io/bop/vxc/node/" + System.getProperty("os.arch").replace("amd64", "x86_64") + "/";
+        try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(jar))) {
+            out.setLevel(Deflater.NO_COMPRESSION);
+            out.putNextEntry(new ZipEntry(directory + "vxcd"));
+            out.write(program);
+            out.putNextEntry(new ZipEntry(directory + "SHA256SUMS"));
+            out.write((sha256(new byte[0]) + "  vxc\n" + hash + "  vxcd\n").getBytes(UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Runs the task with the jar on the thread's context class path, where the jar remains readable afterward. */
+    public <T> T onClassPath(Supplier<T> task) {
+        ClassLoader before = Thread.currentThread().getContextClassLoader();
+        try {
+            Thread.currentThread().setContextClassLoader(new URLClassLoader(new URL[] {jar.toUri().toURL()}, before));
+            return task.get();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            Thread.currentThread().setContextClassLoader(before);
+        }
+    }
+
+    /** The process id of the vxcd that took the data directory last. */
+    public static long pid(Path data) {
+        return Long.parseLong(text(data.resolve("lock")).trim());
+    }
+
+    /** Whether the process exists and is not a zombie. */
+    public static boolean isAlive(long pid) {
+        return Files.exists(Paths.get("/proc/" + pid + "/fd/0"));
+    }
+
+    public static String text(Path file) {
+        return new String(read(file), UTF_8);
+    }
+
+    private static byte[] read(Path file) {
+        try {
+            return Files.readAllBytes(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String sha256(byte[] bytes) {
+        try {
+            return String.format("%064x", new BigInteger(1, MessageDigest.getInstance("SHA-256").digest(bytes)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

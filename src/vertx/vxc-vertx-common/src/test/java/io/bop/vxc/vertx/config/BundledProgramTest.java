@@ -1,0 +1,117 @@
+package io.bop.vxc.vertx.config;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bop.vxc.testing.Bundle;
+import io.bop.vxc.testing.Project;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class BundledProgramTest {
+    private static final byte[] PROGRAM = {1, 2, 3};
+
+    @TempDir
+    private Path top;
+    private final List<String> warnings = new ArrayList<>();
+
+    private BundledProgram bundled(byte[] program) {
+        return new Bundle(top.resolve(program[0] + ".jar"), program).onClassPath(BundledProgram::find);
+    }
+
+    private Path unpack(BundledProgram program, String configured) throws IOException {
+        Directories directories = new Directories(
+                name -> name.equals("XDG_CACHE_HOME") ? top.resolve("cache").toString() : null,
+                name -> top.resolve("tmp").toString());
+        return program.unpack(configured, top.resolve("data.bin"), directories, warnings::add);
+    }
+
+    /** Replaces a directory with a file. */
+    private void block(String name) throws IOException {
+        Directories.removeTree(top.resolve(name));
+        Files.createFile(top.resolve(name));
+    }
+
+    @Test
+    void itIsAbsentWithoutTheArtifact() {
+        assertNull(BundledProgram.find());
+    }
+
+    @Test
+    void anIntactCopyIsReusedAndADamagedOneReplaced() throws IOException {
+        Path file = unpack(bundled(PROGRAM), null);
+        assertEquals(top.resolve("data.bin/vxcd-039058c6f2c0cb49"), file);
+        assertTrue(Files.isExecutable(file));
+        Object inode = Files.getAttribute(file, "unix:ino");
+        assertEquals(inode, Files.getAttribute(unpack(bundled(PROGRAM), null), "unix:ino"));
+        Files.write(file, new byte[] {1, 2, 4});
+        Files.write(file.resolveSibling("partial"), new byte[1]);
+        assertArrayEquals(PROGRAM, Files.readAllBytes(unpack(bundled(PROGRAM), null)));
+        assertFalse(Files.exists(file.resolveSibling("partial")));
+    }
+
+    @Test
+    void oldBuildsAreRemoved() throws IOException {
+        for (byte build = 0; build < 10; build++) {
+            assertTrue(Files.exists(unpack(bundled(new byte[] {build}), null)));
+        }
+        assertEquals(BundledProgram.BUILDS_KEPT,
+                top.resolve("data.bin").toFile().list((parent, name) -> !name.equals("lock")).length);
+    }
+
+    @Test
+    void aResourceWithAnotherHashIsNotInstalled() {
+        BundledProgram program = new Bundle(top.resolve("node.jar"), PROGRAM, String.format("%064d", 0))
+                .onClassPath(BundledProgram::find);
+        String message = assertThrows(IOException.class, () -> unpack(program, null)).getMessage();
+        assertTrue(message.contains("vxcd does not match its checksum"), message);
+        assertArrayEquals(new String[] {"lock"}, top.resolve("data.bin").toFile().list());
+    }
+
+    @Test
+    void theDirectoriesAreTriedInOrderAndAllReasonsAreReported() throws IOException {
+        BundledProgram program = bundled(PROGRAM);
+        String configured = top.resolve("configured").toString();
+        String[] names = {"configured", "data.bin", "cache", "tmp"};
+        for (String name : names) {
+            Path file = unpack(program, configured);
+            assertTrue(file.startsWith(top.resolve(name)), file::toString);
+            block(name);
+        }
+        assertEquals(3, warnings.size());
+        assertTrue(warnings.get(0).startsWith("cannot use server.unpackDirectory"), warnings.get(0));
+        String[] lines = assertThrows(IOException.class, () -> unpack(program, configured)).getMessage().split("\n");
+        for (int i = 0; i < names.length; i++) {
+            assertTrue(lines[i + 1].matches("(?i) +\\Q" + top.resolve(names[i]) + "\\E.*not a directory.*"),
+                    lines[i + 1]);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Mac OS X,aarch64", "Mac OS X,x86_64", "Windows 11,amd64", "Linux,riscv64"})
+    void otherPlatformsGetTheCommandThatRunsTheImage(String system, String processor) {
+        String message = assertThrows(IllegalStateException.class,
+                () -> bundled(PROGRAM).resourcesFor(system, processor)).getMessage();
+        assertTrue(message.startsWith("the bundled vxcd does not run on " + system + " (" + processor + ")"), message);
+        assertTrue(message.contains("\n    docker run ") && message.contains("-Dvxc.endpoints=127.0.0.1:7400"));
+    }
+
+    @Test
+    void thatCommandIsTheOneInTheManual() {
+        String version = String.join("", Project.lines("src/vertx/pom.xml"))
+                .replaceFirst(".*?<revision>(.*?)</revision>.*", "$1");
+        String command = BundledProgram.imageCommand(version);
+        assertTrue(Project.lines("docs/containers.md").stream().anyMatch(line -> line.endsWith(command)), command);
+    }
+}

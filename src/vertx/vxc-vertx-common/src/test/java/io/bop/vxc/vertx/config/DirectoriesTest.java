@@ -1,0 +1,126 @@
+package io.bop.vxc.vertx.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bop.vxc.testing.Bundle;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.Paths;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DirectoriesTest {
+    @TempDir
+    private Path top;
+    private Path temporary;
+    private final Map<String, String> environment = new HashMap<>();
+    private final Map<String, String> properties = new HashMap<>();
+    private final List<String> warnings = new ArrayList<>();
+
+    @BeforeEach
+    void haveNoHome() throws IOException {
+        temporary = Files.createDirectory(top.resolve("tmp"));
+        properties.put("java.io.tmpdir", temporary.toString());
+        properties.put("user.home", "?");
+    }
+
+    private Path data(JsonObject server) throws IOException {
+        BundledProgram program = new Bundle(top.resolve("node.jar"), new byte[1]).onClassPath(BundledProgram::find);
+        return new Directories(environment::get, properties::get)
+                .data(new ServerConfig(server, program), warnings::add);
+    }
+
+    private Path data() throws IOException {
+        return data(new JsonObject());
+    }
+
+    private void assertRejected(String reason) {
+        String message = assertThrows(IOException.class, this::data).getMessage();
+        assertTrue(message.contains(reason), message);
+    }
+
+    @Test
+    void theStateDirectoryFollowsXdgThenHomeThenTheUserDatabase() throws IOException {
+        properties.put("user.home", Files.createDirectory(top.resolve("passwd")).toString());
+        assertEquals(top.resolve("passwd/.local/state/vertx-cluster/node"), data());
+        environment.put("HOME", top.toString());
+        environment.put("XDG_STATE_HOME", "relative");
+        assertEquals(top.resolve(".local/state/vertx-cluster/node"), data());
+        environment.put("XDG_STATE_HOME", top.resolve("state").toString());
+        assertEquals(top.resolve("state/vertx-cluster/node"), data());
+        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(data().getParent())));
+        assertEquals(top.resolve("state/vertx-cluster/member-7400"), data(new JsonObject().put("discover", "a")));
+        assertEquals(0, warnings.size());
+    }
+
+    @Test
+    void withoutAHomeTheTemporaryDirectoryIsUsedWithAWarning() throws IOException {
+        assertEquals(Directories.personal(temporary).resolve("node"), data());
+        environment.put("HOME", top.toString());
+        Files.createFile(top.resolve(".local"));
+        assertEquals(Directories.personal(temporary).resolve("node"), data());
+        assertTrue(warnings.get(0).contains("may not survive a reboot, because the home directory \"?\""));
+        assertTrue(warnings.get(1).contains(".local is not a writable directory"), warnings.get(1));
+    }
+
+    @Test
+    void aMemberNeverUsesTheTemporaryDirectory() {
+        String message = assertThrows(IOException.class, () -> data(new JsonObject().put("discover", "a")))
+                .getMessage();
+        assertTrue(message.startsWith("a cluster member needs a persistent data directory"), message);
+    }
+
+    @Test
+    void aDirectoryThatOthersControlIsRejected() throws IOException {
+        Path personal = Directories.personal(temporary);
+        Files.createSymbolicLink(personal, top);
+        assertRejected("is a symbolic link");
+        Files.delete(personal);
+        Files.setPosixFilePermissions(Files.createDirectory(personal), PosixFilePermissions.fromString("rwxrwxrwx"));
+        assertRejected("is accessible to other users (rwxrwxrwx)");
+        Path foreign = Paths.get("/");
+        if (Files.getAttribute(personal, "unix:uid").equals(0)) {
+            foreign = Files.setAttribute(personal, "unix:uid", 12_345);
+        }
+        Path owned = foreign;
+        assertTrue(assertThrows(IOException.class, () -> Directories.createPrivate(owned)).getMessage()
+                .contains("belongs to another user"));
+    }
+
+    @Test
+    void aSymbolicLinkToADataDirectoryLeadsToTheSameLockFile() throws IOException {
+        Path real = Files.createDirectory(top.resolve("real")).toRealPath();
+        Path link = Files.createSymbolicLink(top.resolve("link"), real);
+        assertEquals(real, data(new JsonObject().put("directory", link.toString())));
+    }
+
+    @Test
+    void onlyAbandonedTemporaryDirectoriesAreRemoved() throws IOException {
+        JsonObject throwaway = new JsonObject().putNull("directory");
+        NodeFiles abandoned = new NodeFiles(data(throwaway));
+        NodeFiles owned = new NodeFiles(data(throwaway));
+        NodeFiles starting = new NodeFiles(data(throwaway));
+        Files.createFile(abandoned.ownerLock);
+        Files.createFile(abandoned.log);
+        Files.createFile(starting.ownerLock);
+        try (Ownership owner = new Ownership(owned.ownerLock)) {
+            assertTrue(owner.tryOwn());
+            Files.createFile(owned.log);
+            data(throwaway);
+        }
+        assertFalse(Files.exists(abandoned.data.getParent()));
+        assertTrue(Files.exists(owned.log));
+        assertTrue(Files.exists(starting.ownerLock));
+    }
+}
