@@ -37,11 +37,11 @@ final class JoinWatch {
             // Not for the stage itself: who waits for one may run what hangs on it, here the start of Vert.x, on its
             // own thread, and nothing would hold the JVM meanwhile.
             CompletableFuture<?> end = joined.handle((done, failure) -> null);
-            Threads.run("join-watch", new JoinWatch(end, config, log)::run);
+            Threads.run("join-watch", () -> new JoinWatch(end, config, log).run(joined));
         }
     }
 
-    private void run() {
+    private void run(CompletableFuture<Void> joined) {
         if (endsWithin(QUIET_MS)) {
             return;
         }
@@ -52,7 +52,7 @@ final class JoinWatch {
                         CompletableFuture.supplyAsync(() -> look(endpoint), task -> Threads.run("look", task)));
             }
         }
-        if (!endsWithin(LOOK_MS)) {
+        if (!endsWithin(LOOK_MS) && !joined.isDone()) { // end waits for the start of Vert.x too
             log.warn("still joining the cluster, " + (seen.isEmpty()
                     ? "waiting for the vxcd that this application starts, or for the other members of its cluster"
                     : "for at most " + config.joinTimeoutMs() + " ms (joinTimeoutMs): waiting for " + describe(seen)));
