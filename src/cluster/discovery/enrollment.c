@@ -7,6 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The life in a candidate's row is first the term that wrote the row, then this. Every start of a
+ * node has a higher one. */
+#define LIFE_ADDED UINT32_MAX
+
 /* The membership, as it concerns the sender of one request. */
 struct survey {
     const struct vxc_discovery_request *request;
@@ -32,6 +36,8 @@ static void survey_row(void *data, const struct vxc_member_view *row)
 
 static void survey(const struct vxc_enrollment *e, struct survey *s)
 {
+    /* A founder that never started has no row, and leaves no trace once it is removed. */
+    s->highest_id = VXC_PLANTED(discovery_reuses_founder_id) ? 0 : e->expect;
     vxc_fsm_each_member(e->fsm, survey_row, s);
     s->count = vxc_replica_members(e->replica, s->members);
     for (uint32_t i = 0; i < s->count; i++) {
@@ -62,8 +68,9 @@ static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
 
         if (has_address && is_up) {
             return vxc_error_set(err, VXC_EEXISTS,
-                                 "member %" PRIu64 " is running with this node's address, %.100s: "
-                                 "give each node its own --advertise",
+                                 "member %" PRIu64
+                                 " had this node's address, %.100s, a moment ago: "
+                                 "if it is still running, give each node its own --advertise",
                                  m->id, wanted);
         }
         if (!is_up && (has_address || (m->role == VXC_MEMBER_VOTER && s->voters >= e->expect))) {
@@ -82,35 +89,48 @@ static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
     return 0;
 }
 
-/* A new primary first marks the rows that are not in the configuration as removed. A row that it
- * has written itself comes after that, so it is safe to add. Such a row has the term as its life,
- * which is below the life of any start of a node. */
+static int propose_row(const struct vxc_enrollment *e, const struct survey *s, uint64_t life)
+{
+    uint8_t bytes[8];
+    const struct vxc_command set = {.op = VXC_OP_MEMBER_SET,
+                                    .a = (int64_t)(s->id != 0 ? s->id : s->highest_id + 1),
+                                    .b = s->request->incarnation,
+                                    .name = vxc_slice_of_string(s->request->address),
+                                    .value = vxc_slice(bytes, sizeof bytes)};
+
+    vxc_store_u64(bytes, life);
+    return vxc_replica_propose(e->replica, &set, NULL);
+}
+
+/* A row that is not in the configuration may be about to be marked as removed: by a new primary, or
+ * after vxc member remove. So a row is added only in the term that wrote it, and only once. */
 static int add(const struct vxc_enrollment *e, const struct survey *s, uint64_t term,
                struct vxc_error *err)
 {
-    struct vxc_command set = {.op = VXC_OP_MEMBER_SET,
-                              .a = (int64_t)(s->id != 0 ? s->id : s->highest_id + 1),
-                              .b = s->request->incarnation,
-                              .name = vxc_slice_of_string(s->request->address)};
-    uint8_t life[8];
     int rv = check_vacancy(e, s, err);
 
     if (rv != 0) {
         return rv;
     }
-    if (s->id != 0 && s->life == term) {
-        rv = vxc_replica_add_standby(e->replica, s->id, NULL, err);
-        if (rv == 0) {
-            vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
-                             "member=%" PRIu64 " role=standby address=%s", s->id,
-                             s->request->address);
-        }
+    if (vxc_replica_is_changing_members(e->replica)) {
+        return vxc_error_set(err, VXC_EBUSY, "another membership change is in progress");
+    }
+    if (s->id == 0 ||
+        (s->life != term && !(VXC_PLANTED(discovery_adds_old_row) && s->life < term))) {
+        rv = propose_row(e, s, term);
+        return rv == 0 ? 0
+                       : vxc_error_set(err, rv, "the primary cannot add it: %s", vxc_strerror(rv));
+    }
+    rv = vxc_replica_add_standby(e->replica, s->id, NULL, err);
+    if (rv != 0) {
         return rv;
     }
-    vxc_store_u64(life, term);
-    set.value = vxc_slice(life, sizeof life);
-    rv = vxc_replica_propose(e->replica, &set, NULL);
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "the primary cannot add it: %s", vxc_strerror(rv));
+    if (!VXC_PLANTED(discovery_adds_removed_member)) {
+        (void)propose_row(e, s, LIFE_ADDED); /* at worst, a removal has to be repeated */
+    }
+    vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
+                     "member=%" PRIu64 " role=standby address=%s", s->id, s->request->address);
+    return 0;
 }
 
 static void promote(const struct vxc_enrollment *e, const struct survey *s)
@@ -148,7 +168,7 @@ void vxc_enroll(const struct vxc_enrollment *e, const struct vxc_discovery_reque
         promote(e, &s);
     } else if (s.member != NULL) {
         /* A member that has started once may have voted, and must not start empty again. */
-        if (s.life > UINT32_MAX) {
+        if (s.life > LIFE_ADDED) {
             (void)vxc_error_set(&err, VXC_EFOREIGN,
                                 "this directory is an early copy of that of member %" PRIu64
                                 ": restart this node with an empty directory",

@@ -60,6 +60,13 @@ static bool is_same_id(const uint8_t *a, const uint8_t *b)
     return memcmp(a, b, VXC_CLUSTER_ID_SIZE) == 0;
 }
 
+/* vxc_cluster_id_text() would link the transport between nodes, which the simulator replaces. */
+static void format_id(const uint8_t *id, char text[VXC_CLUSTER_ID_TEXT_SIZE])
+{
+    (void)snprintf(text, VXC_CLUSTER_ID_TEXT_SIZE, "%016" PRIx64 "%016" PRIx64, vxc_load_be64(id),
+                   vxc_load_be64(id + 8));
+}
+
 static bool is_same_list(const struct vxc_founders *a, const struct vxc_founders *b)
 {
     return a->count == b->count && memcmp(a->list, b->list, a->count * sizeof a->list[0]) == 0;
@@ -163,7 +170,7 @@ static enum vxc_formation_step join(struct vxc_formation *f,
         return VXC_FORMATION_DONE;
     }
     f->wants_cluster = true;
-    vxc_cluster_id_text(r->cluster_id, id);
+    format_id(r->cluster_id, id);
     if (r->is_primary) {
         return wait_for(f, "joining cluster %s: %.400s", id,
                         has_asked && r->reason[0] != '\0' ? r->reason : "requesting a node id");
@@ -217,9 +224,10 @@ static enum vxc_formation_step await_promises(struct vxc_formation *f, struct ro
         if (r == NULL) {
             absent = address;
         } else if (r->attempt > founder->attempt ||
-                   (r->promised.count > 0 && !is_same_list(&r->promised, ours))) {
+                   (r->promised.count > 0 && !is_same_list(&r->promised, ours) &&
+                    r->attempt == founder->attempt)) {
             return begin_next_attempt(f);
-        } else if (r->promised.count == 0) {
+        } else if (!is_same_list(&r->promised, ours)) {
             undecided = address;
         }
     }
@@ -227,11 +235,12 @@ static enum vxc_formation_step await_promises(struct vxc_formation *f, struct ro
         return begin_next_attempt(f);
     }
     if (absent != NULL) {
-        return wait_for(f,
-                        "the founder at %.100s does not respond: start it; if it has lost its data "
-                        "directory and no cluster is running, stop all nodes and delete the file "
-                        "'discovery' in their data directories",
-                        absent);
+        return wait_for(
+            f,
+            "the founder at %.100s does not respond: start it; if it has lost its data "
+            "directory and no cluster is running, stop all nodes and restart them with empty "
+            "data directories",
+            absent);
     }
     if (undecided != NULL && !VXC_PLANTED(discovery_without_all_promises)) {
         return wait_for(f, "the founder at %.100s has not agreed yet; its log has the reason",
@@ -416,14 +425,14 @@ enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
                         member->address, other->address);
     }
     if (f->pinned_id != NULL) {
-        vxc_cluster_id_text(f->pinned_id, id);
+        format_id(f->pinned_id, id);
         return wait_for(f,
                         "no member of cluster %s responds%s, and --cluster-id prevents creating a "
                         "new cluster",
                         id, other != NULL ? " (only another cluster does)" : "");
     }
     if (f->has_seen_cluster && !VXC_PLANTED(discovery_forgets_cluster)) {
-        vxc_cluster_id_text(f->seen_id, id);
+        format_id(f->seen_id, id);
         return wait_for(f,
                         "the members of cluster %s no longer respond: start them, or restart this "
                         "node if that cluster was deleted on purpose",

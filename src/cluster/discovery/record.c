@@ -70,10 +70,59 @@ int vxc_formation_record_encode(const struct vxc_formation_record *record, struc
                    : vxc_buffer_put_u32(out, vxc_crc32(0, out->data + start, out->size - start));
 }
 
+static bool read_address(struct vxc_reader *reader, char address[VXC_ADDRESS_TEXT_MAX])
+{
+    const struct vxc_slice text = vxc_reader_bytes(reader);
+
+    if (text.size == 0 || text.size >= VXC_ADDRESS_TEXT_MAX ||
+        memchr(text.data, '\0', text.size) != NULL) {
+        return false;
+    }
+    memcpy(address, text.data, text.size);
+    address[text.size] = '\0';
+    return true;
+}
+
+/* A promise lists the node itself in its current attempt, at the position of its id. */
+static bool is_consistent(const struct vxc_formation_record *record)
+{
+    for (uint32_t i = 0; i < record->promised.count; i++) {
+        if (record->promised.list[i].incarnation == record->incarnation) {
+            return record->promised.list[i].attempt == record->attempt &&
+                   (record->node_id == 0 || record->node_id == i + 1);
+        }
+    }
+    return record->promised.count == 0;
+}
+
+static bool read_record(struct vxc_reader *reader, struct vxc_formation_record *record)
+{
+    struct vxc_slice cluster_id;
+
+    record->incarnation = vxc_reader_u64(reader);
+    record->attempt = vxc_reader_u64(reader);
+    record->node_id = vxc_reader_u64(reader);
+    cluster_id = vxc_reader_raw(reader, sizeof record->cluster_id);
+    if (vxc_founders_decode(vxc_reader_bytes(reader), &record->promised) != 0 ||
+        !vxc_reader_ok(reader)) {
+        return false;
+    }
+    memcpy(record->cluster_id, cluster_id.data, sizeof record->cluster_id);
+    record->addresses.count = record->promised.count;
+    for (uint32_t i = 0; i < record->promised.count; i++) {
+        record->addresses.members[i].id = i + 1;
+        if (!read_address(reader, record->addresses.members[i].address)) {
+            return false;
+        }
+    }
+    return vxc_reader_at_end(reader) && record->incarnation != 0 && is_consistent(record);
+}
+
 int vxc_formation_record_decode(struct vxc_slice bytes, struct vxc_formation_record *record)
 {
+    struct vxc_formation_record decoded = {0};
     struct vxc_reader reader;
-    struct vxc_slice cluster_id;
+    uint32_t format;
 
     if (bytes.size < sizeof magic + CRC_SIZE || memcmp(bytes.data, magic, sizeof magic) != 0 ||
         vxc_load_u32(bytes.data + bytes.size - CRC_SIZE) !=
@@ -81,25 +130,13 @@ int vxc_formation_record_decode(struct vxc_slice bytes, struct vxc_formation_rec
         return VXC_ECORRUPT;
     }
     reader = vxc_reader(vxc_slice(bytes.data + sizeof magic, bytes.size - sizeof magic - CRC_SIZE));
-    if (vxc_reader_u32(&reader) > FORMAT) {
+    format = vxc_reader_u32(&reader);
+    if (format > FORMAT) {
         return VXC_EVERSION;
     }
-    *record = (struct vxc_formation_record){0};
-    record->incarnation = vxc_reader_u64(&reader);
-    record->attempt = vxc_reader_u64(&reader);
-    record->node_id = vxc_reader_u64(&reader);
-    cluster_id = vxc_reader_raw(&reader, sizeof record->cluster_id);
-    if (vxc_founders_decode(vxc_reader_bytes(&reader), &record->promised) != 0) {
+    if (format != FORMAT || !read_record(&reader, &decoded)) {
         return VXC_ECORRUPT;
     }
-    record->addresses.count = record->promised.count;
-    for (uint32_t i = 0; i < record->promised.count; i++) {
-        record->addresses.members[i].id = i + 1;
-        vxc_address_copy(record->addresses.members[i].address, vxc_reader_bytes(&reader));
-    }
-    if (!vxc_reader_ok(&reader) || !vxc_reader_at_end(&reader) || record->incarnation == 0) {
-        return VXC_ECORRUPT;
-    }
-    memcpy(record->cluster_id, cluster_id.data, sizeof record->cluster_id);
+    *record = decoded;
     return 0;
 }
