@@ -4,6 +4,7 @@ add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal
     deltas.c peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
     cluster_time.c commits.c
     access/callers.c access/kinds.c access/ledger.c access/policy.c access/request.c access/verdict.c
+    discovery/host.c discovery/ledger.c discovery/operator.c discovery/scenario.c
     ../unit/fsm/model.c ../unit/fsm/model_cluster.c ../unit/fsm/model_registration.c ../unit/fsm/model_query.c)
 target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
@@ -23,6 +24,14 @@ vxc_add_test(sim.obsolete_image COMMAND <bin>/vxc-sim --seed 194 --workload acce
 # Regression: no node is lost permanently while the disks of all voters hang.
 vxc_add_test(sim.all_disks_hung COMMAND <bin>/vxc-sim --seed 430014539 --seconds 60)
 vxc_add_test(sim.access COST 15 COMMAND nice tests/sim/run_seeds 1 100 --workload access --coverage --jobs 1)
+vxc_add_test(sim.discovery COST 6 COMMAND nice tests/sim/run_seeds 1 400 --workload discovery --jobs 1)
+# Six sweeps of 64 seeds: --expect 3, 1 and 2, each with a restart before and after a failover.
+vxc_add_test(sim.discovery_sweep COST 4
+    COMMAND nice <bin>/vxc-sim --seeds 0..383 --workload discovery-sweep --jobs 1)
+vxc_add_test(soak.sim_discovery TIER soak COST 300 SLOTS 3 TIMEOUT 3600
+    COMMAND nice tests/sim/run_seeds 100001 30000 --workload discovery)
+vxc_add_test(soak.sim_discovery_sweep TIER soak COST 60 SLOTS 3 TIMEOUT 3600
+    COMMAND nice tests/sim/run_seeds 384 7680 --workload discovery-sweep)
 vxc_add_test(extended.sim_access TIER extended COST 20
     COMMAND nice tests/sim/run_seeds 100001 50 --workload access --coverage --seconds 30 --jobs 1)
 vxc_add_test(soak.sim_access TIER soak COST 600 SLOTS 3 TIMEOUT 3600

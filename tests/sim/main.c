@@ -30,7 +30,7 @@ enum {
 
 static const char usage[] =
     "usage: vxc-sim [--seed N | --seeds FROM..TO] [--seconds S] [--nodes N] [--jobs N] [--for S]\n"
-    "               [--workload data|access] [--coverage] [--trace]\n"
+    "               [--workload W] [--coverage] [--trace]\n"
     "\n"
     "Runs a cluster and its clients in simulated time, with faults, and checks what must hold.\n"
     "  --seed N         one run (1)\n"
@@ -39,7 +39,8 @@ static const char usage[] =
     "  --nodes N        voters at the start, 1 to 5 (3)\n"
     "  --jobs N         runs at a time (one per processor)\n"
     "  --for S          begins no more runs after S seconds of real time\n"
-    "  --workload W     data: consistency (default); access: a model of access control\n"
+    "  --workload W     data: consistency (default); access: a model of access control;\n"
+    "                   discovery: cluster formation; discovery-sweep: a crash at each step of it\n"
     "  --coverage       access: fails unless each request kind was permitted and denied\n"
     "  --trace          prints every event\n"
     "Stdout is the same in each run of a seed; what depends on the machine goes to stderr.\n"
@@ -109,10 +110,12 @@ static void seeds(struct all *all, char *text)
 
 static enum sim_workload workload(const char *name)
 {
-    if (strcmp(name, "data") != 0 && strcmp(name, "access") != 0) {
-        fail_usage("--workload must be data or access");
+    for (enum sim_workload w = 0; w < SIM_WORKLOADS; w++) {
+        if (strcmp(name, sim_workload_names[w]) == 0) {
+            return w;
+        }
     }
-    return strcmp(name, "access") == 0 ? SIM_WORKLOAD_ACCESS : SIM_WORKLOAD_DATA;
+    fail_usage("--workload must be data, access, discovery or discovery-sweep");
 }
 
 static unsigned processors(void)
@@ -135,6 +138,7 @@ static void read_options(struct all *all, int argc, char **argv)
                                             {"trace", no_argument, NULL, 'T'},
                                             {"help", no_argument, NULL, 'h'},
                                             {0}};
+    bool has_size = false;
     int option;
 
     *all = (struct all){
@@ -150,9 +154,11 @@ static void read_options(struct all *all, int argc, char **argv)
             break;
         case 't':
             all->options.seconds = (unsigned)number(optarg, 1, 100000, "seconds");
+            has_size = true;
             break;
         case 'n':
             all->options.nodes = (unsigned)number(optarg, 1, 5, "nodes");
+            has_size = true;
             break;
         case 'j':
             all->jobs = (unsigned)number(optarg, 1, JOBS_MAX, "jobs");
@@ -178,6 +184,9 @@ static void read_options(struct all *all, int argc, char **argv)
     }
     if (optind < argc) {
         fail_usage("there are no arguments beside the options");
+    }
+    if (has_size && sim_is_discovery(all->options.workload)) {
+        fail_usage("--seconds and --nodes do not apply to discovery, where the seed chooses both");
     }
     if (all->needs_coverage && all->options.workload != SIM_WORKLOAD_ACCESS) {
         fail_usage("--coverage requires --workload access");
@@ -430,7 +439,7 @@ int main(int argc, char **argv)
         status = STATUS_VIOLATION;
     }
     took = seconds_since(&all.begun);
-    fprintf(stderr, "vxc-sim: %.1f s; %.0f simulated seconds of load per second\n", took,
-            (double)all.clean * all.options.seconds / took);
+    fprintf(stderr, "vxc-sim: %.1f s; %.0f simulated seconds per second\n", took,
+            (double)all.sum.simulated_ms / 1e3 / took);
     return status;
 }

@@ -7,6 +7,7 @@
 #include "check.h"
 #include "commits.h"
 #include "conn.h"
+#include "discovery/discovery.h"
 #include "files.h"
 #include "heap.h"
 #include "images.h"
@@ -78,7 +79,7 @@ bool node_run(struct node *node, void (*work)(struct node *node, void *data), vo
     }
     if (setjmp(node->end) != 0) {
         node_current = NULL;
-        if (node->replica != NULL) {
+        if (node->replica != NULL && node->world->witness != NULL) {
             witness_interrupted(node->world, node);
         }
         node_crash(node, node->end_kind);
@@ -106,7 +107,7 @@ int __wrap_vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base
 {
     struct node *node = node_current;
 
-    if (node->replica != NULL) {
+    if (node->replica != NULL && node->world->witness != NULL) {
         node_current = NULL; /* the witness uses neither the node's heap nor its disk */
         witness_look(node->world, node);
         node_current = node;
@@ -131,7 +132,9 @@ static void on_role(void *data)
               vxc_replica_is_primary(node->replica), status.primary_id);
     if (vxc_replica_is_primary(node->replica) && !node->was_primary) {
         node->world->counts.elections++;
-        check_elected(node->world, status.term, node->id);
+        if (node->world->witness != NULL) {
+            check_elected(node->world, status.term, node->id);
+        }
     }
     node->was_primary = vxc_replica_is_primary(node->replica);
     vxc_gateway_on_role(node->gateway);
@@ -141,7 +144,7 @@ static void on_result(void *data, struct vxc_proposal *proposal, const struct vx
 {
     struct node *node = data;
 
-    if (members_on_result(node, proposal, result)) {
+    if (members_on_result(node, proposal, result) || discovery_on_result(node, proposal, result)) {
         return;
     }
     vxc_gateway_on_result(node->gateway, proposal, result);
@@ -234,7 +237,9 @@ static void turn(struct node *node, void *data)
     }
     wait_ms = vxc_gateway_turn(node->gateway);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(node->replica));
-    commits_check_turn(node, wait_ms);
+    if (node->world->witness != NULL) {
+        commits_check_turn(node, wait_ms);
+    }
     bind_vote(node);
     wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(node->gateway));
     node->world->counts.paused_turns += vxc_fsm_is_paused(node->fsm);
@@ -264,8 +269,13 @@ static void on_turn(struct world *world, void *subject, uint64_t number)
         plan_turn(node, node->paused_until_ns);
         return;
     }
-    if (node_run(node, turn, NULL)) {
+    if (!node_run(node, turn, NULL)) {
+        return;
+    }
+    if (world->witness != NULL) {
         witness_look(world, node);
+    } else {
+        discovery_on_turn(node);
     }
 }
 
@@ -338,7 +348,8 @@ void node_init(struct node *node, uint64_t id, struct stream chance)
     static const uint64_t logs[] = {64 * 1024, 256 * 1024, 1024 * 1024};
 
     node->world = sim_world;
-    node->id = id;
+    node->id = node->member_id = id;
+    node->founders = sim_world->options.nodes;
     node->chance = chance;
     node->disk.world = sim_world;
     node->clock = (struct vxc_clock){node, monotonic, wall, random_bytes};
@@ -356,7 +367,7 @@ void node_init(struct node *node, uint64_t id, struct stream chance)
 
 static int open_storage(struct node *node, struct vxc_vote *vote, struct vxc_error *err)
 {
-    struct vxc_log_options log_options = {.node_id = node->id, .segment_size = SEGMENT_SIZE};
+    struct vxc_log_options log_options = {.node_id = node->member_id, .segment_size = SEGMENT_SIZE};
     struct vxc_store_options store_options = {.map_size = MAP_SIZE, .synchronous = true};
     char path[300];
     int rv;
@@ -370,8 +381,8 @@ static int open_storage(struct node *node, struct vxc_vote *vote, struct vxc_err
     }
     if (rv == 0) {
         (void)snprintf(path, sizeof path, "%s/vote", node->folder);
-        rv = vxc_vote_open(path, vxc_log_last_index(node->log) == 0, node->id, &node->vote, vote,
-                           err);
+        rv = vxc_vote_open(path, vxc_log_last_index(node->log) == 0, node->member_id, &node->vote,
+                           vote, err);
     }
     if (rv == 0) {
         rv = vxc_table_create(node->store, CLEAN_BYTES, &node->table);
@@ -393,7 +404,7 @@ static bool members_speak(void *data, uint8_t version)
     const struct world *world = ((const struct node *)data)->world;
 
     return version < VXC_FORMAT_LATEST_PEER_VERSION ||
-           world->now_ns >= world->options.seed % (world->access != NULL ? 5 : 16) * SIM_S;
+           world->now_ns >= world->seed % (world->access != NULL ? 5 : 16) * SIM_S;
 }
 
 /* The usual limit, or one so low that ordinary entries pause, and events and reads wait. */
@@ -401,7 +412,7 @@ static uint32_t work_limit(const struct node *node, unsigned which)
 {
     static const uint32_t limits[] = {0, 12, 60};
 
-    return limits[(node->world->options.seed / (1 + 2 * which) + node->id) % 3];
+    return limits[(node->world->seed / (1 + 2 * which) + node->id) % 3];
 }
 
 /* Some nodes keep so little of the log in memory that they read unapplied entries back from disk,
@@ -412,7 +423,7 @@ static const struct vxc_budget *budget_of(const struct node *node)
 
     tight = vxc_budget_usual;
     tight.inflight = 24 * VXC_KIB;
-    return (node->world->options.seed / 7 + node->id) % 4 == 0 ? &tight : NULL;
+    return (node->world->seed / 7 + node->id) % 4 == 0 ? &tight : NULL;
 }
 
 static void give_status(void *data, struct vxc_buffer *out)
@@ -421,9 +432,9 @@ static void give_status(void *data, struct vxc_buffer *out)
     (void)vxc_buffer_append(out, "{}", 2);
 }
 
-static struct vxc_configuration initial_configuration(const struct world *world)
+static struct vxc_configuration initial_configuration(const struct node *node)
 {
-    struct vxc_configuration initial = {.count = world->options.nodes};
+    struct vxc_configuration initial = {.count = node->founders};
 
     for (uint32_t i = 0; i < initial.count; i++) {
         initial.members[i].id = i + 1;
@@ -437,7 +448,7 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
     struct vxc_gateway_options gateway_options = {
         .fsm = node->fsm,
         .clock = &node->clock,
-        .node_id = node->id,
+        .node_id = node->member_id,
         .address = node->address,
         .timeout_ms = TIMEOUT_MS,
         .ping_interval_ms = TIMEOUT_MS,
@@ -449,9 +460,10 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .address_of = address_of,
         .members_speak = members_speak,
     };
-    struct vxc_configuration initial = initial_configuration(node->world);
+    struct vxc_configuration initial = initial_configuration(node);
     struct vxc_replica_options options = {
-        .node_id = node->id,
+        .node_id = node->member_id,
+        .cluster_id = node->cluster_id,
         .initial = &initial,
         .joins = node->joins,
         .log = node->log,
@@ -497,7 +509,7 @@ void node_open(struct node *node)
     struct vxc_error err = {0};
     struct vxc_vote vote = {0};
     bool installed;
-    int rv = vxc_install_finish(node->folder, node->id, NULL, &installed, &err);
+    int rv = vxc_install_finish(node->folder, node->member_id, NULL, &installed, &err);
 
     rv = rv != 0 ? rv : open_storage(node, &vote, &err);
     rv = rv != 0 ? rv : start_replica(node, &vote, &err);
@@ -539,7 +551,9 @@ static void boot(struct node *node, void *data)
 
 void node_reopened(struct node *node)
 {
-    witness_begin_life(node->world, node);
+    if (node->world->witness != NULL) {
+        witness_begin_life(node->world, node);
+    }
     plan_turn(node, node->world->now_ns + TURN_US_MAX * SIM_US);
 }
 
@@ -595,4 +609,7 @@ void node_crash(struct node *node, enum node_end kind)
     node->turn_number++;
     conns_break(node);
     peers_forget(node);
+    if (node->world->discovery != NULL) {
+        discovery_on_crash(node);
+    }
 }

@@ -30,7 +30,10 @@ enum node_end {
 
 struct node {
     struct world *world;
-    uint64_t id;
+    uint64_t id;               /* its place in the world */
+    uint64_t member_id;        /* in Raft; equal to id unless discovery assigned it */
+    uint32_t founders;         /* entry 1 lists the ids up to this one */
+    const uint8_t *cluster_id; /* that it proposes as the first primary; NULL = a random one */
     char address[24];
     char folder[256];
     struct stream chance; /* of its own: ids, jitter, latencies */

@@ -1,5 +1,6 @@
 #include "peers.h"
 
+#include "discovery/discovery.h"
 #include "world.h"
 
 #include <inttypes.h>
@@ -71,13 +72,13 @@ static struct letter *seal(struct world *world, uint64_t from, uint64_t to,
         sim_broken("out of memory");
     }
     *letter = (struct letter){.world = world, .from = from, .to = to, .message = *message};
-    letter->message.peer = from;
+    letter->message.peer = world->nodes[from].member_id;
     at = letter->bytes;
     engine = &letter->message.engine;
     if (message->type != VXC_PEER_ENGINE) {
         return letter;
     }
-    engine->peer = from;
+    engine->peer = letter->message.peer;
     if (engine->type == VXC_ENGINE_APPEND && engine->append.count > 0) {
         const uint32_t count = engine->append.count;
 
@@ -165,7 +166,7 @@ void peers_send(struct node *node)
         struct vxc_peer_message message;
 
         while (link->open && link->under_way < UNDER_WAY_MAX &&
-               vxc_replica_next(node->replica, id, MESSAGE_BYTES, &message)) {
+               vxc_replica_next(node->replica, link->member_id, MESSAGE_BYTES, &message)) {
             sim_trace(world, SIM_TRACE_MESSAGE, node->id, id,
                       (uint64_t)message.type * 16 +
                           (message.type == VXC_PEER_ENGINE ? (uint64_t)message.engine.type : 0),
@@ -185,7 +186,7 @@ void peers_receive(struct node *node)
 
         if (!link->open && !back->gone_told) {
             back->gone_told = true;
-            vxc_replica_disconnected(node->replica, id);
+            vxc_replica_disconnected(node->replica, back->member_id);
         }
         while (link->first != NULL) {
             struct letter *letter = link->first;
@@ -250,8 +251,9 @@ void peers_forget(struct node *node)
     }
 }
 
-static void open_way(struct link *link)
+static void open_way(const struct world *world, struct link *link)
 {
+    link->member_id = world->nodes[link->to].member_id;
     link->open = true;
     link->number++;
 }
@@ -267,8 +269,11 @@ static void try_connect(struct world *world, uint64_t a, uint64_t b)
         !back->gone_told) {
         return;
     }
-    open_way(there);
-    open_way(back);
+    if (world->discovery != NULL && !discovery_is_same_cluster(world, a, b)) {
+        return;
+    }
+    open_way(world, there);
+    open_way(world, back);
     node_wake(&world->nodes[a], NODE_WAKE_FRAMES);
     node_wake(&world->nodes[b], NODE_WAKE_FRAMES);
 }

@@ -14,6 +14,7 @@ struct letter;
 /* From one node to another; the way back is another one. */
 struct link {
     uint64_t from, to;
+    uint64_t member_id;          /* of `to`, when the connection was opened */
     bool open;                   /* same for both ways */
     uint64_t number;             /* of the connection; same for both ways */
     bool cut;                    /* partitioned: what is sent is swallowed */

@@ -22,6 +22,7 @@
  *   queues.c   who waits for which lock, as the log orders it
  *   check.c    what must hold of every reply, read and event
  *   access/    a second workload, with a model of access control (access/access.h)
+ *   discovery/ a third one: empty nodes that find each other (discovery/discovery.h)
  *   main.c     options, seeds, what is printed
  *
  * One event runs at a time, to its end; nothing here reads a real clock, a socket or an address of
@@ -54,7 +55,15 @@ struct world;
 struct node;
 struct client;
 
-enum sim_workload { SIM_WORKLOAD_DATA, SIM_WORKLOAD_ACCESS };
+enum sim_workload {
+    SIM_WORKLOAD_DATA,
+    SIM_WORKLOAD_ACCESS,
+    SIM_WORKLOAD_DISCOVERY,
+    SIM_WORKLOAD_DISCOVERY_SWEEP,
+    SIM_WORKLOADS,
+};
+extern const char *const sim_workload_names[SIM_WORKLOADS];
+bool sim_is_discovery(enum sim_workload workload);
 
 struct sim_options {
     enum sim_workload workload;
@@ -134,9 +143,24 @@ struct sim_counts {
     X(retries, "retries")                                                                          \
     X(lock_grants, "lock_grants")                                                                  \
     X(slow_readers, "slow_readers")
+#define SIM_DISCOVERY_COUNTS(X)                                                                    \
+    X(rounds, "rounds")                                                                            \
+    X(steps, "steps")                                                                              \
+    X(step_crashes, "step_crashes")                                                                \
+    X(promises, "promises")                                                                        \
+    X(attempts, "new_attempts")                                                                    \
+    X(clusters, "clusters")                                                                        \
+    X(splits, "second_clusters")                                                                   \
+    X(admissions, "admissions")                                                                    \
+    X(promotions, "promotions")                                                                    \
+    X(wipes, "wipes")                                                                              \
+    X(removals, "removals")                                                                        \
+    X(lost_founders, "lost_founders")                                                              \
+    X(lost_quorums, "lost_quorums")
 #define X(field, name) uint64_t field;
     SIM_COUNTS(X)
     SIM_ACCESS_COUNTS(X)
+    SIM_DISCOVERY_COUNTS(X)
 #undef X
     struct sim_coverage coverage;
 };
@@ -165,7 +189,13 @@ enum sim_trace {
     X(CHANGE, "change kind id code")                                                               \
     X(END, "end entries")                                                                          \
     X(REQUEST, "request caller serial kind sequence")                                              \
-    X(FRAME, "frame caller serial kind applied-or-error")
+    X(FRAME, "frame caller serial kind applied-or-error")                                          \
+    X(VIEW, "view node listed")                                                                    \
+    X(ROUND, "round node answers responses step")                                                  \
+    X(RECORD, "record node attempt founders id")                                                   \
+    X(STEP, "step node number")                                                                    \
+    X(MEMBERS, "members cluster index count voters")                                               \
+    X(WIPE, "wipe node")
 #define X(name, text) SIM_TRACE_##name,
     SIM_TRACES(X)
 #undef X

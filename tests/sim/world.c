@@ -3,6 +3,7 @@
 #include "access/access.h"
 #include "check.h"
 #include "commits.h"
+#include "discovery/discovery.h"
 #include "faults.h"
 #include "heap.h"
 #include "users.h"
@@ -17,6 +18,14 @@
 struct world *sim_world;
 
 enum { QUIET_MS = 30000, RESTLESS_PER_MILLE = 400, EPILOGUE_PER_MILLE = 150 };
+
+const char *const sim_workload_names[SIM_WORKLOADS] = {"data", "access", "discovery",
+                                                       "discovery-sweep"};
+
+bool sim_is_discovery(enum sim_workload workload)
+{
+    return workload == SIM_WORKLOAD_DISCOVERY || workload == SIM_WORKLOAD_DISCOVERY_SWEEP;
+}
 
 /* ---- chance ---- */
 
@@ -157,10 +166,12 @@ _Noreturn void sim_violation(struct world *world, const char *format, ...)
     va_start(args, format);
     (void)vprintf(format, args);
     va_end(args);
-    printf("\nseed %" PRIu64 ": to see it again: vxc-sim --seed %" PRIu64
-           " --seconds %u --nodes %u%s --trace\n",
-           world->options.seed, world->options.seed, world->options.seconds, world->options.nodes,
-           world->access != NULL ? " --workload access" : "");
+    printf("\nseed %" PRIu64 ": to see it again: vxc-sim --seed %" PRIu64 " --workload %s",
+           world->options.seed, world->options.seed, sim_workload_names[world->options.workload]);
+    if (world->discovery == NULL) {
+        printf(" --seconds %u --nodes %u", world->options.seconds, world->options.nodes);
+    }
+    printf(" --trace\n");
     (void)fflush(stdout);
     _exit(1);
 }
@@ -192,6 +203,7 @@ void sim_counts_add(struct sim_counts *sum, const struct sim_counts *counts)
 #define X(field, name) sum->field += counts->field;
     SIM_COUNTS(X)
     SIM_ACCESS_COUNTS(X)
+    SIM_DISCOVERY_COUNTS(X)
 #undef X
     for (size_t i = 0; i < SIM_KINDS_MAX + SIM_WATCH_KINDS_MAX; i++) {
         sum->coverage.served[i] += counts->coverage.served[i];
@@ -203,6 +215,14 @@ void sim_counts_print(const struct sim_counts *counts, enum sim_workload workloa
 {
     printf(" simulated_s=%.1f", (double)counts->simulated_ms / 1e3);
 #define X(field, name) printf(" " name "=%" PRIu64, counts->field);
+    if (sim_is_discovery(workload)) {
+        X(acknowledged, "acknowledged")
+        X(faults, "faults")
+        X(crashes, "crashes")
+        X(elections, "elections")
+        SIM_DISCOVERY_COUNTS(X)
+        return;
+    }
     SIM_COUNTS(X)
     if (workload == SIM_WORKLOAD_ACCESS) {
         SIM_ACCESS_COUNTS(X)
@@ -214,28 +234,39 @@ void sim_counts_print(const struct sim_counts *counts, enum sim_workload workloa
 
 static void begin(struct world *world, const struct sim_options *options, const char *folder)
 {
+    const uint64_t seed = options->workload == SIM_WORKLOAD_DISCOVERY_SWEEP
+                              ? options->seed / DISCOVERY_SWEEP_STEPS
+                              : options->seed;
+
     world->options = *options;
+    world->seed = seed;
     world->folder = folder;
     world->now_ns = SIM_S;
     world->calm_ns = world->now_ns + (uint64_t)options->seconds * SIM_S;
-    world->network = stream_of(options->seed, 1);
-    world->disk = stream_of(options->seed, 2);
-    world->faults = stream_of(options->seed, 3);
-    world->load = stream_of(options->seed, 4);
-    world->clients = stream_of(options->seed, 5);
-    world->members = stream_of(options->seed, 6);
-    world->users = stream_of(options->seed, 7);
-    world->commits = stream_of(options->seed, 8);
+    world->network = stream_of(seed, 1);
+    world->disk = stream_of(seed, 2);
+    world->faults = stream_of(seed, 3);
+    world->load = stream_of(seed, 4);
+    world->clients = stream_of(seed, 5);
+    world->members = stream_of(seed, 6);
+    world->users = stream_of(seed, 7);
+    world->commits = stream_of(seed, 8);
     world->restless = options->nodes > 1 && sim_chance(&world->members, RESTLESS_PER_MILLE);
     sim_world = world;
     sim_trace(world, SIM_TRACE_SEED, options->seed, options->seconds, options->nodes, 0);
-    world->check = check_create(world);
-    world->witness = witness_create(world);
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
-        node_init(&world->nodes[id], id, stream_of(options->seed, 100 + id));
+        node_init(&world->nodes[id], id, stream_of(seed, 100 + id));
         world->nodes[id].member = id <= options->nodes;
     }
     peers_begin(world);
+}
+
+static void begin_cluster(struct world *world)
+{
+    const struct sim_options *options = &world->options;
+
+    world->check = check_create(world);
+    world->witness = witness_create(world);
     if (options->workload == SIM_WORKLOAD_ACCESS) {
         access_begin(world);
     }
@@ -286,23 +317,33 @@ static void end_data_workload(struct world *world)
     }
 }
 
+static void run_cluster(struct world *world)
+{
+    begin_cluster(world);
+    run_until(world, world->calm_ns);
+    world->healed = true;
+    sim_trace(world, SIM_TRACE_HEAL, 0, 0, 0, 0);
+    faults_heal(world);
+    if (world->access != NULL) {
+        access_end(world);
+        await_quiet(world);
+    } else {
+        end_data_workload(world);
+    }
+    check_end(world);
+}
+
 int sim_run(const struct sim_options *options, const char *folder, struct sim_counts *counts)
 {
     static struct world world; /* large */
 
     heap_begin();
     begin(&world, options, folder);
-    run_until(&world, world.calm_ns);
-    world.healed = true;
-    sim_trace(&world, SIM_TRACE_HEAL, 0, 0, 0, 0);
-    faults_heal(&world);
-    if (world.access != NULL) {
-        access_end(&world);
-        await_quiet(&world);
+    if (sim_is_discovery(options->workload)) {
+        discovery_run(&world);
     } else {
-        end_data_workload(&world);
+        run_cluster(&world);
     }
-    check_end(&world);
     sim_trace(&world, SIM_TRACE_END, world.counts.entries, 0, 0, 0);
     world.counts.simulated_ms = world.now_ns / SIM_MS;
     printf("seed %" PRIu64 ": ok hash=%016" PRIx64, options->seed, world.trace_hash);

@@ -19,9 +19,12 @@ struct sim_event {
 struct witness;
 struct check;
 struct access_state;
+struct discovery;
 
 struct world {
     struct sim_options options;
+    uint64_t
+        seed; /* of all choices; the runs of a sweep share one, and are equal up to the crash */
     const char *folder; /* of its own; taken away by the caller */
     uint64_t now_ns;
     uint64_t calm_ns; /* when faults end */
@@ -46,9 +49,10 @@ struct world {
     uint64_t image_count;
     uint32_t next_conn;
     struct cluster_time time;
-    struct witness *witness;
+    struct witness *witness; /* NULL in the discovery workloads, which may have several histories */
     struct check *check;
-    struct access_state *access; /* NULL in the data workload */
+    struct access_state *access; /* NULL in other workloads */
+    struct discovery *discovery; /* likewise */
 };
 
 extern struct world *sim_world; /* of this process: for what C functions of others call back into */

@@ -1,0 +1,31 @@
+/* The discovery workloads: empty nodes found and join clusters, as with vxcd --discover.
+ *
+ * Formation, enrollment and the record's encoding are production code, and so are the replicas that
+ * they start. The rest is here:
+ *
+ *   host.c      a process on each node: rounds, responses, saves and the start of the replica
+ *   ledger.c    every directory, promise, cluster and write so far, and what must hold of them
+ *   operator.c  removes lost members and repairs what only an operator may; checks liveness
+ *   scenario.c  what a seed does: random faults, two fixed stories, or the sweep
+ */
+#ifndef VXC_TESTS_SIM_DISCOVERY_DISCOVERY_H
+#define VXC_TESTS_SIM_DISCOVERY_DISCOVERY_H
+
+#include "../node.h"
+
+/* A sweep is this many consecutive seeds, from a multiple of it. Its k-th seed crashes at step k. */
+enum { DISCOVERY_SWEEP_STEPS = 64 };
+
+/* Runs the whole seed. */
+void discovery_run(struct world *world);
+
+/* After a turn of the node. May crash a node. */
+void discovery_on_turn(struct node *node);
+void discovery_on_crash(struct node *node);
+/* False if the proposal is not this workload's. */
+bool discovery_on_result(struct node *node, const struct vxc_proposal *proposal,
+                         const struct vxc_result *result);
+/* The peer handshake of two running members. */
+bool discovery_is_same_cluster(const struct world *world, uint64_t a, uint64_t b);
+
+#endif
