@@ -288,12 +288,25 @@ struct connections *connections_create(struct event_base *base, struct evhttp *h
     return all;
 }
 
+void connections_close(struct connections *all)
+{
+    evconnlistener_set_cb(all->listener, NULL, NULL);
+    if (all->arriving != NULL) {
+        (void)event_del(all->arrival);
+        on_arrival(-1, 0, all);
+    }
+    for (size_t i = 0; i < sizeof all->slots / sizeof all->slots[0]; i++) {
+        if (all->slots[i].http != NULL) {
+            evhttp_connection_free(all->slots[i].http);
+        }
+    }
+    /* Deferred callbacks hold references to streams, which event_base_free() would not release. */
+    (void)event_base_loop(evconnlistener_get_base(all->listener), EVLOOP_ONCE | EVLOOP_NONBLOCK);
+}
+
 void connections_free(struct connections *all)
 {
     if (all != NULL) {
-        if (all->arriving != NULL) {
-            (void)bufferevent_decref(all->arriving);
-        }
         if (all->arrival != NULL) {
             event_free(all->arrival);
         }

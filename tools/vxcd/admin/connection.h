@@ -30,7 +30,9 @@ struct connection_options {
 /* Makes `http` accept from a listening socket, which remains the caller's. NULL: out of memory. */
 struct connections *connections_create(struct event_base *base, struct evhttp *http, int fd,
                                        const struct connection_options *options);
-void connections_free(struct connections *all); /* after evhttp_free(); NULL is fine */
+/* Closes all connections, and any that arrive later. The loop must not be running. */
+void connections_close(struct connections *all);
+void connections_free(struct connections *all); /* after connections_close(); NULL is fine */
 
 /* NULL: memory ran out during the accept. libevent then falls back to plaintext, even on a TLS
  * port, so the request must not be served. */

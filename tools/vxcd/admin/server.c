@@ -133,6 +133,7 @@ void server_stop(struct server *s)
 
         (void)eventfd_write(s->stop_fd, 1); /* the counter cannot overflow */
         (void)pthread_join(s->thread, NULL);
+        connections_close(s->connections);
         free_server(s);
         (void)close(fd);
     }
