@@ -358,6 +358,23 @@
 #define VXC_PEER_SECRET_SIZE_MIN 16u    /* bytes; a shorter secret can be guessed */
 #define VXC_PEER_SECRET_SIZE_MAX 4096u  /* bytes */
 #define VXC_PEER_SECRET_LOOK_MS  1000u /* until a changed secret file is read, and that is logged */
+/* Bytes of a frame before the peer is authenticated; the largest has under 2 KiB. */
+#define VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX (64u * VXC_KIB)
+
+/* --discover needs a port that is the same on every machine: the clients' default. */
+#define VXC_DISCOVERY_PORT 7400u
+/* A round asks fewer addresses than this, each on a connection: four times the largest cluster. */
+#define VXC_DISCOVERY_ADDRESSES_MAX 64u
+/* For the lookup, the connection and the response. A longer wait would delay every step of a join
+ * while one address is unreachable. */
+#define VXC_DISCOVERY_ROUND_MS     3000u
+#define VXC_DISCOVERY_PAUSE_MS_MIN 50u   /* between rounds while the answers change … */
+#define VXC_DISCOVERY_PAUSE_MS_MAX 1000u /* … and while a node waits for something */
+/* Between the rounds of a healthy voter. With a round it stays below VXC_PEER_CONFLICT_MS, so that
+ * the report of a second cluster does not flap. */
+#define VXC_DISCOVERY_IDLE_MS       5000u
+#define VXC_DISCOVERY_LOG_MS        2000u  /* between log lines with different reasons to wait */
+#define VXC_DISCOVERY_LOG_REPEAT_MS 60000u /* and with the same reason */
 
 #define VXC_NODE_SPARE_BUFFERS_MAX 16u /* large buffers kept for the next large replies … */
 #define VXC_NODE_SPARE_BYTES_MAX   (32u * VXC_MIB) /* … and what they may take together */

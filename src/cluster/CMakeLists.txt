@@ -3,5 +3,6 @@ vxc_layer(cluster
     SOURCES cluster.c cluster_address.c cluster_admission.c cluster_handshake.c cluster_identity.c
         cluster_message.c cluster_spec.c cluster_trust.c fetch.c link.c link_traffic.c peer.c proof.c
         secret.c snapshot.c supply.c
-        discovery/enrollment.c discovery/formation.c discovery/record.c
+        discovery/channel.c discovery/discovery.c discovery/enrollment.c discovery/formation.c
+        discovery/record.c
     LINK vxc_net vxc_wire vxc_consensus vxc_fsm vxc_image vxc_base PkgConfig::CRYPTO)

@@ -90,6 +90,10 @@ int vxc_cluster_parse_initial(const char *text, struct vxc_cluster_spec *spec,
 /* "host:port,host:port,…" */
 int vxc_cluster_parse_join(const char *text, struct vxc_cluster_spec *spec, struct vxc_error *err);
 
+/* "host,host:port,…", as in --discover; `port` is for the hosts without one. */
+int vxc_cluster_parse_discover(const char *text, uint16_t port, struct vxc_cluster_spec *spec,
+                               struct vxc_error *err);
+
 /* "HOST" or "HOST:PORT", as in --advertise: the host as it stands before a port, and the port; 0 =
  * not given. */
 int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MAX], uint16_t *port,
@@ -167,6 +171,14 @@ void vxc_cluster_set_alone(struct vxc_cluster *cluster, uint64_t until_ms);
  * Also answers it. */
 void vxc_cluster_accept(struct vxc_cluster *cluster, struct vxc_conn *conn,
                         const struct vxc_frame *frame);
+
+/* Responds to a first frame with an error, on a connection that is about to be closed. */
+void vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code, const char *text);
+
+/* Discovery has reached an authenticated node of that cluster at `address`. A member of this one is
+ * dialed there if necessary; another cluster is a conflict. */
+void vxc_cluster_discovered(struct vxc_cluster *cluster, uint64_t node_id,
+                            const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE], const char *address);
 
 /* Part of each turn, behind the replica's: dials who is due, moves the replica's messages into the
  * connections, announces what the member table lacks (as primary). Returns ms until it wants the

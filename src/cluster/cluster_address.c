@@ -10,7 +10,7 @@
  *   STORED   in the replicated member table
  *   KEPT     the number at which it answered last, also in an earlier life of this node; it counts
  *            when no name server answers
- *   GIVEN    in --join
+ *   GIVEN    in --join, or found by --discover
  *   SEEN     where its own connection comes from, with the port that it says
  *
  * One that failed comes behind those that did not. A name beats a number of the same port: it leads
@@ -351,7 +351,8 @@ void vxc_link_tell_members(struct link *link)
     m.peer_members.members.raw = vxc_buffer_slice(&raw);
     m.peer_members.cluster_id = vxc_cluster_id(c);
     if (rv == 0 && m.peer_members.members.count > 0) {
-        (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* it hears of them by the log as well */
+        (void)vxc_peer_send(link->conn, &m,
+                            VXC_FRAME_EVENT); /* it hears of them by the log as well */
     }
     link->told = c->moves;
     vxc_buffer_free(&raw);

@@ -15,7 +15,6 @@
 #include "base/endpoint.h"
 #include "cluster/cluster_internal.h"
 
-#include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -49,66 +48,32 @@ static struct vxc_slice secret_of(const struct link *link, enum vxc_secret_of wh
                                                                   : secret;
 }
 
-/* Proves the message and all before it. `proof` is its field; it is empty without a secret.
- * VXC_ENOMEM. */
 static int prove(struct link *link, enum vxc_prover prover, const struct vxc_message *m,
                  struct vxc_slice *proof, uint8_t out[VXC_PROOF_SIZE])
 {
-    const struct vxc_slice secret = secret_of(link, link->secret);
-    struct vxc_buffer payload = {0};
-    int rv;
-
-    *proof = vxc_slice(out, secret.size > 0 ? VXC_PROOF_SIZE : 0);
-    if (secret.size == 0) {
-        return 0;
-    }
-    memset(out, 0, VXC_PROOF_SIZE); /* until it is known */
-    rv = vxc_message_encode(m, &payload);
-    rv = rv != 0 ? rv : vxc_transcript_add(&link->transcript, m->kind, vxc_buffer_slice(&payload));
-    vxc_buffer_free(&payload);
-    return rv != 0 ? rv : vxc_transcript_prove(&link->transcript, prover, secret, out);
+    return vxc_transcript_sign(&link->transcript, prover, secret_of(link, link->secret), m, proof,
+                               out);
 }
 
-/* `proof` is in the frame, which proves by it all that was said. 0, VXC_ESECRET, VXC_ENOMEM. */
 static int check_proof(struct link *link, enum vxc_prover prover, const struct vxc_frame *frame,
                        struct vxc_slice proof)
 {
-    uint8_t ours[VXC_PROOF_SIZE];
-    int rv;
+    struct vxc_slice secrets[VXC_SECRET_COUNT];
 
     vxc_cluster_look_at_secrets(link->cluster);
-    if (secret_of(link, VXC_SECRET_OWN).size == 0) {
-        return proof.size == 0 ? 0 : VXC_ESECRET;
+    for (enum vxc_secret_of i = 0; i < VXC_SECRET_COUNT; i++) {
+        secrets[i] = secret_of(link, i);
     }
-    if (proof.size != sizeof ours) {
-        return VXC_ESECRET;
-    }
-    rv = vxc_transcript_add(&link->transcript, frame->kind, frame->payload);
-    for (enum vxc_secret_of i = 0; rv == 0 && i < VXC_SECRET_COUNT; i++) {
-        const struct vxc_slice secret = secret_of(link, i);
-
-        if (secret.size > 0) {
-            rv = vxc_transcript_prove(&link->transcript, prover, secret, ours);
-            if (rv == 0 && CRYPTO_memcmp(proof.data, ours, sizeof ours) == 0) {
-                link->secret = i;
-                return 0;
-            }
-        }
-    }
-    return rv != 0 ? rv : VXC_ESECRET;
+    return vxc_transcript_verify(&link->transcript, prover, secrets, frame, proof, &link->secret);
 }
 
 /* ---- refusing and being refused ---- */
 
 static void refuse(struct link *link, int code, const char *text)
 {
-    struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY};
-
-    m.error_reply.code = code;
-    m.error_reply.message = vxc_slice_of_string(text);
     vxc_cluster_log_refusal(link->cluster, vxc_cluster_peer(link->cluster, link->other.id),
                             VXC_LOGGED_PEER_REFUSED, code, vxc_conn_address(link->conn), text);
-    (void)vxc_link_send(link, &m, VXC_FRAME_RESPONSE); /* else it hears only of the end */
+    vxc_peer_send_error(link->conn, 0, code, text);
     vxc_link_end(link, code, text, true);
 }
 
@@ -120,8 +85,7 @@ static void give_up(struct link *link, int code, const char *text)
     vxc_link_end(link, code, text, false);
 }
 
-/* The text of a stranger, one line of it. */
-static void copy_line(struct vxc_slice from, char *to, size_t size)
+void vxc_peer_read_text(struct vxc_slice from, char *to, size_t size)
 {
     size_t count = from.size < size - 1 ? from.size : size - 1;
 
@@ -140,7 +104,7 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
     char text[VXC_ERROR_TEXT_MAX];
     int code = m->code < 0 && m->code >= INT16_MIN ? (int)m->code : VXC_EPROTO;
 
-    copy_line(m->message, text, sizeof text);
+    vxc_peer_read_text(m->message, text, sizeof text);
     vxc_cluster_log_refusal(c, link->peer, VXC_LOGGED_REFUSED_BY_PEER, code,
                             vxc_conn_address(link->conn), text);
     /* it proved that it is of our cluster, and judged who we are */
@@ -202,7 +166,7 @@ void vxc_link_greet(struct link *link)
     m.peer_hello.nonce = vxc_slice(nonce, sizeof nonce);
     rv = vxc_message_encode(&m, &payload);
     rv = rv != 0 ? rv : vxc_transcript_add(&link->transcript, m.kind, vxc_buffer_slice(&payload));
-    rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
+    rv = rv != 0 ? rv : vxc_peer_send(link->conn, &m, VXC_FRAME_REQUEST);
     vxc_buffer_free(&payload);
     if (rv != 0) {
         vxc_link_end(link, VXC_ENOMEM, "out of memory", false);
@@ -213,12 +177,12 @@ void vxc_link_greet(struct link *link)
 
 /* Where it says that it can be reached; "" when that is nothing to go by: loopback is another
  * machine here than there. */
-static void take_address(struct vxc_slice said, const char *from,
-                         char address[VXC_ADDRESS_TEXT_MAX])
+void vxc_peer_read_address(struct vxc_slice said, const char *from,
+                           char address[VXC_ADDRESS_TEXT_MAX])
 {
     struct vxc_endpoint endpoint;
 
-    copy_line(said, address, VXC_ADDRESS_TEXT_MAX);
+    vxc_peer_read_text(said, address, VXC_ADDRESS_TEXT_MAX);
     if (vxc_endpoint_parse(address, strlen(address), &endpoint) != 0 ||
         vxc_host_is_wildcard(endpoint.host) ||
         (vxc_host_is_loopback(endpoint.host) && !vxc_address_is_loopback(from))) {
@@ -243,7 +207,7 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
     who->last_index = m->last_index;
     vxc_introduce_cluster(who, m->cluster_id);
     who->of_cluster = m->cluster_id.size != 0 && same_cluster(c, m->cluster_id);
-    take_address(m->address, vxc_conn_address(link->conn), who->address);
+    vxc_peer_read_address(m->address, vxc_conn_address(link->conn), who->address);
     if (m->version_min > VXC_PEER_VERSION_MAX || m->version_max < lowest_version(link) ||
         m->version_min > m->version_max) {
         return vxc_error_set(err, VXC_EVERSION,
@@ -304,7 +268,7 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
     rv = vxc_transcript_add(&link->transcript, frame->kind, frame->payload);
     rv = rv != 0 ? rv
                  : prove(link, VXC_PROVER_ACCEPTOR, &answer, &answer.peer_challenge.proof, proof);
-    rv = rv != 0 ? rv : vxc_link_send(link, &answer, VXC_FRAME_RESPONSE);
+    rv = rv != 0 ? rv : vxc_peer_send(link->conn, &answer, VXC_FRAME_RESPONSE);
     if (rv != 0) {
         vxc_link_end(link, rv, "out of memory", false);
     }
@@ -372,7 +336,7 @@ static int send_proof(struct link *link)
 
     m.peer_proof.founders = vxc_buffer_slice(&encoded);
     rv = rv != 0 ? rv : prove(link, VXC_PROVER_DIALER, &m, &m.peer_proof.proof, proof);
-    rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
+    rv = rv != 0 ? rv : vxc_peer_send(link->conn, &m, VXC_FRAME_REQUEST);
     vxc_buffer_free(&encoded);
     return rv;
 }
@@ -522,7 +486,7 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
         return;
     }
     link->proved = true;
-    rv = vxc_link_send(link, &welcome, VXC_FRAME_RESPONSE);
+    rv = vxc_peer_send(link->conn, &welcome, VXC_FRAME_RESPONSE);
     if (rv != 0) {
         vxc_link_end(link, rv, "out of memory", false);
         return;

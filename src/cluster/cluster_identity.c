@@ -202,6 +202,22 @@ void vxc_link_take_cluster_id(struct link *link, struct vxc_slice id)
     vxc_link_end(link, VXC_EFOREIGN, err.text, false);
 }
 
+void vxc_cluster_discovered(struct vxc_cluster *c, uint64_t node_id,
+                            const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE], const char *address)
+{
+    struct introduction who = {.id = node_id};
+    struct peer *peer = vxc_cluster_peer(c, node_id);
+    struct vxc_error err = {0};
+
+    vxc_introduce_cluster(&who, vxc_slice(cluster_id, VXC_CLUSTER_ID_SIZE));
+    if (vxc_cluster_check_id(c, &who, &err) != 0) {
+        (void)vxc_error_prefix(&err, "--discover leads to %.100s", address);
+        vxc_cluster_report_conflict(c, node_id, err.text);
+    } else if (peer != NULL && !vxc_cluster_is_connected(c, node_id)) {
+        vxc_peer_place(peer, PLACE_GIVEN, address);
+    }
+}
+
 void vxc_cluster_share_id(struct vxc_cluster *c)
 {
     if (c->id_shared || !has_id(c)) {

@@ -10,7 +10,8 @@
  *   cluster_identity.c   whether a peer is of the same cluster: ids, founders, conflicts
  *   cluster_address.c    where each member is
  *   cluster_message.c    messages of the replicas as frames
- *   cluster_spec.c       --initial-cluster, --join and --advertise as addresses */
+ *   cluster_spec.c       --initial-cluster, --join, --discover and --advertise as addresses
+ *   discovery/           how empty nodes found or join a cluster */
 #ifndef VXC_CLUSTER_CLUSTER_INTERNAL_H
 #define VXC_CLUSTER_CLUSTER_INTERNAL_H
 
@@ -31,8 +32,6 @@
 
 enum {
     NONCE_SIZE = 16,
-    /* bytes of a frame before the peer is authenticated; the largest, a proof, has under 1 KiB */
-    HANDSHAKE_FRAME_SIZE_MAX = 64 * 1024,
     /* members, and as many addresses of --join behind which a member may be */
     PEERS_MAX = 2 * VXC_CONFIGURATION_MEMBERS_MAX,
 };
@@ -219,7 +218,7 @@ void vxc_link_opened(struct link *link);
 
 void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame);
 /* Appends a message to the connection. */
-int vxc_link_send(struct link *link, const struct vxc_message *message, uint8_t flags);
+int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags);
 /* Bytes that may be appended before VXC_PEER_OUTBOUND_BYTES_MAX wait. */
 size_t vxc_link_room(const struct link *link);
 /* Moves what the replica has for the peer into the connection, as much as there is room for. */
@@ -259,6 +258,11 @@ void vxc_link_tell_members(struct link *link);
 void vxc_link_greet(struct link *link); /* outgoing, the connection is there */
 /* A frame of a link that is not open yet. */
 void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame);
+/* One line of a peer's text, safe for a quoted field of the log. */
+void vxc_peer_read_text(struct vxc_slice from, char *to, size_t size);
+/* An address that a peer has sent on a connection with `from`; "" if it is of no use here. */
+void vxc_peer_read_address(struct vxc_slice said, const char *from,
+                           char address[VXC_ADDRESS_TEXT_MAX]);
 /* Incoming: its peer_hello. */
 void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame);
 
@@ -267,6 +271,9 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame);
 bool vxc_cluster_has_secret(const struct vxc_cluster *c);
 /* May the handshake begin on this connection? Sets other.is_anonymous. VXC_ESECRET. */
 int vxc_link_check_trust(struct link *link, struct vxc_error *err);
+/* The same for any connection of a node without a secret. */
+int vxc_conn_check_secretless(const struct vxc_conn *conn, bool outgoing, bool refuses_anonymous,
+                              bool *is_anonymous, struct vxc_error *err);
 /* Outgoing: may a refusal on this link stop the node? */
 bool vxc_link_may_stop_node(const struct link *link);
 /* Logs an incoming link that ends before its proof. */

@@ -30,6 +30,7 @@ struct part {
     const char *text;
     size_t size;
     uint32_t position; /* from 1 */
+    bool port_is_optional;
 };
 
 static int wrong(const struct part *part, const char *what, struct vxc_error *err)
@@ -146,6 +147,9 @@ static int read_address(const struct part *part, const char *text, size_t size,
     size_t host_size = colon == NULL ? 0 : (size_t)(colon - text);
     uint64_t port;
 
+    if (colon == NULL && part->port_is_optional) {
+        return wrong(part, "invalid host; expected a host name or IP address", err);
+    }
     if (colon == NULL || text[size - 1] == ']') {
         return wrong(part, "missing port; expected HOST:PORT", err);
     }
@@ -210,11 +214,12 @@ static int check_unique(const struct part *part, const struct vxc_cluster_spec *
     return 0;
 }
 
-static int parse(const char *text, bool with_id, struct vxc_cluster_spec *spec,
-                 struct vxc_error *err)
+/* default_port 0: every item needs a port. */
+static int parse(const char *text, bool with_id, uint16_t default_port,
+                 struct vxc_cluster_spec *spec, struct vxc_error *err)
 {
     struct vxc_cluster_spec read = {0};
-    struct part part;
+    struct part part = {.port_is_optional = default_port != 0};
 
     while (vxc_text_list_next(&text, &part.text, &part.size)) {
         struct vxc_cluster_address member;
@@ -224,7 +229,14 @@ static int parse(const char *text, bool with_id, struct vxc_cluster_spec *spec,
         if (read.count == VXC_CONFIGURATION_MEMBERS_MAX) {
             return wrong(&part, "a cluster can have at most 16 members", err);
         }
-        rv = read_part(&part, with_id, &member, err);
+        if (default_port != 0 && is_host(part.text, part.size)) {
+            member.id = 0;
+            (void)snprintf(member.address, sizeof member.address, "%.*s:%u", (int)part.size,
+                           part.text, default_port);
+            rv = 0;
+        } else {
+            rv = read_part(&part, with_id, &member, err);
+        }
         rv = rv != 0 ? rv : check_unique(&part, &read, &member, err);
         if (rv != 0) {
             return rv;
@@ -238,12 +250,18 @@ static int parse(const char *text, bool with_id, struct vxc_cluster_spec *spec,
 int vxc_cluster_parse_initial(const char *text, struct vxc_cluster_spec *spec,
                               struct vxc_error *err)
 {
-    return parse(text, true, spec, err);
+    return parse(text, true, 0, spec, err);
 }
 
 int vxc_cluster_parse_join(const char *text, struct vxc_cluster_spec *spec, struct vxc_error *err)
 {
-    return parse(text, false, spec, err);
+    return parse(text, false, 0, spec, err);
+}
+
+int vxc_cluster_parse_discover(const char *text, uint16_t port, struct vxc_cluster_spec *spec,
+                               struct vxc_error *err)
+{
+    return parse(text, false, port, spec, err);
 }
 
 int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MAX], uint16_t *port,

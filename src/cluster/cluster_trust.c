@@ -23,32 +23,37 @@ static bool is_untrusted(const struct vxc_tls_stream *tls, const char *problem)
     return !vxc_tls_stream_has_peer(tls) || strcmp(problem, vxc_tls_stream_problem(tls)) == 0;
 }
 
-int vxc_link_check_trust(struct link *link, struct vxc_error *err)
+int vxc_conn_check_secretless(const struct vxc_conn *conn, bool outgoing, bool refuses_anonymous,
+                              bool *is_anonymous, struct vxc_error *err)
 {
-    const struct vxc_tls_stream *tls;
+    const struct vxc_tls_stream *tls = vxc_conn_tls(conn);
     const char *problem;
 
-    if (vxc_cluster_has_secret(link->cluster)) {
-        return 0;
-    }
-    /* vxc_peer_dial() has checked the other direction. */
-    if (!link->outgoing && !vxc_address_is_loopback(vxc_conn_address(link->conn))) {
+    /* The other direction was checked before dialing. */
+    if (!outgoing && !vxc_address_is_loopback(vxc_conn_address(conn))) {
         return vxc_error_set(err, VXC_ESECRET,
                              "a node without a secret accepts peers only on loopback: give all "
                              "nodes the same --secret-file");
     }
-    tls = vxc_conn_tls(link->conn);
     problem = tls == NULL ? "it does not use TLS" : vxc_tls_stream_node_problem(tls);
-    if (problem != NULL &&
-        (link->cluster->refuses_anonymous || (tls != NULL && is_untrusted(tls, problem)))) {
+    if (problem != NULL && (refuses_anonymous || (tls != NULL && is_untrusted(tls, problem)))) {
         return vxc_error_set(
             err, VXC_ESECRET,
             "the peer is not authenticated (%.300s): give all nodes the same "
             "--secret-file, or --tls with a valid certificate for " VXC_TLS_NODE_NAME,
             problem);
     }
-    link->other.is_anonymous = problem != NULL;
+    *is_anonymous = problem != NULL;
     return 0;
+}
+
+int vxc_link_check_trust(struct link *link, struct vxc_error *err)
+{
+    return vxc_cluster_has_secret(link->cluster)
+               ? 0
+               : vxc_conn_check_secretless(link->conn, link->outgoing,
+                                           link->cluster->refuses_anonymous,
+                                           &link->other.is_anonymous, err);
 }
 
 bool vxc_link_may_stop_node(const struct link *link)

@@ -135,7 +135,7 @@ static struct link *new_link(struct vxc_cluster *c, bool outgoing)
         .on_open = on_open,
         .on_frame = vxc_link_on_frame,
         .on_close = on_close,
-        .frame_size_max = HANDSHAKE_FRAME_SIZE_MAX,
+        .frame_size_max = VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX,
     };
     link->deadline_ms = UINT64_MAX; /* the listener bounds the dialing */
     link->next = c->links;

@@ -3,19 +3,34 @@
 
 #include <stdio.h>
 
-int vxc_link_send(struct link *link, const struct vxc_message *message, uint8_t flags)
+static int send_frame(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags,
+                      uint32_t request_id)
 {
-    struct vxc_buffer *out = vxc_conn_out(link->conn);
+    struct vxc_buffer *out = vxc_conn_out(conn);
     int rv;
 
     if (out == NULL) {
         return VXC_ECLOSED;
     }
-    rv = vxc_message_frame(message, flags, 0, out);
+    rv = vxc_message_frame(message, flags, request_id, out);
     if (rv == 0) {
-        vxc_conn_touch(link->conn);
+        vxc_conn_touch(conn);
     }
     return rv;
+}
+
+int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags)
+{
+    return send_frame(conn, message, flags, 0);
+}
+
+void vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code, const char *text)
+{
+    struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY};
+
+    m.error_reply.code = code;
+    m.error_reply.message = vxc_slice_of_string(text);
+    (void)send_frame(conn, &m, VXC_FRAME_RESPONSE, request_id); /* else it only sees the close */
 }
 
 /* Image messages are for the owner; one that announces an image is also the engine's. */

@@ -4,16 +4,19 @@
 #include "base/error.h"
 #include "wire/message.h"
 
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-static const char *const WORDS_1[] = {
+static const char *const WORDS_1[VXC_PROVER_RESPONDER + 1] = {
     [VXC_PROVER_DIALER] = "vxc peer: the one that dialed",
     [VXC_PROVER_ACCEPTOR] = "vxc peer: the one that was dialed",
 };
 static const char *const WORDS_2[] = {
     [VXC_PROVER_DIALER] = "vxc peer 2: the one that dialed",
     [VXC_PROVER_ACCEPTOR] = "vxc peer 2: the one that was dialed",
+    [VXC_PROVER_REQUESTER] = "vxc discovery: request",
+    [VXC_PROVER_RESPONDER] = "vxc discovery: response",
 };
 
 /* Where the proof lies in the payload; size 0: there is none. VXC_EPROTO. */
@@ -22,17 +25,27 @@ static int find_proof(uint16_t kind, struct vxc_slice payload, struct vxc_slice 
     struct vxc_message m;
 
     *proof = vxc_slice(NULL, 0);
-    if ((kind != VXC_KIND_PEER_HELLO && kind != VXC_KIND_PEER_CHALLENGE &&
-         kind != VXC_KIND_PEER_PROOF) ||
-        vxc_message_decode(kind, payload, &m) != 0) {
+    if (vxc_message_decode(kind, payload, &m) != 0) {
         return VXC_EPROTO;
     }
-    if (kind == VXC_KIND_PEER_CHALLENGE) {
+    switch (kind) {
+    case VXC_KIND_PEER_HELLO:
+        return 0;
+    case VXC_KIND_PEER_CHALLENGE:
         *proof = m.peer_challenge.proof;
-    } else if (kind == VXC_KIND_PEER_PROOF) {
+        return 0;
+    case VXC_KIND_PEER_PROOF:
         *proof = m.peer_proof.proof;
+        return 0;
+    case VXC_KIND_PEER_DISCOVER:
+        *proof = m.peer_discover.proof;
+        return 0;
+    case VXC_KIND_PEER_DISCOVER_REPLY:
+        *proof = m.peer_discover_reply.proof;
+        return 0;
+    default:
+        return VXC_EPROTO;
     }
-    return 0;
 }
 
 int vxc_transcript_add(struct vxc_transcript *t, uint16_t kind, struct vxc_slice payload)
@@ -88,4 +101,49 @@ int vxc_transcript_prove(const struct vxc_transcript *t, enum vxc_prover prover,
     vxc_buffer_free(&all);
     vxc_check(rv != 0 || size == VXC_PROOF_SIZE);
     return rv;
+}
+
+int vxc_transcript_sign(struct vxc_transcript *t, enum vxc_prover prover, struct vxc_slice secret,
+                        const struct vxc_message *m, struct vxc_slice *proof,
+                        uint8_t out[VXC_PROOF_SIZE])
+{
+    struct vxc_buffer payload = {0};
+    int rv;
+
+    *proof = vxc_slice(out, secret.size > 0 ? VXC_PROOF_SIZE : 0);
+    if (secret.size == 0) {
+        return 0;
+    }
+    memset(out, 0, VXC_PROOF_SIZE); /* until it is known */
+    rv = vxc_message_encode(m, &payload);
+    rv = rv != 0 ? rv : vxc_transcript_add(t, m->kind, vxc_buffer_slice(&payload));
+    vxc_buffer_free(&payload);
+    return rv != 0 ? rv : vxc_transcript_prove(t, prover, secret, out);
+}
+
+int vxc_transcript_verify(struct vxc_transcript *t, enum vxc_prover prover,
+                          const struct vxc_slice secrets[VXC_SECRET_COUNT],
+                          const struct vxc_frame *frame, struct vxc_slice proof,
+                          enum vxc_secret_of *which)
+{
+    uint8_t ours[VXC_PROOF_SIZE];
+    int rv;
+
+    if (secrets[VXC_SECRET_OWN].size == 0) {
+        return proof.size == 0 ? 0 : VXC_ESECRET;
+    }
+    if (proof.size != sizeof ours) {
+        return VXC_ESECRET;
+    }
+    rv = vxc_transcript_add(t, frame->kind, frame->payload);
+    for (enum vxc_secret_of i = 0; rv == 0 && i < VXC_SECRET_COUNT; i++) {
+        if (secrets[i].size > 0) {
+            rv = vxc_transcript_prove(t, prover, secrets[i], ours);
+            if (rv == 0 && CRYPTO_memcmp(proof.data, ours, sizeof ours) == 0) {
+                *which = i;
+                return 0;
+            }
+        }
+    }
+    return rv != 0 ? rv : VXC_ESECRET;
 }

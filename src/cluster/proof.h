@@ -14,6 +14,9 @@
 #define VXC_CLUSTER_PROOF_H
 
 #include "base/bytes.h"
+#include "cluster/secret.h"
+#include "wire/frame.h"
+#include "wire/message.h"
 
 enum {
     VXC_PROOF_SIZE = 32,
@@ -21,7 +24,13 @@ enum {
     VXC_PROOF_MESSAGES = 3, /* hello, challenge, proof */
 };
 
-enum vxc_prover { VXC_PROVER_DIALER, VXC_PROVER_ACCEPTOR };
+/* The last two belong to discovery, whose request and response take the first two places. */
+enum vxc_prover {
+    VXC_PROVER_DIALER,
+    VXC_PROVER_ACCEPTOR,
+    VXC_PROVER_REQUESTER,
+    VXC_PROVER_RESPONDER
+};
 
 /* What was said on a connection. Zero-initialise; free `bytes`. */
 struct vxc_transcript {
@@ -32,12 +41,24 @@ struct vxc_transcript {
     struct vxc_buffer bytes;
 };
 
-/* Adds the payload of peer_hello, peer_challenge or peer_proof, in this order. VXC_EPROTO: it is
- * none of these; VXC_ENOMEM. */
+/* Adds the payload of peer_hello, peer_challenge or peer_proof, in this order, or of
+ * peer_discover and its reply. VXC_EPROTO: it is none of these; VXC_ENOMEM. */
 int vxc_transcript_add(struct vxc_transcript *transcript, uint16_t kind, struct vxc_slice payload);
 
 /* The proof of all that was added. VXC_ENOMEM. */
 int vxc_transcript_prove(const struct vxc_transcript *transcript, enum vxc_prover prover,
                          struct vxc_slice secret, uint8_t proof[VXC_PROOF_SIZE]);
+
+/* Adds a message that is about to be sent, and proves it and all before it. `proof` is its field,
+ * which then points to `out`; it is empty without a secret. VXC_ENOMEM. */
+int vxc_transcript_sign(struct vxc_transcript *transcript, enum vxc_prover prover,
+                        struct vxc_slice secret, const struct vxc_message *message,
+                        struct vxc_slice *proof, uint8_t out[VXC_PROOF_SIZE]);
+/* Adds a received frame, whose field `proof` must prove one of the secrets: *which. Without an own
+ * secret it must be empty. VXC_ESECRET, VXC_ENOMEM. */
+int vxc_transcript_verify(struct vxc_transcript *transcript, enum vxc_prover prover,
+                          const struct vxc_slice secrets[VXC_SECRET_COUNT],
+                          const struct vxc_frame *frame, struct vxc_slice proof,
+                          enum vxc_secret_of *which);
 
 #endif

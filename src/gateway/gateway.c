@@ -334,13 +334,18 @@ void vxc_pending_refuse_frame(struct vxc_caller *caller, const struct vxc_frame 
     }
 }
 
+static bool opens_peer_connection(uint16_t kind)
+{
+    return kind == VXC_KIND_PEER_HELLO || kind == VXC_KIND_PEER_DISCOVER;
+}
+
 /* A frame between nodes: the first of a connection makes it one of theirs, any other ends it. */
 static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_conn *conn = caller->conn;
 
-    if (caller->greeted || frame->kind != VXC_KIND_PEER_HELLO || g->options.on_peer == NULL) {
+    if (caller->greeted || !opens_peer_connection(frame->kind) || g->options.on_peer == NULL) {
         g->stats.frames_refused_total++;
         vxc_conn_cut(conn, VXC_EPROTO,
                      g->options.on_peer == NULL
@@ -378,7 +383,7 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     int rv;
 
     g->stats.requests_total++;
-    if (vxc_conn_is_guest(conn) && frame->kind != VXC_KIND_PEER_HELLO &&
+    if (vxc_conn_is_guest(conn) && !opens_peer_connection(frame->kind) &&
         !(caller->close_due_ms == 0 && vxc_denied_yield_place(g, conn)) &&
         !vxc_conn_take_place(conn) && !vxc_guest_is_served(caller, frame)) {
         return;

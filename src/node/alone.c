@@ -30,6 +30,11 @@ bool vxc_node_is_empty(const struct vxc_node *n)
     return vxc_log_last_index(n->log) == 0 && vxc_store_meta(n->store)->applied_index == 0;
 }
 
+static bool expects_others(const struct vxc_node *n)
+{
+    return n->spec.count > 0 || n->options.discover[0] != '\0' || n->discovered.has_cluster_id;
+}
+
 /* Seconds for which it is still new; 0 = it is not. */
 static uint64_t new_for_s(const struct vxc_node *n)
 {
@@ -38,7 +43,7 @@ static uint64_t new_for_s(const struct vxc_node *n)
     char peers[16];
 
     vxc_identity_read_peers(&n->identity, peers, sizeof peers);
-    if (n->spec.count > 0 || n->options.host == NULL || peers[0] != '\0') {
+    if (expects_others(n) || n->options.host == NULL || peers[0] != '\0') {
         return 0;
     }
     if (vxc_node_is_empty(n) || now_s < began_s) { /* a clock that was put back makes nothing old */
@@ -99,7 +104,7 @@ void vxc_node_begin_alone(struct vxc_node *n, bool was_empty)
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint64_t left_s;
 
-    if (was_empty && n->spec.count == 0) {
+    if (was_empty && !expects_others(n)) {
         vxc_identity_write_alone(&n->identity, wall_s(n));
     }
     left_s = new_for_s(n);

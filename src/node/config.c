@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/path.h"
 #include "base/size.h"
+#include "consensus/configuration.h"
 #include "node/config_internal.h"
 
 #include <assert.h>
@@ -73,6 +74,13 @@ const struct vxc_option vxc_option_table[] = {
      "permissions",
      IN(tls)},
 
+    {"discover", "HOST[:PORT],...", KIND_TEXT, ANYWHERE, AT(discover), 0, 0, "",
+     "DNS name or list of the nodes, the same on every machine; an empty node creates a cluster "
+     "with "
+     "them or joins theirs",
+     IN(cluster)},
+    {"expect", "N", KIND_NUMBER, ANYWHERE, AT(expect), 0, VXC_CONFIGURATION_MEMBERS_MAX, "0",
+     "number of voters of a cluster that is formed with --discover, usually 3 or 5", IN(cluster)},
     {"initial-cluster", "ID=ADDRESS,...", KIND_TEXT, ANYWHERE, AT(initial_cluster), 0, 0, "",
      "all members of a new cluster, including this node, as 1=host:port,2=host:port,3=host:port",
      IN(cluster)},
@@ -129,7 +137,7 @@ void vxc_config_logger(const struct vxc_config *config, enum vxc_log_level level
                        struct vxc_logger *logger)
 {
     vxc_logger_init(logger, level);
-    logger->node_id = config->node_id;
+    logger->node_id = config->discover[0] != '\0' ? 0 : config->node_id; /* 0 = not known yet */
 }
 
 const struct vxc_option *vxc_option_find(const char *name, size_t size)

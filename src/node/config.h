@@ -46,6 +46,8 @@ struct vxc_config {
 
     const char *initial_cluster;
     const char *join;
+    const char *discover;
+    uint64_t expect; /* 0 = not given */
     const char *cluster_id;
     const char *secret_file;
     uint64_t election_timeout_ms;
@@ -129,6 +131,10 @@ void vxc_config_help(FILE *out);
  * exposed without a secret. */
 int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec *spec,
                        struct vxc_error *err);
+
+/* Reads discover; count 0 = it is not given. VXC_EINVAL. */
+int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec *names,
+                        struct vxc_error *err);
 
 /* Checks that the node listens where initial_cluster expects it, unless it advertises another
  * address. VXC_EINVAL. */

@@ -90,6 +90,58 @@ int vxc_config_check_own_address(const struct vxc_config *config,
     return 0;
 }
 
+static int check_members_can_authenticate(const struct vxc_config *config, struct vxc_error *err)
+{
+    if (config->require_auth && !is_given(config->secret_file) && !is_given(config->tls)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--require-auth: the members cannot authenticate each other: use the "
+                             "same --secret-file on all nodes, or --tls");
+    }
+    return 0;
+}
+
+static int check_listens(const struct vxc_config *config, struct vxc_error *err)
+{
+    return config->host != NULL
+               ? 0
+               : vxc_error_set(
+                     err, VXC_EINVAL,
+                     "option host is not set, but a cluster member must listen on an address");
+}
+
+int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec *names,
+                        struct vxc_error *err)
+{
+    const bool has_id = config->node_id != 1 || vxc_config_source(config, "node-id") != NOWHERE;
+    const uint16_t port = (uint16_t)(config->port != 0 ? config->port : VXC_DISCOVERY_PORT);
+    int rv;
+
+    names->count = 0;
+    if (!is_given(config->discover)) {
+        return config->expect == 0
+                   ? 0
+                   : vxc_error_set(err, VXC_EINVAL,
+                                   "--expect needs --discover with the name or list of the nodes");
+    }
+    if (config->expect == 0) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--discover needs --expect with the number of voters, usually 3");
+    }
+    if (is_given(config->initial_cluster) || is_given(config->join) || has_id) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--discover finds the members and assigns the node ids: remove --%s",
+                             is_given(config->initial_cluster) ? "initial-cluster"
+                             : is_given(config->join)          ? "join"
+                                                               : "node-id");
+    }
+    if (vxc_cluster_parse_discover(config->discover, port, names, err) != 0) {
+        return vxc_error_prefix(err, "--discover");
+    }
+    rv = check_listens(config, err);
+    rv = rv != 0 ? rv : check_members_can_authenticate(config, err);
+    return rv != 0 ? rv : check_exposure(config, names, err);
+}
+
 int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec *spec,
                        struct vxc_error *err)
 {
@@ -104,10 +156,8 @@ int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec 
                              "--initial-cluster creates a new cluster and --join joins an existing "
                              "one: specify only one of them");
     }
-    if (config->host == NULL) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "option host is not set, but a cluster member must listen on an address");
+    if (check_listens(config, err) != 0) {
+        return VXC_EINVAL;
     }
     rv = is_given(config->join) ? vxc_cluster_parse_join(config->join, spec, err)
                                 : vxc_cluster_parse_initial(config->initial_cluster, spec, err);
@@ -120,13 +170,9 @@ int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec 
                              "--initial-cluster does not list this node (--node-id %" PRIu64 ")",
                              config->node_id);
     }
-    if (config->require_auth && !is_given(config->secret_file) && !is_given(config->tls) &&
-        (is_given(config->join) || spec->count > 1)) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "--require-auth: the members cannot authenticate each other: use the "
-                             "same --secret-file on all nodes, or --tls");
-    }
-    return check_exposure(config, spec, err);
+    rv =
+        is_given(config->join) || spec->count > 1 ? check_members_can_authenticate(config, err) : 0;
+    return rv != 0 ? rv : check_exposure(config, spec, err);
 }
 
 /* ---- addresses and names that vxcd passes on ---- */
@@ -267,6 +313,10 @@ static int check(const struct vxc_config *config, const struct vxc_config_collec
     if (rv == 0) {
         rv = vxc_config_collect(collector, OPTIONS("heartbeat", "election-timeout"),
                                 check_heartbeat(config, err), err);
+    }
+    if (rv == 0) { /* `spec` is only scratch space here */
+        rv = vxc_config_collect(collector, OPTIONS("discover", "expect"),
+                                vxc_config_discover(config, spec, err), err);
     }
     if (rv == 0 && (rv = vxc_config_cluster(config, spec, err)) != 0) {
         spec->count = 0;

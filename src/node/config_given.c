@@ -184,7 +184,7 @@ static void choose_cluster(struct vxc_given *given)
     }
 }
 
-static enum vxc_given_rank source_of(const struct vxc_config *config, const char *name)
+enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const char *name)
 {
     return config->given_by[vxc_option_find(name, strlen(name)) - vxc_option_table];
 }
@@ -194,8 +194,8 @@ static enum vxc_given_rank source_of(const struct vxc_config *config, const char
 static int check_acceptance(const struct vxc_given *given, const struct vxc_config *config,
                             struct vxc_error *err)
 {
-    if (source_of(config, "i-accept-plaintext-on") != BY_FILE ||
-        source_of(config, "host") != BY_ENVIRONMENT || vxc_host_is_loopback(config->host) ||
+    if (vxc_config_source(config, "i-accept-plaintext-on") != BY_FILE ||
+        vxc_config_source(config, "host") != BY_ENVIRONMENT || vxc_host_is_loopback(config->host) ||
         strcmp(config->host, config->accept_plaintext_on) != 0) {
         return 0;
     }
@@ -223,7 +223,7 @@ int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, stru
     if (rv != 0) {
         return rv;
     }
-    if (source_of(config, "heartbeat") == NOWHERE) {
+    if (vxc_config_source(config, "heartbeat") == NOWHERE) {
         config->heartbeat_ms = VXC_HEARTBEAT_MS_DEFAULT;
         vxc_config_fit_heartbeat(config);
     }

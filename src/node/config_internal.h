@@ -122,5 +122,7 @@ int vxc_given_apply_all(struct vxc_given *given, struct vxc_config *config, stru
 void vxc_given_free(struct vxc_given *given);
 
 enum vxc_given_rank vxc_given_rank_of(const struct vxc_given *given, const char *name);
+/* The same once the value is applied. */
+enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const char *name);
 
 #endif

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/order.h"
 #include "base/thread.h"
+#include "node/discover.h"
 #include "node/node_internal.h"
 #include "node/reopen.h"
 
@@ -58,6 +59,7 @@ uint64_t vxc_node_on_turn(void *data)
     wait_ms = vxc_min_u64(wait_ms, turn_replica(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_images(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_discovery_turn(n->discovery));
     wait_ms = vxc_min_u64(wait_ms, vxc_cluster_turn(n->cluster));
     vxc_listener_admit(n->listener, !vxc_node_takes_requests(n) || vxc_gateway_full(n->gateway) ? 0
                                     : n->replica == NULL

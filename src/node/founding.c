@@ -60,6 +60,10 @@ bool vxc_node_stored_id(const struct vxc_node *n, uint8_t id[VXC_CLUSTER_ID_SIZE
         return true;
     }
     vxc_vote_cluster_id(n->vote, &lo, &hi);
+    if (lo == 0 && hi == 0 && n->discovered.has_cluster_id) {
+        memcpy(id, n->discovered.cluster_id, VXC_CLUSTER_ID_SIZE);
+        return true;
+    }
     vxc_store_u64(id, lo);
     vxc_store_u64(id + 8, hi);
     return lo != 0 || hi != 0;
@@ -313,6 +317,13 @@ int vxc_node_check_directory(struct vxc_node *n, struct vxc_vote *vote, struct v
         rv = start_over(n, vote, err);
     }
     rv = rv != 0 ? rv : check_peer_authentication(n, &stored, err);
+    if (rv == 0 && n->options.discover[0] != '\0' && stored.count == 0 && !n->repair.active &&
+        !vxc_node_stored_id(n, id)) {
+        rv = vxc_error_set(err, VXC_EINVAL,
+                           "%s was created without --discover and has never received data: "
+                           "restart the node with an empty data directory",
+                           n->options.data);
+    }
     if (rv != 0) {
         return rv;
     }
@@ -334,6 +345,7 @@ void vxc_node_plan_founding(const struct vxc_node *n, struct vxc_configuration *
 
     listed_members(n, initial);
     options->initial = is_listed(n) ? initial : NULL;
-    options->joins =
-        (is_pinned(n) && !vxc_node_stored_id(n, id)) || (n->spec.count > 0 && !is_listed(n));
+    options->joins = (is_pinned(n) && !vxc_node_stored_id(n, id)) ||
+                     ((n->spec.count > 0 || n->discovered.has_cluster_id) && !is_listed(n));
+    options->cluster_id = n->discovered.has_cluster_id ? n->discovered.cluster_id : NULL;
 }

@@ -175,14 +175,24 @@ static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
     return 0;
 }
 
+uint64_t vxc_identity_new_incarnation(void)
+{
+    const struct vxc_clock *clock = vxc_clock_system();
+    uint64_t incarnation = 0;
+
+    while (incarnation == 0) {
+        clock->random(clock->data, &incarnation, sizeof incarnation);
+    }
+    return incarnation;
+}
+
 /* A life of this directory begins: nothing may leave the node before that is durable. */
 static int begin_life(struct vxc_identity *identity, struct vxc_error *err)
 {
     uint8_t raw[NODE_FILE_SIZE];
 
-    while (identity->incarnation == 0) {
-        const struct vxc_clock *clock = vxc_clock_system();
-        clock->random(clock->data, &identity->incarnation, sizeof identity->incarnation);
+    if (identity->incarnation == 0) {
+        identity->incarnation = vxc_identity_new_incarnation();
     }
     identity->life++;
     memcpy(raw, magic, sizeof magic);
@@ -231,14 +241,7 @@ static int take_node_file(struct vxc_identity *identity, const char *path, const
                              "node that owns the data; restore it from a copy",
                              path, size, NODE_FILE_SIZE);
     }
-    if (vxc_load_u64(raw + AT_NODE_ID) != identity->node_id) {
-        unsigned long long owner = vxc_load_u64(raw + AT_NODE_ID);
-
-        return vxc_error_set(
-            err, VXC_EFOREIGN,
-            "%s belongs to node %llu, not to node %llu: pass --node-id %llu or another --data",
-            identity->path, owner, (unsigned long long)identity->node_id, owner);
-    }
+    identity->node_id = vxc_load_u64(raw + AT_NODE_ID);
     if (format > 1) {
         identity->incarnation = vxc_load_u64(raw + AT_INCARNATION);
         identity->life = vxc_load_u64(raw + AT_LIFE);
@@ -246,32 +249,52 @@ static int take_node_file(struct vxc_identity *identity, const char *path, const
     return 0;
 }
 
+int vxc_identity_read_file(const struct vxc_identity *identity, const char *name, uint8_t *bytes,
+                           size_t *size, struct vxc_error *err)
+{
+    char path[1200];
+    ssize_t got;
+    int fd;
+    int rv;
+
+    vxc_identity_path(identity, name, path);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return errno == ENOENT ? VXC_ENOTFOUND : failed(err, "cannot read", path);
+    }
+    got = read(fd, bytes, *size);
+    rv = got < 0 ? failed(err, "cannot read", path) : 0;
+    (void)close(fd); /* only read from */
+    *size = got < 0 ? 0 : (size_t)got;
+    return rv;
+}
+
+int vxc_identity_write_file(const struct vxc_identity *identity, const char *name,
+                            struct vxc_slice bytes, struct vxc_error *err)
+{
+    return write_whole(identity, name, bytes.data, bytes.size, true, err);
+}
+
 static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
 {
     uint8_t raw[256]; /* room for what a newer version may write */
+    size_t size = sizeof raw;
     char path[1200];
-    ssize_t size;
-    int fd;
+    const int rv = vxc_identity_read_file(identity, "node", raw, &size, err);
 
     vxc_identity_path(identity, "node", path);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && errno == ENOENT) {
-        if (holds_data(identity)) {
-            return vxc_error_set(err, VXC_ECORRUPT,
-                                 "%s is missing although a log, vote or state exists, as after an "
-                                 "interrupted restore: move the contents of the directory away, "
-                                 "then restore a snapshot or replace the member",
-                                 path);
-        }
-        identity->fresh = true;
-        return 0;
+    if (rv != VXC_ENOTFOUND) {
+        return rv != 0 ? rv : take_node_file(identity, path, raw, (ssize_t)size, err);
     }
-    if (fd < 0) {
-        return failed(err, "cannot read", path);
+    if (holds_data(identity)) {
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "%s is missing although a log, vote or state exists, as after an "
+                             "interrupted restore: move the contents of the directory away, "
+                             "then restore a snapshot or replace the member",
+                             path);
     }
-    size = read(fd, raw, sizeof raw);
-    (void)close(fd); /* only read from */
-    return take_node_file(identity, path, raw, size, err);
+    identity->fresh = true;
+    return 0;
 }
 
 static void take_clean_mark(struct vxc_identity *identity)
@@ -282,23 +305,36 @@ static void take_clean_mark(struct vxc_identity *identity)
     identity->clean = unlink(path) == 0;
 }
 
-int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *identity,
-                      struct vxc_error *err)
+int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vxc_error *err)
 {
     int rv;
 
     memset(identity, 0, sizeof *identity);
     identity->lock_descriptor = -1;
-    identity->node_id = node_id;
     (void)snprintf(identity->path, sizeof identity->path, "%s", path);
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
         return failed(err, "cannot create the data directory", path);
     }
     rv = take_lock(identity, err);
-    if (rv == 0) {
-        rv = check_node_file(identity, err);
+    rv = rv != 0 ? rv : check_node_file(identity, err);
+    if (rv != 0) {
+        vxc_identity_close(identity, false);
     }
-    if (rv == 0) {
+    return rv;
+}
+
+int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct vxc_error *err)
+{
+    const unsigned long long owner = identity->node_id;
+    int rv;
+
+    if (owner != 0 && owner != node_id) {
+        rv = vxc_error_set(
+            err, VXC_EFOREIGN,
+            "%s belongs to node %llu, not to node %llu: pass --node-id %llu or another --data",
+            identity->path, owner, (unsigned long long)node_id, owner);
+    } else {
+        identity->node_id = node_id;
         rv = begin_life(identity, err);
     }
     if (rv == 0) {
@@ -307,6 +343,14 @@ int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *i
         vxc_identity_close(identity, false);
     }
     return rv;
+}
+
+int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *identity,
+                      struct vxc_error *err)
+{
+    const int rv = vxc_identity_lock(path, identity, err);
+
+    return rv != 0 ? rv : vxc_identity_claim(identity, node_id, err);
 }
 
 void vxc_identity_close(struct vxc_identity *identity, bool clean)

@@ -7,12 +7,14 @@
  *   DIR/port       the port it listened on last; stays
  *   DIR/peers      where the other members were last, as in --initial-cluster; stays
  *   DIR/alone      when it began a cluster of its own, in seconds since 1970 (alone.c)
+ *   DIR/discovery  the state of --discover, until the node has data (discover.h)
  *   DIR/clean      written by a clean stop, removed at start: tells people how the last run ended
  *   DIR/log/ DIR/vote/ DIR/state/   see docs/format.md
  */
 #ifndef VXC_NODE_IDENTITY_H
 #define VXC_NODE_IDENTITY_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 
 #include <stdbool.h>
@@ -34,6 +36,11 @@ struct vxc_identity {
  * VXC_EFOREIGN, VXC_ECORRUPT. */
 int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *identity,
                       struct vxc_error *err);
+/* The two halves of that. After the first, node_id and incarnation are those of the directory, or 0
+ * if it is fresh; the caller may then set them. */
+int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vxc_error *err);
+int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct vxc_error *err);
+uint64_t vxc_identity_new_incarnation(void);
 /* Gives the lock back. clean = everything is settled and synced. */
 void vxc_identity_close(struct vxc_identity *identity, bool clean);
 
@@ -59,6 +66,13 @@ void vxc_identity_read_line(const struct vxc_identity *identity, const char *nam
                             size_t size);
 void vxc_identity_write_line(const struct vxc_identity *identity, const char *name,
                              const char *line);
+
+/* Small files that matter. *size is the capacity, and then the size. VXC_ENOTFOUND leaves *err
+ * unchanged. A write is atomic and durable. */
+int vxc_identity_read_file(const struct vxc_identity *identity, const char *name, uint8_t *bytes,
+                           size_t *size, struct vxc_error *err);
+int vxc_identity_write_file(const struct vxc_identity *identity, const char *name,
+                            struct vxc_slice bytes, struct vxc_error *err);
 
 /* Makes the names in the directory durable. */
 int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *err);

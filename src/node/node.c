@@ -6,10 +6,12 @@
 #include "node/address_wait.h"
 #include "node/config.h"
 #include "node/connection.h"
+#include "node/discover.h"
 #include "node/node_internal.h"
 #include "node/reopen.h"
 #include "storage/image/install.h"
 #include "tls/stream.h"
+#include "wire/message.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -21,16 +23,21 @@
 
 enum { START_FULL_MS = 1000 }; /* a full disk is believed to be full after so long */
 
-static const char *address_of(void *data, uint64_t node_id)
+const char *vxc_node_address_of(void *data, uint64_t node_id)
 {
     const struct vxc_node *n = data;
     return n->cluster == NULL ? "" : vxc_cluster_address(n->cluster, node_id);
 }
 
-static void on_peer(void *data, struct vxc_conn *conn, const struct vxc_frame *hello)
+static void on_peer(void *data, struct vxc_conn *conn, const struct vxc_frame *first)
 {
     struct vxc_node *n = data;
-    vxc_cluster_accept(n->cluster, conn, hello);
+
+    if (first->kind == VXC_KIND_PEER_DISCOVER) {
+        vxc_discovery_accept(n->discovery, conn, first);
+    } else {
+        vxc_cluster_accept(n->cluster, conn, first);
+    }
 }
 
 static void give_status(void *data, struct vxc_buffer *out)
@@ -83,8 +90,7 @@ int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node
     if (n == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    vxc_logger_init(&n->logger, config->log_level);
-    n->logger.node_id = config->node_id;
+    vxc_config_logger(config, config->log_level, &n->logger);
     n->logger.json = !config->is_vxcd && strcmp(config->log_format, "json") == 0;
     if (config->on_log != NULL) {
         n->logger.data = config->data_of_log;
@@ -179,8 +185,7 @@ static void read_places(const struct vxc_node *n, struct vxc_cluster_spec *kept)
     (void)vxc_cluster_parse_initial(text, kept, NULL); /* damaged or absent: it stays empty */
 }
 
-/* For clients and peers alike. */
-static bool refuses_anonymous(const struct vxc_node *n)
+bool vxc_node_refuses_anonymous(const struct vxc_node *n)
 {
     return n->options.require_auth ||
            (vxc_node_is_secure(n) && !vxc_host_is_loopback(n->options.host) &&
@@ -202,7 +207,7 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .spec = &n->spec,
         .secret = vxc_buffer_slice(&n->secret),
         .secret_file = n->options.secret_file,
-        .refuses_anonymous = refuses_anonymous(n),
+        .refuses_anonymous = vxc_node_refuses_anonymous(n),
         .listener = n->listener,
         .clock = n->clock,
         .logger = &n->logger,
@@ -218,8 +223,9 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
 
     read_places(n, &kept);
     rv = vxc_cluster_create(&options, &n->cluster, err);
+    rv = rv != 0 ? rv : vxc_node_open_member_discovery(n, err);
 
-    vxc_secret_free(&n->secret); /* the cluster has a copy */
+    vxc_secret_free(&n->secret); /* both have a copy */
     return rv;
 }
 
@@ -230,6 +236,9 @@ int vxc_node_bind_vote(struct vxc_node *n, struct vxc_error *err)
 
     rv = rv != 0 ? rv : vxc_vote_bind(n->vote, vxc_load_u64(id), vxc_load_u64(id + 8), err);
     n->vote_bound = rv == 0;
+    if (n->vote_bound) {
+        vxc_node_forget_discovery(n);
+    }
     return rv;
 }
 
@@ -333,7 +342,7 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
         .data = n,
         .status = give_status,
         .snapshots = n->snapshots,
-        .address_of = address_of,
+        .address_of = vxc_node_address_of,
         .on_peer = on_peer,
         .members_speak = members_speak,
         .write_must_wait = write_must_wait,
@@ -342,7 +351,7 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
         .slow_request_ms = n->options.slow_request_ms,
         .client_name = "client.vxc.internal",
         .node_name = "node.vxc.internal",
-        .refuses_strangers = refuses_anonymous(n),
+        .refuses_strangers = vxc_node_refuses_anonymous(n),
         .require_auth = n->options.require_auth,
         .budget = &n->budget,
     };
@@ -417,7 +426,7 @@ static void bound_connections(struct vxc_node *n)
                      n->options.connections_max, (uint64_t)limit.rlim_cur);
 }
 
-static int listen_for_clients(struct vxc_node *n, struct vxc_error *err)
+int vxc_node_listen(struct vxc_node *n, const struct vxc_conn_hooks *hooks, struct vxc_error *err)
 {
     const char *host = n->options.host;
     struct vxc_listener_options options = {
@@ -425,12 +434,7 @@ static int listen_for_clients(struct vxc_node *n, struct vxc_error *err)
         .port = vxc_node_port(n),
         .guests_max = VXC_CONN_GUESTS_MAX,
         .held_bytes_max = n->budget.held,
-        .hooks = {.data = n->gateway,
-                  .on_open = vxc_gateway_on_open,
-                  .on_frame = vxc_gateway_on_frame,
-                  .on_ahead = vxc_gateway_on_ahead,
-                  .on_room = vxc_gateway_on_room,
-                  .on_close = vxc_gateway_on_close},
+        .hooks = *hooks,
     };
     int rv;
 
@@ -446,10 +450,25 @@ static int listen_for_clients(struct vxc_node *n, struct vxc_error *err)
                                       n->options.node_id)
                    : rv;
     }
-    if (host == NULL) {
-        return 0;
+    if (host != NULL) {
+        vxc_node_find_address(n);
     }
-    vxc_node_find_address(n);
+    return 0;
+}
+
+static int listen_for_clients(struct vxc_node *n, struct vxc_error *err)
+{
+    const struct vxc_conn_hooks hooks = {.data = n->gateway,
+                                         .on_open = vxc_gateway_on_open,
+                                         .on_frame = vxc_gateway_on_frame,
+                                         .on_ahead = vxc_gateway_on_ahead,
+                                         .on_room = vxc_gateway_on_room,
+                                         .on_close = vxc_gateway_on_close};
+    const int rv = vxc_node_listen(n, &hooks, err);
+
+    if (rv != 0 || n->options.host == NULL) {
+        return rv;
+    }
     vxc_identity_write_port(&n->identity, vxc_listener_port(n->listener));
     return vxc_identity_write_endpoint(&n->identity, n->address, err);
 }
@@ -470,8 +489,9 @@ static int finish_install(struct vxc_node *n, struct vxc_error *err)
  * (n->repair.active). */
 static int open_disk(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error *err)
 {
-    int rv = vxc_identity_open(n->options.data, n->options.node_id, &n->identity, err);
+    int rv = vxc_identity_lock(n->options.data, &n->identity, err);
 
+    rv = rv != 0 ? rv : vxc_node_identify(n, err);
     if (rv != 0) {
         return rv;
     }
@@ -655,6 +675,7 @@ void vxc_node_free(struct vxc_node *n)
         }
         vxc_listener_close(n->listener);
     }
+    vxc_discovery_free(n->discovery);
     vxc_cluster_free(n->cluster); /* it ends its connections, whose last calls come in the loop */
     vxc_loop_free(n->loop);       /* closing callbacks of connections run in here */
     vxc_pipe_guard_end(&guard);

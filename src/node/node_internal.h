@@ -6,6 +6,7 @@
  *   stop.c     how it stops                    stats.c     its numbers
  *   address.c  where it is                     status.c    the same as JSON
  *   alone.c    a node that begins by itself
+ *   candidate.c, discover.c   --discover (discover.h)
  *   founding.c the data directory against the configured cluster
  */
 #ifndef VXC_NODE_NODE_INTERNAL_H
@@ -95,6 +96,12 @@ struct vxc_node {
     bool warned_of_access;
     struct vxc_buffer secret;
     struct vxc_cluster *cluster;
+    struct vxc_discovery *discovery;
+    struct vxc_cluster_spec discover_names; /* count 0 = no --discover */
+    struct {
+        bool has_cluster_id; /* from DATA/discovery; `spec` then has the founders, or is empty */
+        uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
+    } discovered;
     struct vxc_supply *supply; /* images for peers */
     struct vxc_fetch *fetch;   /* an image of a peer for us */
     struct {
@@ -135,6 +142,14 @@ struct vxc_node {
 };
 
 /* ---- node.c ---- */
+
+/* Opens node->listener and finds the node's addresses. */
+int vxc_node_listen(struct vxc_node *node, const struct vxc_conn_hooks *hooks,
+                    struct vxc_error *err);
+/* For clients and peers alike. */
+bool vxc_node_refuses_anonymous(const struct vxc_node *node);
+/* Of a member; "" = not known. */
+const char *vxc_node_address_of(void *node, uint64_t node_id);
 
 /* Ties the vote to the cluster of this state. VXC_EFOREIGN: the vote belongs to another cluster.
  * The cluster is known once the state is bootstrapped. */

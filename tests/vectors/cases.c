@@ -318,6 +318,8 @@ static const struct vector all_vectors[] = {
     REPLY("peer_challenge", PEER_CHALLENGE, peer_challenge, .version = 1, .cluster_id = S(ID_16), .node_id = 2, .incarnation = 78, .life = 1, .nonce = S(ID_16), .proof = S(ID_16 ID_16)),
     REQUEST("peer_proof", PEER_PROOF, peer_proof, .proof = S(ID_16 ID_16), .founders = S("\1\1\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0001\0\1\0\0\0\0")),
     REPLY("peer_welcome", PEER_WELCOME, peer_welcome),
+    REQUEST("peer_discover", PEER_DISCOVER, peer_discover, .nonce = S(ID_16), .incarnation = 77, .node_id = 0, .cluster_id = S(ID_16), .address = S("10.0.0.1:7400"), .proof = S(ID_16 ID_16)),
+    REPLY("peer_discover_reply", PEER_DISCOVER_REPLY, peer_discover_reply, .incarnation = 78, .life = 5, .expect = 1, .attempt = 2, .founders = S("\116\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"), .address = S("10.0.0.2:7400"), .proof = S(ID_16 ID_16)),
     REQUEST("peer_hello_of_two_versions", PEER_HELLO, peer_hello, .version_min = 1, .version_max = 2, .cluster_id = S(ID_16), .node_id = 1, .target_id = 2, .incarnation = 77, .life = 3, .last_index = 1000, .address = S("10.0.0.1:7400"), .nonce = S(ID_16)),
     REPLY("peer_challenge_of_version_2", PEER_CHALLENGE, peer_challenge, .version = 2, .cluster_id = S(ID_16), .node_id = 2, .incarnation = 78, .life = 1, .nonce = S(ID_16), .proof = S(ID_16 ID_16)),
     EVENT("peer_append", PEER_APPEND, peer_append, .term = 2, .prev_index = 10, .prev_term = 1, .commit_index = 9, .count = 1, .entries = S("\2\0\0\0\0\0\0\0\1\0\1\0\0\0x")),

@@ -126,14 +126,19 @@ int signals_wait(void)
 void signals_log_as(const struct vxc_config *options)
 {
     (void)pthread_mutex_lock(&lock);
-    logger.level = options->log_level;
-    logger.node_id = options->node_id;
+    vxc_config_logger(options, options->log_level, &logger);
     (void)pthread_mutex_unlock(&lock);
 }
 
 void signals_stop(struct vxc_node *node)
 {
+    struct vxc_node_stats stats;
+    const bool has_id = node != NULL && vxc_node_stats(node, &stats, sizeof stats) == 0;
+
     (void)pthread_mutex_lock(&lock);
+    if (has_id) { /* with --discover it was not known before the start */
+        logger.node_id = stats.node_id;
+    }
     running = node;
     started = true;
     (void)pthread_mutex_unlock(&lock);

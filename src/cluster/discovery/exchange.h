@@ -48,8 +48,9 @@ struct vxc_discovery_response {
 /* The outcome of asking one address in a round. */
 struct vxc_discovery_answer {
     char address[VXC_ADDRESS_TEXT_MAX]; /* numeric, or a name that did not resolve */
-    bool is_referral;                   /* a member named it as the primary; not in --discover */
-    struct vxc_error error;             /* code 0 = there is a response */
+    char name[VXC_ADDRESS_TEXT_MAX]; /* the name if it stands for this node alone, else the same */
+    bool is_referral;                /* a member named it as the primary; not in --discover */
+    struct vxc_error error;          /* code 0 = there is a response */
     struct vxc_discovery_response response;
 };
 

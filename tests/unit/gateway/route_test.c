@@ -26,6 +26,7 @@ static bool has_no_operation(uint16_t kind)
     case VXC_KIND_MEMBER_LIST:
     case VXC_KIND_PEER_HELLO: /* between nodes */
     case VXC_KIND_PEER_PROOF:
+    case VXC_KIND_PEER_DISCOVER:
         return true;
     default:
         return vxc_membership_is_change(kind);

@@ -148,6 +148,7 @@ static void take_value(void *data, const struct vxc_config_value *value)
                  {"initial-cluster", &t->members},
                  {"secret-file", &t->secret_file},
                  {"cluster-id", &t->cluster_id},
+                 {"discover", &t->discover},
                  {"tls", &t->tls}};
 
     check_value(data, value);
@@ -245,4 +246,5 @@ void vxc_restore_target_free(struct vxc_restore_target *target)
     free(target->secret_file);
     free(target->tls);
     free(target->cluster_id);
+    free(target->discover);
 }

@@ -14,6 +14,7 @@ struct vxc_restore_target {
     char *secret_file; /* of the configuration; NULL = none */
     char *tls;         /* likewise */
     char *cluster_id;  /* likewise */
+    char *discover;    /* likewise */
     /* restore_owner.c */
     uid_t user;
     gid_t group;

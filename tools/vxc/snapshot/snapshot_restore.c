@@ -123,6 +123,10 @@ static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *
     if (list != NULL && strchr(list, ',') != NULL) {
         vxc_cli_say(cli, "restore the same file with the same member list on every other member");
     }
+    if (t->discover != NULL) {
+        vxc_cli_say(cli, "do not restore the other nodes: start them with empty data directories, "
+                         "and they join this one through discover");
+    }
 }
 
 static void show(struct vxc_cli *cli, const struct vxc_restore_target *t,
@@ -233,7 +237,7 @@ static int check_members(const struct restore *r)
     struct vxc_error err = {0};
     char id[VXC_CLUSTER_ID_TEXT_SIZE];
 
-    if (t->members != NULL ||
+    if (t->members != NULL || t->discover != NULL ||
         vxc_image_glance(r->input.path, &info, &err) != 0 || /* the restore reports damage */
         vxc_configuration_decode(vxc_slice(info.configuration, info.configuration_size), &saved) !=
             0 ||

@@ -245,6 +245,11 @@ public enum Kind {
             + "proof:BYTES"),
     PEER_PROOF(302, WRITE, "peer_welcome", "proof:BYTES founders:BYTES"),
     PEER_WELCOME(303, REPLY, null, ""),
+    PEER_DISCOVER(304, WRITE, "peer_discover_reply",
+            "nonce:BYTES incarnation:U64 node_id:U64 cluster_id:BYTES address:BYTES proof:BYTES"),
+    PEER_DISCOVER_REPLY(305, REPLY, null,
+            "incarnation:U64 life:U64 node_id:U64 expect:U32 attempt:U64 founders:BYTES address:BYTES "
+            + "cluster_id:BYTES is_primary:BOOL primary:BYTES admitted_id:U64 reason:BYTES proof:BYTES"),
     PEER_APPEND(310, EVENT, null,
             "term:U64 prev_index:U64 prev_term:U64 commit_index:U64 count:U32 entries:BYTES"),
     PEER_APPEND_RESULT(311, EVENT, null, "term:U64 rejected:U64 last_index:U64"),

@@ -1,0 +1,418 @@
+#include "cluster/discovery/discovery.h"
+
+#include "base/lookup.h"
+#include "base/memory.h"
+#include "cluster/cluster_internal.h"
+#include "cluster/discovery/channel.h"
+
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    NAMES_MAX = VXC_CONFIGURATION_MEMBERS_MAX + 1, /* those of --discover, and the primary */
+    LOOKUP_POLL_MS = 10,
+};
+
+/* One name of the current round. */
+struct name {
+    char text[VXC_ADDRESS_TEXT_MAX];
+    struct vxc_endpoint endpoint;
+    struct vxc_lookup lookup;
+    bool is_pending;
+};
+
+/* One dialed connection, until its on_close. */
+struct probe {
+    struct vxc_discovery *discovery; /* NULL: its answer is complete */
+    size_t index;                    /* of that answer */
+    struct vxc_discovery_channel channel;
+    struct vxc_conn_hooks hooks;
+};
+
+struct vxc_discovery {
+    struct vxc_discovery_options options;
+    struct vxc_secrets secrets;
+    struct name names[NAMES_MAX];
+    uint32_t given_count; /* names of --discover; the primary follows them */
+
+    bool is_in_round;
+    uint64_t due_ms; /* the end of this round, or the start of the next */
+    size_t count;
+    struct vxc_discovery_answer *answers;              /* NULL without names */
+    struct probe *probes[VXC_DISCOVERY_ADDRESSES_MAX]; /* of the answers that are incomplete */
+};
+
+/* Peer connections log changed and invalid files. */
+static void reload_secrets(struct vxc_discovery *d)
+{
+    for (enum vxc_secret_of i = 0; i < VXC_SECRET_COUNT; i++) {
+        struct vxc_error err;
+        bool changed;
+
+        (void)vxc_secrets_look(&d->secrets, i, &changed, &err);
+    }
+}
+
+/* ---- responding ---- */
+
+void vxc_discovery_accept(struct vxc_discovery *d, struct vxc_conn *conn,
+                          const struct vxc_frame *frame)
+{
+    static const struct vxc_conn_hooks none = {
+        0}; /* a closed connection without a user has no calls */
+    struct vxc_discovery_channel channel = {
+        .conn = conn, .secrets = &d->secrets, .refuses_anonymous = d->options.refuses_anonymous};
+    struct vxc_discovery_request request;
+    struct vxc_discovery_response response = {0};
+    struct vxc_error err = {0};
+    int rv;
+
+    vxc_conn_hand_over(conn, &none, NULL);
+    reload_secrets(d);
+    rv = vxc_discovery_read_request(&channel, frame, &request, &err);
+    if (rv == 0) {
+        d->options.respond(d->options.data, &request, &response);
+        rv = vxc_discovery_send_response(&channel, &response, &err);
+    }
+    if (rv != 0) {
+        vxc_peer_send_error(conn, 0, rv, err.text);
+    }
+    vxc_buffer_free(&channel.transcript.bytes);
+    vxc_conn_cut(conn, VXC_ECLOSED, "the discovery request is answered", true);
+}
+
+/* ---- asking one address ---- */
+
+static void complete(struct probe *probe)
+{
+    probe->discovery->probes[probe->index] = NULL;
+    probe->discovery = NULL;
+}
+
+static void complete_and_close(struct probe *probe)
+{
+    complete(probe);
+    vxc_conn_cut(probe->channel.conn, VXC_ECANCELED, "the discovery exchange is over", false);
+}
+
+static void *on_open(void *data, struct vxc_conn *conn)
+{
+    struct probe *probe = data;
+    struct vxc_discovery *d = probe->discovery;
+    struct vxc_discovery_request request = {0};
+
+    (void)conn;
+    if (d == NULL) {
+        return NULL;
+    }
+    d->options.request(d->options.data, &request);
+    if (vxc_discovery_send_request(&probe->channel, d->options.clock, &request,
+                                   &d->answers[probe->index].error) != 0) {
+        complete_and_close(probe);
+    }
+    return probe;
+}
+
+static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
+{
+    struct probe *probe = data;
+    struct vxc_discovery_answer *answer;
+
+    (void)conn;
+    if (probe->discovery == NULL) {
+        return;
+    }
+    answer = &probe->discovery->answers[probe->index];
+    answer->error.code =
+        vxc_discovery_read_response(&probe->channel, frame, &answer->response, &answer->error);
+    complete_and_close(probe);
+}
+
+static void on_close(void *data, struct vxc_conn *conn, int code, const char *reason)
+{
+    struct probe *probe = data;
+
+    (void)conn;
+    if (probe->discovery != NULL) {
+        (void)vxc_error_set(&probe->discovery->answers[probe->index].error,
+                            code != 0 ? code : VXC_ECLOSED, "%s", reason);
+        complete(probe);
+    }
+    vxc_buffer_free(&probe->channel.transcript.bytes);
+    vxc_free(probe);
+}
+
+static void dial(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
+{
+    struct probe *probe;
+
+    if (d->secrets.of[VXC_SECRET_OWN].bytes.size == 0 &&
+        !vxc_address_is_loopback(answer->address)) {
+        (void)vxc_error_set(&answer->error, VXC_ESECRET,
+                            "not on loopback: give all nodes the same --secret-file");
+        return;
+    }
+    probe = vxc_calloc(1, sizeof *probe);
+    if (probe == NULL) {
+        (void)vxc_error_set(&answer->error, VXC_ENOMEM, "out of memory");
+        return;
+    }
+    *probe = (struct probe){
+        .discovery = d,
+        .index = (size_t)(answer - d->answers),
+        .channel = {.secrets = &d->secrets, .refuses_anonymous = d->options.refuses_anonymous},
+        .hooks = {.data = probe,
+                  .on_open = on_open,
+                  .on_frame = on_frame,
+                  .on_close = on_close,
+                  .frame_size_max = VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX},
+    };
+    if (vxc_listener_dial(d->options.listener, answer->address, 0, &probe->hooks,
+                          &probe->channel.conn, &answer->error) != 0) {
+        vxc_free(probe);
+        return;
+    }
+    d->probes[probe->index] = probe;
+}
+
+/* ---- rounds ---- */
+
+/* A new answer without a response. NULL: the address already has one, or there are too many; the
+ * last place then reports that, so that the round cannot pass for complete. */
+static struct vxc_discovery_answer *add_answer(struct vxc_discovery *d, const struct name *name,
+                                               const char *address)
+{
+    struct vxc_discovery_answer *answer;
+
+    for (size_t i = 0; i < d->count; i++) {
+        if (strcmp(d->answers[i].address, address) == 0) {
+            return NULL;
+        }
+    }
+    if (d->count == VXC_DISCOVERY_ADDRESSES_MAX) {
+        return NULL;
+    }
+    answer = &d->answers[d->count++];
+    memset(answer, 0, sizeof *answer);
+    (void)snprintf(answer->address, sizeof answer->address, "%s", address);
+    answer->is_referral = name == &d->names[d->given_count];
+    if (d->count == VXC_DISCOVERY_ADDRESSES_MAX) {
+        (void)vxc_error_set(&answer->error, VXC_ELIMIT,
+                            "--discover has %u or more addresses; name fewer",
+                            VXC_DISCOVERY_ADDRESSES_MAX);
+        return NULL;
+    }
+    (void)vxc_error_set(&answer->error, VXC_ETIMEOUT, "no response");
+    return answer;
+}
+
+static void fail_name(struct vxc_discovery *d, const struct name *name, const struct vxc_error *err)
+{
+    struct vxc_discovery_answer *answer = add_answer(d, name, name->text);
+
+    if (answer != NULL) {
+        answer->error = *err;
+    }
+}
+
+/* A node usually listens on one kind of address, so the other kind would never respond. */
+static void ask_addresses(struct vxc_discovery *d, const struct name *name,
+                          struct vxc_addresses *found)
+{
+    int family = found->list[0].any.sa_family;
+    size_t count = 0;
+
+    for (size_t i = 0; i < found->count; i++) {
+        if ((found->list[i].any.sa_family == AF_INET6) == d->options.prefers_ipv6) {
+            family = found->list[i].any.sa_family;
+        }
+    }
+    for (size_t i = 0; i < found->count; i++) {
+        if (found->list[i].any.sa_family == family) {
+            found->list[count++] = found->list[i];
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        const socklen_t size = vxc_address_complete(&found->list[i], name->endpoint.port);
+        char host[INET6_ADDRSTRLEN + 16] = ""; /* with a scope */
+        char address[VXC_ADDRESS_TEXT_MAX];
+        struct vxc_discovery_answer *answer;
+
+        /* a failure leaves an address that cannot be dialed */
+        (void)getnameinfo(&found->list[i].any, size, host, sizeof host, NULL, 0, NI_NUMERICHOST);
+        (void)snprintf(address, sizeof address, family == AF_INET6 ? "[%s]:%s" : "%s:%s", host,
+                       name->endpoint.port);
+        answer = add_answer(d, name, address);
+        if (answer != NULL) {
+            /* a single name is meant for all nodes, even while it has only one address */
+            (void)snprintf(answer->name, sizeof answer->name, "%s",
+                           count == 1 && d->given_count > 1 ? name->text : address);
+            dial(d, answer);
+        }
+    }
+}
+
+static void end_lookup(struct vxc_discovery *d, struct name *name)
+{
+    struct vxc_addresses found;
+    struct vxc_error err = {0};
+
+    name->is_pending = false;
+    if (vxc_lookup_end(&name->lookup, &found, &err) == 0) {
+        ask_addresses(d, name, &found);
+    } else {
+        fail_name(d, name, &err);
+    }
+}
+
+static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
+{
+    d->is_in_round = true;
+    d->due_ms = now_ms + VXC_DISCOVERY_ROUND_MS;
+    d->count = 0;
+    reload_secrets(d);
+    for (struct name *name = d->names; name <= &d->names[d->given_count]; name++) {
+        struct vxc_error err = {0};
+
+        if (vxc_endpoint_parse(name->text, strlen(name->text), &name->endpoint) != 0) {
+            continue; /* no primary was named */
+        }
+        name->is_pending = vxc_lookup_begin(&name->lookup, name->endpoint.host, &err) == 0;
+        if (!name->is_pending) {
+            fail_name(d, name, &err);
+        }
+    }
+}
+
+static void abandon_round(struct vxc_discovery *d)
+{
+    static const struct vxc_error slow = {.code = VXC_ETIMEOUT, .text = "the DNS lookup timed out"};
+
+    for (struct name *name = d->names; name <= &d->names[d->given_count]; name++) {
+        if (name->is_pending) {
+            name->is_pending = false;
+            (void)vxc_lookup_end(&name->lookup, NULL,
+                                 NULL); /* a late result serves the next round */
+            fail_name(d, name, &slow);
+        }
+    }
+    for (size_t i = 0; i < d->count; i++) {
+        if (d->probes[i] != NULL) {
+            complete_and_close(d->probes[i]);
+        }
+    }
+    d->is_in_round = false;
+}
+
+/* The primary stays in the rounds for as long as it responds as the primary. */
+static void choose_referral(struct vxc_discovery *d)
+{
+    char *referral = d->names[d->given_count].text;
+    const char *named = "";
+
+    for (size_t i = 0; i < d->count; i++) {
+        const struct vxc_discovery_answer *answer = &d->answers[i];
+
+        if (answer->error.code == 0 && answer->response.is_primary) {
+            if (answer->is_referral) {
+                return;
+            }
+            named = "";
+            break;
+        }
+        if (answer->error.code == 0 && answer->response.primary[0] != '\0') {
+            named = answer->response.primary;
+        }
+    }
+    (void)snprintf(referral, VXC_ADDRESS_TEXT_MAX, "%s", named);
+}
+
+static void end_round(struct vxc_discovery *d, uint64_t now_ms)
+{
+    const struct vxc_clock *clock = d->options.clock;
+    uint64_t pause_ms;
+    uint32_t random;
+
+    abandon_round(d);
+    if (d->count == VXC_DISCOVERY_ADDRESSES_MAX) { /* the first failure is the one that is logged */
+        const struct vxc_discovery_answer overflow = d->answers[d->count - 1];
+
+        d->answers[d->count - 1] = d->answers[0];
+        d->answers[0] = overflow;
+    }
+    choose_referral(d);
+    pause_ms = d->options.on_round(d->options.data, d->answers, d->count);
+    clock->random(clock->data, &random, sizeof random);
+    d->due_ms = now_ms + pause_ms / 2 + random % (pause_ms / 2 + 1);
+}
+
+uint64_t vxc_discovery_turn(struct vxc_discovery *d)
+{
+    bool is_resolving = false;
+    bool is_asking = false;
+    uint64_t now_ms;
+
+    if (d->given_count == 0) {
+        return UINT64_MAX;
+    }
+    now_ms = vxc_clock_ms(d->options.clock);
+    if (!d->is_in_round) {
+        if (now_ms < d->due_ms) {
+            return d->due_ms - now_ms;
+        }
+        begin_round(d, now_ms);
+    }
+    for (struct name *name = d->names; name <= &d->names[d->given_count]; name++) {
+        if (name->is_pending && vxc_lookup_is_over(&name->lookup)) {
+            end_lookup(d, name);
+        }
+        is_resolving = is_resolving || name->is_pending;
+    }
+    for (size_t i = 0; i < d->count; i++) {
+        is_asking = is_asking || d->probes[i] != NULL;
+    }
+    if (now_ms >= d->due_ms || !(is_resolving || is_asking)) {
+        end_round(d, now_ms);
+        return 0; /* the owner may have proposed or decided something */
+    }
+    return is_resolving ? LOOKUP_POLL_MS : d->due_ms - now_ms;
+}
+
+/* ---- creation ---- */
+
+int vxc_discovery_create(const struct vxc_discovery_options *options, struct vxc_discovery **out,
+                         struct vxc_error *err)
+{
+    struct vxc_discovery *d = vxc_calloc(1, sizeof *d);
+    const uint32_t count = options->names->count;
+
+    if (d != NULL && count > 0) {
+        d->answers = vxc_calloc(VXC_DISCOVERY_ADDRESSES_MAX, sizeof *d->answers);
+    }
+    if (d == NULL || (count > 0 && d->answers == NULL) ||
+        vxc_buffer_append(&d->secrets.of[VXC_SECRET_OWN].bytes, options->secret.data,
+                          options->secret.size) != 0) {
+        vxc_discovery_free(d);
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    d->options = *options;
+    d->secrets.path = options->secret.size > 0 ? options->secret_file : NULL;
+    d->given_count = count;
+    for (uint32_t i = 0; i < count; i++) {
+        memcpy(d->names[i].text, options->names->members[i].address, VXC_ADDRESS_TEXT_MAX);
+    }
+    *out = d;
+    return 0;
+}
+
+void vxc_discovery_free(struct vxc_discovery *d)
+{
+    if (d == NULL) {
+        return;
+    }
+    abandon_round(d);
+    vxc_secrets_free(&d->secrets);
+    vxc_free(d->answers);
+    vxc_free(d);
+}

@@ -1,0 +1,47 @@
+/* The network side of --discover: asks the addresses of its names in rounds, and responds to other
+ * nodes. The owner makes the decisions (formation.h, enrollment.h).
+ *
+ * An exchange is one connection with one request and one response, authenticated like a peer
+ * connection (exchange.c). A round resolves all names, asks all addresses concurrently, and ends
+ * when each has responded or failed, or after VXC_DISCOVERY_ROUND_MS. It also asks the primary that
+ * a member named in the previous round, which need not be among the names.
+ *
+ * Loop thread only. */
+#ifndef VXC_CLUSTER_DISCOVERY_DISCOVERY_H
+#define VXC_CLUSTER_DISCOVERY_DISCOVERY_H
+
+#include "cluster/discovery/exchange.h"
+
+struct vxc_discovery;
+
+struct vxc_discovery_options {
+    const struct vxc_cluster_spec *names; /* copied; count 0 = this node only responds */
+    bool prefers_ipv6;       /* which addresses are asked of a name that has both kinds */
+    struct vxc_slice secret; /* size 0 = none; copied */
+    const char *secret_file; /* borrowed */
+    bool refuses_anonymous;
+    struct vxc_listener *listener; /* borrowed */
+    const struct vxc_clock *clock;
+
+    void *data;
+    /* Both fill in what this node sends. */
+    void (*request)(void *data, struct vxc_discovery_request *request);
+    void (*respond)(void *data, const struct vxc_discovery_request *request,
+                    struct vxc_discovery_response *response);
+    /* The answers are borrowed. Returns the ms until the next round, to which jitter is added. */
+    uint64_t (*on_round)(void *data, const struct vxc_discovery_answer *answers, size_t count);
+};
+
+int vxc_discovery_create(const struct vxc_discovery_options *options,
+                         struct vxc_discovery **discovery, struct vxc_error *err);
+/* Closes its connections. NULL is fine. */
+void vxc_discovery_free(struct vxc_discovery *discovery);
+
+/* Takes over a connection whose first frame is a peer_discover, responds and closes it. */
+void vxc_discovery_accept(struct vxc_discovery *discovery, struct vxc_conn *conn,
+                          const struct vxc_frame *frame);
+
+/* Part of each turn. Returns ms until it wants the next one. */
+uint64_t vxc_discovery_turn(struct vxc_discovery *discovery);
+
+#endif

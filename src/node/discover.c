@@ -1,0 +1,92 @@
+#include "node/discover.h"
+
+#include "base/limits.h"
+#include "cluster/discovery/enrollment.h"
+#include "node/node_internal.h"
+
+#include <string.h>
+
+int vxc_node_open_discovery(struct vxc_node *n, const struct vxc_discovery_options *hooks,
+                            struct vxc_error *err)
+{
+    struct vxc_discovery_options options = *hooks;
+
+    options.names = &n->discover_names;
+    options.prefers_ipv6 = n->options.host != NULL && strchr(n->options.host, ':') != NULL;
+    options.secret = vxc_buffer_slice(&n->secret);
+    options.secret_file = n->options.secret_file;
+    options.refuses_anonymous = vxc_node_refuses_anonymous(n);
+    options.listener = n->listener;
+    options.clock = n->clock;
+    return vxc_discovery_create(&options, &n->discovery, err);
+}
+
+static bool is_standby(const struct vxc_node *n)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = n->replica == NULL ? 0 : vxc_replica_members(n->replica, members);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (members[i].id == n->options.node_id) {
+            return members[i].role == VXC_MEMBER_STANDBY;
+        }
+    }
+    return true; /* it has not received its configuration yet */
+}
+
+static void request(void *data, struct vxc_discovery_request *out)
+{
+    const struct vxc_node *n = data;
+
+    out->incarnation = n->identity.incarnation;
+    out->node_id = n->options.node_id;
+    out->has_cluster_id = is_standby(n) && vxc_node_stored_id(n, out->cluster_id);
+}
+
+static void respond(void *data, const struct vxc_discovery_request *asked,
+                    struct vxc_discovery_response *out)
+{
+    struct vxc_node *n = data;
+    const struct vxc_enrollment enrollment = {
+        .replica = n->replica,
+        .fsm = n->fsm,
+        .logger = &n->logger,
+        .node_id = n->options.node_id,
+        .expect = (uint32_t)n->options.expect,
+        .silence_ms = VXC_PEER_PATIENCE_TIMES * (uint32_t)n->options.election_timeout_ms,
+        .data = n,
+        .address_of = vxc_node_address_of,
+    };
+
+    out->incarnation = n->identity.incarnation;
+    out->life = n->life;
+    out->node_id = n->options.node_id;
+    out->has_cluster_id = vxc_node_stored_id(n, out->cluster_id);
+    vxc_enroll(&enrollment, asked, out);
+}
+
+static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers, size_t count)
+{
+    struct vxc_node *n = data;
+    uint64_t members;
+    uint64_t connected;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct vxc_discovery_response *r = &answers[i].response;
+
+        if (answers[i].error.code == 0 && r->has_cluster_id) {
+            vxc_cluster_discovered(n->cluster, r->node_id, r->cluster_id, answers[i].address);
+        }
+    }
+    vxc_cluster_count(n->cluster, &members, &connected);
+    return is_standby(n) || connected + 1 < members ? VXC_DISCOVERY_PAUSE_MS_MAX
+                                                    : VXC_DISCOVERY_IDLE_MS;
+}
+
+int vxc_node_open_member_discovery(struct vxc_node *n, struct vxc_error *err)
+{
+    const struct vxc_discovery_options hooks = {
+        .data = n, .request = request, .respond = respond, .on_round = on_round};
+
+    return vxc_node_open_discovery(n, &hooks, err);
+}

@@ -1,0 +1,81 @@
+#!/usr/bin/env bash
+# --discover with one DNS name for all nodes, with TLS and --require-auth, in a network namespace of
+# this test. Needs root.
+if [ "${1-}" != inside ]; then
+    exec unshare --mount --net -- "$0" inside
+fi
+# shellcheck source=../../lib/node.sh
+. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../lib/discover.sh
+. "$(dirname "$0")/../../lib/discover.sh"
+
+network=1
+address_of() { echo "10.7.$network.$1:7400"; }
+
+# publish LABEL…: the addresses of the name. It also has an IPv6 address on which no node listens.
+publish() {
+    local label
+    { echo '::1 nodes'; for label; do echo "10.7.$network.$label nodes"; done; } >"$work/hosts"
+}
+
+ip link set lo up
+ip route add local 10.7.0.0/16 dev lo
+echo 'hosts: files' >"$work/nsswitch.conf"
+echo 'multi on' >"$work/host.conf"
+: >"$work/hosts"
+for file in hosts host.conf nsswitch.conf; do
+    mount --bind "$work/$file" "/etc/$file" || give_up "/etc/$file is replaced"
+    at_exit "umount /etc/$file"
+done
+vxc cert init "$work/certs" >/dev/null 2>&1
+(umask 077 && echo "the secret of $work" >"$work/secret")
+export VERTX_CLUSTER_CLIENT_TLS=$work/certs/admin
+options=(--discover nodes --expect 3 --tls "$work/certs/node" --secret-file "$work/secret" --require-auth)
+
+for label in 1 2 3 4; do start $label; done
+check 'a name that does not resolve is reported' logs 1 'found 0 of 3 nodes; nodes:7400'
+publish 1 2
+check 'too few addresses: the nodes wait' logs 1 'leads to 2 empty nodes, but --expect is 3'
+check 'a node that the name omits says so' logs 3 'no address of --discover leads to this node'
+publish 1 2 3 4
+check 'too many addresses: the nodes wait' logs 1 'leads to 4 empty nodes, but --expect is 3'
+crash 4
+check 'also if the fourth does not respond' logs 1 'found 3 of 3 nodes; 10.7.1.4:7400'
+check 'no cluster was created' is_empty 1 2 3 4
+publish 1 2 3
+check 'three addresses form the cluster' has_members '1 2 3' '1 2 3'
+at '1 2 3' map put m k v
+
+crash 1 2 3
+network=2
+publish 1 2 3
+for label in 1 2 3; do start $label; done
+equal 'the members find each other after all addresses have changed' v "$(at '1 2 3' map get m k)"
+
+primary=$(at '1 2 3' member list -o json | jq '.[] | select(.role == "primary") | .id')
+publish $((primary % 3 + 1))
+cp -p "$work/secret" "$work/secret.other"
+(umask 077 && echo "the next secret of $work" >"$work/secret")
+start 4
+check 'a node that reaches only a follower joins, during a secret rotation' has_members '1 2 3' '1 2 3 4s'
+
+publish 1 2 3
+for label in $(seq 5 17); do start "$label"; done
+limit_is_reported() { grep -q 'limit of 16 members' "$work"/*.log; }
+check 'of 17 nodes, one reports the member limit' wait_until "$hang_seconds" limit_is_reported
+all_have_started() { [ "$(cat "$work"/*.log | grep -c '^listening on')" = 16 ]; }
+check 'the others join concurrently' wait_until "$hang_seconds" all_have_started
+equal 'as standbys' 13 "$(at '1 2 3' member list -o json | jq 'map(select(.role == "standby")) | length')"
+
+# shellcheck disable=SC2046 # a list of words
+wipe $(seq 17)
+# shellcheck disable=SC2046
+publish $(seq 15)
+for label in $(seq 15); do start "$label" --expect 15 --election-timeout 2s; done
+check '15 founders form a cluster' has_members '1 2 3' "$(seq -s ' ' 15)"
+kill_all
+
+for name in 1 2 3 4; do seq -f "10.7.$((name + 10)).%g many$name" 16; done >"$work/hosts"
+start 20 --discover many1,many2,many3,many4
+check '64 addresses are over the limit' logs 20 'has 64 or more addresses'
+finish
