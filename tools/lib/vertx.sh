@@ -1,60 +1,117 @@
 # shellcheck shell=sh
-# For tools/up vertx: a node in ./vxc-data, and two Vert.x applications that are a cluster by it.
+# For tools/up vertx: installs the Java artifacts, and runs two Vert.x applications that use the embedded node.
 
-: "${root:?}" "${logs=}" "${no_install=}" "${bold=}" "${plain=}" # of tools/up
+: "${root:?}" "${logs=}" "${no_install=}" "${once=}" "${bold=}" "${plain=}" # of tools/up
 example=$root/src/vertx/example/target/example.jar
-application='' # process id of the one that runs in the background
+applications='' # process ids
+demo_state=''   # temporary directory that replaces ~/.local/state
 
 build_java() {
     [ -n "$no_install" ] || install_packages java
+    "$root/tools/package" --no-install static || die 1 "the build of the static programs failed"
+    step "installing the Java artifacts in the local Maven repository"
     started=$(now_ms)
-    quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" -pl example -am -DskipTests -DskipQuarkus install ||
+    quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" -DskipTests -DskipQuarkus install ||
         die 1 "the build of the Java modules failed"
-    say "built the Java modules in $(seconds_since "$started")"
+    say "installed in $(seconds_since "$started")"
 }
 
-# It ends with this script, whatever happens.
-stop_application() {
-    if [ -n "$application" ]; then
-        kill "-$1" "$application" 2>/dev/null || true
-        wait "$application" 2>/dev/null || true
-        application=''
-    fi
-}
-
-# await_line TEXT: in what the application says.
-await_line() {
-    waited=0
-    until grep -q "$1" "$logs/example.log"; do
-        kill -0 "$application" 2>/dev/null || { cat "$logs/example.log" >&2 && die 1 "the application exited"; }
+# await DESCRIPTION COMMAND…: polls until the command succeeds.
+await() {
+    awaited=$1 waited=0
+    shift
+    until "$@"; do
         waited=$((waited + 1))
-        [ "$waited" -lt 1200 ] || die 1 "the application did not print '$1' within 60 s: see $logs/example.log"
+        [ "$waited" -lt 1200 ] || die 1 "waited 60 s for $awaited: see $logs/example-*.log"
         sleep 0.05
     done
+}
+
+# start_application NUMBER: sets $application to its process id.
+start_application() {
+    printf '%s$ java -jar %s &%s\n' "$bold" "$example" "$plain"
+    : >"$logs/example-$1.log"
+    java -jar "$example" >>"$logs/example-$1.log" 2>&1 &
+    application=$!
+    applications="$applications $application"
+}
+
+# kill_application SIGNAL PID
+kill_application() {
+    show kill "-$1" "$2"
+    wait "$2" 2>/dev/null || true
+    applications=$(printf '%s\n' "$applications" | sed "s/ $2\\b//")
+}
+
+# has_printed NUMBER PID PATTERN
+has_printed() {
+    grep -q "$3" "$logs/example-$1.log" && return 0
+    kill -0 "$2" 2>/dev/null || { cat "$logs/example-$1.log" >&2 && die 1 "application $1 exited"; }
+    return 1
+}
+
+# The name that starts the application's lines.
+name_of() {
+    sed -n 's/  joined the cluster.*//p' "$logs/example-$1.log"
+}
+
+node_has_exited() {
+    ! pgrep -f "vxcd-.* $demo_state/" >/dev/null
+}
+
+stop_demo() {
+    trap - EXIT
+    for application in $applications; do
+        kill "$application" 2>/dev/null || true
+        wait "$application" 2>/dev/null || true
+    done
+    await "the node to exit" node_has_exited
+    rm -rf "$demo_state"
 }
 
 demonstrate_vertx() {
-    step "starting a node"
-    start_single
-    step "two Vert.x applications form a cluster through the node"
-    printf '%s$ java -jar %s &%s\n' "$bold" "$example" "$plain"
-    : >"$logs/example.log" # what an earlier run said is not waited for
-    java -jar "$example" >"$logs/example.log" 2>&1 &
-    application=$!
-    await_line "call " # not the first one when the data are of an earlier run: the counter goes on
-    cat "$logs/example.log"
-    show java -jar "$example" --once
-    show vxc node list
-    show vxc lock list
-    step "kill -9: the application is removed from the cluster and receives no more messages"
-    printf '%s$ kill -9 %s%s\n' "$bold" "$application" "$plain"
-    stop_application KILL
-    waited=0
-    until [ -z "$(vxc node list -o jsonl)" ]; do
-        waited=$((waited + 1))
-        [ "$waited" -lt 1200 ] || die 1 "the killed application is still registered after 60 s"
-        sleep 0.05
-    done
-    show vxc node list
-    show vxc registration list
+    # The demo must not reach the user's cluster, or write to the user's embedded node.
+    for variable in $(env | sed -n 's/^\(VERTX_CLUSTER_[A-Z_]*\)=.*/\1/p'); do unset "$variable"; done
+    demo_state=$(mktemp -d)
+    export XDG_STATE_HOME="$demo_state"
+    trap stop_demo EXIT
+    trap 'printf "\n"; exit 130' INT
+    trap 'exit 143' TERM HUP
+
+    step "an application whose only dependency is vxc-vertx5-embedded starts a node"
+    start_application 1
+    first=$application
+    await "the first call" has_printed 1 "$first" 'call .*fencing token'
+    cat "$logs/example-1.log"
+
+    step "a second application finds that node, and calls the first"
+    start_application 2
+    second=$application
+    await "a reply from the first application" has_printed 2 "$second" "this is $(name_of 1)"
+    cat "$logs/example-2.log"
+    show "$root/build/packages/static/$(uname -m)/vxc" -e "$(cat "$demo_state/vertx-cluster/node/endpoint")" node list
+
+    step "kill -9 of the first: the second continues, and gets the lock after the session timeout"
+    kill_application 9 "$first"
+    await "the second application to lead" has_printed 2 "$second" "; leader $(name_of 2)"
+    sed -n '/has left/p; /is the leader/,$p' "$logs/example-2.log"
+
+    step "stopping the second: the node exits with its last application"
+    kill_application TERM "$second"
+    await "the node to exit" node_has_exited
+    say "no process is left"
+
+    step "the data is durable: the next application continues the count"
+    if [ -n "$once" ]; then
+        show java -jar "$example" --once
+    else
+        say "stop with Ctrl-C; in another terminal:  XDG_STATE_HOME=$demo_state java -jar $example"
+        trap 'printf "\n"' INT # interrupts the wait
+        java -jar "$example" &
+        applications=$!
+        wait "$applications" || [ $? -eq 130 ] || die 1 "the application failed"
+    fi
+    stop_demo
+    step "stopped; the demo's data is deleted"
+    say "next: add io.bop:vxc-vertx5-embedded or io.bop:vxc-vertx4-embedded to your project (docs/vertx.md)"
 }

@@ -56,6 +56,8 @@ class ExampleIT {
                     .redirectOutput(out.toFile()).redirectError(err.toFile());
             builder.environment().keySet().removeIf(name -> name.startsWith("VERTX_CLUSTER_"));
             builder.environment().remove("JAVA_TOOL_OPTIONS"); // the JVM would report it on stderr
+            builder.environment().put("XDG_STATE_HOME", folder.toString()); // the jar may contain the embedded node
+            builder.environment().put("XDG_CACHE_HOME", folder.toString());
             process = builder.start();
         }
 
