@@ -50,13 +50,17 @@ static_sysroot() {
 }
 
 static_compile() {
-    if [ ! -f "$directory/cmake/build.ninja" ]; then
+    # CMake reads most of a toolchain file only once, and caches what a failed configuration found.
+    toolchain=$root/tools/packaging/static/toolchain.cmake
+    if ! cmp -s "$toolchain" "$directory/cmake/toolchain.used"; then
+        rm -rf "$directory/cmake"
         launcher=$(command -v ccache) || true
         quietly "$directory/configure.log" cmake -S "$root" -B "$directory/cmake" -G Ninja \
-            --toolchain "$root/tools/packaging/static/toolchain.cmake" -DCMAKE_SYSROOT="$directory/sysroot" \
+            --toolchain "$toolchain" -DCMAKE_SYSROOT="$directory/sysroot" \
             -DVXC_STATIC_TRIPLET="$triplet" -DVXC_STATIC_GCC="$gcc_major" -DVXC_STATIC=ON -DVXC_SYSTEM_RAFT=OFF \
             -DCMAKE_BUILD_TYPE=Release -DVXC_TESTS=OFF -DVXC_INSTALL=OFF -DCMAKE_C_COMPILER_LAUNCHER="$launcher" ||
             die 1 "configuring the static build failed"
+        cp "$toolchain" "$directory/cmake/toolchain.used"
     fi
     # shellcheck disable=SC2154 # from build.sh
     quietly "$directory/build.log" cmake --build "$directory/cmake" -j "$build_jobs" --target vxcd vxc ||

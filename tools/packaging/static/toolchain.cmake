@@ -25,4 +25,5 @@ set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
 set(PKG_CONFIG_ARGN --static CACHE STRING "")
 set(ENV{PKG_CONFIG_PATH} "")
 set(ENV{PKG_CONFIG_SYSROOT_DIR} "${CMAKE_SYSROOT}")
+set(ENV{PKG_CONFIG_FDO_SYSROOT_RULES} 1) # without it, pkgconf garbles a sysroot with a space in its path
 set(ENV{PKG_CONFIG_LIBDIR} "${CMAKE_SYSROOT}/usr/lib/${VXC_STATIC_TRIPLET}/pkgconfig")
