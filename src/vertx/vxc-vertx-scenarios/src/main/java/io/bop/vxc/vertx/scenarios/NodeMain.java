@@ -58,6 +58,13 @@ final class NodeMain {
             case "deploy":
                 CutOff.deploy(node, words[1].equals("single") ? CutOff.Single.class : CutOff.Other.class);
                 return "done";
+            case "add":
+                return String.valueOf(Node.of(node.adding(words[1])));
+            case "request":
+                return node.ask(words[1]);
+            case "close-at-exit":
+                Runtime.getRuntime().addShutdownHook(new Thread(node::close));
+                return "done";
             case "singles":
                 return String.valueOf(CutOff.Single.RUNNING.size());
             default:

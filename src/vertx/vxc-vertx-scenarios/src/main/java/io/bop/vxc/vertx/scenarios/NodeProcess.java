@@ -13,6 +13,7 @@ import java.nio.file.Paths;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** A {@link NodeMain}, to be killed and paused. */
 final class NodeProcess implements AutoCloseable {
@@ -32,12 +33,20 @@ final class NodeProcess implements AutoCloseable {
 
     /** With HA. @param quorum 0: without */
     NodeProcess(JsonObject config, int quorum, Path log) {
+        this(config, quorum, log, builder -> { });
+    }
+
+    /** @param adjust may change the command and the environment */
+    NodeProcess(JsonObject config, int quorum, Path log, Consumer<ProcessBuilder> adjust) {
         try {
-            process = new ProcessBuilder(Paths.get(System.getProperty("java.home"), "bin", "java").toString(),
+            ProcessBuilder builder = new ProcessBuilder(
+                    Paths.get(System.getProperty("java.home"), "bin", "java").toString(),
                     "-Xmx256M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
                     "-cp", System.getProperty("java.class.path"), NodeMain.class.getName(), config.encode(),
                     String.valueOf(quorum))
-                    .redirectError(log.toFile()).start();
+                    .redirectError(log.toFile());
+            adjust.accept(builder);
+            process = builder.start();
             questions = new PrintStream(process.getOutputStream(), true, "UTF-8");
         } catch (IOException e) {
             throw new UncheckedIOException("no JVM can be started", e);
@@ -90,6 +99,10 @@ final class NodeProcess implements AutoCloseable {
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
+    }
+
+    long pid() {
+        return Signals.pid(process);
     }
 
     void pause() {

@@ -1,0 +1,167 @@
+package io.bop.vxc.vertx.scenarios;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bop.vxc.testing.Bundle;
+import io.bop.vxc.testing.Signals;
+import io.bop.vxc.testing.Vxc;
+import io.bop.vxc.testing.Vxcd;
+import io.bop.vxc.testing.Wait;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Applications that run the bundled vxcd, alone or as a cluster on loopback. */
+public abstract class Embedded extends Scenario {
+    private Bundle bundle;
+
+    @BeforeEach
+    void createBundle() {
+        bundle = new Bundle(folder.resolve("vxc-node.jar"));
+    }
+
+    private static JsonObject patient() {
+        return new JsonObject().put("timeoutMs", Wait.NEVER_MS).put("joinTimeoutMs", Wait.NEVER_MS)
+                .put("sessionTimeoutMs", Wait.NEVER_MS).put("closeGraceMs", SHORT_LEASE_MS);
+    }
+
+    private Future<Node> joining(JsonObject config) {
+        return bundle.onClassPath(() -> Node.joining(config));
+    }
+
+    /** A JVM in its own process group whose home is the test's directory. */
+    private NodeProcess application(String name) {
+        return closing(new NodeProcess(patient(), 0, folder.resolve(name + ".txt"), builder -> {
+            List<String> command = builder.command();
+            int path = command.indexOf("-cp") + 1;
+            command.set(path, command.get(path) + File.pathSeparator + bundle.jar);
+            command.add(0, "setsid");
+            builder.environment().keySet().removeIf(key -> key.startsWith("XDG_") || key.startsWith("VERTX_CLUSTER_"));
+            builder.environment().put("HOME", folder.toString());
+            builder.environment().put("VERTX_CLUSTER_NAMESPACE", "shop");
+        }));
+    }
+
+    private Path defaultData() {
+        return folder.resolve(".local/state/vertx-cluster/node");
+    }
+
+    private static void awaitExit(long pid) {
+        Wait.until("vxcd exits", () -> !Bundle.isAlive(pid));
+    }
+
+    @Test
+    void applicationsOfOneUserShareADurableNode() {
+        NodeProcess first = application("first");
+        assertEquals("1", first.ask("add n"));
+        long pid = Bundle.pid(defaultData());
+        NodeProcess second = application("second");
+        first.ask("consume a");
+        assertEquals(first.id(), second.ask("request a"));
+        for (String name : Arrays.asList("first.txt", "second.txt")) {
+            String log = Bundle.text(folder.resolve(name));
+            assertTrue(log.contains("data in " + defaultData()) && !log.contains("vxcd: "), log);
+        }
+        first.close();
+        assertEquals("2", second.ask("add n"));
+        assertEquals(pid, Bundle.pid(defaultData()));
+        second.close();
+        awaitExit(pid);
+
+        // As with Ctrl-C, the signal goes to the whole group; the node must serve until the hook has closed Vert.x.
+        NodeProcess third = application("third");
+        assertEquals("3", third.ask("add n"));
+        third.ask("lock leader");
+        third.ask("close-at-exit");
+        pid = Bundle.pid(defaultData());
+        Signals.send(-third.pid(), "TERM");
+        awaitExit(pid);
+        String log = Bundle.text(defaultData().resolveSibling("node.log"));
+        assertEquals(2, log.split("listening on", -1).length - 1, log);
+        Node next = closing(of(joining(patient().put("namespace", "shop")
+                .put("server", new JsonObject().put("directory", defaultData().toString())))));
+        of(next.locking("leader", 0)).release();
+    }
+
+    @Test
+    void unreachableEndpointsStartNoNode() {
+        String endpoint = "127.0.0.1:" + Vxcd.freePorts(1)[0];
+        JsonObject config = new JsonObject().put("endpoints", endpoint).put("joinTimeoutMs", 200)
+                .put("server", new JsonObject().put("directory", folder.resolve("data").toString()));
+        failure(joining(config), PROMPT_MS, "cannot join the cluster at " + endpoint,
+                "the bundled vxcd is not started because \"endpoints\" is set");
+        assertFalse(Files.exists(folder.resolve("data.lock")));
+    }
+
+    @Test
+    void certificatesKeepOtherUsersOut() {
+        Path certs = folder.resolve("certs");
+        Vxc.run("-q", "cert", "init", certs.toString());
+        Node node = closing(of(joining(patient().put("tls", certs + "/admin").put("server", new JsonObject()
+                .put("directory", data(0).toString()).put("tls", certs + "/node").put("requireAuth", true)))));
+        node.put("m", "k", "v");
+        String endpoint = Bundle.text(data(0).resolve("endpoint")).trim();
+        assertTrue(Vxc.succeeds("-e", endpoint, "--tls", certs + "/admin", "map", "size", "m"));
+        assertFalse(Vxc.succeeds("-e", endpoint, "--tls", certs + "/client", "map", "size", "m"));
+    }
+
+    private JsonObject member(int[] ports, int index) {
+        return patient().put("server", new JsonObject().put("directory", data(index).toString())
+                .put("port", ports[index]).put("expect", ports.length).put("discover", new JsonArray(
+                        Arrays.stream(ports).mapToObj(port -> "127.0.0.1:" + port).collect(Collectors.toList()))));
+    }
+
+    private Path data(int index) {
+        return folder.resolve("member" + index);
+    }
+
+    @Test
+    void threeApplicationsFormAClusterAndOutlastTheirOwnNodes() throws IOException {
+        int[] ports = Vxcd.freePorts(3);
+        Said said = closing(new Said());
+        Future<Node> early = joining(member(ports, 0).put("joinTimeoutMs", 200));
+        Wait.until("the join outlasts its timeout", () -> said.count("joinTimeoutMs does not apply") > 0);
+        Wait.until("the node's reason is logged", () -> said.count("vxcd: ", "discovery waiting", "reason=") > 0);
+        Future<Node> middle = joining(member(ports, 1));
+        Node third = closing(of(joining(member(ports, 2))));
+        Node second = closing(of(middle));
+        Node first = closing(of(early));
+        first.consume("a");
+        assertEquals(first.id(), third.ask("a"));
+        assertEquals(1, of(first.adding("n")));
+
+        // A node that cannot be restarted.
+        Path identity = data(0).resolve("node");
+        Wait.until("the node has joined", () -> Files.exists(data(0).resolve("endpoint")));
+        Files.write(identity, new byte[(int) Files.size(identity)]);
+        Signals.send(Bundle.pid(data(0)), "KILL");
+        Wait.until("the node is given up", () -> said.count("this member is not restarted", "status 6") > 0);
+        assertEquals(2, of(first.adding("n")));
+        first.close();
+
+        // Its replacement waits for the removal of the dead member.
+        Files.move(data(0), folder.resolve("corrupt"));
+        Node replaced = closing(of(joining(member(ports, 0))));
+        assertEquals(3, of(replaced.adding("n")));
+        Wait.until("the remedy is logged", () -> said.count("discovery waiting", "vxc member remove") > 0);
+        assertEquals(4, of(second.adding("n")));
+    }
+
+    @Test
+    void aMemberWithInvalidOptionsFailsTheJoin() {
+        JsonObject config = member(Vxcd.freePorts(3), 0);
+        config.getJsonObject("server").put("secretFile", folder.resolve("missing").toString());
+        failure(joining(config), PROMPT_MS, "exited with status 2", "missing");
+    }
+}
