@@ -4,7 +4,7 @@
 #
 # Source it after image.sh, in a private network and mount namespace, which stands for the host. Containers are on a
 # bridge and get a new address each time they are created. /etc/hosts lists the running ones, and socat forwards their
-# published ports. Restart policies and memory limits are not applied.
+# published ports. Restart policies and memory limits are not applied, and vxc gets the tests' hang timeout.
 : "${work:?}" "${hang_seconds:?}" "${image_version:?source image.sh first}"
 declare -A docker_forwarders=()
 docker_subnet=10.74.0
@@ -147,7 +147,7 @@ compose_down() {
     return "$status"
 }
 
-# compose_run [OPTION…] SERVICE ARG…: a named container leaves the list of its volumes for `docker cp`.
+# compose_run [OPTION…] SERVICE ARG…: runs vxc. A named container leaves the list of its volumes for `docker cp`.
 compose_run() {
     local options entrypoint=() name=''
     while [[ $1 = -* ]]; do
@@ -162,7 +162,7 @@ compose_run() {
     compose_options "$1"
     [ -z "$name" ] || printf '%s\n' "${options[@]}" | sed -n '/^--volume$/{n;p}' >"$work/exited-$name"
     image_run --network /run/netns/one-off --volume "$work/docker-hosts:/etc/hosts:ro" "${options[@]}" \
-        "${entrypoint[@]}" -- "${@:2}"
+        "${entrypoint[@]}" -- --timeout "${hang_seconds}s" "${@:2}"
 }
 
 # docker_cp CONTAINER:PATH DESTINATION
@@ -177,7 +177,7 @@ docker_cp() {
 docker() {
     case "$*" in
     'run '*) docker_run "${@:2}" ;;
-    'exec '*) image_exec "${@:2}" ;;
+    'exec '*' vxc '*) image_exec "$2" vxc --timeout "${hang_seconds}s" "${@:4}" ;;
     'cp '*) docker_cp "${@:2}" ;;
     'rm -v '*) rm "$work/exited-$3" ;;
     'volume rm '*) (cd "$work/volumes" && rm -r "${@:3}") ;;

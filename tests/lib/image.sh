@@ -66,7 +66,7 @@ image_add_volume() {
     image_add_mount "$source" "$path" "${mode:-rw}"
 }
 
-# image_create DIRECTORY [OPTION…] -- [ARG…]: describes a container in DIRECTORY, and sets image_command to start it.
+# image_create DIRECTORY [OPTION…] -- [ARG…]: describes a container, and sets image_command to start it.
 image_create() {
     local container=$1 network=/proc/self/ns/net hostname=container user entrypoint
     shift

@@ -104,7 +104,8 @@ equal 'the manual and the Compose file name this version' "$image_version" \
 
 image_unpack
 data=/var/lib/vertx-cluster
-check 'the node refuses the network without TLS' fails 2 'without TLS' image_run --volume "plain:$data" -- --host 0.0.0.0
+check 'the node refuses the network without TLS' fails 2 'without TLS' \
+    image_run --volume "plain:$data" -- --host 0.0.0.0
 image_start plain --network /run/netns/one-off --volume "plain:$data" --
 check 'without options it is ready' eventually image_exec plain vxc check ready
 equal 'and listens only on loopback' 127.0.0.1:7400 "$(ip netns exec one-off ss -Hltn | awk '{ print $4 }')"
@@ -147,7 +148,7 @@ image_unpack
 # ---- Compose ----
 
 admin() {
-    docker compose run --rm vxc --timeout "${hang_seconds}s" "$@"
+    docker compose run --rm vxc "$@"
 }
 
 # The host's disk may be slow or nearly full.
