@@ -52,6 +52,7 @@ reports_memory_and_slow_disk() {
     [ $? -eq 1 ] && grep '^critical  memory' text && grep '^warning   flushes' text
 }
 
+# bats test_tags=preload
 @test "findings come first, the heaviest before all others, each with a command" {
     start_another big --memory 1000G
     unset VERTX_CLUSTER_ENDPOINTS
@@ -65,6 +66,7 @@ reports_memory_and_slow_disk() {
     [ "$(grep -n '^warning   flushes' text | cut -d: -f1)" -lt "$(grep -n '^well' text | head -n 1 | cut -d: -f1)" ]
 }
 
+# bats test_tags=preload
 @test "a disk that hangs is told of in time, and the file is removed when it answers" {
     mkdir disk
     touch slow
@@ -76,6 +78,7 @@ reports_memory_and_slow_disk() {
     cli_wait_until is_empty disk
 }
 
+# bats test_tags=preload
 @test "killed while it measures, it leaves no file" {
     mkdir disk
     touch slow
@@ -87,6 +90,7 @@ reports_memory_and_slow_disk() {
     cli_wait_until is_empty disk
 }
 
+# bats test_tags=preload
 @test "it says how long the room lasts, once the data are some days old" {
     report=$(LD_PRELOAD=wrong_clock.so WRONG_CLOCK_S=300000 vxc -o json doctor) || true
     jq -e '.well[], .findings[] | select(.check == "room") | .what | test("enough for .* at the average growth rate")' <<<"$report"
@@ -123,6 +127,7 @@ names_lost_member() {
     examined --data one && finds members 'member 1 at' warning
 }
 
+# bats test_tags=preload
 @test "two members, clocks that differ, and one member that is lost" {
     local ports initial preload=wrong_clock.so
     ports=$(free_ports 2 | paste -sd ' ')
