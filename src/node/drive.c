@@ -28,7 +28,13 @@ static bool must_end(struct vxc_node *n)
     const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
     struct vxc_error err = {0};
 
-    if (refused != NULL) {
+    if (refused != NULL && n->discover_names.count > 0) {
+        (void)vxc_error_set(&err, refused->code,
+                            "%.380s (with --discover, keep the options: the node joins again once "
+                            "its data directory is empty)",
+                            refused->text);
+        end_because(n, err.code, err.text);
+    } else if (refused != NULL) {
         end_because(n, refused->code, refused->text);
     } else if (!n->vote_bound && n->fsm != NULL && vxc_fsm_bootstrapped(n->fsm)) {
         int rv = vxc_node_bind_vote(n, &err);

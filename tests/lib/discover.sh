@@ -56,10 +56,10 @@ is_empty() { # LABEL…: the nodes have no identity, log or state
 
 members_are() {
     [ "$(at "$1" --timeout 2s member list -o json 2>/dev/null |
-        jq -r 'map("\(.id)" + if .role == "standby" then "s" else "" end) | join(" ")')" = "$2" ]
+        jq -r 'map(.role == "standby") | "\(map(select(not)) | length) \(map(select(.)) | length)"')" = "$2 $3" ]
 }
 
-# has_members 'LABEL…' 'ID…': waits for these members; a standby is written as 4s.
+# has_members 'LABEL…' VOTERS STANDBYS: waits for these counts. The ids of later members depend on timing.
 has_members() {
     wait_until "$hang_seconds" members_are "$@" || { at "$1" member list; tail -n 2 "$work"/*.log; return 1; }
 }

@@ -61,15 +61,27 @@ wait "${pids[b]}"
 equal 'SIGTERM stops a waiting node' 0 $?
 start b
 start c
-check 'the third founder completes the cluster' has_members 'a b c' '1 2 3'
+check 'the third founder completes the cluster' has_members 'a b c' 3 0
 check 'it takes a write' at 'a b c' map put m k v
 equal 'ids follow the addresses' "$(list a b c)" "$(at a member list -o json | jq -r 'map(.address) | join(",")')"
 id=$(cluster_id a)
 check 'the record of discovery is deleted' wait_until "$hang_seconds" test ! -e "$work/a/discovery"
 
+# ---- authentication ----
+auth=$repository/tests/integration/cluster/discover_auth.py
+for label in a b c; do
+    check "node $label rejects requests without a valid proof" python3 "$auth" member "$(address_of $label)" "$work/secret" "$id"
+done
+check 'they added no member' members_are 'a b c' 3 0
+python3 "$auth" responder "${ports[4]}" "$work/secret" &
+pids[e]=$!
+start d --discover "$(list e)"
+check 'a replayed response is rejected' logs d 'secrets differ'
+wipe d e
+
 # ---- joining ----
 start d
-check 'a fourth node becomes a standby' has_members 'a b c' '1 2 3 4s'
+check 'a fourth node becomes a standby' has_members 'a b c' 3 1
 check 'it is not a founder' logs d "cluster_id=$id founder=false"
 crash a b c d
 for label in a b c d; do start $label; done
@@ -81,14 +93,18 @@ check 'a wiped member names its old id' logs c 'remove it first with vxc member 
 start e
 check 'so does a new node at another address' logs e 'remove it first with vxc member remove 3'
 wipe e
-check 'nothing is removed automatically' members_are 'a b' '1 2 3 4s'
+check 'nothing is removed automatically' members_are 'a b' 3 1
 crash c
 at 'a b' member remove 3 --yes
-check 'the standby takes the vacant place' has_members 'a b' '1 2 4'
+check 'the standby takes the vacant place' has_members 'a b' 3 0
 start c
-check 'the wiped node joins with a new id' has_members 'a b' '1 2 4 5s'
-has_data() { [ "$(at "$1" --timeout 2s map get m k --stale 2>/dev/null)" = v ]; }
-check 'and receives the data' wait_until "$hang_seconds" has_data c
+check 'the wiped node joins with a new id' has_members 'a b' 3 1
+has_caught_up() { [ "$(at 'a b' member list -o json | jq 'map(.match_index) | unique | length')" = 1 ]; }
+check 'and catches up' wait_until "$hang_seconds" has_caught_up
+crash c
+at 'a b' member remove "$(at 'a b' member list -o json | jq 'map(.id) | max')" --yes
+check 'a removed member exits and says how to rejoin' exits 6 'once its data directory is empty' \
+    vxcd --data "$work/c" --port "${ports[2]}" "${options[@]}"
 at 'a b d' snapshot save "$work/snapshot" >/dev/null
 
 # ---- lost disks never create a second cluster ----
@@ -115,7 +131,7 @@ printf '%s\n' "data = $work/b" "discover = $(list a b c)" 'expect = 3' "secret-f
 check 'a restore with this configuration is for one node' \
     exits 0 'do not restore the other nodes' vxc snapshot restore "$work/snapshot" --config "$work/conf"
 for label in a b c; do start $label; done
-check 'the empty nodes join the restored one as voters' has_members 'a b c' '1 2 3'
+check 'the empty nodes join the restored one as voters' has_members 'a b c' 3 0
 crash b
 equal 'they have its data' v "$(at 'a c' map get m k)"
 
@@ -133,9 +149,9 @@ start c --discover "$(list a b c)" --expect 3 --cluster-id "$id"
 check 'a cluster without --discover adds no member' logs c 'its primary runs without --discover'
 crash b
 start b --discover "$(list a b c)" --expect 3
-check 'it does once it has the option' has_members b '1 2'
+check 'it does once it has the option' has_members b 2 0
 check 'and reports the second cluster' logs b "cluster_conflict"
-check 'which is left alone' members_are a 1
+check 'which is left alone' members_are a 1 0
 
 options+=(--discover "$(list d e)")
 start d --expect 1
@@ -145,5 +161,5 @@ crash d e
 printf x >>"$work/d/discovery"
 check 'a corrupt record is reported' exits 6 'discovery is corrupt' vxcd --data "$work/d" "${options[@]}" --expect 1
 start e --discover "$(list e)" --expect 1
-check 'one expected node is a cluster' has_members e 1
+check 'one expected node is a cluster' has_members e 1 0
 finish

@@ -32,6 +32,14 @@ vxc cert init "$work/certs" >/dev/null 2>&1
 export VERTX_CLUSTER_CLIENT_TLS=$work/certs/admin
 options=(--discover nodes --expect 3 --tls "$work/certs/node" --secret-file "$work/secret" --require-auth)
 
+mkdir "$work/full"
+mount -t tmpfs -o size=4k tmpfs "$work/full" || give_up 'a small file system is mounted'
+at_exit "umount '$work/full'"
+head -c 4096 /dev/zero >"$work/full/filler"
+timeout "$hang_seconds" vxcd --data "$work/full/data" "${options[@]}" 2>"$work/err"
+equal 'a node that cannot record its promise exits' 5 $?
+check 'and names the full disk' grep -q 'discovery: No space left' "$work/err"
+
 for label in 1 2 3 4; do start $label; done
 check 'a name that does not resolve is reported' logs 1 'found 0 of 3 nodes; nodes:7400'
 publish 1 2
@@ -43,7 +51,7 @@ crash 4
 check 'also if the fourth does not respond' logs 1 'found 3 of 3 nodes; 10.7.1.4:7400'
 check 'no cluster was created' is_empty 1 2 3 4
 publish 1 2 3
-check 'three addresses form the cluster' has_members '1 2 3' '1 2 3'
+check 'three addresses form the cluster' has_members '1 2 3' 3 0
 at '1 2 3' map put m k v
 
 crash 1 2 3
@@ -57,7 +65,7 @@ publish $((primary % 3 + 1))
 cp -p "$work/secret" "$work/secret.other"
 (umask 077 && echo "the next secret of $work" >"$work/secret")
 start 4
-check 'a node that reaches only a follower joins, during a secret rotation' has_members '1 2 3' '1 2 3 4s'
+check 'a node that reaches only a follower joins, during a secret rotation' has_members '1 2 3' 3 1
 
 publish 1 2 3
 for label in $(seq 5 17); do start "$label"; done
@@ -72,7 +80,7 @@ wipe $(seq 17)
 # shellcheck disable=SC2046
 publish $(seq 15)
 for label in $(seq 15); do start "$label" --expect 15 --election-timeout 2s; done
-check '15 founders form a cluster' has_members '1 2 3' "$(seq -s ' ' 15)"
+check '15 founders form a cluster' has_members '1 2 3' 15 0
 kill_all
 
 for name in 1 2 3 4; do seq -f "10.7.$((name + 10)).%g many$name" 16; done >"$work/hosts"

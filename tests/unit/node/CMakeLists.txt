@@ -9,7 +9,7 @@ set(sweep COST 30 SOAK VXC_MEMORY_STRIDE=1 NO_TSAN)
 vxc_test(node out_of_memory ${sweep} SOURCES ${CALLER} ${FAILING_HEAP} LINK vxc_node Threads::Threads)
 vxc_test(node secure ${sweep} SOURCES ${FAILING_HEAP} LINK vxc_node vxc_tls Threads::Threads)
 vxc_test(node restore ${sweep} SOURCES embedded_fixture.c ${FAILING_HEAP} LINK vxc_node Threads::Threads)
-foreach(story config options driving connection call snapshot backup monitor)
+foreach(story config discover options driving connection call snapshot backup monitor)
     vxc_test(node embedded_${story} SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 endforeach()
 # Not under TSan, which does not support a fork in a process with threads.
