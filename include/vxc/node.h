@@ -195,6 +195,10 @@ int vxc_node_limit_memory(struct vxc_node *node, uint64_t mib, struct vxc_error 
 /* Opens, verifies and recovers the data, and begins to listen. Blocks until that is done, and
  * invokes no callback except on_log. After a failure the node can only be freed.
  *
+ * With the option `discover` and an empty data directory, it first waits without a timeout until
+ * the node has a cluster. vxc_node_stop() from another thread then makes it fail with
+ * VXC_ECANCELED.
+ *
  * Errors: VXC_ELOCKED (another node is using the directory), VXC_EFOREIGN (the data belongs to
  * another node), VXC_EEXISTS (already started), VXC_EINVAL (the options do not match the data
  * directory), VXC_EREADONLY, VXC_ENOSPC, VXC_ECORRUPT, VXC_EVERSION, VXC_EADDRINUSE, VXC_EADDRESS,
