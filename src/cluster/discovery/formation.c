@@ -235,12 +235,11 @@ static enum vxc_formation_step await_promises(struct vxc_formation *f, struct ro
         return begin_next_attempt(f);
     }
     if (absent != NULL) {
-        return wait_for(
-            f,
-            "the founder at %.100s does not respond: start it; if it has lost its data "
-            "directory and no cluster is running, stop all nodes and restart them with empty "
-            "data directories",
-            absent);
+        return wait_for(f,
+                        "the founder at %.100s does not respond: start it and check that "
+                        "--discover leads to it; if it has lost its data directory and no cluster "
+                        "is running, stop all nodes and restart them with empty data directories",
+                        absent);
     }
     if (undecided != NULL && !VXC_PLANTED(discovery_without_all_promises)) {
         return wait_for(f, "the founder at %.100s has not agreed yet; its log has the reason",
