@@ -2,6 +2,8 @@ package io.bop.vxc.vertx.config;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -24,6 +26,7 @@ final class Launcher {
     private final ServerConfig config;
     private final NodeFiles files;
     private final Directories directories;
+    private Path unpacked; // reused for restarts, because a deployment may have replaced the jar
 
     Launcher(ServerConfig config, NodeFiles files, Directories directories) {
         this.config = config;
@@ -32,8 +35,10 @@ final class Launcher {
     }
 
     Process startNode(int port, NodeLog log, Consumer<String> warn) throws IOException {
-        String program = config.bundled() == null ? config.binary()
-                : config.bundled().unpack(config.unpackDirectory(), files.programs, directories, warn).toString();
+        if (config.bundled() != null && (unpacked == null || !Files.isExecutable(unpacked))) {
+            unpacked = config.bundled().unpack(config.unpackDirectory(), files.programs, directories, warn);
+        }
+        String program = unpacked == null ? config.binary() : unpacked.toString();
         List<String> command = new ArrayList<>(
                 Arrays.asList(program, "--data", files.data.toString(), "--port", String.valueOf(port)));
         command.addAll(config.options());

@@ -21,6 +21,7 @@ final class NodeFiles {
     final Path ownerLock;
     /** Where the bundled program is unpacked. */
     final Path programs;
+    final Path roster;
 
     private final Path nodeLock;
     /** The entry in /proc through which the node was last seen to have nodeLock open, or null. */
@@ -31,6 +32,7 @@ final class NodeFiles {
         log = data.resolveSibling(data.getFileName() + ".log");
         ownerLock = data.resolveSibling(data.getFileName() + ".lock");
         programs = data.resolveSibling(data.getFileName() + ".bin");
+        roster = data.resolveSibling(data.getFileName() + ".nodes");
         nodeLock = data.resolve("lock");
     }
 

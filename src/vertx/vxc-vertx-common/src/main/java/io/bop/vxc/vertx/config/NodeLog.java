@@ -25,10 +25,10 @@ final class NodeLog {
     /** How much of the log an error message shows, in lines and in characters. */
     private static final int LINES_SHOWN = 10;
     private static final int SHOWN_MAX = 2000;
-    /** Warnings and errors, and the reason why a member has no cluster yet, in the text and JSON formats. */
-    private static final Pattern FORWARDED = Pattern.compile("warning: |\\d\\S+ (warn|error|info discovery waiting) "
-            + "|\\{.*?(\"level\":\"(warn|error)\"|\"event\":\"discovery.waiting\")");
-    private static final Pattern TIME_AND_LEVEL = Pattern.compile("^(warning:|\\d\\S+ (warn|info)|\\d\\S+) ");
+    /** Warnings and errors, in the text and JSON formats. */
+    private static final Pattern FORWARDED = Pattern.compile(
+            "warning: |\\d\\S+ (warn|error) |\\{.*?\"level\":\"(warn|error)\"");
+    private static final Pattern TIME_AND_LEVEL = Pattern.compile("^(warning:|\\d\\S+ warn|\\d\\S+) ");
 
     private final Path file;
     private long forwarded; // offset of the first line that has not been examined

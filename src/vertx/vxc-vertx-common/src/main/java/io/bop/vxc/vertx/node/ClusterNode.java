@@ -8,6 +8,7 @@ import io.bop.vxc.VxcOptions;
 import io.bop.vxc.net.TcpTransport;
 import io.bop.vxc.net.Transport;
 import io.bop.vxc.vertx.config.ManagedServer;
+import io.bop.vxc.vertx.config.Roster;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.data.LockTimeoutException;
@@ -79,6 +80,7 @@ public final class ClusterNode {
     private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
     private final CompletableFuture<Void> left = new CompletableFuture<>();
     private final AtomicReference<ManagedServer> server = new AtomicReference<>();
+    private volatile Roster roster; // set before server
     private volatile String endpoints;
     private volatile Transport transport = new TcpTransport();
     private volatile String machineAddress; // for the event bus, if the node is reached over loopback; or null
@@ -152,6 +154,7 @@ public final class ClusterNode {
 
     private ManagedServer startServer() {
         ManagedServer started = ManagedServer.acquire(config.server(), log);
+        roster = new Roster(started, id);
         server.set(started);
         return started;
     }
@@ -162,7 +165,10 @@ public final class ClusterNode {
         CompletableFuture<Void> result = new CompletableFuture<>();
         // A member's name may resolve only once it runs, so the address is looked up after the cluster has formed.
         Stages.into(result, connect(at)
-                .thenRunAsync(() -> machineAddress = started.machineAddress(), task -> Threads.run("server", task))
+                .thenRunAsync(() -> {
+                    machineAddress = started.machineAddress();
+                    roster.removeDeparted();
+                }, task -> Threads.run("server", task))
                 .thenRunAsync(() -> { }, dispatcher));
         started.failure().thenAcceptAsync(result::completeExceptionally, dispatcher);
         return result;
@@ -195,7 +201,8 @@ public final class ClusterNode {
         long begunNs = System.nanoTime();
         CompletableFuture<Long> opened =
                 client.openSession(config.sessionTimeoutMs(), config.clientName(), timeMs).toCompletableFuture();
-        CompletionStage<Void> entered = opened.thenCompose(this::enter);
+        CompletionStage<Void> entered = opened.thenCompose(session -> roster == null ? enter(session)
+                : roster.expireDeparted(client.cluster()).thenComposeAsync(done -> enter(session), dispatcher));
         CompletableFuture<Void> result = new CompletableFuture<>();
         Stages.whenDone(entered, (done, failure) -> {
             long restMs = timeMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
@@ -379,7 +386,10 @@ public final class ClusterNode {
         ManagedServer started = server.getAndSet(null);
         return started == null
                 ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.runAsync(started::release, task -> Threads.run("server", task));
+                : CompletableFuture.runAsync(() -> {
+                    roster.close();
+                    started.release();
+                }, task -> Threads.run("server", task));
     }
 
     public boolean isActive() {

@@ -1,14 +1,19 @@
 package io.bop.vxc.vertx.scenarios;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.VxcClient;
 import io.bop.vxc.testing.Bundle;
 import io.bop.vxc.testing.Signals;
 import io.bop.vxc.testing.Vxc;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
+import io.bop.vxc.vertx.config.ManagedServer;
+import io.bop.vxc.vertx.config.VxcConfig;
+import io.bop.vxc.vertx.data.FencedLock;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -17,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,9 +95,40 @@ public abstract class Embedded extends Scenario {
         awaitExit(pid);
         String log = Bundle.text(defaultData().resolveSibling("node.log"));
         assertEquals(2, log.split("listening on", -1).length - 1, log);
-        Node next = closing(of(joining(patient().put("namespace", "shop")
-                .put("server", new JsonObject().put("directory", defaultData().toString())))));
-        of(next.locking("leader", 0)).release();
+        Vxcd reopened = closing(Vxcd.alone(defaultData()));
+        assertEquals(Collections.emptyList(), Wait.of(client(reopened.endpoint()).cluster().sessions()));
+    }
+
+    @Test
+    void aRestartedApplicationDoesNotMeetItsKilledPredecessor() {
+        NodeProcess killed = application("killed");
+        killed.ask("consume a");
+        killed.ask("lock leader");
+        long pid = Bundle.pid(defaultData());
+        try (VxcClient other = client(Bundle.text(defaultData().resolve("endpoint")).trim())) {
+            long bystander = Wait.of(other.openSession(Wait.NEVER_MS));
+            killed.close();
+            awaitExit(pid);
+            Node next = closing(of(joining(patient().put("namespace", "shop")
+                    .put("server", new JsonObject().put("directory", defaultData().toString())))));
+            assertEquals(Collections.singletonList(next.id()), next.manager.getNodes());
+            assertEquals(Collections.emptyList(), next.listeners("a"));
+            of(next.locking("leader", 0)).release();
+            assertTrue(Wait.of(other.cluster().sessions()).stream().anyMatch(each -> each.session() == bystander));
+            assertArrayEquals(new String[] {next.id()}, defaultData().resolveSibling("node.nodes").toFile().list());
+        }
+    }
+
+    @Test
+    void aKilledNodeIsRestartedWithoutItsJarAndLocksAreKept() throws IOException {
+        Node node = closing(of(joining(patient()
+                .put("server", new JsonObject().put("directory", data(0).toString())))));
+        FencedLock lock = of(node.locking("leader", 0));
+        Files.delete(bundle.jar);
+        Signals.send(Bundle.pid(data(0)), "KILL");
+        assertEquals(1, of(node.adding("n")));
+        failure(node.locking("leader", 0), PROMPT_MS, "Timed out waiting to get lock");
+        assertTrue(lock.isHeld());
     }
 
     @Test
@@ -150,11 +187,15 @@ public abstract class Embedded extends Scenario {
         assertEquals(2, of(first.adding("n")));
         first.close();
 
-        // Its replacement waits for the removal of the dead member.
+        // Its replacement waits for the removal of the dead member, and rejects the application's first attempt.
         Files.move(data(0), folder.resolve("corrupt"));
+        ManagedServer waiting =
+                bundle.onClassPath(() -> ManagedServer.acquire(VxcConfig.load(member(ports, 0)).server()));
+        closing(waiting::release);
+        Wait.until("the remedy is logged",
+                () -> Bundle.text(folder.resolve("member0.log")).contains("vxc member remove"));
         Node replaced = closing(of(joining(member(ports, 0))));
         assertEquals(3, of(replaced.adding("n")));
-        Wait.until("the remedy is logged", () -> said.count("discovery waiting", "vxc member remove") > 0);
         assertEquals(4, of(second.adding("n")));
     }
 
