@@ -16,13 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-void vxc_cluster_id_text(const uint8_t id[VXC_CLUSTER_ID_SIZE], char text[VXC_CLUSTER_ID_TEXT_SIZE])
-{
-    for (size_t i = 0; i < VXC_CLUSTER_ID_SIZE; i++) {
-        (void)snprintf(text + 2 * i, 3, "%02x", id[i]);
-    }
-}
-
 int vxc_cluster_parse_id(const char *text, uint8_t id[VXC_CLUSTER_ID_SIZE], struct vxc_error *err)
 {
     const size_t digits = VXC_CLUSTER_ID_TEXT_SIZE - 1;

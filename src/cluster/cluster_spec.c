@@ -314,6 +314,13 @@ bool vxc_address_is_same(const char *a, const char *b)
             strcmp(first.port, second.port) == 0 && is_same_host(first.host, second.host));
 }
 
+void vxc_cluster_id_text(const uint8_t id[VXC_CLUSTER_ID_SIZE], char text[VXC_CLUSTER_ID_TEXT_SIZE])
+{
+    for (size_t i = 0; i < VXC_CLUSTER_ID_SIZE; i++) {
+        (void)snprintf(text + 2 * i, 3, "%02x", id[i]);
+    }
+}
+
 const char *vxc_cluster_spec_address(const struct vxc_cluster_spec *spec, uint64_t id)
 {
     for (uint32_t i = 0; i < spec->count; i++) {

@@ -88,7 +88,9 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
         vxc_discovery_accept(c->node->discovery, conn, frame);
         return;
     }
-    vxc_peer_send_error(conn, frame->request_id, VXC_EBUSY, text);
+    /* Clients retry the same endpoint after VXC_EBUSY, and the next one after VXC_ENOTPRIMARY. */
+    vxc_peer_send_error(conn, frame->request_id,
+                        frame->kind < VXC_KIND_PEER_HELLO ? VXC_ENOTPRIMARY : VXC_EBUSY, text);
     vxc_conn_cut(conn, VXC_EBUSY, text, true);
 }
 
@@ -115,15 +117,14 @@ static void respond(void *data, const struct vxc_discovery_request *asked,
 static void find_own_address(struct candidate *c, const struct vxc_discovery_answer *answers,
                              size_t count)
 {
-    const struct vxc_node *n = c->node;
-    const char *address = n->reached;
-
-    for (size_t i = count; n->reached_is_guess && i > 0; i--) {
+    for (size_t i = count; c->node->reached_is_guess && i > 0; i--) {
         if (answers[i - 1].error.code == 0 && answers[i - 1].response.life == c->formation.life) {
-            address = answers[i - 1].name;
+            memcpy(c->formation.address, answers[i - 1].name, sizeof c->formation.address);
         }
     }
-    memcpy(c->formation.address, address, sizeof c->formation.address);
+    if (c->formation.address[0] == '\0') {
+        memcpy(c->formation.address, c->node->reached, sizeof c->formation.address);
+    }
 }
 
 /* Reasons change quickly during a normal start, which needs no warnings. */
@@ -193,7 +194,7 @@ static int run_rounds(struct candidate *c, struct vxc_error *err)
     rv = rv != 0 ? rv : vxc_node_open_discovery(n, &hooks, err);
     vxc_pipe_guard_begin(&guard);
     if (rv == 0) {
-        if (!n->reached_is_guess) {
+        if (!n->reached_is_guess) { /* a guess is the last resort, after the first round */
             find_own_address(c, NULL, 0);
         }
         vxc_loop_on_turn(n->loop, on_turn, c);

@@ -60,13 +60,6 @@ static bool is_same_id(const uint8_t *a, const uint8_t *b)
     return memcmp(a, b, VXC_CLUSTER_ID_SIZE) == 0;
 }
 
-/* vxc_cluster_id_text() would link the transport between nodes, which the simulator replaces. */
-static void format_id(const uint8_t *id, char text[VXC_CLUSTER_ID_TEXT_SIZE])
-{
-    (void)snprintf(text, VXC_CLUSTER_ID_TEXT_SIZE, "%016" PRIx64 "%016" PRIx64, vxc_load_be64(id),
-                   vxc_load_be64(id + 8));
-}
-
 static bool is_same_list(const struct vxc_founders *a, const struct vxc_founders *b)
 {
     return a->count == b->count && memcmp(a->list, b->list, a->count * sizeof a->list[0]) == 0;
@@ -170,7 +163,7 @@ static enum vxc_formation_step join(struct vxc_formation *f,
         return VXC_FORMATION_DONE;
     }
     f->wants_cluster = true;
-    format_id(r->cluster_id, id);
+    vxc_cluster_id_text(r->cluster_id, id);
     if (r->is_primary) {
         return wait_for(f, "joining cluster %s: %.400s", id,
                         has_asked && r->reason[0] != '\0' ? r->reason : "requesting a node id");
@@ -424,14 +417,14 @@ enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
                         member->address, other->address);
     }
     if (f->pinned_id != NULL) {
-        format_id(f->pinned_id, id);
+        vxc_cluster_id_text(f->pinned_id, id);
         return wait_for(f,
                         "no member of cluster %s responds%s, and --cluster-id prevents creating a "
                         "new cluster",
                         id, other != NULL ? " (only another cluster does)" : "");
     }
     if (f->has_seen_cluster && !VXC_PLANTED(discovery_forgets_cluster)) {
-        format_id(f->seen_id, id);
+        vxc_cluster_id_text(f->seen_id, id);
         return wait_for(f,
                         "the members of cluster %s no longer respond: start them, or restart this "
                         "node if that cluster was deleted on purpose",

@@ -90,6 +90,7 @@ equal 'the cluster restarts with the same options' v "$(at 'a b c' map get m k)"
 wipe c
 start c
 check 'a wiped member names its old id' logs c 'remove it first with vxc member remove 3'
+equal 'a client moves on from the waiting node' v "$(at 'c a b' map get m k)"
 start e
 check 'so does a new node at another address' logs e 'remove it first with vxc member remove 3'
 wipe e
