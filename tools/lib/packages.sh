@@ -32,7 +32,7 @@ packages_lint="clang clang-format clang-tidy shellcheck python3-venv golang-go $
 packages_sanitizers=''
 packages_extended='golang-go curl strace less shellcheck zsh fish'
 packages_system="golang-go curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs g++ make mandoc systemd
-    strace qemu-user-static bubblewrap docker-compose python3-yaml $packages_java $packages_image"
+    strace qemu-user-static socat docker-compose python3-yaml $packages_java $packages_image"
 # Earlier releases link libraries that the current source does not.
 packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_maven
     libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
