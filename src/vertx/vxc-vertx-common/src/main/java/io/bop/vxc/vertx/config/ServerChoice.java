@@ -40,7 +40,10 @@ final class ServerChoice {
                 : null;
         boolean starts = !disabled && (wanted.bundled() != null ? obstacle == null : requested);
         if (starts && (wanted.readsVariables() || discovers)) {
-            wanted = new ServerConfig(merge(files, variables(environment), given), bundled);
+            // An empty object has always asked for a throwaway server, and changes nothing else about the bundled one.
+            boolean throwaway = requested && !discovers && merge(files, given).isEmpty();
+            JsonObject lowest = throwaway ? new JsonObject().putNull("directory") : files;
+            wanted = new ServerConfig(merge(lowest, variables(environment), given), bundled);
         }
         server = starts ? wanted : null;
         advice = bundled != null ? "the bundled vxcd is not started because " + obstacle

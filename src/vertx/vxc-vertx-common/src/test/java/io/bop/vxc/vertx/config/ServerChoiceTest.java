@@ -54,9 +54,12 @@ class ServerChoiceTest {
     }
 
     @Test
-    void aNullDirectoryOrAnotherBinaryIsTemporary() {
+    void anEmptyObjectANullDirectoryOrAnotherBinaryIsTemporary() {
+        assertTrue(embedded("{'server':{}}").server().isTemporary());
         assertTrue(embedded("{'server':{'directory':null}}").server().isTemporary());
         assertEquals(new ServerConfig("vxcd", null, 0, emptyList()), embedded("{'server':{'binary':'vxcd'}}").server());
+        environment.put("VERTX_CLUSTER_DATA", "/data");
+        assertEquals("/data", embedded("{'server':{}}").server().directory());
     }
 
     @Test
