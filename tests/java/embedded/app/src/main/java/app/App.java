@@ -39,8 +39,10 @@ public final class App {
     private static Vertx join() {
         long startNs = System.nanoTime();
         try {
-            Vertx vertx = await(Vertx.builder().withClusterManager(new BopClusterManager()).buildClustered());
+            BopClusterManager manager = new BopClusterManager();
+            Vertx vertx = await(Vertx.builder().withClusterManager(manager).buildClustered());
             System.out.println("joined in " + (System.nanoTime() - startNs) / 1_000_000 + " ms");
+            System.out.println("members " + manager.getNodes().size());
             return vertx;
         } catch (CompletionException e) {
             System.out.println("cannot join: " + e.getCause().getMessage());
