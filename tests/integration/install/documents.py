@@ -34,6 +34,7 @@ NO_PRIMARY = 3  # status of vxc
 LANGUAGES = ("console", "sh", "bash", "shell")
 MARK = re.compile(r"<!-- example (.*?) -->", re.DOTALL)
 OWN_TEST = re.compile(r"<!-- examples run by (\S+) -->")
+STARTED = "ready in|discovery waiting"  # a founder is ready only once the later commands have started the others
 NODE = re.compile(r"(?:\S*/)?vxcd [^;|&]*--data [^;|&]*?(&)?\s*(?:#.*)?")
 FENCE = re.compile(r"^( *)```(\S*).*$")
 
@@ -156,7 +157,7 @@ class Shell:
         status = self.wait(output if text.startswith("vxc member add") else None)
         if status == 0 and node:
             self.wait_ready(output)
-            if "ready in" not in output.read_text():
+            if not re.search(STARTED, output.read_text()):
                 status = 1
         return status, output.read_text(errors="replace").splitlines(), node is not None
 
@@ -174,7 +175,7 @@ class Shell:
 
     def wait_ready(self, output: Path) -> None:
         give_up = time.monotonic() + READY_S
-        while time.monotonic() < give_up and not re.search(r"ready in|^vxcd: ", output.read_text(), re.MULTILINE):
+        while time.monotonic() < give_up and not re.search(STARTED + "|^vxcd: ", output.read_text(), re.MULTILINE):
             time.sleep(0.02)
 
     def end(self) -> None:
