@@ -50,7 +50,7 @@ start_control_plane() {
     wait_until "$hang_seconds" quiet kubectl get --raw /readyz || return
     local controllers=statefulset,job,serviceaccount,garbagecollector,disruption,pvc-protection,persistentvolume-binder
     daemon kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
-        --controllers "$controllers" --flex-volume-plugin-dir "$work/plugins"
+        --controllers "$controllers" --pvclaimbinder-sync-period 1s --flex-volume-plugin-dir "$work/plugins"
     daemon kube-scheduler --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false
 }
 
@@ -71,7 +71,7 @@ deploy() {
 }
 
 render() {
-    helm template "$1" "$chart" --set image.repository=registry.example/vertx-cluster "${@:2}" 2>render.log
+    helm template "$1" "$chart" --kube-version 1.34.3 --set image.repository=vertx-cluster "${@:2}" 2>render.log
 }
 
 # rejected NAME TEXT COMMAND…: the command fails, and its output contains TEXT.
@@ -95,6 +95,15 @@ secrets() {
         jq -cS '.items[] | [.metadata.name, .data]'
 }
 
+# bind_claim CLAIM: gives a claim of the namespace "main" a volume.
+bind_claim() {
+    kubectl create -f - <<VOLUME
+{apiVersion: v1, kind: PersistentVolume, metadata: {name: $1}, spec: {claimRef: {namespace: main, name: $1},
+ capacity: {storage: 20Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /unused}}}
+VOLUME
+    kubectl wait "pvc/$1" --for 'jsonpath={.status.phase}=Bound' --timeout "${hang_seconds}s"
+} >/dev/null
+
 # save_secret SECRET DIRECTORY
 save_secret() {
     local key value
@@ -111,9 +120,9 @@ trust_each_other() {
 
 use_namespace values
 check 'helm lint accepts the chart' helm lint --strict "$chart" --set image.repository=vertx-cluster
-rejected 'the image repository is required' 'image.repository is not set' helm template a "$chart"
+rejected 'the image repository is required' 'image.repository is not set' helm install a "$chart"
 while read -r setting text; do
-    rejected "$setting is rejected" "$text" deploy a --dry-run=client --set "$setting"
+    rejected "$setting is rejected" "$text" deploy a --set "$setting"
 done <<'CASES'
 replica=3 replica
 replicas=2 replicas
@@ -153,6 +162,7 @@ tolerations: [{key: dedicated, operator: Exists}]
 priorityClassName: system-cluster-critical
 podAnnotations: {example.com/note: "true"}
 podLabels: {team: "1", app.kubernetes.io/component: other}
+podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
 host: 0.0.0.0
 VALUES
 validate() {
@@ -164,9 +174,9 @@ for options in '--set backup.enabled=false' '-f all.yaml' '--set restore.file=-'
     check "strict validation accepts $options" validate < <(render a $options)
 done
 rejected 'and rejects a misspelled field' 'unknown field' validate < <(render a | sed s/readinessProbe/readyProbe/)
-equal 'with existing Secrets, the chart generates none' 0 "$(render a -f all.yaml | grep -c '^kind: Secret')"
 check 'a release with all values is installed' deploy all -f all.yaml
 eventually 'its members are admitted' has_pods all member 7
+equal 'with existing Secrets, it generates none' '' "$(kubectl get secrets -l app.kubernetes.io/instance=all -o name)"
 
 helm package "$chart" >/dev/null 2>&1
 check 'the packaged chart contains the alert rules' \
@@ -197,12 +207,13 @@ equal 'five Secrets are generated' 5 "$(wc -l <<<"$installed")"
 check 'an upgrade changes the image and a grant' \
     deploy vertx-cluster --set 'image.tag=next,users.shop.grants={read:shop}'
 equal 'and no Secret' "$installed" "$(secrets)"
+check 'the upgrade is rolled back' helm rollback vertx-cluster 1
 check 'an upgrade without the user warns that it keeps its access' \
     grep 'WARNING: user shop' <(deploy vertx-cluster 2>&1)
-check 'the release is rolled back' helm rollback vertx-cluster 1
-check 'and uninstalled' helm uninstall vertx-cluster
+check 'the release is uninstalled' helm uninstall vertx-cluster
 eventually 'its pods are deleted' has_pods vertx-cluster member 0
 equal 'its volume claims remain' 6 "$(kubectl get pvc -l app.kubernetes.io/instance=vertx-cluster -o name | wc -l)"
+bind_claim data-1-vertx-cluster-2
 rejected 'a reinstallation with fewer members is rejected' 'would stop the member' deploy vertx-cluster --set replicas=1
 check 'it is reinstalled' deploy vertx-cluster "${shop[@]}"
 equal 'with the same Secrets' "$installed" "$(secrets)"
@@ -218,12 +229,21 @@ equal 'a Service selects only the members of its release' 3 "$(kubectl get pods 
 
 # ---- scale ----
 
-check 'the cluster is scaled up' deploy vertx-cluster "${shop[@]}" --set replicas=5
-eventually 'to five pods' has_pods vertx-cluster member 5
-rejected 'scaling down is rejected' 'first remove the member' deploy vertx-cluster "${shop[@]}"
-quiet kubectl delete pvc --wait=false data-1-vertx-cluster-{3,4} backups-1-vertx-cluster-{3,4}
+check 'the cluster is scaled up' deploy vertx-cluster "${shop[@]}" --set replicas=7
+eventually 'to seven pods' has_pods vertx-cluster member 7
+bind_claim data-1-vertx-cluster-3
+check 'pods that never had a volume can be dropped' deploy vertx-cluster "${shop[@]}" --set replicas=5
+rejected 'otherwise, scaling down is rejected' 'first remove the member' deploy vertx-cluster "${shop[@]}"
+quiet kubectl delete pvc --wait=false data-1-vertx-cluster-{3,4}
 check 'until the claims are deleted' deploy vertx-cluster "${shop[@]}"
 eventually 'three pods remain' has_pods vertx-cluster member 3
+
+rejected 'Kubernetes rejects a new volume size' Forbidden deploy vertx-cluster "${shop[@]}" --set storage.size=30Gi
+pod=$(kubectl get pod vertx-cluster-0 -o 'jsonpath={.metadata.uid}')
+quiet kubectl delete statefulset vertx-cluster --cascade=orphan
+check 'until the StatefulSet is deleted' deploy vertx-cluster "${shop[@]}" --set storage.size=30Gi
+equal 'which leaves its pods' "$pod" "$(kubectl get pod vertx-cluster-0 -o 'jsonpath={.metadata.uid}')"
+shop+=(--set storage.size=30Gi)
 
 # ---- rotate the CA ----
 
@@ -246,6 +266,14 @@ check "a user's deleted Secret is issued again" deploy vertx-cluster --reuse-val
 save_secret vertx-cluster-user-shop reissued
 check 'by the same CA' trust_each_other node reissued
 rejected 'with a new key' differ cmp before/tls.key reissued/tls.key
+
+quiet kubectl delete secret vertx-cluster-ca-b
+rejected 'a lost CA is not replaced unnoticed' 'do not trust each other' deploy vertx-cluster --reuse-values
+quiet kubectl delete secret vertx-cluster-node
+check "but after the nodes' Secret is deleted" deploy vertx-cluster --reuse-values
+save_secret vertx-cluster-node node
+save_secret vertx-cluster-user-shop reissued
+check 'with all certificates' trust_each_other node reissued
 
 kubectl patch secret vertx-cluster-cluster \
     -p '{"stringData": {"secret": "a new cluster secret", "secret.other": "the old one"}}' >/dev/null

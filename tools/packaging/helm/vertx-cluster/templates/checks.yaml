@@ -34,7 +34,7 @@
         {{- fail (printf "a restore needs new volumes, but the claim %s exists: %s" .metadata.name
             "raise storage.generation, or unset the restore values if the restore is complete") }}
       {{- end }}
-    {{- else if ge (trimPrefix $prefix .metadata.name | atoi) (int $.Values.replicas) }}
+    {{- else if and .spec.volumeName (ge (trimPrefix $prefix .metadata.name | atoi) (int $.Values.replicas)) }}
       {{- fail (printf "replicas=%d would stop the member with the claim %s: %s" (int $.Values.replicas) .metadata.name
           "raise replicas, or first remove the member and delete its claim (see Scale in docs/kubernetes.md)") }}
     {{- end }}
