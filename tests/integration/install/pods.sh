@@ -1,61 +1,269 @@
 #!/bin/bash
-# The manifests for Kubernetes in docs/install.md: what the pods run makes a cluster, by the names, the user and the
-# rights on files that Kubernetes gives them. The probes and the application find it.
-if [ "${PODS_INSIDE:-}" != yes ]; then
-    PODS_INSIDE=yes exec unshare --net --mount "$0" "$@"
-fi
+# The pods of the Helm chart, run from the unpacked image with their rendered commands, variables, volumes and probes.
+# Each member has its own network namespace, and a new address after every start. chart.sh tests the Kubernetes side.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../lib/helm.sh
+. "$repository/tests/lib/helm.sh"
+# shellcheck source=../../lib/image.sh
+. "$repository/tests/lib/image.sh"
 
-page=$repository/docs/install.md
-command=$(sed -n '/^ *- exec vxcd/,/Probe:/{/Probe:/!{s/^ *//;s/^- //;p}}' "$page" | tr '\n' ' ')
-job=$(sed -n '/^ *- vxc /,/volumeMounts:/{/volumeMounts:/!{s/^ *//;s/^- //;p}}' "$page" | tr '\n' ' ')
-namespace=$(sed -n 's/.*VERTX_CLUSTER_NAMESPACE, value: \(.*\)}.*/\1/p' "$page")
-group=$(sed -n 's/^ *fsGroup: //p' "$page")
-probes=$(sed -n 's/.*Probe: {httpGet: {path: \([^,]*\), port: \([0-9]*\), scheme: HTTPS}.*/:\2\1/p' "$page" | sort -u)
-endpoints=$(sed -n 's/.*VERTX_CLUSTER_ENDPOINTS, value: "\(.*\)"}.*/\1/p' "$page")
-pods=/mnt # of this namespace: files that another user may reach
-
-if ! { ip link set lo up && mount -t tmpfs none "$pods"; }; then
-    give_up 'a network and files of its own' 'this test needs root and ip'
+if [ "${PODS_INSIDE:-}" != yes ]; then
+    install_helm # while there is a network
+    rm -r "$work"
+    PODS_INSIDE=yes exec unshare --net --mount "$0" "$@"
 fi
-mkdir "$pods/bin" && cp "$VXC_BIN/vxcd" "$VXC_BIN/vxc" "$pods/bin"
-(cd "$pods" && eval "$(sed -n 's/^\$ \(vxc cert \)/\1/p' "$page")") 2>"$work/certs.log" ||
-    give_up 'the certificates are created' "$(cat "$work/certs.log")"
-(umask 077 && head -c 32 /dev/urandom | base64 >"$pods/cluster")
-echo '127.0.0.1 localhost' >"$work/hosts"
-for pod in 0 1 2; do
-    ip address add "10.0.0.1$pod/32" dev lo
-    echo "10.0.0.1$pod vxcd-$pod.vxcd" >>"$work/hosts"
-done
-mount --bind "$work/hosts" /etc/hosts
+here=$(cd "$(dirname "$0")" && pwd)
+cd "$work" || exit
+name=main-vertx-cluster
+volumes=$work/volumes
+declare -a address_of
+started=0
+family=4
 
-start_pod() {
-    local root=$pods/$1
-    mkdir -p "$root/data" "$root/secret" "$root/tls"
-    cp "$pods/cluster" "$root/secret"
-    cp "$pods"/certs/node/* "$root/tls"
-    chgrp -R "$group" "$root"
-    chmod 2775 "$root/data"
-    chmod 640 "$root"/secret/* "$root"/tls/*
-    HOSTNAME=vxcd-$1 POD_IP=10.0.0.1$1 PATH=$pods/bin:$PATH \
-        setpriv --reuid 65534 --regid 65534 --groups "$group" sh -c "${command// \// $root/}" >"$work/$1.log" 2>&1 &
-    at_exit "{ kill -9 $! && wait $!; } 2>/dev/null"
+# ---- the cluster's network and DNS ----
+
+echo '127.0.0.1 localhost' >hosts
+chmod 644 hosts
+{
+    mount -t tmpfs none /run && mount --bind hosts /etc/hosts && ip link set lo up && ip link add pods type bridge &&
+        ip address add 10.0.0.1/24 dev pods && ip address add fd00::1/64 dev pods nodad &&
+        ip link set pods address 02:00:00:00:00:01 up
+} || give_up 'the test has its own network' 'it needs root and ip'
+
+# connect ORDINAL NAME: creates the network namespace pod$started, and points NAME to its address.
+connect() {
+    local network=pod$((++started)) address others
+    ip netns add "$network"
+    ip link add "$network" master pods up type veth peer name eth0 netns "$network"
+    if [ "$family" = 4 ]; then
+        address=10.0.0.$((10 + started)) address_of[$1]=$address
+        ip -n "$network" address add "$address/24" dev eth0
+    else
+        address=fd00::$((10 + started)) address_of[$1]=[$address]
+        ip -n "$network" address add "$address/64" dev eth0 nodad
+    fi
+    ip -n "$network" link set lo up
+    ip -n "$network" link set eth0 up
+    others=$(grep -vF " $2" hosts)
+    printf '%s\n' "$others" "$address $2" >hosts # in place, because it is mounted
 }
 
-for pod in 0 1 2; do start_pod "$pod"; done
-for probe in $probes; do
-    for pod in 0 1 2; do
-        wait_until "$hang_seconds" curl -sfk -o "$work/answer" "https://10.0.0.1$pod$probe" ||
-            give_up "pod $pod passes the probe $probe" "$(tail -n 3 "$work/$pod.log")"
-        ok "pod $pod passes the probe $probe"
+# ---- the kubelet ----
+
+# render [OPTION…]: new values for the pods that start from now on.
+render() {
+    helm template main "$chart" --kube-version 1.34.3 --namespace shop --values values.yaml "$@" \
+        >manifests.yaml 2>helm.log || give_up 'the chart is rendered' "$(cat helm.log)"
+}
+
+# describe KIND ORDINAL: writes KIND.json.
+describe() {
+    /usr/bin/python3 "$here/pods.py" manifests.yaml "$1" "$2" "$volumes" >"$1.json" || give_up "the $1 has a pod"
+}
+
+start_pod() {
+    local run
+    describe StatefulSet "$1"
+    connect "$1" "$(jq -r .dns StatefulSet.json)"
+    mapfile -t run < <(jq -r '.containers[0].run[]' StatefulSet.json)
+    image_start "pod-$1" --network "/run/netns/pod$started" --volume "$work/hosts:/etc/hosts:ro" "${run[@]}"
+}
+
+run_job() {
+    local container run
+    describe Job 0
+    for container in $(jq -r '(.initContainers[]?, .containers[]).name' Job.json); do
+        mapfile -t run < <(jq -r --arg name "$container" \
+            '(.initContainers[]?, .containers[]) | select(.name == $name).run[]' Job.json)
+        image_run --volume "$work/hosts:/etc/hosts:ro" "${run[@]}" || return
     done
+}
+
+# probe ORDINAL startup|liveness|readiness
+probe() {
+    curl --noproxy '*' -gsfk --max-time 5 -o /dev/null "$(jq -r --arg probe "$2Probe" --arg host "${address_of[$1]}" '
+        .containers[0] | .[$probe].httpGet as $get | .ports[] | select(.name == $get.port) |
+        "\($get.scheme)://\($host):\(.containerPort)\($get.path)"' StatefulSet.json)"
+}
+
+await_pods() {
+    local pod kind
+    for pod in "$@"; do
+        for kind in startup liveness readiness; do
+            wait_until "$hang_seconds" probe "$pod" "$kind" ||
+                give_up "pod $pod passes its $kind probe" "$(tail pod-*.log)"
+        done
+        ok "pod $pod passes its probes"
+    done
+}
+
+# ---- the clients ----
+
+eventually() {
+    check "$1" wait_until "$hang_seconds" "${@:2}"
+}
+
+fails() {
+    ! "$@"
+}
+
+# As with kubectl exec.
+admin() {
+    image_exec pod-0 vxc --timeout "${hang_seconds}s" "$@"
+}
+
+application() {
+    local endpoints
+    endpoints=$(jq -r '.containers[0].env[] | select(.name == "VERTX_CLUSTER_ENDPOINTS").value' StatefulSet.json)
+    vxc --timeout "${hang_seconds}s" -e "$endpoints" --tls "$volumes/Secret/$name-user-shop" "$@"
+}
+
+# scrape [CURL-OPTION…]: prints the HTTP status of /metrics.
+scrape() {
+    local server
+    server=$(monitor_setting .serverName)
+    curl --noproxy '*' -s -o metrics -w '%{http_code}' --cacert "$(monitor_file .ca.secret)" \
+        --resolve "$server:7402:${address_of[1]}" "$@" "https://$server:7402/metrics"
+}
+
+monitor_setting() {
+    jq -r ".monitor[0].tlsConfig | $1" StatefulSet.json
+}
+
+monitor_file() {
+    echo "$volumes/Secret/$(monitor_setting "$1 | .name + \"/\" + .key")"
+}
+
+# has_voters COUNT: there are no other members, and each has the name of a pod as its address.
+has_voters() {
+    admin member list -o json >members.json && jq -e --argjson count "$1" '
+        length == $count and all(.role == "primary" or .role == "backup") and
+        all(.address | endswith(".shop.svc.cluster.local:7400"))' members.json
+}
+
+member_id() {
+    admin member list -o json | jq -r --arg pod "$name-$1." '.[] | select(.address | startswith($pod)).id'
+}
+
+cluster_id() {
+    admin status -o json | jq -r .cluster_id
+}
+
+# ---- the chart matches the programs ----
+
+equal "the chart has the product's version" "appVersion: $image_version version: $image_version" \
+    "$(helm show chart "$chart" 2>/dev/null | grep -E '^(appVersion|version):' | xargs)"
+equal 'every key of the value config is an option of vxcd' '' "$(comm -23 \
+    <(jq -r '.properties.config.properties | keys[]' "$chart/values.schema.json") \
+    <(vxc config default | sed -n 's/^#\([a-z-]*\) =.*/\1/p' | sort))"
+
+# ---- a new cluster ----
+
+image_build
+image_unpack
+cat >values.yaml <<'VALUES'
+image: {repository: vertx-cluster}
+users: {shop: {grants: ["write:shop", 'read:a "b" #c\/d']}}
+config: {election-timeout: 1s}
+backup: {every: 1s, keep: 1000}
+prometheus: {enabled: true}
+VALUES
+render
+start_pod 0
+start_pod 1
+eventually 'two of three pods wait' grep -q 'discovery waiting' pod-0.log
+check 'and do not pass the startup probe' fails probe 0 startup
+check 'which allows them more than a year' \
+    jq -e '.containers[0].startupProbe | .periodSeconds * .failureThreshold > 366 * 86400' StatefulSet.json
+start_pod 2
+await_pods 0 1 2
+eventually 'they are three voters' has_voters 3
+
+check 'the Job creates the users' run_job
+check 'with the grants as written' grep -F 'read:a \"b\" #c\\/d' <(admin user list -o json)
+check 'the application writes' application -n shop map put m k v
+check 'but not in another namespace' grep 'lacks write permission' <(application -n stock map put m k v 2>&1)
+equal 'Prometheus can read the metrics' 200 \
+    "$(scrape --cert "$(monitor_file .cert.secret)" --key "$(monitor_file .keySecret)")"
+equal 'but not without its certificate' 401 "$(scrape)"
+
+# ---- an upgrade that pins the cluster id, changes a grant and adds two members ----
+
+id=$(cluster_id)
+pinned=(--set-string "clusterId=$id" --set 'users.shop.grants={write:shop,write:stock}')
+render "${pinned[@]}" --set replicas=5
+start_pod 3
+start_pod 4
+await_pods 3 4
+for pod in 2 1 0; do
+    check "pod $pod stops cleanly" image_stop "pod-$pod"
+    check 'the application writes meanwhile' application -n shop counter add restarts 1
+    start_pod "$pod"
+    await_pods "$pod"
 done
-check 'the job adds the user' sh -c "${job// \/tls/ $pods/certs/admin}"
-export VERTX_CLUSTER_ENDPOINTS=$endpoints VERTX_CLUSTER_CLIENT_TLS=$pods/certs/shop
-check 'the application writes' vxc -n "$namespace" map put m k v
-equal 'and reads' v "$(vxc -n "$namespace" map get m k)"
-check 'the generic client certificate is denied' \
-    grep -q 'lacks write permission' <(vxc --tls "$pods/certs/client" map put m k v 2>&1)
-check 'the cluster is well' wait_until "$hang_seconds" vxc --tls "$pods/certs/admin" check
+eventually 'there are five voters' has_voters 5
+equal 'the cluster id is pinned' "$id true" "$(admin status -o json | jq -r '"\(.cluster_id) \(.cluster_id_pinned)"')"
+check 'the Job runs again' run_job
+check 'and has changed the grants' application -n stock map put m k v
+
+for pod in 4 3; do
+    check "the member of pod $pod is removed" admin member remove "$(member_id "$pod")"
+done
+image_stop pod-4
+image_stop pod-3
+render "${pinned[@]}"
+for pod in 2 1 0; do
+    image_stop "pod-$pod"
+    start_pod "$pod"
+    await_pods "$pod"
+done
+eventually 'three voters remain' has_voters 3
+
+# ---- a pod loses its volume ----
+
+lost=$(member_id 2)
+image_stop pod-2 KILL
+rm -r "$volumes/data-1-$name-2"
+start_pod 2
+wait_until "$hang_seconds" grep -q "discovery waiting.*member remove $lost" pod-2.log ||
+    give_up 'a pod without its data names the member to remove' "$(tail pod-*.log)"
+check 'the member that a pod without its data names is removed' admin member remove "$lost"
+await_pods 2
+eventually 'the pod is a voter again' has_voters 3
+eventually 'the cluster is healthy' admin check --exclude disk_room --exclude disk_flushes
+
+# ---- backup and restore ----
+
+# Sets `backup` to a scheduled backup that has the application's last write.
+find_backup() {
+    backup=$(find "$volumes"/backups-1-* -name '*.snap' -printf '%f\t%p\n' | sort | tail -n 1 | cut -f 2)
+    vxc -n shop map export m --snapshot "$backup" | grep last
+}
+
+# restore SOURCE GENERATION VALUES: sets `id`.
+restore() {
+    render --set "storage.generation=$2,$3"
+    run_job >restore.json 2>restore.log || give_up "the Job restores $1" "$(cat restore.log)"
+    id=$(tail -n 1 restore.json | jq -r .cluster_id)
+    check "the Job restores $1" grep last <(vxc dump --data "$volumes/data-$2-$name-0")
+}
+
+application -n shop map put m k last
+eventually 'a scheduled backup has the last write' find_backup
+check 'a snapshot is saved through kubectl exec' eval 'admin snapshot save - >saved.snap'
+for pod in 0 1 2; do image_stop "pod-$pod" KILL; done
+
+restore 'standard input' 2 restore.file=- <saved.snap
+restore "a survivor's data" 3 "restore.dataClaim=data-1-$name-1"
+restore 'a scheduled backup' 4 "restore.claim=$(basename "${backup%/*}"),restore.file=${backup##*/}"
+check 'and refuses to overwrite the result' fails run_job
+
+family=6
+render --set storage.generation=4 --set-string "clusterId=$id"
+for pod in 2 1 0; do start_pod "$pod"; done
+await_pods 0 1 2
+eventually 'the restored cluster has three voters, on IPv6' has_voters 3
+equal 'and the id that the Job printed' "$id" "$(cluster_id)"
+equal 'the application reads its data' last "$(application -n shop map get m k)"
 finish

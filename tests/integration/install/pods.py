@@ -1,0 +1,78 @@
+"""pods.py MANIFESTS KIND ORDINAL VOLUMES: prepares a pod as a kubelet would; run by pods.sh.
+
+Creates the volumes of the pod of the StatefulSet or Job (KIND) in the directory VOLUMES. Prints the pod as JSON, with
+`run`, the arguments for tests/lib/image.sh, added to each container, and `dns`, its name in the cluster's DNS.
+
+A Secret that exists in VOLUMES is kept, as the chart keeps it when Helm has an API server.
+"""
+import base64
+import json
+import os
+import re
+import sys
+import tempfile
+from pathlib import Path
+
+import yaml
+
+manifests, kind, ordinal, volumes = sys.argv[1], sys.argv[2], sys.argv[3], Path(sys.argv[4])
+objects = [item for item in yaml.safe_load_all(Path(manifests).read_text()) if item]
+(owner,) = (item for item in objects if item["kind"] == kind)
+pod = owner["spec"]["template"]["spec"]
+name = f"{owner['metadata']['name']}-{ordinal}"
+security = pod["securityContext"]
+
+
+def give_to_group(path, mode):
+    os.chown(path, 0, security["fsGroup"])
+    path.chmod(mode)
+
+
+def source_of(volume):
+    if "secret" in volume:
+        path = volumes / "Secret" / volume["secret"]["secretName"]
+        for file in path.iterdir():
+            give_to_group(file, volume["secret"]["defaultMode"] | 0o440)
+        return path
+    if "configMap" in volume:
+        return volumes / "ConfigMap" / volume["configMap"]["name"]
+    if "emptyDir" in volume:
+        path = Path(tempfile.mkdtemp(dir=volumes))
+    else:
+        path = volumes / volume["persistentVolumeClaim"]["claimName"]
+        (path / "lost+found").mkdir(parents=True, exist_ok=True)
+    give_to_group(path, 0o2775)
+    return path
+
+
+for item in objects:
+    directory = volumes / item["kind"] / item["metadata"]["name"]
+    if item["kind"] == "ConfigMap" or (item["kind"] == "Secret" and not directory.exists()):
+        directory.mkdir(parents=True, exist_ok=True)
+        for key, value in item["data"].items():
+            (directory / key).write_bytes(base64.b64decode(value) if item["kind"] == "Secret" else value.encode())
+
+claims = [template["metadata"]["name"] for template in owner["spec"].get("volumeClaimTemplates", [])]
+pod["volumes"] += [{"name": claim, "persistentVolumeClaim": {"claimName": f"{claim}-{name}"}} for claim in claims]
+sources = {volume["name"]: source_of(volume) for volume in pod["volumes"]}
+fields = {"metadata.name": name}
+
+for container in pod.get("initContainers", []) + pod["containers"]:
+    variables = {
+        variable["name"]: variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
+        for variable in container.get("env", [])
+    }
+    run = ["--hostname", name, "--user", f"{security['runAsUser']}:{security['runAsGroup']}"]
+    for variable, value in variables.items():
+        run += ["--env", f"{variable}={value}"]
+    for mount in container["volumeMounts"]:
+        run += ["--volume", f"{sources[mount['name']]}:{mount['mountPath']}:{'ro' if mount.get('readOnly') else 'rw'}"]
+    command = container.get("command", [])
+    run += ["--entrypoint", command[0], "--"] if command else ["--"]
+    for word in command[1:] + container.get("args", []):
+        run.append(re.sub(r"\$\((\w+)\)", lambda match, known=variables: known[match[1]], word))
+    container["run"] = run
+
+pod["dns"] = f"{name}.{owner['spec'].get('serviceName')}.{owner['metadata']['namespace']}.svc.cluster.local"
+pod["monitor"] = [item["spec"]["podMetricsEndpoints"][0] for item in objects if item["kind"] == "PodMonitor"]
+json.dump(pod, sys.stdout)
