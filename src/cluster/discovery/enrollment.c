@@ -49,6 +49,17 @@ static void survey(const struct vxc_enrollment *e, struct survey *s)
     }
 }
 
+/* The address in the member table comes first: while a member is down, address_of() alternates
+ * between its name and its last IP address. */
+static bool has_address(const struct vxc_enrollment *e, uint64_t id, const char *address)
+{
+    struct vxc_member_view row;
+
+    return (vxc_fsm_member(e->fsm, id, &row) == 0 &&
+            vxc_slice_equal(row.address, vxc_slice_of_string(address))) ||
+           vxc_address_is_same(e->address_of(e->data, id), address);
+}
+
 /* 0, or why the candidate has to wait. */
 static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
                          struct vxc_error *err)
@@ -62,18 +73,18 @@ static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
     }
     for (uint32_t i = 0; i < s->count; i++) {
         const struct vxc_replica_member *m = &s->members[i];
-        const char *address = e->address_of(e->data, m->id);
-        const bool has_address = vxc_address_is_same(address, wanted);
+        const bool is_same = has_address(e, m->id, wanted);
+        const char *address = is_same ? wanted : e->address_of(e->data, m->id);
         const bool is_up = m->id == e->node_id || m->heard_ms <= e->silence_ms;
 
-        if (has_address && is_up) {
+        if (is_same && is_up) {
             return vxc_error_set(err, VXC_EEXISTS,
                                  "member %" PRIu64
                                  " had this node's address, %.100s, a moment ago: "
                                  "if it is still running, give each node its own --advertise",
                                  m->id, wanted);
         }
-        if (!is_up && (has_address || (m->role == VXC_MEMBER_VOTER && s->voters >= e->expect))) {
+        if (!is_up && (is_same || (m->role == VXC_MEMBER_VOTER && s->voters >= e->expect))) {
             return vxc_error_set(err, VXC_EEXISTS,
                                  "member %" PRIu64 " (%.100s) is unreachable: restart it with its "
                                  "data, or if that is lost, remove it first with vxc member remove "

@@ -118,6 +118,17 @@ static void a_primary_without_discover_adds_no_member(void **state)
     is_refused("its primary runs without --discover");
 }
 
+/* The address that the primary dials may be a number, while the member table has the name. */
+static void a_recorded_address_is_taken_whichever_one_is_dialed(void **state)
+{
+    (void)state;
+    create(1);
+    (void)snprintf(request.address, sizeof request.address, "pod:7400");
+    assert_int_equal(enroll(), 2);
+    request.incarnation++;
+    is_refused("member 2 (pod:7400) is unreachable");
+}
+
 static void a_candidate_needs_an_address_of_its_own(void **state)
 {
     (void)state;
@@ -191,6 +202,7 @@ int main(void)
         cmocka_unit_test_teardown(a_follower_names_the_primary, destroy),
         cmocka_unit_test_teardown(only_a_request_for_this_cluster_adds_a_member, destroy),
         cmocka_unit_test_teardown(a_primary_without_discover_adds_no_member, destroy),
+        cmocka_unit_test_teardown(a_recorded_address_is_taken_whichever_one_is_dialed, destroy),
         cmocka_unit_test_teardown(a_candidate_needs_an_address_of_its_own, destroy),
         cmocka_unit_test_teardown(an_unreachable_voter_must_be_removed_first, destroy),
         cmocka_unit_test_teardown(an_unreachable_standby_blocks_only_its_address, destroy),
