@@ -137,7 +137,8 @@ function(vxc_program NAME)
     add_executable(${NAME} ${P_SOURCES})
     target_link_libraries(${NAME} PRIVATE ${P_LINK})
     target_compile_options(${NAME} PRIVATE ${VXC_LTO})
-    target_link_options(${NAME} PRIVATE ${VXC_LTO})
+    # Only the plain -flto cancels -fno-lto, without which gcc does not load the linker plugin.
+    target_link_options(${NAME} PRIVATE $<$<BOOL:${VXC_LTO}>:-flto> ${VXC_LTO})
     set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endfunction()
 
