@@ -46,6 +46,9 @@ static_sysroot() {
     # CMake would prefer the shared libraries.
     rm -f "$libraries"/*.so
     [ -e "$libraries/libuv.a" ] || ln -s libuv_a.a "$libraries/libuv.a"
+    # With Debian 13's OpenSSL, these tables would make the embedded Vert.x artifact larger than Hazelcast. The price
+    # is that a stack trace stops at a frame of libcrypto.
+    "$triplet-objcopy" --remove-section=.eh_frame "$libraries/libcrypto.a"
     touch "$directory/sysroot/.prepared"
 }
 

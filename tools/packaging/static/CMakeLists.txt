@@ -7,8 +7,8 @@ if(NOT VXC_STATIC_TRIPLET)
     message(FATAL_ERROR "VXC_STATIC needs a sysroot: run tools/package static")
 endif()
 
-# vxc_static_part(NAME PROGRAMS … [WRAP function…] [EMBED macro=file…]): links NAME.c into the programs. Calls of a
-# wrapped function, also from libraries, go to its __wrap_ version. A macro names a data file of the sysroot.
+# vxc_static_part(NAME PROGRAMS … [WRAP function…] [EMBED macro=file…]): links NAME.c into the programs. Calls of
+# a wrapped function, also from libraries, go to its __wrap_ version. A macro names a data file of the sysroot.
 function(vxc_static_part NAME)
     cmake_parse_arguments(S "" "" "PROGRAMS;WRAP;EMBED" ${ARGN})
     add_library(vxc_static_${NAME} OBJECT ${NAME}.c)
@@ -30,9 +30,10 @@ vxc_static_part(stack PROGRAMS vxcd vxc WRAP backtrace_symbols_fd)
 vxc_static_part(locale PROGRAMS vxc WRAP __open_nocancel EMBED CTYPE_FILE=locale/C.utf8/LC_CTYPE)
 vxc_static_part(terminfo PROGRAMS vxc WRAP tgetent EMBED XTERM_FILE=terminfo/x/xterm DUMB_FILE=terminfo/d/dumb)
 
+# Packed relocations make the jar that holds vxcd smaller. Before binutils 2.43, the arm64 linker ignores the option.
 foreach(program vxcd vxc)
     target_link_options(${program} PRIVATE -static-pie
         -B${CMAKE_SYSROOT}/usr/lib/gcc/${VXC_STATIC_TRIPLET}/${VXC_STATIC_GCC}
         -B${CMAKE_SYSROOT}/usr/lib/${VXC_STATIC_TRIPLET}
-        LINKER:--gc-sections LINKER:--build-id LINKER:-Map=${program}.map)
+        LINKER:--gc-sections LINKER:-z,pack-relative-relocs LINKER:--build-id LINKER:-Map=${program}.map)
 endforeach()
