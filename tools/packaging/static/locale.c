@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 VXC_EMBED(vxc_ctype, CTYPE_FILE);
@@ -23,13 +24,21 @@ static bool ends_with(const char *text, const char *suffix)
     return size >= suffix_size && strcmp(text + size - suffix_size, suffix) == 0;
 }
 
+/* After a failure, glibc tries the host's C.utf8, and otherwise keeps the locale "C". */
 static int open_embedded(void)
 {
     const ssize_t size = vxc_ctype_end - vxc_ctype;
-    const int fd = memfd_create("LC_CTYPE", MFD_CLOEXEC);
+    struct rlimit limit;
+    int fd;
 
+    /* "ulimit -f" applies to a file in memory too, and exceeding it raises SIGXFSZ. */
+    if (getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur < (rlim_t)size) {
+        errno = EFBIG;
+        return -1;
+    }
+    fd = memfd_create("LC_CTYPE", MFD_CLOEXEC);
     if (fd >= 0 && (write(fd, vxc_ctype, (size_t)size) != size || lseek(fd, 0, SEEK_SET) != 0)) {
-        (void)close(fd); /* the locale stays "C" */
+        (void)close(fd);
         return -1;
     }
     return fd;
