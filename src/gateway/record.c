@@ -215,6 +215,15 @@ static int namespace_row(struct vxc_caller *caller, struct vxc_slice first, stru
     return rv;
 }
 
+/* A user that was created with the flag to keep a list has no bytes for that list. */
+static int read_user_list(struct vxc_reader *row, struct vxc_list *list)
+{
+    const struct vxc_slice bytes = vxc_reader_bytes(row);
+
+    *list = (struct vxc_list){0};
+    return bytes.size == 0 && vxc_reader_ok(row) ? 0 : vxc_list_read_items(bytes, list);
+}
+
 static int user_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
                     struct vxc_buffer *spare, struct vxc_buffer *out)
 {
@@ -226,9 +235,9 @@ static int user_row(struct vxc_caller *caller, struct vxc_slice first, struct vx
     (void)caller;
     (void)spare;
     m.user_info.changed_index = vxc_reader_u64(&r);
-    rv = vxc_list_read_items(vxc_reader_bytes(&r), &m.user_info.grants);
-    rv = rv != 0 ? rv : vxc_list_read_items(vxc_reader_bytes(&r), &tokens);
-    rv = rv != 0 ? rv : vxc_list_read_items(vxc_reader_bytes(&r), &m.user_info.certificates);
+    rv = read_user_list(&r, &m.user_info.grants);
+    rv = rv != 0 ? rv : read_user_list(&r, &tokens);
+    rv = rv != 0 ? rv : read_user_list(&r, &m.user_info.certificates);
     m.user_info.tokens = tokens.count; /* the hashes stay where they are */
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
     return rv != 0 ? rv : vxc_record_put(&m, out);

@@ -34,6 +34,8 @@ has() {
     exits 0 vxc user set declared --create --grant write:app
     has declared grants write:app
     has declared tokens 1
+    exits 0 vxc user set bare --create --token-out bare.token # keeps lists that do not exist
+    has bare grants ''
     exits 2 vxc user set declared --create --add-grant monitor
     says 'list all grants with --grant'
 }
@@ -194,6 +196,7 @@ authenticates() {
 
 # through_relay MODE [COMMAND]: sets $relay to a relay to the node; see user_relay.py.
 through_relay() {
+    [ -z "${relay_pid-}" ] || kill "$relay_pid" 2>/dev/null || true
     exec 5< <(python3 -I -S "$BATS_TEST_DIRNAME/user_relay.py" "$VERTX_CLUSTER_ENDPOINTS" "$@" 3>&-)
     relay_pid=$!
     read -r relay <&5
