@@ -69,7 +69,7 @@ vxc_script(protocol/tls)
 set(tier java)
 vxc_add_test(build.static FIXTURE SLOTS 2 LOCK compiler TIMEOUT 1800 COMMAND nice tools/package --no-install static)
 # Alone, because it starts JVMs with the timeouts that users get.
-vxc_script(install/up SERIAL COST 1000 VARIANT vertx ARGS vertx)
+vxc_script(install/up SERIAL COST 1000 REQUIRES build.static VARIANT vertx ARGS vertx)
 
 set(tier system)
 foreach(group crash disk install locks mixed network restart secret single tls)
