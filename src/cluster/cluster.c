@@ -142,7 +142,7 @@ int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_messag
     if (vxc_link_room(peer->out) == 0) {
         return VXC_EBUSY;
     }
-    return vxc_peer_send(peer->out->conn, message, VXC_FRAME_EVENT);
+    return vxc_link_send(peer->out, message, VXC_FRAME_EVENT);
 }
 
 const char *vxc_cluster_address(const struct vxc_cluster *c, uint64_t id)

@@ -351,8 +351,7 @@ void vxc_link_tell_members(struct link *link)
     m.peer_members.members.raw = vxc_buffer_slice(&raw);
     m.peer_members.cluster_id = vxc_cluster_id(c);
     if (rv == 0 && m.peer_members.members.count > 0) {
-        (void)vxc_peer_send(link->conn, &m,
-                            VXC_FRAME_EVENT); /* it hears of them by the log as well */
+        (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* it hears of them by the log as well */
     }
     link->told = c->moves;
     vxc_buffer_free(&raw);

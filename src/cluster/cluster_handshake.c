@@ -166,7 +166,7 @@ void vxc_link_greet(struct link *link)
     m.peer_hello.nonce = vxc_slice(nonce, sizeof nonce);
     rv = vxc_message_encode(&m, &payload);
     rv = rv != 0 ? rv : vxc_transcript_add(&link->transcript, m.kind, vxc_buffer_slice(&payload));
-    rv = rv != 0 ? rv : vxc_peer_send(link->conn, &m, VXC_FRAME_REQUEST);
+    rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
     vxc_buffer_free(&payload);
     if (rv != 0) {
         vxc_link_end(link, VXC_ENOMEM, "out of memory", false);
@@ -268,7 +268,7 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
     rv = vxc_transcript_add(&link->transcript, frame->kind, frame->payload);
     rv = rv != 0 ? rv
                  : prove(link, VXC_PROVER_ACCEPTOR, &answer, &answer.peer_challenge.proof, proof);
-    rv = rv != 0 ? rv : vxc_peer_send(link->conn, &answer, VXC_FRAME_RESPONSE);
+    rv = rv != 0 ? rv : vxc_link_send(link, &answer, VXC_FRAME_RESPONSE);
     if (rv != 0) {
         vxc_link_end(link, rv, "out of memory", false);
     }
@@ -336,7 +336,7 @@ static int send_proof(struct link *link)
 
     m.peer_proof.founders = vxc_buffer_slice(&encoded);
     rv = rv != 0 ? rv : prove(link, VXC_PROVER_DIALER, &m, &m.peer_proof.proof, proof);
-    rv = rv != 0 ? rv : vxc_peer_send(link->conn, &m, VXC_FRAME_REQUEST);
+    rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
     vxc_buffer_free(&encoded);
     return rv;
 }
@@ -486,7 +486,7 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
         return;
     }
     link->proved = true;
-    rv = vxc_peer_send(link->conn, &welcome, VXC_FRAME_RESPONSE);
+    rv = vxc_link_send(link, &welcome, VXC_FRAME_RESPONSE);
     if (rv != 0) {
         vxc_link_end(link, rv, "out of memory", false);
         return;

@@ -24,6 +24,11 @@ int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message, uint
     return send_frame(conn, message, flags, 0);
 }
 
+int vxc_link_send(struct link *link, const struct vxc_message *message, uint8_t flags)
+{
+    return send_frame(link->conn, message, flags, 0);
+}
+
 void vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code, const char *text)
 {
     struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY};

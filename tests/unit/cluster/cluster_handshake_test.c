@@ -36,6 +36,8 @@ static struct said {
 /* ---- in the place of connections ---- */
 
 int __wrap_vxc_link_send(struct link *link, const struct vxc_message *m, uint8_t flags);
+void __wrap_vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code,
+                                const char *text);
 void __wrap_vxc_link_end(struct link *link, int code, const char *reason, bool flush);
 void __wrap_vxc_link_opened(struct link *link);
 const char *__wrap_vxc_conn_address(const struct vxc_conn *conn);
@@ -54,6 +56,19 @@ int __wrap_vxc_link_send(struct link *link, const struct vxc_message *m, uint8_t
     said.kind = m->kind;
     vxc_buffer_clear(&said.payload);
     return vxc_message_encode(m, &said.payload);
+}
+
+/* Only an acceptor refuses. */
+void __wrap_vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code,
+                                const char *text)
+{
+    struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY};
+
+    (void)conn;
+    (void)request_id;
+    m.error_reply.code = code;
+    m.error_reply.message = vxc_slice_of_string(text);
+    assert_int_equal(__wrap_vxc_link_send(&acceptor.link, &m, 0), 0);
 }
 
 void __wrap_vxc_link_end(struct link *link, int code, const char *reason, bool flush)
