@@ -1,9 +1,10 @@
 /* --discover in a node.
  *
  * With an empty data directory, the start first runs the node as a candidate (candidate.c): it
- * listens, but opens no storage, until discovery has given it a node id and a cluster id. Both are
- * saved in DATA/discovery, which stands in for the options --node-id and --initial-cluster or --join
- * until the cluster id is in the vote. A node with data takes its id from the directory.
+ * listens, but opens no storage, until discovery has given it a node id and a cluster id. Both
+ * are saved in DATA/discovery, which stands in for the options --node-id and --initial-cluster
+ * or --join until the cluster id is in the vote. A node with data takes its id from the
+ * directory.
  *
  * A running node (discover.c) responds to candidates, and with --discover keeps asking the same
  * names. That is how a standby is promoted, members with new addresses are found, and a second

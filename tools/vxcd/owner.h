@@ -8,8 +8,8 @@
 #include "node/config.h"
 
 /* Does nothing without the option. Otherwise leaves the parent's session, so that its terminal's
- * signals do not stop the node, and starts a thread that raises SIGTERM when it has locked the whole
- * file. That lock is held until exit. VXC_EINVAL: the file cannot be opened or locked. */
+ * signals do not stop the node, and starts a thread that raises SIGTERM when it has locked the
+ * whole file. That lock is held until exit. VXC_EINVAL: the file cannot be opened or locked. */
 int owner_watch(const struct vxc_config *config, struct vxc_error *err);
 
 #endif

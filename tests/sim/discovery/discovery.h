@@ -13,7 +13,7 @@
 
 #include "../node.h"
 
-/* A sweep is this many consecutive seeds, from a multiple of it. Its k-th seed crashes at step k. */
+/* Consecutive seeds in a sweep, from a multiple of this. Its k-th seed crashes at step k. */
 enum { DISCOVERY_SWEEP_STEPS = 64 };
 
 /* Runs the whole seed. */

@@ -18,9 +18,9 @@ struct https_peer {
 int https_create(const char *dir, struct https **https, struct vxc_error *err);
 void https_free(struct https *https); /* after the server; NULL is fine */
 
-/* Reads the files if they have changed, as each new connection does. Whether files are accepted depends
- * on those in use, so a port without visitors must not skip a step that the node takes. Any thread
- * may call. */
+/* Reads the files if they have changed, as each new connection does. Whether files are accepted
+ * depends on those in use, so a port without visitors must not skip a step that the node takes.
+ * Any thread may call. */
 void https_reload(void *https);
 
 /* The TLS state for a new connection (tls/external.h). NULL: out of memory. */
