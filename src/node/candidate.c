@@ -117,8 +117,14 @@ static void respond(void *data, const struct vxc_discovery_request *asked,
 static void find_own_address(struct candidate *c, const struct vxc_discovery_answer *answers,
                              size_t count)
 {
+    bool spans_machines = false;
+
+    for (size_t i = 0; i < count; i++) {
+        spans_machines = spans_machines || !vxc_address_is_loopback(answers[i].address);
+    }
     for (size_t i = count; c->node->reached_is_guess && i > 0; i--) {
-        if (answers[i - 1].error.code == 0 && answers[i - 1].response.life == c->formation.life) {
+        if (answers[i - 1].error.code == 0 && answers[i - 1].response.life == c->formation.life &&
+            !(spans_machines && vxc_address_is_loopback(answers[i - 1].name))) {
             memcpy(c->formation.address, answers[i - 1].name, sizeof c->formation.address);
         }
     }

@@ -10,9 +10,14 @@ int vxc_node_open_discovery(struct vxc_node *n, const struct vxc_discovery_optio
                             struct vxc_error *err)
 {
     struct vxc_discovery_options options = *hooks;
+    const char *host = n->options.host;
 
     options.names = &n->discover_names;
-    options.prefers_ipv6 = n->options.host != NULL && strchr(n->options.host, ':') != NULL;
+    if (host != NULL) {
+        options.prefers_ipv6 = strchr(host, ':') != NULL;
+        options.network_host =
+            vxc_host_is_loopback(host) || vxc_host_is_wildcard(host) ? NULL : host;
+    }
     options.secret = vxc_buffer_slice(&n->secret);
     options.secret_file = n->options.secret_file;
     options.refuses_anonymous = vxc_node_refuses_anonymous(n);

@@ -216,38 +216,63 @@ static void fail_name(struct vxc_discovery *d, const struct name *name, const st
     }
 }
 
-/* A node usually listens on one kind of address, so the other kind would never respond. */
-static void ask_addresses(struct vxc_discovery *d, const struct name *name,
-                          struct vxc_addresses *found)
+static bool is_loopback(const union vxc_address *address)
 {
-    int family = found->list[0].any.sa_family;
+    return address->any.sa_family == AF_INET6
+               ? IN6_IS_ADDR_LOOPBACK(&address->six.sin6_addr)
+               : ntohl(address->four.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+}
+
+/* A node usually listens on one kind of address, so the other kind would never respond. And
+ * /etc/hosts often adds a loopback address to a machine's own name. */
+static int rank_of(const struct vxc_discovery *d, const union vxc_address *address)
+{
+    return 2 * !is_loopback(address) +
+           ((address->any.sa_family == AF_INET6) == d->options.prefers_ipv6);
+}
+
+static void keep_best(const struct vxc_discovery *d, struct vxc_addresses *found)
+{
+    int best = 0;
     size_t count = 0;
 
     for (size_t i = 0; i < found->count; i++) {
-        if ((found->list[i].any.sa_family == AF_INET6) == d->options.prefers_ipv6) {
-            family = found->list[i].any.sa_family;
-        }
+        best = rank_of(d, &found->list[i]) > best ? rank_of(d, &found->list[i]) : best;
     }
     for (size_t i = 0; i < found->count; i++) {
-        if (found->list[i].any.sa_family == family) {
+        if (rank_of(d, &found->list[i]) == best) {
             found->list[count++] = found->list[i];
         }
     }
-    for (size_t i = 0; i < count; i++) {
+    found->count = count;
+}
+
+static void ask_addresses(struct vxc_discovery *d, const struct name *name,
+                          struct vxc_addresses *found)
+{
+    keep_best(d, found);
+    for (size_t i = 0; i < found->count; i++) {
         const socklen_t size = vxc_address_complete(&found->list[i], name->endpoint.port);
-        char host[INET6_ADDRSTRLEN + 16] = ""; /* with a scope */
+        char number[INET6_ADDRSTRLEN + 16] = ""; /* with a scope */
+        const char *host = number;
         char address[VXC_ADDRESS_TEXT_MAX];
         struct vxc_discovery_answer *answer;
 
         /* a failure leaves an address that cannot be dialed */
-        (void)getnameinfo(&found->list[i].any, size, host, sizeof host, NULL, 0, NI_NUMERICHOST);
-        (void)snprintf(address, sizeof address, family == AF_INET6 ? "[%s]:%s" : "%s:%s", host,
+        (void)getnameinfo(&found->list[i].any, size, number, sizeof number, NULL, 0,
+                          NI_NUMERICHOST);
+        if (d->options.network_host != NULL && is_loopback(&found->list[i]) &&
+            !vxc_host_is_loopback(name->endpoint.host)) {
+            host = d->options.network_host;
+        }
+        (void)snprintf(address, sizeof address,
+                       strchr(host, ':') != NULL ? "[%.100s]:%s" : "%.100s:%s", host,
                        name->endpoint.port);
         answer = add_answer(d, name, address);
         if (answer != NULL) {
             /* a single name is meant for all nodes, even while it has only one address */
             (void)snprintf(answer->name, sizeof answer->name, "%s",
-                           count == 1 && d->given_count > 1 ? name->text : address);
+                           found->count == 1 && d->given_count > 1 ? name->text : address);
             dial(d, answer);
         }
     }

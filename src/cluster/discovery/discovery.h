@@ -16,7 +16,10 @@ struct vxc_discovery;
 
 struct vxc_discovery_options {
     const struct vxc_cluster_spec *names; /* copied; count 0 = this node only responds */
-    bool prefers_ipv6;       /* which addresses are asked of a name that has both kinds */
+    bool prefers_ipv6; /* which addresses are asked of a name that has both kinds */
+    /* The one address on which this node listens, unless that is loopback; else NULL. It is asked
+     * for a name that resolves only to loopback, which is this machine's own. Borrowed. */
+    const char *network_host;
     struct vxc_slice secret; /* size 0 = none; copied */
     const char *secret_file; /* borrowed */
     bool refuses_anonymous;

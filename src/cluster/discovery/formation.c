@@ -314,15 +314,20 @@ static bool is_complete(struct vxc_formation *f, struct round round, const struc
 }
 
 /* Every founder needs an address of its own; if not, sets the reason. */
-static bool has_addresses(struct vxc_formation *f, const struct view *view)
+static bool has_addresses(struct vxc_formation *f, struct round round, const struct view *view)
 {
+    for (size_t i = 0; i < round.count; i++) {
+        if (response_at(round, i) != NULL && response_at(round, i)->address[0] == '\0') {
+            (void)wait_for(f,
+                           "the founder at %.100s has not found its own address: if that lasts, "
+                           "set its --advertise",
+                           round.answers[i].address);
+            return false;
+        }
+    }
     for (uint32_t i = 0; i < view->count; i++) {
         const char *address = view->list[i]->address;
 
-        if (address[0] == '\0') {
-            (void)wait_for(f, "a founder has not found its own address yet");
-            return false;
-        }
         for (uint32_t j = 0; j < i; j++) {
             if (vxc_address_is_same(address, view->list[j]->address)) {
                 (void)wait_for(f, "two nodes advertise %.100s: give each its own --advertise",
@@ -341,7 +346,7 @@ static enum vxc_formation_step consider_founding(struct vxc_formation *f, struct
     bool others_differ = false;
 
     gather(round, &view);
-    if (!is_complete(f, round, &view) || !has_addresses(f, &view)) {
+    if (!is_complete(f, round, &view) || !has_addresses(f, round, &view)) {
         return VXC_FORMATION_WAIT;
     }
     qsort((void *)view.list, view.count, sizeof(const struct vxc_discovery_response *), by_address);

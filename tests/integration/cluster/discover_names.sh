@@ -83,6 +83,19 @@ for label in $(seq 15); do start "$label" --expect 15 --election-timeout 2s; don
 check '15 founders form a cluster' has_members '1 2 3' 15 0
 kill_all
 
+# Debian maps a machine's own name to 127.0.1.1, beside its real address or instead of it.
+# shellcheck disable=SC2046
+wipe $(seq 15)
+printf '%s\n' '127.0.1.1 app1' '10.7.2.1 app1' '127.0.1.1 app2' '10.7.2.3 app3' >"$work/own-hosts"
+printf '10.7.2.%s app%s\n' 1 1 2 2 3 3 >"$work/hosts"
+for label in 1 3; do start $label --discover app1,app2,app3; done
+# shellcheck disable=SC2016 # expanded by the inner shell
+unshare --mount sh -c 'mount --bind "$0" /etc/hosts && exec "$@"' "$work/own-hosts" \
+    vxcd --data "$work/2" --host 10.7.2.2 "${options[@]}" --discover app1,app2,app3 >"$work/2.log" 2>&1 &
+pids[2]=$!
+check 'loopback addresses of a name do not hold up the founders' has_members '1 2 3' 3 0
+kill_all
+
 for name in 1 2 3 4; do seq -f "10.7.$((name + 10)).%g many$name" 16; done >"$work/hosts"
 start 20 --discover many1,many2,many3,many4
 check '64 addresses are over the limit' logs 20 'has 64 or more addresses'
