@@ -189,9 +189,21 @@ public final class VxcConfig {
         if (given != null) {
             config.add("the given JsonObject", given);
         }
+        config.noteAttempt(ENDPOINTS_VARIABLE, ENVIRONMENT, environment);
+        config.noteAttempt(ENDPOINTS_PROPERTY, PROPERTIES, properties);
         config.chooseServer(serverOfFiles, environment);
         config.sources.addAll(givenIndex, config.choice.sources);
         return config;
+    }
+
+    /** An empty value, as from a template, or the name in the singular still means that a cluster exists elsewhere. */
+    private void noteAttempt(String name, String kind, UnaryOperator<String> values) {
+        String singular = name.substring(0, name.length() - 1);
+        if (endpointsSource == null && values.apply(name) != null) {
+            endpointsSource = kind + name + ", although it is empty";
+        } else if (endpointsSource == null && values.apply(singular) != null) {
+            endpointsSource = kind + singular + ", which should be " + name;
+        }
     }
 
     /** The variables of vxcd rank between the files and the given object, which alone is still in json. */

@@ -88,6 +88,16 @@ class ServerChoiceTest {
     }
 
     @Test
+    void anEmptyOrMisspelledEndpointsVariablePreventsTheBundledNode() {
+        environment.put("VERTX_CLUSTER_ENDPOINT", "a:1");
+        assertNull(embedded("{}").server());
+        assertTrue(embedded("{}").serverAdvice().endsWith("which should be VERTX_CLUSTER_ENDPOINTS"));
+        environment.put("VERTX_CLUSTER_ENDPOINTS", "");
+        assertNull(embedded("{}").server());
+        assertTrue(embedded("{}").serverAdvice().endsWith("although it is empty"));
+    }
+
+    @Test
     void theSettingThatLosesBetweenEndpointsAndServerIsReported() {
         String both = "{'endpoints':'a:1','server':{}}";
         assertNull(embedded(both).server());
