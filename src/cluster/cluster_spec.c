@@ -147,6 +147,9 @@ static int read_address(const struct part *part, const char *text, size_t size,
     size_t host_size = colon == NULL ? 0 : (size_t)(colon - text);
     uint64_t port;
 
+    if (memmem(text, size, "://", 3) != NULL) {
+        return wrong(part, "expected HOST:PORT, not a URL", err);
+    }
     if (colon == NULL && part->port_is_optional) {
         return wrong(part, "invalid host; expected a host name or IP address", err);
     }

@@ -108,6 +108,7 @@ static void put_conflicts(struct writer *w, const struct vxc_node *n)
     const char *reason;
 
     truth(w, "cluster_id_pinned", n->options.cluster_id[0] != '\0');
+    number(w, "expected_voters", n->options.expect); /* 0 without --discover */
     number(w, "cluster_conflicts", vxc_cluster_conflicts(n->cluster, &reason));
     text(w, "cluster_conflict", reason);
 }

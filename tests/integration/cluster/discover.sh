@@ -34,6 +34,7 @@ invalid 'remove --node-id' --discover 127.0.0.1 --expect 3 --node-id 1
 invalid 'remove --join' --discover 127.0.0.1 --expect 3 --join 127.0.0.1:1
 invalid 'remove --initial-cluster' --discover 127.0.0.1 --expect 3 --initial-cluster 1=127.0.0.1:1
 invalid 'invalid host' --discover 'a b' --expect 3
+invalid 'not a URL' --discover http://127.0.0.1:7400 --expect 3
 invalid 'duplicate address' --discover 127.0.0.1,127.0.0.1:7400 --expect 3
 invalid '--secret-file' --discover nodes.example --expect 3
 check 'none of them created a data directory' test ! -e "$work/never"
@@ -151,6 +152,8 @@ check 'a cluster without --discover adds no member' logs c 'its primary runs wit
 crash b
 start b --discover "$(list a b c)" --expect 3
 check 'it does once it has the option' has_members b 2 0
+check 'vxc check warns of the missing voter' exits 1 'only 2 of 3 expected voters' \
+    vxc -e "$(list b)" check --exclude one_cluster
 check 'and reports the second cluster' logs b "cluster_conflict"
 check 'which is left alone' members_are a 1 0
 

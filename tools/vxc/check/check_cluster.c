@@ -129,6 +129,12 @@ static void judge_members(struct work *w, const struct vxc_census *census,
             add(w, "members", m->id, CHECK_WARNING, "unreachable from this host");
         }
     }
+    if (voters < vxc_census_number(primary, "expected_voters")) {
+        add(w, "members", 0, CHECK_WARNING,
+            "only %zu of %" PRIu64 " expected voters have joined: start the others, or see "
+            "'discovery waiting' in their logs",
+            voters, vxc_census_number(primary, "expected_voters"));
+    }
     if (voters > alive && alive == voters / 2 + 1) {
         add(w, "members", 0, CHECK_WARNING,
             "only %zu of %zu voters are reachable: one more failure loses the quorum", alive,
