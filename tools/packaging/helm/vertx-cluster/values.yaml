@@ -1,7 +1,7 @@
 # docs/kubernetes.md describes these values and the procedures that use them.
 
 image:
-  # Required: the repository to which you pushed the image.
+  # Required: the repository to which you pushed the image, without a tag.
   repository: ""
   # Default: the chart's appVersion.
   tag: ""
