@@ -179,7 +179,9 @@ final class Supervisor {
         if (givenUp) {
             ownership.stopSupervising();
         } else if (ownership.trySupervise()) {
-            nodeLog.rotate();
+            if (running) { // during a start, a rotation could drop the lines that explain its failure
+                nodeLog.rotate();
+            }
             // The previous supervisor may have started a node since it was observed.
             if (child == null && !running && nowMs() >= nextLaunchMs && !files.isRunning()) {
                 launch();
