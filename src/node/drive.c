@@ -222,8 +222,10 @@ void vxc_node_stop(struct vxc_node *n)
 {
     char path[1200];
 
-    vxc_identity_path(&n->identity, "state", path);
-    vxc_store_wait_no_more(path);
+    if (atomic_load(&n->has_path)) { /* a start on another thread may not have set it yet */
+        vxc_identity_path(&n->identity, "state", path);
+        vxc_store_wait_no_more(path);
+    }
     atomic_fetch_add(&n->stops_asked, 1);
     vxc_loop_wake(n->loop);
 }

@@ -491,6 +491,7 @@ static int open_disk(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error
 {
     int rv = vxc_identity_lock(n->options.data, &n->identity, err);
 
+    atomic_store(&n->has_path, true);
     rv = rv != 0 ? rv : vxc_node_identify(n, err);
     if (rv != 0) {
         return rv;

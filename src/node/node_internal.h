@@ -61,7 +61,8 @@ struct vxc_node {
     struct vxc_logger logger;
     const struct vxc_clock *clock;
     struct vxc_identity identity;
-    uint64_t life; /* identifies this start, also among copies of the directory */
+    atomic_bool has_path; /* identity.path is set, and other threads may read it */
+    uint64_t life;        /* identifies this start, also among copies of the directory */
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox;
     struct vxc_probe probe;
