@@ -197,7 +197,7 @@ authenticates() {
 # through_relay MODE [COMMAND]: sets $relay to a relay to the node; see user_relay.py.
 through_relay() {
     [ -z "${relay_pid-}" ] || kill "$relay_pid" 2>/dev/null || true
-    exec 5< <(python3 -I -S "$BATS_TEST_DIRNAME/user_relay.py" "$VERTX_CLUSTER_ENDPOINTS" "$@" 3>&-)
+    exec 5< <(exec python3 -I -S "$BATS_TEST_DIRNAME/user_relay.py" "$VERTX_CLUSTER_ENDPOINTS" "$@" 3>&-)
     relay_pid=$!
     read -r relay <&5
 }
