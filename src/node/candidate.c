@@ -237,8 +237,11 @@ static int discover(struct candidate *c, struct vxc_error *err)
         rv = save(c, err);
     }
     rv = rv != 0 ? rv : run_rounds(c, err);
-    if (rv != 0 || c->failure.code != 0) {
-        return rv != 0 ? rv : vxc_error_set(err, c->failure.code, "%s", c->failure.text);
+    if (rv != 0) {
+        return rv;
+    }
+    if (c->failure.code != 0) {
+        return vxc_error_set(err, c->failure.code, "%s", c->failure.text);
     }
     if (f->record.node_id == 0) {
         return vxc_error_set(err, VXC_ECANCELED, "the node was stopped before it found a cluster");

@@ -7,11 +7,9 @@
 #include "storage/log/beginning.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 /* Bytes of --initial-cluster that fit into an error together with the rest of a command. */
 enum { QUOTED_LIST_MAX = 120 };
@@ -111,17 +109,10 @@ static uint64_t restored_index(const struct vxc_node *n)
 {
     uint8_t bytes[VXC_BEGINNING_SIZE_MAX];
     struct vxc_beginning beginning;
-    char path[1200];
-    ssize_t size = 0;
-    int fd;
+    size_t size = sizeof bytes;
 
-    vxc_identity_path(&n->identity, VXC_BEGINNING_FILE, path);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        size = read(fd, bytes, sizeof bytes);
-        (void)close(fd); /* only read from */
-    }
-    return size > 0 && vxc_beginning_decode(vxc_slice(bytes, (size_t)size), &beginning) == 0
+    return vxc_identity_read_file(&n->identity, VXC_BEGINNING_FILE, bytes, &size, NULL) == 0 &&
+                   size > 0 && vxc_beginning_decode(vxc_slice(bytes, size), &beginning) == 0
                ? beginning.index
                : 0;
 }

@@ -388,17 +388,12 @@ void vxc_identity_remove_endpoint(const struct vxc_identity *identity)
 void vxc_identity_read_line(const struct vxc_identity *identity, const char *name, char *line,
                             size_t size)
 {
-    char path[1200];
-    ssize_t got = 0;
-    int fd;
+    size_t got = size - 1;
 
-    vxc_identity_path(identity, name, path);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        got = read(fd, line, size - 1);
-        (void)close(fd); /* only read from */
+    if (vxc_identity_read_file(identity, name, (uint8_t *)line, &got, NULL) != 0) {
+        got = 0;
     }
-    line[got > 0 ? got : 0] = '\0';
+    line[got] = '\0';
     line[strcspn(line, "\n")] = '\0';
 }
 
