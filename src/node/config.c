@@ -90,6 +90,10 @@ const struct vxc_option vxc_option_table[] = {
      "expected cluster_id, as shown by vxc status; the node never creates a new cluster, and "
      "rejects the data and nodes of other clusters",
      IN(cluster)},
+    {"site", "NAME", KIND_TEXT, ANYWHERE, AT(site), 0, 0, "",
+     "datacenter of this node; if not set, the site that the cluster has recorded for it, or "
+     "\"default\"",
+     IN(cluster)},
     {"secret-file", "FILE", KIND_TEXT, ANYWHERE, AT(secret_file), 0, 0, "",
      "file with the cluster secret, which all members share; 16 to 4096 bytes, mode 0600",
      IN(cluster)},

@@ -49,6 +49,7 @@ struct vxc_config {
     const char *discover;
     uint64_t expect; /* 0 = not given */
     const char *cluster_id;
+    const char *site;
     const char *secret_file;
     uint64_t election_timeout_ms;
     uint64_t heartbeat_ms;

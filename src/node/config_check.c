@@ -3,6 +3,7 @@
 
 #include "base/endpoint.h"
 #include "base/limits.h"
+#include "base/site.h"
 #include "cluster/cluster.h"
 #include "fsm/user.h"
 #include "node/config_internal.h"
@@ -220,6 +221,12 @@ static int judge_option(const struct vxc_option *o, const struct vxc_config *con
     if (strcmp(o->name, "advertise") == 0 && is_given(config->advertise) &&
         vxc_cluster_parse_advertised(config->advertise, host, &port, err) != 0) {
         return vxc_error_prefix(err, "--advertise");
+    }
+    if (strcmp(o->name, "site") == 0 && is_given(config->site) &&
+        !vxc_site_name_is_valid(vxc_slice_of_string(config->site))) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--site: \"%.100s\" is not a valid site name: expected %s",
+                             config->site, VXC_SITE_NAME_RULES);
     }
     if (strcmp(o->name, "admin-name") == 0 && is_given(config->admin_name) &&
         !vxc_user_name_is_valid(vxc_slice_of_string(config->admin_name))) {

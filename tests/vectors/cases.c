@@ -303,6 +303,14 @@ static const struct vector all_vectors[] = {
     REQUEST("member_transfer", MEMBER_TRANSFER, member_transfer, .id = 3),
     REQUEST("checkpoint", CHECKPOINT, checkpoint),
 
+    /* ---- sites ---- */
+    REQUEST("hello_staleness", HELLO, hello, .version_min = 1, .version_max = 1, .client_name = S("app"), .namespace_name = S(""), .max_staleness_ms = 500),
+    REPLY("hello_reply_epoch", HELLO_REPLY, hello_reply, .version = 1, .node_id = 4, .cluster_id = S(ID_16), .connection_id = 7, .server_version = S("0.2.0"), .frame_size_max = 16777216, .epoch = 2, .site = S("west")),
+    RECORD("member_info_site", MEMBER_INFO, member_info, .id = 4, .address = S("10.1.0.4:7400"), .match_index = 880, .silent_ms = {true, 12}, .site = S("west"), .lag_ms = {true, 240}),
+    REQUEST("site_switchover", SITE_SWITCHOVER, site_switchover, .site = S("west")),
+    REQUEST("site_failover", SITE_FAILOVER, site_failover, .site = S("west"), .flags = 1),
+    RECORD("failover_info", FAILOVER_INFO, failover_info, .epoch = 2, .site = S("west"), .index = 880, .term = 3, .unix_ms = 1790000000000, .lag_ms = {true, 1500}, .silent_ms = {true, 1260}, .voters = 3, .removed = 3),
+
     /* ---- users ---- */
     REQUEST("user_list", USER_LIST, user_list, .cursor = NONE, .limit = 100),
     RECORD("user_info", USER_INFO, user_info, .changed_index = 17, .grants = LIST(1, "\16\0\0\0" GRANT_SHOP), .tokens = 1, .certificates = LIST(1, ITEM_BC)),
@@ -337,6 +345,12 @@ static const struct vector all_vectors[] = {
     EVENT("peer_image_read", PEER_IMAGE_READ, peer_image_read, .image = 1, .offset = 0, .size = 1048576),
     EVENT("peer_image_bytes", PEER_IMAGE_BYTES, peer_image_bytes, .image = 1, .offset = 0, .code = 0, .bytes = S("abc")),
     EVENT("peer_disk_full", PEER_DISK_FULL, peer_disk_full, .free_bytes = 4096),
+    EVENT("peer_lag", PEER_LAG, peer_lag, .term = 3, .nonce = 9, .asked_ms = 5000, .confirmed_ms = {true, 70000}, .round_trip_ms = 200),
+    EVENT("peer_lag_result", PEER_LAG_RESULT, peer_lag_result, .term = 3, .nonce = 9, .asked_ms = 5000, .received_ms = 70250, .held_ms = 1, .commit_index = 880),
+    EVENT("peer_survey", PEER_SURVEY, peer_survey, .attempt = 11, .promise_term = 17592454479873),
+    EVENT("peer_survey_result", PEER_SURVEY_RESULT, peer_survey_result, .attempt = 11, .term = 3, .coordinator = 4, .last_index = 880, .last_term = 3, .lag_ms = {true, 1500}, .silent_ms = {true, 1260}, .site_members = 3),
+    EVENT("peer_failover", PEER_FAILOVER, peer_failover, .term = 17592454479873, .unix_ms = 1790000000000, .lag_ms = {true, 1500}, .silent_ms = {true, 1260}, .voters = S("\4\0\0\0\5\0\0\0")),
+    EVENT("peer_fence", PEER_FENCE, peer_fence, .epoch = 2, .site = S("west"), .index = 880, .term = 3, .removed = S("\1\0\0\0\2\0\0\0")),
 };
 
 #define LEGACY_GET_UK "\5\0\0\0users\1\0\0\0k"

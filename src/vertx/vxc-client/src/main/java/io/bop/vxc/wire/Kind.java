@@ -101,11 +101,12 @@ public enum Kind {
     PAGE_REPLY(105, REPLY, null, "index:U64 next:OPT_BYTES rows:PAIRS"),
     ITEMS_REPLY(106, REPLY, null, "index:U64 items:ITEMS"),
     HELLO(110, WRITE, "hello_reply",
-            "version_min:U8 version_max:U8 features:U64 client_name:BYTES namespace_name:BYTES token:BYTES"),
+            "version_min:U8 version_max:U8 features:U64 client_name:BYTES namespace_name:BYTES token:BYTES "
+            + "max_staleness_ms:U32"),
     HELLO_REPLY(111, REPLY, null,
             "version:U8 features:U64 node_id:U64 cluster_id:BYTES connection_id:U64 "
             + "server_version:BYTES primary:BOOL primary_address:BYTES frame_size_max:U64 "
-            + "refusal:BYTES user:BYTES levels:U8"),
+            + "refusal:BYTES user:BYTES levels:U8 epoch:U64 site:BYTES"),
     USE_NAMESPACE(112, WRITE, "done_reply", "namespace_name:BYTES"),
     NAMESPACE_LIST(113, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     SESSION_OPEN(120, WRITE, "session_reply", "timeout_ms:U32 name:BYTES close_grace_ms:U32"),
@@ -222,12 +223,18 @@ public enum Kind {
     SNAPSHOT_READ(263, READ, "value_reply", "id:U64 offset:U64 size:U32"),
     SNAPSHOT_END(264, READ, "truth_reply", "id:U64"),
     MEMBER_LIST(270, READ, "page_reply", ""),
-    MEMBER_INFO(271, RECORD, null, "id:U64 role:U8 address:BYTES match_index:U64 silent_ms:OPT_U64"),
+    MEMBER_INFO(271, RECORD, null,
+            "id:U64 role:U8 address:BYTES match_index:U64 silent_ms:OPT_U64 site:BYTES lag_ms:OPT_U64"),
     MEMBER_ADD(272, WRITE, "number_reply", "id:U64 address:BYTES"),
     MEMBER_PROMOTE(273, WRITE, "done_reply", "id:U64"),
     MEMBER_REMOVE(274, WRITE, "done_reply", "id:U64"),
     MEMBER_TRANSFER(275, WRITE, "done_reply", "id:U64"),
     CHECKPOINT(276, WRITE, "done_reply", ""),
+    SITE_SWITCHOVER(277, WRITE, "number_reply", "site:BYTES"),
+    SITE_FAILOVER(278, WRITE, "value_reply", "site:BYTES flags:U32"),
+    FAILOVER_INFO(279, RECORD, null,
+            "epoch:U64 site:BYTES index:U64 term:U64 unix_ms:U64 lag_ms:OPT_U64 silent_ms:OPT_U64 voters:U32 "
+            + "removed:U32"),
     USER_LIST(280, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     USER_INFO(281, RECORD, null, "changed_index:U64 grants:ITEMS tokens:U32 certificates:ITEMS"),
     USER_GRANT(282, RECORD, null, "level:U8 namespace_name:BYTES prefix:BYTES"),
@@ -243,7 +250,7 @@ public enum Kind {
     PEER_CHALLENGE(301, REPLY, null,
             "version:U8 cluster_id:BYTES node_id:U64 incarnation:U64 life:U64 nonce:BYTES "
             + "proof:BYTES"),
-    PEER_PROOF(302, WRITE, "peer_welcome", "proof:BYTES founders:BYTES"),
+    PEER_PROOF(302, WRITE, "peer_welcome", "proof:BYTES founders:BYTES site:BYTES"),
     PEER_WELCOME(303, REPLY, null, ""),
     PEER_DISCOVER(304, WRITE, "peer_discover_reply",
             "nonce:BYTES incarnation:U64 node_id:U64 cluster_id:BYTES address:BYTES proof:BYTES"),
@@ -268,7 +275,15 @@ public enum Kind {
     PEER_IMAGE_WANT(321, EVENT, null, "index:U64"),
     PEER_IMAGE_READ(322, EVENT, null, "image:U64 offset:U64 size:U32"),
     PEER_IMAGE_BYTES(323, EVENT, null, "image:U64 offset:U64 code:I64 bytes:BYTES"),
-    PEER_DISK_FULL(330, EVENT, null, "free_bytes:U64");
+    PEER_DISK_FULL(330, EVENT, null, "free_bytes:U64"),
+    PEER_LAG(331, EVENT, null, "term:U64 nonce:U64 asked_ms:U64 confirmed_ms:OPT_U64 round_trip_ms:U32"),
+    PEER_LAG_RESULT(332, EVENT, null, "term:U64 nonce:U64 asked_ms:U64 received_ms:U64 held_ms:U32 commit_index:U64"),
+    PEER_SURVEY(333, EVENT, null, "attempt:U64 promise_term:U64 dry_run:BOOL"),
+    PEER_SURVEY_RESULT(334, EVENT, null,
+            "attempt:U64 term:U64 coordinator:U64 last_index:U64 last_term:U64 lag_ms:OPT_U64 silent_ms:OPT_U64 "
+            + "site_members:U32 flags:U32"),
+    PEER_FAILOVER(335, EVENT, null, "term:U64 unix_ms:U64 lag_ms:OPT_U64 silent_ms:OPT_U64 voters:BYTES"),
+    PEER_FENCE(336, EVENT, null, "epoch:U64 site:BYTES index:U64 term:U64 removed:BYTES");
 
     /** The first extensible kind. Lower numbers belong to the original protocol, whose fields never change. */
     public static final int EXTENSION_FIRST = 100;
