@@ -136,13 +136,16 @@ const struct kind kinds[] = {
     {VXC_KIND_LIMIT_SET, LEVEL_OPERATOR, SCOPE_NONE, false},
     {VXC_KIND_MEMBER_TRANSFER, LEVEL_OPERATOR, SCOPE_NONE, false},
 
-    /* Simulated nodes have no snapshot files, and members.c changes the members. */
+    /* Simulated nodes have no snapshot files, members.c changes the members, and this workload has
+     * no second site. */
     {VXC_KIND_SNAPSHOT_BEGIN, LEVEL_OPERATOR, SCOPE_NONE, true},
     {VXC_KIND_SNAPSHOT_GET, LEVEL_OPERATOR, SCOPE_NONE, true},
     {VXC_KIND_SNAPSHOT_READ, LEVEL_OPERATOR, SCOPE_NONE, true},
     {VXC_KIND_MEMBER_ADD, LEVEL_OPERATOR, SCOPE_NONE, true},
     {VXC_KIND_MEMBER_PROMOTE, LEVEL_OPERATOR, SCOPE_NONE, true},
     {VXC_KIND_MEMBER_REMOVE, LEVEL_OPERATOR, SCOPE_NONE, true},
+    {VXC_KIND_SITE_SWITCHOVER, LEVEL_OPERATOR, SCOPE_NONE, true},
+    {VXC_KIND_SITE_FAILOVER, LEVEL_OPERATOR, SCOPE_NONE, true},
 };
 const unsigned kind_count = sizeof kinds / sizeof kinds[0];
 
