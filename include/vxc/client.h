@@ -194,6 +194,13 @@ enum vxc_operation {
     VXC_CALL_MEMBER_REMOVE = 274,  /* id; removal is permanent */
     VXC_CALL_MEMBER_TRANSFER = 275, /* id of the new primary, 0 = choose automatically */
     VXC_CALL_CHECKPOINT = 276,      /* → index at which every node writes its state */
+    /* name: site. Takes the next step of a switchover; repeat it until number is 0.
+     * → number: remaining steps, found: this request made a change */
+    VXC_CALL_SITE_SWITCHOVER = 277,
+    /* name: site, id: vxc_failover_flags → value: vxc_failover_record. It goes to the connected
+     * node, which must be in that site, and is never retried or redirected. Use a client without a
+     * session, vxc_client_stay(), and a timeout above four election timeouts. */
+    VXC_CALL_SITE_FAILOVER = 278,
     /* Users. Each list starts with its length as a little-endian u32 (docs/protocol.md). */
     VXC_CALL_USER_LIST = 280,   /* cursor limit_rows → rows of (name, user_info) */
     VXC_CALL_USER_SET = 283,    /* name, id: flags, key: grants, value: tokens, expected:
@@ -214,6 +221,12 @@ enum vxc_request_flags {
      * Small values and values in a transaction are copied anyway. vxc_client_call() always
      * borrows. */
     VXC_REQUEST_BORROW = 4
+};
+
+enum vxc_failover_flags {
+    VXC_SITE_DRY_RUN = 1,         /* only check the failover and report what it would do */
+    VXC_SITE_IGNORE_ACTIVE = 2,   /* proceed even if the active site is reachable */
+    VXC_SITE_WITHOUT_MAJORITY = 4 /* proceed without a majority of the site's members */
 };
 
 enum vxc_rows_what {
@@ -376,6 +389,23 @@ struct vxc_member_record {
     int64_t silent_ms;        /* time since last contact; -1 = never, or the responding node */
 };
 
+/* Further fields of the same row as vxc_member_record. */
+struct vxc_member_site_record {
+    struct vxc_bytes site; /* empty if the responding node runs a release without sites */
+    int64_t lag_ms;        /* upper bound of the replication lag; -1 = unknown */
+};
+
+struct vxc_failover_record {
+    uint64_t epoch;        /* the new one */
+    struct vxc_bytes site; /* the new active site */
+    uint64_t index, term;  /* last log entry kept from the previous epoch */
+    uint64_t unix_ms;      /* time of the failover */
+    int64_t lag_ms;        /* upper bound of the site's replication lag then; -1 = unknown */
+    int64_t silent_ms;     /* time since the last contact with the previous site; -1 = unknown */
+    uint32_t voters;       /* members that became voters */
+    uint32_t removed;      /* members that were removed */
+};
+
 struct vxc_registration_record {
     uint64_t seq;
     struct vxc_bytes data;
@@ -387,6 +417,8 @@ int vxc_lock_record_read(struct vxc_bytes bytes, struct vxc_lock_record *record)
 int vxc_waiter_record_read(struct vxc_bytes bytes, struct vxc_waiter_record *record);
 int vxc_snapshot_record_read(struct vxc_bytes bytes, struct vxc_snapshot_record *record);
 int vxc_member_record_read(struct vxc_bytes bytes, struct vxc_member_record *record);
+int vxc_member_site_record_read(struct vxc_bytes bytes, struct vxc_member_site_record *record);
+int vxc_failover_record_read(struct vxc_bytes bytes, struct vxc_failover_record *record);
 int vxc_registration_record_read(struct vxc_bytes bytes, struct vxc_registration_record *record);
 
 /* ---- notices: events and connection state changes ---- */
@@ -476,6 +508,11 @@ int vxc_client_use_token(struct vxc_client *client, const char *file);
  * learns no members. Use it to query specific nodes, or with port forwarding. Call it before the
  * first request. */
 void vxc_client_stay(struct vxc_client *client);
+
+/* Limits how far a VXC_REQUEST_STALE read may lag behind the primary; 0, the default, means no
+ * limit. While the connected node's replication lag is unknown or above the limit, the primary
+ * serves such reads as linearizable ones. Call it before the first request. */
+void vxc_client_max_staleness(struct vxc_client *client, uint32_t staleness_ms);
 
 /* Makes requests fail as soon as all servers have rejected the client because of its configuration:
  * a certificate from another CA, plaintext on a TLS port, or an unsupported version. By default
@@ -643,6 +680,10 @@ struct vxc_server {
  * the client's timeout. Errors: VXC_ECLOSED (no server is reachable), VXC_ETIMEOUT (a server
  * accepted the connection but did not respond), VXC_EDENIED (authentication failed). */
 int vxc_client_connect(struct vxc_client *client, struct vxc_server *server);
+
+/* Returns the highest epoch that the client has seen in its cluster: 1, plus one per site failover.
+ * Returns 0 before the first connection. Log indexes are comparable only within an epoch. */
+uint64_t vxc_client_epoch(struct vxc_client *client);
 
 /* Returns true if any server has ever accepted a connection from this client. */
 bool vxc_client_reached(struct vxc_client *client);

@@ -219,6 +219,13 @@ void vxc_client_stay(struct vxc_client *client)
     unlock(client);
 }
 
+void vxc_client_max_staleness(struct vxc_client *client, uint32_t staleness_ms)
+{
+    lock(client);
+    vxc_core_set_max_staleness(client->core, staleness_ms);
+    unlock(client);
+}
+
 void vxc_client_cluster_id(struct vxc_client *client, struct vxc_cluster_pin *pin)
 {
     lock(client);
@@ -742,6 +749,16 @@ int vxc_client_connect(struct vxc_client *client, struct vxc_server *server)
     }
     unlock(client);
     return rv;
+}
+
+uint64_t vxc_client_epoch(struct vxc_client *client)
+{
+    uint64_t epoch;
+
+    lock(client);
+    epoch = client->router.epoch;
+    unlock(client);
+    return epoch;
 }
 
 bool vxc_client_reached(struct vxc_client *client)

@@ -290,7 +290,8 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
         return rv;
     }
     p->read = read;
-    p->any_node = stale || request->operation == VXC_CALL_STATUS;
+    p->any_node = stale || request->operation == VXC_CALL_STATUS ||
+                  request->operation == VXC_CALL_SITE_FAILOVER;
     p->flags = stale ? VXC_FRAME_REQUEST | VXC_FRAME_STALE : VXC_FRAME_REQUEST;
     p->sequence = sequenced ? core->session.next_sequence++ : 0;
     p->deadline_ms = deadline_ms;
@@ -335,7 +336,8 @@ void vxc_core_send_hello(struct vxc_core *core)
 
     hello.hello = (struct vxc_msg_hello){.version_min = VXC_PROTOCOL_VERSION,
                                          .version_max = VXC_PROTOCOL_VERSION,
-                                         .client_name = vxc_buffer_slice(&core->client_name)};
+                                         .client_name = vxc_buffer_slice(&core->client_name),
+                                         .max_staleness_ms = core->max_staleness_ms};
     if (!core->probing) {
         hello.hello.namespace_name = vxc_buffer_slice(&core->namespace_name);
         hello.hello.token = vxc_buffer_slice(&core->token);
@@ -400,6 +402,11 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
 void vxc_core_set_others(struct vxc_core *core, bool others)
 {
     core->others = others;
+}
+
+void vxc_core_set_max_staleness(struct vxc_core *core, uint32_t staleness_ms)
+{
+    core->max_staleness_ms = staleness_ms;
 }
 
 void vxc_core_set_hello_ms(struct vxc_core *core, uint64_t hello_ms)

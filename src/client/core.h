@@ -77,6 +77,9 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason);
 /* Says whether there are other servers to go to. If so, silence ends a connection much sooner. */
 void vxc_core_set_others(struct vxc_core *core, bool others);
 
+/* The staleness limit that the next hello sets; 0 = none. */
+void vxc_core_set_max_staleness(struct vxc_core *core, uint32_t staleness_ms);
+
 /* After how many ms without an answer to the hello the next connection is of no use; the rule for
  * all silence is the limit. */
 void vxc_core_set_hello_ms(struct vxc_core *core, uint64_t hello_ms);

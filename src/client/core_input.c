@@ -51,6 +51,7 @@ static int on_hello_reply(struct vxc_core *core, const struct vxc_message *m, ui
         if (rv != 0) {
             return rv;
         }
+        vxc_router_note_epoch(core->options.router, h->epoch);
         core->provisional = !h->primary && !vxc_cluster_id_is_set(server.cluster_id);
     }
     if (core->probing) {
@@ -191,7 +192,7 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         vxc_core_start_leaving(core, now_ms);
     } else if (reply.code == VXC_EDENIED) {
         vxc_core_fail_denied(core, p, reply.message);
-    } else if (reply.code == VXC_ENOTPRIMARY) {
+    } else if (reply.code == VXC_ENOTPRIMARY && p->kind != VXC_KIND_SITE_FAILOVER) {
         ask_elsewhere(core, p, named_primary(m), now_ms);
     } else if (reply.code == VXC_ESESSION && p->sequence != 0 && core->session.id != 0) {
         vxc_core_fail(core, p, reply.code, reply.message);

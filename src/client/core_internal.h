@@ -115,6 +115,7 @@ struct vxc_core {
     struct vxc_buffer namespace_name;
     struct vxc_buffer client_name;
     struct vxc_buffer token;
+    uint32_t max_staleness_ms;
     uint64_t refused_ms;  /* since when followers have refused the credential; 0 = they have not */
     bool authenticated;   /* the hello reply named the user */
     bool denied;          /* see vxc_core_take_denied() */

@@ -218,6 +218,14 @@ static int read_record(uint16_t kind, struct vxc_bytes bytes, struct vxc_message
     return vxc_message_decode(kind, vxc_slice_of(bytes), m) == 0 ? 0 : VXC_EPROTO;
 }
 
+static int64_t duration_of(struct vxc_opt_u64 ms)
+{
+    if (!ms.present) {
+        return -1;
+    }
+    return ms.number < INT64_MAX ? (int64_t)ms.number : INT64_MAX;
+}
+
 int vxc_session_record_read(struct vxc_bytes bytes, struct vxc_session_record *record)
 {
     struct vxc_message m;
@@ -269,12 +277,41 @@ int vxc_member_record_read(struct vxc_bytes bytes, struct vxc_member_record *rec
         return VXC_EPROTO;
     }
     const struct vxc_msg_member_info *member = &m.member_info;
-    *record = (struct vxc_member_record){
-        .id = member->id,
-        .rank = member->role,
-        .address = vxc_bytes_of(member->address),
-        .match_index = member->match_index,
-        .silent_ms = member->silent_ms.present ? (int64_t)member->silent_ms.number : -1};
+    *record = (struct vxc_member_record){.id = member->id,
+                                         .rank = member->role,
+                                         .address = vxc_bytes_of(member->address),
+                                         .match_index = member->match_index,
+                                         .silent_ms = duration_of(member->silent_ms)};
+    return 0;
+}
+
+int vxc_member_site_record_read(struct vxc_bytes bytes, struct vxc_member_site_record *record)
+{
+    struct vxc_message m;
+    if (read_record(VXC_KIND_MEMBER_INFO, bytes, &m) != 0) {
+        return VXC_EPROTO;
+    }
+    *record = (struct vxc_member_site_record){.site = vxc_bytes_of(m.member_info.site),
+                                              .lag_ms = duration_of(m.member_info.lag_ms)};
+    return 0;
+}
+
+int vxc_failover_record_read(struct vxc_bytes bytes, struct vxc_failover_record *record)
+{
+    struct vxc_message m;
+    if (read_record(VXC_KIND_FAILOVER_INFO, bytes, &m) != 0) {
+        return VXC_EPROTO;
+    }
+    const struct vxc_msg_failover_info *f = &m.failover_info;
+    *record = (struct vxc_failover_record){.epoch = f->epoch,
+                                           .site = vxc_bytes_of(f->site),
+                                           .index = f->index,
+                                           .term = f->term,
+                                           .unix_ms = f->unix_ms,
+                                           .lag_ms = duration_of(f->lag_ms),
+                                           .silent_ms = duration_of(f->silent_ms),
+                                           .voters = f->voters,
+                                           .removed = f->removed};
     return 0;
 }
 

@@ -1,6 +1,7 @@
 #include "client/payload.h"
 
 #include "base/limits.h"
+#include "base/site.h"
 
 #include <assert.h>
 
@@ -49,22 +50,30 @@ SAME(MEMBER_PROMOTE)
 SAME(MEMBER_REMOVE)
 SAME(MEMBER_TRANSFER)
 SAME(CHECKPOINT)
+SAME(SITE_SWITCHOVER)
+SAME(SITE_FAILOVER)
 SAME(USER_LIST)
 SAME(USER_SET)
 SAME(USER_REMOVE)
 SAME(LIMIT_SET)
 SAME(LIMIT_LIST)
 #undef SAME
+static_assert((int)VXC_SITE_DRY_RUN == (int)VXC_FAILOVER_DRY_RUN &&
+                  (int)VXC_SITE_IGNORE_ACTIVE == (int)VXC_FAILOVER_IGNORE_ACTIVE &&
+                  (int)VXC_SITE_WITHOUT_MAJORITY == (int)VXC_FAILOVER_WITHOUT_MAJORITY,
+              "flags of the wire");
 
 bool vxc_operation_is_read(int operation)
 {
-    /* One checkpoint more does not change what the state says. */
-    return vxc_message_is_read((uint16_t)operation) || operation == VXC_CALL_CHECKPOINT;
+    /* Safe to retry: an extra checkpoint changes no data, and a switchover only converges. */
+    return vxc_message_is_read((uint16_t)operation) || operation == VXC_CALL_CHECKPOINT ||
+           operation == VXC_CALL_SITE_SWITCHOVER;
 }
 
 bool vxc_operation_is_of_members(int operation)
 {
-    return operation >= VXC_CALL_MEMBER_ADD && operation <= VXC_CALL_MEMBER_TRANSFER;
+    return (operation >= VXC_CALL_MEMBER_ADD && operation <= VXC_CALL_MEMBER_TRANSFER) ||
+           operation == VXC_CALL_SITE_SWITCHOVER || operation == VXC_CALL_SITE_FAILOVER;
 }
 
 static struct vxc_opt_bytes optional(struct vxc_bytes bytes)
@@ -430,6 +439,22 @@ static bool fill_other(const struct vxc_request *r, struct vxc_message *m)
     }
 }
 
+static bool fill_site(const struct vxc_request *r, struct vxc_message *m)
+{
+    const struct vxc_slice site = vxc_slice_of(r->name);
+
+    switch (r->operation) {
+    case VXC_CALL_SITE_SWITCHOVER:
+        m->site_switchover = (struct vxc_msg_site_switchover){.site = site};
+        return true;
+    case VXC_CALL_SITE_FAILOVER:
+        m->site_failover = (struct vxc_msg_site_failover){.site = site, .flags = (uint32_t)r->id};
+        return r->id <= UINT32_MAX;
+    default:
+        return false;
+    }
+}
+
 static int check_sizes(const struct vxc_request *r, struct vxc_error *err)
 {
     if (r->name.size > VXC_NAME_SIZE_MAX) {
@@ -461,7 +486,7 @@ static int fill(const struct vxc_request *r, struct vxc_message *m, struct vxc_e
     memset(m, 0, sizeof *m);
     m->kind = (uint16_t)r->operation;
     if (fill_map(r, m) || fill_set(r, m) || fill_multimap(r, m) || fill_counter(r, m) ||
-        fill_lock(r, m) || fill_member(r, m) || fill_other(r, m)) {
+        fill_lock(r, m) || fill_member(r, m) || fill_site(r, m) || fill_other(r, m)) {
         return 0;
     }
     return vxc_error_set(err, VXC_EINVAL, "unknown operation %d", r->operation);

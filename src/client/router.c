@@ -212,8 +212,15 @@ int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, stru
     }
     memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
     router->count = router->given_count;
+    router->epoch = 0;
     vxc_redirect_clear(&router->redirect);
     return 0;
+}
+
+void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch)
+{
+    epoch = epoch == 0 ? 1 : epoch; /* a release without sites */
+    router->epoch = epoch > router->epoch ? epoch : router->epoch;
 }
 
 void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id)

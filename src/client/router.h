@@ -48,6 +48,7 @@ struct vxc_router {
     uint64_t search_began_ms; /* 0: a primary was found last */
     uint32_t random;
     uint8_t cluster_id[VXC_ROUTER_CLUSTER_ID_SIZE]; /* zeros: not known yet */
+    uint64_t epoch; /* the highest seen in that cluster; 0: none yet */
     bool pinned; /* the given endpoints were learned by another client, and cannot change the id */
     struct vxc_redirect redirect;
 };
@@ -79,6 +80,7 @@ bool vxc_router_is_learned(const struct vxc_router *router);
 /* Checks the cluster id in a hello reply from the current place. VXC_EFOREIGN: the node must not be
  * used. */
 int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, struct vxc_error *err);
+void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch);
 /* Treats the given endpoints as learned from this cluster. An id of zeros changes nothing. */
 void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id);
 /* A node that has no state yet reports an id of zeros. */

@@ -86,6 +86,8 @@ static const int operations[] = {
     VXC_CALL_MEMBER_REMOVE,
     VXC_CALL_MEMBER_TRANSFER,
     VXC_CALL_CHECKPOINT,
+    VXC_CALL_SITE_SWITCHOVER,
+    VXC_CALL_SITE_FAILOVER,
 };
 
 #define OPERATIONS_COUNT (sizeof operations / sizeof operations[0])
@@ -101,7 +103,7 @@ static struct vxc_request full_request(int operation)
     r.cursor = vxc_text("the cursor");
     r.number = -5;
     r.expected_number = 77;
-    r.id = 0x1122334455667788u;
+    r.id = operation == VXC_CALL_SITE_FAILOVER ? VXC_SITE_DRY_RUN : 0x1122334455667788u;
     r.ttl_ms = 123456;
     r.what = 2;
     r.limit_rows = 11;
@@ -368,12 +370,43 @@ static void a_member_is_read_from_its_record(void **state)
     vxc_buffer_free(&bytes);
 }
 
+static void site_records_distinguish_an_unknown_lag_from_none(void **state)
+{
+    struct vxc_message m = {.kind = VXC_KIND_MEMBER_INFO};
+    struct vxc_member_site_record member;
+    struct vxc_failover_record failover;
+    struct vxc_buffer bytes = {0};
+
+    (void)state;
+    m.member_info.site = vxc_slice_of_string("b");
+    m.member_info.lag_ms.present = true;
+    assert_int_equal(vxc_message_encode(&m, &bytes), 0);
+    assert_int_equal(vxc_member_site_record_read(vxc_bytes(bytes.data, bytes.size), &member), 0);
+    assert_int_equal(member.site.size, 1);
+    assert_int_equal(member.lag_ms, 0);
+
+    m = (struct vxc_message){.kind = VXC_KIND_FAILOVER_INFO};
+    m.failover_info = (struct vxc_msg_failover_info){
+        .epoch = 2, .index = 48213, .silent_ms = {true, 900}, .voters = 3, .removed = 5};
+    vxc_buffer_clear(&bytes);
+    assert_int_equal(vxc_message_encode(&m, &bytes), 0);
+    assert_int_equal(vxc_failover_record_read(vxc_bytes(bytes.data, bytes.size), &failover), 0);
+    assert_int_equal(failover.epoch, 2);
+    assert_int_equal(failover.index, 48213);
+    assert_int_equal(failover.lag_ms, -1);
+    assert_int_equal(failover.silent_ms, 900);
+    assert_int_equal(failover.removed, 5);
+    assert_int_equal(vxc_failover_record_read(vxc_bytes(bytes.data, 3), &failover), VXC_EPROTO);
+    vxc_buffer_free(&bytes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_operation_is_a_message_that_can_be_read),
         cmocka_unit_test(every_field_of_every_operation_is_filled),
         cmocka_unit_test(a_member_is_read_from_its_record),
+        cmocka_unit_test(site_records_distinguish_an_unknown_lag_from_none),
         cmocka_unit_test(reads_are_known_from_writes),
         cmocka_unit_test(sizes_beyond_the_bounds_are_refused_before_they_travel),
         cmocka_unit_test(what_is_no_request_is_refused),
