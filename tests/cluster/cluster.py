@@ -34,23 +34,32 @@ def told(done):
 
 
 class Node:
-    """A vxcd; its id is its place in the network."""
+    """A vxcd. `number` is its place in the network, and also its member id unless it was replaced."""
 
     def __init__(self, cluster, number, disk):
         self.cluster, self.number, self.disk = cluster, number, disk
+        self.id = number
         self.process, self.stopped, self.expected_down = None, False, True
         self.environment, self.programs, self.options = {}, cluster.programs, cluster.options
         self.takes_clear = True
         self.log_path = os.path.join(cluster.work, "node%d.log" % number)
         self.log_start = 0  # offset at which the log of the current process begins
 
+    @property
+    def data(self):
+        return os.path.join(self.disk.path, "data")
+
+    @property
+    def endpoint(self):
+        return self.cluster.network.endpoint(self.number)
+
     def start(self):
         """Does not wait until it is ready: without the others it may not become so."""
         self.note("start")
         self.log_start = len(self.log_text())
         address = self.cluster.network.address(self.number)
-        words = [os.path.join(self.programs, "vxcd"), "--data", os.path.join(self.disk.path, "data"), "--node-id",
-                 str(self.number), "--host", address, "--port", str(PORT), *self.options]
+        words = [os.path.join(self.programs, "vxcd"), "--data", self.data, "--node-id", str(self.id),
+                 "--host", address, "--port", str(PORT), *self.options]
         words += ["--i-accept-plaintext-on", address] if self.takes_clear else []
         with open(self.log_path, "ab") as log:
             # pylint: disable=consider-using-with # it lives on
@@ -150,12 +159,15 @@ class Cluster:
 
     # ---- clients ----
 
-    def client(self, *words, timeout=HANG_TIMEOUT, endpoints=None, seconds=3 * HANG_SECONDS, programs=None):
-        """Runs vxc, that of `programs`, where the clients are."""
+    def client_command(self, *words, timeout=HANG_TIMEOUT, endpoints=None, programs=None, place=None):
+        """The command line of the vxc in `programs`, which runs at `place` or else where the clients are."""
+        return [*self.network.inside(place or self.network.clients), os.path.join(programs or self.programs, "vxc"),
+                "-e", endpoints or self.network.endpoints, "--timeout", timeout, *words]
+
+    def client(self, *words, seconds=3 * HANG_SECONDS, **options):
+        """Runs vxc; the options are those of client_command."""
         return subprocess.run(
-            self.network.inside(self.network.clients) +
-            [os.path.join(programs or self.programs, "vxc"), "-e", endpoints or self.network.endpoints,
-             "--timeout", timeout, *words],
+            self.client_command(*words, **options),
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, stdin=subprocess.DEVNULL, text=True, timeout=seconds,
             env=dict(os.environ, **self.environment), check=False)
 
@@ -191,8 +203,8 @@ class Cluster:
             return self.nodes[1]
 
         def find():
-            found = [m["id"] for m in self.members(timeout="1s") if m.get("role") == "primary"]
-            return self.nodes[int(found[0])] if len(found) == 1 else None
+            ids = [int(m["id"]) for m in self.members(timeout="1s") if m.get("role") == "primary"]
+            return next((node for node in self.nodes.values() if [node.id] == ids), None)
         node = eventually(find, "there is one primary")[0]
         node.note("is the primary")
         return node
@@ -231,6 +243,6 @@ class Cluster:
             return "one node" if self.status() else None
         members = self.members(checkpoint=True, timeout="5s")
         seen = {(m.get("digest_index"), m.get("state_digest")) for m in members}
-        if len(members) == self.count and len(seen) == 1 and None not in next(iter(seen)):
+        if len(members) == len(self.nodes) and len(seen) == 1 and None not in next(iter(seen)):
             return "at index %s" % next(iter(seen))[0]
         return None

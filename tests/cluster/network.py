@@ -1,5 +1,6 @@
 """A network of its own for a test: a namespace for each node and one for the clients, and between them
 the switch (switch.c), which can lose, delay and reorder what it carries. Needs root."""
+import contextlib
 import ctypes
 import datetime
 import os
@@ -8,7 +9,7 @@ import subprocess
 
 PORT = 7400  # of every node: each has an address of its own
 HANG_SECONDS = 60  # limit of every wait that is expected to succeed
-CLONE_NEWNS = 0x20000
+CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 
 
 def command(*words):
@@ -28,6 +29,11 @@ def isolate_mounts():
     command("mount", "--make-rprivate", "/")
     os.makedirs("/run/netns", exist_ok=True)
     command("mount", "-t", "tmpfs", "netns", "/run/netns")
+
+
+def _enter(namespace):
+    if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), CLONE_NEWNET) != 0:
+        raise OSError(ctypes.get_errno(), "cannot enter the network namespace " + namespace.name)
 
 
 class Network:
@@ -77,6 +83,17 @@ class Network:
     def inside(self, place):
         """The words before a command that is to run there."""
         return ["nsenter", "--net=/run/netns/" + self.namespaces[place - 1], "--"]
+
+    @contextlib.contextmanager
+    def entered(self, place):
+        """Sockets that the calling thread creates in this block belong to that place, and stay there."""
+        path = "/run/netns/" + self.namespaces[place - 1]
+        with open("/proc/thread-self/ns/net", "rb") as own, open(path, "rb") as target:
+            _enter(target)
+            try:
+                yield
+            finally:
+                _enter(own)
 
     def note(self, text):
         """What was done when, beside the logs of the nodes."""
