@@ -41,7 +41,7 @@ final class Handshake {
     Message request() {
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION,
                 FEATURE_RESUME_LIMIT | (deltaEvents ? FEATURE_DELTA_EVENTS : 0), clientName,
-                probing ? NONE : namespace, probing ? NONE : token);
+                probing ? NONE : namespace, probing ? NONE : token, 0L);
     }
 
     /**

@@ -325,7 +325,7 @@ class CoreTest {
         Asked hello = peer.take(Kind.HELLO);
         assertEquals(3, hello.message.number("features"));
         peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
-                Peer.NONE, Peer.NONE, 1L);
+                Peer.NONE, Peer.NONE, 1L, 1L, Peer.NONE);
         peer.answerSession();
         assertTrue(peer.core.server().supportsDeltaEvents());
         peer.told.clear();
@@ -604,7 +604,8 @@ class CoreTest {
         assertTrue(hello.hasRemaining());
         peer.answerHello(true, "");
         // The question follows the hello; its request id is the next one.
-        byte[] info = new Message(Kind.MEMBER_INFO, 2L, 1L, bytes("10.0.0.2:7400"), 5L, null).encode();
+        byte[] info = new Message(Kind.MEMBER_INFO, 2L, 1L, bytes("10.0.0.2:7400"), 5L, null, Peer.NONE, null)
+                .encode();
         peer.receive(Frame.encode(Frame.RESPONSE, Kind.PAGE_REPLY.number, 2, new Message(Kind.PAGE_REPLY, 1L, null,
                 Collections.singletonList(Peer.row(new byte[8], info))).encode()));
         assertEquals(Collections.singletonList("10.0.0.2:7400"), peer.members);

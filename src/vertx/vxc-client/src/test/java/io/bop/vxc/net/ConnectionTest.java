@@ -66,14 +66,14 @@ class ConnectionTest implements CoreListener {
                 send.accept(reply(frame, Kind.HELLO_REPLY, 1L, 0L, (long) port, new byte[16], 1L, bytes("0.1.0"), leads,
                         bytes(primary == null || leads ? "" : "10.0.0.1:" + primary.port), 1L << 24,
                         bytes(refuses && !released ? "unknown token" : ""), bytes(released ? "" : "shop"),
-                        refuses || released ? 0L : 1L));
+                        refuses || released ? 0L : 1L, 0L, bytes("")));
             } else if (refuses && m.kind != Kind.PING) {
                 send.accept(reply(frame, Kind.ERROR_REPLY, (long) VxcError.EDENIED.code, 0L,
                         bytes("shop: unknown token")));
             } else if (m.kind == Kind.MEMBER_LIST) {
                 List<Pair> rows = new ArrayList<>();
                 nodes.values().forEach(node -> rows.add(new Pair(new byte[8], new Message(Kind.MEMBER_INFO,
-                        (long) node.port, 1L, bytes("10.0.0.1:" + node.port), 0L, null).encode())));
+                        (long) node.port, 1L, bytes("10.0.0.1:" + node.port), 0L, null, bytes(""), null).encode())));
                 send.accept(reply(frame, Kind.PAGE_REPLY, 1L, null, rows));
             } else if (m.kind == Kind.PING) {
                 send.accept(Frame.encode(Frame.RESPONSE | Frame.PONG, Kind.PONG.number, frame.requestId, new byte[0]));

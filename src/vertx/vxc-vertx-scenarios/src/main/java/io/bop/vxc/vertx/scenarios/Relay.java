@@ -73,7 +73,8 @@ final class Relay implements AutoCloseable {
         } else if (kind == Kind.HELLO && !features) {
             Message hello = frame.message();
             write(to, frame.flags, frame, new Message(kind, hello.number("version_min"), hello.number("version_max"),
-                    0L, hello.bytes("client_name"), hello.bytes("namespace_name"), hello.bytes("token")));
+                    0L, hello.bytes("client_name"), hello.bytes("namespace_name"), hello.bytes("token"),
+                    hello.number("max_staleness_ms")));
         } else {
             write(to, bytes);
         }
