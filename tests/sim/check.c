@@ -9,17 +9,21 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { TERMS_MAX = 65536, LIVE_S = 10 };
+enum { ELECTIONS_MAX = 65536, LIVE_S = 10 };
 
 struct follower { /* of a session's events */
     uint64_t session;
     size_t at;      /* events that came */
     bool resyncing; /* the next one may be any later one */
+    bool *covered;  /* by event: the client has received a list that contains it */
+    size_t covered_count;
 };
 
 struct check {
-    uint64_t primaries[TERMS_MAX]; /* by term */
-    uint64_t floor_index;
+    struct {
+        uint64_t term, primary;
+    } elections[ELECTIONS_MAX]; /* a ring */
+    size_t election_count;
     struct follower followers[SIM_CLIENTS_MAX];
     uint64_t healed_ns;
     uint64_t live_index; /* of a write that succeeded after healing */
@@ -38,22 +42,37 @@ struct check *check_create(struct world *world)
 
 void check_elected(struct world *world, uint64_t term, uint64_t id)
 {
-    uint64_t *primary = &world->check->primaries[term % TERMS_MAX];
+    struct check *check = world->check;
+    const size_t at = check->election_count++ % ELECTIONS_MAX;
 
-    if (*primary != 0 && *primary != id) {
-        sim_violation(world,
-                      "election safety: node %" PRIu64 " and node %" PRIu64
-                      " are primaries of term %" PRIu64,
-                      *primary, id, term);
+    check->elections[at].term = term;
+    check->elections[at].primary = id;
+    for (size_t i = 0; i < check->election_count && i < ELECTIONS_MAX; i++) {
+        if (check->elections[i].term == term && check->elections[i].primary != id) {
+            sim_violation(world,
+                          "election safety: node %" PRIu64 " and node %" PRIu64
+                          " are primaries of term %" PRIu64,
+                          check->elections[i].primary, id, term);
+        }
     }
-    *primary = id;
 }
 
 /* ---- replies ---- */
 
-uint64_t check_floor(const struct world *world)
+/* That of the node that the client has heard from last. */
+static struct history *history_of(const struct client *client)
 {
-    return world->check->floor_index;
+    return witness_history(client->world->witness, client->progress.begun, client->progress.term);
+}
+
+static unsigned epoch_of(const struct client *client)
+{
+    return epochs_find(client->world, client->progress.term);
+}
+
+static uint64_t floor_of(const struct op *op)
+{
+    return op->floors.index[epoch_of(op->client)];
 }
 
 static bool is_unknown(int code)
@@ -103,7 +122,8 @@ static bool same_found(const struct op *op, const struct outcome *outcome,
 /* A write's answer is what its place in the history gave. */
 static void check_write(struct world *world, const struct op *op, const struct vxc_reply *reply)
 {
-    const struct outcome *outcome = witness_outcome(world->witness, op->session, reply->sequence);
+    const struct outcome *outcome =
+        history_outcome(history_of(op->client), op->session, reply->sequence);
     const bool acquire = op->kind == VXC_CALL_LOCK_ACQUIRE;
 
     if (outcome == NULL) {
@@ -127,11 +147,11 @@ static void check_write(struct world *world, const struct op *op, const struct v
                       reply->index, reply->found, reply->number, reply->token, outcome->code,
                       outcome->index, outcome->found, outcome->number, outcome->token);
     }
-    if (reply->code == 0 && !acquire && op->floor_index >= outcome->index) {
+    if (reply->code == 0 && !acquire && floor_of(op) >= outcome->index) {
         sim_violation(world,
                       "real time: client %u's write took effect at %" PRIu64 ", though %" PRIu64
                       " was acknowledged before it was asked for",
-                      op->client->number, outcome->index, op->floor_index);
+                      op->client->number, outcome->index, floor_of(op));
     }
 }
 
@@ -153,14 +173,14 @@ static bool is_version(const struct version *version, const struct op *op,
 
 /* A read is what stood there at the index that it names, or within the entry behind it, for it may
  * be answered between two commands of that entry. */
-static bool was_there(struct world *world, const struct op *op, const struct vxc_reply *reply)
+static bool was_there(const struct op *op, const struct vxc_reply *reply)
 {
     const char what = op->kind == VXC_CALL_MAP_GET       ? 'm'
                       : op->kind == VXC_CALL_COUNTER_GET ? 'c'
                                                          : 's';
     size_t count;
     const struct version *versions =
-        witness_versions(world->witness, what, op->name, op->key, &count);
+        history_versions(history_of(op->client), what, op->name, op->key, &count);
     size_t at = count;
 
     while (at > 0 && versions[at - 1].index > reply->index + 1) {
@@ -178,17 +198,17 @@ static void check_read(struct world *world, const struct op *op, const struct vx
 {
     const bool stale = (op->flags & VXC_REQUEST_STALE) != 0;
 
-    if (reply->index > witness_applied(world->witness)) {
+    if (reply->index > history_applied(history_of(op->client))) {
         sim_violation(world, "client %u read at index %" PRIu64 ", which nobody has applied",
                       op->client->number, reply->index);
     }
-    if (!stale && reply->index < op->floor_index) {
+    if (!stale && reply->index < floor_of(op)) {
         sim_violation(world,
                       "stale read: client %u saw the state of entry %" PRIu64 ", though %" PRIu64
                       " was acknowledged before it asked",
-                      op->client->number, reply->index, op->floor_index);
+                      op->client->number, reply->index, floor_of(op));
     }
-    if (!was_there(world, op, reply)) {
+    if (!was_there(op, reply)) {
         sim_violation(world,
                       "wrong read: client %u read %s %s: found %d number %" PRId64
                       " at index %" PRIu64 ", which is not what stood there",
@@ -200,6 +220,7 @@ static void check_read(struct world *world, const struct op *op, const struct vx
 void check_reply(struct world *world, const struct op *op, const struct vxc_reply *reply)
 {
     struct check *check = world->check;
+    uint64_t *floor = &world->epochs.floors.index[epoch_of(op->client)];
 
     if (op->is_read) {
         if (reply->code == 0) {
@@ -208,9 +229,8 @@ void check_reply(struct world *world, const struct op *op, const struct vxc_repl
     } else if (!is_unknown(reply->code) || (reply->code == VXC_ECANCELED && reply->index != 0)) {
         check_write(world, op, reply);
     }
-    if (reply->code == 0 && reply->index > check->floor_index &&
-        (op->flags & VXC_REQUEST_STALE) == 0) {
-        check->floor_index = reply->index;
+    if (reply->code == 0 && reply->index > *floor && (op->flags & VXC_REQUEST_STALE) == 0) {
+        *floor = reply->index;
     }
     if (reply->code == 0 && op->is_probe && reply->index > check->live_index) {
         check->live_index = reply->index;
@@ -219,15 +239,21 @@ void check_reply(struct world *world, const struct op *op, const struct vxc_repl
 
 /* ---- events ---- */
 
+static void follow(struct follower *follower, uint64_t session)
+{
+    free(follower->covered);
+    *follower = (struct follower){.session = session};
+}
+
 void check_session_open(struct world *world, unsigned client, uint64_t session)
 {
-    world->check->followers[client] = (struct follower){.session = session};
+    follow(&world->check->followers[client], session);
 }
 
 void check_session_lost(struct world *world, unsigned client, uint64_t session)
 {
     (void)session;
-    world->check->followers[client] = (struct follower){0};
+    follow(&world->check->followers[client], 0);
 }
 
 void check_resync(struct world *world, unsigned client)
@@ -281,24 +307,36 @@ static bool is_same_list(const struct event_seen *a, const struct event_seen *b)
     return a->type == b->type && a->watch == b->watch && a->address == b->address;
 }
 
+static bool is_covered(const struct follower *follower, size_t at)
+{
+    return at < follower->covered_count && follower->covered[at];
+}
+
 /* A list of registrations is that of its event or of a later one, and then covers all up to it. */
-static bool cover(struct event_seen *events, size_t at, size_t count, uint64_t list)
+static bool cover(struct follower *follower, const struct event_seen *events, size_t count,
+                  uint64_t list)
 {
     bool found = false;
 
-    for (size_t i = count; i-- > at;) {
-        if (is_same_list(&events[i], &events[at])) {
+    if (follower->covered_count < count) {
+        follower->covered = sim_must(realloc(follower->covered, count * sizeof(bool)));
+    }
+    while (follower->covered_count < count) {
+        follower->covered[follower->covered_count++] = false;
+    }
+    for (size_t i = count; i-- > follower->at;) {
+        if (is_same_list(&events[i], &events[follower->at])) {
             found = found || events[i].list == list;
-            events[i].covered = events[i].covered || found;
+            follower->covered[i] = follower->covered[i] || found;
         }
     }
     return found;
 }
 
-static bool has_right_view(struct world *world, unsigned client, struct event_seen *events,
+static bool has_right_view(struct world *world, unsigned client, const struct event_seen *events,
                            size_t count, const struct vxc_notice *notice)
 {
-    const struct follower *follower = &world->check->followers[client];
+    struct follower *follower = &world->check->followers[client];
     const struct event_seen *event = &events[follower->at];
 
     if (event->address == 0) {
@@ -308,25 +346,26 @@ static bool has_right_view(struct world *world, unsigned client, struct event_se
         return hash_of_list(notice->view) == (event->delta != 0 ? event->delta : event->list);
     }
     /* The history has no changes from after the end of the session. */
-    return cover(events, follower->at, count, hash_of_list(notice->view)) ||
-           !witness_has_session(world->witness, follower->session);
+    return cover(follower, events, count, hash_of_list(notice->view)) ||
+           !history_has_session(history_of(&world->clients_of[client]), follower->session);
 }
 
 /* Does a later list of the same address follow? It has all that this one tells, and may be told
  * alone. */
-static bool is_outdated(unsigned client, const struct event_seen *events, size_t at, size_t count)
+static bool is_outdated(const struct follower *follower, unsigned client,
+                        const struct event_seen *events, size_t count)
 {
-    const struct event_seen *event = &events[at];
+    const struct event_seen *event = &events[follower->at];
 
     if (event->type != VXC_EVENT_REGISTRATIONS || (event->delta != 0 && deltas_wanted(client))) {
         return false;
     }
-    while (++at < count) {
+    for (size_t at = follower->at + 1; at < count; at++) {
         if (is_same_list(&events[at], event)) {
             return true;
         }
     }
-    return event->covered;
+    return is_covered(follower, follower->at);
 }
 
 /* Every event of the session's watches, once and in order, but for outdated lists; after a resync
@@ -336,16 +375,17 @@ void check_notice(struct world *world, unsigned client, uint64_t session,
 {
     struct follower *follower = &world->check->followers[client];
     const uint64_t ordinal = world->clients_of[client].core->session.event_ordinal;
-    struct event_seen *events;
+    struct history *history = history_of(&world->clients_of[client]);
+    const struct event_seen *events;
     size_t count;
 
     if (notice->watched == 0 || session == 0) {
         return;
     }
-    events = witness_events(world->witness, session, &count);
+    events = history_events(history, session, &count);
     while (follower->at < count && !is_same_event(&events[follower->at], notice, ordinal) &&
-           (follower->resyncing || is_outdated(client, events, follower->at, count) ||
-            (events[follower->at].address != 0 && !witness_has_session(world->witness, session)))) {
+           (follower->resyncing || is_outdated(follower, client, events, count) ||
+            (events[follower->at].address != 0 && !history_has_session(history, session)))) {
         follower->at++;
     }
     follower->resyncing = false;
@@ -415,14 +455,13 @@ bool check_is_live(struct world *world)
 static bool has_all_events(const struct world *world, unsigned client)
 {
     const struct follower *follower = &world->check->followers[client];
-    const struct event_seen *events;
     size_t count;
 
     if (follower->session == 0 || vxc_core_session(world->clients_of[client].core, NULL) == 0) {
         return true;
     }
-    events = witness_events(world->witness, follower->session, &count);
-    while (count > follower->at && events[count - 1].covered) {
+    (void)history_events(witness_current(world->witness), follower->session, &count);
+    while (count > follower->at && is_covered(follower, count - 1)) {
         count--;
     }
     return follower->at == count || follower->resyncing;
@@ -435,7 +474,7 @@ bool check_is_quiet(struct world *world)
             return false;
         }
     }
-    return who_lags(world, witness_applied(world->witness)) == 0;
+    return who_lags(world, history_applied(witness_current(world->witness))) == 0;
 }
 
 struct digest {
@@ -453,14 +492,15 @@ static void take_digest(struct node *node, void *data)
 
 void check_end(struct world *world)
 {
-    const uint64_t applied = witness_applied(world->witness);
-    const uint64_t expected = witness_digest(world->witness);
+    const uint64_t applied = history_applied(witness_current(world->witness));
+    const uint64_t expected = history_digest(witness_current(world->witness));
 
     for (unsigned i = 0; i < world->client_count; i++) {
         if (!has_all_events(world, i)) {
             size_t count;
 
-            (void)witness_events(world->witness, world->check->followers[i].session, &count);
+            (void)history_events(witness_current(world->witness),
+                                 world->check->followers[i].session, &count);
             sim_violation(world, "events: client %u got %zu of %zu events of its session", i,
                           world->check->followers[i].at, count);
         }

@@ -11,8 +11,6 @@ struct check *check_create(struct world *world);
 /* Election safety. */
 void check_elected(struct world *world, uint64_t term, uint64_t id);
 
-/* The highest index that anybody was told of: whatever begins from now on must see it. */
-uint64_t check_floor(const struct world *world);
 void check_reply(struct world *world, const struct op *op, const struct vxc_reply *reply);
 
 void check_session_open(struct world *world, unsigned client, uint64_t session);

@@ -193,6 +193,7 @@ void client_turn(struct client *client)
 struct kept {
     struct client *client;
     struct vxc_conn *conn;
+    struct conn_progress progress;
     size_t size;
     uint8_t bytes[];
 };
@@ -202,11 +203,12 @@ static void on_resumed_bytes(struct world *world, void *subject, uint64_t number
     struct kept *kept = subject;
 
     (void)world, (void)number;
-    client_receive(kept->client, kept->conn, vxc_slice(kept->bytes, kept->size));
+    client_receive(kept->client, kept->conn, vxc_slice(kept->bytes, kept->size), kept->progress);
     free(kept);
 }
 
-void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_slice bytes)
+void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_slice bytes,
+                    struct conn_progress progress)
 {
     struct vxc_error err = {0};
 
@@ -219,11 +221,12 @@ void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_sli
         if (kept == NULL) {
             sim_broken("out of memory");
         }
-        *kept = (struct kept){client, conn, bytes.size};
+        *kept = (struct kept){client, conn, progress, bytes.size};
         memcpy(kept->bytes, bytes.data, bytes.size);
         sim_at(client->world, client->stopped_until_ns, on_resumed_bytes, kept, 0);
         return;
     }
+    client->progress = progress;
     const int rv = vxc_core_input(client->core, bytes, client_now_ms(client), &err);
     if (rv != 0) {
         if (rv != VXC_ENOTPRIMARY && rv != VXC_EBUSY && rv != VXC_ENOQUORUM && rv != VXC_EUNKNOWN &&

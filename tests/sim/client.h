@@ -4,9 +4,9 @@
 
 #include "client/core.h"
 #include "client/router.h"
+#include "conn.h"
 #include "sim.h"
 
-struct vxc_conn;
 struct load;
 
 struct client {
@@ -20,6 +20,7 @@ struct client {
     uint64_t attempt;      /* others are stale */
     uint64_t endpoint;     /* node id of the current attempt or connection */
     struct vxc_router router;
+    struct conn_progress progress; /* of the node, when it sent what was received last */
 
     uint64_t tick_at_ns;
     uint64_t tick_number;
@@ -35,7 +36,8 @@ uint64_t client_now_ms(const struct client *client);
 
 /* ---- from the network ---- */
 
-void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_slice bytes);
+void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_slice bytes,
+                    struct conn_progress progress);
 void client_disconnected(struct client *client, struct vxc_conn *conn);
 uint64_t client_latency_ns(struct world *world);
 

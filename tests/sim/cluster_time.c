@@ -29,16 +29,14 @@ uint64_t cluster_time_fastest_ms(struct world *world)
 
 /* If the lag ever shrank, a TTL that spans the two entries would expire early. */
 void cluster_time_check_stamp(struct world *world, uint64_t index, uint64_t stamp_ms,
-                              uint64_t written_ms)
+                              uint64_t written_ms, uint64_t *lag_ms)
 {
-    struct cluster_time *time = &world->time;
-
-    if (stamp_ms + time->lag_ms > written_ms + ROUNDING_MS) {
+    if (stamp_ms + *lag_ms > written_ms + ROUNDING_MS) {
         sim_violation(world, "cluster time: the stamp of entry %" PRIu64 " is %" PRIu64 " ms early",
-                      index, stamp_ms + time->lag_ms - written_ms);
+                      index, stamp_ms + *lag_ms - written_ms);
     }
-    if (written_ms > stamp_ms + time->lag_ms) {
-        time->lag_ms = written_ms - stamp_ms;
+    if (written_ms > stamp_ms + *lag_ms) {
+        *lag_ms = written_ms - stamp_ms;
     }
 }
 

@@ -7,15 +7,15 @@
 struct cluster_time {
     uint64_t fastest_ns; /* a clock that always runs as fast as the fastest node's … */
     uint64_t at_ns;      /* … as of this time of the world */
-    uint64_t lag_ms;     /* the most that a stamp in the history was behind that clock */
 };
 
 /* That clock now. Must also be called before a node's clock changes its rate. */
 uint64_t cluster_time_fastest_ms(struct world *world);
 
-/* The next entry of the history has this stamp, and was written when that clock showed this. */
+/* The next entry of a history has this stamp, and was written when that clock showed this. *lag_ms
+ * is the most that a stamp in that history was behind the clock. */
 void cluster_time_check_stamp(struct world *world, uint64_t index, uint64_t stamp_ms,
-                              uint64_t written_ms);
+                              uint64_t written_ms, uint64_t *lag_ms);
 
 /* In a healed cluster: a TTL is set, nothing happens for a while, then the primary or all nodes
  * crash. */

@@ -75,7 +75,9 @@ void commits_check_turn(struct node *node, uint64_t wait_ms)
 {
     const struct vxc_replica *replica = node->replica;
     const struct vxc_freeze *freeze = &replica->freeze;
-    uint64_t digest;
+    const struct entry *checkpoint =
+        witness_entry(node->world->witness, freeze->checkpoint_index,
+                      vxc_log_term(node->log, freeze->checkpoint_index));
 
     if (wait_ms != 0 && !vxc_engine_installing(replica->engine) &&
         !vxc_freeze_holds_apply(freeze) &&
@@ -86,12 +88,13 @@ void commits_check_turn(struct node *node, uint64_t wait_ms)
                       " is committed and durable",
                       node->id, replica->applied_index + 1);
     }
-    if (witness_checkpoint(node->world->witness, freeze->checkpoint_index, &digest) &&
-        freeze->checkpoint_digest != digest) {
+    if (checkpoint != NULL && checkpoint->is_checkpoint &&
+        freeze->checkpoint_digest != checkpoint->digest) {
         sim_violation(node->world,
                       "checkpoint: node %" PRIu64 " has digest %016" PRIx64 " at entry %" PRIu64
                       ", the history gives %016" PRIx64,
-                      node->id, freeze->checkpoint_digest, freeze->checkpoint_index, digest);
+                      node->id, freeze->checkpoint_digest, freeze->checkpoint_index,
+                      checkpoint->digest);
     }
 }
 

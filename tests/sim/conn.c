@@ -44,8 +44,9 @@ struct parcel {
 static struct conn_progress progress_of(const struct node *node)
 {
     const uint64_t applied = vxc_fsm_applied_index(node->fsm);
+    const uint64_t begun = applied + vxc_fsm_is_paused(node->fsm);
 
-    return (struct conn_progress){applied, applied + vxc_fsm_is_paused(node->fsm)};
+    return (struct conn_progress){applied, begun, vxc_log_term(node->log, begun)};
 }
 
 static struct parcel *pack(struct vxc_conn *conn, const struct vxc_slice *parts, size_t count)
@@ -219,7 +220,7 @@ static void on_reply(struct world *world, void *subject, uint64_t number)
             deltas_translate(world, bytes, &translated);
             bytes = vxc_buffer_slice(&translated);
         }
-        client_receive(parcel->conn->client, parcel->conn, bytes);
+        client_receive(parcel->conn->client, parcel->conn, bytes, parcel->progress);
         vxc_buffer_free(&translated);
     }
     free(parcel);

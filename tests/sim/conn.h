@@ -9,6 +9,7 @@
 /* How far a node has applied the log. The two differ while an entry is paused. */
 struct conn_progress {
     uint64_t applied, begun;
+    uint64_t term; /* of entry `begun` */
 };
 
 /* A client that speaks frames itself. */

@@ -219,8 +219,8 @@ static void submit(struct client *client, const struct vxc_request *request, boo
     op->is_read = is_read;
     op->is_probe = is_probe;
     op->session = load->session;
-    op->begun_ns = world->now_ns;
-    op->floor_index = check_floor(world);
+    op->begun = nodes_now(world);
+    op->floors = world->epochs.floors;
     keep_text(op->name, sizeof op->name, request->name);
     keep_text(op->key, sizeof op->key,
               request->operation >= VXC_CALL_SET_ADD && request->operation <= VXC_CALL_SET_CONTAINS

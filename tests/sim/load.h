@@ -3,6 +3,8 @@
 #define VXC_TESTS_SIM_LOAD_H
 
 #include "client.h"
+#include "epochs.h"
+#include "node.h"
 
 /* One request, from its submission to its answer. */
 struct op {
@@ -12,8 +14,8 @@ struct op {
     unsigned flags;  /* of the request */
     char name[8];
     char key[8];
-    uint64_t begun_ns;
-    uint64_t floor_index; /* what was acknowledged to anybody when it began */
+    struct moment begun;
+    struct floors floors; /* what was acknowledged to anybody when it began */
     uint64_t session;     /* under which it was asked */
     bool is_read;
     bool is_probe; /* asked by the check of liveness */

@@ -18,16 +18,6 @@ struct wish {
     int code;
 };
 
-static struct node *primary_of(struct world *world)
-{
-    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
-        if (node_is_ready(&world->nodes[id])) {
-            return &world->nodes[id];
-        }
-    }
-    return NULL;
-}
-
 /* ---- within the primary ---- */
 
 static struct node_change *new_change(struct node *node, const struct wish *wish)
@@ -131,7 +121,7 @@ static void carry_out(struct world *world, struct node *primary, struct wish wis
 /* A new node begins empty and waits; the primary hears of it a moment later. */
 static void on_add(struct world *world, void *subject, uint64_t number)
 {
-    struct node *primary = primary_of(world);
+    struct node *primary = node_primary(world);
 
     (void)subject;
     if (primary != NULL && !world->healed) {
@@ -198,7 +188,7 @@ static struct voters voters(const struct node *node)
 
 void members_lose(struct world *world, struct node *node)
 {
-    const struct node *primary = primary_of(world);
+    const struct node *primary = node_primary(world);
     struct voters now;
 
     if (primary == NULL) {
@@ -233,7 +223,7 @@ bool members_are_enough(const struct world *world)
 
 void members_change(struct world *world)
 {
-    struct node *primary = primary_of(world);
+    struct node *primary = node_primary(world);
     const uint64_t what = sim_draw(&world->faults, 4);
     struct voters now;
 

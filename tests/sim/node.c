@@ -4,9 +4,11 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "base/site.h"
 #include "check.h"
 #include "commits.h"
 #include "conn.h"
+#include "consensus/replica_internal.h"
 #include "discovery/discovery.h"
 #include "files.h"
 #include "heap.h"
@@ -67,6 +69,21 @@ void node_set_rate(struct node *node, uint64_t per_mille)
     node->clock_ns = monotonic(node);
     node->clock_at_ns = node->world->now_ns;
     node->rate_per_mille = per_mille;
+}
+
+uint64_t node_clock_ms(const struct node *node)
+{
+    return node->clock.monotonic_ns(node->clock.data) / SIM_MS;
+}
+
+struct moment nodes_now(const struct world *world)
+{
+    struct moment now = {.ns = world->now_ns};
+
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        now.clock_ms[id] = node_clock_ms(&world->nodes[id]);
+    }
+    return now;
 }
 
 /* ---- its code ---- */
@@ -330,14 +347,24 @@ bool node_is_ready(const struct node *node)
     return node->up && vxc_replica_is_ready(node->replica);
 }
 
+uint64_t node_term(const struct node *node)
+{
+    return node->replica->term;
+}
+
 struct node *node_primary(struct world *world)
 {
+    struct node *primary = NULL;
+
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
-        if (node_is_ready(&world->nodes[id])) {
-            return &world->nodes[id];
+        struct node *node = &world->nodes[id];
+
+        if (node_is_ready(node) && (primary == NULL || vxc_term_epoch(node_term(node)) >
+                                                           vxc_term_epoch(node_term(primary)))) {
+            primary = node;
         }
     }
-    return NULL;
+    return primary;
 }
 
 /* ---- lives ---- */

@@ -28,6 +28,12 @@ enum node_end {
     NODE_CUT = 2,    /* the power went */
 };
 
+/* A time of the world, and what each node's clock showed then. */
+struct moment {
+    uint64_t ns;
+    uint64_t clock_ms[SIM_NODES_MAX + 1];
+};
+
 struct node {
     struct world *world;
     uint64_t id;               /* its place in the world */
@@ -92,6 +98,7 @@ struct node {
     uint64_t *seen_terms; /* by index, of those */
     size_t seen_room;
     uint64_t applied_index; /* entries witnessed as applied in this life */
+    struct entry *applied;  /* the last of them; NULL = none, or not known */
 };
 
 /* Whose code runs; NULL while the simulator's own does. */
@@ -121,11 +128,14 @@ bool node_is_hung(const struct node *node);
 /* Within its code: it waits for its disk, and stands still until that answers. */
 void node_wait_for_disk(struct node *node);
 void node_set_rate(struct node *node, uint64_t per_mille);
+uint64_t node_clock_ms(const struct node *node);
+struct moment nodes_now(const struct world *world);
 
 /* ns that its disk takes for the next write. */
 uint64_t node_flush_ns(struct node *node);
 bool node_is_ready(const struct node *node);
-/* A ready primary, or NULL. */
+uint64_t node_term(const struct node *node); /* of a node that is up */
+/* A ready primary of the highest epoch that has one, or NULL. */
 struct node *node_primary(struct world *world);
 
 #endif

@@ -17,8 +17,10 @@
  *   faults.c   what goes wrong, and when
  *   commits.c  commits that stall, checkpoints, and what must hold of both
  *   cluster_time.c  what must hold of the stamps in the log
- *   witness.c  the one true history: each entry as first applied, replayed by a second state
- *              machine and by the naive model of tests/unit/fsm
+ *   witness.c  what all nodes have logged and applied
+ *   history.c  the applied entries, replayed by a second state machine and by the naive model of
+ *              tests/unit/fsm; a failover can fork it
+ *   epochs.c   what must hold between the epochs that failovers start
  *   queues.c   who waits for which lock, as the log orders it
  *   check.c    what must hold of every reply, read and event
  *   access/    a second workload, with a model of access control (access/access.h)
@@ -157,10 +159,12 @@ struct sim_counts {
     X(removals, "removals")                                                                        \
     X(lost_founders, "lost_founders")                                                              \
     X(lost_quorums, "lost_quorums")
-#define X(field, name) uint64_t field;
+#define SIM_SITES_COUNTS(X) X(forks, "forks")
+#define X(field, name)      uint64_t field;
     SIM_COUNTS(X)
     SIM_ACCESS_COUNTS(X)
     SIM_DISCOVERY_COUNTS(X)
+    SIM_SITES_COUNTS(X)
 #undef X
     struct sim_coverage coverage;
 };

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { HISTORIES_MAX = 256, NAME_MAX_SIZE = 8 };
+enum { TIMELINES_MAX = 256, NAME_MAX_SIZE = 8 };
 
-struct history {
+struct timeline {
     char what;
     char name[NAME_MAX_SIZE];
     char key[NAME_MAX_SIZE];
@@ -15,7 +15,7 @@ struct history {
 };
 
 struct versions {
-    struct history histories[HISTORIES_MAX];
+    struct timeline timelines[TIMELINES_MAX];
     unsigned count;
     uint64_t stamp_ms;
 };
@@ -36,30 +36,30 @@ static bool is_text(const char *text, struct vxc_slice bytes)
            (bytes.size == 0 || memcmp(text, bytes.data, bytes.size) == 0);
 }
 
-static struct history *find(struct versions *v, char what, struct vxc_slice name,
-                            struct vxc_slice key)
+static struct timeline *find(struct versions *v, char what, struct vxc_slice name,
+                             struct vxc_slice key)
 {
     for (unsigned i = 0; i < v->count; i++) {
-        if (v->histories[i].what == what && is_text(v->histories[i].name, name) &&
-            is_text(v->histories[i].key, key)) {
-            return &v->histories[i];
+        if (v->timelines[i].what == what && is_text(v->timelines[i].name, name) &&
+            is_text(v->timelines[i].key, key)) {
+            return &v->timelines[i];
         }
     }
     return NULL;
 }
 
-static struct history *ensure(struct versions *v, char what, struct vxc_slice name,
-                              struct vxc_slice key)
+static struct timeline *ensure(struct versions *v, char what, struct vxc_slice name,
+                               struct vxc_slice key)
 {
-    struct history *h = find(v, what, name, key);
+    struct timeline *h = find(v, what, name, key);
 
     if (h != NULL) {
         return h;
     }
-    if (v->count == HISTORIES_MAX || name.size >= NAME_MAX_SIZE || key.size >= NAME_MAX_SIZE) {
+    if (v->count == TIMELINES_MAX || name.size >= NAME_MAX_SIZE || key.size >= NAME_MAX_SIZE) {
         sim_broken("the load uses more keys than the versions hold");
     }
-    h = &v->histories[v->count++];
+    h = &v->timelines[v->count++];
     h->what = what;
     memcpy(h->name, name.data, name.size);
     if (key.size > 0) {
@@ -68,7 +68,7 @@ static struct history *ensure(struct versions *v, char what, struct vxc_slice na
     return h;
 }
 
-static void add(struct history *h, struct version version)
+static void add(struct timeline *h, struct version version)
 {
     if (h->count == h->room) {
         h->room = h->room == 0 ? 16 : 2 * h->room;
@@ -84,7 +84,7 @@ void versions_begin_entry(struct versions *v, uint64_t index, uint64_t stamp_ms)
 {
     v->stamp_ms = stamp_ms;
     for (unsigned i = 0; i < v->count; i++) {
-        struct history *h = &v->histories[i];
+        struct timeline *h = &v->timelines[i];
 
         if (h->due_ms != 0 && h->due_ms <= stamp_ms) {
             h->due_ms = 0;
@@ -95,7 +95,7 @@ void versions_begin_entry(struct versions *v, uint64_t index, uint64_t stamp_ms)
 
 static void put(struct versions *v, struct version at, const struct vxc_command *c)
 {
-    struct history *h = ensure(v, 'm', c->name, c->key);
+    struct timeline *h = ensure(v, 'm', c->name, c->key);
 
     at.found = true;
     at.value = witness_hash(c->value);
@@ -105,7 +105,7 @@ static void put(struct versions *v, struct version at, const struct vxc_command 
 
 static void del(struct versions *v, struct version at, const struct vxc_command *c)
 {
-    struct history *h = ensure(v, 'm', c->name, c->key);
+    struct timeline *h = ensure(v, 'm', c->name, c->key);
 
     h->due_ms = 0;
     add(h, at);
@@ -179,7 +179,7 @@ void versions_note(struct versions *v, uint64_t index, uint32_t position,
 const struct version *versions_of(struct versions *v, char what, const char *name, const char *key,
                                   size_t *count)
 {
-    const struct history *h = find(v, what, vxc_slice_of_string(name), vxc_slice_of_string(key));
+    const struct timeline *h = find(v, what, vxc_slice_of_string(name), vxc_slice_of_string(key));
 
     *count = h == NULL ? 0 : h->count;
     return h == NULL ? NULL : h->versions;

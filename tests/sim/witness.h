@@ -1,47 +1,37 @@
-/* The witness: the one true history.
+/* The witness: what all nodes have logged and applied.
  *
  * It compares every entry that any node has in its log (same index and term, same bytes) and every
- * entry that any node applies (same index, same entry). The first time an index is applied anywhere
- * it is replayed by a state machine of the witness's own, which never crashes, and by the naive
- * model of tests/unit/fsm, whose answers must agree. What they say is kept: results by (session,
- * sequence), versions of keys, events by session. */
+ * entry that any node applies (same index and epoch, same entry). The first time an entry is
+ * applied anywhere, it is appended to a history (history.h).
+ *
+ * An index and a term identify an entry and all its predecessors, so the applied entries form a
+ * tree. It branches only where a failover continues from an entry that the old site continues from
+ * too. Each branch has a history of its own, and a response is checked against the history of the
+ * last entry that the responding node had applied. */
 #ifndef VXC_TESTS_SIM_WITNESS_H
 #define VXC_TESTS_SIM_WITNESS_H
 
-#include "fsm/fsm.h"
-#include "sim.h"
+#include "history.h"
+#include "node.h"
 
-/* What became of one sequenced command. */
-struct outcome {
-    uint64_t session, sequence; /* 0, 0: a free place */
-    uint64_t index;
-    uint16_t op;
-    bool queued; /* an acquire that waits: its outcome is yet to come */
-    bool found;
-    bool has_value;
-    int code;
-    int64_t number;
-    uint64_t token;
-    uint64_t value; /* hash */
-};
+/* An entry as some node's log had it. */
+struct entry {
+    struct entry *next; /* of the same index, with another term */
+    uint64_t index, term;
+    uint64_t parent_term; /* of the entry before it */
+    uint64_t written_ms;  /* cluster_time_fastest_ms() when it was first seen */
 
-/* What a key held from a place in the log on. */
-struct version {
-    uint64_t index;
-    uint32_t position; /* command of the entry; 0 = what fell due before them, then 1, … */
-    bool found;
-    int64_t number;
-    uint64_t value; /* hash; or 1 of a set's member */
-};
+    struct history *history; /* the first that has it; NULL until a node applies it */
+    bool is_checkpoint;      /* and applied; then the digest is that of the state after it */
+    uint64_t digest;
+    /* A node in the entry's own epoch has applied it, first at this moment. A failover can also
+     * apply entries that their own epoch never committed. */
+    bool is_committed;
+    struct moment committed;
 
-struct event_seen {
-    uint64_t index, ordinal, watch, token, hash;
-    uint64_t address; /* hash of the name when it is of an address; else 0 */
-    uint64_t list;    /* hash of the registrations or members after it */
-    uint64_t delta;   /* hash of the removed and added registrations; 0 in format 1 */
-    bool covered;     /* the client has received a list that contains it (check.c) */
-    int64_t number;
-    uint32_t type;
+    uint16_t type;
+    size_t size;
+    uint8_t bytes[];
 };
 
 struct witness *witness_create(struct world *world);
@@ -51,20 +41,16 @@ void witness_look(struct world *world, struct node *node);
 /* After a turn that a power cut interrupted: the entries it applied may already be durable. */
 void witness_interrupted(struct world *world, struct node *node);
 
-uint64_t witness_applied(const struct witness *witness); /* highest index anywhere */
-/* NULL when no entry carries it. */
-const struct outcome *witness_outcome(const struct witness *witness, uint64_t session,
-                                      uint64_t sequence);
-/* All versions of a key, oldest first. `what` is 'm', 'c' or 's'. */
-const struct version *witness_versions(struct witness *witness, char what, const char *name,
-                                       const char *key, size_t *count);
-/* Events for a session's watches, in order. */
-struct event_seen *witness_events(const struct witness *witness, uint64_t session, size_t *count);
-bool witness_has_session(struct witness *witness, uint64_t session);
-/* The history's digest at a checkpoint; false if it has none at this index so far. */
-bool witness_checkpoint(const struct witness *witness, uint64_t index, uint64_t *digest);
-/* Digest of the witness's own state. */
-uint64_t witness_digest(struct witness *witness);
+/* These return NULL when there is no such entry. */
+struct entry *witness_entry(const struct witness *witness, uint64_t index, uint64_t term);
+struct entry *witness_parent(const struct witness *witness, const struct entry *entry);
+/* The entry that the epoch of `term` has committed at this index. */
+struct entry *witness_committed(const struct witness *witness, uint64_t index, uint64_t term);
+
+/* A history that has this entry; the first one if the entry was not applied. */
+struct history *witness_history(const struct witness *witness, uint64_t index, uint64_t term);
+/* The history that the remaining members follow. */
+struct history *witness_current(const struct witness *witness);
 
 uint64_t witness_hash(struct vxc_slice bytes);
 /* Of a list of registrations: begin with 0, go on with each. */

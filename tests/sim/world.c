@@ -204,6 +204,7 @@ void sim_counts_add(struct sim_counts *sum, const struct sim_counts *counts)
     SIM_COUNTS(X)
     SIM_ACCESS_COUNTS(X)
     SIM_DISCOVERY_COUNTS(X)
+    SIM_SITES_COUNTS(X)
 #undef X
     for (size_t i = 0; i < SIM_KINDS_MAX + SIM_WATCH_KINDS_MAX; i++) {
         sum->coverage.served[i] += counts->coverage.served[i];

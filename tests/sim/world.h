@@ -4,6 +4,7 @@
 
 #include "client.h"
 #include "cluster_time.h"
+#include "epochs.h"
 #include "node.h"
 #include "peers.h"
 #include "sim.h"
@@ -49,6 +50,7 @@ struct world {
     uint64_t image_count;
     uint32_t next_conn;
     struct cluster_time time;
+    struct epochs epochs;
     struct witness *witness; /* NULL in the discovery workloads, which may have several histories */
     struct check *check;
     struct access_state *access; /* NULL in other workloads */

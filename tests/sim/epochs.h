@@ -1,0 +1,39 @@
+/* What is known of each epoch (base/site.h). Two failovers that chose the same number are two
+ * epochs here. A run without failovers has one. */
+#ifndef VXC_TESTS_SIM_EPOCHS_H
+#define VXC_TESTS_SIM_EPOCHS_H
+
+#include "sim.h"
+
+struct entry;
+
+enum { EPOCHS_MAX = 16 };
+
+struct epoch {
+    const struct entry *first;            /* that it committed */
+    uint64_t reached[SIM_NODES_MAX + 1];  /* by node: its highest entry applied in any life */
+    uint64_t lowest_token, highest_token; /* 0 = it has granted no lock */
+};
+
+/* By epoch, the highest index that any client was told of. A request that begins later and is
+ * answered in that epoch must see it. */
+struct floors {
+    uint64_t index[EPOCHS_MAX];
+};
+
+struct epochs {
+    struct epoch all[EPOCHS_MAX];
+    unsigned count;
+    struct floors floors;
+};
+
+/* The position in `all` and `floors` of the epoch that `term` belongs to. That epoch must have
+ * committed an entry, unless it is epoch 1. */
+unsigned epochs_find(const struct world *world, uint64_t term);
+
+void epochs_on_commit(struct world *world, const struct entry *entry);
+void epochs_on_apply(const struct node *node, const struct entry *entry);
+/* Checks that the token is above all those of lower epochs, and below all those of higher ones. */
+void epochs_take_token(struct world *world, uint64_t term, uint64_t token);
+
+#endif

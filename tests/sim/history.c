@@ -1,0 +1,447 @@
+#include "history.h"
+
+#include "access/access.h"
+#include "base/check.h"
+#include "queues.h"
+#include "unit/fsm/model.h"
+#include "unit/fsm/recipients.h"
+#include "versions.h"
+#include "witness.h"
+#include "world.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { MAP_SIZE = 256 * 1024 * 1024, CLEAN_BYTES = 64 * 1024 * 1024, COMMANDS_MAX = 4096 };
+
+struct session_events {
+    uint64_t session;
+    struct event_seen *events;
+    size_t count, room;
+};
+
+struct history {
+    struct world *world;
+    struct entry *last;
+    uint64_t applied;
+    uint64_t stamp_lag_ms; /* of cluster_time_check_stamp() */
+
+    struct vxc_store *store;
+    struct vxc_table *table;
+    struct vxc_fsm *fsm;
+    struct model *model;
+    struct vxc_command commands[COMMANDS_MAX]; /* of the entry being replayed */
+    uint32_t command_count;
+
+    struct outcome *outcomes; /* hash by session and sequence */
+    size_t outcome_count, outcome_room;
+    struct versions *versions;
+    struct queues *queues;
+    struct session_events *sessions; /* by session id, rising */
+    size_t session_count, session_room;
+};
+
+/* ---- outcomes ---- */
+
+static struct outcome *outcome_place(const struct history *h, uint64_t session, uint64_t sequence)
+{
+    size_t at = (size_t)((session * 0x9e3779b97f4a7c15u + sequence * 0xc2b2ae3d27d4eb4fu) >> 20) &
+                (h->outcome_room - 1);
+
+    while (h->outcomes[at].session != 0 &&
+           (h->outcomes[at].session != session || h->outcomes[at].sequence != sequence)) {
+        at = (at + 1) & (h->outcome_room - 1);
+    }
+    return &h->outcomes[at];
+}
+
+static void outcomes_grow(struct history *h)
+{
+    struct outcome *old = h->outcomes;
+    const size_t room = h->outcome_room;
+
+    h->outcome_room = room == 0 ? 4096 : 2 * room;
+    h->outcomes = sim_must(calloc(h->outcome_room, sizeof *h->outcomes));
+    for (size_t i = 0; i < room; i++) {
+        if (old[i].session != 0) {
+            *outcome_place(h, old[i].session, old[i].sequence) = old[i];
+        }
+    }
+    free(old);
+}
+
+const struct outcome *history_outcome(const struct history *h, uint64_t session, uint64_t sequence)
+{
+    const struct outcome *outcome = outcome_place(h, session, sequence);
+
+    return outcome->session == 0 ? NULL : outcome;
+}
+
+static void take_token(struct history *h, uint64_t session, uint64_t token)
+{
+    queues_take_token(h->queues, session, token);
+    epochs_take_token(h->world, h->last->term, token);
+}
+
+static void note_acquire(struct history *h, const struct vxc_command *c,
+                         const struct vxc_result *result)
+{
+    if (result->code == 0 && result->found) {
+        take_token(h, c->session, result->token);
+    } else if (result->code == 0 && result->number > 0) {
+        queues_wait(h->queues, witness_hash(c->name) ^ c->namespace_id, c->session, c->sequence);
+    }
+}
+
+static void note_outcome(struct history *h, const struct vxc_command *c,
+                         const struct vxc_result *result)
+{
+    struct outcome *outcome;
+
+    if (c->session == 0 || c->sequence == 0 || result->replayed) {
+        return;
+    }
+    if (2 * h->outcome_count >= h->outcome_room) {
+        outcomes_grow(h);
+    }
+    outcome = outcome_place(h, c->session, c->sequence);
+    if (outcome->session != 0) {
+        if (result->code != VXC_ESEQUENCE && result->code != VXC_ESESSION) {
+            sim_violation(h->world,
+                          "exactly once: sequence %" PRIu64 " of session %" PRIu64
+                          " took effect at %" PRIu64 " and again at %" PRIu64,
+                          c->sequence, c->session, outcome->index, result->index);
+        }
+        return;
+    }
+    if (c->op == VXC_OP_LOCK_ACQUIRE) {
+        note_acquire(h, c, result);
+    }
+    h->outcome_count++;
+    *outcome = (struct outcome){
+        .session = c->session,
+        .sequence = c->sequence,
+        .index = h->applied,
+        .op = c->op,
+        .queued = c->op == VXC_OP_LOCK_ACQUIRE && result->code == 0 && !result->found &&
+                  result->number > 0,
+        .found = result->found,
+        .has_value = result->value.data != NULL,
+        .code = result->code,
+        .number = result->number,
+        .token = result->token,
+        .value = result->value.data == NULL ? 0 : witness_hash(result->value),
+    };
+}
+
+/* ---- events ---- */
+
+static struct session_events *events_of(struct history *h, uint64_t session)
+{
+    size_t at = h->session_count;
+
+    while (at > 0 && h->sessions[at - 1].session > session) {
+        at--;
+    }
+    if (at > 0 && h->sessions[at - 1].session == session) {
+        return &h->sessions[at - 1];
+    }
+    if (h->session_count == h->session_room) {
+        h->session_room = h->session_room == 0 ? 64 : 2 * h->session_room;
+        h->sessions = sim_must(realloc(h->sessions, h->session_room * sizeof *h->sessions));
+    }
+    memmove(&h->sessions[at + 1], &h->sessions[at],
+            (h->session_count - at) * sizeof h->sessions[0]);
+    h->session_count++;
+    h->sessions[at] = (struct session_events){.session = session};
+    return &h->sessions[at];
+}
+
+const struct event_seen *history_events(const struct history *h, uint64_t session, size_t *count)
+{
+    for (size_t i = h->session_count; i-- > 0;) {
+        if (h->sessions[i].session == session) {
+            *count = h->sessions[i].count;
+            return h->sessions[i].events;
+        }
+    }
+    *count = 0;
+    return NULL;
+}
+
+static void note_lock_event(struct history *h, const struct received_event *e)
+{
+    struct outcome *outcome = outcome_place(h, e->session, e->ticket);
+
+    if (outcome->session == 0 || !outcome->queued) {
+        sim_violation(h->world,
+                      "lock: session %" PRIu64 " is told of ticket %" PRIu64
+                      ", which does not wait",
+                      e->session, e->ticket);
+    }
+    if (e->type == VXC_EVENT_LOCK_GRANTED) {
+        queues_grant(h->queues, h->fsm, e->session, e->ticket);
+        take_token(h, e->session, e->token);
+    } else {
+        queues_leave(h->queues, e->session, e->ticket);
+    }
+    outcome->queued = false;
+    outcome->number = 0;
+    outcome->found = e->type == VXC_EVENT_LOCK_GRANTED;
+    outcome->token = e->token;
+    outcome->code = e->type == VXC_EVENT_LOCK_CANCELED ? VXC_ECANCELED : 0;
+}
+
+static uint64_t hash_of_members(struct vxc_slice view)
+{
+    struct vxc_list list = {0};
+    struct vxc_slice node_id;
+    uint64_t hash = 0;
+
+    (void)vxc_list_read_items(view, &list); /* stays empty for other events */
+    while (vxc_list_next_item(&list, &node_id)) {
+        hash = witness_hash_registration(hash, node_id, 0, vxc_slice(NULL, 0));
+    }
+    return hash;
+}
+
+static uint64_t hash_of_list(uint64_t hash, struct vxc_slice view)
+{
+    struct vxc_list list;
+    struct vxc_slice node_id;
+    struct vxc_slice second; /* seq u64, data */
+
+    if (vxc_list_read_items(view, &list) != 0) {
+        return 0;
+    }
+    while (vxc_list_next_item(&list, &node_id) && vxc_list_next_item(&list, &second)) {
+        hash = witness_hash_registration(hash, node_id, vxc_load_u64(second.data),
+                                         vxc_slice(second.data + 8, second.size - 8));
+    }
+    return hash;
+}
+
+static void on_received(void *data, const struct received_event *e)
+{
+    const bool of_address = e->type == VXC_EVENT_REGISTRATIONS;
+    const struct vxc_slice none = {NULL, 0};
+    struct history *h = data;
+    struct session_events *s;
+
+    if (e->type == VXC_EVENT_LOCK_GRANTED || e->type == VXC_EVENT_LOCK_TIMEOUT ||
+        e->type == VXC_EVENT_LOCK_CANCELED) {
+        note_lock_event(h, e);
+        return;
+    }
+    if (e->kind == 0) {
+        return;
+    }
+    s = events_of(h, e->session);
+    if (s->count == s->room) {
+        s->room = s->room == 0 ? 64 : 2 * s->room;
+        s->events = sim_must(realloc(s->events, s->room * sizeof *s->events));
+    }
+    s->events[s->count++] = (struct event_seen){
+        .index = e->index,
+        .ordinal = e->ordinal,
+        .watch = e->watch,
+        .token = e->token,
+        .number = e->number,
+        .hash =
+            witness_hash_event(e->name, of_address ? none : e->key, of_address ? none : e->value),
+        .address = of_address ? witness_hash(e->name) : 0,
+        .list = of_address ? hash_of_list(0, e->view) : hash_of_members(e->view),
+        .delta = of_address && e->is_delta ? hash_of_list(hash_of_list(0, e->key), e->value) : 0,
+        .type = (uint32_t)e->type,
+    };
+}
+
+static void on_event(void *data, const struct vxc_event *event)
+{
+    struct history *h = data;
+
+    if (h->world->access != NULL) {
+        access_on_event(h->world, event);
+    } else {
+        recipients_each(h->fsm, event, h, on_received);
+    }
+}
+
+bool history_has_session(struct history *h, uint64_t session)
+{
+    struct vxc_session_view view;
+
+    return vxc_fsm_session(h->fsm, session, &view) == 0;
+}
+
+/* ---- results ---- */
+
+static void ask_model(struct history *h, const struct vxc_command *c, const struct vxc_result *real)
+{
+    struct model_result expected = {0};
+    const struct vxc_result *model = &expected.result;
+
+    model_apply(h->model, c, real, &expected);
+    if (real->code != model->code || real->found != model->found ||
+        real->replayed != model->replayed || real->number != model->number ||
+        real->token != model->token || (real->value.data == NULL) != (model->value.data == NULL) ||
+        !vxc_slice_equal(real->value, model->value)) {
+        sim_violation(
+            h->world,
+            "state machine: %s at entry %" PRIu64 " (session %" PRIu64 ", sequence %" PRIu64
+            "): code %d found %d replayed %d number %" PRId64 " token %" PRIu64
+            ", the model says code %d found %d replayed %d number %" PRId64 " token %" PRIu64,
+            vxc_op_name(c->op), h->applied, c->session, c->sequence, real->code, real->found,
+            real->replayed, real->number, real->token, model->code, model->found, model->replayed,
+            model->number, model->token);
+    }
+    vxc_buffer_free(&expected.value);
+}
+
+static void trace_result(const struct history *h, uint32_t position, const struct vxc_result *r)
+{
+    struct vxc_buffer line = {0};
+
+    if (h->world->options.trace && h->last->history == h &&
+        vxc_command_describe(&h->commands[position], &line) == 0) {
+        printf("  %" PRIu64 ".%u %.*s -> code %d found %d number %" PRId64 " token %" PRIu64 "%s\n",
+               h->applied, position, (int)line.size, (const char *)line.data, r->code, r->found,
+               r->number, r->token, r->replayed ? " replayed" : "");
+    }
+    vxc_buffer_free(&line);
+}
+
+static void on_result(void *data, uint32_t position, const struct vxc_result *result)
+{
+    struct history *h = data;
+    const struct vxc_command *c = &h->commands[position];
+
+    vxc_check(position < h->command_count);
+    trace_result(h, position, result);
+    h->world->counts.upgrades += h->last->history == h && c->op == VXC_OP_UPGRADE && result->found;
+    if (h->world->access != NULL) {
+        access_on_result(h->world, h->applied, c, result);
+        return;
+    }
+    ask_model(h, c, result);
+    note_outcome(h, c, result);
+    if (result->code == 0 && !result->replayed) {
+        versions_note(h->versions, h->applied, position + 1, c, result);
+    }
+}
+
+/* ---- replay ---- */
+
+static void decode_commands(struct history *h, struct vxc_slice entry, uint64_t written_ms)
+{
+    struct vxc_entry_head head;
+    struct vxc_slice rest, bytes;
+
+    vxc_check(vxc_entry_read_head(entry, &head, &rest) == 0);
+    vxc_check(head.count <= COMMANDS_MAX);
+    h->command_count = head.count;
+    for (uint32_t i = 0; i < head.count; i++) {
+        vxc_check(vxc_entry_next(&rest, &bytes) == 0);
+        vxc_check(vxc_command_decode(bytes, &h->commands[i]) == 0);
+    }
+    cluster_time_check_stamp(h->world, h->applied, head.stamp_ms, written_ms, &h->stamp_lag_ms);
+    model_begin_entry(h->model, h->applied, head.stamp_ms);
+    versions_begin_entry(h->versions, h->applied, head.stamp_ms);
+}
+
+void history_append(struct history *h, struct entry *entry)
+{
+    const struct vxc_slice bytes = vxc_slice(entry->bytes, entry->size);
+    const uint64_t index = ++h->applied;
+    struct vxc_error err = {0};
+
+    vxc_check(entry->index == index);
+    h->last = entry;
+    if (entry->type != VXC_LOG_COMMAND) {
+        vxc_fsm_pass(h->fsm, index, entry->term);
+        return;
+    }
+    decode_commands(h, bytes, entry->written_ms);
+    if (vxc_fsm_apply(h->fsm, index, entry->term, bytes, false, 0, NULL, NULL, &err) != 0) {
+        sim_violation(h->world, "entry %" PRIu64 " cannot be applied: %s", index, err.text);
+    }
+    if (vxc_fsm_checkpoint_index(h->fsm) == index && !entry->is_checkpoint) {
+        h->world->counts.checkpoints++;
+        entry->is_checkpoint = true;
+        entry->digest = history_digest(h);
+    }
+    vxc_table_end_turn(h->table);
+}
+
+static void replay_up_to(struct history *h, struct entry *last)
+{
+    struct entry **path = sim_must(calloc(last->index, sizeof(struct entry *)));
+
+    for (struct entry *e = last; e != NULL; e = witness_parent(h->world->witness, e)) {
+        path[e->index - 1] = e;
+    }
+    for (uint64_t i = 0; i < last->index; i++) {
+        history_append(h, path[i]);
+    }
+    free((void *)path);
+}
+
+/* ---- all of it ---- */
+
+struct history *history_create(struct world *world, struct entry *last)
+{
+    struct history *h = sim_must(calloc(1, sizeof *h));
+    struct vxc_store_options options = {.map_size = MAP_SIZE, .synchronous = true};
+    struct vxc_fsm_hooks hooks = {.data = h, .on_result = on_result, .on_event = on_event};
+    struct vxc_error err = {0};
+    char path[300];
+
+    h->world = world;
+    outcomes_grow(h);
+    h->versions = versions_create();
+    h->queues = queues_create(world);
+    h->model = model_create();
+    (void)snprintf(path, sizeof path, "%s/history-%" PRIu64, world->folder, world->counts.forks);
+    if (vxc_store_open(path, &options, &h->store, &err) != 0 ||
+        vxc_table_create(h->store, CLEAN_BYTES, &h->table) != 0 ||
+        vxc_fsm_create(h->table, &h->fsm, &err) != 0) {
+        sim_broken("a history: %s", err.text);
+    }
+    vxc_fsm_set_hooks(h->fsm, &hooks);
+    if (last != NULL) {
+        replay_up_to(h, last);
+    }
+    return h;
+}
+
+struct entry *history_last(const struct history *h)
+{
+    return h->last;
+}
+
+uint64_t history_applied(const struct history *h)
+{
+    return h->applied;
+}
+
+const struct version *history_versions(struct history *h, char what, const char *name,
+                                       const char *key, size_t *count)
+{
+    return versions_of(h->versions, what, name, key, count);
+}
+
+uint64_t history_digest(struct history *h)
+{
+    struct vxc_store_meta meta = {0};
+
+    vxc_fsm_flush(h->fsm, &meta);
+    vxc_table_freeze(h->table, &meta);
+    while (vxc_table_freezing(h->table)) {
+        if (vxc_store_collect(h->store)) {
+            vxc_table_thaw(h->table);
+        }
+    }
+    return vxc_store_digest(h->store);
+}
