@@ -36,7 +36,7 @@ enum vxc_exit {
 };
 
 /* X(ID, long name, letter or 0, argument or NULL, global, help). A command for which the help is
- * wrong or incomplete overrides it in its option_help. */
+ * wrong or incomplete overrides it in its option_help. The global options come first. */
 #define VXC_OPTION_MAP(X)                                                                          \
     X(ENDPOINTS, "endpoints", 'e', "HOST:PORT,...", true,                                          \
       "addresses of one or more cluster members")                                                  \
@@ -58,6 +58,7 @@ enum vxc_exit {
     X(NO_COLOR, "no-color", 0, NULL, true, "disable colors")                                       \
     X(YES, "yes", 0, NULL, true, "do not ask for confirmation")                                    \
     X(HELP, "help", 'h', NULL, true, "show help")                                                  \
+    X(TOKEN_FILE, "token-file", 0, "FILE", true, "authenticate with the token in FILE")            \
     X(TTL, "ttl", 0, "TIME", false, "expire the entry after TIME, such as 500ms, 2s or 1h")        \
     X(FILE, "file", 0, "FILE", false, "read the value from FILE")                                  \
     X(OLD, "old", 0, NULL, false, "print the previous value")                                      \
@@ -83,7 +84,6 @@ enum vxc_exit {
       "remove this grant and keep the others; repeatable")                                         \
     X(CERTIFICATE, "certificate", 0, "NAME", false,                                                \
       "DNS or URI name in the user's certificate; *.NAME matches literally; repeatable")           \
-    X(TOKEN_FILE, "token-file", 0, "FILE", true, "authenticate with the token in FILE")            \
     X(TOKEN_OUT, "token-out", 0, "FILE", false, "issue a token and write it to FILE")              \
     X(REVOKE, "revoke", 0, NULL, false, "revoke all of the user's earlier tokens")                 \
     X(CREATE, "create", 0, NULL, false, "create the user if it does not exist")                    \
@@ -139,7 +139,9 @@ struct vxc_option {
 
 extern const struct vxc_option vxc_options[VXC_OPTIONS_COUNT];
 
-#define VXC_OPTION_BIT(ID) (1ull << VXC_OPTION_##ID)
+/* Only the options that are not global have a bit in the option set of a command. */
+#define VXC_OPTION_FIRST_OWN VXC_OPTION_TTL
+#define VXC_OPTION_BIT(ID)   (1ull << (VXC_OPTION_##ID - VXC_OPTION_FIRST_OWN))
 
 struct vxc_cli;
 
@@ -231,7 +233,7 @@ struct vxc_cli {
     const struct vxc_cli_command *command;
     int argc; /* arguments of the command */
     char **argv;
-    uint64_t given;                       /* VXC_OPTION_BIT of what was given */
+    bool given[VXC_OPTIONS_COUNT];
     const char *value[VXC_OPTIONS_COUNT]; /* the last one */
     struct vxc_given {
         enum vxc_option_id id;
@@ -260,7 +262,14 @@ struct vxc_cli {
 
 static inline bool vxc_cli_has(const struct vxc_cli *cli, enum vxc_option_id id)
 {
-    return (cli->given >> id & 1) != 0;
+    return cli->given[id];
+}
+
+/* Whether the option is global or one of the command's own. `command` may be NULL. */
+static inline bool vxc_command_accepts(const struct vxc_cli_command *command, size_t id)
+{
+    return id < VXC_OPTION_FIRST_OWN ||
+           (command != NULL && (command->options >> (id - VXC_OPTION_FIRST_OWN) & 1) != 0);
 }
 
 /* The value that this command line itself gives an option; NULL = none, or an inherited one. */

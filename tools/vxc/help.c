@@ -28,24 +28,23 @@ const char *const vxc_group_titles[] = {
 
 /* ---- shared with the manual pages ---- */
 
-uint64_t vxc_global_options(void)
+bool vxc_help_lists(const struct vxc_cli_command *command, size_t id)
 {
-    uint64_t set = 0;
-    for (size_t i = 0; i < VXC_OPTIONS_COUNT; i++) {
-        set |= (uint64_t)vxc_options[i].global << i;
+    if (command == NULL) {
+        return vxc_options[id].global;
     }
-    return set;
-}
-
-uint64_t vxc_help_options(const struct vxc_cli_command *command)
-{
-    uint64_t set = command->options;
-
     for (const struct vxc_option_help *own = command->option_help; own != NULL && own->text != NULL;
          own++) {
-        set |= 1ull << own->id;
+        if (own->id == id) {
+            return true;
+        }
     }
-    return set;
+    return !vxc_options[id].global && vxc_command_accepts(command, id);
+}
+
+static bool has_options(const struct vxc_cli_command *command)
+{
+    return command->options != 0 || command->option_help != NULL;
 }
 
 const char *vxc_help_of_option(const struct vxc_cli_command *command, enum vxc_option_id id)
@@ -65,7 +64,7 @@ void vxc_help_synopsis(char *text, size_t size, const struct vxc_family *family,
 {
     (void)snprintf(text, size, "vxc %s%s%s%s%s%s", family->name,
                    command->name[0] != '\0' ? " " : "", command->name,
-                   with_options && vxc_help_options(command) != 0 ? " [OPTION…]" : "",
+                   with_options && has_options(command) ? " [OPTION…]" : "",
                    command->arguments[0] != '\0' ? " " : "", command->arguments);
 }
 
@@ -127,13 +126,13 @@ static void print_term(FILE *file, const char *term, size_t column, const char *
 
 /* ---- sections ---- */
 
-static void print_options(FILE *file, const struct vxc_cli_command *command, uint64_t set)
+static void print_options(FILE *file, const struct vxc_cli_command *command)
 {
     for (size_t i = 0; i < VXC_OPTIONS_COUNT; i++) {
         const struct vxc_option *o = &vxc_options[i];
         char term[TEXT_MAX];
 
-        if ((set >> i & 1) == 0) {
+        if (!vxc_help_lists(command, i)) {
             continue;
         }
         (void)snprintf(term, sizeof term, "%c%c%s --%s%s%s", o->letter != 0 ? '-' : ' ',
@@ -179,7 +178,7 @@ void vxc_help_program(FILE *file)
         print_term(file, f->name, FAMILY_COLUMN, f->help);
     }
     (void)fprintf(file, "\noptions of all commands (before or after the command; -- ends them):\n");
-    print_options(file, NULL, vxc_global_options());
+    print_options(file, NULL);
     print_paragraph(file, VXC_HELP_ENDPOINTS);
     (void)fprintf(file, "\nexit statuses:\n");
     print_exit_statuses(file);
@@ -216,9 +215,9 @@ void vxc_help_command(FILE *file, const struct vxc_family *family,
     if (command->destructive) {
         print_paragraph(file, VXC_HELP_CONFIRMS);
     }
-    if (vxc_help_options(command) != 0) {
+    if (has_options(command)) {
         (void)fprintf(file, "\noptions:\n");
-        print_options(file, command, vxc_help_options(command));
+        print_options(file, command);
     }
     if (command->example != NULL) {
         (void)fprintf(file, "\nexamples:\n");

@@ -15,10 +15,9 @@
 
 extern const char *const vxc_group_titles[]; /* by enum vxc_group */
 
-uint64_t vxc_global_options(void); /* VXC_OPTION_BIT of each */
-
-/* The options that the help of a command lists: its own, and the global ones that it describes. */
-uint64_t vxc_help_options(const struct vxc_cli_command *command);
+/* Whether the help of a command lists an option: its own, and the global ones that it describes.
+ * With a NULL command, whether the option is global. */
+bool vxc_help_lists(const struct vxc_cli_command *command, size_t id);
 
 /* The description of an option for this command (may be NULL): its own, or else the shared one. */
 const char *vxc_help_of_option(const struct vxc_cli_command *command, enum vxc_option_id id);

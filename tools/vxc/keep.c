@@ -42,11 +42,12 @@ static bool completes_lasting(const struct vxc_cli *cli)
 /* These options change the environment, and JSON changes how the terminal is written to. */
 static bool stays_as_it_was(const struct vxc_cli *cli)
 {
-    const uint64_t lasting = VXC_OPTION_BIT(TLS) | VXC_OPTION_BIT(TLS_NAME) |
-                             VXC_OPTION_BIT(TOKEN_FILE) | VXC_OPTION_BIT(CHECKPOINT);
+    const bool lasting =
+        vxc_cli_has(cli, VXC_OPTION_TLS) || vxc_cli_has(cli, VXC_OPTION_TLS_NAME) ||
+        vxc_cli_has(cli, VXC_OPTION_TOKEN_FILE) || vxc_cli_has(cli, VXC_OPTION_CHECKPOINT);
     const bool json = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL;
 
-    return (cli->given & lasting) == 0 && !completes_lasting(cli) && !(json && cli->out.terminal) &&
+    return !lasting && !completes_lasting(cli) && !(json && cli->out.terminal) &&
            (cli->command->run == NULL || only_asks(cli->command, cli->family->name));
 }
 

@@ -20,7 +20,12 @@ const struct vxc_option vxc_options[VXC_OPTIONS_COUNT] = {
 #undef X
 };
 
-static_assert(VXC_OPTIONS_COUNT <= 64, "a set of options fits a word");
+static_assert(VXC_OPTIONS_COUNT - VXC_OPTION_FIRST_OWN <= 64, "a set of options fits a word");
+#define X(ID, name, letter, argument, global, help)                                                \
+    static_assert((VXC_OPTION_##ID < VXC_OPTION_FIRST_OWN) == (global),                            \
+                  "global options come first");
+VXC_OPTION_MAP(X)
+#undef X
 
 const struct vxc_family vxc_families[] = {
     {"map", "read and write key-value maps", vxc_map_commands, VXC_SCOPE_DATA, VXC_GROUP_DATA},
@@ -166,8 +171,7 @@ static int unknown_option(const struct vxc_cli *cli, const char *word)
     size_t count = 0;
 
     for (size_t i = 0; i < VXC_OPTIONS_COUNT; i++) {
-        const bool own = cli->command != NULL && (cli->command->options >> i & 1) != 0;
-        if (vxc_options[i].global || own) {
+        if (vxc_command_accepts(cli->command, i)) {
             words[count++] = vxc_options[i].name;
         }
     }
@@ -214,21 +218,13 @@ static int take_value(struct vxc_cli *cli, size_t id, const char *word, const ch
         (void)fprintf(stderr, "vxc: option %s needs a value: %s\n", word, vxc_options[id].argument);
         return VXC_EXIT_USAGE;
     }
-    cli->given |= 1ull << id;
+    cli->given[id] = true;
     if (vxc_options[id].argument != NULL) {
         cli->all[cli->all_count] = (struct vxc_given){
             .id = (enum vxc_option_id)id, .value = cli->value[id], .origin = origin_of_next(cli)};
         cli->all_count++;
     }
     return 0;
-}
-
-/* Is the option known to this command? While no command is known yet, the global ones only; a later
- * word may still name the command, so others are looked at again (see parse_words). */
-static bool is_allowed(const struct vxc_cli *cli, size_t id)
-{
-    return vxc_options[id].global ||
-           (cli->command != NULL && (cli->command->options >> id & 1) != 0);
 }
 
 static int take_long(struct vxc_cli *cli, char **words, int count, int *at)
@@ -239,7 +235,8 @@ static int take_long(struct vxc_cli *cli, char **words, int count, int *at)
 
     for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
         if (strlen(vxc_options[id].name) == size &&
-            strncmp(vxc_options[id].name, name, size) == 0 && is_allowed(cli, id)) {
+            strncmp(vxc_options[id].name, name, size) == 0 &&
+            vxc_command_accepts(cli->command, id)) {
             return take_value(cli, id, word, name[size] == '=' ? name + size + 1 : NULL, words,
                               count, at);
         }
@@ -254,7 +251,7 @@ static int take_letters(struct vxc_cli *cli, char **words, int count, int *at)
     for (const char *letter = word + 1; *letter != '\0'; letter++) {
         size_t id = 0;
         while (id < VXC_OPTIONS_COUNT &&
-               !(vxc_options[id].letter == *letter && is_allowed(cli, id))) {
+               !(vxc_options[id].letter == *letter && vxc_command_accepts(cli->command, id))) {
             id++;
         }
         if (id == VXC_OPTIONS_COUNT) {

@@ -69,7 +69,9 @@ static void a_command_describes_only_options_that_it_accepts(void **state)
     (void)state;
     for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
         for (const struct vxc_cli_command *c = f->commands; c->name != NULL; c++) {
-            assert_int_equal(vxc_help_options(c) & ~(c->options | vxc_global_options()), 0);
+            for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
+                assert_true(!vxc_help_lists(c, id) || vxc_command_accepts(c, id));
+            }
         }
     }
 }

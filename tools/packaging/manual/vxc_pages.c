@@ -11,13 +11,13 @@
 
 enum { TEXT_MAX = 512 };
 
-static void put_options(FILE *page, const struct vxc_cli_command *command, uint64_t set)
+static void put_options(FILE *page, const struct vxc_cli_command *command)
 {
     for (size_t i = 0; i < VXC_OPTIONS_COUNT; i++) {
         const struct vxc_option *option = &vxc_options[i];
         char names[TEXT_MAX];
 
-        if ((set >> i & 1) == 0) {
+        if (!vxc_help_lists(command, i)) {
             continue;
         }
         if (option->letter != 0) {
@@ -51,7 +51,7 @@ static void put_only_command(FILE *page, const struct vxc_cli_command *command)
     roff_section(page, "DESCRIPTION");
     put_description(page, command);
     roff_section(page, "OPTIONS");
-    put_options(page, command, vxc_help_options(command));
+    put_options(page, command);
     roff_paragraph(page, "For the global options, see vxc(1).");
     roff_section(page, "EXIT STATUS");
     roff_paragraph(page, command->exit_statuses != NULL ? command->exit_statuses : "See vxc(1).");
@@ -70,7 +70,7 @@ static void put_commands(FILE *page, const struct vxc_family *family)
         vxc_help_synopsis(text, sizeof text, family, c, false);
         roff_subsection(page, text);
         put_description(page, c);
-        put_options(page, c, vxc_help_options(c));
+        put_options(page, c);
         if (c->exit_statuses != NULL) {
             (void)snprintf(text, sizeof text, "Exit statuses: %s", c->exit_statuses);
             roff_paragraph(page, text);
@@ -163,7 +163,7 @@ static void write_program(const struct roff *r)
     put_families(page);
     roff_section(page, "OPTIONS");
     roff_paragraph(page, "Global options go before or after the command; -- ends the options.");
-    put_options(page, NULL, vxc_global_options());
+    put_options(page, NULL);
     put_surroundings(page);
     roff_exit_statuses(page, "vxc");
     roff_section(page, "EXAMPLES");

@@ -36,11 +36,6 @@ static void offer(const struct place *p, const char *word, const char *help)
 
 /* ---- the words before ---- */
 
-static bool is_own(const struct place *p, size_t id)
-{
-    return vxc_options[id].global || (p->command != NULL && (p->command->options >> id & 1) != 0);
-}
-
 static void take_long(struct place *p, const char *name)
 {
     const size_t size = strcspn(name, "=");
@@ -320,7 +315,7 @@ static void offer_options(const struct place *p)
     char word[64];
 
     for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
-        if (is_own(p, id)) {
+        if (vxc_command_accepts(p->command, id)) {
             (void)snprintf(word, sizeof word, "--%s", vxc_options[id].name);
             offer(p, word, vxc_help_of_option(p->command, (enum vxc_option_id)id));
         }

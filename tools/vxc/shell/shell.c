@@ -278,8 +278,7 @@ static bool take_options(struct shell *sh)
     }
     for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
         char option[32];
-        if ((cli->given >> id & 1) != 0 && vxc_options[id].argument == NULL &&
-            vxc_options[id].global) {
+        if (cli->given[id] && vxc_options[id].argument == NULL && vxc_options[id].global) {
             (void)snprintf(option, sizeof option, "--%s", vxc_options[id].name);
             done = done && vxc_words_prepend(&sh->before, option);
         }

@@ -35,11 +35,11 @@ static bool needs_no_token(const struct vxc_cli *cli)
 
 static bool is_output(const struct vxc_cli *cli, const struct vxc_given *option)
 {
-    const uint64_t newer =
-        VXC_OPTION_BIT(TOKEN_OUT) | VXC_OPTION_BIT(ADD_GRANT) | VXC_OPTION_BIT(REMOVE_GRANT);
+    const bool newer = vxc_cli_has(cli, VXC_OPTION_TOKEN_OUT) ||
+                       vxc_cli_has(cli, VXC_OPTION_ADD_GRANT) ||
+                       vxc_cli_has(cli, VXC_OPTION_REMOVE_GRANT);
 
-    if ((cli->given & newer) != 0 || option->origin == VXC_ORIGIN_SHELL ||
-        option->value[0] == '\0') {
+    if (newer || option->origin == VXC_ORIGIN_SHELL || option->value[0] == '\0') {
         return false;
     }
     switch (vxc_token_inspect(option->value, cli->argv[0])) {

@@ -483,11 +483,12 @@ int vxc_run_user_add(struct vxc_cli *cli)
 
 int vxc_run_user_set(struct vxc_cli *cli)
 {
-    const uint64_t of_grants =
-        VXC_OPTION_BIT(GRANT) | VXC_OPTION_BIT(ADD_GRANT) | VXC_OPTION_BIT(REMOVE_GRANT);
+    const bool changes_grants = vxc_cli_has(cli, VXC_OPTION_GRANT) ||
+                                vxc_cli_has(cli, VXC_OPTION_ADD_GRANT) ||
+                                vxc_cli_has(cli, VXC_OPTION_REMOVE_GRANT);
     uint32_t flags = vxc_cli_has(cli, VXC_OPTION_CREATE) ? 0 : VXC_USER_KNOWN;
 
-    flags |= (cli->given & of_grants) != 0 ? 0 : VXC_USER_KEEP_GRANTS;
+    flags |= changes_grants ? 0 : VXC_USER_KEEP_GRANTS;
     flags |= vxc_cli_has(cli, VXC_OPTION_CERTIFICATE) ? 0 : VXC_USER_KEEP_CERTIFICATES;
     flags |= vxc_cli_has(cli, VXC_OPTION_REVOKE) ? 0 : VXC_USER_KEEP_TOKENS;
     return run(cli, flags);
