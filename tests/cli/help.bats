@@ -57,7 +57,7 @@ examples() { # COMMAND
     exits 0 vxc help
     [ "$(sed -n '/^usage/,/^options/p' <<<"$output" | grep -c '^[a-z ]*:$')" -eq 6 ]
     [[ $output == *$'\ndata:\n  map '* && $output == *$'\nsecurity:\n  user '* ]]
-    [ "$(families | sort -u | wc -l)" -eq 31 ]
+    [ "$(families | sort -u | wc -l)" -eq 32 ]
 }
 
 @test "all help fits 100 columns, and the overview 80" {

@@ -119,6 +119,10 @@ enum vxc_exit {
     X(ORIGIN, "origin", 0, NULL, false, "show where each value comes from")                        \
     X(CHECKPOINT, "checkpoint", 0, NULL, false,                                                    \
       "write a checkpoint on all members and compare their state digests; exit 6 if they differ")  \
+    X(IGNORE_ACTIVE, "ignore-active", 0, NULL, false,                                              \
+      "proceed even if the active site is reachable; it accepts writes until it is fenced")        \
+    X(WITHOUT_MAJORITY, "without-majority", 0, NULL, false,                                        \
+      "proceed without a majority of the site's members; use it only if the others are stopped")   \
     X(INITIAL_CLUSTER, "initial-cluster", 0, "LIST", false,                                        \
       "members of the new cluster, as ID=HOST:PORT,...; default: this node alone")
 
@@ -377,6 +381,7 @@ extern const struct vxc_cli_command vxc_counter_commands[];
 extern const struct vxc_cli_command vxc_lock_commands[];
 extern const struct vxc_cli_command vxc_node_commands[];
 extern const struct vxc_cli_command vxc_member_commands[];
+extern const struct vxc_cli_command vxc_site_commands[];
 extern const struct vxc_cli_command vxc_user_commands[];
 extern const struct vxc_cli_command vxc_limit_commands[];
 extern const struct vxc_cli_command vxc_session_commands[];

@@ -5,15 +5,19 @@
 static bool take_member(struct vxc_bytes bytes, struct vxc_member *member)
 {
     struct vxc_member_record record;
+    struct vxc_member_site_record site;
 
     if (vxc_member_record_read(bytes, &record) != VXC_OK ||
+        vxc_member_site_record_read(bytes, &site) != VXC_OK ||
         record.address.size >= sizeof member->address) {
         return false;
     }
     *member = (struct vxc_member){.id = record.id,
                                   .rank = record.rank,
                                   .match_index = record.match_index,
-                                  .silent_ms = record.silent_ms};
+                                  .silent_ms = record.silent_ms,
+                                  .lag_ms = site.lag_ms};
+    vxc_site_copy(member->site, vxc_slice(site.site.data, site.site.size));
     if (record.address.size > 0) {
         memcpy(member->address, record.address.data, record.address.size);
     }

@@ -2,6 +2,7 @@
 #ifndef VXC_TOOLS_MEMBERS_H
 #define VXC_TOOLS_MEMBERS_H
 
+#include "base/site.h"
 #include "tools/vxc/cli.h"
 
 #define VXC_SHOWN_MEMBERS_MAX   64u  /* more are not shown */
@@ -12,7 +13,9 @@ struct vxc_member {
     int rank; /* enum vxc_member_rank */
     char address[VXC_MEMBER_ADDRESS_SIZE];
     uint64_t match_index;
-    int64_t silent_ms; /* -1 = not known */
+    int64_t silent_ms;             /* -1 = not known */
+    char site[VXC_SITE_TEXT_SIZE]; /* "" = the responding node runs a release without sites */
+    int64_t lag_ms;                /* -1 = not known */
 };
 
 struct vxc_members {

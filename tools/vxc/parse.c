@@ -51,6 +51,8 @@ const struct vxc_family vxc_families[] = {
      VXC_SCOPE_CLUSTER, VXC_GROUP_CLUSTER},
     {"member", "list, add and remove cluster members", vxc_member_commands, VXC_SCOPE_CLUSTER,
      VXC_GROUP_CLUSTER},
+    {"site", "show sites, and switch over or fail over between them", vxc_site_commands,
+     VXC_SCOPE_CLUSTER, VXC_GROUP_CLUSTER},
     {"snapshot", "save, inspect and restore snapshots", vxc_snapshot_commands, VXC_SCOPE_CLUSTER,
      VXC_GROUP_CLUSTER},
     {"config", "show and validate the configuration of a node", vxc_config_commands,

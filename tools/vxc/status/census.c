@@ -84,8 +84,12 @@ static void merge_aliases(struct vxc_census *census)
             i++;
             continue;
         }
-        if (first->status == NULL) {
+        if (first->status == NULL && row->status != NULL) {
+            vxc_census_disconnect(first);
             first->status = json_incref(row->status);
+            first->requested_ms = row->requested_ms;
+            first->client = row->client;
+            row->client = NULL;
         }
         vxc_census_remove(census, i);
     }
@@ -93,28 +97,52 @@ static void merge_aliases(struct vxc_census *census)
 
 /* ---- polling once ---- */
 
+/* Accepted by a node that is at its connection limit. */
+#define CLIENT_NAME "vxc status"
+
+/* A member without a usable address is shown as unreachable. */
+static int request(struct vxc_census *census, struct vxc_census_row *row)
+{
+    const int rv = vxc_census_request(census, row);
+
+    return rv == VXC_EADDRESS ? VXC_OK : rv;
+}
+
+/* Waits for I/O or a timer, and handles it. */
+static void advance(struct vxc_census *census)
+{
+    struct pollfd fds[VXC_CENSUS_MAX];
+    int64_t wait_ms = -1; /* every request has a deadline */
+
+    const nfds_t count = vxc_census_fds(census, fds, &wait_ms);
+    if (count > 0) {
+        (void)poll(fds, count, (int)wait_ms);
+    }
+    vxc_census_dispatch(census);
+}
+
+static void await_all(struct vxc_census *census)
+{
+    vxc_census_dispatch(census);
+    while (vxc_census_is_waiting(census)) {
+        advance(census);
+    }
+}
+
 /* Polls all rows and the endpoints, then disconnects. Returns 0, or an exit status after a
  * message. */
 static int poll_once(struct vxc_cli *cli, struct vxc_census *census, uint64_t timeout_ms)
 {
     int rv = VXC_OK;
 
-    census->client_name = "vxc status"; /* accepted by a node that is at its connection limit */
+    census->client_name = CLIENT_NAME;
     census->timeout_ms = timeout_ms;
     vxc_census_add_endpoints(census);
     for (size_t i = 0; rv == VXC_OK && i < census->count; i++) {
-        rv = vxc_census_request(census, &census->rows[i]);
-        rv = rv == VXC_EADDRESS ? VXC_OK : rv; /* the member is shown as unreachable */
+        rv = request(census, &census->rows[i]);
     }
-    while (rv == VXC_OK && vxc_census_is_waiting(census)) {
-        struct pollfd fds[VXC_CENSUS_MAX];
-        int64_t wait_ms = -1; /* every request has a deadline */
-
-        vxc_census_dispatch(census);
-        const nfds_t count = vxc_census_fds(census, fds, &wait_ms);
-        if (count > 0) {
-            (void)poll(fds, count, (int)wait_ms);
-        }
+    if (rv == VXC_OK) {
+        await_all(census);
     }
     for (size_t i = 0; i < census->count; i++) {
         vxc_census_disconnect(&census->rows[i]);
@@ -165,6 +193,90 @@ json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeou
     json_t *status = json_incref(row->status);
     vxc_census_free(&census);
     return status;
+}
+
+/* ---- exploring ---- */
+
+/* Polls a member unless it has a row already. */
+static int add_member(struct vxc_census *census, const json_t *member)
+{
+    const uint64_t id = vxc_census_number(member, "id");
+    const char *address = json_string_value(json_object_get(member, "address"));
+    struct vxc_census_row *row;
+
+    if (address == NULL) {
+        return VXC_OK;
+    }
+    for (row = census->rows; row < census->rows + census->count; row++) {
+        if (strcmp(row->address, address) == 0) {
+            row->id = row->id == 0 ? id : row->id;
+            return VXC_OK;
+        }
+        if (vxc_census_number(row->status, "node_id") == id) {
+            return VXC_OK;
+        }
+    }
+    row = vxc_census_add(census, id, address);
+    return row == NULL ? VXC_OK : request(census, row);
+}
+
+static int add_members(struct vxc_census *census, struct vxc_census_row *row)
+{
+    const json_t *members = json_object_get(row->status, "members");
+    int rv = VXC_OK;
+
+    if (json_array_size(members) > 0) {
+        vxc_census_learn_cluster(census, row);
+    }
+    for (size_t i = 0; rv == VXC_OK && i < json_array_size(members); i++) {
+        rv = add_member(census, json_array_get(members, i));
+    }
+    return rv;
+}
+
+int vxc_census_explore(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_census *census,
+                       vxc_census_done_cb is_done, const void *data)
+{
+    bool done = false;
+    int rv = VXC_OK;
+
+    *census = (struct vxc_census){
+        .endpoints = cli->endpoints, .client_name = CLIENT_NAME, .timeout_ms = timeout_ms};
+    vxc_census_add_endpoints(census);
+    for (size_t i = 0; rv == VXC_OK && i < census->count; i++) {
+        rv = request(census, &census->rows[i]);
+    }
+    while (rv == VXC_OK && !done && vxc_census_is_waiting(census)) {
+        advance(census);
+        for (size_t i = 0; rv == VXC_OK && !done && i < census->count; i++) {
+            done = is_done != NULL && is_done(&census->rows[i], data);
+            rv = done ? VXC_OK : add_members(census, &census->rows[i]);
+        }
+    }
+    for (size_t i = 0; i < census->count; i++) {
+        if (census->rows[i].status == NULL) {
+            vxc_census_disconnect(&census->rows[i]);
+        }
+    }
+    merge_aliases(census);
+    vxc_census_sort(census);
+    return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
+}
+
+int vxc_census_refresh(struct vxc_cli *cli, struct vxc_census *census)
+{
+    int rv = VXC_OK;
+
+    for (size_t i = 0; rv == VXC_OK && i < census->count; i++) {
+        if (census->rows[i].status != NULL) {
+            rv = request(census, &census->rows[i]);
+        }
+    }
+    if (rv != VXC_OK) {
+        return vxc_cli_fail_code(cli, rv, "");
+    }
+    await_all(census);
+    return 0;
 }
 
 /* ---- showing ---- */

@@ -7,6 +7,7 @@
 #define VXC_TOOLS_STATUS_CENSUS_H
 
 #include "client/endpoint.h"
+#include "client/failure.h"
 #include "client/pin.h"
 #include "tools/vxc/members.h"
 
@@ -21,16 +22,17 @@ struct vxc_census_row {
     void *data;  /* for the caller; see free_data */
     uint64_t id; /* 0 = not known: an endpoint without an answer, in no list of members */
     char address[VXC_MEMBER_ADDRESS_SIZE];
-    json_t *status;            /* owned; NULL = no response yet, or the last request failed */
-    struct vxc_error err;      /* why the last request failed */
-    bool is_other_cluster;     /* the address of a member leads to a node of another cluster */
-    uint64_t responses;        /* received from the node so far, hellos included */
-    struct vxc_client *client; /* owned; NULL = not connected */
+    json_t *status;               /* owned; NULL = no response yet, or the last request failed */
+    struct vxc_error err;         /* why the last request failed */
+    enum vxc_failure_cause cause; /* of that error */
+    uint64_t requested_ms;        /* when the last request was sent, by vxc_clock_now_ms() */
+    bool is_other_cluster;        /* the address of a member leads to a node of another cluster */
+    uint64_t responses;           /* received from the node so far, hellos included */
+    struct vxc_client *client;    /* owned; NULL = not connected */
     /* private */
     bool must_reconnect; /* the next request replaces the client */
     bool is_pending;
     bool has_new_hello; /* since the last status */
-    uint64_t requested_ms;
 };
 
 struct vxc_census {
@@ -82,6 +84,16 @@ void vxc_census_disconnect(struct vxc_census_row *row);
  * status after a message. */
 int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
                     struct vxc_census *census);
+
+/* Polls the endpoints of the run, and each member as soon as a response names it, so an endpoint
+ * that hangs delays nothing but the end. Stops early at a row for which `is_done` (may be NULL)
+ * returns true. The nodes that responded stay connected. Returns like vxc_census_take(). */
+typedef bool (*vxc_census_done_cb)(const struct vxc_census_row *row, const void *data);
+int vxc_census_explore(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_census *census,
+                       vxc_census_done_cb is_done, const void *data);
+
+/* After vxc_census_explore(), polls the nodes that responded once more. */
+int vxc_census_refresh(struct vxc_cli *cli, struct vxc_census *census);
 
 /* Whether the nodes that answered are not all of one cluster. If so, `text` names two of them. */
 bool vxc_census_find_split(const struct vxc_census *census, char *text, size_t size);

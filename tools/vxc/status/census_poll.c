@@ -119,11 +119,11 @@ static void on_status(void *data, const struct vxc_reply *reply)
     }
     row->is_pending = false;
     if (reply->code != VXC_OK) {
-        const enum vxc_failure_cause cause = vxc_client_failure_cause(row->client, reply->code);
+        row->cause = vxc_client_failure_cause(row->client, reply->code);
 
         /* A failed handshake cancels the request as if it had timed out. */
         if (reply->code == VXC_ETIMEOUT &&
-            (cause == VXC_FAILURE_CERTIFICATE || cause == VXC_FAILURE_HANDSHAKE)) {
+            (row->cause == VXC_FAILURE_CERTIFICATE || row->cause == VXC_FAILURE_HANDSHAKE)) {
             fail_connection(row, VXC_ECLOSED, vxc_client_message(row->client));
         } else {
             fail_connection(row, reply->code, reply->message);

@@ -1,0 +1,188 @@
+/* site: the command table, and what its commands share. */
+#include "tools/vxc/site/site.h"
+
+#include "base/clock.h"
+#include "tools/vxc/credentials.h"
+
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+int vxc_site_check_name(const struct vxc_cli *cli, const char *name)
+{
+    return vxc_site_name_is_valid(vxc_slice_of_string(name))
+               ? 0
+               : vxc_cli_fail(cli, VXC_EXIT_USAGE, "invalid site name: expected %s",
+                              VXC_SITE_NAME_RULES);
+}
+
+/* ---- polling the nodes ---- */
+
+void vxc_site_print_error(const struct vxc_census_row *row)
+{
+    if (row->err.code == VXC_ECLOSED) { /* the client has named the endpoint */
+        (void)fprintf(stderr, "  %s\n", row->err.text);
+    } else {
+        (void)fprintf(stderr, "  %s: %s\n", row->address, row->err.text);
+    }
+}
+
+static int fail_unreachable(struct vxc_cli *cli, const struct vxc_census *census)
+{
+    for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
+        if (r->err.code == VXC_EDENIED) {
+            const int status = vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", r->err.text);
+            const char *advice = vxc_credentials_advice(cli, r->cause);
+
+            if (advice != NULL) {
+                (void)fprintf(stderr, "  %s\n", advice);
+            }
+            return status;
+        }
+    }
+    (void)vxc_cli_fail(cli, VXC_EXIT_UNREACHED, "no node is reachable");
+    for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
+        vxc_site_print_error(r);
+    }
+    (void)fputs("  if their site is down, specify a node of another site with -e HOST:PORT\n",
+                stderr);
+    return VXC_EXIT_UNREACHED;
+}
+
+int vxc_site_survey(struct vxc_cli *cli, struct vxc_census *census, vxc_census_done_cb is_done,
+                    const void *data)
+{
+    const uint64_t timeout_ms =
+        vxc_cli_has(cli, VXC_OPTION_TIMEOUT) ? cli->timeout_ms : VXC_CENSUS_MS;
+    char split[VXC_ERROR_TEXT_MAX];
+    int rv = vxc_cli_client(cli); /* validates the endpoints and credentials */
+
+    *census = (struct vxc_census){.count = 0};
+    rv = rv != 0 ? rv : vxc_census_explore(cli, timeout_ms, census, is_done, data);
+    if (rv != 0) {
+        return rv;
+    }
+    if (vxc_census_find_split(census, split, sizeof split)) {
+        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "%s (see docs/recovery.md, Split brain)",
+                            split);
+    }
+    for (size_t i = 0; i < census->count; i++) {
+        if (census->rows[i].status != NULL) {
+            return 0;
+        }
+    }
+    return fail_unreachable(cli, census);
+}
+
+/* ---- interruptible requests ---- */
+
+static void on_reply(void *data, const struct vxc_reply *reply)
+{
+    struct vxc_site_call *call = data;
+
+    call->is_pending = false;
+    call->err = (struct vxc_error){0};
+    call->found = reply->found;
+    call->number = reply->number;
+    if (reply->code != VXC_OK) {
+        (void)vxc_error_set(&call->err, reply->code, "%s", reply->message);
+    } else if (reply->value.data != NULL &&
+               vxc_failover_record_read(reply->value, &call->failover) != VXC_OK) {
+        (void)vxc_error_set(&call->err, VXC_EPROTO, "cannot decode the response");
+    }
+    call->failover.site = vxc_bytes(NULL, 0); /* it points into the reply */
+}
+
+static void await(struct vxc_cli *cli, int64_t timeout_ms, struct vxc_site_call *call)
+{
+    struct signalfd_siginfo info;
+
+    if (vxc_cli_poll(cli, call->signals, timeout_ms) &&
+        read(call->signals, &info, sizeof info) > 0) {
+        call->signal_number = (int)info.ssi_signo;
+    }
+}
+
+void vxc_site_call(struct vxc_cli *cli, const struct vxc_request *request,
+                   struct vxc_site_call *call)
+{
+    const int rv = vxc_client_submit(cli->client, request, call, on_reply);
+
+    call->is_pending = rv == VXC_OK;
+    (void)vxc_error_set(&call->err, call->is_pending ? VXC_ECANCELED : rv, "%s",
+                        call->is_pending ? "interrupted" : vxc_strerror(rv));
+    while (call->is_pending && call->signal_number == 0) {
+        await(cli, -1, call);
+    }
+}
+
+void vxc_site_pause(struct vxc_cli *cli, uint64_t pause_ms, struct vxc_site_call *call)
+{
+    uint64_t now_ms = vxc_clock_now_ms();
+    const uint64_t until_ms = now_ms + pause_ms;
+
+    for (; now_ms < until_ms && call->signal_number == 0; now_ms = vxc_clock_now_ms()) {
+        await(cli, (int64_t)(until_ms - now_ms), call);
+    }
+}
+
+void vxc_site_call_close(struct vxc_cli *cli, struct vxc_site_call *call)
+{
+    vxc_cli_hang_up(cli);
+    if (call->signals >= 0) {
+        (void)close(call->signals); /* the signals stay blocked: the run ends here */
+    }
+}
+
+/* ---- commands ---- */
+
+const struct vxc_cli_command vxc_site_commands[] = {
+    {.name = "status",
+     .arguments = "",
+     .help = "show the role, members and replication lag of each site",
+     .details = "Polls all members concurrently and needs no primary. A site is \"active\" if it "
+                "has all voters, \"voting\" if it has some, and otherwise \"standby\". Its lag is "
+                "an upper bound of how far a majority of its members is behind the primary.\n"
+                "Warns about an incomplete failover, nodes in an older epoch, and members that run "
+                "a release without sites.",
+     .example = "vxc site status\n"
+                "vxc site status -o json | jq '.sites[].lag_ms'",
+     .option_help =
+         VXC_OPTION_HELP({VXC_OPTION_TIMEOUT, "how long to wait for each node; default 2s"}),
+     .run = vxc_run_site_status},
+    {.name = "switchover",
+     .arguments = "SITE",
+     .help = "make another site active without losing data",
+     .details = "Promotes the members of SITE, moves the primary role there, and demotes all other "
+                "voters, one step at a time. Writes, sessions and locks are preserved. To resume "
+                "an interrupted switchover, repeat the command; to reverse it, switch over to the "
+                "previous site.\n"
+                "If the voters are in three or more sites, it asks for confirmation, because the "
+                "cluster would no longer survive the loss of a site.",
+     .example = "vxc site switchover west",
+     .option_help =
+         VXC_OPTION_HELP({VXC_OPTION_TIMEOUT, "how long to wait for each step; default 5s"}),
+     .args_min = 1,
+     .args_max = 1,
+     .run = vxc_run_site_switchover},
+    {.name = "failover",
+     .arguments = "SITE",
+     .help = "make a standby site active after a disaster",
+     .details = "Starts a new epoch with the members of SITE as its voters. Writes that have not "
+                "reached SITE are lost, all sessions expire, and the members of the previous "
+                "active site are removed permanently. It is refused while the active site is "
+                "reachable. The endpoints must include one running node.\n"
+                "Shows the result of a dry run and asks for confirmation. Without a terminal, it "
+                "requires --yes, which skips the dry run.",
+     .example = "vxc site failover west --dry-run\n"
+                "vxc site failover west -e 10.1.0.1:7400 --yes",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_DRY_RUN, "check the failover and show what may be lost, but change nothing"},
+         {VXC_OPTION_TIMEOUT, "how long to search for a node of SITE (default 2s), and to wait "
+                              "beyond eight election timeouts (default 5s)"}),
+     .args_min = 1,
+     .args_max = 1,
+     .options =
+         VXC_OPTION_BIT(DRY_RUN) | VXC_OPTION_BIT(IGNORE_ACTIVE) | VXC_OPTION_BIT(WITHOUT_MAJORITY),
+     .run = vxc_run_site_failover},
+    {0},
+};
