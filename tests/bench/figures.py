@@ -9,6 +9,12 @@ def median(values):
     return statistics.median(values)
 
 
+def percentile(values: list[float], percent: int) -> float:
+    """The smallest value that this percentage of the values does not exceed."""
+    ordered = sorted(values)
+    return ordered[max(0, -(-len(ordered) * percent // 100) - 1)]
+
+
 def count(value):
     """1234567.8 → 1,234,568"""
     return "{:,.0f}".format(value)

@@ -5,8 +5,8 @@
  *
  * A line per write, "BEGAN ENDED CODE": nanoseconds of the monotonic clock, and 0 or the error. A
  * write that takes longer than the pace delays the next one. Writes are within a session, so that
- * one whose answer was lost is sent again and takes effect once. Goes on until its output is closed
- * or it is ended.
+ * one whose answer was lost is sent again and takes effect once. If the session expires, as in a
+ * site failover, the next write opens a new one. Goes on until its output is closed or it is ended.
  */
 #include "base/clock.h"
 
@@ -28,10 +28,19 @@ static void sleep_until(uint64_t ns)
     }
 }
 
+static int open_session(struct vxc_client *client)
+{
+    return vxc_client_session_open(client, SESSION_MS, vxc_text("probe"));
+}
+
 static int write_once(struct vxc_client *client, uint64_t number)
 {
     struct vxc_request put = vxc_request(VXC_CALL_MAP_PUT);
+    const int rc = vxc_client_session(client) == 0 ? open_session(client) : VXC_OK;
 
+    if (rc != VXC_OK) {
+        return rc;
+    }
     put.name = vxc_text("probe");
     put.key = vxc_text("key");
     put.value = vxc_bytes(&number, sizeof number);
@@ -72,7 +81,7 @@ int main(int argc, char **argv)
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     rc = vxc_client_create(&options, &client);
     if (rc == VXC_OK) {
-        rc = vxc_client_session_open(client, SESSION_MS, vxc_text("probe"));
+        rc = open_session(client);
     }
     if (rc != VXC_OK) {
         (void)fprintf(stderr, "write_probe: %s\n", vxc_strerror(rc));
