@@ -7,6 +7,9 @@ target_link_libraries(copy_bench PRIVATE PkgConfig::LMDB PkgConfig::LZ4 Threads:
 # A client while nodes end.
 add_executable(write_probe write_probe.c)
 target_link_libraries(write_probe PRIVATE vxc_client)
+# Puts at a fixed rate.
+add_executable(paced_load paced_load.c)
+target_link_libraries(paced_load PRIVATE vxc_client)
 add_subdirectory(peers)
 # docs/performance.md and its charts match published.json.
 vxc_add_test(bench.pictures SINGLE_CASE COMMAND python3 tests/bench/pictures_test.py)

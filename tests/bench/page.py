@@ -1,7 +1,9 @@
 """Writes docs/performance.md and its charts from template.md and the published figures.
 
 The template is a str.format string: `{tables[NAME]}` is a table from this module, and `{SECTION[ROW][COLUMN]}` is a
-figure from published.json. Paragraphs are rewrapped after the figures are inserted.
+figure from published.json. Paragraphs are rewrapped after the figures are inserted. A heading whose text uses the
+figures of a section that has never been published is omitted with that text, because a new section must be committed
+before it can be measured.
 
 Each workload has one absolute figure. A section that repeats a workload as its own baseline is shown as ratios.
 """
@@ -12,7 +14,7 @@ from pathlib import Path
 import pictures
 from figures import count, digits, table
 from published import Data
-from sections import cluster, scale, vertx
+from sections import cluster, scale, sites, vertx
 
 SYSTEMS = ["ours", "etcd", "ZooKeeper"]
 MANAGERS = {"ours": "vertx-cluster", "ours, one vxcd": "vertx-cluster, one node", "vertx-zookeeper": "ZooKeeper",
@@ -21,7 +23,7 @@ SOURCES = {"machine": "hardware", "throughput": "one node: throughput", "latency
            "cluster": "three nodes", "failover": "failover", "crowd": "failover, 1,000 clients",
            "vertx": "cluster managers", "growth": "many consumers", "scale": "memory and key count", "tls": "TLS",
            "values": "large values", "readiness": "start-up", "snapshot": "snapshot", "catch_up": "catch-up",
-           "far_standby": "remote standby"}
+           "sites": "two sites"}
 
 
 def _rows(section: dict) -> dict[str, dict]:
@@ -72,8 +74,7 @@ def _tls(data: Data) -> str:
 
 def _impact(data: Data) -> str:
     phases = [("while snapshots are saved", "snapshot", "during", "before"),
-              ("while a new member catches up", "catch_up", "during", "before"),
-              ("with a remote instead of a local standby", "far_standby", "far", "near")]
+              ("while a new member catches up", "catch_up", "during", "before")]
     return table(["clients", "throughput", "p99 latency"],
                  [[text, *(digits(data[name][phase][key] / data[name][base][key]) for key in ("rate", "p99_us"))]
                   for text, name, phase, base in phases])
@@ -82,11 +83,13 @@ def _impact(data: Data) -> str:
 def _sources(data: Data) -> str:
     return table(["results", "`SECTION`", "commit", "date"],
                  [[text, "`%s`" % name, data[name]["commit"], data[name]["date"]]
-                  for name, text in SOURCES.items()]).replace("---:", "---")
+                  for name, text in SOURCES.items() if name in data]).replace("---:", "---")
 
 
 TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "vertx": _vertx, "scale": _scale,
-          "tls": _tls, "impact": _impact, "sources": _sources}
+          "tls": _tls, "impact": _impact, "sources": _sources,
+          "site_lag": lambda data: sites.lag_table(data["sites"]),
+          "site_durations": lambda data: sites.duration_table(data["sites"])}
 
 
 def _wrap(block: str) -> str:
@@ -97,9 +100,16 @@ def _wrap(block: str) -> str:
                      for item in re.split(r"\n(?=\* )", block))
 
 
+def _without_unpublished(template: str, data: Data) -> str:
+    missing = ["{%s[" % name for name in SOURCES if name not in data]
+    return "".join(part for part in re.split(r"^(?=#+ )", template, flags=re.M)
+                   if not any(use in part for use in missing))
+
+
 def write(docs: str, data: Data) -> None:
-    template = Path(__file__).with_name("template.md").read_text(encoding="utf-8")
-    text = template.format(tables={name: make(data) for name, make in TABLES.items()}, **data)
+    template = _without_unpublished(Path(__file__).with_name("template.md").read_text(encoding="utf-8"), data)
+    tables = {name: make(data) for name, make in TABLES.items() if "{tables[%s]}" % name in template}
+    text = template.format(tables=tables, **data)
     Path(docs, "pictures").mkdir(exist_ok=True)
     Path(docs, "performance.md").write_text("\n\n".join(map(_wrap, text.strip().split("\n\n"))) + "\n",
                                             encoding="utf-8")

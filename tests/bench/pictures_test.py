@@ -13,6 +13,7 @@ import page  # noqa: E402
 import pictures  # noqa: E402
 import published  # noqa: E402
 import sections  # noqa: E402
+import site_lag  # noqa: E402
 from bar_chart import Bar, Group, draw  # noqa: E402
 from sections import vertx  # noqa: E402
 
@@ -43,6 +44,7 @@ def _raw_results() -> dict[str, dict]:
     """Made-up results in the shape that each published section's measure() returns, with all peers."""
     run = dict.fromkeys(["ops_per_second", "rate", "p50_us", "p99_us", "cpu_us", "seconds"], 2.0)
     pairs = [[2.0, 3.0]]
+    steady = {"lag": dict.fromkeys(sections.sites.LAGS, [2]), "paced": run, "unthrottled": run}
     jars = dict.fromkeys([name + "-1.0.jar" for name in vertx.VERSIONED_JARS], 1)
     manager: dict = {kind: [defaultdict(lambda: 2.0)] for kind in ["formed", "killed", *vertx.LOADS]}
     return {
@@ -66,7 +68,8 @@ def _raw_results() -> dict[str, dict]:
         "failover": {"gaps_ms": [1.0], "writes": 1, "failed": 0},
         "crowd": {"clear": [{"waits_s": [1.0]}], "tls": [{"waits_s": [1.0]}]},
         "catch_up": {"before": [run], "during": [run], "state_bytes": 1, "seconds": 1.0},
-        "far_standby": {"runs": [{"near": run, "far": run, "oldest_s": 1.0}]},
+        "sites": {"local": [steady], "remote": [steady], "switchover": [defaultdict(lambda: 2.0)],
+                  **dict.fromkeys(sections.sites.OUTAGE_SECONDS, [{"command_s": 1.0, "write_s": 2.0}])},
         "vertx": {"core": "vertx-core-1.0.jar",
                   "managers": dict.fromkeys(page.MANAGERS, manager | {"jar_bytes": jars})},
         "growth": {"runs": defaultdict(lambda: [{"seconds": 1.0, "failures": {}}])},
@@ -95,14 +98,32 @@ class Page(unittest.TestCase):
         self.assertEqual(set(data), set(page.SOURCES))
         for name, rows in data.items():
             self.assertEqual(rows["commit"], "abcdef0", name)
-            self.assertEqual(set(rows), set(before[name]), name)
+            self.assertEqual(set(rows), set(before.get(name, rows)), name)
         page.write(str(self.directory), data)
+        self.assertIn("\n## Two sites\n", (self.directory / "performance.md").read_text(encoding="utf-8"))
+
+    def test_only_the_heading_of_an_unpublished_section_is_omitted(self) -> None:
+        def headings(data: published.Data) -> set[str]:
+            page.write(str(self.directory), data)
+            lines = (self.directory / "performance.md").read_text(encoding="utf-8").splitlines()
+            return {line for line in lines if line.startswith("#")}
+        data = published.load()
+        before = headings(data)
+        del data["values"]
+        self.assertEqual(before - headings(data), {"### Large values"})
 
     def test_a_section_is_not_published_without_its_peers(self) -> None:
         data = published.load()
         result = {"raw": _raw_results()["cluster"], "commit": "abcdef0", "date": "2000-01-01"}
         self.assertFalse(published.update(data, sections.cluster, result, {"etcd"}))
         self.assertEqual(data, published.load())
+
+
+class ObservedLag(unittest.TestCase):
+    def test_lag_is_the_time_since_the_primary_was_at_the_index(self) -> None:
+        primary = [(0.0, 100), (1.0, 200), (2.0, 200), (3.0, 400)]
+        site = [(0.0, 50), (1.0, 150), (2.5, 200), (3.0, 250), (3.5, 400)]
+        self.assertEqual(site_lag.observed_ms(primary, site), [500, 500, 750, 0])
 
 
 if __name__ == "__main__":

@@ -10,12 +10,12 @@ A section that appears in docs/performance.md also has
     PEERS             the peers that the summary needs, if any
 """
 from . import (machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, snapshot, others,
-               profile, cluster, slow_backup, failover, crowd, catch_up, far_standby, vertx, watched, growth, static)
+               profile, cluster, slow_backup, failover, crowd, catch_up, sites, vertx, watched, growth, static)
 
 BY_NODES = {
     1: [machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, watched, snapshot, others,
         profile],
-    3: [cluster, slow_backup, failover, crowd, catch_up, far_standby],
+    3: [cluster, slow_backup, failover, crowd, catch_up, sites],
 }
 # These need a Maven build or the static programs, so they run only with --only or --all.
 APART = [vertx, growth, static]
