@@ -1,4 +1,4 @@
-/* The vertx-cluster client. It uses one connection to the cluster at a time.
+/* The vertx-cluster client. It sends all requests over one connection at a time.
  *
  *     struct vxc_client *client;
  *     struct vxc_reply reply;
@@ -29,6 +29,10 @@
  * fail with VXC_ENOTPRIMARY. Sessions, locks and watches survive a failover. The client abandons an
  * unresponsive server after about 2 s if it knows another one. A learned address is used only if it
  * belongs to the same cluster as the configured endpoints.
+ *
+ * Sites: the client follows a switchover or a site failover in the same way. A site failover starts
+ * a new epoch and expires all sessions. The client never uses a node in a lower epoch than one it
+ * has seen, not even for stale reads.
  *
  * Authentication failure: the client disconnects, and calls fail immediately with VXC_EDENIED and
  * the reason (VXC_EUNKNOWN for a write that may have been applied). It retries with backoff, and
@@ -198,8 +202,8 @@ enum vxc_operation {
      * → number: remaining steps, found: this request made a change */
     VXC_CALL_SITE_SWITCHOVER = 277,
     /* name: site, id: vxc_failover_flags → value: vxc_failover_record. It goes to the connected
-     * node, which must be in that site, and is never retried or redirected. Use a client without a
-     * session, vxc_client_stay(), and a timeout above four election timeouts. */
+     * node, which must be in that site, and is never retried or redirected. Use a client with one
+     * endpoint, vxc_client_stay(), no session, and a timeout above four election timeouts. */
     VXC_CALL_SITE_FAILOVER = 278,
     /* Users. Each list starts with its length as a little-endian u32 (docs/protocol.md). */
     VXC_CALL_USER_LIST = 280,   /* cursor limit_rows → rows of (name, user_info) */
@@ -511,7 +515,8 @@ void vxc_client_stay(struct vxc_client *client);
 
 /* Limits how far a VXC_REQUEST_STALE read may lag behind the primary; 0, the default, means no
  * limit. While the connected node's replication lag is unknown or above the limit, the primary
- * serves such reads as linearizable ones. Call it before the first request. */
+ * serves such reads as linearizable ones. A client without a session returns to its first endpoint
+ * after 5 s without other requests. Call it before the first request. */
 void vxc_client_max_staleness(struct vxc_client *client, uint32_t staleness_ms);
 
 /* Makes requests fail as soon as all servers have rejected the client because of its configuration:

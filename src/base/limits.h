@@ -86,6 +86,21 @@
 #define VXC_CLIENT_FAREWELL_MS 2000u
 /* ms between two looks at the list of members */
 #define VXC_CLIENT_MEMBERS_MS 30000u
+/* clusters whose highest epoch a client remembers; its cluster changes only with a restore */
+#define VXC_CLIENT_CLUSTERS_MAX 8u
+/* ms after the primary's connection ended during which other sites are tried only if a redirect
+ * names them: a wrong guess costs two WAN round trips, and the nearby members know the successor
+ * sooner. Well below an election timeout. */
+#define VXC_CLIENT_NEARBY_MS 250u
+/* ms that a ping may be unanswered before scouts look for a newer epoch: a WAN round trip */
+#define VXC_CLIENT_SCOUT_AFTER_MS 250u
+/* ms between the hellos of a scout, and between polls of the scouts' sockets. Both add to the time
+ * of a site failover, of which the server needs about 1,100. */
+#define VXC_CLIENT_SCOUT_HELLO_MS 200u
+#define VXC_CLIENT_SCOUT_TURN_MS  20u
+/* ms that a client with a staleness limit stays on the primary without needing it. Each attempt to
+ * return to a node that still lags costs one read about three WAN round trips. */
+#define VXC_CLIENT_RETURN_MS 5000u
 
 /* ---- the log ---- */
 #define VXC_ENTRY_SIZE_TARGET  (1u * VXC_MIB) /* bytes; an entry is closed at this size … */

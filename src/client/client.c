@@ -132,7 +132,8 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
         .leave = vxc_driver_leave,
         .enter = vxc_driver_enter,
         .on_members = vxc_socket_on_members,
-        .router = &client->router};
+        .router = &client->router,
+        .is_scout = client->is_scout};
     int rv;
 
     client->clock->random(client->clock->data, &core.random_seed, sizeof core.random_seed);
@@ -141,8 +142,24 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
     return rv != 0 ? rv : vxc_core_create(&core, &client->core);
 }
 
-static int create(const struct vxc_client_options *options, struct vxc_client **out,
-                  struct vxc_error *err)
+static int inherit_credentials(struct vxc_client *scout, const struct vxc_client *parent)
+{
+    int rv = vxc_tunnel_set(scout, parent->tls.dir, parent->tls.name);
+
+    rv = rv != 0 ? rv : vxc_identity_set(scout, parent->token_path);
+    return rv != 0 ? rv : vxc_core_set_token(scout->core, vxc_core_token(parent->core));
+}
+
+static int load_credentials(struct vxc_client *client)
+{
+    const int rv = vxc_tunnel_set_environment(client);
+
+    return rv != 0 ? rv : vxc_identity_set_environment(client);
+}
+
+/* `parent` is NULL except for a scout. */
+static int create(const struct vxc_client_options *options, const struct vxc_client *parent,
+                  struct vxc_client **out, struct vxc_error *err)
 {
     struct vxc_client *client = vxc_calloc(1, sizeof *client);
     int rv;
@@ -151,6 +168,7 @@ static int create(const struct vxc_client_options *options, struct vxc_client **
         return vxc_error_set(err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
     client->fd = -1;
+    client->is_scout = parent != NULL;
     client->clock = vxc_clock_system();
     client->timeout_ms = options->timeout_ms;
     client->data = options->data;
@@ -166,8 +184,8 @@ static int create(const struct vxc_client_options *options, struct vxc_client **
     if (rv == 0) {
         rv = create_core(client, options);
     }
-    if (rv == 0 && ((rv = vxc_tunnel_set_environment(client)) != 0 ||
-                    (rv = vxc_identity_set_environment(client)) != 0)) {
+    if (rv == 0 && (rv = parent != NULL ? inherit_credentials(client, parent)
+                                        : load_credentials(client)) != 0) {
         *err = client->error;
         vxc_client_free(client);
         return rv;
@@ -191,7 +209,25 @@ int vxc_client_create(const struct vxc_client_options *given, struct vxc_client 
     birth = (struct vxc_error){0};
     *out = NULL;
     rv = check_options(given, &options, &birth);
-    return rv != 0 ? rv : create(&options, out, &birth);
+    return rv != 0 ? rv : create(&options, NULL, out, &birth);
+}
+
+int vxc_client_create_scout(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
+                            struct vxc_client **scout)
+{
+    struct vxc_client_options options = vxc_client_options();
+    char text[VXC_ENDPOINT_TEXT_SIZE];
+    struct vxc_error err = {0};
+    int rv;
+
+    vxc_endpoint_format(endpoint, text);
+    options.endpoints = text;
+    rv = create(&options, client, scout, &err);
+    if (rv == 0) {
+        (*scout)->router.fixed = true;
+        vxc_router_pin(&(*scout)->router, client->router.cluster_id);
+    }
+    return rv;
 }
 
 int vxc_connect(const char *endpoints, struct vxc_client **out)
@@ -327,6 +363,7 @@ void vxc_client_free(struct vxc_client *client)
     client->driver = pthread_self();
     vxc_core_free(client->core);
     client->core = NULL;
+    vxc_scouts_stop(client);
     unlock(client);
     vxc_socket_close(client);
     vxc_tunnel_free(client);
@@ -340,6 +377,7 @@ void vxc_client_abandon(struct vxc_client *client)
 {
     /* The lock may be held by a thread that this process does not have. */
     vxc_socket_close(client); /* the parent goes on with it */
+    vxc_scouts_abandon(client);
     (void)close(client->wake_fd);
     vxc_tunnel_free(client);
     vxc_free(client->token_path);
@@ -539,7 +577,7 @@ static int no_answer(struct vxc_client *client)
 {
     const char *trouble = vxc_core_trouble(client->core);
 
-    if (vxc_core_primary_is_unreachable(client->core, &client->error)) {
+    if (vxc_core_explain_wait(client->core, &client->error)) {
         return VXC_ENOTPRIMARY;
     }
     if (vxc_core_is_searching(client->core)) {
@@ -756,7 +794,7 @@ uint64_t vxc_client_epoch(struct vxc_client *client)
     uint64_t epoch;
 
     lock(client);
-    epoch = client->router.epoch;
+    epoch = vxc_router_epoch(&client->router);
     unlock(client);
     return epoch;
 }

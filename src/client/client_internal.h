@@ -47,6 +47,15 @@ struct vxc_keeper {
     bool ends;
 };
 
+/* Parallel connections that look for the primary (scout.c). */
+struct vxc_scouts {
+    bool active;
+    bool following; /* the current connection attempt goes to a node that a scout reported */
+    uint64_t turn_ms;
+    size_t count;
+    struct vxc_client *list[VXC_ROUTER_PLACES_MAX]; /* owned; used only by this client's driver */
+};
+
 struct vxc_client {
     struct vxc_core *core;
     const struct vxc_clock *clock;
@@ -98,6 +107,7 @@ struct vxc_client {
     bool heeds_refusals; /* until a server has served it: when all refuse, nobody waits on */
     char endpoint_text[VXC_ENDPOINT_TEXT_SIZE];
     uint8_t *read_buffer;
+    struct vxc_scouts scouts;
 
     struct {
         char *dir;  /* NULL = clear text */
@@ -113,6 +123,7 @@ struct vxc_client {
 
     char *token_path;           /* absolute; NULL = no token */
     bool token_is_piped;        /* the core has it, and it cannot be read a second time */
+    bool is_scout;              /* the core has the token of another client */
     uint64_t credentials_stamp; /* of the files, before the last connection attempt */
 
     /* failed authentication (denial.c) */
@@ -158,6 +169,20 @@ void vxc_denial_on_input(struct vxc_client *client);
 /* Opens a session with the usual timeout, unless there is one, and waits for it. VXC_ESESSION:
  * there was one, and it was lost. */
 int vxc_client_need_session(struct vxc_client *client);
+/* Creates a scout for this endpoint with the cluster id and credentials of `client`, whose lock is
+ * held. */
+int vxc_client_create_scout(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
+                            struct vxc_client **scout);
+
+/* ---- scout.c; the lock is held ---- */
+
+/* Starts, drives and stops the scouts. Returns the endpoint of a usable node that one has found, or
+ * NULL. */
+const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client);
+uint64_t vxc_scouts_due_ms(const struct vxc_client *client); /* UINT64_MAX = never */
+void vxc_scouts_on_disconnect(struct vxc_client *client, int why);
+void vxc_scouts_stop(struct vxc_client *client);
+void vxc_scouts_abandon(struct vxc_client *client); /* in the child of a fork, without the lock */
 
 /* ---- socket.c; the lock is held ---- */
 

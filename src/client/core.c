@@ -165,6 +165,10 @@ static int write_frame(struct vxc_core *core, struct pending *p, uint64_t now_ms
     if (core->sent_count == 0) {
         core->asked_ms = now_ms;
     }
+    /* A release without sites would ignore the staleness limit, so it gets a linearizable read. */
+    p->flags = p->stale && (core->max_staleness_ms == 0 || core->reported_epoch != 0)
+                   ? VXC_FRAME_REQUEST | VXC_FRAME_STALE
+                   : VXC_FRAME_REQUEST;
     p->request_id = vxc_core_next_id(core);
     rv = vxc_core_output_add(core, p, floor_now(core));
     if (rv == 0) {
@@ -198,16 +202,29 @@ void vxc_core_write_waiting(struct vxc_core *core, uint64_t now_ms)
     }
 }
 
+/* If the resume fails, the server rejects these requests, because the connection has no session.
+ * Any other request would take effect regardless, so it waits, and all later ones wait for it. */
+void vxc_core_write_sequenced(struct vxc_core *core, uint64_t now_ms)
+{
+    struct pending *p = TAILQ_FIRST(&core->pending);
+
+    while (p != NULL && p->sequence != 0 && p->state == PENDING_WAITING && p->retry_ms <= now_ms &&
+           write_frame(core, p, now_ms) == 0) {
+        p = TAILQ_NEXT(p, link);
+    }
+}
+
 void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms)
 {
     core->state = VXC_CORE_READY;
+    core->return_ms = now_ms + VXC_CLIENT_RETURN_MS;
     core->was_ready = true;
     core->trouble[0] = '\0';
     core->searching = core->searching && !core->server.primary;
     if (core->server.node_id != core->silent_node) {
         core->silent_count = 0;
     }
-    vxc_core_note_life(core, core->sent_bytes, true, now_ms); /* nothing follows a handshake */
+    vxc_core_note_life(core, core->sent_bytes, true, now_ms); /* the handshake was answered */
     vxc_core_write_waiting(core, now_ms);
     vxc_core_ask_members(core, now_ms);
     vxc_core_notice(core, VXC_NOTICE_CONNECTED, core->session.id, 0, "");
@@ -243,10 +260,7 @@ static struct pending *new_pending(uint16_t kind, struct vxc_slice payload)
     if (p == NULL) {
         return NULL;
     }
-    *p = (struct pending){.kind = kind,
-                          .state = PENDING_WAITING,
-                          .flags = VXC_FRAME_REQUEST,
-                          .payload_size = payload.size};
+    *p = (struct pending){.kind = kind, .state = PENDING_WAITING, .payload_size = payload.size};
     if (payload.size > 0) {
         memcpy(p->payload, payload.data, payload.size);
     }
@@ -255,6 +269,33 @@ static struct pending *new_pending(uint16_t kind, struct vxc_slice payload)
         return NULL;
     }
     return p;
+}
+
+/* A client with a staleness limit falls back to the primary while its own node lags. */
+static bool may_return(const struct vxc_core *core, uint64_t now_ms)
+{
+    return core->max_staleness_ms != 0 && core->options.router != NULL &&
+           now_ms >= core->return_ms &&
+           vxc_router_is_fallback(core->options.router, core->server.primary) &&
+           !vxc_core_needs_primary(core);
+}
+
+/* Leaves the node if this new request is better sent to another one. */
+static void reconsider_node(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
+{
+    if (!p->any_node) {
+        core->return_ms = now_ms + VXC_CLIENT_RETURN_MS;
+    }
+    if (!may_write(core)) {
+        return;
+    }
+    if (core->provisional && !p->any_node) {
+        vxc_core_start_leaving(core, now_ms);
+    } else if (p->stale && may_return(core, now_ms)) {
+        vxc_router_return(core->options.router);
+        vxc_core_start_leaving(core, now_ms);
+        vxc_core_note_due(core, now_ms);
+    }
 }
 
 int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, uint64_t now_ms,
@@ -292,16 +333,14 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
     p->read = read;
     p->any_node = stale || request->operation == VXC_CALL_STATUS ||
                   request->operation == VXC_CALL_SITE_FAILOVER;
-    p->flags = stale ? VXC_FRAME_REQUEST | VXC_FRAME_STALE : VXC_FRAME_REQUEST;
+    p->stale = stale;
     p->sequence = sequenced ? core->session.next_sequence++ : 0;
     p->deadline_ms = deadline_ms;
     p->data = data;
     p->on_reply = on_reply;
     p->lent = lent;
     p->lent_at = lent_at;
-    if (may_write(core) && core->provisional && !p->any_node) {
-        vxc_core_start_leaving(core, now_ms);
-    }
+    reconsider_node(core, p, now_ms);
     add_pending(core, p, now_ms);
     return 0;
 }
@@ -330,23 +369,6 @@ size_t vxc_core_pending(const struct vxc_core *core)
 
 /* ---- the connection ---- */
 
-void vxc_core_send_hello(struct vxc_core *core)
-{
-    struct vxc_message hello = {.kind = VXC_KIND_HELLO};
-
-    hello.hello = (struct vxc_msg_hello){.version_min = VXC_PROTOCOL_VERSION,
-                                         .version_max = VXC_PROTOCOL_VERSION,
-                                         .client_name = vxc_buffer_slice(&core->client_name),
-                                         .max_staleness_ms = core->max_staleness_ms};
-    if (!core->probing) {
-        hello.hello.namespace_name = vxc_buffer_slice(&core->namespace_name);
-        hello.hello.token = vxc_buffer_slice(&core->token);
-    }
-    core->handshake_id = vxc_core_next_id(core);
-    /* Without memory for a hello the silence ends this connection. */
-    (void)vxc_message_frame(&hello, VXC_FRAME_REQUEST, core->handshake_id, &core->out);
-}
-
 void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
 {
     vxc_check(core->state == VXC_CORE_DOWN);
@@ -356,7 +378,7 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
     core->members_due_ms = UINT64_MAX;
     core->sent_ms = now_ms;
     core->primary_address[0] = '\0';
-    core->state = VXC_CORE_HELLO;
+    core->session_id = 0;
     /* A hello creates its namespace and discloses the token, and a learned address may lead to a
      * different cluster. Such an address gets a hello with neither first. */
     core->probing = core->options.router != NULL && vxc_router_is_learned(core->options.router) &&
@@ -465,8 +487,18 @@ bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_err
     return text[0] != '\0';
 }
 
+bool vxc_core_explain_wait(const struct vxc_core *core, struct vxc_error *err)
+{
+    return vxc_core_primary_is_unreachable(core, err) ||
+           (core->options.router != NULL && vxc_router_is_outdated(core->options.router, err));
+}
+
 int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err)
 {
+    if (core->options.router != NULL && core->options.router->returning) {
+        return vxc_error_set(err, VXC_ENOTPRIMARY,
+                             "returning to the first endpoint for stale reads");
+    }
     if (core->renewing) {
         return vxc_error_set(err, VXC_ENOTPRIMARY, "reconnecting with the changed credentials");
     }

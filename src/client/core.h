@@ -18,6 +18,9 @@
  * carried out, so they are asked again elsewhere, sequenced or not. So are sequenced requests whose
  * outcome the server does not know.
  *
+ * The hello reply must show an acceptable cluster id and epoch before anything else is sent. The
+ * sequenced requests at the front of the list then follow a resume without waiting for its reply.
+ *
  * An acquire that was told `queued` keeps its place, and holds the floor down, until its outcome
  * comes. After a break it is sent again and finds its place.
  */
@@ -55,6 +58,7 @@ struct vxc_core_options {
     void (*on_members)(void *data, const struct vxc_slice *addresses, size_t count);
     /* Decides which cluster may be used. Borrowed; NULL = any. */
     struct vxc_router *router;
+    bool is_scout; /* only repeats its hello; see vxc_core_take_report() */
 };
 
 enum vxc_core_state { VXC_CORE_DOWN, VXC_CORE_HELLO, VXC_CORE_SESSION, VXC_CORE_READY };
@@ -87,6 +91,7 @@ void vxc_core_set_hello_ms(struct vxc_core *core, uint64_t hello_ms);
 /* Takes bytes that arrived. Any result but 0 means that this connection is of no more use; err says
  * why. VXC_ENOTPRIMARY: go to vxc_core_primary_address(), or look for the primary elsewhere.
  * VXC_EBUSY, VXC_ENOQUORUM, VXC_EUNKNOWN: the server gives no session yet; connect again soon.
+ * VXC_ECONFLICT: the node is in an older epoch.
  * VXC_EDENIED: authentication failed; disconnect, then call vxc_core_deny(). */
 int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_ms,
                    struct vxc_error *err);
@@ -97,7 +102,7 @@ bool vxc_core_has_output(const struct vxc_core *core);
 void vxc_core_sent(struct vxc_core *core, size_t size, uint64_t now_ms);
 
 /* Lets time pass: deadlines, retries, pings. Not 0: drop the connection. VXC_ETIMEOUT: the server
- * is silent; VXC_ENOTPRIMARY as above. */
+ * is silent; VXC_ENOTPRIMARY and VXC_ECONFLICT as above. */
 int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err);
 /* When tick is wanted next; UINT64_MAX when not. */
 uint64_t vxc_core_due_ms(const struct vxc_core *core);
@@ -110,6 +115,7 @@ uint64_t vxc_core_due_ms(const struct vxc_core *core);
 
 /* What the next hello says of who this is; copied. VXC_ENOMEM. */
 int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token);
+struct vxc_slice vxc_core_token(const struct vxc_core *core);
 /* The token or certificate has changed. Earlier refusals no longer count, and an open connection is
  * dropped once it owes no answer. */
 void vxc_core_renew(struct vxc_core *core, uint64_t now_ms);
@@ -196,5 +202,15 @@ const char *vxc_core_primary_address(const struct vxc_core *core);
 const char *vxc_core_trouble(const struct vxc_core *core);
 /* Sets VXC_ENOTPRIMARY and returns true if a node names a primary that cannot be reached. */
 bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_error *err);
+/* The same, and also if only nodes in an older epoch respond. */
+bool vxc_core_explain_wait(const struct vxc_core *core, struct vxc_error *err);
+/* Does any request, or the session, need the primary? */
+bool vxc_core_needs_primary(const struct vxc_core *core);
+/* The epoch of the node that vxc_core_server() describes. */
+uint64_t vxc_core_epoch(const struct vxc_core *core);
+/* Since when a ping has been unanswered and nothing else has arrived; UINT64_MAX if none is. */
+uint64_t vxc_core_silent_since_ms(const struct vxc_core *core);
+/* For a scout: has a hello reply arrived since the last call? */
+bool vxc_core_take_report(struct vxc_core *core);
 
 #endif

@@ -8,6 +8,11 @@ int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token)
     return vxc_buffer_append(&core->token, token.data, token.size);
 }
 
+struct vxc_slice vxc_core_token(const struct vxc_core *core)
+{
+    return vxc_buffer_slice(&core->token);
+}
+
 void vxc_core_renew(struct vxc_core *core, uint64_t now_ms)
 {
     core->refused_ms = 0;

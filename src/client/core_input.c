@@ -1,4 +1,4 @@
-/* What arrives: the answers to hello, replies, events, pings. */
+/* What arrives: replies, events, pings. */
 #include "client/core_internal.h"
 
 #include "base/planted.h"
@@ -26,63 +26,6 @@ void vxc_core_note_primary(struct vxc_core *core, struct vxc_slice text)
         (void)snprintf(core->primary_address, sizeof core->primary_address, "%.*s",
                        (int)(text.size - at), (const char *)text.data + at);
     }
-}
-
-static int on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
-                          struct vxc_error *err)
-{
-    const struct vxc_msg_hello_reply *h = &m->hello_reply;
-    struct vxc_server server = {0};
-    struct vxc_reply reply;
-
-    if (m->kind != VXC_KIND_HELLO_REPLY) {
-        vxc_payload_reply_of(m, &reply, err);
-        return reply.code != 0 ? vxc_error_prefix(err, "the server rejected the connection")
-                               : vxc_error_set(err, VXC_EPROTO,
-                                               "the server responded to the hello message with "
-                                               "unexpected message kind %u",
-                                               m->kind);
-    }
-    if (h->cluster_id.size == sizeof server.cluster_id) { /* a test's server has none */
-        memcpy(server.cluster_id, h->cluster_id.data, h->cluster_id.size);
-    }
-    if (core->options.router != NULL) {
-        const int rv = vxc_router_verify(core->options.router, server.cluster_id, err);
-        if (rv != 0) {
-            return rv;
-        }
-        vxc_router_note_epoch(core->options.router, h->epoch);
-        core->provisional = !h->primary && !vxc_cluster_id_is_set(server.cluster_id);
-    }
-    if (core->probing) {
-        core->probing = false;
-        vxc_core_send_hello(core);
-        return 0;
-    }
-    server.node_id = h->node_id;
-    server.connection_id = h->connection_id;
-    server.primary = h->primary;
-    (void)snprintf(server.version, sizeof server.version, "%.*s",
-                   h->server_version.size < 100 ? (int)h->server_version.size : 100,
-                   h->server_version.data == NULL ? "" : (const char *)h->server_version.data);
-    core->server = server;
-    if (!h->primary) {
-        vxc_core_note_primary(core, h->primary_address);
-    }
-    if (h->refusal.size > 0) {
-        return vxc_core_on_refusal(core, h->refusal, now_ms, err);
-    }
-    core->refused_ms = 0;
-    core->authenticated = h->user.size > 0;
-    if (!h->primary && vxc_core_needs_primary(core)) {
-        core->searching = true;
-        return vxc_core_not_primary(core, err);
-    }
-    if (core->session.wanted) {
-        return vxc_core_begin_session(core, now_ms);
-    }
-    vxc_core_become_ready(core, now_ms);
-    return 0;
 }
 
 /* ---- replies ---- */
@@ -117,6 +60,7 @@ static void ask_elsewhere(struct vxc_core *core, struct pending *p, struct vxc_s
 {
     vxc_core_move(core, p, PENDING_WAITING);
     p->retry_ms = 0;
+    p->too_stale = p->stale && core->max_staleness_ms != 0;
     vxc_core_note_primary(core, named);
     vxc_core_start_leaving(core, now_ms);
 }
@@ -180,6 +124,7 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
                        reply.code != VXC_ENOTPRIMARY && !p->any_node && !core->leaving, now_ms);
     if (reply.code == 0) {
         note_seen(&core->session, p, reply.index);
+        core->searching = core->searching && (core->leaving || !p->stale); /* this node will do */
     }
     if (is_to_be_repeated(p, &reply)) {
         ask_again_later(core, p, now_ms);
@@ -195,7 +140,9 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
     } else if (reply.code == VXC_ENOTPRIMARY && p->kind != VXC_KIND_SITE_FAILOVER) {
         ask_elsewhere(core, p, named_primary(m), now_ms);
     } else if (reply.code == VXC_ESESSION && p->sequence != 0 && core->session.id != 0) {
-        vxc_core_fail(core, p, reply.code, reply.message);
+        if (!p->ever_sent) { /* otherwise an earlier attempt may have been applied */
+            vxc_core_fail(core, p, reply.code, reply.message);
+        }
         vxc_core_lose_session(core, reply.message);
     } else if (is_queued(p, frame, m)) {
         if (p->state == PENDING_SENT) {
@@ -276,10 +223,48 @@ static bool is_repeated(struct core_session *s, struct event_place place)
     return !VXC_PLANTED(event_told_twice) && !later;
 }
 
+static void on_members(struct vxc_core *core, const struct vxc_message *m)
+{
+    struct vxc_slice addresses[VXC_CLIENT_LEARNED_MAX], sites[VXC_CLIENT_LEARNED_MAX];
+    struct vxc_slice id, record, own_site = {0};
+    struct vxc_list rows = m->page_reply.rows;
+    bool remote[VXC_CLIENT_LEARNED_MAX];
+    size_t count = 0;
+
+    if (m->kind != VXC_KIND_PAGE_REPLY || core->options.on_members == NULL) {
+        return; /* an older server has no list */
+    }
+    while (count < VXC_CLIENT_LEARNED_MAX && vxc_list_next_pair(&rows, &id, &record)) {
+        struct vxc_message member;
+        if (vxc_message_decode(VXC_KIND_MEMBER_INFO, record, &member) == 0) {
+            const struct vxc_msg_member_info *info = &member.member_info;
+
+            own_site = info->id == core->server.node_id ? info->site : own_site;
+            sites[count] = info->site;
+            addresses[count++] = info->address;
+        }
+    }
+    core->options.on_members(core->options.data, addresses, count);
+    for (size_t i = 0; i < count; i++) {
+        remote[i] = !vxc_slice_equal(sites[i], own_site);
+    }
+    if (core->options.router != NULL && count > 0) {
+        vxc_router_learn_sites(core->options.router, addresses, remote, count);
+    }
+}
+
 static int on_event(struct vxc_core *core, const struct vxc_message *m)
 {
     struct vxc_notice notice;
 
+    if (m->kind == VXC_KIND_HELLO_REPLY) {
+        vxc_core_on_epoch_event(core, &m->hello_reply);
+        return 0;
+    }
+    if (m->kind == VXC_KIND_PAGE_REPLY && core->state != VXC_CORE_HELLO) {
+        on_members(core, m);
+        return 0;
+    }
     if (m->kind == VXC_KIND_EVENT_LOCK) {
         on_lock_outcome(core, &m->event_lock);
         return 0;
@@ -301,28 +286,6 @@ static int on_event(struct vxc_core *core, const struct vxc_message *m)
     }
     vxc_core_tell(core, &notice);
     return 0;
-}
-
-/* ---- members ---- */
-
-static void on_members(struct vxc_core *core, const struct vxc_message *m)
-{
-    struct vxc_slice addresses[VXC_CLIENT_LEARNED_MAX];
-    struct vxc_list rows = m->page_reply.rows;
-    struct vxc_slice id, record;
-    size_t count = 0;
-
-    core->members_id = 0;
-    if (m->kind != VXC_KIND_PAGE_REPLY) {
-        return; /* an older server has no list */
-    }
-    while (count < VXC_CLIENT_LEARNED_MAX && vxc_list_next_pair(&rows, &id, &record)) {
-        struct vxc_message member;
-        if (vxc_message_decode(VXC_KIND_MEMBER_INFO, record, &member) == 0) {
-            addresses[count++] = member.member_info.address;
-        }
-    }
-    core->options.on_members(core->options.data, addresses, count);
 }
 
 /* ---- all of it ---- */
@@ -352,14 +315,15 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
         return on_event(core, &m);
     }
     core->denied |= m.kind == VXC_KIND_ERROR_REPLY && m.error_reply.code == VXC_EDENIED;
-    if (frame->request_id == core->handshake_id && core->state == VXC_CORE_HELLO) {
-        return on_hello_reply(core, &m, now_ms, err);
+    if (frame->request_id == core->hello_id && core->state == VXC_CORE_HELLO) {
+        return vxc_core_on_hello_reply(core, &m, now_ms, err);
     }
-    if (frame->request_id == core->handshake_id && core->state == VXC_CORE_SESSION) {
+    if (frame->request_id == core->session_id && core->state == VXC_CORE_SESSION) {
         return vxc_core_on_session_reply(core, &m, now_ms, err);
     }
     if (frame->request_id == core->members_id && core->members_id != 0) {
         vxc_core_note_life(core, core->members_end, false, now_ms);
+        core->members_id = 0;
         on_members(core, &m);
         return 0;
     }

@@ -1,4 +1,4 @@
-/* What core.c, core_input.c, core_output.c and core_session.c share; nobody else includes this. */
+/* What core.c and the core_*.c files share; nobody else includes this. */
 #ifndef VXC_CLIENT_CORE_INTERNAL_H
 #define VXC_CLIENT_CORE_INTERNAL_H
 
@@ -16,6 +16,7 @@
 #define BUSY_RETRY_MS_MAX 250u
 #define SECRET_SIZE_MAX   64u
 #define ADDRESS_SIZE_MAX  300u
+#define FEATURE_TOPOLOGY  4u /* in hello: send changes of the epoch and the members as events */
 
 enum pending_state {
     PENDING_WAITING, /* to be written when READY and not before retry_ms */
@@ -39,6 +40,8 @@ struct pending {
     enum pending_state state;
     bool read;
     bool any_node;        /* a backup can answer it too */
+    bool stale;           /* a read with VXC_REQUEST_STALE … */
+    bool too_stale;       /* … that a node has rejected because of the staleness limit */
     bool ever_sent;       /* on any connection: then it may have taken effect */
     bool internal;        /* the core's own: nobody waits for it */
     uint8_t flags;        /* of its frame */
@@ -84,11 +87,12 @@ struct held_lock {
 TAILQ_HEAD(held_locks, held_lock);
 
 struct core_session {
-    bool wanted;   /* to be opened or resumed when connected */
-    bool lost;     /* the server does not know it any more */
-    bool closing;  /* at our own wish: its end is no loss */
-    bool doubtful; /* told that its lease may be over */
-    uint64_t id;   /* 0 = not open yet */
+    bool wanted;    /* to be opened or resumed when connected */
+    bool lost;      /* the server does not know it any more */
+    bool closing;   /* at our own wish: its end is no loss */
+    bool doubtful;  /* told that its lease may be over */
+    uint64_t id;    /* 0 = not open yet */
+    uint64_t epoch; /* in which it was last opened or resumed; 0 = not yet */
     uint8_t secret[SECRET_SIZE_MAX];
     size_t secret_size;
     uint32_t timeout_ms;
@@ -116,6 +120,7 @@ struct vxc_core {
     struct vxc_buffer client_name;
     struct vxc_buffer token;
     uint32_t max_staleness_ms;
+    uint64_t return_ms;   /* from then on, a stale read may leave a fallback node */
     uint64_t refused_ms;  /* since when followers have refused the credential; 0 = they have not */
     bool authenticated;   /* the hello reply named the user */
     bool denied;          /* see vxc_core_take_denied() */
@@ -129,6 +134,8 @@ struct vxc_core {
         provisional; /* the node had no cluster id yet: greet it again before using it as primary */
     struct core_session session;
     struct vxc_server server;
+    uint64_t reported_epoch; /* by the server; 0 = a release without sites */
+    bool has_report;         /* see vxc_core_take_report() */
     char primary_address[ADDRESS_SIZE_MAX];
     char trouble[VXC_ERROR_TEXT_MAX]; /* why the last attempt at a connection that serves ended */
 
@@ -155,9 +162,10 @@ struct vxc_core {
     uint64_t ping_end; /* … its end within all that this connection sends … */
     uint64_t ping_ms;  /* … and when that was sent; 0 = not yet */
     uint32_t next_request_id;
-    uint32_t handshake_id; /* request id of the hello or session request under way */
-    uint32_t members_id;   /* of the last question for members … */
-    uint64_t members_end;  /* … and its end within all that this connection sends */
+    uint32_t hello_id;    /* request id of the last hello */
+    uint32_t session_id;  /* of the unanswered open or resume on this connection; 0 = none */
+    uint32_t members_id;  /* of the last question for members … */
+    uint64_t members_end; /* … and its end within all that this connection sends */
     uint64_t members_due_ms;
 
     /* other servers */
@@ -188,12 +196,11 @@ void vxc_core_write_waiting(struct vxc_core *core, uint64_t now_ms);
 void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms);
 /* Moves a request into another state; nothing else does. */
 void vxc_core_move(struct vxc_core *core, struct pending *p, enum pending_state state);
-/* Does any request need the primary? */
-bool vxc_core_needs_primary(const struct vxc_core *core);
+/* Writes the sequenced requests at the front of the list, behind a resume. */
+void vxc_core_write_sequenced(struct vxc_core *core, uint64_t now_ms);
 /* May a server that is not the primary be left now? False: it still owes answers. */
 bool vxc_core_may_leave(const struct vxc_core *core);
 int vxc_core_not_primary(const struct vxc_core *core, struct vxc_error *err);
-void vxc_core_send_hello(struct vxc_core *core);
 /* Sends nothing more to this server, and drops the connection once it owes no answer. */
 void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms);
 /* Notes that a request is due at this time. */
@@ -204,6 +211,14 @@ void vxc_core_notice(struct vxc_core *core, int type, uint64_t id, int64_t numbe
 /* Called around every callback: give the driver's lock away and take it again. */
 void vxc_core_leave(struct vxc_core *core);
 void vxc_core_enter(struct vxc_core *core);
+
+/* core_hello.c */
+void vxc_core_send_hello(struct vxc_core *core);
+int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                            struct vxc_error *err);
+void vxc_core_on_epoch_event(struct vxc_core *core, const struct vxc_msg_hello_reply *h);
+/* Has the client seen a higher epoch than this one? */
+bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch);
 
 /* core_denial.c */
 /* The hello reply of core->server has a refusal. VXC_EDENIED, or VXC_ENOTPRIMARY: ask the
@@ -231,6 +246,9 @@ void vxc_core_output_release(struct vxc_core *core, struct pending *p);
 void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms);
 
 /* core_session.c: what follows the hello */
+/* Sends the open or resume request. */
+int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms);
+/* Waits for its reply, after sending it if necessary. */
 int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms);
 int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                               struct vxc_error *err);

@@ -10,6 +10,8 @@
  * While there is no connection: the server ends the session when its grace is over, which is much
  * sooner. It counts from when the last connection that served the session was closed, at either
  * end.
+ *
+ * A site failover expires all sessions, so a higher epoch raises the doubt immediately.
  */
 #include "client/core_internal.h"
 
@@ -52,18 +54,28 @@ uint64_t vxc_core_doubt_ms(const struct vxc_core *core)
     if (s->id == 0 || s->doubtful || core->life_ms == 0) {
         return UINT64_MAX;
     }
+    if (vxc_core_is_superseded(core, s->epoch)) {
+        return 0;
+    }
     return s->closed_ms != 0 && s->least_grace_ms != 0 && closed_ms < silent_ms ? closed_ms
                                                                                 : silent_ms;
+}
+
+static const char *doubt_reason(const struct vxc_core *core)
+{
+    if (vxc_core_is_superseded(core, core->session.epoch)) {
+        return "a site failover has started a new epoch, which expires all sessions";
+    }
+    return core->session.closed_ms != 0
+               ? "the connection was closed and the session was not "
+                 "resumed in time; it may have expired"
+               : "the server is not responding; the session may have expired";
 }
 
 void vxc_core_doubt_session(struct vxc_core *core, uint64_t now_ms)
 {
     if (now_ms >= vxc_core_doubt_ms(core)) {
         core->session.doubtful = true;
-        vxc_core_notice(core, VXC_NOTICE_SESSION_DOUBTFUL, core->session.id, 0,
-                        core->session.closed_ms != 0
-                            ? "the connection was closed and the session was not resumed in time; "
-                              "it may have expired"
-                            : "the server is not responding; the session may have expired");
+        vxc_core_notice(core, VXC_NOTICE_SESSION_DOUBTFUL, core->session.id, 0, doubt_reason(core));
     }
 }

@@ -136,12 +136,12 @@ bool vxc_core_is_telling_grace(const struct vxc_core *core)
     return core->state == VXC_CORE_READY && core->session.grace_id != 0;
 }
 
-int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms)
+int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms)
 {
     struct core_session *s = &core->session;
     struct vxc_message m = {.kind = VXC_KIND_SESSION_OPEN};
+    int rv;
 
-    (void)now_ms;
     if (s->id == 0) {
         note_told_grace(s, close_grace_ms(core));
         m.session_open = (struct vxc_msg_session_open){.timeout_ms = s->timeout_ms,
@@ -150,11 +150,36 @@ int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms)
     } else {
         m = resume_message(core);
     }
-    s->grace_id = 0; /* what a connection before this one has not answered */
-    core->state = VXC_CORE_SESSION;
+    s->grace_id = 0;    /* what a connection before this one has not answered */
     core->mark_end = 0; /* its lease begins now, whatever is still to be answered */
-    core->handshake_id = vxc_core_next_id(core);
-    return vxc_message_frame(&m, VXC_FRAME_REQUEST, core->handshake_id, &core->out);
+    core->session_id = vxc_core_next_id(core);
+    rv = vxc_message_frame(&m, VXC_FRAME_REQUEST, core->session_id, &core->out);
+    /* Only on a new connection, which cannot have another session, and for our own session. */
+    if (rv == 0 && core->state == VXC_CORE_HELLO && s->id != 0 && s->on_done == NULL) {
+        vxc_core_write_sequenced(core, now_ms);
+    }
+    return rv;
+}
+
+int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms)
+{
+    const int rv = core->session_id == 0 ? vxc_core_request_session(core, now_ms) : 0;
+
+    core->state = VXC_CORE_SESSION;
+    return rv;
+}
+
+/* The server rejects the requests behind a failed resume, so this attempt does not count. */
+static void recall_pipelined(struct vxc_core *core)
+{
+    struct pending *p;
+
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (p->state == PENDING_SENT && p->sequence != 0) {
+            vxc_core_move(core, p, PENDING_WAITING);
+        }
+    }
 }
 
 /* ---- the locks that it holds ---- */
@@ -355,6 +380,9 @@ static int on_session_refused(struct vxc_core *core, const struct vxc_message *m
             err, VXC_EPROTO,
             "the server responded to a session request with unexpected message kind %u", m->kind);
     }
+    if (core->session.on_done == NULL) {
+        recall_pipelined(core);
+    }
     if (reply.code == VXC_ENOTPRIMARY) {
         vxc_core_note_primary(core, m->kind == VXC_KIND_ERROR_REPLY
                                         ? m->error_reply.message
@@ -393,6 +421,7 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
     const struct vxc_msg_session_reply *r = &m->session_reply;
     struct core_session *s = &core->session;
 
+    core->session_id = 0;
     if (m->kind != VXC_KIND_SESSION_REPLY) {
         return on_session_refused(core, m, now_ms, err);
     }
@@ -406,6 +435,7 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
         s->seen_index = r->index;
     }
     s->id = r->session;
+    s->epoch = vxc_core_epoch(core);
     core->server.primary = true; /* nobody else gives sessions */
     s->timeout_ms = r->timeout_ms;
     s->least_grace_ms = s->told_grace_ms;
@@ -435,6 +465,7 @@ void vxc_core_forget_session(struct vxc_core *core)
     vxc_core_forget_locks(core);
     core->session = (struct core_session){.name = name};
     TAILQ_INIT(&core->session.locks);
+    core->session_id = 0;
     if (core->state == VXC_CORE_SESSION) {
         core->state = VXC_CORE_READY; /* a late answer is one to nobody */
         core->next_due_ms = 0;        /* what waited for the session goes at the next tick */

@@ -26,6 +26,9 @@ static uint64_t ping_due_ms(const struct vxc_core *core)
     const uint64_t idle_ms = core->sent_ms + ping_interval(core);
     uint64_t asked_ms = core->asked_ms > core->heard_ms ? core->asked_ms : core->heard_ms;
 
+    if (core->options.is_scout) {
+        return core->heard_ms + VXC_CLIENT_SCOUT_HELLO_MS;
+    }
     if (!core->others || core->sent_count == 0) {
         return idle_ms;
     }
@@ -42,6 +45,15 @@ static void send_ping(struct vxc_core *core, uint64_t now_ms)
         core->ping_end = core->out_offset + core->out.size + core->lent_bytes;
         core->ping_ms = 0;
         core->sent_ms = now_ms;
+    }
+}
+
+static void keep_alive(struct vxc_core *core, uint64_t now_ms)
+{
+    if (core->options.is_scout) {
+        vxc_core_send_hello(core);
+    } else {
+        send_ping(core, now_ms);
     }
 }
 
@@ -98,6 +110,12 @@ static uint64_t silent_ms(const struct vxc_core *core)
     return (core->heard_ms > since_ms ? core->heard_ms : since_ms) + patience(core);
 }
 
+uint64_t vxc_core_silent_since_ms(const struct vxc_core *core)
+{
+    return core->state == VXC_CORE_READY && core->ping_open ? silent_ms(core) - patience(core)
+                                                            : UINT64_MAX;
+}
+
 static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
     if (core->state != VXC_CORE_HELLO) { /* else we do not know who is silent */
@@ -113,23 +131,28 @@ static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err
 static void fail_overdue(struct vxc_core *core, struct pending *p, uint64_t now_ms)
 {
     const bool unasked = p->state == PENDING_WAITING && (p->read || !p->ever_sent);
-    struct vxc_error redirect = {0};
-    const bool is_unreachable = vxc_core_primary_is_unreachable(core, &redirect);
-    const char *cause = is_unreachable ? redirect.text : core->trouble;
+    struct vxc_error obstacle = {0}, failure = {0};
+    const bool is_explained = vxc_core_explain_wait(core, &obstacle);
+    const char *cause = is_explained ? obstacle.text : core->trouble;
 
     vxc_core_give_up_acquire(core, p, now_ms);
-    if (unasked && core->searching) {
+    if (p->too_stale && core->searching) {
+        (void)vxc_error_set(&failure, VXC_ENOTPRIMARY,
+                            "the node's replication lag is unknown or above the staleness limit of "
+                            "%u ms, and %.380s",
+                            core->max_staleness_ms,
+                            is_explained ? cause : "no primary is reachable");
+        vxc_core_fail(core, p, failure.code, failure.text);
+    } else if (unasked && (core->searching || is_explained)) {
         vxc_core_fail(core, p, VXC_ENOTPRIMARY,
-                      is_unreachable ? cause : "the cluster has no primary");
+                      is_explained ? cause : "the cluster has no primary");
     } else if (p->state == PENDING_WAITING && p->busy_count > 0 && !p->ever_sent) {
         vxc_core_fail(core, p, VXC_EBUSY, "the server is busy; retry later");
     } else {
-        struct vxc_error late = {0};
-
-        (void)vxc_error_set(&late, VXC_ETIMEOUT, "timed out waiting for a response%s%s%s",
+        (void)vxc_error_set(&failure, VXC_ETIMEOUT, "timed out waiting for a response%s%s%s",
                             unasked || p->read ? "" : "; the write may still take effect",
                             cause[0] == '\0' ? "" : ": ", cause);
-        vxc_core_fail(core, p, late.code, late.text);
+        vxc_core_fail(core, p, failure.code, failure.text);
     }
 }
 
@@ -181,6 +204,9 @@ int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
     if (core->out_torn) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory while copying a partly sent value");
     }
+    if (core->state != VXC_CORE_HELLO && vxc_core_is_superseded(core, vxc_core_epoch(core))) {
+        return vxc_error_set(err, VXC_ECONFLICT, "a site failover has started a newer epoch");
+    }
     if (core->leaving && (now_ms >= core->leave_ms || vxc_core_may_leave(core))) {
         return vxc_core_not_primary(core, err);
     }
@@ -194,7 +220,7 @@ int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
         vxc_core_ask_members(core, now_ms);
     }
     if (!core->ping_open && ping_due_ms(core) <= now_ms) {
-        send_ping(core, now_ms);
+        keep_alive(core, now_ms);
     }
     return 0;
 }

@@ -85,6 +85,9 @@ int vxc_identity_load(struct vxc_client *client, struct vxc_error *err)
     struct vxc_token_file token = {.size = 0};
     int rv = 0;
 
+    if (client->is_scout) {
+        return 0;
+    }
     client->credentials_stamp = stamp_credentials(client);
     if (client->token_is_piped && client->denial.count == 0) {
         return 0;

@@ -1,5 +1,8 @@
 #include "client/router.h"
 
+#include "base/order.h"
+
+#include <inttypes.h>
 #include <string.h>
 
 int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed,
@@ -105,6 +108,34 @@ void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *address
     }
 }
 
+void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
+                            const bool *remote, size_t count)
+{
+    size_t remote_count = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        struct vxc_endpoint endpoint;
+        const size_t at =
+            read_address(addresses[i], &endpoint) ? find(router, &endpoint) : router->count;
+
+        if (at < router->count) {
+            router->places[at].remote = remote[i];
+        }
+        remote_count += remote[i];
+    }
+    router->layout = remote_count > 0 ? VXC_LAYOUT_SITES : VXC_LAYOUT_ONE_SITE;
+    router->has_nearby = count - remote_count > 1;
+}
+
+void vxc_router_add(struct vxc_router *router, const char *address)
+{
+    struct vxc_endpoint endpoint;
+
+    if (read_address(vxc_slice_of_string(address), &endpoint)) {
+        (void)find_or_add(router, &endpoint); /* a full list stays as it is */
+    }
+}
+
 /* ---- where and when ---- */
 
 const struct vxc_endpoint *vxc_router_place(const struct vxc_router *router)
@@ -162,6 +193,13 @@ static uint64_t chance(struct vxc_router *router, uint64_t min, uint64_t max)
     return min + (router->random >> 8) % (max - min + 1);
 }
 
+static uint64_t earliest_ms(const struct vxc_router *router, size_t at)
+{
+    const struct vxc_router_place *place = &router->places[at];
+
+    return vxc_max_u64(place->due_ms, place->remote ? router->nearby_until_ms : 0);
+}
+
 /* The place whose time comes first, beginning behind the present one. */
 static void choose(struct vxc_router *router, uint64_t now_ms)
 {
@@ -170,7 +208,7 @@ static void choose(struct vxc_router *router, uint64_t now_ms)
 
     for (size_t i = 1; i <= router->count; i++) {
         const size_t at = (router->at + i) % router->count;
-        const uint64_t due_ms = router->places[at].due_ms;
+        const uint64_t due_ms = earliest_ms(router, at);
         const uint64_t from_ms = due_ms > now_ms ? due_ms : now_ms;
         if (from_ms < best_ms) {
             best_ms = from_ms;
@@ -178,6 +216,7 @@ static void choose(struct vxc_router *router, uint64_t now_ms)
         }
     }
     router->at = best;
+    router->places[best].due_ms = earliest_ms(router, best);
 }
 
 /* ---- cluster identity ---- */
@@ -212,15 +251,70 @@ int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, stru
     }
     memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
     router->count = router->given_count;
-    router->epoch = 0;
+    router->layout = VXC_LAYOUT_UNKNOWN;
     vxc_redirect_clear(&router->redirect);
     return 0;
 }
 
+int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint64_t epoch,
+                      struct vxc_error *err)
+{
+    /* A node without state has no cluster id yet, and is compared with the current cluster. */
+    const uint64_t highest = vxc_cluster_id_is_set(cluster_id)
+                                 ? vxc_epochs_highest(&router->epochs, cluster_id)
+                                 : vxc_router_epoch(router);
+    int rv;
+
+    if (epoch < highest) {
+        router->outdated = *vxc_router_place(router);
+        router->outdated_epoch = epoch;
+        return vxc_error_set(err, VXC_ECONFLICT,
+                             "the node is in epoch %" PRIu64
+                             ", but a site failover has started epoch %" PRIu64,
+                             epoch, highest);
+    }
+    rv = vxc_router_verify(router, cluster_id, err);
+    if (rv != 0) {
+        return rv;
+    }
+    router->outdated_epoch = 0;
+    if (memcmp(cluster_id, router->cluster_id, sizeof router->cluster_id) == 0) {
+        vxc_router_note_epoch(router, epoch);
+    }
+    return 0;
+}
+
+uint64_t vxc_router_epoch(const struct vxc_router *router)
+{
+    return vxc_epochs_highest(&router->epochs, router->cluster_id);
+}
+
 void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch)
 {
-    epoch = epoch == 0 ? 1 : epoch; /* a release without sites */
-    router->epoch = epoch > router->epoch ? epoch : router->epoch;
+    /* After a failover, the delays and the redirect describe a cluster that no longer exists. */
+    if (epoch > vxc_epoch_of(vxc_router_epoch(router))) {
+        for (size_t i = 0; i < router->count; i++) {
+            router->places[i].due_ms = 0;
+        }
+        router->search_began_ms = 0;
+        vxc_redirect_clear(&router->redirect);
+    }
+    vxc_epochs_note(&router->epochs, router->cluster_id, epoch);
+}
+
+bool vxc_router_is_outdated(const struct vxc_router *router, struct vxc_error *err)
+{
+    char text[VXC_ENDPOINT_TEXT_SIZE];
+
+    if (router->outdated_epoch == 0) {
+        return false;
+    }
+    vxc_endpoint_format(&router->outdated, text);
+    (void)vxc_error_set(err, VXC_ENOTPRIMARY,
+                        "no usable node in epoch %" PRIu64 ": %s is in the older epoch %" PRIu64
+                        ", from before a site failover; check that the active site is reachable",
+                        vxc_epoch_of(vxc_router_epoch(router)), text, router->outdated_epoch);
+    return true;
 }
 
 void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id)
@@ -254,6 +348,7 @@ void vxc_router_found(struct vxc_router *router)
     router->places[router->at].failures = 0;
     router->places[router->at].due_ms = 0;
     router->search_began_ms = 0;
+    router->was_found = true;
     vxc_redirect_clear(&router->redirect);
 }
 
@@ -312,7 +407,15 @@ void vxc_router_note_failure(struct vxc_router *router, int why, const char *rea
 
 void vxc_router_ended(struct vxc_router *router, uint64_t now_ms, int why, const char *primary)
 {
-    if (why == VXC_ENOTPRIMARY) {
+    if (router->was_found && router->has_nearby && why != VXC_ETIMEOUT && why != VXC_ECONFLICT) {
+        router->nearby_until_ms = now_ms + VXC_CLIENT_NEARBY_MS;
+    }
+    router->was_found = false;
+    if (router->returning) {
+        router->returning = false;
+        router->places[0].failures = 0; /* a silent node gets only the shortest timeouts */
+        vxc_router_go(router, &router->places[0].endpoint);
+    } else if (why == VXC_ENOTPRIMARY) {
         vxc_router_refused(router, now_ms, primary);
     } else if (is_temporary(why)) {
         vxc_router_postponed(router, now_ms);
@@ -338,4 +441,27 @@ void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *
         }
     }
     choose(router, now_ms);
+}
+
+/* ---- shortcuts ---- */
+
+void vxc_router_go(struct vxc_router *router, const struct vxc_endpoint *endpoint)
+{
+    const size_t at = find(router, endpoint);
+
+    if (at < router->count) {
+        router->at = at;
+        router->places[at].due_ms = 0;
+    }
+}
+
+bool vxc_router_is_fallback(const struct vxc_router *router, bool is_primary)
+{
+    return router->at != 0 && (is_primary || router->at >= router->given_count);
+}
+
+void vxc_router_return(struct vxc_router *router)
+{
+    router->returning = true;
+    router->was_found = false; /* the first endpoints may be in another site */
 }

@@ -14,7 +14,8 @@
  *
  * The given endpoints define which cluster the client belongs to. A learned address is used only if
  * the node there has the cluster id that a given endpoint reported last. When that id changes, all
- * learned addresses are forgotten.
+ * learned addresses are forgotten. Within a cluster, a node in a lower epoch than the highest one
+ * seen counts as failed.
  */
 #ifndef VXC_CLIENT_ROUTER_H
 #define VXC_CLIENT_ROUTER_H
@@ -23,13 +24,14 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "client/endpoint.h"
+#include "client/epoch.h"
 #include "client/redirect.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_ROUTER_PLACES_MAX      (VXC_ENDPOINTS_MAX + VXC_CLIENT_LEARNED_MAX)
-#define VXC_ROUTER_CLUSTER_ID_SIZE 16u
+#define VXC_ROUTER_CLUSTER_ID_SIZE VXC_EPOCHS_ID_SIZE
 
 struct vxc_router_place {
     struct vxc_endpoint endpoint;
@@ -37,7 +39,10 @@ struct vxc_router_place {
     unsigned turn; /* which of its addresses comes first: another one after each that did not do */
     uint64_t due_ms; /* not to be tried before */
     bool bars;       /* it did not take this client at the last attempt */
+    bool remote;     /* in another site than the node that sent the member list */
 };
+
+enum vxc_layout { VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_ONE_SITE, VXC_LAYOUT_SITES };
 
 struct vxc_router {
     struct vxc_router_place places[VXC_ROUTER_PLACES_MAX]; /* given ones first, then learned ones */
@@ -48,9 +53,17 @@ struct vxc_router {
     uint64_t search_began_ms; /* 0: a primary was found last */
     uint32_t random;
     uint8_t cluster_id[VXC_ROUTER_CLUSTER_ID_SIZE]; /* zeros: not known yet */
-    uint64_t epoch; /* the highest seen in that cluster; 0: none yet */
     bool pinned; /* the given endpoints were learned by another client, and cannot change the id */
     struct vxc_redirect redirect;
+
+    struct vxc_epochs epochs;
+    struct vxc_endpoint outdated; /* the last node that responded was here, … */
+    uint64_t outdated_epoch;      /* … in this lower epoch; 0: it was usable */
+    enum vxc_layout layout;       /* according to the last member list */
+    bool has_nearby;              /* the site of the node that sent it has other members */
+    bool was_found;               /* the current place has served */
+    uint64_t nearby_until_ms;     /* remote places wait until then, unless they are named */
+    bool returning;               /* the next place is the first one */
 };
 
 /* Reads the endpoints. fixed: nothing is learned, and a named place is followed only if it was
@@ -80,7 +93,16 @@ bool vxc_router_is_learned(const struct vxc_router *router);
 /* Checks the cluster id in a hello reply from the current place. VXC_EFOREIGN: the node must not be
  * used. */
 int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, struct vxc_error *err);
+/* Checks the epoch as well, and records it. VXC_ECONFLICT: the node is in a lower epoch than one
+ * seen before, and must not be used. */
+int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint64_t epoch,
+                      struct vxc_error *err);
+/* The highest epoch seen in the current cluster; 0: none yet. */
+uint64_t vxc_router_epoch(const struct vxc_router *router);
+/* Records an epoch of the current cluster. */
 void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch);
+/* Sets VXC_ENOTPRIMARY and returns true if the last node that responded is in a lower epoch. */
+bool vxc_router_is_outdated(const struct vxc_router *router, struct vxc_error *err);
 /* Treats the given endpoints as learned from this cluster. An id of zeros changes nothing. */
 void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id);
 /* A node that has no state yet reports an id of zeros. */
@@ -109,5 +131,20 @@ void vxc_router_note_failure(struct vxc_router *router, int why, const char *rea
 /* Replaces the learned places by these members. Addresses that cannot be read, and those for which
  * there is no room, are left out. */
 void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *addresses, size_t count);
+/* Call it after vxc_router_learn(). remote[i]: that member is in another site than the node that
+ * sent the list. */
+void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
+                            const bool *remote, size_t count);
+/* Learns one more "host:port", if it is valid and fits. */
+void vxc_router_add(struct vxc_router *router, const char *address);
+
+/* ---- shortcuts ---- */
+
+/* Without a connection: makes this endpoint the next place, without delay, if it is known. */
+void vxc_router_go(struct vxc_router *router, const struct vxc_endpoint *endpoint);
+/* Is the current place a fallback for stale reads, which prefer the first endpoint? */
+bool vxc_router_is_fallback(const struct vxc_router *router, bool is_primary);
+/* Makes the first endpoint the next place when the current connection is left. */
+void vxc_router_return(struct vxc_router *router);
 
 #endif

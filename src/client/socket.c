@@ -84,7 +84,7 @@ static const char *without_endpoint(const struct vxc_client *client, const char 
 
 static enum vxc_failure_cause disconnect_cause(const struct vxc_client *client, int why)
 {
-    if (why == VXC_ETIMEOUT || why == VXC_ENOTPRIMARY) {
+    if (why == VXC_ETIMEOUT || why == VXC_ENOTPRIMARY || why == VXC_ECONFLICT) {
         return VXC_FAILURE_OTHER;
     }
     if (client->tls.shaking) {
@@ -113,6 +113,7 @@ static void disconnect(struct vxc_client *client, int why)
         vxc_core_on_closed(client->core, closed_since_ms(client, why));
     }
     vxc_socket_close(client);
+    vxc_scouts_on_disconnect(client, why);
     client->addresses_left = 0;
     /* However it ended: it had said that it is not the primary. */
     why = vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : why;
@@ -521,7 +522,7 @@ short vxc_socket_events(const struct vxc_client *client)
 
 uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 {
-    const uint64_t due_ms = vxc_core_due_ms(client->core);
+    const uint64_t due_ms = vxc_min_u64(vxc_core_due_ms(client->core), vxc_scouts_due_ms(client));
 
     if (client->denial.until_ms != 0) {
         return vxc_min_u64(due_ms, vxc_denial_due_ms(client));
@@ -533,8 +534,28 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 
 /* ---- a turn ---- */
 
+/* Goes to the node that a scout has found, unless the current one has responded. */
+static void follow_scout(struct vxc_client *client, const struct vxc_endpoint *found)
+{
+    if (vxc_core_state(client->core) > VXC_CORE_HELLO) {
+        return;
+    }
+    if (!vxc_endpoints_equal(found, vxc_router_place(&client->router))) {
+        if (client->fd >= 0 || client->looking_up) {
+            disconnect_because(client, VXC_ECLOSED, "another node responded first");
+        }
+        client->addresses_left = 0;
+    }
+    if (client->fd < 0 && !client->looking_up) {
+        vxc_router_go(&client->router, found);
+        go_on(client);
+    }
+    client->scouts.following = true;
+}
+
 void vxc_socket_turn(struct vxc_client *client)
 {
+    const struct vxc_endpoint *found;
     struct vxc_error err = {0};
 
     if (client->fd < 0 || client->connecting) {
@@ -543,9 +564,13 @@ void vxc_socket_turn(struct vxc_client *client)
     if (client->fd >= 0 && !client->connecting) {
         read_socket(client);
     }
+    found = vxc_scouts_turn(client);
     const int rv = vxc_core_tick(client->core, vxc_client_now_ms(client), &err);
     if (rv != 0) {
         disconnect_because(client, rv, err.text);
+    }
+    if (found != NULL) {
+        follow_scout(client, found);
     }
     if (client->fd >= 0 && !client->connecting && write_socket(client) == VXC_ECLOSED) {
         disconnect_because(client, VXC_ECLOSED, strerror(errno));

@@ -9,6 +9,7 @@ vxc_test(client core_held LINK vxc_client)
 vxc_test(client core_lease LINK vxc_client)
 vxc_test(client core_output LINK vxc_client)
 vxc_test(client core_session LINK vxc_client)
+vxc_test(client core_sites LINK vxc_client)
 vxc_test(client denial LINK vxc_client)
 target_compile_definitions(client_denial_test PRIVATE VXC_TESTS_VXCD="$<TARGET_FILE:vxcd>"
     VXC_TESTS_VXC="$<TARGET_FILE:vxc>")

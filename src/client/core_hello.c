@@ -1,0 +1,155 @@
+/* The handshake: hello, and the checks of the node that responds.
+ *
+ * Nothing follows the first hello of a connection until its reply has shown the cluster id and the
+ * epoch. After that, the remaining steps share one round trip (vxc_core_request_session()). */
+#include "client/core_internal.h"
+
+#include <stdio.h>
+
+void vxc_core_send_hello(struct vxc_core *core)
+{
+    struct vxc_message hello = {.kind = VXC_KIND_HELLO};
+
+    hello.hello = (struct vxc_msg_hello){.version_min = VXC_PROTOCOL_VERSION,
+                                         .version_max = VXC_PROTOCOL_VERSION,
+                                         .features = FEATURE_TOPOLOGY,
+                                         .client_name = vxc_buffer_slice(&core->client_name),
+                                         .max_staleness_ms = core->max_staleness_ms};
+    if (!core->probing) {
+        hello.hello.namespace_name = vxc_buffer_slice(&core->namespace_name);
+        hello.hello.token = vxc_buffer_slice(&core->token);
+    }
+    core->state = VXC_CORE_HELLO;
+    core->hello_id = vxc_core_next_id(core);
+    /* Without memory for a hello the silence ends this connection. */
+    (void)vxc_message_frame(&hello, VXC_FRAME_REQUEST, core->hello_id, &core->out);
+}
+
+static struct vxc_server server_of(const struct vxc_msg_hello_reply *h)
+{
+    struct vxc_server server = {
+        .node_id = h->node_id, .connection_id = h->connection_id, .primary = h->primary};
+
+    if (h->cluster_id.size == sizeof server.cluster_id) { /* a test's server has none */
+        memcpy(server.cluster_id, h->cluster_id.data, h->cluster_id.size);
+    }
+    (void)snprintf(server.version, sizeof server.version, "%.*s",
+                   h->server_version.size < 100 ? (int)h->server_version.size : 100,
+                   h->server_version.data == NULL ? "" : (const char *)h->server_version.data);
+    return server;
+}
+
+/* Nothing that the node says is used unless this succeeds. */
+static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *h,
+                       struct vxc_error *err)
+{
+    const struct vxc_server server = server_of(h);
+    struct vxc_router *router = core->options.router;
+
+    if (router != NULL) {
+        const int rv = vxc_router_accept(router, server.cluster_id, vxc_epoch_of(h->epoch), err);
+        if (rv != 0) {
+            return rv;
+        }
+        core->provisional = !h->primary && !vxc_cluster_id_is_set(server.cluster_id);
+    }
+    core->server = server;
+    core->reported_epoch = h->epoch;
+    vxc_core_note_primary(core, h->primary ? vxc_slice(NULL, 0) : h->primary_address);
+    return 0;
+}
+
+static bool must_look_further(struct vxc_core *core)
+{
+    const bool must = !core->server.primary && vxc_core_needs_primary(core);
+
+    core->searching = core->searching || must;
+    return must;
+}
+
+static int on_probe_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
+{
+    if (must_look_further(core)) {
+        return vxc_core_not_primary(core, err);
+    }
+    if (core->options.is_scout && core->provisional) { /* its endpoint may be a learned one */
+        return vxc_error_set(err, VXC_EFOREIGN, "the cluster id cannot be verified yet");
+    }
+    core->probing = false;
+    vxc_core_send_hello(core);
+    /* A new session would be opened in the wrong namespace if that hello failed. */
+    return core->session.id != 0 ? vxc_core_request_session(core, now_ms) : 0;
+}
+
+int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
+                            struct vxc_error *err)
+{
+    const struct vxc_msg_hello_reply *h = &m->hello_reply;
+    struct vxc_reply reply;
+    int rv;
+
+    if (m->kind != VXC_KIND_HELLO_REPLY) {
+        vxc_payload_reply_of(m, &reply, err);
+        return reply.code != 0 ? vxc_error_prefix(err, "the server rejected the connection")
+                               : vxc_error_set(err, VXC_EPROTO,
+                                               "the server responded to the hello message with "
+                                               "unexpected message kind %u",
+                                               m->kind);
+    }
+    rv = accept_node(core, h, err);
+    if (rv != 0) {
+        return rv;
+    }
+    if (core->probing) {
+        return on_probe_reply(core, now_ms, err);
+    }
+    if (core->options.is_scout) { /* a refusal does not make the reply less informative */
+        core->state = VXC_CORE_READY;
+        core->has_report = true;
+        return 0;
+    }
+    if (h->refusal.size > 0) {
+        return vxc_core_on_refusal(core, h->refusal, now_ms, err);
+    }
+    core->refused_ms = 0;
+    core->authenticated = h->user.size > 0;
+    if (must_look_further(core)) {
+        return vxc_core_not_primary(core, err);
+    }
+    if (core->session.wanted) {
+        return vxc_core_begin_session(core, now_ms);
+    }
+    vxc_core_become_ready(core, now_ms);
+    return 0;
+}
+
+/* ---- the epoch ---- */
+
+void vxc_core_on_epoch_event(struct vxc_core *core, const struct vxc_msg_hello_reply *h)
+{
+    if (core->probing || h->epoch <= core->reported_epoch) {
+        return;
+    }
+    core->reported_epoch = h->epoch;
+    if (core->options.router != NULL && !core->provisional) {
+        vxc_router_note_epoch(core->options.router, h->epoch);
+    }
+}
+
+uint64_t vxc_core_epoch(const struct vxc_core *core)
+{
+    return vxc_epoch_of(core->reported_epoch);
+}
+
+bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch)
+{
+    return core->options.router != NULL && epoch < vxc_router_epoch(core->options.router);
+}
+
+bool vxc_core_take_report(struct vxc_core *core)
+{
+    const bool has_report = core->has_report;
+
+    core->has_report = false;
+    return has_report;
+}

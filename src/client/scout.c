@@ -1,0 +1,142 @@
+/* Scouts: parallel connections that find the primary while a site is silent.
+ *
+ * A client tries one address at a time, and each silent address costs a timeout. A lost site has
+ * several, and the client must keep retrying them, because it cannot tell a lost site from a
+ * partition. So it also opens a scout to every other address. A scout is an internal client that
+ * only repeats its hello.
+ *
+ * Scouts have two effects. A higher epoch is recorded, which ends a connection in a lower one. A
+ * usable node replaces the current connection attempt. The client then connects and verifies that
+ * node as usual.
+ *
+ * They are driven by a timer, because an application's event loop polls only one descriptor. A
+ * cluster that is known to have a single site never gets any: its election is the limit, and extra
+ * TLS handshakes would only delay the clients of the new primary. */
+#include "client/client_internal.h"
+
+/* ---- start and stop ---- */
+
+void vxc_scouts_stop(struct vxc_client *client)
+{
+    struct vxc_scouts *scouts = &client->scouts;
+
+    while (scouts->count > 0) {
+        vxc_client_free(scouts->list[--scouts->count]);
+    }
+    scouts->active = false;
+}
+
+void vxc_scouts_abandon(struct vxc_client *client)
+{
+    for (size_t i = 0; i < client->scouts.count; i++) {
+        vxc_client_abandon(client->scouts.list[i]);
+    }
+}
+
+void vxc_scouts_on_disconnect(struct vxc_client *client, int why)
+{
+    client->scouts.following = false;
+    if (why == VXC_ETIMEOUT && client->router.layout != VXC_LAYOUT_ONE_SITE &&
+        vxc_router_has_others(&client->router)) {
+        client->scouts.active = true;
+    }
+}
+
+/* When the silence of an established connection starts the scouts. */
+static uint64_t start_ms(const struct vxc_client *client)
+{
+    const uint64_t silent_ms = vxc_core_silent_since_ms(client->core);
+
+    return silent_ms != UINT64_MAX && client->router.layout == VXC_LAYOUT_SITES
+               ? silent_ms + VXC_CLIENT_SCOUT_AFTER_MS
+               : UINT64_MAX;
+}
+
+static bool is_served(const struct vxc_client *client)
+{
+    return vxc_core_state(client->core) == VXC_CORE_READY &&
+           (!vxc_core_is_searching(client->core) || vxc_core_pending(client->core) == 0);
+}
+
+static bool has_scout(const struct vxc_scouts *scouts, const struct vxc_endpoint *endpoint)
+{
+    for (size_t i = 0; i < scouts->count; i++) {
+        if (vxc_endpoints_equal(vxc_router_place(&scouts->list[i]->router), endpoint)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_scouts(struct vxc_client *client)
+{
+    const struct vxc_router *router = &client->router;
+    struct vxc_scouts *scouts = &client->scouts;
+    /* A learned address gets the token only after its cluster id has been verified. */
+    const size_t count =
+        vxc_cluster_id_is_set(router->cluster_id) ? router->count : router->given_count;
+
+    for (size_t i = 0; i < count && scouts->count < VXC_ROUTER_PLACES_MAX; i++) {
+        const struct vxc_endpoint *endpoint = &router->places[i].endpoint;
+
+        /* Without memory or descriptors for a scout, the client still tries that address itself. */
+        if (i != router->at && !has_scout(scouts, endpoint) &&
+            vxc_client_create_scout(client, endpoint, &scouts->list[scouts->count]) == 0) {
+            scouts->count++;
+        }
+    }
+}
+
+/* ---- reports ---- */
+
+/* Returns true if the scout has a new hello reply from a node that the client can use. */
+static bool take_report(struct vxc_client *client, struct vxc_client *scout)
+{
+    const struct vxc_server *server = vxc_core_server(scout->core);
+    struct vxc_router *router = &client->router;
+
+    if (!vxc_core_take_report(scout->core)) {
+        return false;
+    }
+    if (vxc_cluster_id_is_set(router->cluster_id)) {
+        if (memcmp(server->cluster_id, router->cluster_id, sizeof router->cluster_id) != 0 ||
+            vxc_core_epoch(scout->core) < vxc_router_epoch(router)) {
+            return false;
+        }
+        vxc_router_note_epoch(router, vxc_core_epoch(scout->core));
+        vxc_router_add(router, vxc_core_primary_address(scout->core));
+    }
+    return server->primary ||
+           !(vxc_core_needs_primary(client->core) || vxc_core_is_searching(client->core));
+}
+
+const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client)
+{
+    const uint64_t now_ms = vxc_client_now_ms(client);
+    const bool is_silent = start_ms(client) <= now_ms;
+    struct vxc_scouts *scouts = &client->scouts;
+    const struct vxc_endpoint *found = NULL;
+
+    if (client->denial.until_ms != 0 || (!is_silent && is_served(client))) {
+        vxc_scouts_stop(client);
+        return NULL;
+    }
+    scouts->active = scouts->active || is_silent;
+    if (!scouts->active || now_ms < scouts->turn_ms) {
+        return NULL;
+    }
+    scouts->turn_ms = now_ms + VXC_CLIENT_SCOUT_TURN_MS;
+    add_scouts(client);
+    for (size_t i = 0; i < scouts->count; i++) {
+        (void)vxc_client_dispatch(scouts->list[i]); /* it has no callbacks to count */
+        if (take_report(client, scouts->list[i]) && found == NULL) {
+            found = vxc_router_place(&scouts->list[i]->router);
+        }
+    }
+    return scouts->following ? NULL : found;
+}
+
+uint64_t vxc_scouts_due_ms(const struct vxc_client *client)
+{
+    return client->scouts.active ? client->scouts.turn_ms : start_ms(client);
+}
