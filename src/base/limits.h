@@ -240,6 +240,18 @@
 /* and so far above the highest known token where the clock is behind that: more than a cluster
  * gives in 19 hours at a million a second */
 #define VXC_RESTORE_TOKENS_STEP (1ull << 36)
+/* A failover adds this to the next fencing token and id. The previous site needs 12 days at a
+ * million locks per second to get there. */
+#define VXC_FAILOVER_TOKEN_JUMP (1ull << 40)
+/* Election timeouts for which the active site must be silent before a failover: it would have
+ * elected a new primary by then. */
+#define VXC_FAILOVER_SILENCE_TIMES 2u
+#define VXC_FAILOVER_POLL_MS       25u    /* adds to the recovery time at most twice */
+#define VXC_FAILOVER_APPLY_MS_MAX  60000u /* a request is not held longer for a slow apply */
+#define VXC_LAG_INTERVAL_MS        50u    /* between a standby's requests; adds to its lag */
+#define VXC_LAG_RESULTS_MAX        64u /* unapplied confirmations; then every other one is dropped */
+/* A voter that lags more would hold up commits for as long. */
+#define VXC_PROMOTION_LAG_MS_MAX 1000u
 /* a state that gives higher tokens is damaged: the clock gets there in 140,000 years */
 #define VXC_FENCING_TOKEN_MAX (1ull << 62)
 /* entries of a folder that are looked at for restored data directories, at a restore and a first

@@ -40,6 +40,8 @@
     X(SESSION_EXPIRE, 12, "session expire") /* a session id, b last-heard guard */                 \
     X(UPGRADE, 13, "upgrade")               /* a state format to migrate to */                     \
     X(LIMIT_SET, 14, "limit set")           /* a resource, name, b limit (limit.c) */              \
+    X(SITE_SET, 15, "site set")             /* a member id, name site */                           \
+    X(FAILOVER, 16, "failover")             /* value: site.c */                                    \
     X(MAP_CREATE, 20, "map create")         /* name */                                             \
     X(MAP_PUT, 21, "map put")               /* name key value, a ttl ms, flag WANT_OLD */          \
     X(MAP_PUT_IF_ABSENT, 22, "map put-if-absent")                                                  \
@@ -132,8 +134,9 @@ enum {
     VXC_FORMAT_LISTS = 1,  /* one row per address; events contain full lists */
     VXC_FORMAT_DELTAS = 2, /* one row per registration; events contain changes */
     VXC_FORMAT_ACCESS = 3, /* monitor grants, wildcard names, refused keys, tenant limits */
-    VXC_FORMAT_LATEST = VXC_FORMAT_ACCESS,
-    VXC_FORMAT_LATEST_PEER_VERSION = 4, /* members that support it speak this peer protocol */
+    VXC_FORMAT_SITES = 4,  /* sites of members, failovers */
+    VXC_FORMAT_LATEST = VXC_FORMAT_SITES,
+    VXC_FORMAT_LATEST_PEER_VERSION = 5, /* members that support it speak this peer protocol */
 };
 
 enum vxc_command_flags {

@@ -348,6 +348,9 @@ int vxc_command_describe(const struct vxc_command *command, struct vxc_buffer *o
     vxc_json_open(&json, out);
     if (command->op == VXC_OP_MEMBER_SET) {
         add_member(command, &json);
+    } else if (command->op == VXC_OP_FAILOVER) {
+        vxc_json_string(&json, "op", vxc_op_name(command->op));
+        (void)vxc_failover_describe(command->value, &json); /* apply rejects a malformed one */
     } else if (command->op == VXC_OP_USER_SET) {
         vxc_user_describe_set(command, &json);
     } else {

@@ -43,6 +43,9 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
         rv = vxc_cluster_members_create(fsm, err);
     }
     if (rv == 0) {
+        rv = vxc_sites_create(fsm, err);
+    }
+    if (rv == 0) {
         rv = vxc_state_syncs_create(fsm, err);
     }
     if (rv == 0) {
@@ -71,6 +74,7 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_buffer_free(&fsm->entry.copy);
     vxc_users_free(fsm);
     vxc_state_syncs_free(fsm);
+    vxc_sites_free(fsm);
     vxc_cluster_members_free(fsm);
     vxc_watches_free(fsm);
     vxc_sessions_free(fsm);
@@ -153,6 +157,8 @@ static void carry_out(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_namespace_apply(fsm, command, result);
     } else if (op == VXC_OP_MEMBER_SET || op == VXC_OP_MEMBER_FORGET) {
         vxc_cluster_member_apply(fsm, command, result);
+    } else if (op == VXC_OP_SITE_SET || op == VXC_OP_FAILOVER) {
+        vxc_site_apply(fsm, command, result);
     } else if (op == VXC_OP_STATE_SYNC) {
         vxc_state_sync_apply(fsm, command, result);
     } else if (op == VXC_OP_USER_SET || op == VXC_OP_USER_REMOVE) {

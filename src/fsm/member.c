@@ -184,6 +184,7 @@ void vxc_cluster_members_drop(struct vxc_fsm *fsm)
     }
     set->count = 0;
     set->gone_count = 0;
+    vxc_sites_drop(fsm);
 }
 
 /* ---- changes ---- */
@@ -300,6 +301,7 @@ static void apply_forget(struct vxc_fsm *fsm, const struct vxc_command *command,
         set_address(member, vxc_slice(NULL, 0));
     }
     row_put(fsm, member);
+    vxc_site_forget(fsm, member->id);
     result->found = true;
 }
 
@@ -371,6 +373,9 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
     }
     if (key.size > 0 && key.data[0] == 'l') {
         return vxc_limit_describe_row(body, json);
+    }
+    if (key.size > 0 && (key.data[0] == 't' || key.data[0] == 'f')) {
+        return vxc_site_describe_row(key, body, json);
     }
     if (key.size == 1 && key.data[0] == 'd') {
         return VXC_ENOTFOUND; /* the position of the deadline sweep */

@@ -32,6 +32,8 @@
  *                  'u' name                        a user: grants, hashes of tokens, certificates
  *                  'c' name of a certificate       name of its user
  *                  'l' resource(1) subject         a tenant limit and its usage
+ *                  't' member(8)                   site
+ *                  'f' epoch(8)                    a failover
  *                  'd'                             the last deadline that was swept
  *   events         namespace(8) index(8) ordinal(8)  membership and registration events
  *                  namespace(8)                    index of the last one that is no longer kept
@@ -51,6 +53,7 @@ struct vxc_watch_set;       /* src/fsm/sessions/watch.c */
 struct vxc_node_registry;   /* src/fsm/sessions/node_registry.c; made and freed with the sessions */
 struct vxc_cluster_members; /* src/fsm/member.c */
 struct vxc_state_syncs;     /* src/fsm/state_sync.c */
+struct vxc_sites;           /* src/fsm/site.c */
 struct vxc_users;           /* src/fsm/user.c */
 struct vxc_limits;          /* src/fsm/limit.c */
 struct vxc_address_edit;    /* src/fsm/sessions/address.h */
@@ -131,6 +134,7 @@ struct vxc_fsm {
     struct vxc_address_edit *address;
     struct vxc_cluster_members *cluster_members;
     struct vxc_state_syncs *state_syncs;
+    struct vxc_sites *sites;
     struct vxc_users *users;
     struct vxc_limits *limits;
     uint32_t limited_namespaces; /* while 0, usage.h does nothing */
@@ -262,6 +266,11 @@ typedef void vxc_released_cb(struct vxc_fsm *fsm, uint64_t session, uint64_t arg
                              struct vxc_result *result);
 void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, uint64_t argument,
                          struct vxc_result *result, vxc_released_cb *done);
+/* The same task, for a caller that runs and frees it. */
+struct vxc_task *vxc_session_release_task(uint64_t session, unsigned kinds, uint64_t argument,
+                                          vxc_released_cb *done);
+/* A task that expires every session. No lock is granted and no watch is notified on the way. */
+void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result);
 
 void vxc_session_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result); /* SESSION_* */
@@ -293,6 +302,14 @@ void vxc_cluster_member_apply(struct vxc_fsm *fsm, const struct vxc_command *com
                               struct vxc_result *result);
 /* Removes all members, because the state begins a life in another cluster. */
 void vxc_cluster_members_drop(struct vxc_fsm *fsm);
+
+int vxc_sites_create(struct vxc_fsm *fsm, struct vxc_error *err);
+void vxc_sites_free(struct vxc_fsm *fsm);
+void vxc_site_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                    struct vxc_result *result); /* SITE_SET, FAILOVER */
+void vxc_site_forget(struct vxc_fsm *fsm, uint64_t member_id);
+/* Removes all sites and failovers, whose member ids a restored cluster may use again. */
+void vxc_sites_drop(struct vxc_fsm *fsm);
 
 int vxc_state_syncs_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_state_syncs_free(struct vxc_fsm *fsm);

@@ -10,7 +10,7 @@ struct upgrade {
     struct vxc_task task;
     struct vxc_address list; /* being converted; its key is where the next scan starts */
     size_t next;             /* of its items */
-    uint8_t format;          /* the target; format 3 changes no existing row */
+    uint8_t format;          /* the target; formats 3 and 4 change no existing row */
 };
 
 /* Loads the next row of format 1. Their keys start with a namespace id, whose first byte is 0. */

@@ -25,6 +25,7 @@
 #include "fsm/sessions/session_internal.h"
 
 #include "base/memory.h"
+#include "fsm/task.h"
 #include "fsm/usage.h"
 
 /* Names and node ids of all sessions together: they stay resident, so they need a bound of their
@@ -370,6 +371,53 @@ static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum v
     session->ending = true;
     vxc_watches_mute(fsm, &session->watches);
     vxc_session_release(fsm, session->id, ~0u, type, result, on_released);
+}
+
+struct expiry {
+    struct vxc_task task;
+    struct vxc_task *release; /* of the first session that is left; NULL between sessions */
+};
+
+static bool expiry_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
+{
+    struct expiry *expiry = (struct expiry *)task;
+    struct vxc_result ignored = {0};
+
+    if (expiry->release == NULL && fsm->sessions->by_id == NULL) {
+        result->found = true;
+        return true;
+    }
+    if (expiry->release == NULL) {
+        expiry->release = vxc_session_release_task(fsm->sessions->by_id->id, ~0U,
+                                                   VXC_EVENT_SESSION_EXPIRED, on_released);
+    }
+    if (expiry->release->step(fsm, expiry->release, &ignored)) {
+        expiry->release->free(expiry->release);
+        expiry->release = NULL;
+    }
+    return false;
+}
+
+static void expiry_free(struct vxc_task *task)
+{
+    struct expiry *expiry = (struct expiry *)task;
+
+    if (expiry->release != NULL) {
+        expiry->release->free(expiry->release);
+    }
+    vxc_free(expiry);
+}
+
+void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result)
+{
+    struct expiry *expiry = vxc_must_calloc(1, sizeof *expiry);
+
+    for (struct vxc_session *s = fsm->sessions->by_id; s != NULL; s = s->by_id.next) {
+        s->ending = true;
+        vxc_watches_mute(fsm, &s->watches);
+    }
+    expiry->task = (struct vxc_task){expiry_step, expiry_free};
+    vxc_task_run(fsm, &expiry->task, result);
 }
 
 static void apply_close(struct vxc_fsm *fsm, const struct vxc_command *command,

@@ -273,8 +273,8 @@ static void release_free(struct vxc_task *task)
     vxc_free(release);
 }
 
-void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, uint64_t argument,
-                         struct vxc_result *result, vxc_released_cb *done)
+struct vxc_task *vxc_session_release_task(uint64_t session, unsigned kinds, uint64_t argument,
+                                          vxc_released_cb *done)
 {
     struct release *release = vxc_must_calloc(1, sizeof *release);
 
@@ -283,5 +283,11 @@ void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, 
     release->kinds = kinds;
     release->done = done;
     release->argument = argument;
-    vxc_task_run(fsm, &release->task, result);
+    return &release->task;
+}
+
+void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, uint64_t argument,
+                         struct vxc_result *result, vxc_released_cb *done)
+{
+    vxc_task_run(fsm, vxc_session_release_task(session, kinds, argument, done), result);
 }
