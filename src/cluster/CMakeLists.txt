@@ -1,7 +1,8 @@
 # The members of a cluster: their connections, the handshake that proves the secret, and images on their way.
 vxc_layer(cluster
     SOURCES cluster.c cluster_address.c cluster_admission.c cluster_handshake.c cluster_identity.c
-        cluster_message.c cluster_spec.c cluster_trust.c fetch.c link.c link_traffic.c peer.c proof.c
+        cluster_message.c cluster_message_site.c cluster_site.c
+        cluster_spec.c cluster_trust.c fetch.c link.c link_traffic.c peer.c proof.c
         secret.c snapshot.c supply.c
         discovery/channel.c discovery/discovery.c discovery/enrollment.c discovery/formation.c
         discovery/record.c

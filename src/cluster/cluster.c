@@ -120,6 +120,7 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *c)
         look_at_self(c);
         vxc_cluster_refresh_addresses(c);
         vxc_cluster_keep_places(c);
+        wait_ms = vxc_cluster_announce_sites(c, now_ms) ? 0 : wait_ms;
     }
     for (int i = 0; i < PEERS_MAX; i++) {
         if (c->peers[i].used) {
@@ -188,27 +189,14 @@ void vxc_cluster_count(const struct vxc_cluster *c, uint64_t *members, uint64_t 
     }
 }
 
-static uint8_t version_of(const struct vxc_cluster *c, uint64_t id)
-{
-    if (id == c->node_id) {
-        return VXC_PEER_VERSION_MAX;
-    }
-    for (int i = 0; i < PEERS_MAX; i++) {
-        if (c->peers[i].used && c->peers[i].id == id && c->peers[i].said.incarnation != 0) {
-            return c->peers[i].said.version;
-        }
-    }
-    return 1;
-}
-
 uint8_t vxc_cluster_version(const struct vxc_cluster *c)
 {
     uint8_t lowest = VXC_PEER_VERSION_MAX;
 
     for (uint32_t i = 0; i < c->member_count; i++) {
-        const uint8_t version = version_of(c, c->members[i].id);
+        const uint8_t version = vxc_cluster_version_of(c, c->members[i].id);
 
-        lowest = version < lowest ? version : lowest;
+        lowest = version == 0 ? 1 : version < lowest ? version : lowest;
     }
     return lowest;
 }
@@ -279,6 +267,8 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
     c->self.id = c->node_id;
     c->self.said =
         (struct introduction){.id = c->node_id, .incarnation = c->incarnation, .life = c->life};
+    vxc_site_copy(c->self.said.site,
+                  vxc_slice_of_string(options->site != NULL ? options->site : ""));
     take_spec(c, options->spec);
     *out = c;
     return 0;

@@ -117,6 +117,7 @@ struct vxc_cluster_options {
     uint32_t election_timeout_ms;
     const char *address;   /* where this node can be reached; "" = not known; copied */
     bool address_is_guess; /* what others say of it counts more */
+    const char *site;      /* NULL or "" = the recorded one; copied */
     const struct vxc_cluster_spec *spec; /* NULL = none; copied */
     const struct vxc_cluster_spec *kept; /* of an earlier life, by on_places; NULL = none; copied */
     const uint8_t *cluster_id;           /* of the data directory; NULL = none yet; copied */
@@ -200,6 +201,23 @@ void vxc_cluster_count(const struct vxc_cluster *cluster, uint64_t *members, uin
 /* The version of the protocol between nodes that all members speak, as far as this node does, too.
  * A member that was not heard since this node began counts as one of version 1. */
 uint8_t vxc_cluster_version(const struct vxc_cluster *cluster);
+
+/* The version spoken with a member; 0 = it was not heard since this node began. */
+uint8_t vxc_cluster_version_of(const struct vxc_cluster *cluster, uint64_t id);
+
+/* The site that a member claims, else the recorded one. Lives until the next turn. */
+const char *vxc_cluster_site(const struct vxc_cluster *cluster, uint64_t id);
+
+/* A failover that has removed this node. */
+struct vxc_fence {
+    uint64_t epoch;
+    char site[VXC_SITE_TEXT_SIZE];
+    uint64_t index, term; /* of the last entry that it kept */
+};
+/* NULL unless that is why this node is refused. */
+const struct vxc_fence *vxc_cluster_fence(const struct vxc_cluster *cluster);
+/* Sets and returns VXC_EFOREIGN. */
+int vxc_fence_explain(const struct vxc_fence *fence, struct vxc_error *err);
 
 /* This node was told by a member that it may not take part: why; NULL = it was not. */
 const struct vxc_error *vxc_cluster_refused(const struct vxc_cluster *cluster);

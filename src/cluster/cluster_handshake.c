@@ -335,6 +335,7 @@ static int send_proof(struct link *link)
     int rv = founders->count == 0 ? 0 : vxc_configuration_encode(founders, &encoded);
 
     m.peer_proof.founders = vxc_buffer_slice(&encoded);
+    m.peer_proof.site = vxc_slice_of_string(link->cluster->self.said.site);
     rv = rv != 0 ? rv : prove(link, VXC_PROVER_DIALER, &m, &m.peer_proof.proof, proof);
     rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
     vxc_buffer_free(&encoded);
@@ -477,6 +478,9 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
         end_alone(link);
         return;
     }
+    if (rv == 0 && vxc_link_fence_dialer(link)) {
+        return;
+    }
     rv = rv != 0 ? rv : admit_dialer(link, m.peer_proof.founders, &err);
     if (rv == 0 && vxc_cluster_add_peer(c, link->other.id) == NULL) {
         rv = VXC_ELIMIT;
@@ -486,6 +490,7 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
         return;
     }
     link->proved = true;
+    vxc_site_copy(link->other.site, m.peer_proof.site);
     rv = vxc_link_send(link, &welcome, VXC_FRAME_RESPONSE);
     if (rv != 0) {
         vxc_link_end(link, rv, "out of memory", false);
@@ -506,6 +511,9 @@ void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame)
     } else if (link->state == LINK_PROOF && link->outgoing && link->proved &&
                frame->kind == VXC_KIND_PEER_WELCOME) {
         vxc_link_opened(link);
+    } else if (link->outgoing && link->proved && frame->kind == VXC_KIND_PEER_FENCE) {
+        vxc_link_take_fence(link, frame->payload);
+        vxc_link_end(link, VXC_EFOREIGN, "a failover has removed this node", false);
     } else if (link->state == LINK_PROOF && !link->outgoing && frame->kind == VXC_KIND_PEER_PROOF) {
         on_proof(link, frame);
     } else {

@@ -10,6 +10,7 @@
  *   cluster_identity.c   whether a peer is of the same cluster: ids, founders, conflicts
  *   cluster_address.c    where each member is
  *   cluster_message.c    messages of the replicas as frames
+ *   cluster_site.c       the sites of the peers, and fencing after a failover
  *   cluster_spec.c       --initial-cluster, --join, --discover and --advertise as addresses
  *   discovery/           how empty nodes found or join a cluster */
 #ifndef VXC_CLUSTER_CLUSTER_INTERNAL_H
@@ -26,8 +27,8 @@
  * next one. */
 #ifndef VXC_PEER_VERSION_MIN
 #define VXC_PEER_VERSION_MIN 1 /* that of release 0.1.0 */
-/* 2: proofs cover whole messages, and the connection; 3: state format 2; 4: format 3 */
-#define VXC_PEER_VERSION_MAX 4
+/* 2: proofs cover whole messages, and the connection; 3: state format 2; 4: format 3; 5: sites */
+#define VXC_PEER_VERSION_MAX 5
 #endif
 
 enum {
@@ -55,6 +56,7 @@ struct introduction {
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
     uint64_t last_index;                /* of a hello */
     char address[VXC_ADDRESS_TEXT_MAX]; /* of a hello; "" = it does not say */
+    char site[VXC_SITE_TEXT_SIZE];      /* of a proof; likewise */
 };
 
 /* One connection, from its first moment until on_close. */
@@ -173,6 +175,8 @@ struct vxc_cluster {
     struct vxc_engine_entry entries[VXC_PEER_ENTRIES_MAX]; /* of the frame that is looked at */
     struct refusal strangers[REFUSALS]; /* as of a peer, for those who are nobody's */
     struct vxc_error refused;           /* code 0 = we were not */
+    struct vxc_fence fence;             /* epoch 0 = none */
+    uint64_t sites_due_ms;              /* no site is proposed before */
 };
 
 /* ---- cluster.c ---- */
@@ -339,6 +343,21 @@ void vxc_cluster_report_dialer(struct vxc_cluster *c, const struct introduction 
                                const char *text);
 /* Clears the expired conflicts, and that with a peer that has just been accepted (0 = none). */
 void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer);
+
+/* ---- cluster_site.c ---- */
+
+/* As primary: records the sites that the members claim. true: something was proposed. */
+bool vxc_cluster_announce_sites(struct vxc_cluster *c, uint64_t now_ms);
+/* Incoming and authenticated. true: a failover has removed the dialer, and the link has ended. */
+bool vxc_link_fence_dialer(struct link *link);
+void vxc_link_take_fence(struct link *link, struct vxc_slice payload);
+/* Handles what vxc_replica_receive() says of another epoch; returns any other code. */
+int vxc_link_on_other_epoch(struct link *link, int code);
+
+/* ---- cluster_message_site.c ---- */
+
+int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_buffer *out);
+int vxc_site_message_take(const struct vxc_message *message, struct vxc_peer_message *out);
 
 /* ---- cluster_message.c ---- */
 

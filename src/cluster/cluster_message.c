@@ -125,6 +125,8 @@ int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_b
         m.kind = VXC_KIND_PEER_DISK_FULL;
         m.peer_disk_full.free_bytes = message->disk_full.free_bytes;
         break;
+    default:
+        return vxc_site_message_encode(message, out);
     }
     vxc_check(m.kind != 0); /* the replica knows no others */
     return vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out);
@@ -182,7 +184,7 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
     struct vxc_engine_message *engine = &out->engine;
     struct vxc_message m;
 
-    if (kind != VXC_KIND_PEER_DISK_FULL &&
+    if ((kind < VXC_KIND_PEER_DISK_FULL || kind > VXC_KIND_PEER_FAILOVER) &&
         (kind < VXC_KIND_PEER_APPEND || kind > VXC_KIND_PEER_IMAGE ||
          kind == VXC_KIND_PEER_MEMBERS)) {
         return VXC_EKIND;
@@ -251,6 +253,6 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
         take_image(&m.peer_image, engine);
         return 0;
     default:
-        return VXC_EKIND;
+        return vxc_site_message_take(&m, out);
     }
 }

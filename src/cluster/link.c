@@ -171,6 +171,8 @@ static void remember(struct peer *peer, const struct link *link)
     peer->announce_ms = 0;
     if (!link->outgoing) {
         memcpy(peer->said.address, link->other.address, sizeof peer->said.address);
+        memcpy(peer->said.site, link->other.site, sizeof peer->said.site);
+        link->cluster->look_ms = link->cluster->sites_due_ms = 0;
         vxc_peer_said(peer, vxc_conn_address(link->conn));
     }
 }

@@ -94,6 +94,10 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
         vxc_link_take_members(link, frame->payload);
         return;
     }
+    if (frame->kind == VXC_KIND_PEER_FENCE) {
+        vxc_link_take_fence(link, frame->payload);
+        return;
+    }
     if (take_image_message(link, frame) || link->state != LINK_OPEN) {
         return;
     }
@@ -103,7 +107,7 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
         return; /* of a later release; and whatever it is, it might have been lost */
     }
     if (rv == 0 && c->replica != NULL && !vxc_link_blocks_election(link, frame->kind)) {
-        rv = vxc_replica_receive(c->replica, &message);
+        rv = vxc_link_on_other_epoch(link, vxc_replica_receive(c->replica, &message));
     }
     if (rv != 0 && link->state == LINK_OPEN) {
         char reason[96];

@@ -4,5 +4,6 @@ vxc_layer(consensus
     SOURCES admission.c configuration.c disk_watch.c engine.c engine_message.c flow.c freeze.c
         membership.c outbox.c proposal.c read_index.c recovery.c replica.c replica_apply.c
         replica_disk.c replica_peers.c replica_primary.c replica_space.c replica_stall.c
+        replica_epoch.c replica_failover.c replica_lag.c replica_promise.c replica_switchover.c
         replica_time.c space.c stamp.c
     LINK vxc_fsm vxc_log vxc_state vxc_base vxc_raft)

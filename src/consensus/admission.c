@@ -4,6 +4,7 @@ static bool only_removes(uint16_t op)
 {
     switch (op) {
     case VXC_OP_MEMBER_FORGET:
+    case VXC_OP_FAILOVER:
     case VXC_OP_USER_SET: /* revokes tokens, grants and certificates; administrators only */
     case VXC_OP_USER_REMOVE:
     case VXC_OP_LIMIT_SET: /* stops the tenant that has filled the disk; operators only */
@@ -66,6 +67,7 @@ bool vxc_command_is_housekeeping(const struct vxc_command *command)
     case VXC_OP_BOOTSTRAP:
     case VXC_OP_CHECKPOINT:
     case VXC_OP_MEMBER_SET:
+    case VXC_OP_SITE_SET:
     case VXC_OP_SESSION_OPEN:
         return true;
     case VXC_OP_NAMESPACE_ENSURE:

@@ -499,22 +499,33 @@ static uint64_t turn_ms(const struct vxc_engine *engine, uint64_t leader)
     return 1 + heartbeat_ms / 10 + before * (heartbeat_ms - heartbeat_ms / 10) / others;
 }
 
+/* The timer is moved by its start, which the next message of a leader sets again. */
+static void time_out_in(struct vxc_engine *engine, uint64_t now_ms, uint64_t delay_ms)
+{
+    const uint64_t timeout_ms = engine->raft.follower_state.randomized_election_timeout;
+
+    engine->now_ms = now_ms > engine->now_ms ? now_ms : engine->now_ms;
+    engine->raft.election_timer_start =
+        engine->now_ms + delay_ms > timeout_ms ? engine->now_ms + delay_ms - timeout_ms : 0;
+}
+
 void vxc_engine_peer_gone(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer)
 {
     struct raft *raft = &engine->raft;
-    uint64_t delay_ms, timeout_ms;
 
     if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id != peer ||
         engine->installing) {
         return;
     }
     forget_leader(raft);
-    /* The timer is moved by its start, which the next message of a leader sets again. */
-    delay_ms = turn_ms(engine, peer);
-    timeout_ms = raft->follower_state.randomized_election_timeout;
-    engine->now_ms = now_ms > engine->now_ms ? now_ms : engine->now_ms;
-    raft->election_timer_start =
-        engine->now_ms + delay_ms > timeout_ms ? engine->now_ms + delay_ms - timeout_ms : 0;
+    time_out_in(engine, now_ms, turn_ms(engine, peer));
+}
+
+void vxc_engine_campaign(struct vxc_engine *engine, uint64_t now_ms)
+{
+    if (engine->raft.state == RAFT_FOLLOWER) {
+        time_out_in(engine, now_ms, 0);
+    }
 }
 
 /* A follower stands for election only with all its entries durable; asked before, the engine would

@@ -184,6 +184,9 @@ void vxc_engine_step_down(struct vxc_engine *engine, uint64_t now_ms);
  * does not stand for election until its next timeout. False, and no effect, in any other role. */
 bool vxc_engine_abstain(struct vxc_engine *engine, uint64_t now_ms);
 
+/* A follower starts an election at its next timeout event, which is due at once. */
+void vxc_engine_campaign(struct vxc_engine *engine, uint64_t now_ms);
+
 /* A follower's election timer begins anew. */
 void vxc_engine_wait_anew(struct vxc_engine *engine, uint64_t now_ms);
 

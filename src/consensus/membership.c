@@ -1,5 +1,7 @@
 #include "consensus/membership.h"
 
+#include "base/limits.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -99,13 +101,30 @@ static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
         return vxc_error_set(err, VXC_EEXISTS, "member %" PRIu64 " is already a voter", id);
     }
     match_index = view->match_index(view->data, id);
-    if (!view->is_up(view->data, id) || match_index + VXC_MEMBER_LAG_MAX < view->last_index) {
+    if (!view->is_up(view->data, id) ||
+        (match_index + VXC_MEMBER_LAG_MAX < view->last_index &&
+         (view->lag_ms == NULL || view->lag_ms(view->data, id) > VXC_PROMOTION_LAG_MS_MAX))) {
         return vxc_error_set(err, VXC_EBUSY,
                              "member %" PRIu64 " has not caught up: it is at entry %" PRIu64
                              " of %" PRIu64 "; retry later",
                              id, match_index, view->last_index);
     }
     next->members[at].role = VXC_MEMBER_VOTER;
+    return need_majorities_up(view, next, err);
+}
+
+static int plan_demote(const struct vxc_membership_view *view, uint64_t id,
+                       struct vxc_configuration *next, struct vxc_error *err)
+{
+    const int at = vxc_configuration_find(next, id);
+
+    if (at < 0) {
+        return vxc_membership_not_found(next, id, err);
+    }
+    if (id == view->self || next->members[at].role != VXC_MEMBER_VOTER) {
+        return vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is not a follower", id);
+    }
+    next->members[at].role = VXC_MEMBER_STANDBY;
     return need_majorities_up(view, next, err);
 }
 
@@ -145,6 +164,8 @@ int vxc_membership_plan(const struct vxc_membership_view *view, enum vxc_members
         return plan_add(view, id, next, err);
     case VXC_MEMBER_PROMOTE:
         return plan_promote(view, id, next, err);
+    case VXC_MEMBER_DEMOTE:
+        return plan_demote(view, id, next, err);
     default:
         return plan_remove(view, id, next, err);
     }

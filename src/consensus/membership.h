@@ -4,8 +4,8 @@
  * majority of the voters before it and a majority of the voters after it. So those who live can
  * remove the dead one after the other, or add new ones first. A crash in the middle of a change
  * does no harm, because every node answers votes, whatever its own configuration says of it (G8). A
- * cluster never shrinks to one voter, who would elect itself without asking (G3); a snapshot makes
- * a cluster of one.
+ * removal never leaves one voter, who would elect itself without asking (G3); only a switchover to a
+ * site with one member does.
  */
 #ifndef VXC_CONSENSUS_MEMBERSHIP_H
 #define VXC_CONSENSUS_MEMBERSHIP_H
@@ -24,12 +24,18 @@ struct vxc_membership_view {
     void *data;
     bool (*is_up)(void *data, uint64_t id); /* heard not long ago, and it stores what it gets */
     uint64_t (*match_index)(void *data, uint64_t id);
+    uint64_t (*lag_ms)(void *data, uint64_t id); /* UINT64_MAX = unknown; may be NULL */
 };
 
-enum vxc_membership_change { VXC_MEMBER_ADD, VXC_MEMBER_PROMOTE, VXC_MEMBER_REMOVE };
+enum vxc_membership_change {
+    VXC_MEMBER_ADD,
+    VXC_MEMBER_PROMOTE,
+    VXC_MEMBER_DEMOTE,
+    VXC_MEMBER_REMOVE
+};
 
 /* How far a standby may be behind and still become a voter, in entries: less than what is under way
- * on a busy cluster. */
+ * on a busy cluster. A distant one is always further behind, and qualifies by its lag in time. */
 enum { VXC_MEMBER_LAG_MAX = 256 };
 
 /* 0 with the next configuration, or the refusal with its reason and what to do. */

@@ -17,6 +17,40 @@ enum vxc_peer_message_type {
     VXC_PEER_DIGEST = 4,       /* of the state at a checkpoint */
     VXC_PEER_LACK = 5,         /* entries were left out: the sender's log has no room for them */
     VXC_PEER_DISK_FULL = 6,    /* the sender has only its reserve left */
+    VXC_PEER_LAG = 7,          /* replica_lag.c */
+    VXC_PEER_LAG_RESULT = 8,
+    VXC_PEER_SURVEY = 9, /* replica_failover.c */
+    VXC_PEER_SURVEY_RESULT = 10,
+    VXC_PEER_FAILOVER = 11,
+};
+
+/* docs/protocol.md describes the fields of these. UINT64_MAX stands for an absent one. */
+struct vxc_peer_lag {
+    uint64_t term, nonce, asked_ms, confirmed_ms;
+    uint32_t round_trip_ms;
+};
+
+struct vxc_peer_lag_result {
+    uint64_t term, nonce, asked_ms, received_ms, commit_index;
+    uint32_t held_ms;
+};
+
+struct vxc_peer_survey {
+    uint64_t attempt, promise_term;
+    bool dry_run;
+};
+
+enum { VXC_SURVEY_PROMISED = 1, VXC_SURVEY_CANNOT_STORE = 2, VXC_SURVEY_CONFIGURED = 4 };
+
+struct vxc_peer_survey_result {
+    uint64_t attempt, term, coordinator, last_index, last_term, lag_ms, silent_ms;
+    uint32_t site_members, flags;
+};
+
+struct vxc_peer_failover {
+    uint64_t term, unix_ms, lag_ms, silent_ms;
+    uint32_t voter_count;
+    uint32_t voters[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
 struct vxc_peer_message {
@@ -38,6 +72,11 @@ struct vxc_peer_message {
         struct {
             uint64_t free_bytes; /* of its file system */
         } disk_full;
+        struct vxc_peer_lag lag;
+        struct vxc_peer_lag_result lag_result;
+        struct vxc_peer_survey survey;
+        struct vxc_peer_survey_result survey_result;
+        struct vxc_peer_failover failover;
     };
 };
 

@@ -54,7 +54,7 @@ static void look_for_room(struct vxc_replica *replica)
 
 /* Most file systems need no space for this. On one that does the engine is begun anew with the vote
  * that is stored; nobody has heard of the other one. */
-static int store_vote(void *data, uint64_t term, uint64_t voted_for)
+int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for)
 {
     struct vxc_replica *replica = data;
     const struct vxc_vote vote = {.term = term, .voted_for = voted_for};
@@ -145,7 +145,7 @@ static int create_engine(struct vxc_replica *replica, struct vxc_error *err)
         .election_timeout_ms = replica->options.election_timeout_ms,
         .heartbeat_ms = replica->options.heartbeat_ms,
         .data = replica,
-        .store_vote = store_vote,
+        .store_vote = vxc_replica_store_vote,
         .append = append_entries,
         .install = install_image,
         .send = vxc_replica_send,
@@ -175,7 +175,7 @@ static int start_engine(struct vxc_replica *replica, struct vxc_error *err)
                               &state, &replica->vote, err);
 }
 
-static void restart_engine(struct vxc_replica *replica)
+void vxc_replica_restart_engine(struct vxc_replica *replica)
 {
     struct vxc_error err = {0};
     int rv;
@@ -202,7 +202,7 @@ static bool progress(struct vxc_replica *replica)
 
     if (replica->restart_engine) {
         /* first: the engine believes in entries in whose place the log still has others */
-        restart_engine(replica);
+        vxc_replica_restart_engine(replica);
     }
     replica->durable_index = VXC_PLANTED(reply_before_flush)
                                  ? vxc_log_last_index(replica->options.log)
@@ -210,7 +210,7 @@ static bool progress(struct vxc_replica *replica)
     vxc_engine_persisted(replica->engine, vxc_replica_now_ms(replica), replica->durable_index);
     more = vxc_replica_advance(replica);
     if (replica->restart_engine) {
-        restart_engine(replica);
+        vxc_replica_restart_engine(replica);
     }
     vxc_replica_observe(replica);
     vxc_replica_get_ready(replica);
@@ -349,6 +349,8 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         (void)vxc_freeze_turn(&replica->freeze, time_ms); /* only its syncs */
     }
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_serve_reads(replica));
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_measure_lag(replica, time_ms));
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_coordinate(replica));
     vxc_replica_compare_digests(replica);
     vxc_replica_tell_images(replica);
     trim(replica, time_ms);
@@ -506,6 +508,7 @@ void vxc_replica_stop(struct vxc_replica *replica)
     while (progress(replica)) {
     }
     vxc_replica_fail_all(replica, VXC_EUNKNOWN);
+    vxc_replica_abort_failover(replica);
     if (vxc_freeze_sync(&replica->freeze)) {
         trim(replica, vxc_replica_now_ms(replica));
     }
@@ -524,7 +527,8 @@ bool vxc_replica_is_primary(const struct vxc_replica *replica)
 
 bool vxc_replica_awaits_image(const struct vxc_replica *replica)
 {
-    return vxc_engine_installing(replica->engine) && !replica->restart_engine;
+    return replica->diverged ||
+           (vxc_engine_installing(replica->engine) && !replica->restart_engine);
 }
 
 bool vxc_replica_is_ready(const struct vxc_replica *replica)
@@ -588,6 +592,9 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .headroom_bytes =
             replica->space.known ? vxc_space_headroom(&replica->space.disk) : UINT64_MAX,
         .quota_refusals_total = replica->space.quota_refusals_total,
+        .last_term = vxc_replica_last_term(replica),
+        .failover_incomplete = vxc_replica_is_between_epochs(replica) && replica->leader == 0 &&
+                               replica->vote.voted_for != 0 && !replica->diverged,
         .no_space = replica->no_space_until_ms != 0 || replica->growth_until_ms != 0 ||
                     store.no_space || vxc_replica_disk_is_full(replica),
     };

@@ -34,6 +34,7 @@
 #include "consensus/proposal.h"
 #include "fsm/command.h"
 #include "fsm/fsm.h"
+#include "fsm/site.h"
 #include "storage/log/log.h"
 #include "storage/log/vote.h"
 #include "storage/state/store.h"
@@ -57,6 +58,7 @@ struct vxc_replica_options {
     uint32_t election_timeout_ms;
     uint32_t heartbeat_ms;
     bool apply_each; /* reference mode: commit LMDB after every command */
+    bool sites;      /* measure the replication lag */
 
     uint64_t quota_bytes; /* of keys and values that a primary admits; 0 = no limit of its own */
 
@@ -101,6 +103,10 @@ struct vxc_replica_options {
     /* At a checkpoint a majority of the voters agrees on another digest than ours: our state is
      * damaged, and nothing that is read from it can be trusted. NULL: it is only logged. */
     void (*on_damaged)(void *data, uint64_t index, uint64_t ours, uint64_t theirs);
+    /* Once for each vxc_replica_failover() that returned 0; one of the two is NULL. VXC_EUNKNOWN:
+     * it has started and must be repeated. Any other error has changed nothing. May be NULL. */
+    void (*on_failover)(void *data, const struct vxc_error *err,
+                        const struct vxc_failover *failover);
 };
 
 /* Recovers: replays the log from the state's applied index, bootstraps a fresh directory as a sole
@@ -134,7 +140,9 @@ int vxc_replica_read(struct vxc_replica *replica, uint64_t *round);
 
 /* ---- peers: all other members of the newest configuration ---- */
 
-/* A message came. VXC_EPROTO: no replica sends such a thing; the connection deserves to end. */
+/* A message came. VXC_EPROTO: no replica sends such a thing; the connection deserves to end.
+ * VXC_ECONFLICT: the peer is in a rival epoch with the same number. VXC_EFOREIGN: this node is a
+ * voter of an epoch that another site has superseded, and must stop. */
 int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_message *message);
 
 /* Takes the next message for `peer`; false when there is none at present. An append has at least
@@ -174,6 +182,7 @@ struct vxc_replica_member {
     enum vxc_member_role role; /* in the newest configuration */
     uint64_t match_index;      /* the primary's knowledge; 0 elsewhere */
     uint64_t heard_ms;         /* since a message of it came; UINT64_MAX = never */
+    uint64_t lag_ms;           /* known of this node, and by the primary; else UINT64_MAX */
 };
 /* Fills at most VXC_CONFIGURATION_MEMBERS_MAX and returns how many. */
 uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_replica_member *members);
@@ -193,6 +202,40 @@ int vxc_replica_remove(struct vxc_replica *replica, uint64_t id, struct vxc_prop
 bool vxc_replica_is_changing_members(const struct vxc_replica *replica);
 /* Hands the primaryship to `id` (0: to the best there is); on_role tells the outcome. */
 int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err);
+
+/* ---- sites ---- */
+
+/* The applied state contains every write that was acknowledged at least this long ago; UINT64_MAX =
+ * unknown. */
+uint64_t vxc_replica_lag_ms(const struct vxc_replica *replica);
+
+/* Of the applied state; on the primary, of its term. */
+uint64_t vxc_replica_epoch(const struct vxc_replica *replica);
+
+struct vxc_switchover_step {
+    enum {
+        VXC_SWITCHOVER_DONE,    /* the site is active, and nothing was changed */
+        VXC_SWITCHOVER_PROMOTE, /* on_result follows */
+        VXC_SWITCHOVER_DEMOTE,  /* likewise */
+        VXC_SWITCHOVER_TRANSFER /* on_role follows, if it succeeds */
+    } kind;
+    uint64_t member;
+    uint32_t remaining; /* steps after this one */
+};
+/* Takes the next step that moves all votes to `site`. VXC_ENOTPRIMARY, VXC_EBUSY, VXC_ENOTFOUND;
+ * VXC_ELIMIT: a member is unreachable, lagging or too distant. */
+int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
+                           struct vxc_proposal *proposal, struct vxc_switchover_step *step,
+                           struct vxc_error *err);
+
+/* Starts a failover to `site`, which must be this node's, with VXC_FAILOVER_… flags. on_failover
+ * follows. VXC_EUNSUPPORTED, VXC_ENOTFOUND, VXC_EINVAL, VXC_ELOCKED, VXC_EEXISTS. */
+int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t flags,
+                         struct vxc_error *err);
+
+/* The state has entries that a failover dropped. The image of on_install must come from that peer,
+ * may end anywhere, and replaces the log too. */
+bool vxc_replica_has_diverged(const struct vxc_replica *replica);
 
 bool vxc_replica_is_primary(const struct vxc_replica *replica);
 /* primary, no-op applied, bootstrapped */
@@ -226,6 +269,8 @@ struct vxc_replica_status {
     uint64_t state_stalled_ms;  /* how long the state file has hung; 0 = it does not */
     uint64_t headroom_bytes;    /* by which the state can grow on the disk; UINT64_MAX = unknown */
     uint64_t quota_refusals_total;
+    uint64_t last_term;
+    bool failover_incomplete; /* it has promised an epoch that has not started */
     bool no_space;
 };
 void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status);

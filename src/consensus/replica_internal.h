@@ -8,6 +8,9 @@
  *   replica_space.c    admission by disk space and by the state quota
  *   replica_disk.c     a disk that hangs
  *   replica_stall.c    a state file that hangs
+ *   replica_lag.c      replication lag
+ *   replica_epoch.c    messages of other epochs
+ *   replica_switchover.c, replica_failover.c, replica_promise.c   changes of the active site
  */
 #ifndef VXC_CONSENSUS_REPLICA_INTERNAL_H
 #define VXC_CONSENSUS_REPLICA_INTERNAL_H
@@ -16,6 +19,7 @@
 #include "consensus/engine.h"
 #include "consensus/flow.h"
 #include "consensus/freeze.h"
+#include "consensus/membership.h"
 #include "consensus/outbox.h"
 #include "consensus/read_index.h"
 #include "consensus/replica.h"
@@ -24,6 +28,55 @@
 
 /* Members of the newest configuration, and as many again that were or will be. */
 enum { VXC_REPLICA_PEERS_MAX = 2 * VXC_CONFIGURATION_MEMBERS_MAX };
+
+/* A state contains all writes that were acknowledged before as_of_ms on this node's clock. */
+struct vxc_lag_bound {
+    bool known;
+    uint64_t as_of_ms;
+};
+
+struct vxc_replica_lag {
+    struct vxc_lag_bound bound;
+    uint64_t term;         /* that the rest belongs to */
+    uint64_t nonce;        /* excludes results for an earlier process, which had another clock */
+    uint64_t due_ms;       /* of the next request */
+    uint64_t confirmed_ms; /* on the primary's clock; UINT64_MAX = nothing yet */
+    uint32_t round_trip_ms;
+    uint32_t count;
+    struct vxc_peer_lag_result results[VXC_LAG_RESULTS_MAX]; /* not applied yet, oldest first */
+};
+
+struct vxc_survey_answer {
+    uint64_t id;
+    uint64_t sent_ms; /* of the request */
+    struct vxc_peer_survey_result result;
+};
+
+enum vxc_failover_phase {
+    VXC_FAILOVER_IDLE,
+    VXC_FAILOVER_SURVEY,
+    VXC_FAILOVER_PROMISE,
+    VXC_FAILOVER_START
+};
+
+struct vxc_replica_failover {
+    /* as a member */
+    bool has_heard_primary;
+    uint64_t primary_heard_ms;
+    uint64_t reserved_for, reserved_until_ms;
+
+    /* as the coordinator */
+    enum vxc_failover_phase phase;
+    uint32_t flags;
+    uint64_t phase_ms, due_ms;
+    uint64_t nonce;    /* `attempt` is this plus the time of the request */
+    bool overtaken;    /* a member has entered a newer epoch */
+    uint32_t expected; /* promises, according to the survey */
+    uint64_t founder;  /* the member that writes the first entries */
+    struct vxc_peer_failover order;
+    uint32_t answer_count;
+    struct vxc_survey_answer answers[VXC_CONFIGURATION_MEMBERS_MAX];
+};
 
 struct vxc_replica_peer {
     uint64_t id;
@@ -42,6 +95,10 @@ struct vxc_replica_peer {
     struct vxc_outbox outbox;
     struct vxc_flow flow; /* of the entries that left it */
     uint64_t appended_ms; /* loop clock: when the last append left, with entries or without */
+    struct vxc_lag_bound lag;
+    uint32_t round_trip_ms; /* as it reports; 0 = unknown */
+    uint64_t lag_round;     /* that lag_result waits for; 0 = none */
+    struct vxc_peer_lag_result lag_result;
 };
 
 struct vxc_replica_space {
@@ -139,6 +196,11 @@ struct vxc_replica {
     struct vxc_log_base install; /* its configuration is in the buffer */
     struct vxc_buffer install_configuration;
 
+    /* sites */
+    struct vxc_replica_lag lag;
+    struct vxc_replica_failover failover;
+    bool diverged;
+
     /* checkpoints */
     uint64_t checkpoint_told; /* digest of this one was sent */
     uint64_t checkpoint_ms;   /* when the primary proposes the next */
@@ -168,6 +230,62 @@ _Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *d
  * that is another node. */
 void vxc_replica_refuse_for_a_while(struct vxc_replica *replica, int lack);
 
+/* Hook of the engine. After a call from elsewhere, the engine must be restarted. */
+int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for);
+/* Starts a new engine from the log and the stored vote. */
+void vxc_replica_restart_engine(struct vxc_replica *replica);
+
+/* ---- replica_lag.c ---- */
+
+/* Once per turn, after apply. Returns ms until the next request. */
+uint64_t vxc_replica_measure_lag(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                        const struct vxc_peer_lag *request);
+void vxc_replica_on_lag_result(struct vxc_replica *replica,
+                               const struct vxc_peer_lag_result *result);
+/* A quorum has confirmed this round of reads. */
+void vxc_replica_confirm_lags(struct vxc_replica *replica, uint64_t round);
+uint64_t vxc_replica_member_lag_ms(const struct vxc_replica *replica, uint64_t id);
+
+/* ---- replica_epoch.c ---- */
+
+/* 0: the engine may have the message; VXC_ECANCELED: drop it; else as vxc_replica_receive(). */
+int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine_message *m);
+/* The newest epoch of which the log has a configuration. */
+uint64_t vxc_replica_configured_epoch(const struct vxc_replica *replica);
+/* The term is of a newer one. The node must not campaign, because it would ask the old voters. */
+bool vxc_replica_is_between_epochs(const struct vxc_replica *replica);
+uint64_t vxc_replica_last_term(const struct vxc_replica *replica);
+bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b);
+
+/* ---- replica_switchover.c ---- */
+
+/* VXC_ENOTFOUND if no member is in the site; the text lists the sites. */
+int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
+                          struct vxc_error *err);
+
+/* ---- replica_failover.c ---- */
+
+/* Once per turn. Returns ms until it wants to be called again. */
+uint64_t vxc_replica_coordinate(struct vxc_replica *replica);
+void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
+                                  const struct vxc_peer_survey_result *result);
+void vxc_replica_abort_failover(struct vxc_replica *replica);
+
+/* ---- replica_promise.c ---- */
+
+struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
+                                                    uint64_t coordinator,
+                                                    const struct vxc_peer_survey *survey);
+void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
+                             const struct vxc_peer_failover *order);
+/* The command and the configuration that this node would write for the order. */
+void vxc_replica_plan_epoch(const struct vxc_replica *replica,
+                            const struct vxc_peer_failover *order, struct vxc_failover *failover,
+                            struct vxc_configuration *next);
+/* The members in the site of member `of`; returns their number. */
+uint32_t vxc_replica_site_members(const struct vxc_replica *replica, uint64_t of, uint32_t *ids);
+
 /* ---- replica_apply.c ---- */
 
 /* Applies what is committed and durable; returns true when more is left than one turn should do. */
@@ -196,6 +314,12 @@ void vxc_replica_submit_tick(struct vxc_replica *replica);
 void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms);
 /* Asks for terms and tells which reads may be answered; ms until it wants to be called again. */
 uint64_t vxc_replica_serve_reads(struct vxc_replica *replica);
+/* Heard from within an election timeout. */
+bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id);
+/* 0 if a membership change may begin. */
+int vxc_replica_need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err);
+int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_change change,
+                               uint64_t id, struct vxc_proposal *proposal, struct vxc_error *err);
 /* A configuration entry was applied. */
 void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry *entry);
 void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int code);

@@ -88,6 +88,7 @@ uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_repli
             .role = newest.members[i].role,
             .match_index = vxc_engine_match_index(replica->engine, id),
             .heard_ms = peer == NULL || !peer->heard ? UINT64_MAX : now_ms - peer->heard_ms,
+            .lag_ms = vxc_replica_member_lag_ms(replica, id),
         };
     }
     return newest.count;
@@ -406,9 +407,37 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
     return rv;
 }
 
+static int take_site_message(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                             const struct vxc_peer_message *message)
+{
+    struct vxc_peer_message response = {.type = VXC_PEER_SURVEY_RESULT};
+
+    switch (message->type) {
+    case VXC_PEER_LAG:
+        vxc_replica_on_lag(replica, peer, &message->lag);
+        return 0;
+    case VXC_PEER_LAG_RESULT:
+        vxc_replica_on_lag_result(replica, &message->lag_result);
+        return 0;
+    case VXC_PEER_SURVEY:
+        response.survey_result = vxc_replica_on_survey(replica, message->peer, &message->survey);
+        vxc_replica_push(replica, message->peer, response);
+        return 0;
+    case VXC_PEER_SURVEY_RESULT:
+        vxc_replica_on_survey_result(replica, message->peer, &message->survey_result);
+        return 0;
+    case VXC_PEER_FAILOVER:
+        vxc_replica_on_failover(replica, message->peer, &message->failover);
+        return 0;
+    default:
+        return VXC_EPROTO;
+    }
+}
+
 int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_message *message)
 {
     struct vxc_replica_peer *peer;
+    int rv;
 
     if (message->peer == 0 || message->peer == replica->options.node_id) {
         return VXC_EPROTO;
@@ -416,13 +445,17 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
     if (replica->restart_engine || replica->stopping) {
         return 0; /* lost: the engine is begun anew in this turn, or nothing is any more */
     }
-    if (vxc_replica_needs_disk(replica, message)) {
+    rv = message->type == VXC_PEER_ENGINE ? vxc_replica_check_epoch(replica, &message->engine) : 0;
+    if (rv == 0 && vxc_replica_needs_disk(replica, message)) {
         return 0; /* lost, as if this node were not there */
     }
     peer = need_peer(replica, message->peer);
     if (peer != NULL) {
         peer->heard = true;
         peer->heard_ms = vxc_replica_now_ms(replica);
+    }
+    if (rv != 0) {
+        return rv == VXC_ECANCELED ? 0 : rv;
     }
     switch (message->type) {
     case VXC_PEER_ENGINE:
@@ -453,7 +486,7 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
         }
         return 0;
     default:
-        return VXC_EPROTO;
+        return peer != NULL ? take_site_message(replica, peer, message) : 0;
     }
 }
 

@@ -4,7 +4,6 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "consensus/admission.h"
-#include "consensus/membership.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -36,7 +35,7 @@ static int submit_entry(struct vxc_replica *replica, const struct vxc_engine_nex
                   vxc_strerror(rv));
     }
     rv = vxc_engine_submit(replica->engine, vxc_replica_now_ms(replica), &entry);
-    vxc_check(rv == 0); /* vxc_engine_next() said so, and need_quiet_members() of changes */
+    vxc_check(rv == 0); /* vxc_engine_next() said so, and changes were checked */
     replica->unflushed_bytes += payload.size;
     replica->entries_total++;
     return 0;
@@ -267,6 +266,7 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
             ? UINT64_MAX
             : replica->applied_index);
     if (round != 0) {
+        vxc_replica_confirm_lags(replica, round);
         replica->options.on_reads(replica->options.data, round, 0);
     }
     return vxc_read_index_is_busy(&replica->reads) ? retry_ms : UINT64_MAX;
@@ -274,9 +274,8 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
 
 /* ---- members ---- */
 
-static bool is_up(void *data, uint64_t id)
+bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id)
 {
-    const struct vxc_replica *replica = data;
     const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
     return peer != NULL && peer->heard &&
@@ -289,7 +288,7 @@ static bool is_well(void *data, uint64_t id)
     const struct vxc_replica *replica = data;
     const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
-    return is_up(data, id) &&
+    return vxc_replica_is_up(replica, id) &&
            vxc_replica_now_ms(replica) - peer->stored_ms < replica->disk.patience_ms;
 }
 
@@ -300,13 +299,18 @@ static uint64_t match_index(void *data, uint64_t id)
     return vxc_engine_match_index(replica->engine, id);
 }
 
+static uint64_t lag_ms(void *data, uint64_t id)
+{
+    return vxc_replica_member_lag_ms(data, id);
+}
+
 /* A change may begin: a primary that is sure of its log, and nothing of the kind under way. */
 bool vxc_replica_is_changing_members(const struct vxc_replica *replica)
 {
     return replica->change.index != 0 || vxc_engine_pending_configuration(replica->engine) != 0;
 }
 
-static int need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err)
+int vxc_replica_need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err)
 {
     if (replica->stopping || replica->role != VXC_ENGINE_LEADER) {
         return vxc_error_set(err, VXC_ENOTPRIMARY, "only the primary can change the membership");
@@ -335,6 +339,11 @@ static int submit_change(struct vxc_replica *replica, const struct vxc_configura
     if (rv == 0) {
         rv = submit_entry(replica, &place, VXC_LOG_CHANGE, vxc_buffer_slice(&payload));
     }
+    if (rv == 0 && vxc_configuration_voters(next) == 1 && !vxc_engine_is_alone(replica->engine)) {
+        /* If a crash left this entry only on the demoted voter, that one would never campaign, and
+         * never vote for this node's shorter log. */
+        vxc_log_sync(replica->options.log);
+    }
     if (rv == 0) {
         replica->change.index = place.index;
         replica->change.term = place.term;
@@ -344,8 +353,8 @@ static int submit_change(struct vxc_replica *replica, const struct vxc_configura
     return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
 }
 
-static int change_members(struct vxc_replica *replica, enum vxc_membership_change change,
-                          uint64_t id, struct vxc_proposal *proposal, struct vxc_error *err)
+int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_change change,
+                               uint64_t id, struct vxc_proposal *proposal, struct vxc_error *err)
 {
     struct vxc_configuration newest, next;
     const struct vxc_membership_view view = {
@@ -355,8 +364,9 @@ static int change_members(struct vxc_replica *replica, enum vxc_membership_chang
         .data = replica,
         .is_up = is_well,
         .match_index = match_index,
+        .lag_ms = lag_ms,
     };
-    int rv = need_quiet_members(replica, err);
+    int rv = vxc_replica_need_quiet_members(replica, err);
 
     if (rv != 0) {
         return rv;
@@ -369,19 +379,19 @@ static int change_members(struct vxc_replica *replica, enum vxc_membership_chang
 int vxc_replica_add_standby(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
                             struct vxc_error *err)
 {
-    return change_members(replica, VXC_MEMBER_ADD, id, proposal, err);
+    return vxc_replica_change_members(replica, VXC_MEMBER_ADD, id, proposal, err);
 }
 
 int vxc_replica_promote(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
                         struct vxc_error *err)
 {
-    return change_members(replica, VXC_MEMBER_PROMOTE, id, proposal, err);
+    return vxc_replica_change_members(replica, VXC_MEMBER_PROMOTE, id, proposal, err);
 }
 
 int vxc_replica_remove(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
                        struct vxc_error *err)
 {
-    return change_members(replica, VXC_MEMBER_REMOVE, id, proposal, err);
+    return vxc_replica_change_members(replica, VXC_MEMBER_REMOVE, id, proposal, err);
 }
 
 void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry *entry)
@@ -412,7 +422,8 @@ uint64_t vxc_replica_best_heir(struct vxc_replica *replica, uint64_t checkpoint_
         const uint64_t id = newest.members[i].id;
 
         if (newest.members[i].role == VXC_MEMBER_VOTER && id != replica->options.node_id &&
-            is_up(replica, id) && vxc_replica_peer(replica, id)->digest_index >= checkpoint_index &&
+            vxc_replica_is_up(replica, id) &&
+            vxc_replica_peer(replica, id)->digest_index >= checkpoint_index &&
             (best == 0 || match_index(replica, id) > match_index(replica, best))) {
             best = id;
         }
@@ -441,14 +452,14 @@ static int check_heir(struct vxc_replica *replica, uint64_t id, struct vxc_error
             " is a standby, and only a voter can become the primary: promote it first",
             id);
     }
-    return is_up(replica, id)
+    return vxc_replica_is_up(replica, id)
                ? 0
                : vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is unreachable", id);
 }
 
 int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err)
 {
-    int rv = need_quiet_members(replica, err);
+    int rv = vxc_replica_need_quiet_members(replica, err);
 
     rv = rv != 0 || id == 0 ? rv : check_heir(replica, id, err);
     if (rv != 0) {

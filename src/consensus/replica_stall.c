@@ -83,6 +83,9 @@ void vxc_replica_watch_state(struct vxc_replica *replica, uint64_t time_ms)
 
 bool vxc_replica_abstains(struct vxc_replica *replica, uint64_t time_ms)
 {
+    if (vxc_replica_is_between_epochs(replica)) {
+        return vxc_engine_abstain(replica->engine, time_ms);
+    }
     if (!replica->state.watch.hangs || replica->state.abstentions >= VXC_STATE_ABSTENTIONS_MAX ||
         !vxc_engine_abstain(replica->engine, time_ms)) {
         return false;

@@ -100,4 +100,11 @@ bool vxc_message_is_read(uint16_t kind);
 bool vxc_message_is_request(uint16_t kind);
 const struct vxc_message_schema *vxc_message_schemas(size_t *count);
 
+/* Absent for UINT64_MAX. */
+static inline vxc_field_OPT_U64 vxc_optional_number(uint64_t number)
+{
+    return (vxc_field_OPT_U64){.present = number != UINT64_MAX,
+                               .number = number != UINT64_MAX ? number : 0};
+}
+
 #endif

@@ -144,9 +144,29 @@ static int add(const struct vxc_enrollment *e, const struct survey *s, uint64_t 
     return 0;
 }
 
+/* True if all voters are in one site, and the sender is in another. */
+static bool is_in_standby_site(const struct vxc_enrollment *e, const struct survey *s)
+{
+    const char *active = NULL;
+
+    for (uint32_t i = 0; e->site_of != NULL && i < s->count; i++) {
+        const char *site = e->site_of(e->data, s->members[i].id);
+
+        if (s->members[i].role != VXC_MEMBER_VOTER) {
+            continue;
+        }
+        if (active != NULL && strcmp(active, site) != 0) {
+            return false;
+        }
+        active = site;
+    }
+    return active != NULL && strcmp(active, e->site_of(e->data, s->id)) != 0;
+}
+
 static void promote(const struct vxc_enrollment *e, const struct survey *s)
 {
     if (s->member != NULL && s->member->role == VXC_MEMBER_STANDBY && s->voters < e->expect &&
+        !is_in_standby_site(e, s) &&
         vxc_replica_promote(e->replica, s->id, NULL, NULL) == 0) { /* else at its next request */
         vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
                          "member=%" PRIu64 " role=voter address=%s", s->id,

@@ -1,0 +1,163 @@
+/* The sites of the peers, and how the members that a failover removed learn of it.
+ *
+ * Those keep dialing the members of the new epoch, which respond to their proof with peer_fence.
+ * The first to get one forwards it, so a single restored connection stops the whole site. */
+#include "cluster/cluster_internal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { ANNOUNCE_AGAIN_MS = 1000 };
+
+static const struct peer *find_peer(const struct vxc_cluster *c, uint64_t id)
+{
+    for (int i = 0; id != c->node_id && i < PEERS_MAX; i++) {
+        if (c->peers[i].used && c->peers[i].id == id) {
+            return &c->peers[i];
+        }
+    }
+    return id == c->node_id ? &c->self : NULL;
+}
+
+/* What a peer said counts only while it is connected: it may have moved since. */
+const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
+{
+    const struct peer *peer = find_peer(c, id);
+    const bool is_recorded = c->fsm != NULL && vxc_fsm_format(c->fsm) >= VXC_FORMAT_SITES;
+
+    if (peer != NULL && peer->said.site[0] != '\0' &&
+        (peer == &c->self || peer->in != NULL || !is_recorded)) {
+        return peer->said.site;
+    }
+    return is_recorded ? vxc_fsm_member_site(c->fsm, id) : VXC_SITE_DEFAULT;
+}
+
+uint8_t vxc_cluster_version_of(const struct vxc_cluster *c, uint64_t id)
+{
+    const struct peer *peer = find_peer(c, id);
+
+    return id == c->node_id ? VXC_PEER_VERSION_MAX : peer != NULL ? peer->said.version : 0;
+}
+
+bool vxc_cluster_announce_sites(struct vxc_cluster *c, uint64_t now_ms)
+{
+    bool proposed = false;
+
+    if (now_ms < c->sites_due_ms || c->replica == NULL || !vxc_replica_is_ready(c->replica) ||
+        vxc_fsm_format(c->fsm) < VXC_FORMAT_SITES) {
+        return false;
+    }
+    for (uint32_t i = 0; i < c->member_count; i++) {
+        const char *site = vxc_cluster_site(c, c->members[i].id);
+        const struct vxc_command command = {.op = VXC_OP_SITE_SET,
+                                            .a = (int64_t)c->members[i].id,
+                                            .name = vxc_slice_of_string(site)};
+
+        if (strcmp(site, vxc_fsm_member_site(c->fsm, c->members[i].id)) != 0) {
+            proposed = vxc_replica_propose(c->replica, &command, NULL) == 0 || proposed;
+            c->sites_due_ms = now_ms + ANNOUNCE_AGAIN_MS;
+        }
+    }
+    return proposed;
+}
+
+bool vxc_link_fence_dialer(struct link *link)
+{
+    struct vxc_cluster *c = link->cluster;
+    const struct vxc_failover *f =
+        c->fsm != NULL ? vxc_fsm_failover_that_removed(c->fsm, link->other.id) : NULL;
+    struct vxc_message m = {.kind = VXC_KIND_PEER_FENCE};
+    uint8_t ids[VXC_MEMBERS_MAX * 4];
+    char text[VXC_ERROR_TEXT_MAX];
+
+    /* An empty node with that id has nothing to fence, and is told to choose another id. */
+    if (f == NULL || !link->other.of_cluster || link->other.version < VXC_PEER_VERSION_SITES) {
+        return false;
+    }
+    for (size_t i = 0; i < f->removed_count; i++) {
+        vxc_store_u32(ids + 4 * i, f->removed[i]);
+    }
+    m.peer_fence =
+        (struct vxc_msg_peer_fence){.epoch = f->epoch,
+                                    .site = vxc_slice_of_string(f->site),
+                                    .index = f->index,
+                                    .term = f->term,
+                                    .removed = vxc_slice(ids, (size_t)4 * f->removed_count)};
+    (void)snprintf(text, sizeof text, "node %" PRIu64 " was removed by the failover to site %s",
+                   link->other.id, f->site);
+    vxc_cluster_log_refusal(c, NULL, VXC_LOGGED_PEER_REFUSED, VXC_EFOREIGN,
+                            vxc_conn_address(link->conn), text);
+    (void)vxc_link_send(link, &m, VXC_FRAME_EVENT); /* else at its next attempt */
+    vxc_link_end(link, VXC_EFOREIGN, text, true);
+    return true;
+}
+
+static bool lists(struct vxc_slice ids, uint64_t id)
+{
+    for (size_t at = 0; at + 4 <= ids.size; at += 4) {
+        if (vxc_load_u32(ids.data + at) == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void vxc_link_take_fence(struct link *link, struct vxc_slice payload)
+{
+    struct vxc_cluster *c = link->cluster;
+    struct vxc_message m;
+
+    if (c->refused.code != 0 || !vxc_link_may_stop_node(link) ||
+        vxc_message_decode(VXC_KIND_PEER_FENCE, payload, &m) != 0 ||
+        !lists(m.peer_fence.removed, c->node_id) || !vxc_site_name_is_valid(m.peer_fence.site)) {
+        return;
+    }
+    c->fence = (struct vxc_fence){
+        .epoch = m.peer_fence.epoch, .index = m.peer_fence.index, .term = m.peer_fence.term};
+    vxc_site_copy(c->fence.site, m.peer_fence.site);
+    (void)vxc_fence_explain(&c->fence, &c->refused);
+    for (int i = 0; i < PEERS_MAX; i++) {
+        struct link *out = c->peers[i].used ? c->peers[i].out : NULL;
+
+        if (out != NULL && out->state == LINK_OPEN && lists(m.peer_fence.removed, c->peers[i].id)) {
+            (void)vxc_link_send(out, &m, VXC_FRAME_EVENT);
+        }
+    }
+}
+
+int vxc_link_on_other_epoch(struct link *link, int code)
+{
+    struct vxc_cluster *c = link->cluster;
+    char text[VXC_ERROR_TEXT_MAX];
+
+    if (code == VXC_ECONFLICT) {
+        (void)snprintf(text, sizeof text,
+                       "node %" PRIu64
+                       " in site %s took part in a different failover of the same epoch: choose "
+                       "one side and stop the other (docs/sites.md, 'What is not guaranteed')",
+                       link->peer->id, vxc_cluster_site(c, link->peer->id));
+        vxc_cluster_report_conflict(c, link->peer->id, text);
+    } else if (code == VXC_EFOREIGN && vxc_link_may_stop_node(link)) {
+        vxc_cluster_take_refusal(
+            c, code, vxc_conn_address(link->conn),
+            "another site is active in a newer epoch, and this voter may have writes that it "
+            "lacks: see docs/sites.md, 'Lost writes' and 'Failback'");
+    }
+    return code == VXC_ECONFLICT || code == VXC_EFOREIGN ? 0 : code;
+}
+
+const struct vxc_fence *vxc_cluster_fence(const struct vxc_cluster *c)
+{
+    return c->fence.epoch != 0 ? &c->fence : NULL;
+}
+
+int vxc_fence_explain(const struct vxc_fence *fence, struct vxc_error *err)
+{
+    return vxc_error_set(
+        err, VXC_EFOREIGN,
+        "this node was removed by the failover to site %s, which continued from entry %" PRIu64
+        " in epoch %" PRIu64
+        ": list its unreplicated writes with vxc site lost-writes --data DIR; to rejoin, start it "
+        "with an empty --data, a new --node-id and --join, then run vxc member add --standby",
+        fence->site, fence->index, fence->epoch);
+}

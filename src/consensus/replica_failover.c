@@ -1,0 +1,420 @@
+/* The coordinator of a failover, which is any member of the target site.
+ *
+ *   survey   For two election timeouts it polls all members and stores nothing. Every refusal is
+ *            decided here.
+ *   promise  A majority of the site stores a term of the new epoch, as in an election.
+ *   start    Among those, the member with the most recent log appends the failover command and the
+ *            new configuration in that term (replica_promise.c). An ordinary election follows.
+ *
+ * After a crash the failover is repeated in a higher term. */
+#include "consensus/replica_internal.h"
+
+#include "base/crc.h"
+#include "base/order.h"
+
+#include <inttypes.h>
+
+#define UNFINISHED                                                                                 \
+    "the failover has started but is not complete: %s; check vxc site status, and repeat the "     \
+    "failover unless the site is active"
+
+/* What the recent responses say. */
+struct tally {
+    uint32_t members;                            /* of the site */
+    uint32_t count;                              /* of them that take part */
+    uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX]; /* of those */
+    const struct vxc_survey_answer *best;        /* of those; NULL = none */
+    uint64_t lag_ms, silent_ms;                  /* the lowest */
+    uint64_t term;                               /* the highest of any member */
+    uint64_t configured_epoch;                   /* likewise */
+    uint64_t rival;                              /* another coordinator; 0 = none */
+};
+
+static uint64_t window_ms(const struct vxc_replica *replica)
+{
+    return (uint64_t)VXC_FAILOVER_SILENCE_TIMES * replica->options.election_timeout_ms;
+}
+
+static const char *own_site(const struct vxc_replica *replica)
+{
+    return vxc_fsm_member_site(replica->options.fsm, replica->options.node_id);
+}
+
+static void finish(struct vxc_replica *replica, const struct vxc_error *err,
+                   const struct vxc_failover *failover)
+{
+    replica->failover.phase = VXC_FAILOVER_IDLE;
+    if (replica->options.on_failover != NULL) {
+        replica->options.on_failover(replica->options.data, err, failover);
+    }
+}
+
+static void give_up(struct vxc_replica *replica, const char *why)
+{
+    struct vxc_error err;
+
+    (void)vxc_error_set(&err, VXC_EUNKNOWN, UNFINISHED, why);
+    finish(replica, &err, NULL);
+}
+
+static void enter(struct vxc_replica *replica, enum vxc_failover_phase phase)
+{
+    replica->failover.phase = phase;
+    replica->failover.phase_ms = vxc_replica_now_ms(replica);
+    replica->failover.due_ms = 0;
+}
+
+void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
+                                  const struct vxc_peer_survey_result *result)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const uint64_t sent_ms = result->attempt - f->nonce;
+    uint32_t i = 0;
+
+    while (i < f->answer_count && f->answers[i].id != id) {
+        i++;
+    }
+    if (f->phase == VXC_FAILOVER_IDLE || sent_ms < f->phase_ms ||
+        sent_ms > vxc_replica_now_ms(replica) || i == VXC_CONFIGURATION_MEMBERS_MAX) {
+        return;
+    }
+    if (i == f->answer_count) {
+        f->answer_count++;
+    } else if (vxc_term_epoch(result->term) > vxc_term_epoch(f->answers[i].result.term)) {
+        f->overtaken = true; /* matters only during the survey */
+    }
+    f->answers[i] = (struct vxc_survey_answer){.id = id, .sent_ms = sent_ms, .result = *result};
+}
+
+static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const uint64_t self = replica->options.node_id;
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        const uint64_t id = newest.members[i].id;
+        const bool promises =
+            f->phase == VXC_FAILOVER_PROMISE && vxc_replica_share_site(replica, id, self);
+        const struct vxc_peer_survey survey = {.attempt = f->nonce + now_ms,
+                                               .promise_term = promises ? f->order.term : 0,
+                                               .dry_run = (f->flags & VXC_FAILOVER_DRY_RUN) != 0};
+
+        if (id == self) {
+            const struct vxc_peer_survey_result own = vxc_replica_on_survey(replica, id, &survey);
+
+            vxc_replica_on_survey_result(replica, id, &own);
+        } else {
+            vxc_replica_push(replica, id,
+                             (struct vxc_peer_message){.type = VXC_PEER_SURVEY, .survey = survey});
+        }
+    }
+}
+
+static bool is_more_recent(const struct vxc_peer_survey_result *a,
+                           const struct vxc_peer_survey_result *b)
+{
+    return a->last_term != b->last_term ? a->last_term > b->last_term
+                                        : a->last_index > b->last_index;
+}
+
+static void count_participant(struct tally *t, const struct vxc_survey_answer *a, uint64_t now_ms)
+{
+    t->ids[t->count++] = (uint32_t)a->id;
+    if (t->best == NULL || is_more_recent(&a->result, &t->best->result)) {
+        t->best = a;
+    }
+    if (a->result.lag_ms != UINT64_MAX) {
+        t->lag_ms = vxc_min_u64(t->lag_ms, a->result.lag_ms + (now_ms - a->sent_ms) + 1);
+    }
+}
+
+static struct tally count_answers(const struct vxc_replica *replica, uint64_t now_ms)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const uint64_t self = replica->options.node_id;
+    struct tally t = {.lag_ms = UINT64_MAX, .silent_ms = UINT64_MAX};
+
+    t.members = vxc_replica_site_members(replica, self, t.ids);
+    for (uint32_t i = 0; i < f->answer_count; i++) {
+        const struct vxc_survey_answer *a = &f->answers[i];
+        const struct vxc_peer_survey_result *r = &a->result;
+
+        t.term = vxc_max_u64(t.term, r->term);
+        if ((r->flags & VXC_SURVEY_CONFIGURED) != 0) {
+            t.configured_epoch = vxc_max_u64(t.configured_epoch, vxc_term_epoch(r->last_term));
+        }
+        if (f->phase == VXC_FAILOVER_SURVEY &&
+            now_ms - a->sent_ms > replica->options.election_timeout_ms) {
+            continue;
+        }
+        t.silent_ms = vxc_min_u64(t.silent_ms, r->silent_ms);
+        t.rival = r->coordinator != 0 && r->coordinator != self ? r->coordinator : t.rival;
+        if (vxc_replica_share_site(replica, a->id, self) &&
+            (f->phase == VXC_FAILOVER_SURVEY ? (r->flags & VXC_SURVEY_CANNOT_STORE) == 0
+                                             : (r->flags & VXC_SURVEY_PROMISED) != 0)) {
+            count_participant(&t, a, now_ms);
+        }
+    }
+    if (t.best != NULL && t.best->result.site_members > t.members) {
+        t.members = t.best->result.site_members;
+    }
+    return t;
+}
+
+static bool has_majority(const struct vxc_replica *replica, const struct tally *t)
+{
+    return t->count > t->members / 2 ||
+           (t->count > 0 && (replica->failover.flags & VXC_FAILOVER_WITHOUT_MAJORITY) != 0);
+}
+
+static int check_not_active(const struct vxc_replica *replica, struct vxc_error *err)
+{
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        if (newest.members[i].role == VXC_MEMBER_VOTER &&
+            !vxc_replica_share_site(replica, newest.members[i].id, replica->options.node_id)) {
+            return 0;
+        }
+    }
+    return vxc_error_set(err, VXC_EEXISTS, "site %s is already the active site", own_site(replica));
+}
+
+/* VXC_EBUSY: the survey continues. A site that fell silent just now gets a second window. */
+static int judge_survey(const struct vxc_replica *replica, const struct tally *t, uint64_t now_ms,
+                        struct vxc_error *err)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const uint64_t window = window_ms(replica);
+    const uint64_t elapsed_ms = now_ms - f->phase_ms;
+
+    if (elapsed_ms < window) {
+        return VXC_EBUSY;
+    }
+    if (f->overtaken || t->rival != 0) {
+        return vxc_error_set(err, VXC_ELOCKED,
+                             "another failover was started at the same time; see vxc site status");
+    }
+    if (check_not_active(replica, err) != 0) {
+        return VXC_EEXISTS;
+    }
+    if (t->silent_ms < window && (f->flags & VXC_FAILOVER_IGNORE_ACTIVE) == 0) {
+        return elapsed_ms <= window + t->silent_ms
+                   ? VXC_EBUSY
+                   : vxc_error_set(err, VXC_ECONFLICT,
+                                   "the active site is reachable (last contact %" PRIu64
+                                   " ms ago): use vxc site switchover %s, which loses nothing, or "
+                                   "stop that site's nodes; --ignore-active overrides this check",
+                                   t->silent_ms, own_site(replica));
+    }
+    if (t->count > t->members / 2 || (elapsed_ms >= 2 * window && has_majority(replica, t))) {
+        return 0;
+    }
+    return elapsed_ms < 2 * window
+               ? VXC_EBUSY
+               : vxc_error_set(err, VXC_ELIMIT,
+                               "only %" PRIu32 " of the %" PRIu32
+                               " members of site %s are reachable and can write to disk, and a "
+                               "failover requires a majority: start the others, or use "
+                               "--without-majority if they are lost for good",
+                               t->count, t->members, own_site(replica));
+}
+
+/* Attempts with the same voters share an epoch until one has written its configuration. A member
+ * that promised to the losing attempt can then still follow the winner. */
+static uint64_t choose_term(const struct vxc_peer_failover *order, const struct tally *t)
+{
+    const uint64_t epoch = vxc_term_epoch(t->term);
+    uint16_t tag = 0;
+
+    for (uint32_t i = 0; i < order->voter_count; i++) {
+        uint8_t id[4];
+
+        vxc_store_u32(id, order->voters[i]);
+        tag = (uint16_t)(tag + vxc_crc32(0, id, sizeof id) % 65521);
+    }
+    if (epoch > 1 && t->configured_epoch < epoch &&
+        vxc_terms_share_epoch(t->term, vxc_epoch_first_term(epoch, tag))) {
+        return t->term + 1;
+    }
+    return vxc_epoch_first_term(epoch + 1, tag) + 1;
+}
+
+static void note_loss(struct vxc_replica *replica, const struct tally *t)
+{
+    const struct vxc_clock *clock = replica->options.clock;
+
+    replica->failover.order.unix_ms = clock->wall_us(clock->data) / 1000;
+    replica->failover.order.lag_ms = t->lag_ms;
+}
+
+static void report_dry_run(struct vxc_replica *replica, const struct tally *t)
+{
+    struct vxc_configuration next;
+    struct vxc_failover failover;
+
+    note_loss(replica, t);
+    vxc_replica_plan_epoch(replica, &replica->failover.order, &failover, &next);
+    failover.epoch = vxc_term_epoch(replica->failover.order.term);
+    failover.index = t->best->result.last_index;
+    failover.term = t->best->result.last_term;
+    finish(replica, NULL, &failover);
+}
+
+static void turn_survey(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const struct tally t = count_answers(replica, now_ms);
+    struct vxc_error err = {0};
+    const int rv = judge_survey(replica, &t, now_ms, &err);
+
+    if (rv != 0) {
+        if (rv != VXC_EBUSY) {
+            finish(replica, &err, NULL);
+        }
+        return;
+    }
+    f->order = (struct vxc_peer_failover){.silent_ms = t.silent_ms, .voter_count = t.count};
+    memcpy(f->order.voters, t.ids, sizeof t.ids);
+    if (t.count > t.members / 2) {
+        f->order.voter_count =
+            vxc_replica_site_members(replica, replica->options.node_id, f->order.voters);
+    }
+    f->order.term = choose_term(&f->order, &t);
+    if ((f->flags & VXC_FAILOVER_DRY_RUN) != 0) {
+        report_dry_run(replica, &t);
+        return;
+    }
+    f->expected = t.count;
+    f->answer_count = 0;
+    enter(replica, VXC_FAILOVER_PROMISE);
+}
+
+/* Any member may have the most recent log, so a majority suffices only after a while. */
+static void turn_promise(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const struct tally t = count_answers(replica, now_ms);
+    const uint64_t elapsed_ms = now_ms - f->phase_ms;
+
+    if (t.count > f->order.voter_count / 2 && has_majority(replica, &t) &&
+        (t.count >= f->expected || elapsed_ms >= replica->options.election_timeout_ms)) {
+        note_loss(replica, &t);
+        f->founder = t.best->id;
+        enter(replica, VXC_FAILOVER_START);
+    } else if (elapsed_ms >= window_ms(replica)) {
+        give_up(replica, "too few members of the site have accepted it");
+    }
+}
+
+static void turn_start(struct vxc_replica *replica, uint64_t now_ms)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const struct vxc_failover *last = vxc_fsm_last_failover(replica->options.fsm);
+    const uint64_t epoch = vxc_term_epoch(f->order.term);
+
+    if (last != NULL && last->epoch == epoch && vxc_fsm_epoch(replica->options.fsm) == epoch &&
+        replica->leader != 0 && replica->role != VXC_ENGINE_CANDIDATE &&
+        (replica->role != VXC_ENGINE_LEADER || replica->ready)) {
+        finish(replica, NULL, last);
+    } else if (vxc_term_epoch(replica->vote.term) != epoch) {
+        give_up(replica, "another failover has overtaken it");
+    } else if (now_ms - f->phase_ms >=
+               (replica->leader != 0 ? VXC_FAILOVER_APPLY_MS_MAX : 2 * window_ms(replica))) {
+        give_up(replica, replica->leader != 0 ? "this node is still applying the Raft log"
+                                              : "the site has not elected a primary");
+    }
+}
+
+static void send_order(struct vxc_replica *replica)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+
+    if (f->founder == replica->options.node_id) {
+        vxc_replica_on_failover(replica, f->founder, &f->order);
+    } else if (replica->leader == 0) {
+        vxc_replica_push(
+            replica, f->founder,
+            (struct vxc_peer_message){.type = VXC_PEER_FAILOVER, .failover = f->order});
+    }
+}
+
+uint64_t vxc_replica_coordinate(struct vxc_replica *replica)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const enum vxc_failover_phase phase = f->phase;
+    uint64_t now_ms;
+
+    if (phase == VXC_FAILOVER_IDLE) {
+        return UINT64_MAX;
+    }
+    now_ms = vxc_replica_now_ms(replica);
+    if (now_ms >= f->due_ms) {
+        f->due_ms = now_ms + VXC_FAILOVER_POLL_MS;
+        if (phase == VXC_FAILOVER_START) {
+            send_order(replica);
+        } else {
+            poll_members(replica, now_ms);
+        }
+        return 0; /* the engine may have restarted */
+    }
+    if (phase == VXC_FAILOVER_SURVEY) {
+        turn_survey(replica, now_ms);
+    } else if (phase == VXC_FAILOVER_PROMISE) {
+        turn_promise(replica, now_ms);
+    } else {
+        turn_start(replica, now_ms);
+    }
+    return f->phase != phase ? 0 : f->due_ms - now_ms;
+}
+
+int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t flags,
+                         struct vxc_error *err)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    const struct vxc_clock *clock = replica->options.clock;
+    int rv;
+
+    if (vxc_fsm_format(replica->options.fsm) < VXC_FORMAT_SITES) {
+        return vxc_error_set(err, VXC_EUNSUPPORTED,
+                             "the state of node %" PRIu64
+                             " has no sites: a member ran a release without them, or this node "
+                             "never caught up; restore a snapshot instead (docs/recovery.md)",
+                             replica->options.node_id);
+    }
+    rv = vxc_replica_find_site(replica, site, err);
+    if (rv == 0 && strcmp(site, own_site(replica)) != 0) {
+        rv = vxc_error_set(err, VXC_EINVAL,
+                           "node %" PRIu64 " is in site %s: send the failover to a node of site %s",
+                           replica->options.node_id, own_site(replica), site);
+    }
+    if (rv == 0 && f->phase != VXC_FAILOVER_IDLE) {
+        rv =
+            vxc_error_set(err, VXC_ELOCKED, "another failover is in progress; see vxc site status");
+    }
+    rv = rv != 0 ? rv : check_not_active(replica, err);
+    if (rv == 0) {
+        clock->random(clock->data, &f->nonce, sizeof f->nonce);
+        f->flags = flags;
+        f->answer_count = 0;
+        f->overtaken = false;
+        enter(replica, VXC_FAILOVER_SURVEY);
+    }
+    return rv;
+}
+
+void vxc_replica_abort_failover(struct vxc_replica *replica)
+{
+    struct vxc_error err;
+
+    if (replica->failover.phase == VXC_FAILOVER_SURVEY) {
+        (void)vxc_error_set(&err, VXC_ELIMIT,
+                            "this node is stopping or installing a snapshot; repeat the failover");
+        finish(replica, &err, NULL);
+    } else if (replica->failover.phase != VXC_FAILOVER_IDLE) {
+        give_up(replica, "this node is stopping or installing a snapshot");
+    }
+}
