@@ -270,6 +270,9 @@ int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
                 : "-",
             m->limit_set.limit);
         break;
+    case VXC_KIND_SITE_FAILOVER:
+        put(&d, " flags=%" PRIu64, (uint64_t)m->site_failover.flags);
+        break;
     case VXC_KIND_MEMBER_ADD:
         put_name(&d, "member_address", m->member_add.address);
         break;

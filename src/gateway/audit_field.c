@@ -46,9 +46,9 @@ void vxc_audit_namespace(const struct vxc_gateway *g, uint64_t id, char text[VXC
 static bool names_object(const struct vxc_field_schema *field)
 {
     static const char *const names[] = {
-        "name",          "map",      "set",      "multimap",     "counter",
-        "lock",          "map_name", "set_name", "counter_name", "lock_name",
-        "multimap_name", "address",  "node_id",  "session",      "id",
+        "name",     "map",      "set",          "multimap",  "counter",       "lock",
+        "map_name", "set_name", "counter_name", "lock_name", "multimap_name", "address",
+        "node_id",  "session",  "id",           "site",
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

@@ -141,6 +141,9 @@ static void recycle(struct vxc_pending *r)
     if (g->change == r) {
         g->change = NULL;
     }
+    if (g->failover == r) {
+        g->failover = NULL;
+    }
     vxc_slow_judge(r);
     caller->requests--;
     g->busy_callers -= caller->requests == 0;

@@ -315,6 +315,7 @@ uint64_t vxc_gateway_end_turn(struct vxc_gateway *g)
     uint64_t wait_ms;
     bool more;
 
+    vxc_site_update_epoch(g);
     g->turn_us = 0;
     vxc_slow_turn(g);
     vxc_user_changes_review(g);

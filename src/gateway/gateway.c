@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "fsm/user.h"
 #include "gateway/gateway_internal.h"
 
@@ -17,6 +18,7 @@ int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gat
         return VXC_ENOMEM;
     }
     g->options = *options;
+    g->epoch = 1;
     if (options->delivery_work == 0) {
         g->options.delivery_work = VXC_DELIVERY_WORK_PER_TURN;
     }
@@ -366,7 +368,8 @@ static int may_write(struct vxc_caller *caller, uint16_t kind)
 {
     int rv = vxc_gateway_serves(caller->gateway);
 
-    if (kind == VXC_KIND_HELLO || (kind == VXC_KIND_USE_NAMESPACE && rv == VXC_ENOTPRIMARY)) {
+    if (kind == VXC_KIND_HELLO || kind == VXC_KIND_SITE_FAILOVER ||
+        (kind == VXC_KIND_USE_NAMESPACE && rv == VXC_ENOTPRIMARY)) {
         return 0; /* it looks for itself what it can say */
     }
     /* hello was said to a backup that did not have the namespace: it is to be said again */
@@ -415,6 +418,8 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     if (rv != 0) {
         g->stats.frames_refused_total++;
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
+    } else if (caller->epoch != g->epoch && caller->epoch != 0 && kind != VXC_KIND_HELLO) {
+        vxc_site_refuse_outdated(caller, frame);
     } else if ((((kind < VXC_KIND_ERROR_REPLY ? caller->legacy : caller->levels).may &
                  schema->right) == 0 &&
                 !vxc_rights_allow(caller, frame, &m, schema)) ||
@@ -550,6 +555,7 @@ void vxc_gateway_on_role(void *data)
     if (replica == NULL) {
         return;
     }
+    vxc_site_update_epoch(g);
     vxc_user_changes_review(g);
     g->rounds.yielded = true; /* the writes that waited for the primary to be ready */
     if (g->leading && !vxc_replica_is_primary(replica)) {
@@ -573,6 +579,8 @@ void vxc_gateway_set_replica(struct vxc_gateway *g, struct vxc_replica *replica,
     g->access.applied_changes = UINT64_MAX; /* other users, perhaps */
     stop_leading(g, VXC_EBUSY);
     vxc_membership_on_role(g); /* a transfer, too, has come to its end */
-    g->rounds.base = g->rounds.asked;
+    /* the replica also starts rounds that no read has asked for */
+    g->rounds.base =
+        vxc_max_u64(g->rounds.asked, vxc_max_u64(g->rounds.confirmed, g->rounds.refused));
     vxc_gateway_on_role(g);
 }

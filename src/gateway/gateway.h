@@ -30,7 +30,7 @@
  *   identity.c    who asks                      right.c       and may he?
  *   audit.c       who did what, in the log      slow.c        what took long, in the log
  *   backlog.c     watchers that fall behind     revocation.c  changes of users
- *   limit.c       tenant limits
+ *   limit.c       tenant limits                 site.c        switchover and failover
  *
  * Loop thread only.
  */
@@ -96,6 +96,10 @@ struct vxc_gateway_options {
     /* Do all members of the cluster speak this version of the protocol between nodes? NULL: only a
      * node without others can tell. */
     bool (*members_speak)(void *data, uint8_t version);
+    /* The version that a member speaks; 0 = unknown. May be NULL. */
+    uint8_t (*version_of)(void *data, uint64_t node_id);
+    /* The site that a member claims, which may not be recorded yet. NULL: the recorded one. */
+    const char *(*site_of)(void *data, uint64_t node_id);
     /* Must a write of this size wait until earlier ones are stored? NULL: never. */
     bool (*write_must_wait)(void *data, uint64_t size);
 };
@@ -121,6 +125,8 @@ void vxc_gateway_on_result(void *gateway, struct vxc_proposal *proposal,
 void vxc_gateway_on_event(void *gateway, const struct vxc_event *event);
 void vxc_gateway_on_role(void *gateway);
 void vxc_gateway_on_reads(void *gateway, uint64_t round, int code);
+void vxc_gateway_on_failover(void *gateway, const struct vxc_error *err,
+                             const struct vxc_failover *failover);
 
 /* Ends the sessions whose leases are over. Part of each turn, after sockets were read. Returns ms
  * until it wants to be called again. */

@@ -69,7 +69,7 @@ enum vxc_pending_state {
     VXC_PENDING_WAITING,  /* for its turn, a read for its round too; payload kept */
     VXC_PENDING_BEGUN,    /* session_resume: waits for its round */
     VXC_PENDING_PROPOSED, /* in the log's hands */
-    VXC_PENDING_HELD,     /* waits for the role to change (member_transfer) */
+    VXC_PENDING_HELD,     /* waits for the role to change, or for a failover */
     VXC_PENDING_READY,    /* its reply is made and kept in place of the payload */
     VXC_PENDING_REFUSED,  /* an error that waits for its turn */
     VXC_PENDING_ANSWERED, /* nothing is owed any more */
@@ -171,6 +171,8 @@ struct vxc_caller {
     struct vxc_outbound outbound;
     LIST_ENTRY(vxc_caller) of_subscribers; /* valid while outbound.subscriber != NULL */
     uint64_t features;                     /* agreed in its hello */
+    uint64_t epoch;                        /* that its hello_reply named; 0 = it had none */
+    uint32_t max_staleness_ms;             /* of its stale reads; 0 = no limit */
     uint64_t produced_bytes; /* of events that it caused while the backlog was over its budget */
     LIST_ENTRY(vxc_caller) of_producers; /* valid while produced_bytes > 0 */
     uint64_t deferred;                   /* bytes of reads that wait for room for their replies */
@@ -217,8 +219,10 @@ struct vxc_gateway {
         uint64_t held_write_size;
     } rounds;
 
-    struct vxc_pending *change; /* the one change of the members under way, if any */
-    uint64_t change_due_ms;     /* of a transfer: when it has failed */
+    struct vxc_pending *change;   /* the one change of the members under way, if any */
+    uint64_t change_due_ms;       /* of a transfer: when it has failed */
+    struct vxc_pending *failover; /* that is held, if any */
+    uint64_t epoch;               /* vxc_replica_epoch(), as of the last turn or role change */
     struct vxc_pending *free_requests;
     uint64_t leases_due_ms; /* next look at the leases */
     uint64_t last_turn_ms;
@@ -553,7 +557,20 @@ void vxc_session_opened(struct vxc_gateway *gateway, uint64_t session);
 /* Looks the name up in the applied state, and remembers it if it is not there. */
 bool vxc_session_find_namespace(struct vxc_caller *caller, struct vxc_slice name);
 
-/* ---- membership.c: kinds 270–276 ---- */
+/* ---- site.c ---- */
+
+const char *vxc_site_of(const struct vxc_gateway *gateway, uint64_t id);
+void vxc_site_update_epoch(struct vxc_gateway *gateway);
+/* Closes a connection whose hello named another epoch: its client must learn the new one, and what
+ * it has read may be gone. */
+void vxc_site_refuse_outdated(struct vxc_caller *caller, const struct vxc_frame *frame);
+int vxc_site_switchover(struct vxc_pending *request, struct vxc_slice name,
+                        struct vxc_switchover_step *step, struct vxc_error *err);
+/* 0: the request is held until vxc_gateway_on_failover(). */
+int vxc_site_failover(struct vxc_pending *request, const struct vxc_msg_site_failover *message,
+                      struct vxc_error *err);
+
+/* ---- membership.c: kinds 270–278 ---- */
 
 /* True for the kinds that change the members. They begin when their turn has come. */
 bool vxc_membership_is_change(uint16_t kind);

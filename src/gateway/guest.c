@@ -39,6 +39,8 @@ static bool is_operators_work(const struct vxc_frame *frame)
     case VXC_KIND_MEMBER_REMOVE:
     case VXC_KIND_MEMBER_TRANSFER:
     case VXC_KIND_CHECKPOINT:
+    case VXC_KIND_SITE_SWITCHOVER:
+    case VXC_KIND_SITE_FAILOVER:
     case VXC_KIND_USER_LIST:
     case VXC_KIND_USER_SET:
     case VXC_KIND_USER_REMOVE:

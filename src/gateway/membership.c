@@ -1,4 +1,4 @@
-/* The members of the cluster: kinds 270–276.
+/* The members of the cluster: kinds 270–278.
  *
  * What changes them is begun when its turn has come, blocks its connection meanwhile, and is alone:
  * a second one, from whatever connection, is told EBUSY. Each takes two steps, in the order in
@@ -10,7 +10,8 @@
  * The primary that removes itself, or loses its place in between, leaves the second step of a
  * removal to the next one, which forgets at its beginning whoever is a member no more.
  *
- * member_transfer is held until the role changes, or the election timeout has passed.
+ * member_transfer is held until the role changes, or two election timeouts have passed: one for
+ * the target to catch up, and one for its election. A step of site_switchover is one such change.
  */
 #include "base/check.h"
 #include "base/endpoint.h"
@@ -80,6 +81,8 @@ static int put_member(const struct vxc_gateway *g, const struct vxc_replica_memb
     m.member_info.match_index = member->match_index;
     m.member_info.silent_ms.present = heard;
     m.member_info.silent_ms.number = heard ? member->heard_ms : 0;
+    m.member_info.site = vxc_slice_of_string(vxc_site_of(g, member->id));
+    m.member_info.lag_ms = vxc_optional_number(member->lag_ms);
     vxc_store_be64(key, member->id);
     rv = vxc_buffer_put_bytes(out, vxc_slice(key, sizeof key));
     return rv != 0 ? rv : vxc_record_put(&m, out);
@@ -113,7 +116,7 @@ void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id)
 
 bool vxc_membership_is_change(uint16_t kind)
 {
-    return kind >= VXC_KIND_MEMBER_ADD && kind <= VXC_KIND_CHECKPOINT;
+    return kind >= VXC_KIND_MEMBER_ADD && kind <= VXC_KIND_SITE_FAILOVER;
 }
 
 /* It was answered, one way or the other; its caller's frames are taken again. */
@@ -134,22 +137,27 @@ static void fail(struct vxc_pending *r, int code, const char *text)
     release(r, code, 0);
 }
 
-static void answer_done(struct vxc_pending *r, uint64_t index)
-{
-    struct vxc_message m = vxc_message_of(VXC_KIND_DONE_REPLY);
-
-    m.done_reply.index = index;
-    vxc_reply_message(r->caller, r->request_id, 0, &m);
-    release(r, 0, index);
-}
-
-static void answer_added(struct vxc_pending *r, uint64_t index)
+/* The number that keep_id() has kept. */
+static void answer_number(struct vxc_pending *r, uint64_t index, bool found)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_NUMBER_REPLY);
 
     m.number_reply.index = index;
     m.number_reply.number = (int64_t)vxc_load_u64(r->payload);
-    m.number_reply.found = true;
+    m.number_reply.found = found;
+    vxc_reply_message(r->caller, r->request_id, 0, &m);
+    release(r, 0, index);
+}
+
+static void answer_done(struct vxc_pending *r, uint64_t index)
+{
+    struct vxc_message m = vxc_message_of(VXC_KIND_DONE_REPLY);
+
+    if (r->kind == VXC_KIND_SITE_SWITCHOVER) {
+        answer_number(r, index, true);
+        return;
+    }
+    m.done_reply.index = index;
     vxc_reply_message(r->caller, r->request_id, 0, &m);
     release(r, 0, index);
 }
@@ -308,6 +316,14 @@ static void begin_remove(struct vxc_pending *r, uint64_t id)
     (void)stepped(r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
 }
 
+static void await_transfer(struct vxc_pending *r)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+
+    r->state = VXC_PENDING_HELD;
+    g->change_due_ms = vxc_gateway_now_ms(g) + 2 * (uint64_t)g->options.election_timeout_ms;
+}
+
 static void begin_transfer(struct vxc_pending *r, uint64_t id)
 {
     struct vxc_gateway *g = r->caller->gateway;
@@ -322,8 +338,34 @@ static void begin_transfer(struct vxc_pending *r, uint64_t id)
         (void)stepped(r, rv, &err);
         return;
     }
-    r->state = VXC_PENDING_HELD;
-    g->change_due_ms = vxc_gateway_now_ms(g) + g->options.election_timeout_ms;
+    await_transfer(r);
+}
+
+static void begin_switchover(struct vxc_pending *r, struct vxc_slice name)
+{
+    char site[VXC_SITE_TEXT_SIZE];
+    struct vxc_switchover_step step;
+    struct vxc_error err = {0};
+    int rv;
+
+    vxc_site_copy(site, name); /* it is in the payload that keep_id() replaces */
+    if (!keep_id(r, 0)) {
+        return;
+    }
+    rv = vxc_site_switchover(r, vxc_slice_of_string(site), &step, &err);
+    if (rv != 0) {
+        (void)stepped(r, rv, &err);
+        return;
+    }
+    vxc_store_u64(r->payload, step.remaining);
+    vxc_audit_name_member(r, step.member);
+    if (step.kind == VXC_SWITCHOVER_DONE) {
+        answer_number(r, vxc_gateway_applied_index(r->caller->gateway), false);
+    } else if (step.kind == VXC_SWITCHOVER_TRANSFER) {
+        await_transfer(r);
+    } else {
+        vxc_pending_proposed(r);
+    }
 }
 
 void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
@@ -332,6 +374,13 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
     struct vxc_error err = {0};
     int rv = vxc_audit_request(r, m);
 
+    if (rv == 0 && m->kind == VXC_KIND_SITE_FAILOVER) { /* needs no primary */
+        rv = vxc_site_failover(r, &m->site_failover, &err);
+        if (rv != 0) {
+            fail(r, rv, err.text);
+        }
+        return;
+    }
     rv = rv != 0 ? rv : vxc_gateway_serves(g);
     if (rv != 0) {
         fail(r, rv, NULL);
@@ -361,6 +410,9 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
     case VXC_KIND_MEMBER_REMOVE:
         begin_remove(r, m->member_remove.id);
         break;
+    case VXC_KIND_SITE_SWITCHOVER:
+        begin_switchover(r, m->site_switchover.site);
+        break;
     default:
         begin_transfer(r, m->member_transfer.id);
         break;
@@ -374,7 +426,7 @@ static bool added(struct vxc_pending *r, const struct vxc_result *result)
     struct vxc_error err = {0};
 
     if (r->stage == 1) {
-        answer_added(r, result->index);
+        answer_number(r, result->index, true);
         return false;
     }
     r->stage = 1;

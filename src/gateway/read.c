@@ -166,18 +166,32 @@ void vxc_read_expect(const struct vxc_caller *caller, uint16_t kind, struct vxc_
     vxc_fsm_expect(fsm, &query);
 }
 
+/* A stale read that exceeds the connection's limit becomes a linearizable one. */
+static uint8_t flags_of(const struct vxc_caller *caller, const struct vxc_frame *frame)
+{
+    const struct vxc_replica *replica = caller->gateway->options.replica;
+
+    if (caller->max_staleness_ms == 0 ||
+        (replica != NULL && vxc_replica_lag_ms(replica) <= caller->max_staleness_ms)) {
+        return frame->flags;
+    }
+    return frame->flags & (uint8_t)~VXC_FRAME_STALE;
+}
+
 bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
                       const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_pending *r;
     uint64_t round = 0;
+    uint8_t flags;
     int rv;
 
     if (!vxc_message_is_read(m->kind)) {
         return false;
     }
-    rv = is_answered_anywhere(m->kind, frame->flags) ? 0 : vxc_rounds_ask(g, &round);
+    flags = flags_of(caller, frame);
+    rv = is_answered_anywhere(m->kind, flags) ? 0 : vxc_rounds_ask(g, &round);
     if (caller->head == NULL && rv != 0) {
         vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
         return true;
@@ -190,6 +204,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (r == NULL) {
         return true; /* the connection is cut */
     }
+    r->flags = flags;
     r->round = round;
     caller->scans += caller->proposed > 0 && is_scan(m->kind);
     if (rv != 0) {

@@ -35,6 +35,8 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id)
     m.hello_reply.refusal = vxc_slice_of_string(caller->refusal != NULL ? caller->refusal : "");
     m.hello_reply.user = vxc_slice_of_string(vxc_identity_name(caller));
     m.hello_reply.levels = caller->levels.may;
+    m.hello_reply.epoch = caller->epoch = g->epoch;
+    m.hello_reply.site = vxc_slice_of_string(vxc_site_of(g, g->options.node_id));
     vxc_reply_message(caller, request_id, 0, &m);
 }
 
@@ -338,6 +340,21 @@ static bool is_unsettled(const struct vxc_lease *lease, const struct vxc_caller 
             strcmp(lease->unsettled.user, vxc_identity_name(caller)) != 0);
 }
 
+static void refuse_unknown(const struct vxc_pending *r, uint64_t session)
+{
+    const struct vxc_failover *failover = vxc_fsm_last_failover(r->caller->gateway->options.fsm);
+    char text[VXC_ERROR_TEXT_MAX] =
+        "session not found: it has expired or was closed; open a new one";
+
+    if (failover != NULL && session < failover->first_id) {
+        (void)snprintf(text, sizeof text,
+                       "the session has expired: the cluster failed over to site %s at index %llu; "
+                       "open a new one",
+                       failover->site, (unsigned long long)failover->index);
+    }
+    vxc_reply_error(r->caller, r->kind, r->request_id, VXC_ESESSION, text);
+}
+
 void vxc_session_resumed(struct vxc_pending *r)
 {
     struct vxc_caller *caller = r->caller;
@@ -353,8 +370,7 @@ void vxc_session_resumed(struct vxc_pending *r)
             vxc_lease_add(g, &view); /* the one that it has; anew if there was no memory for it */
     }
     if (lease == NULL) {
-        vxc_reply_error(caller, r->kind, r->request_id, VXC_ESESSION,
-                        "session not found: it has expired or was closed; open a new one");
+        refuse_unknown(r, session);
         return;
     }
     if (!vxc_session_has_secret(&view, vxc_slice(r->payload + 8, SECRET_SIZE))) {
@@ -403,6 +419,7 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
         if (r->caller->lease == NULL) { /* the form of a session's events does not change */
             r->caller->features = m->hello.features & VXC_FEATURES;
         }
+        r->caller->max_staleness_ms = (uint32_t)m->hello.max_staleness_ms;
         vxc_identity_hello(r->caller, m->hello.token);
         if (r->caller->refusal != NULL) {
             vxc_audit_denied(r->caller, m, vxc_slice(NULL, 0));

@@ -28,6 +28,7 @@ static bool must_end(struct vxc_node *n)
     const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
     struct vxc_error err = {0};
 
+    vxc_node_record_fence(n);
     if (refused != NULL && n->discover_names.count > 0) {
         (void)vxc_error_set(&err, refused->code,
                             "%.380s (with --discover, keep the options: the node joins again once "
@@ -75,6 +76,7 @@ uint64_t vxc_node_on_turn(void *data)
     vxc_listener_flush(n->listener);
     vxc_node_turn_tls(n);
     vxc_node_warn_of_access(n);
+    vxc_node_log_failover(n);
     if (must_end(n) || vxc_node_stop_turn(n, &wait_ms)) {
         atomic_store(&n->stopped, true);
         vxc_backups_cancel(n->backups);

@@ -204,6 +204,7 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .life = n->life,
         .address = n->reached,
         .address_is_guess = n->reached_is_guess,
+        .site = n->options.site,
         .spec = &n->spec,
         .secret = vxc_buffer_slice(&n->secret),
         .secret_file = n->options.secret_file,
@@ -292,6 +293,19 @@ static void on_reads(void *data, uint64_t round, int code)
     vxc_gateway_on_reads(((struct vxc_node *)data)->gateway, round, code);
 }
 
+static void on_failover(void *data, const struct vxc_error *err,
+                        const struct vxc_failover *failover)
+{
+    vxc_gateway_on_failover(((struct vxc_node *)data)->gateway, err, failover);
+}
+
+static uint8_t version_of(void *data, uint64_t node_id)
+{
+    const struct vxc_node *n = data;
+
+    return n->cluster != NULL ? vxc_cluster_version_of(n->cluster, node_id) : 0;
+}
+
 static bool members_speak(void *data, uint8_t version)
 {
     const struct vxc_node *n = data;
@@ -345,6 +359,8 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
         .address_of = vxc_node_address_of,
         .on_peer = on_peer,
         .members_speak = members_speak,
+        .version_of = version_of,
+        .site_of = vxc_node_site_of,
         .write_must_wait = write_must_wait,
         .certificate_of = certificate_of,
         .admin_name = n->options.admin_name,
@@ -377,6 +393,7 @@ int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, stru
         .election_timeout_ms = (uint32_t)n->options.election_timeout_ms,
         .heartbeat_ms = (uint32_t)n->options.heartbeat_ms,
         .apply_each = n->options.apply_each,
+        .sites = true,
         .quota_bytes = n->options.state_quota_mib * VXC_MIB,
         .data = n,
         .on_result = on_result,
@@ -386,6 +403,7 @@ int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, stru
         .on_image_wanted = vxc_node_on_image_wanted,
         .on_install = vxc_node_on_install,
         .on_damaged = vxc_node_on_damaged,
+        .on_failover = on_failover,
         .budget = &n->budget,
     };
     int rv;
@@ -492,6 +510,7 @@ static int open_disk(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error
     int rv = vxc_identity_lock(n->options.data, &n->identity, err);
 
     atomic_store(&n->has_path, true);
+    rv = rv != 0 ? rv : vxc_node_check_fence(n, err);
     rv = rv != 0 ? rv : vxc_node_identify(n, err);
     if (rv != 0) {
         return rv;

@@ -32,6 +32,7 @@
 #include "node/identity.h"
 #include "node/mailbox.h"
 #include "node/monitor/probe.h"
+#include "node/site.h"
 #include "vxc/node.h"
 
 /* How far a node is that is asked to stop; see node/stop.c. */
@@ -125,8 +126,8 @@ struct vxc_node {
     uint64_t alone_wait_ms;   /* alone.c */
     uint64_t silent_told;     /* of those cleaned away, how many were told */
     struct {
-        uint64_t term, primary_id;
-    } told;     /* by the last line about roles in the log */
+        uint64_t term, primary_id, epoch;
+    } told;     /* by the last lines about roles and failovers in the log */
     bool begun; /* start() was called */
     bool started;
     pid_t pid;       /* of the process that called start; 0 before that */

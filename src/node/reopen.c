@@ -219,7 +219,15 @@ static int plan(struct vxc_node *n, struct vxc_error *err)
                  .configuration = vxc_slice(image->configuration, image->configuration_size)},
     };
 
-    install.keep_log = vxc_install_keeps_log(n->log, &install.base);
+    if (n->replica == NULL || !vxc_replica_has_diverged(n->replica)) {
+        if (vxc_term_epoch(image->applied_term) <
+                vxc_term_epoch(vxc_log_term(n->log, vxc_log_last_index(n->log))) &&
+            vxc_log_term(n->log, image->applied_index) != image->applied_term) {
+            return vxc_error_set(err, VXC_ECONFLICT,
+                                 "the snapshot has entries that a site failover did not keep");
+        }
+        install.keep_log = vxc_install_keeps_log(n->log, &install.base);
+    }
     memcpy(install.cluster_id, image->cluster_id, sizeof install.cluster_id);
     return vxc_install_plan(n->options.data, &install, NULL, err);
 }

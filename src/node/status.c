@@ -47,6 +47,17 @@ static void number(struct writer *w, const char *name, uint64_t value)
     put(w, "%" PRIu64, value);
 }
 
+/* null for UINT64_MAX */
+static void optional(struct writer *w, const char *name, uint64_t value)
+{
+    key(w, name);
+    if (value == UINT64_MAX) {
+        put(w, "null");
+    } else {
+        put(w, "%" PRIu64, value);
+    }
+}
+
 static void truth(struct writer *w, const char *name, bool value)
 {
     key(w, name);
@@ -187,8 +198,10 @@ static uint32_t gather_members(const struct vxc_node *n,
         return vxc_replica_members(n->replica, members);
     }
     for (uint32_t i = 0; i < c->count; i++) {
-        members[i] = (struct vxc_replica_member){
-            .id = c->members[i].id, .role = c->members[i].role, .heard_ms = UINT64_MAX};
+        members[i] = (struct vxc_replica_member){.id = c->members[i].id,
+                                                 .role = c->members[i].role,
+                                                 .heard_ms = UINT64_MAX,
+                                                 .lag_ms = UINT64_MAX};
     }
     return c->count;
 }
@@ -213,13 +226,63 @@ static void put_members(struct writer *w, const struct vxc_node *n, const struct
         text(w, "role", role_of(n, m, s->primary_id, primary));
         truth(w, "voter", m->role == VXC_MEMBER_VOTER);
         number(w, "match_index", m->match_index);
-        key(w, "silent_ms");
-        if (own || m->heard_ms == UINT64_MAX) {
-            put(w, "null");
-        } else {
-            put(w, "%" PRIu64, m->heard_ms);
-        }
+        optional(w, "silent_ms", own ? UINT64_MAX : m->heard_ms);
+        text(w, "site", vxc_cluster_site(n->cluster, m->id));
+        optional(w, "lag_ms", m->lag_ms);
         truth(w, "silent", health != NULL && vxc_health_is_silent(health, m->id));
+        close_object(w);
+    }
+    put(w, "]");
+}
+
+static void put_last_failover(struct writer *w, const struct vxc_failover *f)
+{
+    if (f == NULL) {
+        optional(w, "last_failover", UINT64_MAX);
+        return;
+    }
+    open_object(w, "last_failover");
+    number(w, "epoch", f->epoch);
+    text(w, "site", f->site);
+    number(w, "index", f->index);
+    number(w, "term", f->term);
+    number(w, "unix_ms", f->unix_ms);
+    optional(w, "lag_ms", f->lag_ms);
+    optional(w, "silent_ms", f->silent_ms);
+    number(w, "voters", f->voters);
+    number(w, "removed", f->removed_count);
+    close_object(w);
+}
+
+static void put_sites(struct writer *w, const struct vxc_node *n)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    struct vxc_site_summary sites[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_node_sites(n, members, gather_members(n, members), sites);
+    struct vxc_replica_status status = {0};
+
+    if (n->replica != NULL) {
+        vxc_replica_status(n->replica, &status);
+    }
+    text(w, "site", vxc_cluster_site(n->cluster, n->options.node_id));
+    number(w, "epoch",
+           n->replica != NULL ? vxc_replica_epoch(n->replica)
+                              : vxc_term_epoch(vxc_log_term(n->log, vxc_log_last_index(n->log))));
+    optional(w, "lag_ms", n->replica != NULL ? vxc_replica_lag_ms(n->replica) : UINT64_MAX);
+    number(w, "last_term", status.last_term);
+    number(w, "election_timeout_ms", n->options.election_timeout_ms);
+    truth(w, "failover_incomplete", status.failover_incomplete);
+    put_last_failover(w, n->fsm != NULL ? vxc_fsm_last_failover(n->fsm) : NULL);
+    key(w, "sites");
+    put(w, "[");
+    for (uint32_t i = 0; i < count; i++) {
+        put(w, i == 0 ? "{" : ",{");
+        w->first = true;
+        text(w, "name", sites[i].name);
+        text(w, "role", sites[i].role);
+        number(w, "members", sites[i].members);
+        number(w, "voters", sites[i].voters);
+        optional(w, "lag_ms", sites[i].lag_ms);
         close_object(w);
     }
     put(w, "]");
@@ -480,6 +543,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_admission(&w, n);
     put_corruption(&w, &n->corruption);
     put_members(&w, n, &stats);
+    put_sites(&w, n);
     put_image(&w, n);
     put_clients(&w, &stats);
     number(&w, "state_format", n->fsm != NULL ? vxc_fsm_format(n->fsm) : 0);

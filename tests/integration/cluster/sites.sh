@@ -1,0 +1,128 @@
+#!/bin/bash
+# The life of a two-site cluster on loopback: switchover, failover with a member that is ahead of the new history,
+# fencing, failback and restore. tests/cluster has the same under load and with slow links.
+# shellcheck source=../../lib/node.sh
+. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../lib/sites.sh
+. "$(dirname "$0")/../../lib/sites.sh"
+# shellcheck source=../../cluster/patient.sh
+. "$(dirname "$0")/../../cluster/patient.sh"
+
+# at ID ARGUMENT…: vxc with that node as its only endpoint.
+at() {
+    local id=$1
+    shift
+    vxc -e "$(sites_endpoints "$id")" "$@"
+}
+
+roles() {
+    member_value "$1" 'sites | map("\(.name):\(.role):\(.voters)/\(.members)") | join(" ")'
+}
+
+has_roles() {
+    [ "$(roles "$1")" = "$2" ]
+}
+
+token() {
+    at "$1" lock run fence -- printenv VERTX_CLUSTER_FENCING_TOKEN
+}
+
+switch_over() {
+    check "switchover to $2" eventually at "$1" site switchover "$2"
+}
+
+check "an invalid site name is refused" \
+    grep -q 'not a valid site name' <(vxcd --data "$work/bad" --site 'a b' 2>&1)
+check "and so is one of 64 bytes" \
+    grep -q 'not a valid site name' <(vxcd --data "$work/bad" --site "$(printf 'x%.0s' {1..64})" 2>&1)
+
+sites_found a 1 2 3
+members_elect || give_up "a new cluster elects a primary"
+for id in 4 5 6; do
+    sites_add 1 b "$id"
+done
+equal "site a is active" "a:active:3/3 b:standby:0/3" "$(roles 1)"
+check "a standby knows its lag" eventually site_says 4 '.lag_ms != null'
+at 1 map put m before 1
+
+member_stop 6
+member_start 6
+check "a member restarted without --site keeps its site" eventually site_says 6 '.site == "b"'
+
+switch_over 1 b
+check "site b is active" eventually has_roles 1 "a:standby:0/3 b:active:3/3"
+switch_over 1 a
+check "a switchover starts no epoch" site_says 4 '.epoch == 1 and .last_failover == null'
+
+# Only member 6 receives the last write, and it misses the failover.
+members_are_alike "before the disaster"
+member_kill 4
+member_kill 5
+at 1 map put m lost 1
+old_token=$(token 1)
+check "member 6 has the last write" eventually members_agree
+member_stop 6
+for id in 1 2 3; do
+    member_kill "$id"
+done
+member_start 4
+at 4 site failover b --yes >"$work/out" 2>&1
+check "a failover needs a majority of the site" grep -q 'only 1 of the 3' "$work/out"
+check "the refusal has changed nothing" site_says 4 '.term < 1000 and (.failover_incomplete | not)'
+member_start 5
+check "failover to b" at 4 site failover b --yes
+check "the old members are gone" eventually has_roles 5 "b:active:3/3"
+check "both nodes log it" eventually member_said 'failover.*epoch=2 site=b' 5
+equal "replicated writes are kept" 1 "$(at 4 map get m before)"
+check "fencing tokens jump" test "$(token 4)" -gt $((old_token + (1 << 39)))
+
+member_start 6
+check "a member with a longer history notices it" eventually member_said epoch_diverged 6
+check "and enters the new epoch" eventually site_says 6 '.epoch == 2'
+members_are_alike "after the failover"
+
+member_start 1 --site a
+member_wait 1
+equal "an old member exits at its first contact" 6 "$member_status"
+check "its unreplicated write can be listed" grep -q '"key":"lost"' <(vxc site lost-writes --data "$work/1")
+for id in 4 5 6; do
+    member_stop "$id"
+done
+member_start 1 --site a
+member_wait 1
+equal "it does not start again without contact either" 6 "$member_status"
+check "and says why" member_said 'removed by the failover to site b' 1
+
+for id in 4 5 6; do
+    member_start "$id" --site b
+done
+check "the epoch survives a restart" eventually site_says 4 '.last_failover.site == "b" and .primary_id != 0'
+
+# Failback, to a site of one member, whose name has the maximum length.
+long=$(printf 'c%.0s' {1..63})
+sites_add 4 "$long" 7
+switch_over 4 "$long"
+check "a site of one member can be active" eventually has_roles 4 "b:standby:0/3 $long:active:1/1"
+check "and accepts writes" at 4 map put m after 1
+member_kill 7
+member_start 7
+check "also after a crash" at 7 map put m after 2
+members_are_alike "after the failback"
+
+check "a snapshot is saved" at 7 snapshot save "$work/snapshot"
+old_token=$(token 7)
+member_kill 7
+check "a second failover" at 5 site failover b --yes
+check "starts epoch 3" eventually site_says 4 '.epoch == 3'
+check "with higher tokens again" test "$(token 4)" -gt "$old_token"
+
+# The restored cluster has none of the old members, so their ids are free.
+check "the snapshot is restored" vxc snapshot restore "$work/snapshot" --data "$work/restored"
+node_start "$work/restored"
+equal "the restored node has the data" 2 "$(vxc map get m after)"
+equal "and no sites or failovers" "default null" "$(vxc status -o json | jq -r '"\(.site) \(.last_failover)"')"
+check "its tokens are above those in the snapshot" \
+    test "$(vxc lock run fence -- printenv VERTX_CLUSTER_FENCING_TOKEN)" -gt "$old_token"
+finish
