@@ -158,8 +158,10 @@ uint64_t vxc_replica_measure_lag(struct vxc_replica *replica, uint64_t now_ms)
         clock->random(clock->data, &lag->nonce, sizeof lag->nonce);
     }
     if (now_ms >= lag->due_ms) {
-        lag->due_ms = now_ms + (vxc_engine_is_voter(replica->engine) ? replica->options.heartbeat_ms
-                                                                     : VXC_LAG_INTERVAL_MS);
+        const bool is_remote =
+            !vxc_replica_share_site(replica, replica->options.node_id, replica->leader);
+
+        lag->due_ms = now_ms + (is_remote ? VXC_LAG_INTERVAL_MS : replica->options.heartbeat_ms);
         vxc_replica_push(replica, replica->leader,
                          (struct vxc_peer_message){.type = VXC_PEER_LAG,
                                                    .lag = {.term = lag->term,
