@@ -65,7 +65,7 @@ def resume(c, session):
 
 
 nodes, _ = start_cluster()
-until(lambda: all(node.status()["state_format"] == 3 for node in nodes))
+until(lambda: all(node.status()["state_format"] >= 3 for node in nodes))
 primary = primary_of(nodes)
 for tenant in ("shop", "bank"):
     add_user(primary, tenant, tenant)
@@ -177,7 +177,7 @@ def limits_and_usage_survive_a_failover_and_a_restart():
 
 port = free_ports(1)[0]
 alone = Node("alone", "--admin", "127.0.0.1:%d" % port, "--connections-max", "4")
-until(lambda: alone.status()["state_format"] == 3)
+until(lambda: alone.status()["state_format"] >= 3)
 
 
 @check
