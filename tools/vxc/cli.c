@@ -322,18 +322,26 @@ int vxc_cli_client(struct vxc_cli *cli)
         return vxc_credentials_fail_client(cli, rv);
     }
     vxc_client_heed_refusals(cli->client);
+    vxc_client_max_staleness(cli->client, cli->max_staleness_ms);
     return 0;
+}
+
+unsigned vxc_cli_read_flags(const struct vxc_cli *cli)
+{
+    return cli->max_staleness_ms > 0 ? VXC_REQUEST_STALE : 0;
 }
 
 int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct vxc_reply *reply)
 {
+    struct vxc_request sent = *request;
     int rv = vxc_cli_client(cli);
 
     if (rv != 0) {
         return rv;
     }
+    sent.flags |= vxc_cli_read_flags(cli);
     vxc_reply_free(&cli->kept);
-    rv = vxc_client_call(cli->client, request, &cli->kept);
+    rv = vxc_client_call(cli->client, &sent, &cli->kept);
     *reply = cli->kept;
     if (rv != VXC_OK) {
         return vxc_cli_fail_code(cli, rv, reply->message);

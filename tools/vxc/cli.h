@@ -59,6 +59,8 @@ enum vxc_exit {
     X(YES, "yes", 0, NULL, true, "do not ask for confirmation")                                    \
     X(HELP, "help", 'h', NULL, true, "show help")                                                  \
     X(TOKEN_FILE, "token-file", 0, "FILE", true, "authenticate with the token in FILE")            \
+    X(MAX_STALENESS, "max-staleness", 0, "TIME", true,                                             \
+      "read from the connected node if it lags by at most TIME, otherwise from the primary")       \
     X(TTL, "ttl", 0, "TIME", false, "expire the entry after TIME, such as 500ms, 2s or 1h")        \
     X(FILE, "file", 0, "FILE", false, "read the value from FILE")                                  \
     X(OLD, "old", 0, NULL, false, "print the previous value")                                      \
@@ -123,6 +125,9 @@ enum vxc_exit {
       "proceed even if the active site is reachable; it accepts writes until it is fenced")        \
     X(WITHOUT_MAJORITY, "without-majority", 0, NULL, false,                                        \
       "proceed without a majority of the site's members; use it only if the others are stopped")   \
+    X(AFTER, "after", 0, "INDEX", false, "start after this log index")                             \
+    X(SITE, "site", 0, "SITE", false,                                                              \
+      "site of the new member; default for a voter: the active site")                              \
     X(INITIAL_CLUSTER, "initial-cluster", 0, "LIST", false,                                        \
       "members of the new cluster, as ID=HOST:PORT,...; default: this node alone")
 
@@ -195,7 +200,8 @@ struct vxc_cli_command {
     const char *fields;
     enum vxc_show show;
     bool destructive;
-    int stop_after; /* after so many arguments all words are arguments; 0 = never */
+    bool only_reads; /* with `run`: it accepts --max-staleness */
+    int stop_after;  /* after so many arguments all words are arguments; 0 = never */
     int (*run)(struct vxc_cli *cli); /* instead of operation, fields, show */
 };
 
@@ -247,6 +253,7 @@ struct vxc_cli {
     int all_count;
 
     uint64_t timeout_ms;
+    uint32_t max_staleness_ms; /* 0 = reads are linearizable */
     bool quiet;
     bool verbose;
     struct vxc_out out;
@@ -311,6 +318,8 @@ void vxc_cli_on_notice(void *cli, const struct vxc_notice *notice);
 /* Sends a request and waits for the reply. Returns 0, or an exit status after a message. What the
  * reply points to lives until the next call. */
 int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct vxc_reply *reply);
+/* The request flags of a read that honors --max-staleness. vxc_cli_call() adds them. */
+unsigned vxc_cli_read_flags(const struct vxc_cli *cli);
 /* The state format of the cluster; 0 = the node does not report it. Returns like vxc_cli_call(). */
 int vxc_cli_state_format(struct vxc_cli *cli, uint64_t *format);
 /* Opens the session of this run. */

@@ -91,6 +91,7 @@ const struct vxc_cli_command vxc_counter_commands[] = {
      .details = "Exports the counters of one namespace in the format that counter import reads.",
      .example = "vxc counter export >counters.jsonl",
      .options = VXC_OPTION_BIT(LIMIT) | VXC_OPTION_BIT(SNAPSHOT),
+     .only_reads = true,
      .run = run_export},
     {0},
 };

@@ -129,6 +129,7 @@ const struct vxc_cli_command vxc_dump_commands[] = {
                            "connecting to the cluster"},
          {VXC_OPTION_NAMESPACE, "print only the rows of this namespace; default: all"}),
      .options = VXC_OPTION_BIT(DATA) | VXC_OPTION_BIT(LOG) | VXC_OPTION_BIT(LIMIT),
+     .only_reads = true,
      .run = run_dump},
     {0},
 };

@@ -96,15 +96,16 @@ static const char *variable(const char *name)
 
 /* All that the options say, for comparing, and who asks: contexts differ in that. NULL = out of
  * memory. */
-static char *describe(const struct vxc_client_options *options)
+static char *describe(const struct vxc_client_options *options, uint32_t max_staleness_ms)
 {
     const struct vxc_bytes place = options->namespace_name;
     char *text;
 
-    if (asprintf(&text, "%s %lld\n%s\n%s\n%s\n%.*s", options->endpoints,
-                 (long long)options->timeout_ms, variable("VERTX_CLUSTER_CLIENT_TLS"),
-                 variable("VERTX_CLUSTER_TLS_NAME"), variable("VERTX_CLUSTER_TOKEN_FILE"),
-                 (int)place.size, place.size > 0 ? (const char *)place.data : "") < 0) {
+    if (asprintf(&text, "%s %lld %u\n%s\n%s\n%s\n%.*s", options->endpoints,
+                 (long long)options->timeout_ms, max_staleness_ms,
+                 variable("VERTX_CLUSTER_CLIENT_TLS"), variable("VERTX_CLUSTER_TLS_NAME"),
+                 variable("VERTX_CLUSTER_TOKEN_FILE"), (int)place.size,
+                 place.size > 0 ? (const char *)place.data : "") < 0) {
         return NULL;
     }
     return text;
@@ -127,7 +128,7 @@ bool vxc_keep_client(struct vxc_cli *cli, struct vxc_client_options *options, in
     if (keep == NULL || keep->spent) {
         return false;
     }
-    wanted = describe(options);
+    wanted = describe(options, cli->max_staleness_ms);
     if (wanted == NULL) {
         return false;
     }

@@ -218,6 +218,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .args_min = 1,
      .args_max = 1,
      .options = NAME64 | LIMIT | VXC_OPTION_BIT(SNAPSHOT),
+     .only_reads = true,
      .run = vxc_run_map_export},
     {0},
 };

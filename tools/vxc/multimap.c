@@ -212,6 +212,7 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
      .args_min = 1,
      .args_max = 1,
      .options = NAME64 | LIMIT | VXC_OPTION_BIT(SNAPSHOT),
+     .only_reads = true,
      .run = run_export},
     {0},
 };

@@ -103,6 +103,7 @@ const struct vxc_cli_command vxc_node_commands[] = {
                 "For the servers of the cluster, see vxc member list.",
      .example = "vxc node list",
      .options = VXC_OPTION_BIT(LIMIT),
+     .only_reads = true,
      .run = run_list},
     {.name = "get",
      .arguments = "NODE",

@@ -6,6 +6,7 @@
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/user/user.h"
+#include "wire/message.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -422,6 +423,38 @@ static bool passes_options_on(const struct vxc_cli *cli)
     return false;
 }
 
+static bool reads_cluster(const struct vxc_cli *cli)
+{
+    const struct vxc_cli_command *c = cli->command;
+
+    return (c->run == NULL ? vxc_message_is_read((uint16_t)c->operation) : c->only_reads) &&
+           !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT) && !vxc_cli_has(cli, VXC_OPTION_DATA);
+}
+
+/* Given to `vxc shell`, the option applies to those of its commands that only read. */
+static int take_staleness(struct vxc_cli *cli)
+{
+    uint64_t ms;
+    const int rv = vxc_cli_time(cli, VXC_OPTION_MAX_STALENESS, 0, &ms);
+
+    if (rv != 0 || ms == 0) {
+        return rv;
+    }
+    if (ms > UINT32_MAX) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "--max-staleness \"%s\": expected at most 49d",
+                            cli->value[VXC_OPTION_MAX_STALENESS]);
+    }
+    if (reads_cluster(cli)) {
+        cli->max_staleness_ms = (uint32_t)ms;
+    } else if (cli->command != vxc_shell_commands &&
+               vxc_cli_explicit(cli, VXC_OPTION_MAX_STALENESS) != NULL) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "--max-staleness applies only to commands that read data from a "
+                            "running cluster, such as map get: omit the option");
+    }
+    return 0;
+}
+
 static int prepare(struct vxc_cli *cli)
 {
     if ((cli->command->options & VXC_OPTION_BIT(TOKEN_OUT)) != 0) {
@@ -478,7 +511,8 @@ static int run(struct vxc_cli *cli, int argc, char **argv)
         return show_help(cli);
     }
     name_the_deed(cli);
-    rv = prepare(cli);
+    rv = take_staleness(cli);
+    rv = rv != 0 ? rv : prepare(cli);
     if (rv == 0 && cli->command->destructive) {
         rv = vxc_cli_confirm(cli);
     }

@@ -137,6 +137,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .args_min = 1,
      .args_max = 1,
      .options = NAME64 | LIMIT | VXC_OPTION_BIT(SNAPSHOT),
+     .only_reads = true,
      .run = run_export},
     {0},
 };

@@ -213,6 +213,7 @@ static int ask_page(struct vxc_source *s, struct vxc_request *request, struct vx
         if (rv != 0) {
             return rv;
         }
+        request->flags |= vxc_cli_read_flags(cli);
         vxc_reply_free(&cli->kept);
         rv = vxc_client_call(cli->client, request, &cli->kept);
         *reply = cli->kept;
