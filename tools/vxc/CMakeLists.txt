@@ -19,7 +19,8 @@ vxc_layer(cli
         lock/descendants.c lock/lock.c lock/lock_keeper.c lock/lock_run.c lock/lock_wait.c
         shell/shell.c shell/shell_history.c shell/shell_line.c shell/shell_place.c
         shell/shell_words.c shell/shell_worker.c
-        site/failover.c site/site.c site/site_status.c site/switchover.c site/topology.c
+        site/failover.c site/lost_writes.c site/site.c
+        site/site_status.c site/switchover.c site/topology.c
         snapshot/restore_owner.c snapshot/restore_target.c snapshot/snapshot.c
         snapshot/snapshot_input.c snapshot/snapshot_offline.c snapshot/snapshot_pipe.c
         snapshot/snapshot_restore.c snapshot/snapshot_save.c snapshot/snapshot_show.c

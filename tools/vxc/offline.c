@@ -1,12 +1,14 @@
-/* dump --data: the state and the log from the files, of a stopped or a running node.
+/* dump --data and site lost-writes: the state and the log of a stopped or a running node.
  *
  * The state is opened read-only, then the log; the log's durable tail is replayed in memory, so
  * that the rows are those that a restart would show. Nothing is written and no lock is taken.
  * Beside a running node all rows are of one moment: the reads stay within one transaction of LMDB.
  * Should the node drop log segments between the two openings, all is opened once more.
  */
-#include "base/error.h"
+#include "tools/vxc/offline.h"
 
+#include "base/error.h"
+#include "base/order.h"
 #include "fsm/command.h"
 #include "fsm/fsm.h"
 #include "storage/image/owner.h"
@@ -17,7 +19,8 @@
 #include "storage/state/store.h"
 #include "storage/state/table.h"
 #include "storage/state/verify.h"
-#include "tools/vxc/cli.h"
+#include "tools/vxc/text/terminal.h"
+#include "tools/vxc/text/text.h"
 #include "wire/message.h"
 
 #include <errno.h>
@@ -36,6 +39,7 @@ struct offline {
     char log_path[1024];
     /* a restored directory that no node has begun with: the last entry is no one's yet */
     bool waits;
+    bool only_writes; /* omit the entries and commands that the cluster writes by itself */
     struct vxc_log *log;
     struct vxc_store *store;
     struct vxc_table *table;
@@ -254,6 +258,28 @@ static int fail_entry(struct offline *o, uint64_t index, int code, const char *w
                         o->log_path, index, what);
 }
 
+static bool is_internal(uint16_t op)
+{
+    return op == VXC_OP_BOOTSTRAP || op == VXC_OP_CHECKPOINT || op == VXC_OP_MEMBER_SET ||
+           op == VXC_OP_MEMBER_FORGET || op == VXC_OP_UPGRADE || op == VXC_OP_SITE_SET ||
+           op == VXC_OP_FAILOVER;
+}
+
+/* Appends the command as a JSON object, with the name of its namespace if the state is open. */
+static int describe(struct offline *o, const struct vxc_command *command, struct vxc_buffer *out)
+{
+    struct vxc_slice name;
+    int rv = vxc_command_describe(command, out);
+
+    if (rv == VXC_OK && o->fsm != NULL &&
+        vxc_fsm_namespace_name(o->fsm, command->namespace_id, &name)) {
+        out->data[out->size - 1] = ','; /* was the closing brace */
+        rv = vxc_text_json_member(out, "namespace_name", name);
+        rv = rv != VXC_OK ? rv : vxc_buffer_put_u8(out, '}');
+    }
+    return rv;
+}
+
 static int show_commands(struct offline *o, const struct vxc_log_entry *entry, uint64_t *left)
 {
     struct vxc_buffer described = {0};
@@ -264,7 +290,7 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
     if (rv != VXC_OK) {
         return fail_entry(o, entry->index, rv, "this version cannot decode the entry");
     }
-    if (head.count == 0) {
+    if (head.count == 0 && !o->only_writes) {
         show_line(o, entry, "tick", &head, 0, vxc_slice(NULL, 0));
         (*left)--;
     }
@@ -273,8 +299,8 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
         vxc_buffer_clear(&described);
         rv = vxc_entry_next(&rest, &bytes);
         rv = rv != VXC_OK ? rv : vxc_command_decode(bytes, &command);
-        rv = rv != VXC_OK ? rv : vxc_command_describe(&command, &described);
-        if (rv == VXC_OK) {
+        rv = rv != VXC_OK ? rv : describe(o, &command, &described);
+        if (rv == VXC_OK && !(o->only_writes && is_internal(command.op))) {
             show_line(o, entry, "command", &head, i, vxc_buffer_slice(&described));
             (*left)--;
         }
@@ -284,16 +310,13 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
                         : 0;
 }
 
-static int dump_log(struct offline *o, uint64_t left)
+static int show_entries(struct offline *o, uint64_t after, uint64_t left)
 {
     static const char *const columns[] = {"entry", NULL};
-    int rv = open_log(o);
+    int rv = 0;
 
-    if (rv != VXC_OK) {
-        return vxc_cli_fail_code(o->cli, rv, o->err.text);
-    }
     vxc_out_begin(&o->cli->out, columns);
-    for (uint64_t i = vxc_log_first_index(o->log);
+    for (uint64_t i = vxc_max_u64(vxc_log_first_index(o->log), after + 1);
          rv == 0 && left > 0 && i <= vxc_log_last_index(o->log); i++) {
         struct vxc_log_entry entry;
         rv = vxc_log_get(o->log, i, &entry, &o->err);
@@ -301,7 +324,7 @@ static int dump_log(struct offline *o, uint64_t left)
             rv = vxc_cli_fail_code(o->cli, rv, o->err.text);
         } else if (entry.type == VXC_LOG_COMMAND) {
             rv = show_commands(o, &entry, &left);
-        } else {
+        } else if (!o->only_writes) {
             show_line(o, &entry, entry.type == VXC_LOG_CHANGE ? "configuration" : "barrier", NULL,
                       0, vxc_slice(NULL, 0));
             left--;
@@ -310,6 +333,53 @@ static int dump_log(struct offline *o, uint64_t left)
     if (o->cli->out.mode == VXC_OUT_JSON && (rv == 0 || o->cli->out.rows > 0)) {
         vxc_out_end(&o->cli->out);
     }
+    return rv;
+}
+
+static int dump_log(struct offline *o, uint64_t left)
+{
+    const int rv = open_log(o);
+
+    return rv != VXC_OK ? vxc_cli_fail_code(o->cli, rv, o->err.text) : show_entries(o, 0, left);
+}
+
+/* The state only supplies names, so the log is listed even if the state is corrupt. */
+static int list_writes(struct offline *o, uint64_t after, struct vxc_log_listing *listing)
+{
+    if (open_and_replay(o) != VXC_OK) {
+        const struct vxc_error cause = o->err;
+
+        close_all(o);
+        if (open_log(o) != VXC_OK) {
+            return vxc_cli_fail_code(o->cli, o->err.code, o->err.text);
+        }
+        vxc_cli_warn("namespaces are shown only by id: %s", cause.text);
+    }
+    const int rv = show_entries(o, after, UINT64_MAX);
+    const uint64_t last_index = vxc_log_last_index(o->log);
+
+    *listing = (struct vxc_log_listing){.first_index = vxc_log_first_index(o->log),
+                                        .last_index = last_index,
+                                        .last_term = vxc_log_term(o->log, last_index),
+                                        .term_at_start = vxc_log_term(o->log, after),
+                                        .count = o->cli->out.rows};
+    return rv;
+}
+
+int vxc_offline_check(struct vxc_cli *cli, const char *data)
+{
+    return find_folders(&(struct offline){.cli = cli}, data);
+}
+
+int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, uint64_t after,
+                            struct vxc_log_listing *listing)
+{
+    struct offline o = {.cli = cli, .only_writes = true};
+    int rv = find_folders(&o, data);
+
+    vxc_terminal_expect_json();
+    rv = rv != 0 ? rv : list_writes(&o, after, listing);
+    close_all(&o);
     return rv;
 }
 

@@ -139,11 +139,12 @@ const struct vxc_cli_command vxc_site_commands[] = {
     {.name = "status",
      .arguments = "",
      .help = "show the role, members and replication lag of each site",
-     .details = "Polls all members concurrently and needs no primary. A site is \"active\" if it "
-                "has all voters, \"voting\" if it has some, and otherwise \"standby\". Its lag is "
-                "an upper bound of how far a majority of its members is behind the primary.\n"
-                "Warns about an incomplete failover, nodes in an older epoch, and members that run "
-                "a release without sites.",
+     .details =
+         "Polls all members concurrently and needs no primary. A site is \"active\" if it "
+         "has all voters, \"voting\" if it has some, and otherwise \"standby\". Its lag is "
+         "an upper bound of how far a majority of its members is behind the primary.\n"
+         "Warns about a lagging site, an incomplete switchover or failover, nodes in an older "
+         "epoch, and members that run a release without sites.",
      .example = "vxc site status\n"
                 "vxc site status -o json | jq '.sites[].lag_ms'",
      .option_help =
@@ -184,5 +185,21 @@ const struct vxc_cli_command vxc_site_commands[] = {
      .options =
          VXC_OPTION_BIT(DRY_RUN) | VXC_OPTION_BIT(IGNORE_ACTIVE) | VXC_OPTION_BIT(WITHOUT_MAJORITY),
      .run = vxc_run_site_failover},
+    {.name = "lost-writes",
+     .arguments = "--data DIR",
+     .help = "list the writes that a failover did not keep",
+     .details = "Reads the Raft log of a node of the previous site, and prints the commands after "
+                "the last entry that the failover kept, as JSON lines. The files are not modified. "
+                "The last commands may never have been acknowledged.\n"
+                "Exits with 6 if the list is incomplete, because the log was compacted past that "
+                "entry or diverged before it.",
+     .example = "vxc site lost-writes --data /var/lib/vertx-cluster\n"
+                "vxc site lost-writes --data ./vxc-data --after 48213",
+     .option_help = VXC_OPTION_HELP(
+         {VXC_OPTION_DATA, "data directory of a node of the previous site"},
+         {VXC_OPTION_AFTER,
+          "index that the failover continued from; default: the one in DIR/fenced"}),
+     .options = VXC_OPTION_BIT(DATA) | VXC_OPTION_BIT(AFTER),
+     .run = vxc_run_site_lost_writes},
     {0},
 };

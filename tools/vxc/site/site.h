@@ -44,5 +44,6 @@ void vxc_site_describe_loss(const struct vxc_failover_record *failover,
 int vxc_run_site_status(struct vxc_cli *cli);
 int vxc_run_site_switchover(struct vxc_cli *cli);
 int vxc_run_site_failover(struct vxc_cli *cli);
+int vxc_run_site_lost_writes(struct vxc_cli *cli);
 
 #endif

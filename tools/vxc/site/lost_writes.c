@@ -1,0 +1,87 @@
+/* site lost-writes: the commands in an old node's log that a failover did not keep. */
+#include "tools/vxc/site/site.h"
+
+#include "node/site.h"
+#include "tools/vxc/offline.h"
+
+#include <inttypes.h>
+
+/* The last entry that the new epoch kept; term 0 = unknown. */
+static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, uint64_t *term)
+{
+    struct vxc_fence fence;
+    struct vxc_error err;
+    const int code = vxc_fence_read(data, &fence, &err);
+
+    *term = 0;
+    if (code != VXC_OK && !vxc_cli_has(cli, VXC_OPTION_AFTER)) {
+        static const char remedy[] =
+            "pass --after INDEX with the index of the last failover, from vxc site status";
+
+        return code == VXC_ENOTFOUND
+                   ? vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                                  "%s is not fenced, because its node was not removed by a "
+                                  "failover or has not learned of it\n  %s",
+                                  data, remedy)
+                   : vxc_cli_fail(cli, vxc_cli_exit_of(cli, code), "%s\n  %s", err.text, remedy);
+    }
+    const int rv =
+        vxc_cli_count(cli, VXC_OPTION_AFTER, 0, INT64_MAX, code == VXC_OK ? fence.index : 0, index);
+    if (rv == 0 && code == VXC_OK) {
+        vxc_cli_say(cli, "site %s started epoch %" PRIu64 " after index %" PRIu64, fence.site,
+                    fence.epoch, fence.index);
+        *term = *index == fence.index ? fence.term : 0;
+    }
+    return rv;
+}
+
+static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
+                 const struct vxc_log_listing *log)
+{
+    vxc_cli_say(cli,
+                "%" PRIu64 " command%s after index %" PRIu64 "; this log ends at index %" PRIu64
+                " of term %" PRIu64,
+                log->count, log->count == 1 ? "" : "s", index, log->last_index, log->last_term);
+    if (log->count > 0) {
+        vxc_cli_say(cli, "the last ones may never have been committed or acknowledged");
+    }
+    if (log->first_index > index + 1) {
+        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
+                            "THE LIST IS INCOMPLETE: entries %" PRIu64 " to %" PRIu64
+                            " were compacted\n  try another node of the site, or save a snapshot "
+                            "with --data and compare it with the cluster's: vxc snapshot diff",
+                            index + 1, log->first_index - 1);
+    }
+    if (term != 0 && log->term_at_start != 0 && log->term_at_start != term) {
+        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
+                            "THE LIST IS INCOMPLETE: entry %" PRIu64 " has term %" PRIu64
+                            " here and term %" PRIu64 " in the new epoch, so the logs diverged "
+                            "earlier\n  try another node of the site, or a lower --after",
+                            index, log->term_at_start, term);
+    }
+    if (log->last_index < index) {
+        vxc_cli_warn("this node was behind the new site; only another node can have lost writes");
+    } else {
+        vxc_cli_say(cli, "other nodes of the site may have more: use the log with the highest "
+                         "term, then the highest index");
+    }
+    return 0;
+}
+
+int vxc_run_site_lost_writes(struct vxc_cli *cli)
+{
+    const char *data = cli->value[VXC_OPTION_DATA];
+    struct vxc_log_listing log;
+    uint64_t index = 0, term = 0;
+
+    if (data == NULL) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "specify the data directory of a node of the previous site with "
+                            "--data DIR");
+    }
+    int rv = vxc_offline_check(cli, data);
+    rv = rv != 0 ? rv : find_start(cli, data, &index, &term);
+    rv = rv != 0 ? rv : vxc_offline_list_writes(cli, data, index, &log);
+    (void)fflush(cli->out.file); /* the summary follows the list */
+    return rv != 0 ? rv : judge(cli, index, term, &log);
+}
