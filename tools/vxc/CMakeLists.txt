@@ -14,12 +14,12 @@ vxc_layer(cli
         debug/debug_machine.c debug/debug_options.c debug/redact.c
         doctor/doctor.c doctor/doctor_apart.c doctor/doctor_ask.c doctor/doctor_cluster.c
         doctor/doctor_disk.c doctor/doctor_flush.c doctor/doctor_limits.c doctor/doctor_members.c
-        doctor/doctor_memory.c doctor/doctor_place.c
+        doctor/doctor_memory.c doctor/doctor_place.c doctor/doctor_sites.c
         load/bench.c load/load.c load/load_conn.c load/load_ops.c load/load_tls.c
         lock/descendants.c lock/lock.c lock/lock_keeper.c lock/lock_run.c lock/lock_wait.c
         shell/shell.c shell/shell_history.c shell/shell_line.c shell/shell_place.c
         shell/shell_words.c shell/shell_worker.c
-        site/failover.c site/lost_writes.c site/site.c
+        site/diagnosis.c site/failover.c site/lost_writes.c site/site.c
         site/site_status.c site/switchover.c site/topology.c
         snapshot/restore_owner.c snapshot/restore_target.c snapshot/snapshot.c
         snapshot/snapshot_input.c snapshot/snapshot_offline.c snapshot/snapshot_pipe.c

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 
+#include "tools/vxc/site/topology.h"
 #include "tools/vxc/status/trouble.h"
 #include "tools/vxc/text/text.h"
 
@@ -74,6 +75,44 @@ static int run_change(struct vxc_cli *cli)
     }
     if (rv == 0) {
         vxc_cli_show_done(cli, &reply);
+    }
+    return rv;
+}
+
+/* ---- promote ---- */
+
+void vxc_member_warn_about_site(const struct vxc_members *members, const char *site)
+{
+    struct vxc_topology topology;
+
+    vxc_topology_of_members(members, &topology);
+    const struct vxc_site *own = vxc_topology_find(&topology, site);
+    if (site[0] != '\0' && topology.voting_sites == 1 && (own == NULL || own->voters == 0)) {
+        vxc_cli_warn("site %s is not the active site: with a voter there, writes may wait for the "
+                     "link between the sites\n  this suits only nearby sites (see docs/sites.md, "
+                     "Topologies); to move all voters, run: vxc site switchover SITE",
+                     site);
+    }
+}
+
+static int run_promote(struct vxc_cli *cli)
+{
+    struct vxc_members members;
+    uint64_t id;
+    int rv = read_id(cli, cli->argv[0], &id);
+
+    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_members_ask(cli, true, 0, &members);
+    if (rv != VXC_OK) {
+        return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
+    }
+    const struct vxc_member *member = vxc_members_find(&members, id);
+    rv = run_change(cli);
+    if (rv == 0 && member != NULL) {
+        vxc_member_warn_about_site(&members, member->site);
     }
     return rv;
 }
@@ -183,58 +222,78 @@ static int run_remove(struct vxc_cli *cli)
 
 /* ---- list ---- */
 
-static void put_member(struct vxc_cli *cli, const struct vxc_member *member)
+static void put_optional(struct vxc_cli *cli, int64_t ms)
 {
-    vxc_out_u64(&cli->out, member->id);
-    vxc_out_text(&cli->out, member->address);
-    vxc_out_text(&cli->out, vxc_member_role(member));
-    vxc_out_u64(&cli->out, member->match_index);
-    if (member->silent_ms >= 0) {
-        vxc_out_i64(&cli->out, member->silent_ms);
+    if (ms >= 0) {
+        vxc_out_i64(&cli->out, ms);
     } else {
         vxc_out_null(&cli->out);
     }
 }
 
-/* For people also what each says of itself. */
-static int show_table(struct vxc_cli *cli, const struct vxc_members *members)
+static void put_site(struct vxc_cli *cli, const struct vxc_member *member)
 {
-    static const char *const columns[] = {"id",        "address", "role", "match_index",
-                                          "silent_ms", "trouble", NULL};
+    if (member->site[0] != '\0') {
+        vxc_out_text(&cli->out, member->site);
+    } else {
+        vxc_out_null(&cli->out);
+    }
+    put_optional(cli, member->lag_ms);
+}
+
+static void put_trouble(struct vxc_cli *cli, const struct vxc_census *census, uint64_t id)
+{
+    char text[VXC_TROUBLE_SIZE] = "";
+
+    for (size_t i = 0; i < census->count; i++) {
+        if (census->rows[i].id == id) {
+            vxc_trouble_text(census, &census->rows[i], text);
+        }
+    }
+    vxc_out_text(&cli->out, text);
+}
+
+/* JSON always has the site and the lag; the other formats only when sites are in use. A table also
+ * has the problems that the members report. */
+static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
+{
+    const char *columns[VXC_OUT_COLUMNS_MAX] = {"id", "address", "role", "match_index",
+                                                "silent_ms"};
+    const bool is_table = cli->out.mode == VXC_OUT_TABLE;
     struct vxc_census census = {.count = 0};
-    const int rv = vxc_census_take(cli, members, &census);
+    struct vxc_topology topology;
+    size_t count = 5;
+    const int rv = is_table ? vxc_census_take(cli, members, &census) : 0;
 
     if (rv != 0) {
+        vxc_census_free(&census);
         return rv;
     }
+    vxc_topology_of_members(members, &topology);
+    const bool has_sites =
+        vxc_topology_has_sites(&topology) || (!is_table && cli->out.mode != VXC_OUT_RAW);
+    if (has_sites) {
+        columns[count++] = "site";
+        columns[count++] = "lag_ms";
+    }
+    columns[count] = is_table ? "trouble" : NULL;
     vxc_out_begin(&cli->out, columns);
-    for (size_t i = 0; i < members->count; i++) {
-        char text[VXC_TROUBLE_SIZE] = "";
-        for (size_t r = 0; r < census.count; r++) {
-            if (census.rows[r].id == members->list[i].id) {
-                vxc_trouble_text(&census, &census.rows[r], text);
-            }
+    for (const struct vxc_member *m = members->list; m < members->list + members->count; m++) {
+        vxc_out_u64(&cli->out, m->id);
+        vxc_out_text(&cli->out, m->address);
+        vxc_out_text(&cli->out, vxc_member_role(m));
+        vxc_out_u64(&cli->out, m->match_index);
+        put_optional(cli, m->silent_ms);
+        if (has_sites) {
+            put_site(cli, m);
         }
-        put_member(cli, &members->list[i]);
-        vxc_out_text(&cli->out, text);
+        if (is_table) {
+            put_trouble(cli, &census, m->id);
+        }
         vxc_out_end_row(&cli->out);
     }
     vxc_out_end(&cli->out);
     vxc_census_free(&census);
-    return 0;
-}
-
-static int show_rows(struct vxc_cli *cli, const struct vxc_members *members)
-{
-    static const char *const columns[] = {"id",          "address",   "role",
-                                          "match_index", "silent_ms", NULL};
-
-    vxc_out_begin(&cli->out, columns);
-    for (size_t i = 0; i < members->count; i++) {
-        put_member(cli, &members->list[i]);
-        vxc_out_end_row(&cli->out);
-    }
-    vxc_out_end(&cli->out);
     return 0;
 }
 
@@ -255,7 +314,7 @@ static int run_list(struct vxc_cli *cli)
             return vxc_cli_fail_code(cli, rv, why);
         }
     }
-    rv = cli->out.mode == VXC_OUT_TABLE ? show_table(cli, &members) : show_rows(cli, &members);
+    rv = show_list(cli, &members);
     if (rv == 0 && !primary) {
         rv = vxc_cli_fail(
             cli, VXC_EXIT_UNREACHED,
@@ -269,7 +328,8 @@ const struct vxc_cli_command vxc_member_commands[] = {
      .arguments = "",
      .help = "list the members and their roles",
      .details = "Prints the id, address, role, replicated index and time since the last contact of "
-                "each member. Followers have the role \"backup\". The table format also shows any "
+                "each member, and its site and replication lag if sites are in use. Followers have "
+                "the role \"backup\". The table format also shows any "
                 "problem of a member.\n"
                 "If there is no primary, prints the list of a follower and exits 3.",
      .example = "vxc member list",
@@ -282,7 +342,7 @@ const struct vxc_cli_command vxc_member_commands[] = {
          "waits until the node has caught up, and promotes it to a voter. If the wait is "
          "interrupted, the node remains a standby until you run vxc member promote.",
      .example = "vxc member add 10.0.0.4:7400\n"
-                "vxc member add 10.0.0.5:7400 --standby",
+                "vxc member add 10.0.0.5:7400 --standby --site west",
      .option_help = VXC_OPTION_HELP(
          {VXC_OPTION_WAIT,
           "exit 124 if the node has not caught up within TIME; default: wait indefinitely"},
@@ -290,17 +350,18 @@ const struct vxc_cli_command vxc_member_commands[] = {
      .args_min = 1,
      .args_max = 1,
      .options = VXC_OPTION_BIT(ID) | VXC_OPTION_BIT(STANDBY) | VXC_OPTION_BIT(WAIT) |
-                VXC_OPTION_BIT(NO_WAIT),
+                VXC_OPTION_BIT(NO_WAIT) | VXC_OPTION_BIT(SITE),
      .run = vxc_run_member_add},
     {.name = "promote",
      .arguments = "ID",
      .help = "promote a standby to a voter",
-     .details = "The standby must have caught up with the primary.",
+     .details = "The standby must have caught up with the primary. To make a standby site active, "
+                "use vxc site switchover instead.",
      .example = "vxc member promote 4",
      .args_min = 1,
      .args_max = 1,
      .operation = VXC_CALL_MEMBER_PROMOTE,
-     .run = run_change},
+     .run = run_promote},
     {.name = "remove",
      .arguments = "ID",
      .help = "remove a member permanently",

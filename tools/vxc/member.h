@@ -13,6 +13,9 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
  * mistakes, whatever its code. */
 int vxc_member_refused(const struct vxc_cli *cli, int code, const char *text);
 
+/* Warns if a voter in this site is the first one outside the active site. */
+void vxc_member_warn_about_site(const struct vxc_members *members, const char *site);
+
 int vxc_run_member_add(struct vxc_cli *cli);
 
 #endif

@@ -5,6 +5,7 @@
 #include "cluster/cluster.h"
 
 #include "tools/vxc/member.h"
+#include "tools/vxc/site/site.h"
 #include "tools/vxc/status/census.h"
 #include "tools/vxc/text/progress.h"
 #include "tools/vxc/text/start_line.h"
@@ -14,7 +15,11 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-enum { POLL_MS = 200, ANSWER_MS = 1000 };
+enum {
+    POLL_MS = 200,
+    ANSWER_MS = 1000,
+    CAUGHT_UP_LAG_MS = 1000, /* a distant standby under load never reaches the primary's index */
+};
 
 /* ---- the command that starts it ---- */
 
@@ -119,6 +124,27 @@ static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
     return put_option(out, " --tls ", named ? dir : "certs/node");
 }
 
+/* Without --site the node would form the site "default" by itself. */
+static int put_site(struct vxc_cli *cli, const struct vxc_members *members, struct vxc_buffer *out)
+{
+    const struct vxc_member *primary = vxc_members_primary(members);
+    const char *site = cli->value[VXC_OPTION_SITE];
+    const bool is_voter = !vxc_cli_has(cli, VXC_OPTION_STANDBY);
+    struct vxc_topology topology;
+
+    vxc_topology_of_members(members, &topology);
+    if (site != NULL && is_voter) {
+        vxc_member_warn_about_site(members, site);
+    } else if (site == NULL && vxc_topology_has_sites(&topology)) {
+        if (is_voter && topology.voting_sites == 1 && primary != NULL) {
+            site = primary->site;
+        } else {
+            vxc_cli_say(cli, "this cluster uses sites: add --site SITE to the command");
+        }
+    }
+    return site == NULL ? 0 : put_option(out, " --site ", site);
+}
+
 struct new_node {
     uint64_t id;
     const char *address;
@@ -140,6 +166,7 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     (void)snprintf(text, sizeof text, "vxcd --data ./vxc-data-%" PRIu64 " --node-id %" PRIu64,
                    node->id, node->id);
     rv = rv != 0 ? rv : vxc_buffer_append(out, text, strlen(text));
+    rv = rv != 0 ? rv : put_site(cli, members, out);
     rv = rv != 0 ? rv : put_host(out, &node->endpoint, node->address, habits.tls);
     rv = rv != 0 || !habits.tls ? rv : put_tls(cli, out);
     rv = rv != 0 ? rv : put_option(out, " --port ", node->endpoint.port);
@@ -255,7 +282,8 @@ static bool has_caught_up(struct vxc_cli *cli, struct joining *j)
                    j->goal);
     vxc_bar_draw(&j->bar, "catching up",
                  (double)member->match_index / (double)(j->goal > 0 ? j->goal : 1), text);
-    return goal > 0 && member->match_index >= goal;
+    return (goal > 0 && member->match_index >= goal) ||
+           (member->lag_ms >= 0 && member->lag_ms <= CAUGHT_UP_LAG_MS);
 }
 
 /* 0: it is done. VXC_EBUSY: not yet. */
@@ -306,11 +334,18 @@ static int see_through(struct vxc_cli *cli, struct joining *j)
             continue;
         }
         vxc_bar_clear(&j->bar);
-        vxc_cli_say(
-            cli,
-            "node %" PRIu64
-            " remains a standby; to make it a voter later, run: vxc member promote %" PRIu64,
-            j->id, j->id);
+        if (standby) {
+            vxc_cli_say(cli,
+                        "node %" PRIu64
+                        " remains a standby; to follow its progress, run: vxc member list",
+                        j->id);
+        } else {
+            vxc_cli_say(
+                cli,
+                "node %" PRIu64
+                " remains a standby; to make it a voter later, run: vxc member promote %" PRIu64,
+                j->id, j->id);
+        }
         return signal_number != 0
                    ? VXC_EXIT_SIGNAL + signal_number
                    : vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
@@ -408,6 +443,9 @@ int vxc_run_member_add(struct vxc_cli *cli)
 
     if (rv == 0) {
         rv = vxc_cli_time(cli, VXC_OPTION_WAIT, 0, &wait_ms); /* wrong? then before it is added */
+    }
+    if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_SITE)) {
+        rv = vxc_site_check_name(cli, cli->value[VXC_OPTION_SITE]);
     }
     if (rv != 0) {
         return rv;

@@ -1,5 +1,7 @@
 #include "tools/vxc/check/check_cluster.h"
 
+#include "base/limits.h"
+#include "tools/vxc/site/diagnosis.h"
 #include "tools/vxc/status/trouble.h"
 
 #include <inttypes.h>
@@ -11,6 +13,7 @@ const struct check_name check_cluster_names[] = {
     {"members", "all members are reachable"},
     {"behind", "no member lags far behind the primary"},
     {"versions", "all members run the same release"},
+    {"sites", "all nodes are in one epoch, and no standby site lags"},
     {0},
 };
 
@@ -87,26 +90,10 @@ static bool is_primary(const json_t *status)
     return role != NULL && strcmp(role, "primary") == 0;
 }
 
-/* What the primary says of a member; NULL: there is no primary, or it does not know it. */
-static const json_t *said_of(const json_t *primary, uint64_t id)
-{
-    const json_t *members = json_object_get(primary, "members");
-    const json_t *m;
-    size_t i;
-
-    json_array_foreach(members, i, m)
-    {
-        if (vxc_census_number(m, "id") == id) {
-            return m;
-        }
-    }
-    return NULL;
-}
-
 /* The primary's word counts: what it hears is there, even if this machine does not reach it. */
 static bool is_silent(const struct vxc_census *census, const json_t *primary, uint64_t id)
 {
-    const json_t *silent = json_object_get(said_of(primary, id), "silent");
+    const json_t *silent = json_object_get(vxc_status_member(primary, id), "silent");
 
     return silent == NULL ? status_of(census, id) == NULL : json_is_true(silent);
 }
@@ -159,7 +146,9 @@ static void judge_behind(struct work *w, const json_t *primary)
             continue; /* of a silent one that is said already */
         }
         w->report->behind = behind > w->report->behind ? behind : w->report->behind;
-        if (behind > CHECK_BEHIND_MAX) {
+        /* A distant standby always has a round trip's worth of entries in flight. */
+        if (behind > CHECK_BEHIND_MAX &&
+            (strcmp(role, "standby") != 0 || vxc_status_lag_ms(m) > VXC_HEALTH_SITE_LAG_MS)) {
             add(w, "behind", vxc_census_number(m, "id"), CHECK_WARNING,
                 "%" PRId64 " entries behind", behind);
         }
@@ -196,6 +185,12 @@ static void judge_identity(struct work *w, const struct vxc_census *census)
                 "status)");
         }
     }
+}
+
+static void on_site_problem(void *data, const struct vxc_site_problem *problem)
+{
+    add(data, "sites", 0, problem->severity == VXC_SITE_WARNING ? CHECK_WARNING : CHECK_CRITICAL,
+        "%s", problem->what);
 }
 
 /* ---- each member by itself ---- */
@@ -278,11 +273,14 @@ void check_cluster(const struct vxc_census *census, const struct vxc_members *me
 {
     struct work w = {.report = report, .excludes = excludes, .data = data};
     const json_t *primary = NULL;
+    struct vxc_topology topology;
 
+    vxc_topology_of_census(census, &topology);
     begin(report);
     report->members = members->count > 0 ? members->count : census->count;
     for (size_t i = 0; i < census->count; i++) {
-        if (is_primary(census->rows[i].status)) {
+        if (is_primary(census->rows[i].status) &&
+            vxc_status_epoch(census->rows[i].status) == topology.epoch) {
             primary = census->rows[i].status;
             report->primary_id = census->rows[i].id;
         }
@@ -295,6 +293,7 @@ void check_cluster(const struct vxc_census *census, const struct vxc_members *me
     judge_members(&w, census, members, primary);
     judge_behind(&w, primary);
     judge_versions(&w, census);
+    vxc_site_diagnose(census, &topology, &w, on_site_problem);
     for (size_t i = 0; i < census->count; i++) {
         const json_t *status = census->rows[i].status;
 

@@ -163,6 +163,13 @@ static void offer_names(const struct place *p, const struct source *source, cons
     vxc_live_names(p->cli, source->operation, object, p->last, on_name, &place);
 }
 
+static void offer_sites(const struct place *p)
+{
+    struct place place = *p;
+
+    vxc_live_sites(p->cli, on_name, &place);
+}
+
 static void offer_contexts(const struct place *p)
 {
     struct vxc_contexts contexts;
@@ -191,6 +198,8 @@ static void offer_form(const struct place *p, const char *subject, const char *c
         offer_names(p, source, is_key ? names[0] : "");
     } else if (strncmp(form, "CONTEXT", 7) == 0) {
         offer_contexts(p);
+    } else if (strncmp(form, "SITE", 4) == 0) {
+        offer_sites(p);
     } else if (strncmp(form, "FILE", 4) == 0) {
         p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
     } else if (strncmp(form, "DIR", 3) == 0) {
@@ -358,6 +367,8 @@ static void offer_value(const struct place *p)
         offer_names(p, find_source("namespace", "NAME", 4), "");
     } else if (p->option == VXC_OPTION_CONTEXT) {
         offer_contexts(p);
+    } else if (p->option == VXC_OPTION_SITE) {
+        offer_sites(p);
     } else if (strcmp(option->argument, "FILE") == 0) {
         p->on_word(p->data, VXC_CANDIDATE_FILES, "", "");
     } else if (strcmp(option->argument, "DIR") == 0) {

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "tools/vxc/context/context.h"
 #include "tools/vxc/namespace.h"
+#include "tools/vxc/site/topology.h"
 #include "tools/vxc/text/text.h"
 
 #include <inttypes.h>
@@ -101,4 +102,23 @@ void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, cons
         }
         now_ms = vxc_clock_ms(clock);
     } while (now_ms < deadline_ms);
+}
+
+void vxc_live_sites(struct vxc_cli *cli, vxc_live_name_cb on_name, void *data)
+{
+    const uint64_t timeout_ms = cli->timeout_ms; /* not that of the context */
+    struct vxc_topology topology;
+    struct vxc_members members;
+
+    if (vxc_context_enter(cli) != 0) {
+        return;
+    }
+    cli->value[VXC_OPTION_NAMESPACE] = NULL;
+    if (vxc_cli_client(cli) != 0 || vxc_members_ask(cli, true, timeout_ms, &members) != VXC_OK) {
+        return;
+    }
+    vxc_topology_of_members(&members, &topology);
+    for (size_t i = 0; i < topology.count; i++) {
+        on_name(data, topology.sites[i].name);
+    }
 }

@@ -12,4 +12,7 @@ typedef void (*vxc_live_name_cb)(void *data, const char *name);
 void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, const char *beginning,
                     vxc_live_name_cb on_name, void *data);
 
+/* The names of all sites; needs no primary. */
+void vxc_live_sites(struct vxc_cli *cli, vxc_live_name_cb on_name, void *data);
+
 #endif

@@ -121,6 +121,7 @@ int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli)
         vxc_doctor_check_memory(d);
         vxc_doctor_check_cluster(d);
         vxc_doctor_check_members(d);
+        vxc_doctor_check_sites(d);
     }
     return rv;
 }
@@ -264,11 +265,12 @@ const struct vxc_cli_command vxc_doctor_commands[] = {
     {.name = "",
      .arguments = "",
      .help = "diagnose problems of this host and of the cluster",
-     .details = "Checks the file system, disk space, fsync latency, resource limits, memory, "
-                "quorum, clocks and certificates. Findings are listed by severity, each with a "
-                "suggested command. If no node is reachable, only this host is checked.\n"
-                "To measure fsync, it writes about 1 MiB to a temporary file. Exits with 1 if "
-                "there is a finding.",
+     .details =
+         "Checks the file system, disk space, fsync latency, resource limits, memory, "
+         "quorum, sites, clocks and certificates. Findings are listed by severity, each with a "
+         "suggested command. If no node is reachable, only this host is checked.\n"
+         "To measure fsync, it writes about 1 MiB to a temporary file. Exits with 1 if "
+         "there is a finding.",
      .example = "vxc doctor\n"
                 "vxc doctor --data /var/lib/vertx-cluster",
      .option_help =

@@ -11,7 +11,7 @@
 #define VXC_TOOLS_DOCTOR_DOCTOR_H
 
 #include "client/failure.h"
-#include "tools/vxc/status/census.h"
+#include "tools/vxc/site/topology.h"
 
 #include <limits.h>
 
@@ -40,8 +40,9 @@ struct vxc_doctor {
     char endpoints[1024];         /* found in a data directory */
     struct vxc_members members;
     struct vxc_census census;
-    unsigned patience_ms; /* with a disk */
-    uint64_t asked_ms;    /* how long the members were asked: clocks cannot be told apart closer */
+    struct vxc_topology topology; /* of the census */
+    unsigned patience_ms;         /* with a disk */
+    uint64_t asked_ms; /* how long the members were asked: clocks cannot be told apart closer */
 };
 
 /* Looks at everything. 0 or an exit status, said. To be freed in any case. */
@@ -91,6 +92,7 @@ void vxc_doctor_check_limits(struct vxc_doctor *d);  /* doctor_limits.c */
 void vxc_doctor_check_memory(struct vxc_doctor *d);  /* doctor_memory.c */
 void vxc_doctor_check_cluster(struct vxc_doctor *d); /* doctor_cluster.c */
 void vxc_doctor_check_members(struct vxc_doctor *d); /* doctor_members.c: each of them */
+void vxc_doctor_check_sites(struct vxc_doctor *d);   /* doctor_sites.c */
 
 /* ---- in a process of its own (doctor_apart.c) ---- */
 

@@ -103,6 +103,7 @@ static int take_census(struct vxc_doctor *d)
     const int rv = vxc_census_take(d->cli, &d->members, &d->census);
 
     d->asked_ms = vxc_clock_now_ms() - began_ms;
+    vxc_topology_of_census(&d->census, &d->topology);
     return rv;
 }
 

@@ -2,6 +2,7 @@
 #include "tools/vxc/doctor/doctor.h"
 
 #include "base/clock.h"
+#include "tools/vxc/site/diagnosis.h"
 #include "tools/vxc/status/trouble.h"
 
 #include <inttypes.h>
@@ -31,6 +32,7 @@ static size_t count_silent(const struct vxc_doctor *d)
 
 static void check_voters(struct vxc_doctor *d)
 {
+    const struct vxc_site *survivor = vxc_site_find_survivor(&d->topology);
     size_t voters = 0;
 
     for (size_t i = 0; i < d->members.count; i++) {
@@ -40,9 +42,19 @@ static void check_voters(struct vxc_doctor *d)
         vxc_doctor_find(
             d, VXC_DOCTOR_CRITICAL, "primary",
             "no quorum: a majority of the voters cannot reach each other, so writes are rejected");
-        vxc_doctor_do(d, "restart the unreachable members until a majority is running", "%s status",
-                      d->vxc);
+        if (survivor != NULL) {
+            vxc_doctor_do(d,
+                          "restart the unreachable voters; if their site is lost, check what a "
+                          "failover would lose",
+                          "%s site failover %s --dry-run", d->vxc, survivor->name);
+        } else {
+            vxc_doctor_do(d, "restart the unreachable members until a majority is running",
+                          "%s status", d->vxc);
+        }
         return;
+    }
+    if (d->topology.voting_sites == 2) {
+        return; /* the number of voters is transient; doctor_sites.c reports the cause */
     }
     if (voters == 2) {
         vxc_doctor_find(d, VXC_DOCTOR_WARNING, "voters",

@@ -39,9 +39,13 @@ static void check_trouble(struct vxc_doctor *d, const struct vxc_census_row *row
         return;
     }
     if (row->status == NULL) {
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "members",
-                        "member %" PRIu64 " at %s: %s; fault tolerance is reduced", row->id,
-                        row->address, trouble);
+        const struct vxc_member *member = vxc_members_find(&d->members, row->id);
+
+        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "members", "member %" PRIu64 " at %s: %s; %s",
+                        row->id, row->address, trouble,
+                        member != NULL && member->rank == VXC_RANK_STANDBY
+                            ? "it is a standby, so the quorum is not affected"
+                            : "fault tolerance is reduced");
         vxc_doctor_do(d,
                       "restart it with the same options, or replace it if it is permanently lost",
                       "%s member list", d->vxc);

@@ -19,10 +19,13 @@ struct failover {
 
 /* ---- finding a node of the site ---- */
 
-/* A node that was started with --site but never added to the cluster cannot coordinate. */
+/* A node cannot coordinate if it was never added to the cluster, or while it repairs its state. */
 static bool is_in_site(const struct vxc_census_row *row, const void *name)
 {
-    return strcmp(vxc_status_site(row->status), name) == 0 &&
+    const char *role = json_string_value(json_object_get(row->status, "role"));
+
+    return role != NULL && strcmp(role, "repairing") != 0 &&
+           strcmp(vxc_status_site(row->status), name) == 0 &&
            vxc_status_member(row->status, vxc_census_number(row->status, "node_id")) != NULL;
 }
 
@@ -50,8 +53,7 @@ static int refuse(const struct failover *f, const struct vxc_census *census)
     (void)vxc_cli_fail(f->cli, VXC_EXIT_UNREACHED,
                        "no member of site %s is reachable; nothing was changed", f->target);
     for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
-        if (r->status == NULL &&
-            strcmp(vxc_status_site(vxc_status_member(t.source, r->id)), f->target) == 0) {
+        if (r->status == NULL && strcmp(vxc_topology_site_of(&t, r), f->target) == 0) {
             vxc_site_print_error(r);
         }
     }

@@ -2,6 +2,7 @@
 #include "tools/vxc/site/site.h"
 
 #include "base/clock.h"
+#include "tools/vxc/site/diagnosis.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -134,51 +135,27 @@ static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t)
 
 /* ---- warnings ---- */
 
-static void warn_about_node(const struct vxc_topology *t, const struct vxc_census_row *row)
+static int warn(const struct vxc_census *census, const struct vxc_topology *t)
 {
-    const char *version = json_string_value(json_object_get(row->status, "version"));
-    const uint64_t epoch = vxc_status_epoch(row->status);
-
-    if (vxc_status_predates_sites(row->status)) {
-        vxc_cli_warn("member %" PRIu64 " runs a release without sites (%s); switchover and "
-                     "failover are refused until it is upgraded",
-                     row->id, version == NULL ? "unknown" : version);
-    }
-    if (epoch < t->epoch && vxc_status_member(t->source, row->id) == NULL) {
-        vxc_cli_warn("node %" PRIu64 " at %s is still in epoch %" PRIu64 ", but the current epoch "
-                     "is %" PRIu64 ": a failover removed it, and writes that it accepts are lost; "
-                     "stop it",
-                     row->id, row->address, epoch, t->epoch);
-    } else if (epoch < t->epoch) {
-        vxc_cli_warn("member %" PRIu64 " is still in epoch %" PRIu64 ", but the current epoch is "
-                     "%" PRIu64 ": it has not caught up since the failover",
-                     row->id, epoch, t->epoch);
-    } else if (json_is_true(json_object_get(row->status, "failover_incomplete"))) {
-        vxc_cli_warn("member %" PRIu64 " reports an incomplete failover; to complete it, run: vxc "
-                     "site failover %s",
-                     row->id, vxc_status_site(row->status));
-    }
-}
-
-/* Fails if two sites were failed over to independently. */
-static int check_epochs(struct vxc_cli *cli, const struct vxc_census *census,
-                        const struct vxc_topology *t)
-{
-    const char *site = vxc_status_site(json_object_get(t->source, "last_failover"));
+    const struct vxc_site *survivor = vxc_site_find_survivor(t);
 
     for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
-        const char *other = vxc_status_site(json_object_get(r->status, "last_failover"));
+        const char *version = json_string_value(json_object_get(r->status, "version"));
 
-        if (vxc_status_epoch(r->status) == t->epoch && site[0] != '\0' && other[0] != '\0' &&
-            strcmp(site, other) != 0) {
-            return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
-                                "sites %s and %s both started epoch %" PRIu64 " and have diverged; "
-                                "the output describes only %s. Stop one of them (see "
-                                "docs/recovery.md, Split brain)",
-                                site, other, t->epoch, site);
+        if (vxc_status_predates_sites(r->status)) {
+            vxc_cli_warn("member %" PRIu64 " runs a release without sites (%s); switchover and "
+                         "failover are refused until it is upgraded",
+                         r->id, version == NULL ? "unknown" : version);
         }
     }
-    return 0;
+    if (t->primary_id == 0 && survivor != NULL) {
+        vxc_cli_warn("no reachable node knows a primary\n  if the active site is lost, run: vxc "
+                     "site failover %s",
+                     survivor->name);
+    } else if (t->primary_id == 0) {
+        vxc_cli_warn("no reachable node knows a primary (see docs/recovery.md, No primary)");
+    }
+    return vxc_site_warn(census, t);
 }
 
 static int report(struct vxc_cli *cli, const struct vxc_census *census)
@@ -197,16 +174,7 @@ static int report(struct vxc_cli *cli, const struct vxc_census *census)
         show_summary(cli, &t);
     }
     (void)fflush(cli->out.file); /* the warnings follow the table */
-    for (size_t i = 0; i < census->count; i++) {
-        if (census->rows[i].status != NULL) {
-            warn_about_node(&t, &census->rows[i]);
-        }
-    }
-    if (t.primary_id == 0) {
-        vxc_cli_warn("no reachable node knows a primary; if the active site is lost, see: vxc help "
-                     "site failover");
-    }
-    return rv != 0 ? rv : check_epochs(cli, census, &t);
+    return rv != 0 ? rv : warn(census, &t);
 }
 
 int vxc_run_site_status(struct vxc_cli *cli)

@@ -91,6 +91,18 @@ const struct vxc_site *vxc_topology_find(const struct vxc_topology *topology, co
     return NULL;
 }
 
+bool vxc_topology_has_sites(const struct vxc_topology *topology)
+{
+    return topology->count > (vxc_topology_find(topology, VXC_SITE_DEFAULT) != NULL ? 1u : 0u);
+}
+
+const char *vxc_topology_site_of(const struct vxc_topology *topology,
+                                 const struct vxc_census_row *row)
+{
+    return vxc_status_site(row->status != NULL ? row->status
+                                               : vxc_status_member(topology->source, row->id));
+}
+
 void vxc_topology_names(const struct vxc_topology *topology, char text[VXC_SITE_LIST_SIZE])
 {
     size_t used = 0;

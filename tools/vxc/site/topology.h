@@ -39,11 +39,18 @@ void vxc_topology_of_census(const struct vxc_census *census, struct vxc_topology
 /* NULL = no member is in that site. */
 const struct vxc_site *vxc_topology_find(const struct vxc_topology *topology, const char *name);
 
+/* Whether any member is in a site other than the default one. */
+bool vxc_topology_has_sites(const struct vxc_topology *topology);
+
 /* "a, b" */
 void vxc_topology_names(const struct vxc_topology *topology, char text[VXC_SITE_LIST_SIZE]);
 
 /* "active" (all voters), "voting" (some) or "standby" (none). */
 const char *vxc_site_role(const struct vxc_topology *topology, const struct vxc_site *site);
+
+/* The site of a census row, also if only other nodes report it; "" = unknown. */
+const char *vxc_topology_site_of(const struct vxc_topology *topology,
+                                 const struct vxc_census_row *row);
 
 /* ---- the status of one node ---- */
 

@@ -11,6 +11,7 @@
 
 #include "consensus/configuration.h"
 #include "fsm/catch_up.h"
+#include "node/site.h"
 #include "storage/disk/disk.h"
 #include "storage/image/scratch.h"
 #include "storage/log/log.h"
@@ -292,6 +293,7 @@ static int write_image(struct work *w, enum vxc_image_compression compression)
 static void say_what_it_has(const struct work *w)
 {
     struct vxc_configuration members;
+    struct vxc_fence fence;
 
     vxc_cli_say(w->cli, "%s: %" PRIu64 " bytes, index %" PRIu64,
                 w->pipe.name != NULL ? w->pipe.name : w->cli->argv[0], w->info.file_bytes,
@@ -307,9 +309,13 @@ static void say_what_it_has(const struct work *w)
                     ", which is older than the state",
                     w->data, vxc_log_last_index(w->log));
     }
-    if (vxc_configuration_decode(vxc_slice(w->info.configuration, w->info.configuration_size),
-                                 &members) == 0 &&
-        vxc_configuration_voters(&members) > 1) {
+    if (vxc_fence_read(w->data, &fence, NULL) == VXC_OK) {
+        vxc_cli_warn("%s is fenced: the snapshot has the state of the previous site, without the "
+                     "writes of epoch %" PRIu64 " in site %s",
+                     w->data, fence.epoch, fence.site);
+    } else if (vxc_configuration_decode(
+                   vxc_slice(w->info.configuration, w->info.configuration_size), &members) == 0 &&
+               vxc_configuration_voters(&members) > 1) {
         vxc_cli_say(w->cli,
                     "the snapshot contains all of this node's entries, up to entry %" PRIu64
                     " of term %" PRIu64 "; the last ones may not have been committed by a quorum",

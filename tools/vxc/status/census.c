@@ -7,7 +7,7 @@
 static const char *const fields[] = {
     "term",         "commit_index",     "applied_index", "last_index",   "lmdb_applied_index",
     "digest_index", "checkpoint_index", "uptime_ms",     "state_digest", "checkpoint_digest",
-    "version",      "cluster_id"};
+    "version",      "cluster_id",       "epoch",         "lag_ms"};
 
 #define FIELDS_COUNT (sizeof fields / sizeof fields[0])
 

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 
+#include "tools/vxc/site/diagnosis.h"
 #include "tools/vxc/status/census.h"
 #include "tools/vxc/status/trouble.h"
 #include "tools/vxc/text/text.h"
@@ -108,21 +109,27 @@ static void put_number(struct vxc_cli *cli, const json_t *status, const char *na
     }
 }
 
-static void show_members(struct vxc_cli *cli, const struct vxc_census *census)
+static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
+                         const struct vxc_topology *topology)
 {
-    static const char *const columns[] = {"id",
-                                          "address",
-                                          "role",
-                                          "term",
-                                          "commit_index",
-                                          "applied_index",
-                                          "digest_index",
-                                          "state_digest",
-                                          "version",
-                                          "trouble",
-                                          NULL};
+    static const char *const all[] = {
+        "id",           "address",      "site",          "role",
+        "term",         "commit_index", "applied_index", "digest_index",
+        "state_digest", "version",      "trouble",       NULL};
+    static const char *const plain[] = {"id",
+                                        "address",
+                                        "role",
+                                        "term",
+                                        "commit_index",
+                                        "applied_index",
+                                        "digest_index",
+                                        "state_digest",
+                                        "version",
+                                        "trouble",
+                                        NULL};
+    const bool has_sites = vxc_topology_has_sites(topology);
 
-    vxc_out_begin(&cli->out, columns);
+    vxc_out_begin(&cli->out, has_sites ? all : plain);
     for (size_t i = 0; i < census->count; i++) {
         const struct vxc_census_row *row = &census->rows[i];
         char trouble[VXC_TROUBLE_SIZE];
@@ -132,6 +139,9 @@ static void show_members(struct vxc_cli *cli, const struct vxc_census *census)
             vxc_out_null(&cli->out);
         }
         vxc_out_text(&cli->out, row->address);
+        if (has_sites) {
+            vxc_out_text(&cli->out, vxc_topology_site_of(topology, row));
+        }
         if (row->status == NULL) {
             vxc_out_text(&cli->out, "unreachable");
         } else {
@@ -151,20 +161,24 @@ static void show_members(struct vxc_cli *cli, const struct vxc_census *census)
 }
 
 /* The members as JSON, with what is wrong with each. */
-static json_t *members_json(const struct vxc_census *census)
+static json_t *members_json(const struct vxc_census *census, const struct vxc_topology *topology)
 {
     json_t *list = vxc_census_json(census);
 
     for (size_t i = 0; i < census->count; i++) {
+        const char *site = vxc_topology_site_of(topology, &census->rows[i]);
         char trouble[VXC_TROUBLE_SIZE];
         vxc_trouble_text(census, &census->rows[i], trouble);
         /* out of memory shortens a status */
+        (void)json_object_set_new(json_array_get(list, i), "site",
+                                  site[0] == '\0' ? json_null() : json_string(site));
         (void)json_object_set_new(json_array_get(list, i), "trouble", json_string(trouble));
     }
     return list;
 }
 
-static void show_friendly(struct vxc_cli *cli, const struct vxc_census *census, json_t *status)
+static void show_friendly(struct vxc_cli *cli, const struct vxc_census *census,
+                          const struct vxc_topology *topology, json_t *status)
 {
     static const char *const columns[] = {"what", "value", NULL};
     const bool table = cli->out.mode == VXC_OUT_TABLE;
@@ -172,7 +186,7 @@ static void show_friendly(struct vxc_cli *cli, const struct vxc_census *census, 
     json_t *value;
 
     if (table) {
-        show_members(cli, census);
+        show_members(cli, census, topology);
         vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
     }
     vxc_out_begin(&cli->out, columns);
@@ -341,13 +355,14 @@ static int ask_first(struct vxc_cli *cli, json_t **status)
     return 0;
 }
 
-static int show(struct vxc_cli *cli, const struct vxc_census *census, json_t *status)
+static int show(struct vxc_cli *cli, const struct vxc_census *census,
+                const struct vxc_topology *topology, json_t *status)
 {
-    (void)json_object_set_new(status, "members", members_json(census));
+    (void)json_object_set_new(status, "members", members_json(census, topology));
     if (cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL) {
         return show_json(cli, status);
     }
-    show_friendly(cli, census, status);
+    show_friendly(cli, census, topology, status);
     return VXC_EXIT_DONE;
 }
 
@@ -375,6 +390,7 @@ static int run_status(struct vxc_cli *cli)
     const bool checkpoint = vxc_cli_has(cli, VXC_OPTION_CHECKPOINT);
     struct vxc_census census = {.count = 0};
     struct vxc_members members;
+    struct vxc_topology topology;
     struct checkpoint c = {.index = 0};
     json_t *status = NULL;
     int rv = checkpoint ? make_checkpoint(cli, &c) : 0;
@@ -394,10 +410,14 @@ static int run_status(struct vxc_cli *cli)
         (void)json_object_set_new(status, "checkpoint", checkpoint_json(&c));
     }
     if (rv == 0) {
-        rv = show(cli, &census, status);
+        vxc_topology_of_census(&census, &topology);
+        rv = show(cli, &census, &topology, status);
     }
     if (rv == 0) {
         rv = judge_identity(cli, &census);
+    }
+    if (rv == 0) {
+        rv = vxc_site_warn(&census, &topology);
     }
     if (rv == 0 && checkpoint) {
         rv = judge_checkpoint(cli, &census, &c);

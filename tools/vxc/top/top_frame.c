@@ -139,7 +139,7 @@ static void measure(const struct vxc_top_table *t, struct layout *l)
             const size_t width = vxc_text_width(vxc_slice_of_string(cell_of(t, r, c)));
             l->widths[c] = width > l->widths[c] ? width : l->widths[c];
         }
-        l->all += l->widths[c] + (c > 0 ? 2 : 0);
+        l->all += l->widths[c] + (c > 0 && l->widths[c] > 0 ? 2 : 0);
     }
 }
 

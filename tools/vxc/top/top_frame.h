@@ -28,9 +28,9 @@ void vxc_top_frame_line(struct vxc_top_frame *frame, enum vxc_top_style style, c
 #define VXC_TOP_COLUMNS_MAX 16u
 
 struct vxc_top_column {
-    const char *heading;
-    bool is_text; /* to the left; numbers go to the right */
-    int drop;     /* where there is no room, the highest one goes first; 0 = stays */
+    const char *heading; /* "" hides a column whose cells are empty */
+    bool is_text;        /* to the left; numbers go to the right */
+    int drop;            /* where there is no room, the highest one goes first; 0 = stays */
 };
 
 struct vxc_top_table {

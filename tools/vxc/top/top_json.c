@@ -42,7 +42,8 @@ static void put_figures(json_t *object, const struct vxc_top_look *look,
                         const struct vxc_census_row *m)
 {
     static const char *const copied[] = {"term",        "commit_index", "applied_index",
-                                         "connections", "uptime_ms",    "version"};
+                                         "connections", "uptime_ms",    "version",
+                                         "site",        "epoch",        "lag_ms"};
     const struct vxc_top_rates rates = vxc_top_rates_of(m);
     const uint64_t p99_us = vxc_top_flush_p99_us(m);
     unsigned percent;

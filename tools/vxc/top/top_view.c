@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "client/payload.h"
+#include "tools/vxc/site/topology.h"
 #include "tools/vxc/status/trouble.h"
 
 #include <inttypes.h>
@@ -139,11 +140,16 @@ static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
 
 static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *frame)
 {
-    static const struct vxc_top_column columns[] = {
-        {"ID", false, 0},      {"ADDRESS", true, 4},   {"ROLE", true, 0},     {"TERM", false, 5},
-        {"COMMIT", false, 6},  {"APPLIED", false, 9},  {"LAG", false, 1},     {"FLUSH", false, 7},
-        {"P99", false, 3},     {"WRITES/S", false, 2}, {"READS/S", false, 2}, {"CONNS", false, 8},
-        {"FULLEST", true, 10}, {"UP", false, 11},      {NULL, false, 0}};
+    struct vxc_topology topology;
+
+    vxc_topology_of_census(&look->census, &topology);
+    const bool has_sites = vxc_topology_has_sites(&topology);
+    const char *const site = has_sites ? "SITE" : "";
+    const struct vxc_top_column columns[] = {
+        {"ID", false, 0},    {"ADDRESS", true, 4},  {site, true, 1},        {"ROLE", true, 0},
+        {"TERM", false, 5},  {"COMMIT", false, 6},  {"APPLIED", false, 9},  {"LAG", false, 1},
+        {"FLUSH", false, 7}, {"P99", false, 3},     {"WRITES/S", false, 2}, {"READS/S", false, 2},
+        {"CONNS", false, 8}, {"FULLEST", true, 10}, {"UP", false, 11},      {NULL, false, 0}};
     const struct vxc_census_row *primary = vxc_top_primary(look);
     struct vxc_top_table t;
 
@@ -154,6 +160,7 @@ static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *
                                     : m == primary    ? VXC_TOP_BOLD
                                                       : VXC_TOP_PLAIN);
         put_place(&t, m);
+        vxc_top_table_cell(&t, "%s", has_sites ? vxc_topology_site_of(&topology, m) : "");
         if (m->status != NULL) {
             put_member(&t, look, m);
         } else {
