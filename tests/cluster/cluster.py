@@ -68,8 +68,13 @@ class Node:
         self.stopped, self.expected_down = False, False
 
     def await_ready(self):
-        eventually(lambda: "ready in" in self.log_text()[self.log_start:] or not self.alive(),
-                   "node %d is ready" % self.number)
+        eventually(lambda: self.is_ready() or not self.alive(), "node %d is ready" % self.number)
+
+    def is_ready(self):
+        return "ready in" in self.log_text()[self.log_start:]
+
+    def serves(self):
+        return self.alive() and not self.stopped and self.is_ready()
 
     def note(self, text):
         self.cluster.network.note("node %d: %s" % (self.number, text))
@@ -161,8 +166,9 @@ class Cluster:
 
     def client_command(self, *words, timeout=HANG_TIMEOUT, endpoints=None, programs=None, place=None):
         """The command line of the vxc in `programs`, which runs at `place` or else where the clients are."""
+        endpoints = endpoints or ",".join(node.endpoint for node in self.nodes.values())
         return [*self.network.inside(place or self.network.clients), os.path.join(programs or self.programs, "vxc"),
-                "-e", endpoints or self.network.endpoints, "--timeout", timeout, *words]
+                "-e", endpoints, "--timeout", timeout, *words]
 
     def client(self, *words, seconds=3 * HANG_SECONDS, **options):
         """Runs vxc; the options are those of client_command."""

@@ -30,15 +30,19 @@ class Scenario:
     """A fault scenario. docs/reliability.md lists them all."""
 
     def __init__(self, function, seconds, group, nodes=(3,), disk_mib=0, prepare=None, options=(), error_free=False,
-                 uninterrupted=False, name=None):
+                 uninterrupted=False, name=None, sites=None, voting=(), node_options=()):
         """`nodes`: the cluster sizes it supports, the default first; `prepare` sees the cluster before its start;
         `options` are for vxc-history; `error_free`: no operation may fail; `uninterrupted`: the longest gap
-        between writes is measured."""
+        between writes is measured. With `sites`, the cluster is a SiteCluster of these sizes, `voting` sites and
+        `node_options`."""
         self.run, self.name = function, name or function.__name__
         self.title = function.__doc__.split("\n")[0].rstrip(".")
         self.seconds, self.group, self.nodes, self.disk_mib = seconds, group, nodes, disk_mib
         self.prepare, self.options = prepare, [*(PATIENT if error_free else []), *options]
         self.error_free, self.uninterrupted = error_free, uninterrupted
+        self.sites, self.voting, self.node_options = sites, voting, node_options
+        if sites:
+            self.nodes = (sum(sites.values()),)
 
 
 def scenario(seconds, group, **properties):
@@ -209,6 +213,7 @@ def wrong_secret(t):
 
 # ---- old and new ----
 
+PEER_VERSION, STATE_FORMAT = "5", 4  # of this build
 # Releases that support only version 1 of the protocol between nodes.
 PEER_VERSION_1 = {"e78a8946fa1f3af7ccafface95fb2ec773f17397"}
 
@@ -222,7 +227,7 @@ def with_release(commit, cluster):
 
 def speaks_with_all(t, node, mark):
     """A node of the current build negotiates the highest protocol version that each peer supports."""
-    versions = {str(other.number): "4" if other.programs == t.cluster.programs else t.cluster.old_peer_version
+    versions = {str(other.number): PEER_VERSION if other.programs == t.cluster.programs else t.cluster.old_peer_version
                 for other in t.cluster.others(node)}
 
     def spoken():
@@ -253,7 +258,7 @@ def change_programs(t, node, programs, damaged):
 def hand_over_to(t, node):
     """A transfer may fail under load, and is asked for again."""
     def asked():
-        return t.cluster.primary() == node or not t.cluster.client("member", "transfer", str(node.number), timeout="5s")
+        return t.cluster.primary() == node or not t.cluster.client("member", "transfer", str(node.id), timeout="5s")
     eventually(asked, "node %d becomes the primary" % node.number)
 
 
@@ -314,8 +319,8 @@ def upgrade(t):
         serves_client_of(t, new)
     change_in_turn(t, t.random.sample(nodes, len(nodes)), new, [])
     for node in nodes:
-        eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == 3,
-                   "node %d migrates to state format 2" % node.number)
+        eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == STATE_FORMAT,
+                   "node %d migrates to state format %d" % (node.number, STATE_FORMAT))
     eventually(lambda: t.cluster.client("limit", "set", "namespace-bytes", "", "1T", programs=new).returncode == 0,
                "an upgraded cluster accepts limits")
     serves_client_of(t, old)
@@ -705,16 +710,16 @@ def hold_up_backup(t, begin, end):
 class Holder:
     """vxc lock run, and below it a process that writes to the resource with its token."""
 
-    def __init__(self, t, name, resource, lease):
+    def __init__(self, t, name, resource, lease, **where):
+        """`where`: the endpoints and the place of vxc."""
         self.name, self.t = name, t
         self.error_path = os.path.join(t.cluster.work, name + ".err")
         script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "holder.py")
         with open(self.error_path, "wb") as errors:
             # pylint: disable=consider-using-with # it lives until end()
             self.process = subprocess.Popen(
-                t.network.inside(t.network.clients) +
-                [t.cluster.program("vxc"), "-e", t.network.endpoints, "lock", "run", "resource", "--lease", lease,
-                 "--timeout", HANG_TIMEOUT, "--", "python3", script, resource.path, name],
+                t.cluster.client_command("lock", "run", "resource", "--lease", lease, "--", "python3", script,
+                                         resource.path, name, **where),
                 stderr=errors, stdin=subprocess.DEVNULL)
 
     def family(self):

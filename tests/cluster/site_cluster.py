@@ -10,13 +10,22 @@
 
 Links within a site are perfect, and so are those of the clients until place_clients() puts them in a site.
 """
+import contextlib
 import itertools
 import json
+import os
+import shutil
 import subprocess
-from collections.abc import Mapping, Sequence
+import sys
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from cluster import Cluster, Node, eventually
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+import wire  # noqa: E402 - the directory is known only now
+
+STANDBY = 0  # role in member_info
 
 
 def succeeded(done: subprocess.CompletedProcess) -> str:
@@ -74,9 +83,65 @@ class SiteCluster(Cluster):
 
     def await_applied(self, nodes: Sequence[Node]) -> None:
         """Waits until these nodes have applied everything that is acknowledged now."""
-        index = self.status_of(self.primary())["applied_index"]
+        index = self.own_status(self.primary())["applied_index"]
         for node in nodes:
-            eventually(lambda: self.status_of(node)["applied_index"] >= index, "node %d catches up" % node.id)
+            node.await_ready()
+            eventually(lambda: self.own_status(node)["applied_index"] >= index, "node %d catches up" % node.id)
+
+    def primary(self) -> Node:
+        """The running node that is the primary in the highest term; waits for one."""
+        def find() -> Node | None:
+            statuses = {node: self.own_status(node) for node in self.nodes.values() if node.serves()}
+            term = max((status["term"] for status in statuses.values()), default=0)
+            return next((node for node, s in statuses.items() if (s["role"], s["term"]) == ("primary", term)), None)
+        return eventually(find, "there is a primary")[0]
+
+    def retire(self, nodes: Sequence[Node]) -> None:
+        """These nodes are down and no longer members: heal() does not start them."""
+        for node in nodes:
+            assert not node.alive(), "node %d is still running" % node.id
+            del self.nodes[node.number]
+
+    def replace(self, nodes: Sequence[Node]) -> None:
+        """Adds retired nodes again as standbys, with new ids and empty data directories."""
+        join = ["--join", self.endpoints(list(self.nodes.values()))]
+        for node in nodes:
+            shutil.rmtree(node.data)
+            node.id += self.count
+            node.options = [*join, *self.options, "--site", self.site_of(node)]
+            self.nodes[node.number] = node
+        self.add_standbys(nodes)
+
+    def close(self) -> None:
+        self.nodes = {node.number: node for nodes in self.sites.values() for node in nodes}
+        super().close()
+
+    # ---- requests ----
+
+    @contextlib.contextmanager
+    def connection(self, node: Node) -> Iterator[wire.Connection]:
+        """A connection from the node's own machine, which no link affects."""
+        with self.network.entered(node.number):
+            connection = wire.Connection(node.endpoint)
+        with contextlib.closing(connection):
+            yield connection
+
+    def ask(self, node: Node, request: str, **fields: Any) -> wire.Message:
+        """Sends one request to that node, without redirects or retries."""
+        with self.connection(node) as connection:
+            return connection.ask(request, **fields)
+
+    def own_status(self, node: Node) -> dict[str, Any]:
+        """Unlike vxc status, this does not wait for unreachable members."""
+        return json.loads(self.ask(node, "status").value)
+
+    def members_of(self, node: Node) -> dict[int, wire.Message]:
+        """That node's member_info records by id."""
+        records = [wire.parse(wire.KINDS["member_info"], row) for _, row in self.ask(node, "member_list").rows]
+        return {record.id: record for record in records}
+
+    def voters_of(self, node: Node) -> set[int]:
+        return {member.id for member in self.members_of(node).values() if member.role != STANDBY}
 
     def site_status(self) -> dict[str, Any]:
         """The output of vxc site status, with the sites by name."""

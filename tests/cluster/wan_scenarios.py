@@ -1,0 +1,129 @@
+"""A standby site behind a distant, slow or broken link, or with a full disk."""
+import os
+import subprocess
+from collections.abc import Callable
+from typing import Any
+
+from cluster import eventually
+from network import HANG_SECONDS
+from scenarios import scenario
+from site_steps import await_known_lag, code_of
+
+MIB = 1 << 20
+DELAY_MS = 100
+
+
+def site_lag_ms(t: Any, site: str) -> int:
+    """As the primary reports it; a new primary needs a moment to learn it."""
+    def known() -> list[int]:
+        sites = t.cluster.own_status(t.cluster.primary())["sites"]
+        return [row["lag_ms"] for row in sites if row["name"] == site and row["lag_ms"] is not None]
+    return eventually(known, "the primary knows the lag of site " + site)[0][0]
+
+
+@scenario(20, "wan", sites={"a": 3, "b": 3}, uninterrupted=True)
+def wan_lag(t: Any) -> None:
+    """A standby site at 100 ms each way and 1 % loss follows under load, and its lag is never understated."""
+    cluster = t.cluster
+    cluster.link("a", "b", delay_ms=DELAY_MS, loss_percent=1)
+    t.history.await_progress()
+    cluster.await_applied(cluster.sites["b"])
+    await_known_lag(t)
+    command = cluster.client_command("bench", "--op", "map-put", "--connections", "8", "--pipeline", "4", "--no-fill",
+                                     "--seconds", "%g" % t.seconds)
+    lags: list[int] = []
+    with (open(os.path.join(t.work, "bench.log"), "wb") as log,
+          subprocess.Popen(command, stdout=log, stderr=log) as load):
+        try:
+            while not lags or load.poll() is None:
+                assert t.now() < t.end + 3 * HANG_SECONDS, "vxc bench does not exit"
+                t.pause(0.1, 0.1)
+                lags.append(site_lag_ms(t, "b"))
+        finally:
+            load.kill()
+    t.check("the load is served", load.returncode == 0, "status %d" % load.returncode)
+    t.measure("lag_median_ms", sorted(lags)[len(lags) // 2])
+    t.measure("lag_max_ms", max(lags))
+    t.check("the lag includes the delay of the link", min(lags) >= DELAY_MS, "at least %d ms" % min(lags))
+    began = t.now()
+    cluster.await_applied(cluster.sites["b"])
+    t.measure("catch_up_s", t.now() - began)
+
+    cluster.cut("a", "b")
+    cluster.await_write()
+    acknowledged = t.now()  # of a write that site b cannot have
+    t.pause(1, 1)
+    missing_ms = int(1000 * (t.now() - acknowledged))
+    lags = [cluster.own_status(node)["lag_ms"] for node in cluster.sites["b"]]
+    t.check("during an outage, the lag covers the oldest missing write", min(lags) >= missing_ms,
+            "%s ms for a write of %d ms ago" % (lags, missing_ms))
+    cluster.restore_links()
+    eventually(lambda: site_lag_ms(t, "b") < 1000 * (t.now() - acknowledged), "the lag recovers")
+
+
+# ---- a remote site that cannot follow ----
+
+RETENTION_MIB = 32
+SEGMENT_MIB = 32  # a 16th of the disk
+# What any node keeps: a segment of trailing log, the log since the last sync of the state, the partly used
+# segments at both ends, and the spare one.
+USUAL_MIB = 32 + 4 * SEGMENT_MIB
+REMOTE = {"sites": {"a": 3, "b": 1}, "disk_mib": 512, "uninterrupted": True, "error_free": True,
+          "node_options": ["--log-retention", "%dM" % RETENTION_MIB, "--election-timeout", "2000"]}
+
+
+def write_mib(t: Any, count: int) -> None:
+    """Overwrites a few keys with values that cannot be compressed: the log grows and the state stays small."""
+    value = t.random.randbytes(MIB - 1024)
+    for number in range(count):
+        eventually(lambda: code_of(t.cluster.ask(t.cluster.primary(), "map_put", map="bulk", key=str(number % 4),
+                                                 value=value)) == 0, "the active site accepts a write")
+
+
+def outlast(t: Any, has_failed: Callable[[], bool] = lambda: True) -> None:
+    """Writes more than the active site may keep, while the remote site cannot follow."""
+    cluster, (remote,) = t.cluster, t.cluster.sites["b"]
+    limit_mib, written_mib, peak_mib = RETENTION_MIB + USUAL_MIB, 0, 0
+
+    def log_mib() -> int:
+        return max(cluster.own_status(node)["log"]["bytes"] for node in cluster.sites["a"]) // MIB
+    while written_mib <= limit_mib + SEGMENT_MIB or t.time(min_rounds=0) or not has_failed():
+        assert written_mib < 10 * limit_mib or has_failed(), "the remote site still follows"
+        write_mib(t, 16)
+        written_mib += 16
+        peak_mib = max(peak_mib, log_mib())
+        # Compaction runs in the background, so a busy machine may exceed the limit for a moment.
+        eventually(lambda: log_mib() <= limit_mib, lambda: "the log of %d MiB shrinks to %d" % (log_mib(), limit_mib))
+    t.check("the log of the active site stays within its limit", True,
+            "%d MiB written, at most %d MiB kept" % (written_mib, peak_mib))
+    primary = cluster.primary()
+    t.check("control: the remote site has fallen behind",
+            cluster.members_of(primary)[remote.id].match_index < cluster.own_status(primary)["log_first_index"])
+    t.history.await_progress()
+    cluster.link("a", "b")
+    cluster.heal()
+    began = t.now()
+    cluster.await_applied([remote])
+    t.measure("catch_up_s", t.now() - began)
+
+
+@scenario(10, "wan", **REMOTE)
+def remote_stopped(t: Any) -> None:
+    """The remote site is stopped: the active site is uninterrupted, and its log stays within --log-retention."""
+    t.cluster.sites["b"][0].pause()
+    outlast(t)
+
+
+@scenario(10, "wan", **REMOTE)
+def remote_disk_full(t: Any) -> None:
+    """The remote site's disk is full: the active site is uninterrupted, and its log stays within --log-retention."""
+    remote = t.cluster.sites["b"][0]
+    remote.disk.fill()
+    outlast(t, lambda: "image_fetch_failed" in remote.log_text())
+
+
+@scenario(10, "wan", **REMOTE)
+def remote_thin_link(t: Any) -> None:
+    """1 Mbit/s to the remote site: the active site is uninterrupted, and its log stays within --log-retention."""
+    t.cluster.link("a", "b", delay_ms=DELAY_MS, kbit=1000)
+    outlast(t)
