@@ -126,9 +126,9 @@ def _unserved(raw: Results) -> int:
 
 
 def targets(raw: Results) -> list[dict]:
-    lag = _lag_ms(raw, "reported_ms")
+    lag = _lag_ms(raw, "command_ms")
     return [
-        *(figures.less_than("remote site: reported replication lag, " + key, lag[key] / 1000, 0.5, "s")
+        *(figures.less_than("remote site: replication lag in vxc site status, " + key, lag[key] / 1000, 0.5, "s")
           for key in ("median", "p99")),
         figures.at_most("remote site: failed or skipped puts at the fixed rate", _unserved(raw), 0),
         figures.at_least("remote site: put throughput, relative to local standbys",
@@ -154,7 +154,8 @@ DURATIONS = {  # published row: experiment, key, text
     "failover immediate": ("immediate", "command_s", "immediate failover: duration of the command"),
     "write immediate": ("immediate", "write_s", "immediate failover: from the command to the first write"),
 }
-LAGS = {"reported_ms": "reported by `vxc site status`", "observed_ms": "observed from outside"}
+LAGS = {"command_ms": "`vxc site status` in the active site", "primary_ms": "status of the primary",
+        "observed_ms": "observed from outside"}
 
 
 def summary(raw: Results) -> figures.Summary:
