@@ -41,7 +41,10 @@ public abstract class Handle<H extends Handle<H>> {
         return with(timeoutMs, stale);
     }
 
-    /** Returns a copy of this handle that allows stale reads: any node may serve them from its local state. */
+    /**
+     * Returns a copy of this handle that allows stale reads: any node may serve them from its local state, within the
+     * client's {@linkplain VxcOptions#maxStalenessMs staleness limit}.
+     */
     public H stale() {
         return with(timeoutMs, true);
     }

@@ -42,6 +42,8 @@ public final class Limits {
     public static final int ENDPOINTS_MAX = 16;
     /** Maximum number of learned member addresses, enough for a whole cluster. */
     public static final int LEARNED_MAX = 16;
+    /** Maximum number of cluster ids whose epoch is remembered. Each restore adds one; the least recent is dropped. */
+    public static final int CLUSTERS_MAX = 16;
     /** Delay before retrying a failed endpoint, in milliseconds. It doubles with each failure; half is jitter. */
     public static final int RECONNECT_MS_MIN = 20;
     public static final int RECONNECT_MS_MAX = 1000;
@@ -95,6 +97,23 @@ public final class Limits {
      */
     public static final int ASK_MS = 500;
     public static final int SILENCE_MS = 2000;
+    /**
+     * If the members span sites, all of them are probed once a ping or a connection attempt has been unanswered for
+     * this many milliseconds. It exceeds the round trip to a distant site.
+     */
+    public static final int PROBE_AFTER_MS = 250;
+    /**
+     * Maximum delay between the hellos of a probe, in milliseconds; half of it is jitter. It adds to the time that a
+     * failover takes, and doubles after {@link #SEARCH_EAGER_MS}.
+     */
+    public static final int PROBE_INTERVAL_MS = 100;
+    /** Connect timeout of a probe, in milliseconds: five round trips to a distant site. It doubles after a failure. */
+    public static final int PROBE_TIMEOUT_MS = 1000;
+    /**
+     * Milliseconds until a client with a staleness limit returns to its first endpoint, which bounds the rate of its
+     * reconnects while that node lags. It doubles, up to 16 times as long, while the endpoint is unreachable.
+     */
+    public static final int LOCAL_RETURN_MS = 5000;
     /** With a single endpoint, the client waits three ping intervals, but at most this many milliseconds. */
     public static final int SILENCE_MS_ALONE = 20_000;
     /**

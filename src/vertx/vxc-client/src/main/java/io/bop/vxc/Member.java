@@ -41,6 +41,20 @@ public final class Member {
         return info.text("address");
     }
 
+    /** Returns the member's site, or "" if the responding node's release does not support sites. */
+    public String site() {
+        return info.text("site");
+    }
+
+    /**
+     * Returns an upper bound of the member's replication lag in milliseconds, or -1 if it is unknown. A node knows its
+     * own lag, and the primary knows that of every member.
+     */
+    public long lagMs() {
+        Long lagMs = info.optional("lag_ms");
+        return lagMs == null ? -1 : lagMs;
+    }
+
     /** Returns the highest Raft log index that the member is known to have stored durably. Set by the primary only. */
     public long matchIndex() {
         return info.number("match_index");

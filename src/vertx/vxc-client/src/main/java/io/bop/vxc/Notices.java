@@ -63,7 +63,7 @@ final class Notices implements CoreListener {
     }
 
     @Override
-    public void members(List<String> addresses) {
-        client.connection().learn(addresses);
+    public void members(List<String> addresses, boolean spanSites) {
+        client.connection().learn(addresses, spanSites);
     }
 }

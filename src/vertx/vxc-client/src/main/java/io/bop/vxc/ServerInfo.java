@@ -9,12 +9,21 @@ public final class ServerInfo {
     private final String version;
     private final boolean primary;
     private final boolean deltaEvents;
+    private final long epoch;
+    private final String site;
 
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary) {
         this(nodeId, clusterId, version, primary, false);
     }
 
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary, boolean deltaEvents) {
+        this(nodeId, clusterId, version, primary, deltaEvents, 0, "");
+    }
+
+    public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary, boolean deltaEvents, long epoch,
+            String site) {
+        this.epoch = epoch;
+        this.site = site;
         this.nodeId = nodeId;
         this.clusterId = clusterId;
         this.version = version;
@@ -24,7 +33,7 @@ public final class ServerInfo {
 
     /** Returns a copy with the given role. */
     public ServerInfo as(boolean primary) {
-        return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents);
+        return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents, epoch, site);
     }
 
     public long nodeId() {
@@ -39,6 +48,16 @@ public final class ServerInfo {
     /** Returns the version of the server software. */
     public String version() {
         return version;
+    }
+
+    /** Returns the node's epoch: 1 plus the number of site failovers, or 0 if its release does not support sites. */
+    public long epoch() {
+        return epoch;
+    }
+
+    /** Returns the node's site, or "" if its release does not support sites. */
+    public String site() {
+        return site;
     }
 
     public boolean isPrimary() {

@@ -1,5 +1,6 @@
 package io.bop.vxc;
 
+import io.bop.vxc.core.ClusterMemory;
 import io.bop.vxc.core.Core;
 import io.bop.vxc.core.Endpoint;
 import io.bop.vxc.core.Router;
@@ -25,7 +26,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * An asynchronous client for vertx-cluster. It uses one connection at a time.
+ * An asynchronous client for vertx-cluster. It sends its calls over one connection at a time.
  *
  * <pre>
  *     VxcClient client = VxcClient.create(new VxcOptions("127.0.0.1:7400"));
@@ -59,6 +60,9 @@ public final class VxcClient implements AutoCloseable {
     private final VxcOptions options;
     private final Dispatcher dispatcher;
     private final Core core;
+    private final ClusterMemory memory;
+    private final Router router;
+    private final Runnable wake = () -> execute(nowMs -> { }, () -> { });
     private final ClientCredentials credentials;
     private final Connection connection;
     private final Loop loop;
@@ -77,7 +81,9 @@ public final class VxcClient implements AutoCloseable {
         core = new Core(options.clientName, Arguments.name(options.namespace), options.pingIntervalMs, random,
                 new Notices(this));
         core.setDeltaEvents(options.deltaEvents);
-        Router router = new Router(Endpoint.parse(options.endpoints), options.onlyGiven, random);
+        core.setMaxStalenessMs(options.maxStalenessMs);
+        memory = options.memory == null ? new ClusterMemory() : options.memory;
+        router = new Router(Endpoint.parse(options.endpoints), options.onlyGiven, random, memory);
         credentials = options.credentials.load();
         connection = new Connection(core, router, credentials.secure(options.transport), options.resolver,
                 task -> execute(nowMs -> task.run(), () -> { }));
@@ -94,6 +100,7 @@ public final class VxcClient implements AutoCloseable {
     public static VxcClient create(VxcOptions options) {
         try {
             VxcClient client = new VxcClient(new VxcOptions(options));
+            client.memory.addObserver(client.wake);
             client.loop.start();
             return client;
         } catch (IOException e) {
@@ -274,6 +281,14 @@ public final class VxcClient implements AutoCloseable {
         return server;
     }
 
+    /**
+     * Returns the highest epoch seen in the cluster, or 0 before the first connection. It is 1 plus the number of site
+     * failovers. The client never uses a node in a lower epoch.
+     */
+    public long epoch() {
+        return router.epoch();
+    }
+
     void server(ServerInfo server) {
         this.server = server;
     }
@@ -326,6 +341,7 @@ public final class VxcClient implements AutoCloseable {
     }
 
     private void loopEnded() {
+        memory.removeObserver(wake);
         Throwable failure = loop.failure();
         String reason = failure == null ? "the client was closed" : closed().text();
         if (failure != null) {
@@ -439,6 +455,10 @@ public final class VxcClient implements AutoCloseable {
 
     ClientCredentials credentials() {
         return credentials;
+    }
+
+    ClusterMemory memory() {
+        return memory;
     }
 
     Connection connection() {

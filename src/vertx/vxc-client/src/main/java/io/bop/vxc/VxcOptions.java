@@ -1,5 +1,6 @@
 package io.bop.vxc;
 
+import io.bop.vxc.core.ClusterMemory;
 import io.bop.vxc.net.Resolver;
 import io.bop.vxc.net.TcpTransport;
 import io.bop.vxc.net.Transport;
@@ -19,6 +20,8 @@ public final class VxcOptions {
     long timeoutMs = 5000;
     long pingIntervalMs = 20_000;
     long closeGraceMs;
+    long maxStalenessMs;
+    ClusterMemory memory; // null: the client has its own
     int queueMax;
     boolean onlyGiven;
     boolean deltaEvents;
@@ -40,6 +43,8 @@ public final class VxcOptions {
         timeoutMs = other.timeoutMs;
         pingIntervalMs = other.pingIntervalMs;
         closeGraceMs = other.closeGraceMs;
+        maxStalenessMs = other.maxStalenessMs;
+        memory = other.memory;
         queueMax = other.queueMax;
         onlyGiven = other.onlyGiven;
         deltaEvents = other.deltaEvents;
@@ -90,6 +95,32 @@ public final class VxcOptions {
             throw new IllegalArgumentException("invalid grace period: " + graceMs + " ms");
         }
         this.closeGraceMs = graceMs;
+        return this;
+    }
+
+    /**
+     * Limits {@linkplain Handle#stale stale reads} to nodes whose replication lag is known to be at most this many
+     * milliseconds. Other nodes redirect them to the primary. Default: 0, which means no limit.
+     *
+     * <p>The first endpoint is the local node. A client without a session returns to it for a stale read, once it has
+     * not needed the primary for {@link Limits#LOCAL_RETURN_MS}.
+     */
+    public VxcOptions maxStalenessMs(long limitMs) {
+        if (limitMs < 0 || limitMs > 0xffffffffL) {
+            throw new IllegalArgumentException("invalid staleness limit: " + limitMs + " ms; expected 1 to "
+                    + 0xffffffffL + ", or 0 for no limit");
+        }
+        this.maxStalenessMs = limitMs;
+        return this;
+    }
+
+    /**
+     * Starts with the members that another client of the same cluster has learned, and shares the highest epoch with
+     * it. The new client then works even if the configured endpoints were lost with their site, and neither client uses
+     * an epoch that the other knows to be outdated. The other client may be closed.
+     */
+    public VxcOptions clusterOf(VxcClient client) {
+        memory = client.memory();
         return this;
     }
 

@@ -15,6 +15,6 @@ public interface ClusterCheck {
     /** Whether the address came from a server rather than from the configuration. */
     boolean isLearned();
 
-    /** @throws io.bop.vxc.VxcException EFOREIGN: the node must not be used */
-    void verify(byte[] clusterId);
+    /** @throws io.bop.vxc.VxcException EFOREIGN: the node is in another cluster or an older epoch */
+    void verify(byte[] clusterId, long epoch);
 }

@@ -11,8 +11,10 @@ import io.bop.vxc.wire.Message;
 import io.bop.vxc.wire.Pair;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 
 /**
  * The client's protocol state machine. It turns calls into bytes to send, and received bytes into outcomes and
@@ -60,6 +62,7 @@ public final class Core {
     private long nextDueMs = Long.MAX_VALUE; // no deadline or retry of a call is earlier
     private int nextRequestId;
     private int handshakeId; // of the hello or session request under way
+    private int resumeId; // of a resume that was pipelined behind the hello; 0 = none
     private int membersId; // of the last question for members, 0 = answered …
     private long membersEnd; // … and its end within all that this connection sends
 
@@ -74,6 +77,10 @@ public final class Core {
     boolean leaving; // this one is not: nothing more is asked, what was is answered …
     private long leaveMs; // … until then at the latest
     private boolean renewing; // it is left only in order to present new credentials
+    private long epoch; // the highest seen in the cluster
+    private boolean lacksMembers; // no member list has been received
+    private boolean spansSites; // the members are in more than one site
+    private long settledMs; // when the connection became ready, or a call last needed the primary
 
     public Core(String clientName, byte[] namespace, long pingIntervalMs, Random random, CoreListener listener) {
         this.handshake = new Handshake(clientName, namespace);
@@ -91,6 +98,18 @@ public final class Core {
         handshake.deltaEvents = enabled;
     }
 
+    /** Limits stale reads, starting with the next connection. 0 means no limit. */
+    public void setMaxStalenessMs(long limitMs) {
+        handshake.maxStalenessMs = limitMs;
+    }
+
+    /** Passes on what the router knows about the cluster. */
+    public void setCluster(long highestEpoch, boolean knowsMembers, boolean inSeveralSites) {
+        epoch = highestEpoch;
+        lacksMembers = !knowsMembers;
+        spansSites = inSeveralSites;
+    }
+
     public void setClusterCheck(ClusterCheck check) {
         handshake.check = check;
     }
@@ -106,6 +125,28 @@ public final class Core {
 
     /** Starts the handshake on a new connection, authenticating with this token. */
     public void connected(long nowMs, byte[] token) {
+        begin(nowMs, token);
+        sendHello();
+    }
+
+    /** Returns a probe that sends this client's hello. */
+    public Probe newProbe(ClusterCheck check, byte[] token) {
+        return new Probe(new Handshake(handshake, check), token);
+    }
+
+    /**
+     * Continues on the connection of a probe, from its reply.
+     *
+     * @throws VxcException as for {@link #received}
+     */
+    public void adopt(Probe probe, long nowMs) {
+        begin(nowMs, probe.token);
+        handshake.anonymous = probe.anonymous;
+        takeHello(probe.reply, nowMs);
+    }
+
+    private void begin(long nowMs, byte[] token) {
+        resumeId = 0;
         in.clear();
         out.clear();
         leaving = false;
@@ -114,7 +155,6 @@ public final class Core {
         phase = Phase.HELLO;
         patience.connected(nowMs);
         handshake.begin(token);
-        sendHello();
     }
 
     private void sendHello() {
@@ -311,7 +351,7 @@ public final class Core {
         if (session.wish != null && session.wishDeadlineMs <= nowMs) {
             giveUpSession();
         }
-        if (patience.isSessionDoubtful(nowMs)) {
+        if (patience.isSessionDoubtful(nowMs) || isFailedOver() && !session.doubtful) {
             session.doubtful = true;
             listener.sessionDoubtful(session.id);
         }
@@ -350,6 +390,9 @@ public final class Core {
         call.sequence(p.sequence);
         pending.add(p);
         noteDue(deadlineMs);
+        if (!p.anyNode) {
+            settledMs = nowMs;
+        }
         if (call.kind == Kind.SESSION_CLOSE) {
             session.closing = true; // not sequenced: the record of what was answered goes with the session
         }
@@ -426,18 +469,52 @@ public final class Core {
         patience.sessionBegins();
         if (phase == Phase.READY && !leaving) {
             if (server.isPrimary()) {
-                beginSession();
+                beginSession(nowMs);
             } else {
                 startLeaving(nowMs);
             }
         }
     }
 
-    private void beginSession() {
+    private void beginSession(long nowMs) {
         phase = Phase.SESSION;
-        handshakeId = nextId();
+        handshakeId = resumeId != 0 ? resumeId : askSession(nowMs);
+        resumeId = 0;
+    }
+
+    /** Returns the request id. */
+    private int askSession(long nowMs) {
+        int id = nextId();
         patience.sessionAsked();
-        write(session.request(), Frame.REQUEST, handshakeId);
+        write(session.request(), Frame.REQUEST, id);
+        for (Pending p = pending.first(), next; mayPipeline() && p != null && p.sequence != 0; p = next) {
+            next = p.next;
+            write(p, nowMs);
+        }
+        return id;
+    }
+
+    /**
+     * Whether to send a resume, and the sequenced writes behind it, without awaiting each reply. The round trips to a
+     * distant site would otherwise dominate the pause of a switchover.
+     */
+    private boolean mayPipeline() {
+        return spansSites && session.isOpen() && session.epoch == epoch;
+    }
+
+    /** The resume was refused, so the server has rejected the writes behind it too. */
+    private void withdrawPipelined() {
+        for (Pending p = pending.first(); p != null; p = p.next) {
+            if (p.sequence != 0 && p.state == State.SENT) {
+                pending.move(p, State.WAITING);
+                p.retryMs = 0;
+            }
+        }
+    }
+
+    /** Whether a site failover has ended the session. It is still resumed, to get the reason from the server. */
+    private boolean isFailedOver() {
+        return session.isOpen() && session.epoch != 0 && session.epoch < epoch;
     }
 
     /**
@@ -480,7 +557,8 @@ public final class Core {
     }
 
     private void giveUp(Locks.Held lock, long nowMs) {
-        listener.lockLost(lock.name, lock.token, "the session may have expired: " + (isDenied()
+        listener.lockLost(lock.name, lock.token, isFailedOver() ? "a site failover has started epoch " + epoch
+                : "the session may have expired: " + (isDenied()
                 ? "access is denied: " + denial.reason().text() : "the cluster has not responded for too long"));
         submit(givingBack(new Message(Kind.LOCK_RELEASE, lock.name, lock.token)), nowMs);
     }
@@ -536,8 +614,8 @@ public final class Core {
             if (p.sequence != 0) {
                 boolean unknown = p.everSent || p.state != State.WAITING;
                 fail(p, unknown
-                        ? VxcException.unknown(VxcError.EUNKNOWN,
-                                "the session was lost before the response arrived; the request may have taken effect")
+                        ? VxcException.unknown(VxcError.EUNKNOWN, "the session was lost before the response arrived ("
+                                + text + "); the request may have taken effect")
                         : VxcException.failed(VxcError.ESESSION, text));
             }
         }
@@ -595,8 +673,10 @@ public final class Core {
 
     private void write(Pending p, long nowMs) {
         int id = nextId();
+        // A release without sites would ignore the limit, so it gets a linearizable read.
+        boolean staleAllowed = handshake.maxStalenessMs == 0 || server.epoch() != 0;
         try {
-            p.endOffset = out.add(Frame.encode(p.flags(), p.kind.number, id, p.sequence,
+            p.endOffset = out.add(Frame.encode(p.flags(staleAllowed), p.kind.number, id, p.sequence,
                     pending.floor(session.nextSequence - 1), p.call.payload));
         } catch (VxcException tooBig) {
             fail(p, tooBig);
@@ -644,7 +724,7 @@ public final class Core {
             cancelAcquire(p, nowMs);
         }
         if ((unasked || p.read && p.state == State.WAITING) && searching) {
-            fail(p, noPrimary());
+            fail(p, p.call.stale && handshake.maxStalenessMs != 0 ? tooStale() : noPrimary());
         } else if (unasked && p.busyCount > 0) {
             fail(p, VxcException.failed(VxcError.EBUSY, "the server is busy: try again later"));
         } else if (unasked || p.read) {
@@ -658,6 +738,11 @@ public final class Core {
     private VxcException noPrimary() {
         return VxcException.failed(VxcError.ENOTPRIMARY,
                 unreachablePrimary.isEmpty() ? "the cluster currently has no primary" + because() : unreachablePrimary);
+    }
+
+    private VxcException tooStale() {
+        return VxcException.failed(VxcError.ENOTPRIMARY, "no node is known to be within the staleness limit of "
+                + handshake.maxStalenessMs + " ms, and " + noPrimary().text());
     }
 
     private String because() {
@@ -690,7 +775,11 @@ public final class Core {
         } catch (OutOfMemoryError e) {
             throw outOfMemory(frame.requestId, frame.size, e);
         }
-        if (event) {
+        if (event && m.kind == Kind.HELLO_REPLY) {
+            takeEpoch(m);
+        } else if (event && m.kind == Kind.PAGE_REPLY) {
+            takeMembers(m);
+        } else if (event) {
             events.take(m);
         } else if (frame.requestId == handshakeId && phase == Phase.HELLO) {
             takeHello(m, nowMs);
@@ -702,6 +791,9 @@ public final class Core {
             refusals.ofMembers(m, membersEnd, handshake.authenticated, nowMs);
             handshake.authenticated = true;
             takeMembers(m);
+            if (phase == Phase.HELLO) { // the list was all that this node could offer
+                throw redirected(primaryAddress);
+            }
         } else {
             takeReply(frame, m, nowMs);
             // One refusal is enough, but what cannot be asked again gets its own answer first.
@@ -715,25 +807,38 @@ public final class Core {
         ServerInfo node = handshake.accept(m);
         if (node == null) {
             sendHello();
+            if (m.truth("primary") && m.number("epoch") == epoch && mayPipeline()) {
+                resumeId = askSession(nowMs);
+            }
             return;
         }
         server = node;
+        epoch = Math.max(epoch, server.epoch());
         primaryAddress = server.isPrimary() ? "" : m.text("primary_address");
         if (m.bytes("refusal").length > 0) {
             throw refusals.notAdmitted(VxcError.EDENIED, Replies.refusal(m));
         }
         if (!server.isPrimary() && needsPrimary()) {
-            throw redirected(primaryAddress);
-        }
-        if (session.wanted) {
-            beginSession();
+            if (!searching || !lacksMembers) {
+                throw redirected(primaryAddress);
+            }
+            askMembers(); // there may never be a primary among the known addresses again
+        } else if (session.wanted) {
+            beginSession(nowMs);
         } else {
             becomeReady(nowMs);
         }
     }
 
+    /** The node has entered a new epoch. Its role is not taken from the event: a new primary is greeted again. */
+    private void takeEpoch(Message m) {
+        server = handshake.update(m).as(server.isPrimary());
+        epoch = Math.max(epoch, server.epoch());
+    }
+
     void becomeReady(long nowMs) {
         phase = Phase.READY;
+        settledMs = nowMs;
         trouble = "";
         unreachablePrimary = "";
         refused = false;
@@ -766,15 +871,19 @@ public final class Core {
             return; // an older server has no list
         }
         List<String> addresses = new ArrayList<>();
+        Set<String> sites = new HashSet<>();
         for (Pair row : m.pairs("rows")) {
-            addresses.add(Message.decode(Kind.MEMBER_INFO.number, row.second).text("address"));
+            Message member = Message.decode(Kind.MEMBER_INFO.number, row.second);
+            addresses.add(member.text("address"));
+            sites.add(member.text("site"));
         }
-        listener.members(addresses);
+        listener.members(addresses, sites.size() > 1);
     }
 
     private void takeSession(Message m, long nowMs) {
         VxcError error = Replies.error(m);
         if (error != null) {
+            withdrawPipelined();
             refusals.ofSession(error, m, nowMs);
             return;
         }
@@ -784,6 +893,7 @@ public final class Core {
                     + (m.kind == Kind.SESSION_REPLY ? " that has no session id or an oversized secret" : ""));
         }
         session.granted(m);
+        session.epoch = Math.max(server.epoch(), 1);
         denial.end();
         server = server.as(true); // nobody else gives sessions
         if (m.truth("resync")) {
@@ -800,6 +910,11 @@ public final class Core {
         }
         VxcError error = Replies.error(m);
         patience.answered(p.endOffset, error != VxcError.ENOTPRIMARY && !p.anyNode && !leaving, nowMs);
+        if (error != null && p.sequence != 0 && phase != Phase.READY) { // it overtook the resume, which decides
+            p.everSent |= error == VxcError.EUNKNOWN;
+            askAgainLater(p, nowMs);
+            return;
+        }
         if (error != null) {
             refusals.ofCall(p, error, m, nowMs);
             return;
@@ -832,7 +947,8 @@ public final class Core {
 
     // ---- the primary ----
 
-    private boolean needsPrimary() {
+    /** Whether the session or a call requires the primary. */
+    public boolean needsPrimary() {
         for (Pending p = pending.first(); p != null; p = p.next) {
             if (!p.anyNode) {
                 return true;
@@ -848,7 +964,24 @@ public final class Core {
         return notPrimary();
     }
 
-    /** The same for a call: other replies may still be due. */
+    /** Records that a node cannot serve the client, which the core has not seen itself. */
+    public void searchContinues() {
+        searching = true;
+    }
+
+    /**
+     * Returns whether a client with a staleness limit should take its pending stale reads back to the local node.
+     *
+     * @param afterMs how long it must have been connected without needing the primary
+     */
+    public boolean takeReturnToLocal(long nowMs, long afterMs) {
+        boolean due = handshake.maxStalenessMs != 0 && mayWrite() && nowMs - settledMs >= afterMs && !session.wanted
+                && pending.first() != null && pending.first().call.stale && !needsPrimary();
+        searching = searching && !due;
+        return due;
+    }
+
+    /** The same as {@link #redirected} for a call: other replies may still be due. */
     void leaveFor(String primary, long nowMs) {
         primaryAddress = primary;
         startLeaving(nowMs);
@@ -893,8 +1026,22 @@ public final class Core {
 
     // ---- inspection ----
 
+    public boolean isDown() {
+        return phase == Phase.DOWN;
+    }
+
     public boolean isReady() {
         return phase == Phase.READY;
+    }
+
+    /** Whether {@link #server} describes the node at the other end of an open connection. */
+    public boolean isGreeted() {
+        return phase == Phase.SESSION || phase == Phase.READY;
+    }
+
+    /** Since when a ping has been unanswered on a ready connection; {@code Long.MAX_VALUE} if none is. */
+    public long unansweredSinceMs() {
+        return patience.unansweredSinceMs();
     }
 
     /** Whether the server of a ready connection is known to have accepted the credentials. */

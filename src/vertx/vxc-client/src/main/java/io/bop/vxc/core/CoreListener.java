@@ -40,6 +40,6 @@ public interface CoreListener {
     /** Events up to this index were missed, so watched data must be read again. */
     void resync(long index);
 
-    /** The addresses of all members, as the server knows them. */
-    void members(List<String> addresses);
+    /** The addresses of all members, as the server knows them, and whether they are in more than one site. */
+    void members(List<String> addresses, boolean spanSites);
 }

@@ -12,20 +12,22 @@ import java.nio.charset.StandardCharsets;
  * The hello exchange of a connection.
  *
  * <p>A hello creates its namespace and discloses the token, and a learned address may lead to a different cluster. Such
- * an address therefore gets a probe first: a hello with neither, whose reply identifies the cluster.
+ * an address therefore gets an anonymous hello first, with neither, whose reply identifies the cluster.
  */
 final class Handshake {
     private static final long FEATURE_DELTA_EVENTS = 1;
     private static final long FEATURE_RESUME_LIMIT = 2; // a resume over the connection limit fails with ELIMIT
+    private static final long FEATURE_CLUSTER_EVENTS = 4; // the node reports changes of its epoch and members
     private static final byte[] NONE = new byte[0];
 
     private final byte[] clientName;
     private final byte[] namespace;
     private byte[] token = NONE;
-    private boolean probing;
+    boolean anonymous; // the next hello has neither the namespace nor the token
     boolean provisional; // the node had no cluster id yet, so it must be greeted again before it is used as primary
     boolean authenticated; // confirmed by the reply or, by servers of version 0.1, by a later one
     boolean deltaEvents;
+    long maxStalenessMs;
     ClusterCheck check; // null: any cluster is accepted
 
     Handshake(String clientName, byte[] namespace) {
@@ -33,19 +35,28 @@ final class Handshake {
         this.namespace = namespace;
     }
 
+    /** The same settings, for a connection to another address. */
+    Handshake(Handshake other, ClusterCheck check) {
+        clientName = other.clientName;
+        namespace = other.namespace;
+        deltaEvents = other.deltaEvents;
+        maxStalenessMs = other.maxStalenessMs;
+        this.check = check;
+    }
+
     void begin(byte[] token) {
         this.token = token;
-        probing = check != null && check.isLearned() && (namespace.length > 0 || token.length > 0);
+        anonymous = check != null && check.isLearned() && (namespace.length > 0 || token.length > 0);
     }
 
     Message request() {
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION,
-                FEATURE_RESUME_LIMIT | (deltaEvents ? FEATURE_DELTA_EVENTS : 0), clientName,
-                probing ? NONE : namespace, probing ? NONE : token, 0L);
+                FEATURE_RESUME_LIMIT | FEATURE_CLUSTER_EVENTS | (deltaEvents ? FEATURE_DELTA_EVENTS : 0), clientName,
+                anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs);
     }
 
     /**
-     * Returns the node that replied, or {@code null} if the reply was to the probe and another {@link #request} is due.
+     * Returns the node that replied, or {@code null} if the hello was anonymous and another {@link #request} is due.
      *
      * @throws VxcException the connection must be dropped
      */
@@ -58,15 +69,32 @@ final class Handshake {
             throw VxcException.failed(VxcError.EPROTO, "unexpected response to the handshake: " + reply.kind);
         }
         if (check != null) {
-            check.verify(reply.bytes("cluster_id"));
+            check.verify(reply.bytes("cluster_id"), reply.number("epoch"));
             provisional = !reply.truth("primary") && !ClusterCheck.isIdentified(reply.bytes("cluster_id"));
         }
-        if (probing) {
-            probing = false;
+        if (anonymous) {
+            anonymous = false;
             return null;
         }
         authenticated = reply.number("levels") != 0;
+        return describe(reply);
+    }
+
+    /**
+     * Returns the node as described by the hello reply that it sends as an event when its epoch changes.
+     *
+     * @throws VxcException the connection must be dropped
+     */
+    ServerInfo update(Message event) {
+        if (check != null) {
+            check.verify(event.bytes("cluster_id"), event.number("epoch"));
+        }
+        return describe(event);
+    }
+
+    private static ServerInfo describe(Message reply) {
         return new ServerInfo(reply.number("node_id"), reply.bytes("cluster_id"), reply.text("server_version"),
-                reply.truth("primary"), (reply.number("features") & FEATURE_DELTA_EVENTS) != 0);
+                reply.truth("primary"), (reply.number("features") & FEATURE_DELTA_EVENTS) != 0, reply.number("epoch"),
+                reply.text("site"));
     }
 }

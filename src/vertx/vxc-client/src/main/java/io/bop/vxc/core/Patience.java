@@ -182,6 +182,11 @@ final class Patience {
         return Math.min(Math.min(dueMs, leaveMs), Math.min(membersDueMs, pingOpen ? silentMs() : pingDueMs()));
     }
 
+    /** Since when the server has been silent although a ping is outstanding; {@code Long.MAX_VALUE} if none is. */
+    long unansweredSinceMs() {
+        return pingOpen ? Math.max(heardMs, pingMs != NEVER ? pingMs : sentMs) : Long.MAX_VALUE;
+    }
+
     /** For how much of a time of the server's we are sure of it. */
     private long sureMs(long wholeMs) {
         return wholeMs - Math.max(wholeMs / 10, Math.min(aheadMs, wholeMs / 2));

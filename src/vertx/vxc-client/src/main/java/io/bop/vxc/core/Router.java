@@ -5,10 +5,12 @@ import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 
 /**
  * Decides where and when to connect, based on the configured endpoints, the learned members and the outcome of each
@@ -30,7 +32,7 @@ import java.util.Set;
  *
  * <p>The configured endpoints define which cluster the client belongs to. A learned address is used only if its node
  * has the cluster id that a configured endpoint last reported. When that id changes, all learned addresses are
- * discarded.
+ * discarded. A node whose epoch is lower than the highest seen in that cluster counts as a failed endpoint.
  */
 public final class Router implements ClusterCheck {
     private static final long NEVER = -1;
@@ -52,7 +54,12 @@ public final class Router implements ClusterCheck {
     private final boolean fixed;
     private final Random random;
     private final Redirect redirect = new Redirect();
+    private final ClusterMemory memory;
     private byte[] clusterId = new byte[16];
+    private volatile AtomicLong epoch = new AtomicLong(); // the highest seen in that cluster
+    private String outdated = ""; // describes a node in a lower epoch, until one serves
+    private boolean knowsMembers;
+    private boolean spansSites;
     private Place at;
     private long searchBeganMs = NEVER;
     private boolean denied; // by a place, since one last admitted the client …
@@ -60,17 +67,64 @@ public final class Router implements ClusterCheck {
 
     /** @param fixed if true, no addresses are learned, and redirects are followed only to configured endpoints */
     public Router(List<Endpoint> given, boolean fixed, Random random) {
+        this(given, fixed, random, new ClusterMemory());
+    }
+
+    /** Starts where a client that shares the memory last reached the cluster. */
+    public Router(List<Endpoint> given, boolean fixed, Random random, ClusterMemory memory) {
         given.forEach(endpoint -> places.add(new Place(endpoint)));
         this.givenCount = given.size();
         this.fixed = fixed;
         this.random = random;
+        this.memory = memory;
         this.at = places.get(0);
+        ClusterMemory.Route route = memory.route;
+        if (route != null) {
+            clusterId = route.clusterId;
+            epoch = memory.epochOf(clusterId);
+            knowsMembers = true;
+            spansSites = route.spansSites;
+            route.members.forEach(this::findOrAdd);
+            moveTo(route.server);
+        }
     }
 
     // ---- where and when ----
 
     public Endpoint place() {
         return at.endpoint;
+    }
+
+    /** Returns the configured and the learned endpoints. */
+    public List<Endpoint> endpoints() {
+        return places.stream().map(place -> place.endpoint).collect(Collectors.toList());
+    }
+
+    public boolean isKnown(String address) {
+        return find(Endpoint.parseOne(address)) != null;
+    }
+
+    /** Makes a known endpoint the current one. */
+    public void moveTo(Endpoint endpoint) {
+        Place place = find(endpoint);
+        at = place == null ? at : place;
+    }
+
+    /** Returns the first configured endpoint, which a client with a staleness limit prefers. */
+    public Endpoint local() {
+        return places.get(0).endpoint;
+    }
+
+    /** Returns how long such a client stays at the current endpoint; {@code Long.MAX_VALUE} at the local one. */
+    public long returnMs() {
+        Place local = places.get(0);
+        return at == local ? Long.MAX_VALUE : (long) Limits.LOCAL_RETURN_MS << Math.min(local.failures, 4);
+    }
+
+    /** Returns the delay before a probe repeats its hello, in milliseconds. */
+    public long probeDelayMs(long nowMs) {
+        boolean eager = searchBeganMs == NEVER || nowMs - searchBeganMs < Limits.SEARCH_EAGER_MS;
+        return chance(Limits.PROBE_INTERVAL_MS / 2, Limits.PROBE_INTERVAL_MS) * (eager ? 1 : 2);
     }
 
     /** Returns when to connect to the current endpoint. */
@@ -113,6 +167,16 @@ public final class Router implements ClusterCheck {
         return places.size() > 1;
     }
 
+    /** Whether a member list has been received. */
+    public boolean knowsMembers() {
+        return knowsMembers;
+    }
+
+    /** Whether the members are in more than one site. */
+    public boolean spansSites() {
+        return spansSites;
+    }
+
     /**
      * Returns whether a denial is final: it came from the primary, or every endpoint has been tried since and none has
      * accepted the client. If so, the next denial starts a new round.
@@ -126,9 +190,10 @@ public final class Router implements ClusterCheck {
         return complete;
     }
 
-    /** The problem and its remedy if a node names a primary that this client cannot reach, otherwise "". */
+    /** The problem and its remedy if a node names a primary that this client cannot reach or use, otherwise "". */
     public String unreachablePrimary() {
-        return redirect.describe(fixed);
+        String unreachable = redirect.describe(fixed);
+        return unreachable.isEmpty() ? outdated : unreachable;
     }
 
     // ---- cluster identity ----
@@ -139,21 +204,77 @@ public final class Router implements ClusterCheck {
     }
 
     @Override
-    public void verify(byte[] reported) {
-        if (Arrays.equals(reported, clusterId)) {
-            return;
-        }
-        boolean identified = ClusterCheck.isIdentified(reported);
-        if (isLearned()) {
-            throw VxcException.failed(VxcError.EFOREIGN, identified && ClusterCheck.isIdentified(clusterId)
+    public void verify(byte[] reported, long reportedEpoch) {
+        verify(at.endpoint, isLearned(), reported, reportedEpoch);
+    }
+
+    /** Returns the check for a probe. It runs beside the client's connection, so it cannot change the cluster. */
+    public ClusterCheck checkOf(Endpoint endpoint) {
+        boolean learned = places.indexOf(find(endpoint)) >= givenCount;
+        return new ClusterCheck() {
+            @Override
+            public boolean isLearned() {
+                return learned;
+            }
+
+            @Override
+            public void verify(byte[] reported, long reportedEpoch) {
+                if (!learned && changesCluster(reported) && ClusterCheck.isIdentified(clusterId)) {
+                    throw VxcException.failed(VxcError.EFOREIGN, "the node belongs to a different cluster");
+                }
+                Router.this.verify(endpoint, learned, reported, reportedEpoch);
+            }
+        };
+    }
+
+    private boolean changesCluster(byte[] reported) {
+        return ClusterCheck.isIdentified(reported) && !Arrays.equals(reported, clusterId);
+    }
+
+    private void verify(Endpoint endpoint, boolean learned, byte[] reported, long reportedEpoch) {
+        if (learned && !Arrays.equals(reported, clusterId)) {
+            boolean comparable = ClusterCheck.isIdentified(reported) && ClusterCheck.isIdentified(clusterId);
+            throw VxcException.failed(VxcError.EFOREIGN, comparable
                     ? "this address was learned from the cluster, but leads to a different cluster"
                     : "this address was learned from the cluster, but its cluster id cannot be verified yet");
         }
-        if (identified) {
+        if (changesCluster(reported)) {
+            places.subList(givenCount, places.size()).removeIf(place -> place != at);
             clusterId = reported;
-            places.subList(givenCount, places.size()).clear();
+            epoch = memory.epochOf(reported);
             redirect.clear();
+            outdated = "";
+            knowsMembers = false;
+            spansSites = false;
         }
+        verifyEpoch(endpoint, reportedEpoch);
+        memory.raise(epoch, Math.max(reportedEpoch, 1));
+    }
+
+    /**
+     * Checks a node's epoch, in which 0 stands for a release without sites and counts as 1.
+     *
+     * @throws VxcException EFOREIGN: a higher one has been seen
+     */
+    public void verifyEpoch(Endpoint endpoint, long reported) {
+        long nodeEpoch = Math.max(reported, 1);
+        long highest = epoch();
+        if (nodeEpoch < highest) {
+            outdated = "no usable node in epoch " + highest + ": " + endpoint + " is in the older epoch " + nodeEpoch
+                    + ", from before a site failover; make the active site reachable (see vxc site status)";
+            throw VxcException.failed(VxcError.EFOREIGN,
+                    "the node is in epoch " + nodeEpoch + ", but a site failover has started epoch " + highest);
+        }
+    }
+
+    /** Returns the highest epoch seen in the cluster, or 0 before the first reply. Thread-safe. */
+    public long epoch() {
+        return epoch.get();
+    }
+
+    /** Whether a node was rejected for its epoch since one last served. */
+    public boolean hasRejectedEpoch() {
+        return !outdated.isEmpty();
     }
 
     // ---- what became of it ----
@@ -164,6 +285,7 @@ public final class Router implements ClusterCheck {
         at.dueMs = 0;
         searchBeganMs = NEVER;
         denied = false;
+        outdated = "";
         redirect.clear();
     }
 
@@ -267,34 +389,50 @@ public final class Router implements ClusterCheck {
         }
     }
 
-    /** Replaces the learned addresses with this complete list of members. */
-    public void learn(List<String> addresses) {
-        if (fixed) {
-            return;
-        }
-        Set<Endpoint> members = new HashSet<>();
+    /**
+     * Takes a complete list of members.
+     *
+     * @param fromPrimary if false, the list may be outdated, so addresses are dropped only to make space
+     */
+    public void learn(List<String> addresses, boolean inSeveralSites, boolean fromPrimary) {
+        Set<Endpoint> members = new LinkedHashSet<>();
         for (String address : addresses) {
             Endpoint endpoint = Endpoint.parseOne(address);
             if (endpoint != null) {
                 members.add(endpoint);
             }
         }
+        long added = members.stream().filter(member -> find(member) == null).count();
         for (int i = places.size() - 1; i >= givenCount; i--) {
-            if (places.get(i) != at && !members.contains(places.get(i).endpoint)) { // where we are is kept
+            boolean replace = fromPrimary || places.size() - givenCount + added > Limits.LEARNED_MAX;
+            if (replace && places.get(i) != at && !members.contains(places.get(i).endpoint)) { // where we are is kept
                 places.remove(i);
             }
         }
         members.forEach(this::findOrAdd);
+        knowsMembers = true;
+        spansSites = inSeveralSites || spansSites && !fromPrimary;
+        if (ClusterCheck.isIdentified(clusterId)) {
+            memory.route = new ClusterMemory.Route(clusterId, new ArrayList<>(members), spansSites, at.endpoint);
+        }
     }
 
     // ---- the list ----
 
-    /** {@code null} when it is not there and there is no room for it. */
-    private Place findOrAdd(Endpoint endpoint) {
+    private Place find(Endpoint endpoint) {
         for (Place place : places) {
             if (place.endpoint.equals(endpoint)) {
                 return place;
             }
+        }
+        return null;
+    }
+
+    /** {@code null} when it is not there and there is no room for it. */
+    private Place findOrAdd(Endpoint endpoint) {
+        Place known = find(endpoint);
+        if (known != null) {
+            return known;
         }
         if (fixed || places.size() - givenCount >= Limits.LEARNED_MAX) {
             return null;

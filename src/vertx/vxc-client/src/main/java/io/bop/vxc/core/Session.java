@@ -10,6 +10,7 @@ final class Session {
     boolean closing; // at our own wish: its end is no loss
     boolean doubtful; // told that its lease may be over
     long id; // 0 = not open yet
+    long epoch; // in which it was last opened or resumed; 0 = not yet
     byte[] secret = new byte[0];
     long leaseMs;
     long closeGraceMs; // the server ends it so long after the connection was closed; 0 = only when its lease is over

@@ -5,6 +5,7 @@ import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.core.Core;
 import io.bop.vxc.core.Endpoint;
+import io.bop.vxc.core.Probe;
 import io.bop.vxc.core.Router;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.ObjIntConsumer;
 
 /** A client's connection: it connects, reconnects, reads and writes. It is used by one thread and never blocks. */
 public final class Connection {
@@ -26,9 +28,13 @@ public final class Connection {
     private final Transport transport;
     private final Resolver resolver;
     private final Executor executor; // of the thread that drives
+    private final Probes probes;
 
     private Link link; // null while there is none
     private boolean resolving;
+    private boolean delegated; // this attempt waits for the probe that has a connection to the same endpoint
+    private long probeFromMs = Long.MAX_VALUE; // when the probes start unless a connection is ready by then
+    private long probeUntilMs; // when they stop
     private boolean namesAreSilent; // the last one that was looked up had no answer in time
     private boolean connecting;
     private boolean greeting; // connected, and about to agree upon encryption
@@ -52,8 +58,9 @@ public final class Connection {
         this.transport = transport;
         this.resolver = resolver;
         this.executor = executor;
+        probes = new Probes(core, router, transport, resolver, executor);
         core.setClusterCheck(router);
-        core.setOthers(router.hasOthers());
+        updateCore();
     }
 
     /**
@@ -62,6 +69,7 @@ public final class Connection {
      */
     public void setCredentials(Credentials credentials) {
         this.credentials = credentials;
+        probes.setCredentials(credentials);
     }
 
     // ---- a turn ----
@@ -71,8 +79,10 @@ public final class Connection {
         if (core.isDenied()) {
             reviewDenial(nowMs);
         }
-        if (link == null && !resolving && left == 0 && nowMs >= dueMs) {
-            beginResolve(nowMs);
+        probe(nowMs);
+        reviewServer(nowMs);
+        if (link == null && !resolving && !delegated && left == 0 && nowMs >= dueMs) {
+            beginAttempt(nowMs);
         }
         if (resolving) {
             finishResolve(nowMs);
@@ -105,7 +115,13 @@ public final class Connection {
             return 0;
         }
         long nextMs = isOpen() ? core.dueMs() : Math.min(core.dueMs(), dueMs);
+        nextMs = Math.min(nextMs, isProbing() ? Math.min(probes.dueMs(), probeUntilMs) : probeStartMs());
         return core.isDenied() ? Math.min(nextMs, pollMs) : nextMs;
+    }
+
+    /** Passes the link of each probe, with the selection operations to wait for. */
+    public void forEachProbe(ObjIntConsumer<Link> action) {
+        probes.forEachLink(action);
     }
 
     /** Returns the link to wait on, or {@code null} while there is no connection. */
@@ -120,6 +136,117 @@ public final class Connection {
 
     private boolean isOpen() {
         return link != null && !connecting;
+    }
+
+    private void updateCore() {
+        core.setOthers(router.hasOthers());
+        core.setCluster(router.epoch(), router.knowsMembers(), router.spansSites());
+    }
+
+    // ---- sites ----
+
+    /** Leaves a node that is in an outdated epoch, or that serves stale reads in place of the local one. */
+    private void reviewServer(long nowMs) {
+        updateCore();
+        if (!core.isGreeted()) {
+            return;
+        }
+        try {
+            router.verifyEpoch(router.place(), core.server().epoch());
+        } catch (VxcException e) {
+            drop(e, nowMs);
+            return;
+        }
+        if (core.takeReturnToLocal(nowMs, router.returnMs())) {
+            abandon("returning to the local node " + router.local(), router.local(), nowMs);
+        }
+    }
+
+    /** Closes the connection or attempt, which has not failed, in favor of another endpoint. */
+    private void abandon(String reason, Endpoint next, long nowMs) {
+        endAttempt();
+        core.disconnected(reason, nowMs);
+        router.moveTo(next);
+        dueMs = nowMs;
+    }
+
+    private boolean isProbing() {
+        return probeUntilMs != 0;
+    }
+
+    private long probeStartMs() {
+        if (!router.hasOthers() || core.isDenied()) {
+            return Long.MAX_VALUE;
+        }
+        if (!core.isReady()) {
+            return probeFromMs;
+        }
+        long sinceMs = router.spansSites() ? core.unansweredSinceMs() : Long.MAX_VALUE;
+        return sinceMs == Long.MAX_VALUE ? sinceMs : sinceMs + Limits.PROBE_AFTER_MS;
+    }
+
+    /**
+     * Runs the probes while they are needed. They outlast a connection to a follower for a moment, because it may
+     * reject the next call. A connection that is past its hello is given up only for a higher epoch.
+     */
+    private void probe(long nowMs) {
+        if (core.isReady()) {
+            probeFromMs = Long.MAX_VALUE;
+        }
+        if (nowMs >= probeStartMs()) {
+            probeUntilMs = nowMs + Limits.PROBE_AFTER_MS;
+        } else if (isProbing() && (nowMs >= probeUntilMs || core.isReady() && core.server().isPrimary())) {
+            probeUntilMs = 0;
+            probes.stop();
+            dueMs = delegated ? nowMs : dueMs;
+            delegated = false;
+        }
+        if (!isProbing()) {
+            return;
+        }
+        probes.turn(nowMs, link != null || resolving || left > 0 ? router.place() : null);
+        reviewServer(nowMs);
+        Probes.Target primary = probes.primary();
+        if (primary != null && !core.isGreeted()) {
+            adopt(primary, nowMs);
+        } else if (delegated) {
+            finishDelegated(probes.of(router.place()), nowMs);
+        }
+    }
+
+    private void finishDelegated(Probes.Target target, long nowMs) {
+        if (target.failure != null && target.failure.error() == VxcError.EFOREIGN && !router.isLearned()) {
+            delegated = false; // only the client's own connection may change the cluster
+            dueMs = nowMs;
+        } else if (target.failure != null) {
+            drop(target.failure.error(), target.failure.text(), nowMs);
+        } else if (target.answered && (target.probe.isDenied() || !core.needsPrimary() || !router.knowsMembers())) {
+            adopt(target, nowMs);
+        } else if (target.answered) {
+            String primary = target.probe.primaryAddress();
+            core.searchContinues();
+            drop(VxcError.ENOTPRIMARY, "the node is not the primary", primary, nowMs);
+            if (!primary.isEmpty() && !router.isKnown(primary)) { // the endpoint may be a load balancer
+                close(target.release(nowMs), false);
+            }
+        } else if (nowMs >= dueMs) {
+            drop(VxcError.ETIMEOUT, "the connection attempt timed out", nowMs);
+        }
+    }
+
+    private void adopt(Probes.Target target, long nowMs) {
+        abandon(router.place() + ": another member responded first", target.endpoint, nowMs);
+        Probe probe = target.probe;
+        revision = target.revision;
+        link = target.release(nowMs);
+        try {
+            established(true);
+            core.adopt(probe, nowMs);
+        } catch (VxcException e) {
+            drop(e, nowMs);
+        } catch (IOException e) {
+            drop(VxcError.ECLOSED, reason(e), nowMs);
+        }
     }
 
     // ---- denied access ----
@@ -148,7 +275,7 @@ public final class Connection {
     private void retryRenewed(long nowMs) {
         core.credentialsRenewed(nowMs);
         router.credentialsRenewed();
-        if (link == null && !resolving) {
+        if (link == null && !resolving && !delegated) {
             dueMs = nowMs;
         }
     }
@@ -170,11 +297,23 @@ public final class Connection {
 
     // ---- beginning ----
 
+    private void beginAttempt(long nowMs) {
+        if (router.spansSites()) {
+            probeFromMs = Math.min(probeFromMs, nowMs + Limits.PROBE_AFTER_MS);
+        }
+        Probes.Target target = probes.of(router.place());
+        delegated = target != null && target.link != null;
+        if (delegated) {
+            dueMs = nowMs + router.helloMs(true);
+        } else {
+            beginResolve(nowMs);
+        }
+    }
+
     private void beginResolve(long nowMs) {
         int id = ++attempt;
         failure = null;
         Endpoint place = router.place();
-        core.setOthers(router.hasOthers());
         resolving = true;
         dueMs = nowMs + router.resolveMs(namesAreSilent);
         // A look-up that took longer than our patience goes on; its answer is heard when we come back.
@@ -231,13 +370,7 @@ public final class Connection {
     private void finishConnect(long nowMs) {
         try {
             if (link.finishConnect()) {
-                connecting = false;
-                reached = true;
-                core.accepted();
-                left = 0;
-                lookups.clear(); // too old by the time they are of use again
-                localAddress = link.localAddress();
-                core.setHelloMs(router.helloMs(addresses.length == 1));
+                established(addresses.length == 1);
                 sayHello(nowMs);
             } else if (!greeting && link.isGreeting()) {
                 greeting = true;
@@ -252,15 +385,36 @@ public final class Connection {
         }
     }
 
+    private void established(boolean onlyAddress) throws IOException {
+        connecting = false;
+        reached = true;
+        core.accepted();
+        left = 0;
+        lookups.clear(); // too old by the time they are of use again
+        localAddress = link.localAddress();
+        core.setHelloMs(router.helloMs(onlyAddress));
+    }
+
     private void sayHello(long nowMs) {
-        byte[] token = credentials.token();
-        if (token == null) {
-            core.connected(nowMs);
-        } else if (link.isPrivate()) {
-            core.connected(nowMs, token);
-        } else {
-            drop(VxcError.EDENIED, "cannot send a token in plaintext to a remote host: set the tls option", nowMs);
+        try {
+            core.connected(nowMs, token(credentials, link));
+        } catch (VxcException e) {
+            drop(e, nowMs);
         }
+    }
+
+    /**
+     * Returns the token for a hello, which is empty if there is none.
+     *
+     * @throws VxcException EDENIED: the link must not carry it
+     */
+    static byte[] token(Credentials credentials, Link link) {
+        byte[] token = credentials.token();
+        if (token != null && !link.isPrivate()) {
+            throw VxcException.failed(VxcError.EDENIED,
+                    "cannot send a token in plaintext to a remote host: set the tls option");
+        }
+        return token == null ? new byte[0] : token;
     }
 
     /** It did not do: the next one is tried in the next turn, or the next place when it is its time. */
@@ -333,6 +487,10 @@ public final class Connection {
 
     /** Drops the connection, or what was to become one; where the next one goes follows from why. */
     private void drop(VxcError why, String text, long nowMs) {
+        drop(why, text, core.isDown() ? "" : core.primaryAddress(), nowMs);
+    }
+
+    private void drop(VxcError why, String text, String primary, long nowMs) {
         String reason = router.place() + ": " + text;
         VxcError ended = core.isLeaving() ? VxcError.ENOTPRIMARY : why; // however it ended, it had said so
         if (isDenial(why)) {
@@ -340,15 +498,21 @@ public final class Connection {
             ended = VxcError.EDENIED;
         }
         closeLink(why == VxcError.ETIMEOUT);
-        close();
+        endAttempt();
         if (core.isDeniedByPrimary()) {
             router.deniedByPrimary();
         } else if (!core.isRenewing()) {
-            router.ended(nowMs, ended, text, core.primaryAddress());
+            router.ended(nowMs, ended, text, primary);
+            if (router.spansSites() && core.needsPrimary() || why == VxcError.ETIMEOUT && !router.knowsMembers()) {
+                probeFromMs = Math.min(probeFromMs, nowMs);
+            }
+        }
+        if (router.hasRejectedEpoch()) {
+            core.searchContinues();
         }
         core.setUnreachablePrimary(router.unreachablePrimary());
         dueMs = router.dueMs();
-        core.setOthers(router.hasOthers());
+        updateCore();
         if (why == VxcError.EPROTO || why == VxcError.EUNSUPPORTED || why == VxcError.EVERSION) {
             core.refused(reason);
         }
@@ -365,6 +529,12 @@ public final class Connection {
 
     /** Closes the connection permanently. */
     public void close() {
+        endAttempt();
+        probes.stop();
+    }
+
+    private void endAttempt() {
+        delegated = false;
         resolving = false;
         left = 0;
         attempt++;
@@ -375,6 +545,11 @@ public final class Connection {
         Link open = link;
         link = null;
         connecting = false;
+        close(open, silent);
+    }
+
+    /** @param open may be {@code null} */
+    static void close(Link open, boolean silent) {
         if (open != null) {
             try {
                 if (silent) {
@@ -388,7 +563,7 @@ public final class Connection {
         }
     }
 
-    private static String reason(Throwable e) {
+    static String reason(Throwable e) {
         String text = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
         return e instanceof ConnectException && text.isEmpty() ? "connection refused" : text;
     }
@@ -396,9 +571,9 @@ public final class Connection {
     // ---- what else is known ----
 
     /** Passes the addresses of the members to the router. */
-    public void learn(List<String> addresses) {
-        router.learn(addresses);
-        core.setOthers(router.hasOthers());
+    public void learn(List<String> addresses, boolean spanSites) {
+        router.learn(addresses, spanSites, core.server().isPrimary());
+        updateCore();
     }
 
     /** Returns whether any server has accepted a connection. */

@@ -3,6 +3,7 @@ package io.bop.vxc.net;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.core.Core;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.util.Queue;
@@ -128,6 +129,13 @@ public final class Loop {
     }
 
     private void register() throws IOException {
+        connection.forEachProbe((probe, interest) -> {
+            try {
+                probe.channel().register(selector, interest);
+            } catch (ClosedChannelException e) {
+                // the probe fails at its next read or timeout
+            }
+        });
         Link link = connection.link();
         if (link != registered) {
             registered = link;

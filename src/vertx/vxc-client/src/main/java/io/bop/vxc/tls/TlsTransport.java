@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import javax.net.ssl.SSLEngine;
 
-/** TLS 1.3 over the connections of another transport. For one client: its connections follow one another. */
+/** TLS 1.3 over the connections of another transport. For one client, whose next connection reuses the buffers. */
 final class TlsTransport implements Transport {
     private final Transport under;
     private final Tls tls;

@@ -278,7 +278,7 @@ final class Peer implements CoreListener {
     }
 
     @Override
-    public void members(List<String> addresses) {
+    public void members(List<String> addresses, boolean spanSites) {
         members = addresses;
     }
 

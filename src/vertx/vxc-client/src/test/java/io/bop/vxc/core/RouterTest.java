@@ -123,11 +123,11 @@ class RouterTest {
     void membersAreLearnedAndForgottenButNotTheGivenOnesNorWhereWeAre() {
         Router router = router("a:1");
         assertFalse(router.hasOthers());
-        router.learn(Arrays.asList("a:1", "b:1", "c:1", "no address"));
+        router.learn(Arrays.asList("a:1", "b:1", "c:1", "no address"), false, true);
         router.failed(1000, false);
         assertNotEquals("a:1", router.place().toString());
         Endpoint here = router.place();
-        router.learn(Collections.singletonList("d:1"));
+        router.learn(Collections.singletonList("d:1"), false, true);
         assertEquals(here, router.place());
         Set<String> seen = new HashSet<>();
         for (int i = 0; i < 20; i++) {
@@ -144,7 +144,7 @@ class RouterTest {
         for (int i = 0; i < 100; i++) {
             many.add("m" + i + ":1");
         }
-        router.learn(many);
+        router.learn(many, false, true);
         Set<String> seen = new HashSet<>();
         for (int i = 0; i < 500; i++) {
             seen.add(router.place().toString());
@@ -152,7 +152,7 @@ class RouterTest {
         }
         assertEquals(1 + Limits.LEARNED_MAX, seen.size());
         Router fixed = new Router(Endpoint.parse("a:1"), true, new Random(1));
-        fixed.learn(many);
+        fixed.learn(many, false, true);
         fixed.refused(1000, "x:1");
         assertFalse(fixed.hasOthers());
         assertEquals("a:1", fixed.place().toString());
@@ -167,21 +167,21 @@ class RouterTest {
     @Test
     void onlyAConfiguredEndpointChangesTheCluster() {
         Router router = router("a:1");
-        router.verify(cluster(0));
+        router.verify(cluster(0), 1);
         router.refused(1000, "x:1");
-        assertThrows(VxcException.class, () -> router.verify(cluster(1)), "nothing to compare with");
+        assertThrows(VxcException.class, () -> router.verify(cluster(1), 1), "nothing to compare with");
         router.failed(2000, false);
-        router.verify(cluster(1));
+        router.verify(cluster(1), 1);
         router.refused(4000, "x:1");
         assertTrue(router.isLearned());
-        router.verify(cluster(1));
-        assertThrows(VxcException.class, () -> router.verify(cluster(2)));
-        assertThrows(VxcException.class, () -> router.verify(cluster(0)));
+        router.verify(cluster(1), 1);
+        assertThrows(VxcException.class, () -> router.verify(cluster(2), 1));
+        assertThrows(VxcException.class, () -> router.verify(cluster(0), 1));
 
         router.failed(5000, false);
-        router.verify(cluster(0));
+        router.verify(cluster(0), 1);
         assertTrue(router.hasOthers(), "a node without state says nothing about the cluster");
-        router.verify(cluster(2));
+        router.verify(cluster(2), 1);
         assertFalse(router.hasOthers(), "addresses of the previous cluster are forgotten");
     }
 

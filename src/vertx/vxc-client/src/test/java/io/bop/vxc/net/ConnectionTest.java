@@ -544,7 +544,7 @@ class ConnectionTest implements CoreListener {
     }
 
     @Override
-    public void members(List<String> addresses) {
-        connection.learn(addresses);
+    public void members(List<String> addresses, boolean spanSites) {
+        connection.learn(addresses, spanSites);
     }
 }

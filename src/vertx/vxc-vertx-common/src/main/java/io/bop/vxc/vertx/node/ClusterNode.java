@@ -91,6 +91,7 @@ public final class ClusterNode {
     private volatile int attempt; // to come back
     private byte[] clusterId; // where the node last entered
     private long sessionId; // in which it did
+    private long epoch; // of that session
     private boolean doubtful; // the session may be over
     private boolean away; // it was, and all is not as before yet
     private final Backoff rejoinBackoff = new Backoff();
@@ -112,7 +113,8 @@ public final class ClusterNode {
         directory = new NodeDirectory(this::client, members, outage);
         registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage, directory::prefetch);
         ha = new HighAvailability(this, log, members, sessions, this::client);
-        locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, () -> options().credentialsOf(client));
+        locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, () ->
+                options().credentialsOf(client).clusterOf(client));
     }
 
     // ---- coming and going ----
@@ -251,7 +253,9 @@ public final class ClusterNode {
         doubtful = false; // about the previous session, which a failed rejoin may have closed without a verdict
         // HA entries are obsolete in a restored cluster, but not when its nodes have merely lost their sessions.
         // Restoring a snapshot twice repeats the cluster id, but session ids never decrease within one history.
+        // They also outlast a site failover, so that the verticles of nodes in the lost site are failed over.
         byte[] cluster = to.server().clusterId();
+        epoch = to.epoch();
         String obsoleteMap = Arrays.equals(cluster, clusterId) && session > sessionId ? null : HaRegistry.MAP;
         CompletionStage<Void> addresses = registrations.sessionStarted();
         return new MemberWatch(to, sessions, members, directory, registrations::flush)
@@ -591,9 +595,12 @@ public final class ClusterNode {
             doubtful = true;
             outage.begin();
             if (isActive()) {
-                log.warn("the cluster has not responded for so long that the session may have expired"
-                        + " (sessionTimeoutMs is " + config.sessionTimeoutMs()
-                        + "): until it responds, the node list is empty and HA verticles are stopped");
+                log.warn(client.epoch() > epoch
+                        ? "a site failover has started epoch " + client.epoch() + " and ended the session: until node "
+                                + id + " has a new one, the node list is empty and HA verticles are stopped"
+                        : "the cluster has not responded for so long that the session may have expired"
+                                + " (sessionTimeoutMs is " + config.sessionTimeoutMs()
+                                + "): until it responds, the node list is empty and HA verticles are stopped");
                 cutOff();
             }
         }

@@ -1,0 +1,213 @@
+package io.bop.vxc.net;
+
+import io.bop.vxc.Limits;
+import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcException;
+import io.bop.vxc.core.Core;
+import io.bop.vxc.core.Endpoint;
+import io.bop.vxc.core.Probe;
+import io.bop.vxc.core.Router;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.ObjIntConsumer;
+
+/**
+ * Searches all known addresses in parallel. Trying them in turn would cost a timeout for each member of a site that
+ * drops packets, and several round trips for each wrong guess in a distant one.
+ *
+ * <p>Each address gets one connection that repeats the hello. {@link Connection} adopts the one that reaches the
+ * primary, and never opens a second connection to a node, which would count against the user's connection limit. Used
+ * by one thread.
+ */
+final class Probes {
+    /** The probe of one address, across its connections. */
+    final class Target {
+        final Endpoint endpoint;
+        Link link; // null unless connecting or connected
+        Probe probe; // null unless connected
+        long revision; // of the credentials in use
+        boolean answered; // in this turn
+        VxcException failure; // in this turn
+        private CompletableFuture<InetAddress[]> lookup;
+        private ByteBuffer[] output = {};
+        private boolean waiting; // for the reply to a hello
+        private int failures;
+        private long dueMs; // the next attempt or hello, or the timeout of the current one
+
+        private Target(Endpoint endpoint) {
+            this.endpoint = endpoint;
+        }
+
+        private void turn(long nowMs) {
+            try {
+                if (link == null) {
+                    open(nowMs);
+                }
+                if (link != null && probe == null && link.finishConnect()) {
+                    probe = core.newProbe(router.checkOf(endpoint), Connection.token(credentials, link));
+                    dueMs = nowMs;
+                }
+                if (probe != null) {
+                    exchange(nowMs);
+                }
+                if (link != null && nowMs >= dueMs) {
+                    throw VxcException.failed(VxcError.ETIMEOUT, "the server is not responding");
+                }
+            } catch (VxcException e) {
+                fail(e, nowMs);
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
+                fail(VxcException.failed(e instanceof ProtocolException ? VxcError.EPROTO : VxcError.ECLOSED,
+                        Connection.reason(e)), nowMs);
+            }
+        }
+
+        private void open(long nowMs) throws IOException {
+            if (lookup == null && nowMs >= dueMs) {
+                lookup = resolver.resolve(endpoint.host).toCompletableFuture();
+                lookup.whenComplete((found, problem) -> executor.execute(() -> { })); // wakes the loop
+                dueMs = Long.MAX_VALUE;
+            }
+            if (lookup == null || !lookup.isDone()) {
+                return;
+            }
+            InetAddress[] found = lookup.exceptionally(problem -> new InetAddress[0]).join();
+            lookup = null;
+            if (found.length == 0) {
+                throw new IOException("cannot resolve the host name " + endpoint.host);
+            }
+            revision = credentials.revision();
+            dueMs = nowMs + Math.min((long) Limits.PROBE_TIMEOUT_MS << Math.min(failures, 4), Limits.GREET_MS_MAX);
+            link = transport.open(new InetSocketAddress(found[failures % found.length], endpoint.port), endpoint.host);
+        }
+
+        private void exchange(long nowMs) throws IOException {
+            if (!waiting && nowMs >= dueMs) {
+                output = new ByteBuffer[] {probe.request()};
+                waiting = true;
+                dueMs = nowMs + Limits.CONNECT_MS_ALONE;
+            }
+            if (hasOutput()) {
+                link.write(output);
+            }
+            link.flush();
+            int size = link.read(probe.space());
+            if (size < 0) {
+                throw new IOException("the server closed the connection");
+            }
+            if (size > 0 && probe.received()) {
+                answered = probe.hasReply();
+                waiting = false;
+                dueMs = nowMs + (answered && probe.isDenied() ? Limits.RECONNECT_MS_MAX : router.probeDelayMs(nowMs));
+            }
+        }
+
+        private boolean hasOutput() {
+            return output.length > 0 && output[0].hasRemaining();
+        }
+
+        private void fail(VxcException why, long nowMs) {
+            Connection.close(release(nowMs), why.error() == VxcError.ETIMEOUT);
+            failure = why;
+        }
+
+        /** Gives up the connection, if any, without closing it. */
+        Link release(long nowMs) {
+            Link released = link;
+            link = null;
+            probe = null;
+            answered = false;
+            waiting = false;
+            dueMs = nowMs + Math.min((long) Limits.PROBE_INTERVAL_MS << Math.min(failures, 4), Limits.RECONNECT_MS_MAX);
+            failures = (failures + 1) & Integer.MAX_VALUE;
+            return released;
+        }
+    }
+
+    private final Core core;
+    private final Router router;
+    private final Transport transport;
+    private final Resolver resolver;
+    private final Executor executor;
+    private final Map<Endpoint, Target> targets = new LinkedHashMap<>();
+    private Credentials credentials = Credentials.NONE;
+    private long dueMs = Long.MAX_VALUE;
+
+    Probes(Core core, Router router, Transport transport, Resolver resolver, Executor executor) {
+        this.core = core;
+        this.router = router;
+        this.transport = transport;
+        this.resolver = resolver;
+        this.executor = executor;
+    }
+
+    void setCredentials(Credentials credentials) {
+        this.credentials = credentials;
+    }
+
+    /**
+     * Starts or continues the probes.
+     *
+     * @param occupied the endpoint that the client itself is connecting or connected to, or {@code null}
+     */
+    void turn(long nowMs, Endpoint occupied) {
+        List<Endpoint> known = router.endpoints();
+        for (Target target : targets.values()) {
+            if (!known.contains(target.endpoint)) {
+                Connection.close(target.link, false);
+            }
+        }
+        targets.keySet().retainAll(known);
+        dueMs = Long.MAX_VALUE;
+        for (Endpoint endpoint : known) {
+            Target target = targets.computeIfAbsent(endpoint, Target::new);
+            target.answered = false;
+            target.failure = null;
+            if (!endpoint.equals(occupied)) {
+                target.turn(nowMs);
+                dueMs = Math.min(dueMs, target.link != null && target.link.hasInput() ? 0 : target.dueMs);
+            }
+        }
+    }
+
+    long dueMs() {
+        return dueMs;
+    }
+
+    /** Returns the probe of an endpoint, or {@code null}. */
+    Target of(Endpoint endpoint) {
+        return targets.get(endpoint);
+    }
+
+    /** Returns a probe that has reached a primary in this turn, or {@code null}. */
+    Target primary() {
+        for (Target target : targets.values()) {
+            if (target.answered && target.probe.isPrimary()) {
+                return target;
+            }
+        }
+        return null;
+    }
+
+    /** Passes each link with the selection operations to wait for. */
+    void forEachLink(ObjIntConsumer<Link> action) {
+        for (Target target : targets.values()) {
+            if (target.link != null) {
+                action.accept(target.link, target.link.interest(target.hasOutput()));
+            }
+        }
+    }
+
+    void stop() {
+        targets.values().forEach(target -> Connection.close(target.link, false));
+        targets.clear();
+        dueMs = Long.MAX_VALUE;
+    }
+}
