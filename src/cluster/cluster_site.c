@@ -112,6 +112,11 @@ void vxc_link_take_fence(struct link *link, struct vxc_slice payload)
         !lists(m.peer_fence.removed, c->node_id) || !vxc_site_name_is_valid(m.peer_fence.site)) {
         return;
     }
+    /* Two failovers can remove each other's site. Stopping both would leave no cluster. */
+    if (c->fsm != NULL && vxc_fsm_epoch(c->fsm) >= m.peer_fence.epoch) {
+        (void)vxc_link_on_other_epoch(link, VXC_ECONFLICT);
+        return;
+    }
     c->fence = (struct vxc_fence){
         .epoch = m.peer_fence.epoch, .index = m.peer_fence.index, .term = m.peer_fence.term};
     vxc_site_copy(c->fence.site, m.peer_fence.site);
