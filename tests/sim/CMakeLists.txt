@@ -2,9 +2,11 @@
 # give the rest. Top layer first: a static library resolves what those before it asked for.
 add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
     deltas.c peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
-    cluster_time.c commits.c history.c epochs.c
+    cluster_time.c commits.c history.c epochs.c lag.c
     access/callers.c access/kinds.c access/ledger.c access/policy.c access/request.c access/verdict.c
     discovery/host.c discovery/ledger.c discovery/operator.c discovery/scenario.c
+    sites/disaster.c sites/failover.c sites/layout.c sites/request.c sites/scenario.c sites/switchover.c
+    sites/verdict.c
     ../unit/fsm/model.c ../unit/fsm/model_cluster.c ../unit/fsm/model_registration.c ../unit/fsm/model_query.c)
 target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_image vxc_base)
@@ -28,6 +30,11 @@ vxc_add_test(sim.discovery COST 6 COMMAND nice tests/sim/run_seeds 1 400 --workl
 # Six sweeps of 64 seeds: --expect 3, 1 and 2, each with a restart before and after a failover.
 vxc_add_test(sim.discovery_sweep COST 4
     COMMAND nice <bin>/vxc-sim --seeds 0..383 --workload discovery-sweep --jobs 1)
+vxc_add_test(sim.sites COST 10 COMMAND nice tests/sim/run_seeds 1 45 --workload sites --seconds 20 --jobs 1)
+vxc_add_test(extended.sim_sites TIER extended COST 40
+    COMMAND nice tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20 --jobs 1)
+vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3 TIMEOUT 3600
+    COMMAND nice tests/sim/run_seeds 100001 3000 --workload sites --coverage --seconds 30)
 vxc_add_test(soak.sim_discovery TIER soak COST 300 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 30000 --workload discovery)
 vxc_add_test(soak.sim_discovery_sweep TIER soak COST 60 SLOTS 3 TIMEOUT 3600

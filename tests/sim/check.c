@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "client/core_internal.h"
 #include "deltas.h"
+#include "lag.h"
 #include "witness.h"
 #include "world.h"
 
@@ -208,6 +209,9 @@ static void check_read(struct world *world, const struct op *op, const struct vx
                       " was acknowledged before it asked",
                       op->client->number, reply->index, floor_of(op));
     }
+    if (op->client->max_staleness_ms != 0) {
+        lag_check_read(op, reply->index);
+    }
     if (!was_there(op, reply)) {
         sim_violation(world,
                       "wrong read: client %u read %s %s: found %d number %" PRId64
@@ -217,11 +221,32 @@ static void check_read(struct world *world, const struct op *op, const struct vx
     }
 }
 
+/* After a request has succeeded. */
+static void check_epoch(struct world *world, const struct op *op)
+{
+    struct client *client = op->client;
+    const uint64_t epoch = client->progress.epoch;
+
+    if (epoch < client->epoch) {
+        sim_violation(world,
+                      "epochs: client %u has used epoch %" PRIu64 ", and goes back to node %" PRIu64
+                      " in epoch %" PRIu64,
+                      client->number, client->epoch, client->endpoint, epoch);
+    }
+    world->counts.client_moves += client->epoch != 0 && epoch > client->epoch;
+    world->counts.old_site_writes +=
+        !op->is_read && epochs_have_newer(world, client->progress.term);
+    client->epoch = epoch;
+}
+
 void check_reply(struct world *world, const struct op *op, const struct vxc_reply *reply)
 {
     struct check *check = world->check;
     uint64_t *floor = &world->epochs.floors.index[epoch_of(op->client)];
 
+    if (reply->code == 0) {
+        check_epoch(world, op);
+    }
     if (op->is_read) {
         if (reply->code == 0) {
             check_read(world, op, reply);

@@ -3,6 +3,7 @@
 #include "check.h"
 #include "conn.h"
 #include "load.h"
+#include "witness.h"
 #include "world.h"
 
 #include <inttypes.h>
@@ -12,7 +13,8 @@
 
 enum {
     CLIENTS = 6,
-    PARTS = 32, /* of what is sent at once */
+    LOCAL_READERS = 3, /* more, in the sites workload */
+    PARTS = 32,        /* of what is sent at once */
     APART_PER_MILLE = 100,
     PING_MS = 1000,
 };
@@ -230,7 +232,8 @@ void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_sli
     const int rv = vxc_core_input(client->core, bytes, client_now_ms(client), &err);
     if (rv != 0) {
         if (rv != VXC_ENOTPRIMARY && rv != VXC_EBUSY && rv != VXC_ENOQUORUM && rv != VXC_EUNKNOWN &&
-            rv != VXC_ENOSPC && rv != VXC_ESESSION) {
+            rv != VXC_ENOSPC && rv != VXC_ESESSION &&
+            !(client->world->sites != NULL && (rv == VXC_ECONFLICT || rv == VXC_EFOREIGN))) {
             sim_violation(client->world, "client %u got what it cannot use: %s (%s)",
                           client->number, err.text, vxc_error_name(rv));
         }
@@ -256,6 +259,21 @@ static void on_notice(void *data, const struct vxc_notice *notice)
     load_on_notice(data, notice);
 }
 
+/* The first stays with one node. The second goes to the primary when its node lags, and the third
+ * has no limit. */
+static void read_locally(struct client *client, char *endpoints, size_t size)
+{
+    static const uint32_t limits_ms[] = {150, 500, 2000};
+    struct stream *s = &client->world->clients;
+
+    client->reads_locally = true;
+    client->max_staleness_ms = client->number < CLIENTS + 2 ? limits_ms[sim_draw(s, 3)] : 0;
+    if (client->number == CLIENTS) {
+        (void)snprintf(endpoints, size, "node-%" PRIu64 ":1",
+                       sim_between(s, 1, client->world->options.nodes));
+    }
+}
+
 static void begin(struct world *world, unsigned number)
 {
     struct client *client = &world->clients_of[number];
@@ -266,6 +284,7 @@ static void begin(struct world *world, unsigned number)
         .data = client,
         .on_notice = on_notice,
         .on_members = on_members,
+        .router = &client->router,
     };
     char endpoints[SIM_NODES_MAX * 10] = "";
     struct vxc_error err = {0};
@@ -280,24 +299,30 @@ static void begin(struct world *world, unsigned number)
                        (number + i) % world->options.nodes + 1);
     }
     /* Where members come and go, those of the beginning may all be gone one day. */
-    for (unsigned id = world->options.nodes + 1; world->restless && id <= SIM_NODES_MAX; id++) {
+    for (unsigned id = world->options.nodes + 1;
+         (world->restless || world->sites != NULL) && id <= SIM_NODES_MAX; id++) {
         const size_t size = strlen(endpoints);
 
         (void)snprintf(endpoints + size, sizeof endpoints - size, ",node-%u:1", id);
     }
-    if (vxc_router_init(&client->router, endpoints, false, options.random_seed, &err) != 0) {
+    if (number >= CLIENTS) {
+        read_locally(client, endpoints, sizeof endpoints);
+    }
+    if (vxc_router_init(&client->router, endpoints, number == CLIENTS, options.random_seed, &err) !=
+        0) {
         sim_broken("the router: %s", err.text);
     }
     if (vxc_core_create(&options, &client->core) != 0) {
         sim_broken("out of memory");
     }
+    vxc_core_set_max_staleness(client->core, client->max_staleness_ms);
     load_begin(client);
     plan_connect(client);
 }
 
 void clients_begin(struct world *world)
 {
-    world->client_count = CLIENTS;
+    world->client_count = CLIENTS + (world->sites != NULL ? LOCAL_READERS : 0);
     for (unsigned i = 0; i < world->client_count; i++) {
         begin(world, i);
     }
@@ -308,4 +333,19 @@ void clients_stop(struct world *world)
     for (unsigned i = 0; i < world->client_count; i++) {
         load_stop(&world->clients_of[i]);
     }
+}
+
+bool clients_are_running(const struct world *world)
+{
+    for (unsigned i = 0; i < world->client_count; i++) {
+        const struct client *client = &world->clients_of[i];
+        const uint64_t session = vxc_core_session(client->core, NULL);
+
+        if (world->now_ns < client->stopped_until_ns + 2 * PING_MS * (uint64_t)SIM_MS ||
+            (session != 0 && (vxc_core_state(client->core) != VXC_CORE_READY ||
+                              !history_has_session(witness_current(world->witness), session)))) {
+            return false;
+        }
+    }
+    return true;
 }

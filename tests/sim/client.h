@@ -13,7 +13,10 @@ struct client {
     struct world *world;
     unsigned number; /* from 0 */
     struct vxc_core *core;
-    struct load *load; /* what it asks */
+    struct load *load;         /* what it asks */
+    bool reads_locally;        /* it has no session, and sends only stale reads */
+    uint32_t max_staleness_ms; /* 0 = no limit */
+    uint64_t epoch;            /* the highest in which a request has succeeded */
 
     struct vxc_conn *conn; /* NULL: none */
     bool connecting;       /* the answer to the latest attempt is on its way */
@@ -29,6 +32,8 @@ struct client {
 
 void clients_begin(struct world *world);
 void clients_stop(struct world *world); /* no more requests; sessions stay */
+/* None is paused, and each one that has a session is connected to a node that knows it. */
+bool clients_are_running(const struct world *world);
 
 /* Carries out what a change of the core wants: sends, plans the next look at the clock. */
 void client_turn(struct client *client);

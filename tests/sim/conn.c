@@ -1,5 +1,6 @@
 #include "conn.h"
 
+#include "base/site.h"
 #include "deltas.h"
 #include "world.h"
 
@@ -45,8 +46,11 @@ static struct conn_progress progress_of(const struct node *node)
 {
     const uint64_t applied = vxc_fsm_applied_index(node->fsm);
     const uint64_t begun = applied + vxc_fsm_is_paused(node->fsm);
+    const uint64_t term = vxc_log_term(node->log, begun);
 
-    return (struct conn_progress){applied, begun, vxc_log_term(node->log, begun)};
+    return (struct conn_progress){
+        applied, begun, term,
+        vxc_term_epoch(vxc_replica_is_primary(node->replica) ? node_term(node) : term)};
 }
 
 static struct parcel *pack(struct vxc_conn *conn, const struct vxc_slice *parts, size_t count)

@@ -10,6 +10,8 @@
 struct conn_progress {
     uint64_t applied, begun;
     uint64_t term; /* of entry `begun` */
+    /* Of that term. A primary's is that of its own term, whose history its state is a prefix of. */
+    uint64_t epoch;
 };
 
 /* A client that speaks frames itself. */

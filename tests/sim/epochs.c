@@ -23,12 +23,12 @@ unsigned epochs_find(const struct world *world, uint64_t term)
     const unsigned at = search(&world->epochs, term);
 
     if (at == world->epochs.count && at > 0) {
-        sim_broken("the epoch of term %" PRIu64 " has committed nothing", term);
+        sim_broken("the epoch of term %" PRIu64 " has no applied entry", term);
     }
     return at;
 }
 
-void epochs_on_commit(struct world *world, const struct entry *entry)
+void epochs_on_entry(struct world *world, const struct entry *entry)
 {
     struct epochs *epochs = &world->epochs;
     const unsigned at = search(epochs, entry->term);
@@ -42,6 +42,16 @@ void epochs_on_commit(struct world *world, const struct entry *entry)
         sim_violation(world, "epoch %" PRIu64 " starts at entry %" PRIu64 " and again at %" PRIu64,
                       vxc_term_epoch(entry->term), epochs->all[at].first->index, entry->index);
     }
+}
+
+bool epochs_have_newer(const struct world *world, uint64_t term)
+{
+    for (unsigned i = 0; i < world->epochs.count; i++) {
+        if (vxc_term_epoch(world->epochs.all[i].first->term) > vxc_term_epoch(term)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void epochs_on_apply(const struct node *node, const struct entry *entry)
@@ -67,6 +77,7 @@ void epochs_take_token(struct world *world, uint64_t term, uint64_t token)
 {
     struct epoch *epoch = &world->epochs.all[epochs_find(world, term)];
 
+    world->counts.old_site_tokens += token > epoch->highest_token && epochs_have_newer(world, term);
     epoch->lowest_token =
         epoch->lowest_token == 0 ? token : vxc_min_u64(epoch->lowest_token, token);
     epoch->highest_token = vxc_max_u64(epoch->highest_token, token);

@@ -10,7 +10,7 @@ struct entry;
 enum { EPOCHS_MAX = 16 };
 
 struct epoch {
-    const struct entry *first;            /* that it committed */
+    const struct entry *first;
     uint64_t reached[SIM_NODES_MAX + 1];  /* by node: its highest entry applied in any life */
     uint64_t lowest_token, highest_token; /* 0 = it has granted no lock */
 };
@@ -28,10 +28,13 @@ struct epochs {
 };
 
 /* The position in `all` and `floors` of the epoch that `term` belongs to. That epoch must have
- * committed an entry, unless it is epoch 1. */
+ * an applied entry, unless it is epoch 1. */
 unsigned epochs_find(const struct world *world, uint64_t term);
 
-void epochs_on_commit(struct world *world, const struct entry *entry);
+/* An entry is applied for the first time anywhere. */
+void epochs_on_entry(struct world *world, const struct entry *entry);
+/* True if an epoch with a higher number than that of `term` has started. */
+bool epochs_have_newer(const struct world *world, uint64_t term);
 void epochs_on_apply(const struct node *node, const struct entry *entry);
 /* Checks that the token is above all those of lower epochs, and below all those of higher ones. */
 void epochs_take_token(struct world *world, uint64_t term, uint64_t token);

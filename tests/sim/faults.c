@@ -95,7 +95,7 @@ static void on_space(struct world *world, void *subject, uint64_t number)
 static void on_quick_disk(struct world *world, void *subject, uint64_t number)
 {
     (void)world, (void)number;
-    ((struct node *)subject)->flush_us = 200;
+    ((struct node *)subject)->flush_us = NODE_FLUSH_US;
 }
 
 /* One of them, or all. */
@@ -269,7 +269,9 @@ static void strike(struct world *world, enum fault fault, struct node *node)
         hang_disk(world, node, sim_between(s, 100, HANG_MS_MAX));
         break;
     case FAULT_LOSS:
-        members_lose(world, node);
+        if (world->sites == NULL) { /* that workload loses whole sites */
+            members_lose(world, node);
+        }
         break;
     default:
         if (world->client_count > 0) { /* the access workload stalls its own connections */
@@ -289,8 +291,10 @@ static void on_fault(struct world *world, void *subject, uint64_t number)
     if (world->healed) {
         return;
     }
-    sim_after(world, sim_between(&world->faults, FAULT_MS_MIN, FAULT_MS_MAX) * SIM_MS, on_fault,
-              NULL, 0);
+    sim_after(world,
+              sim_between(&world->faults, FAULT_MS_MIN, FAULT_MS_MAX) * world->fault_spacing *
+                  SIM_MS,
+              on_fault, NULL, 0);
     if (node == NULL) {
         return;
     }
@@ -340,7 +344,7 @@ void faults_heal(struct world *world)
 
         node->disk.full = false;
         node->disk.calls_left = 0;
-        node->flush_us = 200;
+        node->flush_us = NODE_FLUSH_US;
         node->stalled_until_ns = 0;
         node->hung_until_ns = node->paused_until_ns = world->now_ns;
         if (node->up && node->device != NULL) {
@@ -353,5 +357,7 @@ void faults_heal(struct world *world)
             node_boot(node);
         }
     }
-    leave_some(world);
+    if (world->sites == NULL) {
+        leave_some(world);
+    }
 }

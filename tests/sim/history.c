@@ -2,7 +2,9 @@
 
 #include "access/access.h"
 #include "base/check.h"
+#include "fsm/site.h"
 #include "queues.h"
+#include "sites/sites.h"
 #include "unit/fsm/model.h"
 #include "unit/fsm/recipients.h"
 #include "versions.h"
@@ -326,6 +328,9 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
         return;
     }
     ask_model(h, c, result);
+    if (c->op == VXC_OP_SESSION_OPEN && result->code == 0) {
+        (void)events_of(h, result->token);
+    }
     note_outcome(h, c, result);
     if (result->code == 0 && !result->replayed) {
         versions_note(h->versions, h->applied, position + 1, c, result);
@@ -351,14 +356,23 @@ static void decode_commands(struct history *h, struct vxc_slice entry, uint64_t 
     versions_begin_entry(h->versions, h->applied, head.stamp_ms);
 }
 
-void history_append(struct history *h, struct entry *entry)
+static void check_epoch_start(struct history *h)
+{
+    for (size_t i = 0; i < h->session_count; i++) {
+        if (history_has_session(h, h->sessions[i].session)) {
+            sim_violation(h->world, "failover: session %" PRIu64 " survives it",
+                          h->sessions[i].session);
+        }
+    }
+    sites_on_epoch(h->world, h->last, vxc_fsm_last_failover(h->fsm));
+}
+
+static void apply_entry(struct history *h, struct entry *entry)
 {
     const struct vxc_slice bytes = vxc_slice(entry->bytes, entry->size);
-    const uint64_t index = ++h->applied;
+    const uint64_t index = entry->index;
     struct vxc_error err = {0};
 
-    vxc_check(entry->index == index);
-    h->last = entry;
     if (entry->type != VXC_LOG_COMMAND) {
         vxc_fsm_pass(h->fsm, index, entry->term);
         return;
@@ -373,6 +387,18 @@ void history_append(struct history *h, struct entry *entry)
         entry->digest = history_digest(h);
     }
     vxc_table_end_turn(h->table);
+}
+
+void history_append(struct history *h, struct entry *entry)
+{
+    vxc_check(entry->index == h->applied + 1);
+    h->applied = entry->index;
+    h->last = entry;
+    model_skip_epochs(h->model, vxc_term_epoch(entry->term) - vxc_term_epoch(entry->parent_term));
+    apply_entry(h, entry);
+    if (entry->history == h && !vxc_terms_share_epoch(entry->term, entry->parent_term)) {
+        check_epoch_start(h);
+    }
 }
 
 static void replay_up_to(struct history *h, struct entry *last)

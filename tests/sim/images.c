@@ -65,36 +65,29 @@ static void settle(struct node *node, void *data)
     memcpy(image->cluster_id, vxc_fsm_cluster_id(node->fsm), sizeof image->cluster_id);
 }
 
-static void offer(struct node *node, void *data)
+static void hold(struct node *node, const struct image *image)
 {
-    const struct image *image = data;
-
     /* who installs an older one has to go on from there, too */
     node->held_index = node->holds++ == 0 || image->base.index < node->held_index
                            ? image->base.index
                            : node->held_index;
     vxc_replica_hold_log(node->replica, node->held_index);
-    vxc_replica_offer_image(node->replica, image->peer, &image->base);
+    sim_after(node->world, HOLD_MS * SIM_MS, on_let_go, node, node->life);
 }
 
-static void on_make(struct world *world, void *subject, uint64_t number)
+/* NULL if the node cannot make one now. */
+static struct image *make(struct node *node, uint64_t peer)
 {
-    struct node *node = subject;
-    const uint64_t peer = number % 16;
+    struct world *world = node->world;
     struct image *image;
     char from[300];
     char to[300];
 
-    node->making[peer] = false;
     /* It need not be ready: with too few others that may take just this image. */
-    if (!node->up || node->life != number / 16 || !vxc_replica_is_primary(node->replica) ||
-        !vxc_fsm_bootstrapped(node->fsm)) {
-        return;
+    if (!node->up || !vxc_replica_is_primary(node->replica) || !vxc_fsm_bootstrapped(node->fsm)) {
+        return NULL;
     }
-    image = calloc(1, sizeof *image);
-    if (image == NULL) {
-        sim_broken("out of memory");
-    }
+    image = sim_must(calloc(1, sizeof *image));
     image->number = ++world->image_count;
     image->maker = node->id;
     image->peer = peer;
@@ -102,16 +95,34 @@ static void on_make(struct world *world, void *subject, uint64_t number)
         image->base.index < vxc_replica_base_index(node->replica) ||
         image->base.configuration.size == 0) {
         free(image); /* no space for the commit, perhaps; it is asked for again */
-        return;
+        return NULL;
     }
     (void)snprintf(from, sizeof from, "%s/state/data.mdb", node->folder);
     path_of(world, image, to, sizeof to);
     files_copy(from, to);
     image->next = world->images;
     world->images = image;
-    if (node_run(node, offer, image)) {
+    hold(node, image);
+    return image;
+}
+
+static void offer(struct node *node, void *data)
+{
+    const struct image *image = data;
+
+    vxc_replica_offer_image(node->replica, image->peer, &image->base);
+}
+
+static void on_make(struct world *world, void *subject, uint64_t number)
+{
+    struct node *node = subject;
+    const uint64_t peer = number % 16;
+    struct image *image = node->life == number / 16 ? make(node, peer) : NULL;
+
+    (void)world;
+    node->making[peer] = false;
+    if (image != NULL && node_run(node, offer, image)) {
         node_wake(node, NODE_WAKE_FRAMES);
-        sim_after(world, HOLD_MS * SIM_MS, on_let_go, node, node->life);
     }
 }
 
@@ -131,7 +142,8 @@ void images_on_wanted(void *data, uint64_t peer)
 static void plan(struct node *node, const struct image *image)
 {
     struct vxc_install install = {.base = image->base,
-                                  .keep_log = vxc_install_keeps_log(node->log, &image->base)};
+                                  .keep_log = !vxc_replica_has_diverged(node->replica) &&
+                                              vxc_install_keeps_log(node->log, &image->base)};
     struct vxc_error err = {0};
     int rv;
 
@@ -171,25 +183,40 @@ static void bring(struct node *node, const struct image *image)
     files_copy(from, to);
 }
 
-static void on_fetched(struct world *world, void *subject, uint64_t number)
+/* The image that was offered. A diverged node was offered none, and asks for one. */
+static struct image *find(const struct node *node)
 {
-    struct node *node = subject;
-    struct image *image = world->images;
+    struct image *image = node->world->images;
 
-    if (!node->up || number != node->life * (uint64_t)LIVES_MAX + node->installs ||
-        !vxc_replica_awaits_image(node->replica)) {
-        return;
+    if (vxc_replica_has_diverged(node->replica)) {
+        image = make(&node->world->nodes[node->install_from], node->id);
+        return image != NULL && image->base.index >= node->install_index ? image : NULL;
     }
     while (image != NULL && (image->peer != node->id || image->maker != node->install_from ||
                              image->base.index != node->install_index)) {
         image = image->next;
     }
-    if (image != NULL && (!world->nodes[image->maker].up ||
-                          (!world->healed && sim_chance(&world->faults, LOST_PER_MILLE)))) {
+    return image;
+}
+
+static void on_fetched(struct world *world, void *subject, uint64_t number)
+{
+    struct node *node = subject;
+    struct image *image;
+
+    if (!node->up || number != node->life * (uint64_t)LIVES_MAX + node->installs ||
+        !vxc_replica_awaits_image(node->replica)) {
+        return;
+    }
+    image = find(node);
+    if (image != NULL &&
+        (!world->nodes[image->maker].up || world->links[image->maker][node->id].severed ||
+         (!world->healed && sim_chance(&world->faults, LOST_PER_MILLE)))) {
         image = NULL; /* the fetch has failed for good */
     }
     if (image != NULL) {
         world->counts.images++;
+        world->counts.diverged += vxc_replica_has_diverged(node->replica);
         sim_trace(world, SIM_TRACE_INSTALL, node->id, image->base.index, 0, 0);
         bring(node, image);
     }

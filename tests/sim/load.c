@@ -356,7 +356,7 @@ static void make_registration(struct client *client, struct vxc_request *r, stru
  * ones who would be told by a primary that is none any more what it still believes. */
 static bool only_reads(const struct client *client)
 {
-    return client->number % 3 == 2;
+    return client->number % 3 == 2 || client->reads_locally;
 }
 
 static void make_read(struct stream *s, struct vxc_request *r, struct words *w)
@@ -398,7 +398,7 @@ static void ask(struct client *client)
     } else {
         make_registration(client, &r, &w);
     }
-    if (read && sim_chance(s, 200)) {
+    if (read && (client->reads_locally || sim_chance(s, 200))) {
         r.flags |= VXC_REQUEST_STALE;
         client->world->counts.stale_reads++;
     }
@@ -490,8 +490,9 @@ void load_begin(struct client *client)
     if (client->load == NULL) {
         sim_broken("out of memory");
     }
-    client->load->wants_session = true;
-    client->load->burst_ms = sim_chance(chance(client), BUSY_PER_MILLE) ? BUSY_MS : LAZY_MS;
+    client->load->wants_session = !client->reads_locally;
+    client->load->burst_ms =
+        client->reads_locally || sim_chance(chance(client), BUSY_PER_MILLE) ? BUSY_MS : LAZY_MS;
     sim_after(client->world, sim_draw(chance(client), client->load->burst_ms) * SIM_MS, on_burst,
               client, 0);
 }

@@ -2,6 +2,7 @@
 #include "sim.h"
 
 #include "access/kinds.h"
+#include "sites/sites.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -40,8 +41,11 @@ static const char usage[] =
     "  --jobs N         runs at a time (one per processor)\n"
     "  --for S          begins no more runs after S seconds of real time\n"
     "  --workload W     data: consistency (default); access: a model of access control;\n"
-    "                   discovery: cluster formation; discovery-sweep: a crash at each step of it\n"
-    "  --coverage       access: fails unless each request kind was permitted and denied\n"
+    "                   discovery: cluster formation; discovery-sweep: a crash at each step of "
+    "it;\n"
+    "                   sites: switchovers and failovers\n"
+    "  --coverage       access: fails unless each request kind was permitted and denied;\n"
+    "                   sites: fails unless each scenario occurred\n"
     "  --trace          prints every event\n"
     "Stdout is the same in each run of a seed; what depends on the machine goes to stderr.\n"
     "Status: 0 clean, 1 a violation was found, 2 usage, 3 the simulator itself failed.\n";
@@ -115,7 +119,7 @@ static enum sim_workload workload(const char *name)
             return w;
         }
     }
-    fail_usage("--workload must be data, access, discovery or discovery-sweep");
+    fail_usage("--workload must be data, access, discovery, discovery-sweep or sites");
 }
 
 static unsigned processors(void)
@@ -123,6 +127,21 @@ static unsigned processors(void)
     const long count = sysconf(_SC_NPROCESSORS_ONLN);
 
     return count < 1 ? 1 : count > JOBS_MAX ? JOBS_MAX : (unsigned)count;
+}
+
+static void check_options(const struct all *all, bool has_seconds, bool has_nodes)
+{
+    const enum sim_workload chosen = all->options.workload;
+
+    if ((has_seconds || has_nodes) && sim_is_discovery(chosen)) {
+        fail_usage("--seconds and --nodes do not apply to discovery, where the seed chooses both");
+    }
+    if (has_nodes && chosen == SIM_WORKLOAD_SITES) {
+        fail_usage("--nodes does not apply to sites, where the seed chooses the layout");
+    }
+    if (all->needs_coverage && chosen != SIM_WORKLOAD_ACCESS && chosen != SIM_WORKLOAD_SITES) {
+        fail_usage("--coverage requires --workload access or sites");
+    }
 }
 
 static void read_options(struct all *all, int argc, char **argv)
@@ -138,7 +157,7 @@ static void read_options(struct all *all, int argc, char **argv)
                                             {"trace", no_argument, NULL, 'T'},
                                             {"help", no_argument, NULL, 'h'},
                                             {0}};
-    bool has_size = false;
+    bool has_seconds = false, has_nodes = false;
     int option;
 
     *all = (struct all){
@@ -154,11 +173,11 @@ static void read_options(struct all *all, int argc, char **argv)
             break;
         case 't':
             all->options.seconds = (unsigned)number(optarg, 1, 100000, "seconds");
-            has_size = true;
+            has_seconds = true;
             break;
         case 'n':
             all->options.nodes = (unsigned)number(optarg, 1, 5, "nodes");
-            has_size = true;
+            has_nodes = true;
             break;
         case 'j':
             all->jobs = (unsigned)number(optarg, 1, JOBS_MAX, "jobs");
@@ -185,12 +204,7 @@ static void read_options(struct all *all, int argc, char **argv)
     if (optind < argc) {
         fail_usage("there are no arguments beside the options");
     }
-    if (has_size && sim_is_discovery(all->options.workload)) {
-        fail_usage("--seconds and --nodes do not apply to discovery, where the seed chooses both");
-    }
-    if (all->needs_coverage && all->options.workload != SIM_WORKLOAD_ACCESS) {
-        fail_usage("--coverage requires --workload access");
-    }
+    check_options(all, has_seconds, has_nodes);
 }
 
 /* ---- folders ---- */
@@ -435,7 +449,9 @@ int main(int argc, char **argv)
     status = run_all(&all);
     remove_tree(all.folder);
     print_sum(&all);
-    if (status == 0 && all.needs_coverage && !kinds_are_covered(&all.sum)) {
+    if (status == 0 && all.needs_coverage &&
+        !(all.options.workload == SIM_WORKLOAD_SITES ? sites_are_covered(&all.sum)
+                                                     : kinds_are_covered(&all.sum))) {
         status = STATUS_VIOLATION;
     }
     took = seconds_since(&all.begun);

@@ -118,15 +118,20 @@ static void carry_out(struct world *world, struct node *primary, struct wish wis
 
 /* ---- what to ask for ---- */
 
-/* A new node begins empty and waits; the primary hears of it a moment later. */
-static void on_add(struct world *world, void *subject, uint64_t number)
+void members_add(struct world *world, uint64_t id)
 {
     struct node *primary = node_primary(world);
 
-    (void)subject;
     if (primary != NULL && !world->healed) {
-        carry_out(world, primary, (struct wish){.kind = CHANGE_ADD, .id = number});
+        carry_out(world, primary, (struct wish){.kind = CHANGE_ADD, .id = id});
     }
+}
+
+/* A new node begins empty and waits; the primary hears of it a moment later. */
+static void on_add(struct world *world, void *subject, uint64_t number)
+{
+    (void)subject;
+    members_add(world, number);
 }
 
 static void add(struct world *world)
@@ -259,6 +264,9 @@ static void on_shut_down(struct world *world, void *subject, uint64_t number)
 
 void members_committed(struct world *world, const struct vxc_configuration *configuration)
 {
+    if (world->sites != NULL) {
+        return; /* another epoch may still need the node: sites_recover() decides */
+    }
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
         struct node *node = &world->nodes[id];
         bool is_in = false;

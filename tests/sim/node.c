@@ -13,7 +13,9 @@
 #include "files.h"
 #include "heap.h"
 #include "images.h"
+#include "lag.h"
 #include "members.h"
+#include "sites/sites.h"
 #include "storage/image/install.h"
 #include "witness.h"
 #include "world.h"
@@ -51,7 +53,7 @@ static uint64_t wall(void *data)
 {
     const struct node *node = data;
 
-    return 1700000000000000u + node->wall_us + node->world->now_ns / 1000;
+    return SIM_WALL_US + node->wall_us + node->world->now_ns / 1000;
 }
 
 static void random_bytes(void *data, void *out, uint64_t size)
@@ -181,6 +183,14 @@ static void on_reads(void *data, uint64_t round, int code)
     vxc_gateway_on_reads(node->gateway, round, code);
 }
 
+static void on_failover(void *data, const struct vxc_error *err,
+                        const struct vxc_failover *failover)
+{
+    struct node *node = data;
+
+    vxc_gateway_on_failover(node->gateway, err, failover);
+}
+
 /* The vote belongs to this cluster from the moment that its id is known. */
 static void bind_vote(struct node *node)
 {
@@ -252,6 +262,9 @@ static void turn(struct node *node, void *data)
         conns_deliver(node);
         peers_receive(node);
     }
+    if (node->world->sites != NULL) {
+        sites_record(node);
+    }
     wait_ms = vxc_gateway_turn(node->gateway);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(node->replica));
     if (node->world->witness != NULL) {
@@ -291,8 +304,12 @@ static void on_turn(struct world *world, void *subject, uint64_t number)
     }
     if (world->witness != NULL) {
         witness_look(world, node);
+        lag_check_node(node);
     } else {
         discovery_on_turn(node);
+    }
+    if (world->sites != NULL) {
+        sites_on_turn(node);
     }
 }
 
@@ -342,6 +359,31 @@ uint64_t node_flush_ns(struct node *node)
            (node_is_hung(node) ? node->hung_until_ns - node->world->now_ns : 0);
 }
 
+void node_describe(const struct node *node)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    struct vxc_replica_status s;
+    uint32_t count;
+
+    if (!node->up || node->replica == NULL) {
+        if (node->born) {
+            printf("node %" PRIu64 ": %s\n", node->id, node->removed ? "removed" : "down");
+        }
+        return;
+    }
+    vxc_replica_status(node->replica, &s);
+    printf("node %" PRIu64 ": %s term=%#" PRIx64 " primary=%" PRIu64 " log=%" PRIu64 "..%" PRIu64
+           " last_term=%#" PRIx64 " commit=%" PRIu64 " applied=%" PRIu64 " members:",
+           node->id, s.role, s.term, s.primary_id, s.log_first_index, s.last_index,
+           vxc_log_term(node->log, s.last_index), s.commit_index, s.applied_index);
+    count = vxc_replica_members(node->replica, members);
+    for (uint32_t i = 0; i < count; i++) {
+        printf(" %" PRIu64 "@%s%s", members[i].id, vxc_fsm_member_site(node->fsm, members[i].id),
+               members[i].role == VXC_MEMBER_VOTER ? "*" : "");
+    }
+    printf("\n");
+}
+
 bool node_is_ready(const struct node *node)
 {
     return node->up && vxc_replica_is_ready(node->replica);
@@ -383,7 +425,7 @@ void node_init(struct node *node, uint64_t id, struct stream chance)
     node->clock_at_ns = sim_world->now_ns;
     node->clock_ns = sim_between(&node->chance, 1, 1000) * SIM_S;
     node->rate_per_mille = 1000;
-    node->flush_us = 200;
+    node->flush_us = NODE_FLUSH_US;
     node->freeze_idle_ms = freezes[sim_draw(&node->chance, 4)];
     node->sync_log_bytes = logs[sim_draw(&node->chance, 3)];
     node->trailing_bytes = logs[sim_draw(&node->chance, 3)];
@@ -425,12 +467,12 @@ static const char *address_of(void *data, uint64_t id)
 }
 
 /* The state is migrated 0 to 15 s into a run, so that every run has both formats. The access
- * workload needs the latest format for most of its time. */
+ * workload needs the latest format for most of its time, and the sites workload for all of it. */
 static bool members_speak(void *data, uint8_t version)
 {
     const struct world *world = ((const struct node *)data)->world;
 
-    return version < VXC_FORMAT_LATEST_PEER_VERSION ||
+    return version < VXC_FORMAT_LATEST_PEER_VERSION || world->sites != NULL ||
            world->now_ns >= world->seed % (world->access != NULL ? 5 : 16) * SIM_S;
 }
 
@@ -486,6 +528,7 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .status = give_status,
         .address_of = address_of,
         .members_speak = members_speak,
+        .site_of = node->world->sites != NULL ? sites_claimed : NULL,
     };
     struct vxc_configuration initial = initial_configuration(node);
     struct vxc_replica_options options = {
@@ -505,14 +548,17 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .freeze_idle_ms = node->freeze_idle_ms,
         .sync_log_bytes = node->sync_log_bytes,
         .trailing_bytes = node->trailing_bytes,
-        .inflight_bytes = node->trailing_bytes / 64, /* a few entries: the bound is often met */
+        /* a few entries, so that the bound is often met; a long round trip needs more */
+        .inflight_bytes = node->trailing_bytes / (node->world->sites != NULL ? 4 : 64),
         .budget = budget_of(node),
         .apply_work = work_limit(node, 1),
+        .sites = true,
         .data = node,
         .on_result = on_result,
         .on_event = on_event,
         .on_role = on_role,
         .on_reads = on_reads,
+        .on_failover = on_failover,
         .on_image_wanted = images_on_wanted,
         .on_install = images_on_install,
     };

@@ -21,7 +21,10 @@ struct node_change {
     uint64_t id;
 };
 
-enum { NODE_CHANGES_MAX = 4 };
+enum {
+    NODE_CHANGES_MAX = 4,
+    NODE_FLUSH_US = 200, /* of a healthy disk */
+};
 
 enum node_end {
     NODE_KILLED = 1, /* the process ended, the machine goes on */
@@ -133,6 +136,8 @@ struct moment nodes_now(const struct world *world);
 
 /* ns that its disk takes for the next write. */
 uint64_t node_flush_ns(struct node *node);
+/* Prints its state on one line, if it was ever started. */
+void node_describe(const struct node *node);
 bool node_is_ready(const struct node *node);
 uint64_t node_term(const struct node *node); /* of a node that is up */
 /* A ready primary of the highest epoch that has one, or NULL. */

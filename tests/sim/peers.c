@@ -1,6 +1,7 @@
 #include "peers.h"
 
 #include "discovery/discovery.h"
+#include "sites/sites.h"
 #include "world.h"
 
 #include <inttypes.h>
@@ -141,12 +142,12 @@ static void on_arrived(struct world *world, void *subject, uint64_t number)
 
 static void post(struct world *world, struct link *link, struct letter *letter)
 {
-    const uint64_t at_ns = world->now_ns + latency_ns(world);
+    const uint64_t at_ns = world->now_ns + link->delay_ns + latency_ns(world);
 
     letter->connection = link->number;
     link->under_way++;
     link->latest_ns = at_ns > link->latest_ns ? at_ns : link->latest_ns + 1;
-    if (link->cut) {
+    if (link->cut || link->severed) {
         letter->lost = link->swallowed = true;
     } else if (sim_chance(&world->network, world->lossy_per_mille)) {
         letter->lost = true;
@@ -195,7 +196,11 @@ void peers_receive(struct node *node)
             link->first = letter->next;
             link->last = link->first == NULL ? NULL : link->last;
             rv = vxc_replica_receive(node->replica, &letter->message);
-            if (rv != 0) {
+            if (world->sites != NULL && rv == VXC_EFOREIGN) {
+                burn(letter);
+                sites_on_fenced(node, &world->nodes[id]);
+            }
+            if (rv != 0 && !(world->sites != NULL && rv == VXC_ECONFLICT)) {
                 sim_violation(world,
                               "node %" PRIu64 " refuses a message of type %d/%d of node %" PRIu64
                               ": %s",
@@ -264,9 +269,14 @@ static void try_connect(struct world *world, uint64_t a, uint64_t b)
     struct link *there = link_of(world, a, b);
     struct link *back = link_of(world, b, a);
 
-    if (there->open || there->cut || back->cut || !world->nodes[a].up || !world->nodes[b].up ||
-        world->nodes[a].removed || world->nodes[b].removed || !there->gone_told ||
-        !back->gone_told) {
+    if (there->cut || back->cut || there->severed || !world->nodes[a].up || !world->nodes[b].up ||
+        world->nodes[a].removed || world->nodes[b].removed) {
+        return;
+    }
+    if (world->sites != NULL && !sites_on_contact(&world->nodes[a], &world->nodes[b])) {
+        return;
+    }
+    if (there->open || !there->gone_told || !back->gone_told) {
         return;
     }
     if (world->discovery != NULL && !discovery_is_same_cluster(world, a, b)) {
@@ -308,7 +318,11 @@ void peers_begin(struct world *world)
     world->spiky_per_mille = spiky[sim_draw(&world->network, 3)];
     for (uint64_t a = 1; a <= SIM_NODES_MAX; a++) {
         for (uint64_t b = 1; b <= SIM_NODES_MAX; b++) {
-            *link_of(world, a, b) = (struct link){.from = a, .to = b, .gone_told = true};
+            struct link *link = link_of(world, a, b);
+
+            link->from = a;
+            link->to = b;
+            link->gone_told = true;
         }
     }
     if (world->options.nodes > 1) {

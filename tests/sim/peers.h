@@ -18,6 +18,8 @@ struct link {
     bool open;                   /* same for both ways */
     uint64_t number;             /* of the connection; same for both ways */
     bool cut;                    /* partitioned: what is sent is swallowed */
+    bool severed;                /* likewise, by the sites workload; same for both ways */
+    uint64_t delay_ns;           /* between sites, on top of the usual latency */
     bool swallowed;              /* something was: the connection is to break */
     unsigned under_way;          /* messages sent and not arrived */
     uint64_t latest_ns;          /* nothing sent later arrives earlier */

@@ -21,10 +21,12 @@
  *   history.c  the applied entries, replayed by a second state machine and by the naive model of
  *              tests/unit/fsm; a failover can fork it
  *   epochs.c   what must hold between the epochs that failovers start
+ *   lag.c      what must hold of a reported replication lag
  *   queues.c   who waits for which lock, as the log orders it
  *   check.c    what must hold of every reply, read and event
  *   access/    a second workload, with a model of access control (access/access.h)
  *   discovery/ a third one: empty nodes that find each other (discovery/discovery.h)
+ *   sites/     a fourth one: switchovers and failovers between sites (sites/sites.h)
  *   main.c     options, seeds, what is printed
  *
  * One event runs at a time, to its end; nothing here reads a real clock, a socket or an address of
@@ -53,6 +55,8 @@ enum {
 #define SIM_US 1000u       /* ns */
 #define SIM_S  1000000000u /* ns */
 
+#define SIM_WALL_US 1700000000000000u /* what wall clocks show at time 0 */
+
 struct world;
 struct node;
 struct client;
@@ -62,6 +66,7 @@ enum sim_workload {
     SIM_WORKLOAD_ACCESS,
     SIM_WORKLOAD_DISCOVERY,
     SIM_WORKLOAD_DISCOVERY_SWEEP,
+    SIM_WORKLOAD_SITES,
     SIM_WORKLOADS,
 };
 extern const char *const sim_workload_names[SIM_WORKLOADS];
@@ -159,8 +164,45 @@ struct sim_counts {
     X(removals, "removals")                                                                        \
     X(lost_founders, "lost_founders")                                                              \
     X(lost_quorums, "lost_quorums")
-#define SIM_SITES_COUNTS(X) X(forks, "forks")
-#define X(field, name)      uint64_t field;
+#define SIM_SITES_COUNTS(X)                                                                        \
+    X(switchovers, "switchovers")                                                                  \
+    X(calm_switchovers, "calm_switchovers")                                                        \
+    X(resumed, "resumed")                                                                          \
+    X(reversed, "reversed")                                                                        \
+    X(sole_voters, "sole_voters")                                                                  \
+    X(switchover_crashes, "switchover_crashes")                                                    \
+    X(switchover_cuts, "switchover_cuts")                                                          \
+    X(failovers, "failovers")                                                                      \
+    X(lossy_failovers, "lossy_failovers")                                                          \
+    X(second_failovers, "second_failovers")                                                        \
+    X(repeated_failovers, "repeated_failovers")                                                    \
+    X(concurrent_failovers, "concurrent_failovers")                                                \
+    X(split_failovers, "split_failovers")                                                          \
+    X(switchover_failovers, "switchover_failovers")                                                \
+    X(conflicting_tails, "conflicting_tails")                                                      \
+    X(pending_changes, "pending_changes")                                                          \
+    X(snapshot_disasters, "snapshot_disasters")                                                    \
+    X(failover_crashes, "failover_crashes")                                                        \
+    X(failover_full_disks, "failover_full_disks")                                                  \
+    X(refused_active, "refused_active")                                                            \
+    X(refused_minority, "refused_minority")                                                        \
+    X(refused_concurrent, "refused_concurrent")                                                    \
+    X(dry_runs, "dry_runs")                                                                        \
+    X(rival_epochs, "rival_epochs")                                                                \
+    X(forks, "forks")                                                                              \
+    X(diverged, "diverged")                                                                        \
+    X(fenced, "fenced")                                                                            \
+    X(failbacks, "failbacks")                                                                      \
+    X(old_site_writes, "old_site_writes")                                                          \
+    X(old_site_tokens, "old_site_tokens")                                                          \
+    X(client_moves, "client_moves")                                                                \
+    X(own_lags, "own_lags")                                                                        \
+    X(member_lags, "member_lags")                                                                  \
+    X(deposed_lags, "deposed_lags")                                                                \
+    X(slow_clock_lags, "slow_clock_lags")                                                          \
+    X(fast_clock_lags, "fast_clock_lags")                                                          \
+    X(limited_reads, "limited_reads")
+#define X(field, name) uint64_t field;
     SIM_COUNTS(X)
     SIM_ACCESS_COUNTS(X)
     SIM_DISCOVERY_COUNTS(X)
@@ -199,7 +241,14 @@ enum sim_trace {
     X(RECORD, "record node attempt founders id")                                                   \
     X(STEP, "step node number")                                                                    \
     X(MEMBERS, "members cluster index count voters")                                               \
-    X(WIPE, "wipe node")
+    X(WIPE, "wipe node")                                                                           \
+    X(SEVER, "sever nodes nodes severed")                                                          \
+    X(DISASTER, "disaster lost-site target-site")                                                  \
+    X(SWITCHOVER, "switchover node site")                                                          \
+    X(FAILOVER, "failover node site flags")                                                        \
+    X(RESPONSE, "response node code steps-or-epoch index")                                         \
+    X(PROMISE, "promise node term coordinator")                                                    \
+    X(FENCE, "fence node by")
 #define X(name, text) SIM_TRACE_##name,
     SIM_TRACES(X)
 #undef X

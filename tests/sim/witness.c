@@ -168,8 +168,17 @@ static void commit(struct witness *w, const struct node *node, struct entry *ent
                       node->id, entry->index, entry->term, other->term);
     }
     entry->is_committed = true;
-    entry->committed = nodes_now(w->world);
-    epochs_on_commit(w->world, entry);
+}
+
+static void acknowledge(struct witness *w, struct entry *entry)
+{
+    const uint64_t term = entry->term;
+
+    while (entry != NULL && entry->acknowledged.ns == 0 &&
+           vxc_terms_share_epoch(entry->term, term)) {
+        entry->acknowledged = nodes_now(w->world);
+        entry = witness_parent(w, entry);
+    }
 }
 
 static void replay(struct witness *w, const struct node *node, struct entry *entry)
@@ -185,6 +194,7 @@ static void replay(struct witness *w, const struct node *node, struct entry *ent
         entry->history = history_create(world, parent);
     }
     world->counts.entries++;
+    epochs_on_entry(world, entry);
     if (entry->type == VXC_LOG_CHANGE) {
         struct vxc_configuration configuration;
 
@@ -207,6 +217,9 @@ static void apply(struct witness *w, struct node *node, struct entry *entry)
     if (!entry->is_committed && vxc_terms_share_epoch(entry->term, node_term(node))) {
         commit(w, node, entry);
     }
+    if (entry->term == node_term(node) && vxc_replica_is_primary(node->replica)) {
+        acknowledge(w, entry);
+    }
     if (entry->history == NULL) {
         replay(w, node, entry);
     }
@@ -225,10 +238,13 @@ static void look_at_applied(struct witness *w, struct node *node)
     while (node->applied_index < applied) {
         const uint64_t index = ++node->applied_index;
         const uint64_t term = vxc_log_term(node->log, index);
-        struct entry *entry = witness_entry(w, index, term);
+        struct entry *entry;
 
+        if (term != 0 && witness_entry(w, index, term) == NULL) {
+            compare_entry(w, node, index); /* written and applied in an interrupted turn */
+        }
+        entry = witness_entry(w, index, term);
         if (term != 0) { /* else it was trimmed while the node started */
-            vxc_check(entry != NULL);
             apply(w, node, entry);
         }
         node->applied = entry;

@@ -24,10 +24,12 @@ struct entry {
     struct history *history; /* the first that has it; NULL until a node applies it */
     bool is_checkpoint;      /* and applied; then the digest is that of the state after it */
     uint64_t digest;
-    /* A node in the entry's own epoch has applied it, first at this moment. A failover can also
+    /* A node in the entry's own epoch has applied it. A failover can also
      * apply entries that their own epoch never committed. */
     bool is_committed;
-    struct moment committed;
+    /* From when clients can have been told of it: a primary of that epoch has applied it or a
+     * successor. 0 ns = not yet. */
+    struct moment acknowledged;
 
     uint16_t type;
     size_t size;

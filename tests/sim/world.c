@@ -6,6 +6,7 @@
 #include "discovery/discovery.h"
 #include "faults.h"
 #include "heap.h"
+#include "sites/sites.h"
 #include "users.h"
 #include "witness.h"
 
@@ -20,7 +21,7 @@ struct world *sim_world;
 enum { QUIET_MS = 30000, RESTLESS_PER_MILLE = 400, EPILOGUE_PER_MILLE = 150 };
 
 const char *const sim_workload_names[SIM_WORKLOADS] = {"data", "access", "discovery",
-                                                       "discovery-sweep"};
+                                                       "discovery-sweep", "sites"};
 
 bool sim_is_discovery(enum sim_workload workload)
 {
@@ -161,6 +162,9 @@ _Noreturn void sim_violation(struct world *world, const char *format, ...)
 {
     va_list args;
 
+    for (uint64_t id = 1; world->options.trace && id <= SIM_NODES_MAX; id++) {
+        node_describe(&world->nodes[id]);
+    }
     printf("seed %" PRIu64 ": VIOLATION after %.6f s: ", world->options.seed,
            (double)world->now_ns / 1e9);
     va_start(args, format);
@@ -169,7 +173,10 @@ _Noreturn void sim_violation(struct world *world, const char *format, ...)
     printf("\nseed %" PRIu64 ": to see it again: vxc-sim --seed %" PRIu64 " --workload %s",
            world->options.seed, world->options.seed, sim_workload_names[world->options.workload]);
     if (world->discovery == NULL) {
-        printf(" --seconds %u --nodes %u", world->options.seconds, world->options.nodes);
+        printf(" --seconds %u", world->options.seconds);
+    }
+    if (world->discovery == NULL && world->sites == NULL) {
+        printf(" --nodes %u", world->options.nodes);
     }
     printf(" --trace\n");
     (void)fflush(stdout);
@@ -228,6 +235,9 @@ void sim_counts_print(const struct sim_counts *counts, enum sim_workload workloa
     if (workload == SIM_WORKLOAD_ACCESS) {
         SIM_ACCESS_COUNTS(X)
     }
+    if (workload == SIM_WORKLOAD_SITES) {
+        SIM_SITES_COUNTS(X)
+    }
 #undef X
 }
 
@@ -253,11 +263,15 @@ static void begin(struct world *world, const struct sim_options *options, const 
     world->users = stream_of(seed, 7);
     world->commits = stream_of(seed, 8);
     world->restless = options->nodes > 1 && sim_chance(&world->members, RESTLESS_PER_MILLE);
+    world->fault_spacing = 1;
     sim_world = world;
     sim_trace(world, SIM_TRACE_SEED, options->seed, options->seconds, options->nodes, 0);
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
         node_init(&world->nodes[id], id, stream_of(seed, 100 + id));
         world->nodes[id].member = id <= options->nodes;
+    }
+    if (options->workload == SIM_WORKLOAD_SITES) {
+        sites_create(world);
     }
     peers_begin(world);
 }
@@ -276,6 +290,9 @@ static void begin_cluster(struct world *world)
     }
     if (world->access == NULL) {
         clients_begin(world);
+    }
+    if (world->sites != NULL) {
+        sites_form(world);
     }
     faults_begin(world);
     if (world->access == NULL) {
@@ -313,7 +330,7 @@ static void end_data_workload(struct world *world)
     }
     clients_stop(world);
     await_quiet(world);
-    if (sim_chance(&world->commits, EPILOGUE_PER_MILLE)) {
+    if (world->sites == NULL && sim_chance(&world->commits, EPILOGUE_PER_MILLE)) {
         run_epilogue(world);
     }
 }
@@ -321,10 +338,17 @@ static void end_data_workload(struct world *world)
 static void run_cluster(struct world *world)
 {
     begin_cluster(world);
-    run_until(world, world->calm_ns);
+    if (world->sites != NULL) {
+        sites_operate(world);
+    } else {
+        run_until(world, world->calm_ns);
+    }
     world->healed = true;
     sim_trace(world, SIM_TRACE_HEAL, 0, 0, 0, 0);
     faults_heal(world);
+    if (world->sites != NULL) {
+        sites_recover(world);
+    }
     if (world->access != NULL) {
         access_end(world);
         await_quiet(world);

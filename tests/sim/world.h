@@ -21,6 +21,7 @@ struct witness;
 struct check;
 struct access_state;
 struct discovery;
+struct sites;
 
 struct world {
     struct sim_options options;
@@ -30,7 +31,8 @@ struct world {
     uint64_t now_ns;
     uint64_t calm_ns; /* when faults end */
     bool healed;
-    bool restless; /* members come and go all the time, and some are lost for good */
+    bool restless;          /* members come and go all the time, and some are lost for good */
+    unsigned fault_spacing; /* faults are this many times rarer than usual */
     uint64_t trace_hash;
     struct sim_counts counts;
 
@@ -55,6 +57,7 @@ struct world {
     struct check *check;
     struct access_state *access; /* NULL in other workloads */
     struct discovery *discovery; /* likewise */
+    struct sites *sites;         /* likewise */
 };
 
 extern struct world *sim_world; /* of this process: for what C functions of others call back into */

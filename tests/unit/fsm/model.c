@@ -589,6 +589,19 @@ static void bootstrap(struct model *m, const struct vxc_command *c, struct model
     }
 }
 
+/* No waiter gets a lock on the way. The members that it removes are not modeled. */
+static void fail_over(struct model *m, const struct vxc_result *real, struct model_result *out)
+{
+    out->result.code = real->code;
+    out->result.found = real->code == 0;
+    for (unsigned i = 0; real->code == 0 && i < m->lock_count; i++) {
+        m->locks[i].waiter_count = 0;
+    }
+    while (real->code == 0 && m->session_count > 0) {
+        end_session(m, m->sessions[0]);
+    }
+}
+
 static void ensure_namespace(struct model *m, const struct vxc_command *c,
                              const struct vxc_result *real, struct model_result *out)
 {
@@ -665,7 +678,11 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
         }
         out->result = *real;
         break;
+    case VXC_OP_FAILOVER:
+        fail_over(m, real, out);
+        break;
     case VXC_OP_UPGRADE:
+    case VXC_OP_SITE_SET:
     case VXC_OP_LIMIT_SET:
     case VXC_OP_WATCH_ADD:
     case VXC_OP_WATCH_REMOVE:
@@ -762,6 +779,11 @@ void model_apply(struct model *m, const struct vxc_command *c, const struct vxc_
     if (passed == 0 && c->session != 0 && c->sequence != 0) {
         remember(m, c->session, c->sequence, &out->result);
     }
+}
+
+void model_skip_epochs(struct model *m, uint64_t count)
+{
+    m->next_token += count << 40;
 }
 
 void model_begin_entry(struct model *m, uint64_t index, uint64_t stamp_ms)

@@ -19,6 +19,8 @@ struct model_result {
 struct model *model_create(void);
 void model_free(struct model *model);
 
+/* Before the entry of a failover: each epoch adds 2^40 to the fencing tokens. */
+void model_skip_epochs(struct model *model, uint64_t count);
 /* Moves time and takes away what is due. */
 void model_begin_entry(struct model *model, uint64_t index, uint64_t stamp_ms);
 /* `real` is what the state machine answered. */

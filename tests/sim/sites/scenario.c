@@ -1,0 +1,252 @@
+#include "state.h"
+
+#include "../members.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+
+enum {
+    SWITCHOVER_MS = 6000,
+    FAILOVERS_MAX = 6,  /* epochs promised in one run, before the operator stops causing more */
+    ELECTION_MS = 6000, /* in a healed cluster */
+    RECOVERY_ATTEMPTS = 6,
+    CATCH_UP_MS = 20000,
+};
+
+/* ---- while there are faults ---- */
+
+static unsigned active_site(struct world *world)
+{
+    const struct node *primary = node_primary(world);
+
+    return primary == NULL ? NO_SITE : world->sites->site_of[primary->id];
+}
+
+static void switch_over(struct world *world)
+{
+    const unsigned unfinished = world->sites->unfinished_switchover;
+    const unsigned site = unfinished == NO_SITE ? pick_site(world, active_site(world))
+                          : percent(world, 50)  ? unfinished
+                                                : pick_site(world, unfinished);
+
+    if (site != NO_SITE) {
+        (void)switchover_run(world, site,
+                             percent(world, 40) ? (unsigned)draw_ms(world, 1, 6) : UINT_MAX,
+                             SWITCHOVER_MS);
+    }
+}
+
+static void survive_disaster(struct world *world)
+{
+    if (!disaster_strike(world)) {
+        return;
+    }
+    sim_run_for(world, draw_ms(world, 0, 1000));
+    (void)failover_run(world, world->sites->rescuing_site);
+    sim_run_for(world, draw_ms(world, 0, 3000));
+    if (percent(world, 25) && disaster_strike(world)) { /* before the first site is back */
+        (void)failover_run(world, world->sites->rescuing_site);
+        sim_run_for(world, draw_ms(world, 0, 2000));
+    }
+    if (world->now_ns < world->calm_ns) {
+        disaster_end(world);
+    }
+}
+
+/* A site whose members were all removed comes back with new ones. */
+static bool fail_back(struct world *world)
+{
+    for (unsigned site = 0; site < world->sites->count; site++) {
+        if (site_nodes(world, site) == 0 && node_primary(world) != NULL &&
+            add_standby(world, site)) {
+            world->counts.failbacks++;
+            return true;
+        }
+    }
+    return false;
+}
+
+static void fail_over_needlessly(struct world *world)
+{
+    const unsigned site = pick_site(world, active_site(world));
+
+    if (site != NO_SITE) {
+        (void)failover_ask(world, site, percent(world, 30) ? VXC_FAILOVER_IGNORE_ACTIVE : 0);
+    }
+}
+
+void sites_operate(struct world *world)
+{
+    /* A failover removes a site, so some runs have none. */
+    const unsigned disaster_percent = percent(world, 25) ? 0 : 35;
+
+    while (world->now_ns < world->calm_ns) {
+        const bool may_fail_over =
+            disaster_percent > 0 && world->sites->promise_count < FAILOVERS_MAX;
+
+        sim_run_for(world, draw_ms(world, 100, 1500));
+        if (fail_back(world)) {
+            continue;
+        }
+        if (may_fail_over && percent(world, disaster_percent)) {
+            survive_disaster(world);
+        } else if (may_fail_over && percent(world, 10)) {
+            fail_over_needlessly(world);
+        } else {
+            switch_over(world);
+        }
+    }
+}
+
+/* ---- recovery ---- */
+
+/* The node with the highest term. */
+static struct node *newest_node(struct world *world)
+{
+    struct node *newest = NULL;
+
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        struct node *node = &world->nodes[id];
+
+        if (node->up && (newest == NULL || node_term(node) > node_term(newest))) {
+            newest = node;
+        }
+    }
+    if (newest == NULL) {
+        sim_violation(world, "liveness: every node is fenced");
+    }
+    return newest;
+}
+
+/* A primary of the highest epoch number that any node knows; NULL if none is elected in time. */
+static struct node *await_primary(struct world *world)
+{
+    unsigned stable_ms = 0;
+
+    for (unsigned ms = 0; ms < ELECTION_MS || stable_ms > 0; ms += 100) {
+        struct node *primary = node_primary(world);
+
+        if (primary == NULL ||
+            vxc_term_epoch(node_term(primary)) < vxc_term_epoch(node_term(newest_node(world)))) {
+            stable_ms = 0;
+        } else if ((stable_ms += 100) > 1000) {
+            return primary;
+        }
+        sim_run_for(world, 100);
+    }
+    return NULL;
+}
+
+/* The operator repeats a failover that is incomplete. */
+static struct node *complete_failover(struct world *world)
+{
+    uint32_t flags = VXC_FAILOVER_IGNORE_ACTIVE;
+
+    for (unsigned i = 0; i < RECOVERY_ATTEMPTS; i++) {
+        struct node *primary = await_primary(world);
+        struct site_request request;
+
+        if (primary != NULL) {
+            return primary;
+        }
+        if (world->sites->promise_count == 0) {
+            break;
+        }
+        request_failover(&request, newest_node(world), flags);
+        flags |= request_await(&request) == VXC_ELIMIT ? VXC_FAILOVER_WITHOUT_MAJORITY : 0;
+    }
+    sim_violation(world, "liveness: no primary in epoch %" PRIu64 " after healing",
+                  vxc_term_epoch(node_term(newest_node(world))));
+}
+
+/* The operator shuts down the nodes that are not members, and those of a rival epoch. */
+static void keep_members(struct world *world, const struct node *primary)
+{
+    const node_set members = members_of(primary, false);
+    const uint64_t term = node_term(primary);
+
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        struct node *node = &world->nodes[id];
+        const bool is_rival = node->up && vxc_term_epoch(node_term(node)) == vxc_term_epoch(term) &&
+                              !vxc_terms_share_epoch(node_term(node), term);
+
+        node->voted = (members & node_bit(node)) != 0;
+        if (node->born && (is_rival || !node->voted)) {
+            discard(node);
+        }
+    }
+}
+
+/* All members of the site run, so nothing stands in the way of a switchover. */
+static bool is_whole(struct world *world, const struct node *primary, unsigned site)
+{
+    const node_set members = members_of(primary, false);
+    node_set of_site = 0;
+
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        of_site |= world->sites->site_of[id] == site ? members & 1U << id : 0;
+    }
+    return of_site != 0 && (of_site & ~nodes_up(world)) == 0;
+}
+
+static bool is_settled(struct world *world)
+{
+    const struct node *primary = node_primary(world);
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = primary == NULL ? 0 : vxc_replica_members(primary->replica, members);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (world->nodes[members[i].id].up && members[i].id != primary->id &&
+            members[i].lag_ms > VXC_PROMOTION_LAG_MS_MAX) {
+            return false;
+        }
+    }
+    return primary != NULL && clients_are_running(world);
+}
+
+static void check_calm_operations(struct world *world)
+{
+    const struct node *primary;
+    unsigned site;
+
+    for (unsigned ms = 0; !is_settled(world); ms += 100) {
+        if (ms >= CATCH_UP_MS) {
+            sim_violation(world, "liveness: a member still lags %d ms after the recovery",
+                          CATCH_UP_MS);
+        }
+        sim_run_for(world, 100);
+    }
+    primary = node_primary(world);
+    site = world->sites->unfinished_switchover != NO_SITE && percent(world, 50)
+               ? world->sites->unfinished_switchover
+               : pick_site(world, active_site(world));
+    if (site == NO_SITE || !is_whole(world, primary, site)) {
+        return;
+    }
+    if (percent(world, 20) && failover_ask(world, site, 0) == 0) {
+        sim_violation(world, "failover: it succeeds although the active site is reachable");
+    }
+    switchover_check_calm(world, site);
+}
+
+void sites_recover(struct world *world)
+{
+    disaster_end(world);
+    keep_members(world, complete_failover(world));
+    check_calm_operations(world);
+}
+
+bool sites_are_covered(const struct sim_counts *counts)
+{
+    bool is_covered = true;
+
+#define X(field, name)                                                                             \
+    if (counts->field == 0) {                                                                      \
+        printf("VIOLATION: coverage: no seed had any %s\n", name);                                 \
+        is_covered = false;                                                                        \
+    }
+    SIM_SITES_COUNTS(X)
+#undef X
+    return is_covered;
+}
