@@ -1,6 +1,7 @@
 #include "client/router.h"
 
 #include "base/order.h"
+#include "base/planted.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -265,7 +266,7 @@ int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint
                                  : vxc_router_epoch(router);
     int rv;
 
-    if (epoch < highest) {
+    if (epoch < highest && !VXC_PLANTED(sites_client_goes_back)) {
         router->outdated = *vxc_router_place(router);
         router->outdated_epoch = epoch;
         return vxc_error_set(err, VXC_ECONFLICT,

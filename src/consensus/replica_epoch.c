@@ -3,6 +3,7 @@
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
+#include "base/planted.h"
 
 #include <inttypes.h>
 
@@ -108,7 +109,7 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
     }
     replica->failover.has_heard_primary = true;
     replica->failover.primary_heard_ms = vxc_replica_now_ms(replica);
-    if (!replica->diverged && diverges(replica, m)) {
+    if (!replica->diverged && diverges(replica, m) && !VXC_PLANTED(sites_diverged_state_kept)) {
         replace_state(replica, m);
     }
     return replica->diverged ? VXC_ECANCELED : 0;

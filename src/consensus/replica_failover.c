@@ -11,6 +11,7 @@
 
 #include "base/crc.h"
 #include "base/order.h"
+#include "base/planted.h"
 
 #include <inttypes.h>
 
@@ -115,6 +116,9 @@ static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
 static bool is_more_recent(const struct vxc_peer_survey_result *a,
                            const struct vxc_peer_survey_result *b)
 {
+    if (VXC_PLANTED(sites_failover_from_any_log)) {
+        return false;
+    }
     return a->last_term != b->last_term ? a->last_term > b->last_term
                                         : a->last_index > b->last_index;
 }
@@ -165,7 +169,7 @@ static struct tally count_answers(const struct vxc_replica *replica, uint64_t no
 
 static bool has_majority(const struct vxc_replica *replica, const struct tally *t)
 {
-    return t->count > t->members / 2 ||
+    return t->count > t->members / 2 || VXC_PLANTED(sites_failover_of_minority) ||
            (t->count > 0 && (replica->failover.flags & VXC_FAILOVER_WITHOUT_MAJORITY) != 0);
 }
 

@@ -8,6 +8,7 @@
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
+#include "base/planted.h"
 
 static void advance(struct vxc_lag_bound *bound, uint64_t as_of_ms)
 {
@@ -76,7 +77,7 @@ void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *pe
         .received_ms = now_ms,
         .commit_index = vxc_engine_commit_index(replica->engine),
     };
-    if (peer->lag_round == 0) {
+    if (peer->lag_round == 0 || VXC_PLANTED(sites_lag_without_quorum)) {
         respond(replica, peer);
     }
 }

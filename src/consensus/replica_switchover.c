@@ -7,6 +7,8 @@
  * primary's first commit need no round trip between the sites. */
 #include "consensus/replica_internal.h"
 
+#include "base/planted.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -88,7 +90,7 @@ static int plan_member(const struct vxc_replica *replica, uint64_t id, bool is_v
     const bool is_up = is_self || vxc_replica_is_up(replica, id);
 
     if (strcmp(vxc_fsm_member_site(replica->options.fsm, id), site) != 0) {
-        plan->steps += is_self ? 2 : is_voter;
+        plan->steps += is_self ? 2 - VXC_PLANTED(sites_old_primary_keeps_vote) : is_voter;
         /* Unreachable voters first, which leaves the larger margin. */
         if (is_voter && !is_self && (plan->demote == 0 || !is_up)) {
             plan->demote = id;

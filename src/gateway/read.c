@@ -1,5 +1,6 @@
 /* Requests that only look: what they need before they may be answered, and the answer. */
 #include "base/check.h"
+#include "base/planted.h"
 #include "gateway/gateway_internal.h"
 
 /* A read below this fraction of a turn's work is not counted: socket read sizes limit those. */
@@ -171,7 +172,7 @@ static uint8_t flags_of(const struct vxc_caller *caller, const struct vxc_frame 
 {
     const struct vxc_replica *replica = caller->gateway->options.replica;
 
-    if (caller->max_staleness_ms == 0 ||
+    if (caller->max_staleness_ms == 0 || VXC_PLANTED(sites_staleness_ignored) ||
         (replica != NULL && vxc_replica_lag_ms(replica) <= caller->max_staleness_ms)) {
         return frame->flags;
     }
