@@ -59,8 +59,8 @@ def check_lost_writes(t: Any, history: History, report: dict[str, Any], lost: li
     """`listings`: the output of vxc site lost-writes for each old voter. A write is acknowledged once a majority has
     it, so a majority of them must list it."""
     def names(command: Record, write: Record) -> bool:
-        is_value_named = write["f"] not in ("log_add", "map_put") or command.get("value") == write["a"]
-        return write["k"] in (command.get("name"), command.get("key")) and is_value_named
+        words = [command.get(field) for field in ("name", "key", "value")]
+        return write["k"] in words and (write["f"] not in ("log_add", "map_put") or write["a"] in words)
     by_index: dict[int, list[tuple[int, Record]]] = {}
     for number, listing in enumerate(listings):
         for command in listing:
@@ -71,5 +71,5 @@ def check_lost_writes(t: Any, history: History, report: dict[str, Any], lost: li
             "\n".join(map(str, unlisted[:5])) or "%d writes" % len(lost))
     present = {(record["k"], record["a"]) for record in history.lines() if record["f"] == "log_element"}
     wrong = [command for listing in listings for command in listing
-             if command["index"] <= report["index"] or (command.get("name"), command.get("value")) in present]
+             if command["index"] <= report["index"] or (command.get("name"), command.get("key")) in present]
     t.check("lost-writes lists no write that was kept", bool(present) and not wrong, "\n".join(map(str, wrong[:5])))
