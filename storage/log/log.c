@@ -257,6 +257,7 @@ static struct vxc_log *log_create(const char *path, const struct vxc_log_options
 
 static void log_free(struct vxc_log *log)
 {
+    log_prefetch_deinit(log);
     vxc_log_keeper_free(log->keeper);
     if (log->device != NULL) {
         log->device->free(log->device);
@@ -514,6 +515,22 @@ static size_t droppable(const struct vxc_log *log, uint64_t index, uint64_t trai
         kept += log->segments[--covered]->size;
     }
     return covered;
+}
+
+uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index, uint64_t base_index)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = droppable(log, base_index, 0);
+         i > 0 && log->segments[i]->first_index > from_index; i--) {
+        bytes += log->segments[i - 1]->size;
+    }
+    return bytes;
+}
+
+bool vxc_log_exceeds_trailing(const struct vxc_log *log, uint64_t trailing_bytes)
+{
+    return droppable(log, log->base.index, trailing_bytes) > 0;
 }
 
 static int check_new_base(const struct vxc_log *log, const struct vxc_log_base *base,

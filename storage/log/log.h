@@ -113,6 +113,11 @@ uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms);
 int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry,
                 struct vxc_error *err);
 
+/* Whether vxc_log_get() can return this entry without waiting for the disk. If not, it is read in
+ * the background with the entries after it, and vxc_log_fd() becomes readable when that is done.
+ * Also true if the background read is impossible or has failed. */
+bool vxc_log_prefetch(struct vxc_log *log, uint64_t index);
+
 /* Payloads up to `index` need not stay in memory once they are durable. */
 void vxc_log_release(struct vxc_log *log, uint64_t index);
 /* Memory taken by the payloads that stay. */
@@ -129,6 +134,12 @@ int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err)
  * is. */
 int vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base, uint64_t trailing_bytes,
                      struct vxc_error *err);
+
+/* The trailing_bytes that keep the entries from `from_index` on, with the base at `base_index`. */
+uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index,
+                                uint64_t base_index);
+/* Whether setting the current base again with these trailing_bytes would drop a segment. */
+bool vxc_log_exceeds_trailing(const struct vxc_log *log, uint64_t trailing_bytes);
 
 /* Empties the log so that it begins after `base` (an installed image). Durable on return. After
  * VXC_ENOSPC or VXC_ENOMEM close the log: what its disk holds is what was durable before. */

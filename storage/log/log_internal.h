@@ -6,6 +6,7 @@
  *   log_write.c    append → issue → durable; truncation, markers
  *   log_segment.c  where units go: the current segment, the spare one, housekeeping jobs
  *   log_read.c     entries back from disk
+ *   log_prefetch.c the same in the background
  *
  * A unit's life: OPEN (entries are added) → ISSUED (placed, header written, in flight) → durable
  * (its sequence ≤ durable_sequence) → gone (all its entries released). Units live in one ring in
@@ -176,6 +177,7 @@ struct vxc_log {
     uint64_t wanted_size; /* of the spare, when a unit needs more than segment_size */
     uint64_t wanted_zero; /* of the current segment: a waiting unit ends here */
     struct log_reader reader;
+    struct log_prefetch *prefetch; /* NULL while nothing is prefetched */
     /* idle */
     uint64_t idle_sequence; /* next_sequence when vxc_log_idle last looked */
     uint64_t idle_since_ms;
@@ -254,6 +256,15 @@ void log_read_reset(struct vxc_log *log); /* forgets the window (truncation, dro
 /* A unit was written there: what the window holds from there on is of before. */
 void log_read_written(struct vxc_log *log, uint64_t segment, uint64_t offset);
 void log_read_deinit(struct vxc_log *log);
+
+/* ---- log_prefetch.c ---- */
+/* These bytes of a segment, if a window has them; else NULL. */
+const uint8_t *log_prefetch_find(const struct vxc_log *log, uint64_t segment, uint64_t offset,
+                                 size_t size);
+void log_prefetch_reset(struct vxc_log *log); /* invalidates all windows */
+/* Releases the windows and the thread once they are unused. */
+void log_prefetch_expire(struct vxc_log *log, uint64_t now_ms);
+void log_prefetch_deinit(struct vxc_log *log);
 
 /* ---- log_recover.c ---- */
 int log_recover(struct vxc_log *log, struct vxc_error *err);

@@ -21,6 +21,7 @@ void log_read_reset(struct vxc_log *log)
 {
     log->reader.at_unit = false;
     log->reader.window_size = 0;
+    log_prefetch_reset(log);
 }
 
 void log_read_written(struct vxc_log *log, uint64_t segment, uint64_t offset)
@@ -82,7 +83,7 @@ static int fill(struct vxc_log *log, const struct log_segment *segment, uint64_t
 {
     struct log_reader *r = &log->reader;
     size_t wanted = size > LOG_READ_WINDOW ? (size_t)vxc_disk_round_up(size) : LOG_READ_WINDOW;
-    int rv;
+    const uint8_t *prefetched = log_prefetch_find(log, segment->number, offset, size);
 
     if (r->window_size > 0 && offset >= r->window_offset &&
         offset + size <= r->window_offset + r->window_size) {
@@ -102,8 +103,10 @@ static int fill(struct vxc_log *log, const struct log_segment *segment, uint64_t
         }
     }
     r->window_size = 0;
-    rv = vxc_disk_read(r->fd, offset, r->window, wanted);
-    if (rv != 0) {
+    if (prefetched != NULL) {
+        wanted = size;
+        memcpy(r->window, prefetched, size);
+    } else if (vxc_disk_read(r->fd, offset, r->window, wanted) != 0) {
         return vxc_error_set(err, VXC_EIO, "%s/%s: offset %" PRIu64 ": read: %s", log->path,
                              segment->name, offset, strerror(errno));
     }

@@ -426,6 +426,7 @@ uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms)
     if (log->read_only) {
         return UINT64_MAX;
     }
+    log_prefetch_expire(log, now_ms);
     if (log->idle_sequence != log->next_sequence) {
         log->idle_sequence = log->next_sequence;
         log->idle_since_ms = now_ms;
