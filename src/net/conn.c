@@ -348,7 +348,8 @@ void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms)
         }
         return;
     }
-    if (conn->writing && now_ms - conn->writing_since_ms > VXC_CONN_FRAME_MS) {
+    if (conn->writing && !conn->hooks->allows_slow_link &&
+        now_ms - conn->writing_since_ms > VXC_CONN_FRAME_MS) {
         conn->listener->silent_total++;
         vxc_conn_abort(conn, VXC_ETIMEOUT, "slow reader: timed out sending to the connection");
     } else if (conn->waiting_since_ms != 0 && conn->reading) {

@@ -43,6 +43,8 @@ struct vxc_conn_hooks {
     /* The end. code and reason say why (VXC_ECLOSED: the other side left). */
     void (*on_close)(void *data, struct vxc_conn *conn, int code, const char *reason);
     uint32_t frame_size_max; /* bytes of a frame that is taken; 0 = VXC_FRAME_SIZE_MAX */
+    /* A frame may take any time as long as its bytes arrive, and the owner times out writes. */
+    bool allows_slow_link;
 };
 
 /* A guest is a connection that was accepted above connections_max. Until it gets a place it may be
@@ -98,12 +100,22 @@ uint64_t vxc_conn_outbound_bytes(const struct vxc_conn *conn);
 /* Bytes that the other side's system has taken so far. While some are outbound and this number
  * stands still, the other side reads nothing. */
 uint64_t vxc_conn_taken_bytes(const struct vxc_conn *conn);
+/* The part of them that the other machine has acknowledged; costs a system call. The kernel takes
+ * more only when a third of its buffer is free, so only this shows the progress of a slow link. */
+uint64_t vxc_conn_acknowledged_bytes(const struct vxc_conn *conn);
 /* The other machine has not answered what was sent in the usual time, and the system sends it
  * again. The next attempt comes late, although the network may be whole by now. */
 bool vxc_conn_is_stalled(const struct vxc_conn *conn);
 /* Lets TCP send in the way that suits a far connection, if this is one. To be called once it has
  * carried something both ways. */
-void vxc_conn_suit_distance(const struct vxc_conn *conn);
+void vxc_conn_suit_distance(struct vxc_conn *conn);
+/* Call it at least once per second after vxc_conn_suit_distance(). Prevents BBR's periodic pause on
+ * a connection that is not limited by the link. */
+void vxc_conn_sustain_rate(struct vxc_conn *conn);
+/* Changes how long TCP waits for an acknowledgment before it closes the connection. */
+void vxc_conn_set_patience(const struct vxc_conn *conn, uint32_t ms);
+/* A part of a frame has arrived. */
+bool vxc_conn_is_receiving(const struct vxc_conn *conn);
 /* Too many replies are unread, so no frames are handed out until they are gone. on_room follows. */
 bool vxc_conn_is_choked(const struct vxc_conn *conn);
 /* Bytes that an owner who can wait should append now. It shrinks while the unsent output of all

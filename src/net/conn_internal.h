@@ -54,6 +54,7 @@ struct vxc_conn {
 
     uint64_t waiting_since_ms; /* an unfinished frame or no frame at all; 0 = nothing is awaited */
     uint64_t writing_since_ms;
+    uint64_t bbr_started_ms; /* 0 = vxc_conn_suit_distance() did not select BBR */
     enum vxc_conn_place place;
     enum vxc_conn_life life;
     enum vxc_conn_outflow outflow;

@@ -13,6 +13,11 @@ bool vxc_conn_is_read(const struct vxc_conn *conn)
     return conn->reading;
 }
 
+bool vxc_conn_is_receiving(const struct vxc_conn *conn)
+{
+    return conn->life == CONN_OPEN && conn->pending.size > conn->pending_at;
+}
+
 static bool stopped(const struct vxc_conn *conn)
 {
     return conn->life != CONN_OPEN || conn->paused || conn->outflow == OUTFLOW_CHOKED ||
@@ -65,7 +70,7 @@ static size_t hand_out(struct vxc_conn *conn, struct vxc_slice bytes)
         }
         rv = vxc_frame_decode(rest, frame_size_max(conn), &frame, &conn->need);
         if (rv == VXC_EBUSY) {
-            if (conn->waiting_since_ms == 0 || used > 0) {
+            if (conn->waiting_since_ms == 0 || used > 0 || conn->hooks->allows_slow_link) {
                 conn->waiting_since_ms = vxc_loop_now_ms(l->loop);
             }
             break;

@@ -4,11 +4,15 @@
 #include "net/conn_internal.h"
 #include "net/secure.h"
 
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <string.h>
+#include <sys/ioctl.h>
 
 enum {
     OUTPUT_SPACE = 2 * VXC_CONN_SEND_BYTES, /* so that send_much() keeps a fast reader supplied */
     OUTPUT_SPACE_LOW = 1024,                /* the most connections then fit the least budget */
+    BBR_RESTART_MS = 6000,                  /* leaves 4 s to find a moment without a backlog */
 };
 
 struct vxc_buffer *vxc_conn_out(struct vxc_conn *conn)
@@ -59,6 +63,17 @@ uint64_t vxc_conn_taken_bytes(const struct vxc_conn *conn)
     return conn->written_bytes + conn->out.size - vxc_conn_outbound_bytes(conn);
 }
 
+uint64_t vxc_conn_acknowledged_bytes(const struct vxc_conn *conn)
+{
+    int unacknowledged = 0;
+    uv_os_fd_t fd;
+
+    if (conn->life != CONN_CLOSING && uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0) {
+        (void)ioctl(fd, SIOCOUTQ, &unacknowledged); /* else it counts as acknowledged */
+    }
+    return vxc_conn_taken_bytes(conn) - (uint64_t)unacknowledged;
+}
+
 /* What the system knows of the connection; its descriptor, or -1. */
 static int ask_tcp(const struct vxc_conn *conn, struct tcp_info *info)
 {
@@ -79,17 +94,44 @@ bool vxc_conn_is_stalled(const struct vxc_conn *conn)
     return ask_tcp(conn, &info) >= 0 && info.tcpi_retransmits > 0;
 }
 
+static bool select_congestion_control(int fd, const char *name)
+{
+    return setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name)) == 0;
+}
+
 /* The usual ways halve their rate for each lost packet and take long to find it again, the longer
  * the farther it is. BBR measures what the path carries instead. Kernels without it, or that keep
  * it for the administrator, refuse. */
-void vxc_conn_suit_distance(const struct vxc_conn *conn)
+void vxc_conn_suit_distance(struct vxc_conn *conn)
 {
-    static const char bbr[] = "bbr";
     struct tcp_info info;
     const int fd = ask_tcp(conn, &info);
 
-    if (fd >= 0 && info.tcpi_rtt >= VXC_PEER_FAR_US) {
-        (void)setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, bbr, sizeof bbr - 1);
+    if (fd >= 0 && info.tcpi_rtt >= VXC_PEER_FAR_US && select_congestion_control(fd, "bbr")) {
+        conn->bbr_started_ms = vxc_loop_now_ms(conn->listener->loop);
+    }
+}
+
+/* Every 10 s, BBR sends almost nothing for 200 ms and a round trip, to drain the link's queue and
+ * measure the round trip (PROBE_RTT). That adds as much to the replication lag. A sender without a
+ * backlog has no queue to drain, so it restarts BBR, which resets that timer and keeps the
+ * congestion window. Selecting the current algorithm has no effect, and Reno is always allowed. */
+void vxc_conn_sustain_rate(struct vxc_conn *conn)
+{
+    const uint64_t now_ms = vxc_loop_now_ms(conn->listener->loop);
+    struct tcp_info info;
+    int fd, unsent_bytes;
+
+    if (conn->bbr_started_ms == 0 || now_ms - conn->bbr_started_ms < BBR_RESTART_MS) {
+        return;
+    }
+    fd = ask_tcp(conn, &info);
+    if (fd < 0 || info.tcpi_unacked >= info.tcpi_snd_cwnd ||
+        ioctl(fd, SIOCOUTQNSD, &unsent_bytes) != 0 || unsent_bytes > 0) {
+        return;
+    }
+    if (select_congestion_control(fd, "reno") && select_congestion_control(fd, "bbr")) {
+        conn->bbr_started_ms = now_ms;
     }
 }
 

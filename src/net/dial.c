@@ -122,6 +122,15 @@ static void set_patience(int fd, uint32_t ms)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &value, sizeof value);
 }
 
+void vxc_conn_set_patience(const struct vxc_conn *conn, uint32_t ms)
+{
+    uv_os_fd_t fd;
+
+    if (conn->life != CONN_CLOSING && uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0) {
+        set_patience(fd, ms);
+    }
+}
+
 /* Of several addresses one that nobody answers at leaves time for the others. */
 static uint32_t patience_to_connect(const struct vxc_dial *dial)
 {

@@ -466,7 +466,30 @@ bool vxc_conn_is_stalled(const struct vxc_conn *conn)
     return false;
 }
 
-void vxc_conn_suit_distance(const struct vxc_conn *conn)
+uint64_t vxc_conn_acknowledged_bytes(const struct vxc_conn *conn)
+{
+    return vxc_conn_taken_bytes(conn);
+}
+
+/* The simulated network delivers whole frames, and has no TCP to tune. */
+bool vxc_conn_is_receiving(const struct vxc_conn *conn)
+{
+    (void)conn;
+    return false;
+}
+
+void vxc_conn_set_patience(const struct vxc_conn *conn, uint32_t ms)
+{
+    (void)conn;
+    (void)ms;
+}
+
+void vxc_conn_sustain_rate(struct vxc_conn *conn)
+{
+    (void)conn;
+}
+
+void vxc_conn_suit_distance(struct vxc_conn *conn)
 {
     (void)conn;
 }
