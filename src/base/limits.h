@@ -431,6 +431,32 @@
 /* bytes of log kept behind an image while it travels; then the transfer begins anew */
 #define VXC_LOG_HELD_BYTES_MAX (4ull << 30)
 
+/* ---- links to other sites ---- */
+/* ms between batches of appends to a remote standby, and of its results. Each lost packet stalls
+ * the stream for a round trip, so fewer packets mean less lag. Results normally leave with the
+ * standby's next lag request. */
+#define VXC_REMOTE_APPEND_MS 10u
+#define VXC_REMOTE_RESULT_MS 60u
+/* bytes of log by which a remote standby may trail and still get its entries from memory … */
+#define VXC_REMOTE_NEAR_BYTES (2u * VXC_MIB)
+/* … and the memory that those may take: a write unit's buffer is larger than the unit */
+#define VXC_REMOTE_MEMORY_BYTES (16u * VXC_MIB)
+/* bytes waiting for the socket of a remote standby; more would take from the clients' budget */
+#define VXC_REMOTE_OUTBOUND_BYTES_MAX VXC_PEER_FRAME_SIZE_TARGET
+/* ms without acknowledgment before the connection of a remote standby is replaced: several
+ * retransmissions on a congested link. No election depends on it. */
+#define VXC_REMOTE_PATIENCE_MS 5000u
+/* bytes of --log-retention; the index of that much log takes 400 MiB of memory */
+#define VXC_LOG_RETENTION_MAX (1ull << 40)
+/* ms between snapshots for a remote standby whose transfers keep failing, at most */
+#define VXC_REMOTE_IMAGE_DELAY_MS_MAX 600000u
+/* ms that a member waits for connections within its site before it fetches over the WAN: several
+ * attempts to dial */
+#define VXC_SITE_CONNECT_WAIT_MS 1000u
+/* ms without a response, and without progress, until another source of a snapshot is tried */
+#define VXC_SITE_IMAGE_SILENCE_MS 10000u
+#define VXC_SITE_IMAGE_STALL_MS   60000u
+
 /* ---- a disk that hangs ---- */
 /* Election timeouts, and ms at least, that one write of the log may take: then the disk hangs. One
  * that works takes a quarter of that on a bad day, and clients wait no longer for another

@@ -376,6 +376,9 @@ int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
                       .entries = entries,
                       .n_entries = (unsigned)count},
         });
+    if (start->retained_index != 0) {
+        vxc_engine_extend_trail(engine, start);
+    }
     engine->started = true;
     free_entries(entries, count);
     return 0;

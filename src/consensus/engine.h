@@ -113,6 +113,10 @@ struct vxc_engine_start {
     uint64_t first_index, last_index; /* of the log; last < first when it is empty */
     /* Gives term and type of an entry; the payload only of configurations. */
     int (*entry)(void *data, uint64_t index, struct vxc_engine_entry *entry, struct vxc_error *err);
+    /* Optional: the log also has the entries from retained_index to first_index, which is at most
+     * the base's index. Only their terms are needed. */
+    uint64_t retained_index;
+    uint64_t (*term_of)(void *data, uint64_t index);
     void *data;
 };
 
@@ -153,6 +157,8 @@ void vxc_engine_confirmed(struct vxc_engine *engine);
 /* The log was trimmed: the synced state covers `base`, the log begins at `first_index`. */
 void vxc_engine_trimmed(struct vxc_engine *engine, uint64_t now_ms, const struct vxc_log_base *base,
                         uint64_t first_index);
+/* The log has dropped entries below its base, and now begins at `first_index`. */
+void vxc_engine_dropped(struct vxc_engine *engine, uint64_t first_index);
 
 /* `peer` has ended, as far as its connections tell. A follower whose leader it was does not wait
  * for its election timer. It forgets the leader, so that it grants votes, and stands for election

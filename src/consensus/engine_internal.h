@@ -1,5 +1,5 @@
 /* The engine from inside, for engine.c (events) and engine_message.c (messages and their guards).
- * Only these see raft.h.
+ * Only these and engine_trail.c see raft.h.
  *
  * Who owns what, per event of raft_step in exactly this version (another one frees differently):
  *
@@ -81,6 +81,9 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
 /* Hands over when the heir has all of the log, or gives that up (G7). Part of every event that may
  * tell. */
 void vxc_engine_look_after_heir(struct vxc_engine *engine, uint64_t now_ms);
+
+/* After the start event: adds the entries from start->retained_index on (engine_trail.c). */
+void vxc_engine_extend_trail(struct vxc_engine *engine, const struct vxc_engine_start *start);
 
 /* Sends the messages of an update. */
 void vxc_engine_send(struct vxc_engine *engine, const struct raft_update *update);

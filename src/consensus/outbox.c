@@ -60,6 +60,20 @@ void vxc_outbox_push(struct vxc_outbox *outbox, const struct vxc_peer_message *m
     outbox->count++;
 }
 
+bool vxc_outbox_can_wait(struct vxc_outbox *outbox)
+{
+    for (uint32_t i = 0; i < outbox->count; i++) {
+        const struct vxc_peer_message *m = at(outbox, i);
+
+        if (m->type != VXC_PEER_ENGINE ||
+            (m->engine.type != VXC_ENGINE_APPEND && (m->engine.type != VXC_ENGINE_APPEND_RESULT ||
+                                                     m->engine.append_result.rejected != 0))) {
+            return false;
+        }
+    }
+    return outbox->count < VXC_OUTBOX_MESSAGES_MAX / 2;
+}
+
 struct vxc_peer_message *vxc_outbox_first(struct vxc_outbox *outbox)
 {
     return outbox->count == 0 ? NULL : at(outbox, 0);

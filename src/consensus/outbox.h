@@ -26,6 +26,9 @@ bool vxc_outbox_is_range(const struct vxc_peer_message *message);
 /* Copies the message; slices in it must outlive it. */
 void vxc_outbox_push(struct vxc_outbox *outbox, const struct vxc_peer_message *message);
 
+/* Whether it has only appends and successful results, which may wait for a batch. */
+bool vxc_outbox_can_wait(struct vxc_outbox *outbox);
+
 /* The oldest message, which may be changed in place; NULL when there is none. */
 struct vxc_peer_message *vxc_outbox_first(struct vxc_outbox *outbox);
 void vxc_outbox_pop(struct vxc_outbox *outbox);

@@ -31,7 +31,7 @@ struct vxc_peer_lag {
 };
 
 struct vxc_peer_lag_result {
-    uint64_t term, nonce, asked_ms, received_ms, commit_index;
+    uint64_t term, nonce, asked_ms, received_ms, commit_index, retain_index;
     uint32_t held_ms;
 };
 

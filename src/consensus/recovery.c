@@ -1,5 +1,7 @@
 #include "consensus/recovery.h"
 
+#include "base/order.h"
+
 #include <inttypes.h>
 
 static bool is_empty(const struct vxc_log *log, const struct vxc_store_meta *state)
@@ -119,6 +121,11 @@ static int entry_for_engine(void *data, uint64_t index, struct vxc_engine_entry 
     return 0;
 }
 
+static uint64_t term_for_engine(void *data, uint64_t index)
+{
+    return vxc_log_term(data, index);
+}
+
 int vxc_recovery_start(struct vxc_engine *engine, uint64_t now_ms, struct vxc_log *log,
                        const struct vxc_log_base *state, const struct vxc_vote *vote,
                        struct vxc_error *err)
@@ -127,9 +134,11 @@ int vxc_recovery_start(struct vxc_engine *engine, uint64_t now_ms, struct vxc_lo
         .term = vote->term,
         .voted_for = vote->voted_for,
         .base = state->index == 0 ? NULL : state,
-        .first_index = vxc_log_first_index(log),
+        .first_index = vxc_max_u64(vxc_log_first_index(log), state->index),
         .last_index = vxc_log_last_index(log),
         .entry = entry_for_engine,
+        .retained_index = vxc_log_first_index(log),
+        .term_of = term_for_engine,
         .data = log,
     };
 

@@ -13,6 +13,7 @@ enum {
     SEGMENT_RETRY_MS = 2, /* between looks at a segment that is being made */
     BASE_RETRY_MS = 1000, /* after the base record had none */
     VOTE_RETRY_MS = 1000, /* after a vote had none: each try begins the engine anew */
+    RELEASE_MS = 50,      /* between checks for retained log that can be dropped */
     TURN_MS_MAX = 500,    /* cluster time counts gaps in full only below a second */
 };
 
@@ -242,25 +243,64 @@ static void flush_log(struct vxc_replica *replica)
     }
 }
 
-/* Log kept below the base for slow followers: one segment, unless the disk is nearly full. */
-static uint64_t trailing_bytes(const struct vxc_replica *replica)
+uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica)
 {
     if (replica->options.trailing_bytes != 0) {
         return replica->options.trailing_bytes;
     }
-    if (!replica->space.known) {
-        return VXC_LOG_TRAILING_SIZE;
+    return replica->space.known ? replica->space.disk.segment : VXC_LOG_TRAILING_SIZE;
+}
+
+/* The trailing log for a new base. A nearly full disk keeps none. */
+static uint64_t trailing_bytes(const struct vxc_replica *replica, uint64_t base_index)
+{
+    if (replica->space.tight && replica->options.trailing_bytes == 0) {
+        return 0;
     }
-    return replica->space.tight ? 0 : replica->space.disk.segment;
+    return vxc_max_u64(vxc_replica_trailing_bytes(replica),
+                       vxc_replica_retention_bytes(replica, base_index));
+}
+
+/* False if there was no space to record it. */
+static bool set_base(struct vxc_replica *replica, const struct vxc_log_base *base,
+                     uint64_t trailing_bytes, uint64_t time_ms)
+{
+    struct vxc_error err = {0};
+    const int rv = vxc_log_set_base(replica->options.log, base, trailing_bytes, &err);
+
+    if (vxc_is_lack(rv)) {
+        replica->base_retry_ms = time_ms + BASE_RETRY_MS;
+    } else if (rv != 0) {
+        vxc_fatal("cannot compact the Raft log up to entry %" PRIu64 ": %s", base->index, err.text);
+    }
+    return rv == 0;
+}
+
+/* Retained log is dropped as soon as it is not needed or the disk is, even if the base stays. */
+static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
+{
+    const struct vxc_log *log = replica->options.log;
+    const struct vxc_log_base base = *vxc_log_base(log);
+    uint64_t keep;
+
+    if (time_ms < replica->remote.release_ms || time_ms < replica->base_retry_ms ||
+        replica->disk.hangs) {
+        return;
+    }
+    replica->remote.release_ms = time_ms + RELEASE_MS;
+    keep = vxc_max_u64(vxc_replica_trailing_bytes(replica),
+                       vxc_replica_retention_bytes(replica, base.index));
+    if (vxc_log_exceeds_trailing(log, keep) && set_base(replica, &base, keep, time_ms)) {
+        vxc_engine_dropped(replica->engine, vxc_log_first_index(log));
+    }
+    vxc_replica_check_retention(replica);
 }
 
 /* What the store holds for sure becomes the base of the log; engine and log are trimmed to it. */
 static void trim(struct vxc_replica *replica, uint64_t time_ms)
 {
     const struct vxc_log_base *synced = &replica->freeze.synced;
-    struct vxc_log *log = replica->options.log;
-    struct vxc_error err = {0};
-    int rv;
+    const struct vxc_log *log = replica->options.log;
 
     if (synced->index <= vxc_log_base(log)->index || time_ms < replica->base_retry_ms) {
         return;
@@ -284,16 +324,9 @@ static void trim(struct vxc_replica *replica, uint64_t time_ms)
         vxc_replica_follower_needs(replica, synced->index)) {
         return; /* its disk is probably as full, with no space for an image */
     }
-    rv = vxc_log_set_base(log, synced, trailing_bytes(replica), &err);
-    if (vxc_is_lack(rv)) {
-        replica->base_retry_ms = time_ms + BASE_RETRY_MS;
-        return;
+    if (set_base(replica, synced, trailing_bytes(replica, synced->index), time_ms)) {
+        vxc_engine_trimmed(replica->engine, time_ms, synced, vxc_log_first_index(log));
     }
-    if (rv != 0) {
-        vxc_fatal("cannot compact the Raft log up to entry %" PRIu64 ": %s", synced->index,
-                  err.text);
-    }
-    vxc_engine_trimmed(replica->engine, time_ms, synced, vxc_log_first_index(log));
 }
 
 /* A query of this turn may have met damage; it was answered with an error, and this is the end. */
@@ -353,7 +386,10 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_coordinate(replica));
     vxc_replica_compare_digests(replica);
     vxc_replica_tell_images(replica);
+    vxc_replica_find_remote(replica, time_ms);
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_batch_wait_ms(replica, time_ms));
     trim(replica, time_ms);
+    release_retained(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_log_idle(log, time_ms));
     vxc_table_end_turn(replica->options.table);
 
@@ -510,6 +546,7 @@ void vxc_replica_stop(struct vxc_replica *replica)
     vxc_replica_fail_all(replica, VXC_EUNKNOWN);
     vxc_replica_abort_failover(replica);
     if (vxc_freeze_sync(&replica->freeze)) {
+        vxc_replica_find_remote(replica, vxc_replica_now_ms(replica));
         trim(replica, vxc_replica_now_ms(replica));
     }
     vxc_table_end_turn(replica->options.table);

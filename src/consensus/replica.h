@@ -62,6 +62,8 @@ struct vxc_replica_options {
 
     uint64_t quota_bytes; /* of keys and values that a primary admits; 0 = no limit of its own */
 
+    uint64_t retention_bytes; /* of log kept for remote standbys (remote.h); 0 = none */
+
     const struct vxc_budget *budget; /* borrowed; NULL = vxc_budget_usual */
 
     /* What an empty node begins with: entry 1 of every voter of a new cluster, all the same. NULL:

@@ -176,7 +176,7 @@ static void release_log(struct vxc_replica *replica)
 {
     struct vxc_log *log = replica->options.log;
 
-    vxc_log_release(log, replica->applied_index);
+    vxc_log_release(log, vxc_replica_releasable_index(replica));
     if (vxc_log_memory_bytes(log) > replica->options.budget->inflight) {
         replica->disk_only_index =
             vxc_max_u64(replica->disk_only_index, vxc_log_durable_index(log));

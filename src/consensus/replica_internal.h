@@ -6,6 +6,8 @@
  *   replica_peers.c    messages to and from the other members
  *   replica_time.c     cluster time
  *   replica_space.c    admission by disk space and by the state quota
+ *   replica_remote.c   replication to standbys in other sites
+ *   replica_retention.c  the log that is kept for them
  *   replica_disk.c     a disk that hangs
  *   replica_stall.c    a state file that hangs
  *   replica_lag.c      replication lag
@@ -22,6 +24,7 @@
 #include "consensus/membership.h"
 #include "consensus/outbox.h"
 #include "consensus/read_index.h"
+#include "consensus/remote.h"
 #include "consensus/replica.h"
 #include "consensus/space.h"
 #include "consensus/stamp.h"
@@ -93,8 +96,11 @@ struct vxc_replica_peer {
     uint64_t digest_index, digest;   /* what it said at its last checkpoint */
     bool digest_seen;                /* that was compared with ours */
     struct vxc_outbox outbox;
-    struct vxc_flow flow; /* of the entries that left it */
-    uint64_t appended_ms; /* loop clock: when the last append left, with entries or without */
+    struct vxc_flow flow;   /* of the entries that left it */
+    uint64_t appended_ms;   /* loop clock: when the last append left, with entries or without */
+    uint64_t drained_ms;    /* when its outbox became empty; 0 = a batch is leaving */
+    uint64_t offered_index; /* of the snapshot offered to it, until it has caught up; else 0 */
+    bool lost_log;          /* it was logged that the log no longer has what it needs */
     struct vxc_lag_bound lag;
     uint32_t round_trip_ms; /* as it reports; 0 = unknown */
     uint64_t lag_round;     /* that lag_result waits for; 0 = none */
@@ -115,6 +121,16 @@ struct vxc_replica_space {
         declined_ms;          /* follower: the entry it does not store, and since when */
     uint64_t quota_in_flight; /* bytes that proposed commands may add, at most */
     uint64_t quota_refusals_total;
+    uint64_t retention_max; /* bytes that the disk can spare for remote standbys */
+};
+
+struct vxc_replica_remote {
+    uint64_t standbys[VXC_CONFIGURATION_MEMBERS_MAX]; /* in other sites than this node's */
+    uint32_t count;
+    bool is_follower;                      /* this node is a standby of a primary in another site */
+    uint64_t look_ms, configuration_index; /* these are looked up again then, or when it changes */
+    uint64_t retain_index;                 /* as the primary reported it; 0 = unknown */
+    uint64_t release_ms;                   /* when retained log is next checked for release */
 };
 
 struct vxc_replica {
@@ -161,6 +177,7 @@ struct vxc_replica {
     uint64_t lacks_total;       /* of all three: votes, entries, images */
     bool peers_lack;            /* some have said so of their logs not long ago */
     struct vxc_replica_space space;
+    struct vxc_replica_remote remote;
     struct vxc_disk_watch disk;
     /* when a primary whose disk hangs waits no longer for its heir; 0 = it is none */
     uint64_t give_up_ms;
@@ -286,6 +303,9 @@ void vxc_replica_plan_epoch(const struct vxc_replica *replica,
 /* The members in the site of member `of`; returns their number. */
 uint32_t vxc_replica_site_members(const struct vxc_replica *replica, uint64_t of, uint32_t *ids);
 
+/* Bytes of log kept below the base for slow followers, without retention: one segment. */
+uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica);
+
 /* ---- replica_apply.c ---- */
 
 /* Applies what is committed and durable; returns true when more is left than one turn should do. */
@@ -383,6 +403,32 @@ void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_mes
 /* Whether a follower that is making progress has not stored this entry yet. */
 bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t index);
 bool vxc_replica_disk_is_full(const struct vxc_replica *replica);
+
+/* ---- replica_remote.c ---- */
+
+/* Once per turn, before the log is trimmed and messages are taken. */
+void vxc_replica_find_remote(struct vxc_replica *replica, uint64_t now_ms);
+/* Whether the peer's outbox waits for the next batch. */
+bool vxc_replica_defers(const struct vxc_replica *replica, struct vxc_replica_peer *peer);
+/* ms until a deferred batch is due. */
+uint64_t vxc_replica_batch_wait_ms(const struct vxc_replica *replica, uint64_t now_ms);
+/* The last entry that may leave memory: applied, and not about to be sent in a batch. */
+uint64_t vxc_replica_releasable_index(struct vxc_replica *replica);
+/* Removes from a current append what a remote standby already has in flight, or cannot store. */
+void vxc_replica_shorten_append(const struct vxc_replica *replica,
+                                const struct vxc_replica_peer *peer,
+                                struct vxc_engine_message *append);
+/* False while the entry is being read from disk for a remote standby. */
+bool vxc_replica_can_read_for(const struct vxc_replica *replica, uint64_t id, uint64_t index);
+
+/* ---- replica_retention.c ---- */
+
+/* The oldest entry that a remote standby may need; 0 = unknown, UINT64_MAX = there is none. */
+uint64_t vxc_replica_retain_index(const struct vxc_replica *replica);
+/* Bytes of trailing log to keep for remote standbys, with the log's base at this index. */
+uint64_t vxc_replica_retention_bytes(const struct vxc_replica *replica, uint64_t base_index);
+/* Notes which remote standbys have caught up, and logs those that the log has left behind. */
+void vxc_replica_check_retention(struct vxc_replica *replica);
 
 /* ---- replica_peers.c ---- */
 

@@ -49,6 +49,7 @@ static void respond(struct vxc_replica *replica, struct vxc_replica_peer *peer)
     peer->lag_round = 0;
     message.lag_result.held_ms =
         (uint32_t)(vxc_replica_now_ms(replica) - peer->lag_result.received_ms);
+    message.lag_result.retain_index = vxc_replica_retain_index(replica);
     advance(&replica->lag.bound, peer->lag_result.received_ms);
     vxc_replica_push(replica, peer->id, message);
 }
@@ -106,6 +107,7 @@ void vxc_replica_on_lag_result(struct vxc_replica *replica,
     if (result->term != lag->term || result->nonce != lag->nonce || result->asked_ms > now_ms) {
         return;
     }
+    replica->remote.retain_index = result->retain_index;
     round_trip_ms = now_ms - result->asked_ms;
     round_trip_ms = round_trip_ms > result->held_ms ? round_trip_ms - result->held_ms : 1;
     if (lag->round_trip_ms == 0 || round_trip_ms < lag->round_trip_ms) {

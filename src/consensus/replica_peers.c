@@ -191,8 +191,12 @@ static uint32_t collect_entries(struct vxc_replica *replica,
         const uint64_t index = append->append.prev_index + 1 + count;
         struct vxc_log_entry entry;
         struct vxc_error err = {0};
-        int rv = vxc_log_get(replica->options.log, index, &entry, &err);
+        int rv;
 
+        if (count > 0 && !vxc_replica_can_read_for(replica, append->peer, index)) {
+            break;
+        }
+        rv = vxc_log_get(replica->options.log, index, &entry, &err);
         if (rv != 0) {
             (void)vxc_error_prefix(&err, "entry %llu", (unsigned long long)index);
             vxc_replica_end_unread(&err, "reading the Raft log");
@@ -278,13 +282,17 @@ static bool take_first(struct vxc_replica *replica, struct vxc_replica_peer *pee
     if (!vxc_outbox_is_range(first)) {
         *message = *first;
         vxc_outbox_pop(&peer->outbox);
-    } else if (vxc_flow_is_open(&peer->flow, first->engine.term)) {
+    } else if (vxc_flow_is_open(&peer->flow, first->engine.term) &&
+               vxc_replica_can_read_for(replica, peer->id, first->engine.append.prev_index + 1)) {
         fill_append(replica, peer, bytes_max, message);
     } else if (!fill_heartbeat(replica, peer, message)) {
         return false;
     }
     if (message->type == VXC_PEER_ENGINE && message->engine.type == VXC_ENGINE_APPEND) {
         peer->appended_ms = vxc_replica_now_ms(replica);
+    }
+    if (peer->outbox.count == 0 && (replica->remote.count > 0 || replica->remote.is_follower)) {
+        peer->drained_ms = vxc_replica_now_ms(replica);
     }
     return true;
 }
@@ -293,13 +301,17 @@ bool vxc_replica_next(struct vxc_replica *replica, uint64_t id, size_t bytes_max
                       struct vxc_peer_message *message)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
-    const struct vxc_peer_message *first;
+    struct vxc_peer_message *first;
 
-    if (peer == NULL) {
+    if (peer == NULL || peer->outbox.count == 0 || vxc_replica_defers(replica, peer)) {
         return false;
     }
     while ((first = vxc_outbox_first(&peer->outbox)) != NULL) {
-        if (!vxc_outbox_is_range(first) || is_current(replica, &first->engine)) {
+        if (!vxc_outbox_is_range(first)) {
+            return take_first(replica, peer, bytes_max, message);
+        }
+        if (is_current(replica, &first->engine)) {
+            vxc_replica_shorten_append(replica, peer, &first->engine);
             return take_first(replica, peer, bytes_max, message);
         }
         vxc_outbox_pop(&peer->outbox); /* it is of no use any more */
@@ -522,6 +534,7 @@ void vxc_replica_offer_image(struct vxc_replica *replica, uint64_t id,
         return;
     }
     begin_anew(peer); /* nothing before it is of use; and its buffer may be reused */
+    peer->offered_index = image->index;
     vxc_buffer_clear(&peer->image_offered);
     vxc_need_memory(vxc_buffer_append(&peer->image_offered, image->configuration.data,
                                       image->configuration.size) == 0,

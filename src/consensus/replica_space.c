@@ -50,6 +50,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     struct vxc_replica_space *s = &replica->space;
     const struct vxc_log *log = replica->options.log;
     struct vxc_log_stats stats;
+    uint64_t retained;
 
     s->measured_ms = now_ms;
     s->measured_index = replica->freeze.committed.index;
@@ -63,6 +64,11 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->disk.segment = stats.segment_size;
     s->disk.log = stats.bytes_on_disk;
     s->disk.log_dropped = stats.bytes_dropped;
+    s->retention_max =
+        vxc_space_retention_max(&s->disk, vxc_log_trailing_bytes(log, 0, vxc_log_base(log)->index));
+    retained = vxc_replica_retained_bytes(replica); /* dropped before a write is refused */
+    s->disk.log -= retained;
+    s->disk.log_dropped += retained;
     s->disk.log_can_shrink = replica->held_index == UINT64_MAX && !replica->freeze.no_space &&
                              vxc_log_base(log)->index < replica->applied_index;
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
@@ -81,6 +87,11 @@ static enum vxc_space_verdict judge(const struct vxc_replica *replica, uint64_t 
     backlog = backlog_of(replica);
     verdict = vxc_space_judge(&replica->space.disk, &backlog, size);
     return verdict == VXC_SPACE_WAIT && replica->freeze.no_space ? VXC_SPACE_FULL : verdict;
+}
+
+bool vxc_replica_is_low_on_space(const struct vxc_replica *replica)
+{
+    return replica->space.tight;
 }
 
 bool vxc_replica_disk_is_full(const struct vxc_replica *replica)
@@ -103,7 +114,8 @@ static bool majority_has_headroom(const struct vxc_replica *replica, uint64_t no
     uint32_t able = 0;
 
     for (uint32_t i = 0; i < replica->peers_count; i++) {
-        full += is_full(replica->peers[i], now_ms);
+        full += is_full(replica->peers[i], now_ms) &&
+                !vxc_replica_is_remote_standby(replica, replica->peers[i]->id);
     }
     if (full == 0) {
         return true;
@@ -185,6 +197,7 @@ bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t inde
         const struct vxc_replica_peer *peer = replica->peers[i];
 
         if (peer->stored_index < index && peer->heard &&
+            !vxc_replica_is_remote_standby(replica, peer->id) &&
             now_ms - peer->stored_ms < replica->options.election_timeout_ms) {
             return true;
         }

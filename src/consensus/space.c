@@ -98,6 +98,14 @@ uint64_t vxc_space_commit_bytes(const struct vxc_space *space)
     return vxc_max_u64(available(space, 0), space->state.reserve) / COMMIT_DIVISOR;
 }
 
+uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing)
+{
+    /* The headroom includes free pages of the state file, which the log cannot use. */
+    const uint64_t unused = vxc_min_u64(vxc_space_headroom(space), space->state.disk_free);
+
+    return minus(unused + space->log_dropped + trailing, 2 * LOG_SEGMENTS * space->segment) / 2;
+}
+
 bool vxc_space_is_tight(const struct vxc_space *space)
 {
     return vxc_space_headroom(space) < LOG_SEGMENTS * space->segment;

@@ -52,6 +52,10 @@ uint64_t vxc_space_headroom(const struct vxc_space *space);
 /* Bytes of pages that one commit may write. */
 uint64_t vxc_space_commit_bytes(const struct vxc_space *space);
 
+/* Bytes of trailing log that may be retained for remote standbys, when the log has `trailing` bytes
+ * of it now: half of the space that neither the state nor the rest of the log is about to need. */
+uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing);
+
 /* So little is left that the log has to be kept as short as possible. */
 bool vxc_space_is_tight(const struct vxc_space *space);
 

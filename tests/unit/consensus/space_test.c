@@ -107,9 +107,27 @@ static void segment_and_reserve_follow_the_size_of_the_disk(void **state)
     assert_int_equal(vxc_capacity_reserve_bytes(large), VXC_STATE_RESERVE_MAX);
 }
 
+static void retention_leaves_half_of_the_unused_space(void **state)
+{
+    const uint64_t margin = 6 * VXC_LOG_SEGMENT_SIZE_MIN;
+    struct vxc_space space = with_headroom(margin + 400 * MIB);
+
+    (void)state;
+    assert_int_equal(vxc_space_retention_max(&space, 0), 200 * MIB);
+    space = with_headroom(margin + 200 * MIB); /* the retained log has taken its half */
+    assert_int_equal(vxc_space_retention_max(&space, 200 * MIB), 200 * MIB);
+    space = with_headroom(margin);
+    assert_int_equal(vxc_space_retention_max(&space, 0), 0);
+    assert_false(vxc_space_is_tight(&space));
+    space = with_headroom(0);
+    space.state.reusable = 1000 * MIB; /* of no use to the log */
+    assert_int_equal(vxc_space_retention_max(&space, 0), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(retention_leaves_half_of_the_unused_space),
         cmocka_unit_test(a_write_fits_up_to_the_headroom),
         cmocka_unit_test(a_backlog_delays_a_write_but_does_not_refuse_it),
         cmocka_unit_test(a_long_log_delays_a_write_if_it_can_shrink),

@@ -1,0 +1,24 @@
+/* What the owner of a replica needs to know about remote standbys: standbys whose recorded site is
+ * not the primary's. replica_remote.c replicates to them, and replica_retention.c keeps log for
+ * them. */
+#ifndef VXC_CONSENSUS_REMOTE_H
+#define VXC_CONSENSUS_REMOTE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct vxc_replica;
+
+/* Whether `id` is a standby in another site than this node's. */
+bool vxc_replica_is_remote_standby(const struct vxc_replica *replica, uint64_t id);
+
+/* Whether the member has just reported that it has no space for entries or for a snapshot. */
+bool vxc_replica_peer_lacks_space(const struct vxc_replica *replica, uint64_t id);
+
+/* Whether this node is close to rejecting writes for lack of disk space. */
+bool vxc_replica_is_low_on_space(const struct vxc_replica *replica);
+
+/* Bytes of log that are kept only for remote standbys. */
+uint64_t vxc_replica_retained_bytes(const struct vxc_replica *replica);
+
+#endif
