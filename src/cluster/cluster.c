@@ -120,6 +120,7 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *c)
         look_at_self(c);
         vxc_cluster_refresh_addresses(c);
         vxc_cluster_keep_places(c);
+        vxc_cluster_classify_links(c);
         wait_ms = vxc_cluster_announce_sites(c, now_ms) ? 0 : wait_ms;
     }
     for (int i = 0; i < PEERS_MAX; i++) {
@@ -285,6 +286,8 @@ void vxc_cluster_free(struct vxc_cluster *c)
         link->cluster = NULL; /* its last call comes when the connection has closed */
     }
     vxc_secrets_free(&c->secrets);
+    vxc_buffer_free(&c->compressed);
+    vxc_buffer_free(&c->decompressed);
     vxc_free(c);
 }
 

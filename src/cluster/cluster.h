@@ -195,6 +195,23 @@ const char *vxc_cluster_address(const struct vxc_cluster *cluster, uint64_t id);
 /* Is there a proved connection to it, at present? */
 bool vxc_cluster_is_connected(const struct vxc_cluster *cluster, uint64_t id);
 
+/* Whether a frame from it has begun to arrive. */
+bool vxc_cluster_is_receiving(struct vxc_cluster *cluster, uint64_t id);
+
+/* Whether it is known to be in another site than this node. */
+bool vxc_cluster_is_remote(const struct vxc_cluster *cluster, uint64_t id);
+
+/* The peers in this site that are connected in both directions; returns their number. *is_complete
+ * is false if others may be in this site too. */
+uint32_t vxc_cluster_neighbors(const struct vxc_cluster *cluster,
+                               uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX], bool *is_complete);
+
+/* Appends sent to other sites, before and after compression. */
+struct vxc_wan_stats {
+    uint64_t append_raw_bytes_total, append_sent_bytes_total;
+};
+struct vxc_wan_stats vxc_cluster_wan_stats(const struct vxc_cluster *cluster);
+
 /* Members of the newest configuration, and how many of the others can be sent to. */
 void vxc_cluster_count(const struct vxc_cluster *cluster, uint64_t *members, uint64_t *connected);
 

@@ -11,6 +11,7 @@
  *   cluster_address.c    where each member is
  *   cluster_message.c    messages of the replicas as frames
  *   cluster_site.c       the sites of the peers, and fencing after a failover
+ *   cluster_wan.c        how connections to other sites differ
  *   cluster_spec.c       --initial-cluster, --join, --discover and --advertise as addresses
  *   discovery/           how empty nodes found or join a cluster */
 #ifndef VXC_CLUSTER_CLUSTER_INTERNAL_H
@@ -66,7 +67,9 @@ struct link {
     struct vxc_conn *conn;
     struct vxc_conn_hooks hooks; /* of this connection; data = the link */
     bool outgoing;
-    bool proved; /* the other side knows the secret */
+    bool proved;          /* the other side knows the secret */
+    bool is_remote;       /* outgoing, to another site: appends are compressed */
+    bool is_asynchronous; /* … and one end is no voter, so no write or election waits for it */
     enum link_state state;
     struct introduction other; /* incoming: as its hello says; outgoing: as its challenge */
     struct vxc_transcript transcript;
@@ -74,7 +77,8 @@ struct link {
     bool expects_us;      /* incoming: it means this node, and has a cluster that is not ours */
     bool sent_id;         /* our hello or challenge had a cluster id */
     uint64_t deadline_ms; /* of the handshake */
-    uint64_t taken_bytes; /* by the other side's system, as last seen … */
+    uint64_t watch_ms;    /* when progress is checked next */
+    uint64_t taken_bytes; /* acknowledged by the other side, as last seen … */
     uint64_t taken_ms;    /* … to grow */
     uint64_t heard_ms;    /* incoming: of its last frame */
     uint64_t told;        /* outgoing: as many of the cluster's `moves` */
@@ -173,6 +177,8 @@ struct vxc_cluster {
     uint64_t moves;          /* how often a peer was found at another address than before */
     struct link *links;
     struct vxc_engine_entry entries[VXC_PEER_ENTRIES_MAX]; /* of the frame that is looked at */
+    struct vxc_buffer compressed, decompressed;            /* scratch space for appends */
+    struct vxc_wan_stats wan;
     struct refusal strangers[REFUSALS]; /* as of a peer, for those who are nobody's */
     struct vxc_error refused;           /* code 0 = we were not */
     struct vxc_fence fence;             /* epoch 0 = none */
@@ -353,6 +359,13 @@ bool vxc_link_fence_dialer(struct link *link);
 void vxc_link_take_fence(struct link *link, struct vxc_slice payload);
 /* Handles what vxc_replica_receive() says of another epoch; returns any other code. */
 int vxc_link_on_other_epoch(struct link *link, int code);
+
+/* ---- cluster_wan.c ---- */
+
+/* Updates the open links after a change of sites or roles. */
+void vxc_cluster_classify_links(struct vxc_cluster *c);
+/* How long TCP waits for an acknowledgment on this link. */
+uint32_t vxc_link_patience_ms(const struct link *link);
 
 /* ---- cluster_message_site.c ---- */
 

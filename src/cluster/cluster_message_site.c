@@ -49,6 +49,7 @@ int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_b
             .received_ms = result->received_ms,
             .held_ms = result->held_ms,
             .commit_index = result->commit_index,
+            .retain_index = result->retain_index,
         };
     } else if (message->type == VXC_PEER_SURVEY) {
         m.kind = VXC_KIND_PEER_SURVEY;
@@ -117,6 +118,7 @@ int vxc_site_message_take(const struct vxc_message *m, struct vxc_peer_message *
             .asked_ms = result->asked_ms,
             .received_ms = result->received_ms,
             .commit_index = result->commit_index,
+            .retain_index = result->retain_index,
             .held_ms = result->held_ms,
         };
         return 0;

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/site.h"
 #include "base/thread.h"
 #include "storage/image/image_arrival.h"
 #include "storage/image/image_folder.h"
@@ -28,7 +29,9 @@ struct vxc_fetch {
 
     enum vxc_fetch_state state;
     uint64_t peer;
-    uint64_t index; /* the image has to end there or later */
+    uint64_t index;     /* the image has to end there or later */
+    uint64_t site_term; /* from a member of this site: the announced term; else 0 */
+    uint64_t peer_progress, progress_ms; /* what a busy peer reported last, and since when */
     bool any_cluster;
     uint8_t cluster_id[VXC_IMAGE_CLUSTER_ID_SIZE];
     uint64_t began_ms;
@@ -57,6 +60,7 @@ struct vxc_fetch {
     uint64_t arrived;    /* bytes of the file that can be read; under `lock` */
     bool canceled;       /* under `lock` */
     atomic_bool finished;
+    _Atomic uint64_t activity;
     int code;
     struct vxc_error code_err;
 };
@@ -118,6 +122,9 @@ void vxc_fetch_free(struct vxc_fetch *f)
 
 static void remove_files(const struct vxc_fetch *f)
 {
+    if (f->site_term != 0 && f->left_ms != 0) {
+        return; /* the transfer from the primary that a restart interrupted may still resume */
+    }
     vxc_image_remove_folder(
         f->unpacked); /* all of it as far as it goes; a start removes the rest */
     (void)unlink(f->origin_path);
@@ -152,10 +159,13 @@ static void stop(struct vxc_fetch *f)
 
 static void fail(struct vxc_fetch *f)
 {
+    const bool is_routine =
+        f->site_term != 0 && f->state == VXC_FETCH_ASKING && f->err.code == VXC_ENOTFOUND;
+
     f->state = VXC_FETCH_FAILED;
     stop(f);
     remove_files(f);
-    if (f->err.code != f->told || now_ms(f) >= f->quiet_ms) {
+    if (!is_routine && (f->err.code != f->told || now_ms(f) >= f->quiet_ms)) {
         vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCH_FAILED,
                          "peer=%" PRIu64 " why=\"%s\"", f->peer, f->err.text);
         f->told = f->err.code;
@@ -216,17 +226,24 @@ static void ask_for_pieces(struct vxc_fetch *f)
 
 void vxc_fetch_begin(struct vxc_fetch *f, uint64_t peer, uint64_t index, const uint8_t *cluster_id)
 {
+    vxc_fetch_begin_in_site(f, peer, index, 0, cluster_id);
+}
+
+void vxc_fetch_begin_in_site(struct vxc_fetch *f, uint64_t peer, uint64_t index, uint64_t term,
+                             const uint8_t *cluster_id)
+{
     if (f->state != VXC_FETCH_NONE) {
         vxc_fetch_end(f);
     }
     f->state = VXC_FETCH_ASKING;
     f->peer = peer;
     f->index = index;
+    f->site_term = term;
     f->any_cluster = cluster_id == NULL;
     if (cluster_id != NULL) {
         memcpy(f->cluster_id, cluster_id, sizeof f->cluster_id);
     }
-    f->began_ms = f->heard_ms = now_ms(f);
+    f->began_ms = f->heard_ms = f->progress_ms = now_ms(f);
     f->again_total = 0;
     f->err = (struct vxc_error){0};
     if (f->told == 0 || now_ms(f) >= f->quiet_ms) {
@@ -273,6 +290,18 @@ static int begin_to_fetch(struct vxc_fetch *f, const struct vxc_msg_peer_image *
     return open_arrival(f, image);
 }
 
+/* A member of this site may have applied entries that a failover has discarded. */
+static int check_term(struct vxc_fetch *f, uint64_t term)
+{
+    if (f->site_term != 0 && (term < f->site_term || !vxc_terms_share_epoch(term, f->site_term))) {
+        return vxc_error_set(&f->err, VXC_ENOTFOUND,
+                             "the snapshot ends in term %" PRIu64
+                             ", but the primary announced term %" PRIu64,
+                             term, f->site_term);
+    }
+    return 0;
+}
+
 static void on_image(struct vxc_fetch *f, const struct vxc_msg_peer_image *image)
 {
     const bool fetching = f->state == VXC_FETCH_FETCHING;
@@ -281,7 +310,7 @@ static void on_image(struct vxc_fetch *f, const struct vxc_msg_peer_image *image
         (fetching && image->image == f->image) || (!fetching && f->state != VXC_FETCH_ASKING)) {
         return; /* an announcement to the engine, or nothing new */
     }
-    if (begin_to_fetch(f, image) != 0) {
+    if (check_term(f, image->index_term) != 0 || begin_to_fetch(f, image) != 0) {
         fail(f);
         return;
     }
@@ -309,7 +338,7 @@ static int check_header(struct vxc_fetch *f)
                              " or later is required",
                              info->applied_index, f->index);
     }
-    return 0;
+    return check_term(f, info->applied_term);
 }
 
 /* Damage is asked for again, but not for ever in one place. */
@@ -383,6 +412,10 @@ static void on_bytes(struct vxc_fetch *f, const struct vxc_msg_peer_image_bytes 
             (void)vxc_error_set(&f->err, VXC_ENOTFOUND,
                                 "the peer has no snapshot that includes entry %" PRIu64, f->index);
             fail(f);
+        } else if (bytes->offset != f->peer_progress) {
+            f->peer_progress = bytes->offset;
+            f->progress_ms = now_ms(f);
+            f->activity++;
         }
         return; /* busy: it is being made */
     }
@@ -410,7 +443,11 @@ void vxc_fetch_on_message(struct vxc_fetch *f, uint64_t peer, const struct vxc_m
     if (f->state == VXC_FETCH_NONE || peer != f->peer) {
         return;
     }
+    if (message->kind == VXC_KIND_PEER_IMAGE_WANT || message->kind == VXC_KIND_PEER_IMAGE_READ) {
+        return; /* a request of its own says nothing about ours */
+    }
     f->heard_ms = now_ms(f);
+    f->activity += f->site_term == 0 || f->state != VXC_FETCH_ASKING;
     if (message->kind == VXC_KIND_PEER_IMAGE) {
         on_image(f, &message->peer_image);
     } else if (message->kind == VXC_KIND_PEER_IMAGE_BYTES) {
@@ -428,6 +465,7 @@ static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uin
     (void)step;
     (void)done;
     (void)total;
+    f->activity++;
     (void)pthread_mutex_lock(&f->lock);
     canceled = f->canceled;
     (void)pthread_mutex_unlock(&f->lock);
@@ -527,10 +565,21 @@ static void collect(struct vxc_fetch *f)
 static void judge_silence(struct vxc_fetch *f)
 {
     const uint64_t now = now_ms(f);
+    const unsigned silence_ms =
+        f->site_term != 0 ? VXC_SITE_IMAGE_SILENCE_MS : VXC_PEER_IMAGE_SILENCE_MS;
 
-    if (now - f->heard_ms >= VXC_PEER_IMAGE_SILENCE_MS) {
+    if (f->state == VXC_FETCH_FETCHING && f->options.is_receiving != NULL &&
+        f->options.is_receiving(f->options.data, f->peer)) {
+        f->heard_ms = f->asked_ms = now; /* asking again would fill the link with duplicates */
+        f->activity++;
+    } else if (now - f->heard_ms >= silence_ms) {
         (void)vxc_error_set(&f->err, VXC_ETIMEOUT, "the peer did not respond for %u ms",
-                            VXC_PEER_IMAGE_SILENCE_MS);
+                            silence_ms);
+        fail(f);
+    } else if (f->site_term != 0 && f->state == VXC_FETCH_ASKING &&
+               now - f->progress_ms >= VXC_SITE_IMAGE_STALL_MS) {
+        (void)vxc_error_set(&f->err, VXC_ETIMEOUT, "the peer made no progress for %u ms",
+                            VXC_SITE_IMAGE_STALL_MS);
         fail(f);
     } else if (now - f->asked_ms < VXC_PEER_IMAGE_RETRY_MS) {
         return;
@@ -601,6 +650,11 @@ void vxc_fetch_progress(const struct vxc_fetch *fetch, uint64_t *done, uint64_t 
 
     *total = fetching || all ? fetch->arrival.file_bytes : 0;
     *done = fetching ? fetch->arrival.good : all ? *total : 0;
+}
+
+uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch)
+{
+    return fetch->activity;
 }
 
 const struct vxc_image_info *vxc_fetch_info(const struct vxc_fetch *fetch)

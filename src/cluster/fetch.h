@@ -54,6 +54,8 @@ struct vxc_fetch_options {
     /* VXC_ECLOSED: no connection; VXC_EBUSY: it is full. Neither is a failure here. */
     int (*send)(void *data, uint64_t peer, const struct vxc_message *message);
     void (*on_corrupt)(void *data); /* a piece failed its checks; may be NULL */
+    /* Whether a frame of the peer is arriving; on a slow link that takes seconds. May be NULL. */
+    bool (*is_receiving)(void *data, uint64_t peer);
 };
 
 /* VXC_ENOMEM. */
@@ -66,6 +68,11 @@ void vxc_fetch_free(struct vxc_fetch *fetch);
  * this node belongs to none yet. What was there before is dropped. */
 void vxc_fetch_begin(struct vxc_fetch *fetch, uint64_t peer, uint64_t index,
                      const uint8_t *cluster_id);
+/* The same from a member of this site, in place of the primary that announced entry `index` of
+ * `term`. The snapshot must be of that term or a later one of its epoch. The fetch also fails if the
+ * member reports no progress, and does not log a refusal. */
+void vxc_fetch_begin_in_site(struct vxc_fetch *fetch, uint64_t peer, uint64_t index, uint64_t term,
+                             const uint8_t *cluster_id);
 /* Messages 320 and 323 of a peer; others, and those of somebody else, are ignored. */
 void vxc_fetch_on_message(struct vxc_fetch *fetch, uint64_t peer,
                           const struct vxc_message *message);
@@ -76,6 +83,8 @@ enum vxc_fetch_state vxc_fetch_state(const struct vxc_fetch *fetch);
 uint64_t vxc_fetch_peer(const struct vxc_fetch *fetch); /* of whom; 0 = none */
 /* Bytes that are there, and of how many. */
 void vxc_fetch_progress(const struct vxc_fetch *fetch, uint64_t *done, uint64_t *total);
+/* A number that changes while the fetch makes progress, for members that wait for it. */
+uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch);
 /* READY: what the image says of itself. */
 const struct vxc_image_info *vxc_fetch_info(const struct vxc_fetch *fetch);
 /* FAILED: why. */

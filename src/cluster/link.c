@@ -250,6 +250,7 @@ void vxc_link_opened(struct link *link)
     }
     link->state = LINK_OPEN;
     link->hooks.frame_size_max = VXC_PEER_FRAME_SIZE_MAX;
+    link->hooks.allows_slow_link = true; /* see vxc_link_watch() */
     link->deadline_ms = UINT64_MAX;
     link->taken_ms = vxc_cluster_now_ms(c);
     remember(peer, link);
@@ -264,6 +265,7 @@ void vxc_link_opened(struct link *link)
                      link->other.life >> 32, link->other.version);
     if (link->outgoing) {
         vxc_conn_suit_distance(link->conn);
+        vxc_cluster_classify_links(c);
         peer->delay_ms = 0;
         if (c->replica != NULL) {
             vxc_replica_disconnected(c->replica, peer->id);

@@ -1,7 +1,11 @@
 /* What an open link carries: messages of the replicas, and of images. */
 #include "cluster/cluster_internal.h"
 
+#include "cluster/compression.h"
+
 #include <stdio.h>
+
+enum { WATCH_MS = 100 }; /* between checks of a link's progress, which cost a system call */
 
 static int send_frame(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags,
                       uint32_t request_id)
@@ -83,6 +87,32 @@ static void note_heard(struct link *link)
     }
 }
 
+/* After a large entry, a scratch buffer does not keep its size. */
+static void shrink(struct vxc_buffer *scratch)
+{
+    if (scratch->capacity > 4 * VXC_ENTRY_SIZE_TARGET) {
+        vxc_buffer_free(scratch);
+    }
+}
+
+static int decode(struct link *link, const struct vxc_frame *frame,
+                  struct vxc_peer_message *message)
+{
+    struct vxc_cluster *c = link->cluster;
+    int rv;
+
+    if (frame->kind != VXC_KIND_PEER_APPEND_LZ4) {
+        return vxc_peer_message_decode(frame->kind, frame->payload, link->peer->id, c->entries,
+                                       message);
+    }
+    shrink(&c->decompressed);
+    rv = vxc_append_decompress(frame->payload, &c->decompressed);
+    return rv != 0
+               ? rv
+               : vxc_peer_message_decode(VXC_KIND_PEER_APPEND, vxc_buffer_slice(&c->decompressed),
+                                         link->peer->id, c->entries, message);
+}
+
 static void on_peer_message(struct link *link, const struct vxc_frame *frame)
 {
     struct vxc_cluster *c = link->cluster;
@@ -101,7 +131,7 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
     if (take_image_message(link, frame) || link->state != LINK_OPEN) {
         return;
     }
-    rv = vxc_peer_message_decode(frame->kind, frame->payload, link->peer->id, c->entries, &message);
+    rv = decode(link, frame, &message);
     if (rv == VXC_EKIND && frame->kind > VXC_KIND_PEER_WELCOME &&
         frame->kind <= VXC_KIND_PEER_LAST) {
         return; /* of a later release; and whatever it is, it might have been lost */
@@ -144,19 +174,40 @@ size_t vxc_link_room(const struct link *link)
     return waiting < VXC_PEER_OUTBOUND_BYTES_MAX ? VXC_PEER_OUTBOUND_BYTES_MAX - waiting : 0;
 }
 
+static void compress_append(struct vxc_cluster *c, struct vxc_buffer *out, size_t at)
+{
+    c->wan.append_raw_bytes_total += out->size - at;
+    vxc_append_compress(out, at, &c->compressed);
+    c->wan.append_sent_bytes_total += out->size - at;
+    shrink(&c->compressed);
+}
+
 static int send_peer_message(struct link *link, const struct vxc_peer_message *message)
 {
     struct vxc_buffer *out = vxc_conn_out(link->conn);
+    size_t at;
     int rv;
 
     if (out == NULL) {
         return VXC_ECLOSED;
     }
+    at = out->size;
     rv = vxc_peer_message_encode(message, out);
+    if (rv == 0 && link->is_remote && message->type == VXC_PEER_ENGINE &&
+        message->engine.type == VXC_ENGINE_APPEND) {
+        compress_append(link->cluster, out, at);
+    }
     if (rv == 0) {
         vxc_conn_touch(link->conn); /* may send and clear what was appended */
     }
     return rv;
+}
+
+static bool takes_more(const struct link *link)
+{
+    return link->state == LINK_OPEN && vxc_conn_outbound_bytes(link->conn) <
+                                           (link->is_asynchronous ? VXC_REMOTE_OUTBOUND_BYTES_MAX
+                                                                  : VXC_PEER_OUTBOUND_BYTES_MAX);
 }
 
 void vxc_link_pump(struct link *link)
@@ -164,7 +215,7 @@ void vxc_link_pump(struct link *link)
     struct vxc_cluster *c = link->cluster;
     struct vxc_peer_message message;
 
-    while (link->state == LINK_OPEN && vxc_link_room(link) > 0) {
+    while (takes_more(link)) {
         size_t bytes_max = vxc_link_room(link) < VXC_PEER_FRAME_SIZE_TARGET
                                ? vxc_link_room(link)
                                : VXC_PEER_FRAME_SIZE_TARGET;
@@ -182,12 +233,24 @@ void vxc_link_pump(struct link *link)
 
 void vxc_link_watch(struct link *link, uint64_t now_ms)
 {
-    uint64_t taken = vxc_conn_taken_bytes(link->conn);
+    const uint64_t silence_ms =
+        link->is_asynchronous ? vxc_link_patience_ms(link) : VXC_PEER_SILENCE_MS;
+    uint64_t taken;
 
-    if (vxc_conn_outbound_bytes(link->conn) == 0 || taken != link->taken_bytes) {
+    vxc_conn_sustain_rate(link->conn);
+    if (vxc_conn_outbound_bytes(link->conn) == 0) {
+        link->taken_ms = now_ms;
+        return;
+    }
+    if (now_ms < link->watch_ms) {
+        return;
+    }
+    link->watch_ms = now_ms + WATCH_MS;
+    taken = vxc_conn_acknowledged_bytes(link->conn);
+    if (taken != link->taken_bytes) {
         link->taken_bytes = taken;
         link->taken_ms = now_ms;
-    } else if (now_ms - link->taken_ms > VXC_PEER_SILENCE_MS) {
+    } else if (now_ms - link->taken_ms > silence_ms) {
         vxc_link_end(link, VXC_ETIMEOUT, "the peer has stopped reading from the connection", false);
     }
 }

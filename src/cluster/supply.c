@@ -2,6 +2,8 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/order.h"
+#include "consensus/remote.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -12,6 +14,8 @@ enum {
     PEERS_MAX = VXC_CONFIGURATION_MEMBERS_MAX,
     QUESTIONS_MAX = 2 * VXC_PEER_IMAGE_INFLIGHT, /* asked again before the first was answered */
 };
+
+#define TEXT_LOW_ON_SPACE "the primary is low on disk space"
 
 struct question {
     uint64_t offset;
@@ -46,6 +50,9 @@ struct vxc_supply {
     uint64_t id;                /* of the snapshot */
     uint64_t state_bytes;       /* in use when the image was begun */
     uint64_t failed_ms;         /* the last one could not be made: the next one waits */
+    uint64_t progress;          /* changes while it is being made */
+    uint64_t remote_retry_ms;   /* none is made for a remote standby before */
+    uint64_t remote_delay_ms;   /* the pause before that; 0 = the last transfer succeeded */
     struct vxc_image_info info; /* ready */
     struct consumer consumers[PEERS_MAX];
     uint32_t first; /* whose turn it is to be answered first */
@@ -127,6 +134,25 @@ static bool has_consumers(const struct vxc_supply *s)
     return false;
 }
 
+static bool is_remote(const struct vxc_supply *s, const struct consumer *c)
+{
+    return vxc_replica_is_primary(s->replica) && vxc_replica_is_remote_standby(s->replica, c->peer);
+}
+
+/* Whether there are consumers, and all are remote standbys; `full`: … that have no space. */
+static bool has_only_remote(const struct vxc_supply *s, bool full)
+{
+    for (uint32_t i = 0; i < PEERS_MAX; i++) {
+        const struct consumer *c = &s->consumers[i];
+
+        if (c->peer != 0 &&
+            (!is_remote(s, c) || (full && !vxc_replica_peer_lacks_space(s->replica, c->peer)))) {
+            return false;
+        }
+    }
+    return has_consumers(s);
+}
+
 /* As the primary knows it: it has what the image holds. */
 static bool has_caught_up(const struct vxc_supply *s, uint64_t peer)
 {
@@ -180,6 +206,24 @@ static void give_up(struct vxc_supply *s, const char *why)
     s->begun = s->ready = false;
 }
 
+static void postpone_remote(struct vxc_supply *s, const char *why)
+{
+    s->remote_delay_ms =
+        vxc_min_u64(vxc_max_u64(2 * s->remote_delay_ms, OFFER_MS), VXC_REMOTE_IMAGE_DELAY_MS_MAX);
+    s->remote_retry_ms = now_ms(s) + s->remote_delay_ms;
+    vxc_logger_event(s->options.logger, VXC_LOGGED_REMOTE_SNAPSHOT_ABANDONED,
+                     "retry_ms=%" PRIu64 " why=\"%s\"", s->remote_delay_ms, why);
+}
+
+/* The transfer has failed, and the next one may fail for the same reason. */
+static void abandon(struct vxc_supply *s, const char *why)
+{
+    give_up(s, why);
+    if (has_only_remote(s, false)) {
+        postpone_remote(s, why);
+    }
+}
+
 void vxc_supply_set_replica(struct vxc_supply *s, struct vxc_replica *replica, struct vxc_fsm *fsm,
                             struct vxc_store *store, struct vxc_log *log)
 {
@@ -225,6 +269,14 @@ static void begin(struct vxc_supply *s)
     s->begun = true;
 }
 
+static bool may_begin_for_remote(struct vxc_supply *s)
+{
+    if (now_ms(s) >= s->remote_retry_ms && vxc_replica_is_low_on_space(s->replica)) {
+        postpone_remote(s, TEXT_LOW_ON_SPACE);
+    }
+    return now_ms(s) >= s->remote_retry_ms;
+}
+
 /* For whom is there none that is new enough? */
 static void begin_when_wanted(struct vxc_supply *s)
 {
@@ -247,11 +299,27 @@ static void begin_when_wanted(struct vxc_supply *s)
         if (s->failed_ms != 0 && now_ms(s) - s->failed_ms < OFFER_MS) {
             continue;
         }
+        if (is_remote(s, c) && !may_begin_for_remote(s)) {
+            continue;
+        }
         if (s->ready) {
             give_up(s, "a peer needs a newer snapshot");
         }
         begin(s);
         return;
+    }
+}
+
+/* Members that were not sent here by the engine can ask another one. */
+static void refuse_waiting(struct vxc_supply *s)
+{
+    for (uint32_t i = 0; i < PEERS_MAX; i++) {
+        struct consumer *c = &s->consumers[i];
+
+        if (c->asked && !c->behind) {
+            tell_code(s, c->peer, 0, 0, VXC_ENOTFOUND);
+            c->asked = false;
+        }
     }
 }
 
@@ -268,8 +336,11 @@ static void look(struct vxc_supply *s)
     if (rv != 0) {
         s->failed_ms = now_ms(s); /* the snapshots have logged why */
         s->begun = false;
-        give_up(s, err.text);
-    } else if (view.image != NULL && !s->ready) {
+        abandon(s, err.text);
+        refuse_waiting(s);
+    } else if (view.image == NULL) {
+        s->progress = view.step + view.done + view.file_bytes;
+    } else if (!s->ready) {
         s->info = *view.image;
         s->ready = true;
         s->failed_ms = 0;
@@ -289,7 +360,26 @@ static uint64_t held_bytes_max(const struct vxc_supply *s)
     struct vxc_log_stats log;
 
     vxc_log_stats(s->log, &log);
-    return log.no_space ? log.segment_size / 2 : VXC_LOG_HELD_BYTES_MAX;
+    return log.no_space ? log.segment_size / 2
+                        : vxc_max_u64(VXC_LOG_HELD_BYTES_MAX, s->options.retention_bytes);
+}
+
+static void judge_image(struct vxc_supply *s)
+{
+    const uint64_t held = s->ready ? vxc_log_bytes_after(s->log, s->info.applied_index) : 0;
+
+    if (!has_consumers(s)) {
+        give_up(s, "no peer needs the snapshot");
+    } else if (held > held_bytes_max(s)) {
+        abandon(s, "too much Raft log has accumulated since the snapshot");
+    } else if (s->ready && has_shrunk(s)) {
+        give_up(s, "the state is now much smaller than the snapshot");
+    } else if (vxc_replica_is_low_on_space(s->replica) && has_only_remote(s, false)) {
+        abandon(s, TEXT_LOW_ON_SPACE);
+    } else if (held > vxc_max_u64(s->options.retention_bytes, VXC_LOG_TRAILING_SIZE) &&
+               has_only_remote(s, true)) {
+        abandon(s, "the standby has no disk space for the snapshot");
+    }
 }
 
 /* The log behind it is bounded, be it of use or not. */
@@ -298,17 +388,15 @@ static void judge(struct vxc_supply *s)
     for (uint32_t i = 0; i < PEERS_MAX; i++) {
         struct consumer *c = &s->consumers[i];
 
-        if (c->peer != 0 && (now_ms(s) - c->heard_ms > VXC_SNAPSHOT_IDLE_MS ||
-                             (s->ready && c->behind && has_caught_up(s, c->peer)))) {
+        if (c->peer != 0 && s->ready && c->behind && has_caught_up(s, c->peer)) {
+            s->remote_delay_ms = is_remote(s, c) ? 0 : s->remote_delay_ms;
+            *c = (struct consumer){0};
+        } else if (c->peer != 0 && now_ms(s) - c->heard_ms > VXC_SNAPSHOT_IDLE_MS) {
             *c = (struct consumer){0};
         }
     }
-    if (s->ready && vxc_log_bytes_after(s->log, s->info.applied_index) > held_bytes_max(s)) {
-        give_up(s, "too much Raft log has accumulated since the snapshot");
-    } else if (s->ready && has_shrunk(s)) {
-        give_up(s, "the state is now much smaller than the snapshot");
-    } else if (s->begun && !has_consumers(s)) {
-        give_up(s, "no peer needs the snapshot");
+    if (s->begun) {
+        judge_image(s);
     }
 }
 
@@ -428,7 +516,7 @@ static void on_want(struct vxc_supply *s, uint64_t peer, uint64_t index)
     c->heard_ms = now_ms(s);
     c->questions_count = 0; /* it begins anew */
     if (!suffices(s, index)) {
-        tell_code(s, peer, 0, 0, VXC_EBUSY);
+        tell_code(s, peer, 0, s->progress, VXC_EBUSY);
     }
 }
 

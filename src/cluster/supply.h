@@ -16,8 +16,12 @@
  *
  * The image is given up, and its log let go, when no peer has asked for it for VXC_SNAPSHOT_IDLE_MS
  * and none still has to reach its end. It is also given up when the log after it has grown over
- * VXC_LOG_HELD_BYTES_MAX. Then a peer that still fetches it gets VXC_ENOTFOUND, and another image
- * is made when the replica wants it.
+ * VXC_LOG_HELD_BYTES_MAX or the retention limit, whichever is larger. Then a peer that still
+ * fetches it gets VXC_ENOTFOUND, and another image is made when the replica wants it.
+ *
+ * An image that only remote standbys need must not burden the primary. It is abandoned when the
+ * primary is low on disk space, or when the standbys have no space for it and the log after it
+ * exceeds the retention limit. Each further attempt waits twice as long.
  *
  * Loop thread only. Hooks of the replica only take notes here; all work is done in turns.
  */
@@ -39,6 +43,7 @@ struct vxc_supply_options {
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     uint64_t node_id;
+    uint64_t retention_bytes; /* --log-retention */
     void *data;
     /* VXC_ECLOSED: no connection; VXC_EBUSY: it is full. */
     int (*send)(void *data, uint64_t peer, const struct vxc_message *message);

@@ -4,7 +4,7 @@ vxc_layer(node
         config_names.c config_paths.c config_struct.c config_view.c config_warnings.c
         connection.c corruption.c drive.c greeting.c health.c health_bounds.c health_look.c
         health_members.c identity.c local_client.c mailbox.c memory.c node.c open.c reopen.c repair.c restore.c
-        candidate.c discover.c founding.c save.c secure.c site.c stats.c status.c stop.c visitor.c
+        candidate.c discover.c founding.c save.c secure.c site.c snapshot_source.c stats.c status.c stop.c visitor.c
         backup/backup.c backup/directory.c backup/history.c backup/link.c backup/make.c backup/record.c
         backup/report.c backup/retention.c backup/schedule.c backup/view.c
         monitor/checks.c monitor/metrics.c monitor/metrics_limits.c

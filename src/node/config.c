@@ -94,6 +94,11 @@ const struct vxc_option vxc_option_table[] = {
      "datacenter of this node; if not set, the site that the cluster has recorded for it, or "
      "\"default\"",
      IN(cluster)},
+    {"log-retention", "SIZE", KIND_SIZE, ANYWHERE, AT(log_retention_mib), 0,
+     VXC_LOG_RETENTION_MAX / VXC_MIB, "1G",
+     "Raft log to keep for a standby in another site that is behind or unreachable, so that it "
+     "needs no snapshot; 0 = none",
+     IN(cluster)},
     {"secret-file", "FILE", KIND_TEXT, ANYWHERE, AT(secret_file), 0, 0, "",
      "file with the cluster secret, which all members share; 16 to 4096 bytes, mode 0600",
      IN(cluster)},

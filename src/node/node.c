@@ -395,6 +395,7 @@ int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, stru
         .apply_each = n->options.apply_each,
         .sites = true,
         .quota_bytes = n->options.state_quota_mib * VXC_MIB,
+        .retention_bytes = n->options.log_retention_mib * VXC_MIB,
         .data = n,
         .on_result = on_result,
         .on_event = on_event,

@@ -21,6 +21,7 @@
 #include "cluster/cluster.h"
 #include "cluster/fetch.h"
 #include "cluster/snapshot.h"
+#include "cluster/source.h"
 #include "cluster/supply.h"
 #include "consensus/replica.h"
 #include "gateway/gateway.h"
@@ -108,7 +109,9 @@ struct vxc_node {
     struct vxc_fetch *fetch;   /* an image of a peer for us */
     struct {
         bool asked; /* by the replica: fetch one */
-        uint64_t peer, index;
+        uint64_t peer, index, term;
+        bool is_fetching; /* from `source`, or about to */
+        struct vxc_source source;
         uint64_t begun_ms, again_ms; /* there was no room for it: tried again then; 0 = there was */
         uint64_t damaged_index, ours,
             theirs; /* the majority has another state there; 0 = it has not */

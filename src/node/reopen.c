@@ -21,6 +21,13 @@ static int send_to_peer(void *data, uint64_t peer, const struct vxc_message *mes
     return n->cluster == NULL ? VXC_ECLOSED : vxc_cluster_send(n->cluster, peer, message);
 }
 
+static bool is_receiving(void *data, uint64_t peer)
+{
+    struct vxc_node *n = data;
+
+    return n->cluster != NULL && vxc_cluster_is_receiving(n->cluster, peer);
+}
+
 void vxc_node_on_image_wanted(void *data, uint64_t peer)
 {
     struct vxc_node *n = data;
@@ -39,6 +46,7 @@ void vxc_node_on_install(void *data, uint64_t peer, const struct vxc_log_base *b
     n->install.asked = true;
     n->install.peer = peer;
     n->install.index = base->index;
+    n->install.term = base->term;
     vxc_loop_wake(n->loop);
 }
 
@@ -59,7 +67,10 @@ void vxc_node_on_image_message(void *data, uint64_t peer, const struct vxc_messa
     if (n->supply == NULL || n->fetch == NULL) {
         return; /* the node ends */
     }
-    vxc_supply_on_message(n->supply, peer, message);
+    if (message->kind != VXC_KIND_PEER_IMAGE_WANT ||
+        !vxc_node_answer_neighbor(n, peer, message->peer_image_want.index)) {
+        vxc_supply_on_message(n->supply, peer, message);
+    }
     vxc_fetch_on_message(n->fetch, peer, message);
     vxc_loop_wake(n->loop); /* what was asked for leaves with the next turn */
 }
@@ -73,6 +84,7 @@ int vxc_node_open_images(struct vxc_node *n, struct vxc_error *err)
                                         .clock = n->clock,
                                         .logger = &n->logger,
                                         .node_id = n->options.node_id,
+                                        .retention_bytes = n->options.log_retention_mib * VXC_MIB,
                                         .data = n,
                                         .send = send_to_peer};
     struct vxc_fetch_options fetch = {.folder = path,
@@ -80,7 +92,8 @@ int vxc_node_open_images(struct vxc_node *n, struct vxc_error *err)
                                       .logger = &n->logger,
                                       .data = n,
                                       .send = send_to_peer,
-                                      .on_corrupt = vxc_node_on_corrupt_snapshot};
+                                      .on_corrupt = vxc_node_on_corrupt_snapshot,
+                                      .is_receiving = is_receiving};
     int rv;
 
     vxc_identity_path(&n->identity, "outgoing", path);
@@ -160,6 +173,7 @@ void vxc_node_close_storage(struct vxc_node *n)
  * of its proposals; then what it stood on. */
 static void close_all(struct vxc_node *n)
 {
+    n->install.is_fetching = false;
     vxc_supply_set_replica(n->supply, NULL, NULL, NULL, NULL);
     vxc_snapshots_set_store(n->snapshots, NULL);
     vxc_replica_stop(n->replica);
@@ -259,14 +273,6 @@ static void install(struct vxc_node *n)
 
 /* ---- turns ---- */
 
-static void begin_to_fetch(struct vxc_node *n, uint64_t peer, uint64_t index)
-{
-    uint8_t id[VXC_CLUSTER_ID_SIZE];
-    const bool is_known = vxc_node_stored_id(n, id) || vxc_node_pinned_id(n, id);
-
-    vxc_fetch_begin(n->fetch, peer, index, is_known ? id : NULL);
-}
-
 /* A damaged state: one peer after the other is asked until one can help. */
 static void go_on_with_repair(struct vxc_node *n)
 {
@@ -278,7 +284,7 @@ static void go_on_with_repair(struct vxc_node *n)
     }
     peer = vxc_node_repair_peer(n);
     if (peer != 0) {
-        begin_to_fetch(n, peer, n->repair.index);
+        vxc_node_begin_fetch(n, peer, n->repair.index, 0);
     }
     n->repair.ask_ms = now_ms + ASK_AGAIN_MS;
 }
@@ -311,7 +317,7 @@ static void go_on_with_install(struct vxc_node *n)
         return;
     }
     if (n->replica != NULL && !vxc_replica_awaits_image(n->replica)) {
-        n->install.asked = false;
+        n->install.asked = n->install.is_fetching = false;
         n->install.again_ms = 0;
         if (vxc_fetch_state(n->fetch) != VXC_FETCH_NONE) {
             vxc_fetch_end(n->fetch);
@@ -322,7 +328,14 @@ static void go_on_with_install(struct vxc_node *n)
         n->install.asked = false;
         n->install.again_ms = 0;
         n->install.begun_ms = vxc_clock_ms(n->clock);
-        begin_to_fetch(n, n->install.peer, n->install.index);
+        n->install.is_fetching = true;
+        vxc_source_init(&n->install.source, n->options.node_id, n->install.peer);
+        if (vxc_fetch_state(n->fetch) != VXC_FETCH_NONE) {
+            vxc_fetch_end(n->fetch);
+        }
+    }
+    if (n->install.is_fetching && vxc_fetch_state(n->fetch) == VXC_FETCH_NONE) {
+        vxc_node_ask_next_source(n);
     }
 }
 
@@ -332,6 +345,7 @@ static void wait_for_room(struct vxc_node *n, int lack)
 {
     const uint64_t now_ms = vxc_clock_ms(n->clock);
 
+    n->install.is_fetching = false;
     n->install.again_ms = now_ms + vxc_max_u64(now_ms - n->install.begun_ms, ASK_AGAIN_MS);
     vxc_replica_lack_image(n->replica, lack);
 }
@@ -347,8 +361,10 @@ static void take_failure(struct vxc_node *n)
     }
     if (vxc_is_lack(why)) {
         wait_for_room(n, why);
-    } else {
+    } else if (n->install.source.current == n->install.peer) {
         reopen(n);
+    } else {
+        vxc_node_ask_next_source(n);
     }
 }
 
@@ -383,7 +399,7 @@ uint64_t vxc_node_turn_images(struct vxc_node *n)
     }
     fetch_ms = vxc_fetch_turn(n->fetch);
     take_outcome(n);
-    if (n->repair.active || n->install.again_ms != 0) {
+    if (n->repair.active || n->install.again_ms != 0 || n->install.is_fetching) {
         fetch_ms = vxc_min_u64(fetch_ms, ASK_AGAIN_MS / 4);
     }
     return supply_ms < fetch_ms ? supply_ms : fetch_ms;

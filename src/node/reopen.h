@@ -45,6 +45,16 @@ void vxc_node_on_install(void *node, uint64_t peer, const struct vxc_log_base *b
 void vxc_node_on_damaged(void *node, uint64_t index, uint64_t ours, uint64_t theirs);
 void vxc_node_on_image_message(void *node, uint64_t peer, const struct vxc_message *message);
 
+/* ---- snapshot_source.c ---- */
+
+/* site_term: as for vxc_fetch_begin_in_site(); 0 if the peer is the primary, or for a repair. */
+void vxc_node_begin_fetch(struct vxc_node *node, uint64_t peer, uint64_t index, uint64_t site_term);
+/* Begins to fetch from the next source, unless it waits for connections within the site. */
+void vxc_node_ask_next_source(struct vxc_node *node);
+/* A peer wants a snapshot at `index`. True if it is in this site and was told to wait or to ask
+ * elsewhere, because this node is behind too. */
+bool vxc_node_answer_neighbor(struct vxc_node *node, uint64_t peer, uint64_t index);
+
 /* ---- repair.c ---- */
 
 /* The state cannot be believed: *err says why. When this node is a member of a cluster with other

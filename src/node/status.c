@@ -1,5 +1,6 @@
 /* The status of a node as one JSON object: who it is, where it stands, and how full everything is.
  */
+#include "consensus/remote.h"
 #include "node/node_internal.h"
 
 #include <inttypes.h>
@@ -369,6 +370,19 @@ static void put_image(struct writer *w, const struct vxc_node *n)
     close_object(w);
 }
 
+static void put_wan(struct writer *w, const struct vxc_node *n)
+{
+    const struct vxc_wan_stats wan = vxc_cluster_wan_stats(n->cluster);
+
+    open_object(w, "wan");
+    number(w, "append_raw_bytes_total", wan.append_raw_bytes_total);
+    number(w, "append_sent_bytes_total", wan.append_sent_bytes_total);
+    number(w, "log_retained_bytes",
+           n->replica != NULL ? vxc_replica_retained_bytes(n->replica) : 0);
+    number(w, "log_retention_bytes", n->options.log_retention_mib * VXC_MIB);
+    close_object(w);
+}
+
 static void put_clients(struct writer *w, const struct vxc_node_stats *s)
 {
     open_object(w, "nodes");
@@ -545,6 +559,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_members(&w, n, &stats);
     put_sites(&w, n);
     put_image(&w, n);
+    put_wan(&w, n);
     put_clients(&w, &stats);
     number(&w, "state_format", n->fsm != NULL ? vxc_fsm_format(n->fsm) : 0);
     put_state(&w, &stats);

@@ -5,6 +5,8 @@ vxc_test(cluster cluster_identity LINK vxc_cluster -Wl,--wrap=vxc_link_end,--wra
 vxc_test(cluster cluster_version LINK vxc_cluster)
 vxc_test(cluster cluster_handshake LINK vxc_cluster -Wl,--wrap=vxc_link_send,--wrap=vxc_link_end
     -Wl,--wrap=vxc_link_opened,--wrap=vxc_conn_address,--wrap=vxc_cluster_admit,--wrap=vxc_peer_send_error)
+vxc_test(cluster compression LINK vxc_cluster)
+vxc_test(cluster source LINK vxc_cluster)
 vxc_test(cluster enrollment SOURCES ../consensus/cluster.c ../consensus/world.c LINK vxc_cluster)
 vxc_test(cluster formation LINK vxc_cluster)
 vxc_test(cluster proof LINK vxc_cluster)

@@ -34,6 +34,7 @@ struct fixture {
     int refuses;   /* what send() says; 0 = it takes everything */
     struct vxc_message sent[MESSAGES_MAX];
     int sent_count;
+    bool receiving; /* a frame is arriving */
     uint64_t wants, reads, most_under_way;
 };
 
@@ -69,6 +70,12 @@ static int keep_sent(void *data, uint64_t peer, const struct vxc_message *messag
                                                                         : f->most_under_way;
     }
     return 0;
+}
+
+static bool is_receiving(void *data, uint64_t peer)
+{
+    assert_int_equal(peer, PEER);
+    return ((struct fixture *)data)->receiving;
 }
 
 /* `mebibytes` of state that does not compress: so many pieces. */
@@ -112,7 +119,8 @@ static void create(struct fixture *f)
                                               .clock = &f->clock,
                                               .logger = &f->logger,
                                               .data = f,
-                                              .send = keep_sent};
+                                              .send = keep_sent,
+                                              .is_receiving = is_receiving};
 
     assert_int_equal(vxc_fetch_create(&options, &f->fetch, &f->err), 0);
 }
@@ -663,9 +671,100 @@ static void what_nobody_wants_after_a_restart_goes(void **state)
     deinit(&f);
 }
 
+static void a_piece_that_arrives_slowly_is_not_requested_again(void **state)
+{
+    struct fixture f;
+
+    (void)state;
+    init(&f, 2);
+    begin(&f);
+    assert_int_equal(go_on(&f, 1), VXC_FETCH_FETCHING);
+    f.receiving = true;
+    for (int i = 0; i < 3; i++) {
+        pass_time(&f, VXC_PEER_IMAGE_SILENCE_MS / 2);
+    }
+    f.receiving = false;
+    (void)go_on(&f, 1000);
+    check_ready(&f);
+    assert_int_equal(f.reads, (f.size + VXC_PEER_IMAGE_READ_SIZE - 1) / VXC_PEER_IMAGE_READ_SIZE);
+    deinit(&f);
+}
+
+static void a_site_member_must_have_the_announced_term(void **state)
+{
+    struct fixture f;
+    uint64_t term;
+
+    (void)state;
+    init(&f, 1);
+    term = f.info.applied_term;
+    for (int header_only = 0; header_only < 2; header_only++) {
+        f.info.applied_term = term + (uint64_t)header_only; /* what the peer claims */
+        vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, term + 1, cluster_id);
+        (void)go_on(&f, 1000);
+        check_failed(&f, VXC_ENOTFOUND, "the primary announced term");
+        f.sent_count = 0;
+    }
+    f.info.applied_term = term + (1ull << 44); /* of another epoch */
+    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, term, cluster_id);
+    (void)go_on(&f, 1000);
+    check_failed(&f, VXC_ENOTFOUND, "the primary announced term");
+    f.info.applied_term = term;
+    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, term, cluster_id);
+    (void)go_on(&f, 1000);
+    check_ready(&f);
+    deinit(&f);
+}
+
+static void a_site_member_is_awaited_only_while_it_makes_progress(void **state)
+{
+    struct fixture f;
+
+    (void)state;
+    init(&f, 1);
+    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
+    for (uint64_t ms = 0; ms < 3 * VXC_SITE_IMAGE_STALL_MS; ms += 1000) {
+        assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_ASKING);
+        f.sent_count = 0;
+        give_bytes(&f, 0, ms < 2 * VXC_SITE_IMAGE_STALL_MS ? ms : 1, VXC_EBUSY, NULL, 0);
+        pass_time(&f, 1000);
+    }
+    check_failed(&f, VXC_ETIMEOUT, "no progress");
+    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
+    pass_time(&f, VXC_SITE_IMAGE_SILENCE_MS);
+    check_failed(&f, VXC_ETIMEOUT, "did not respond");
+    deinit(&f);
+}
+
+static void a_refusal_in_the_site_keeps_an_interrupted_transfer(void **state)
+{
+    struct fixture f;
+
+    (void)state;
+    init(&f, 6);
+    begin(&f);
+    assert_int_equal(go_on(&f, 5), VXC_FETCH_FETCHING);
+    vxc_fetch_free(f.fetch);
+    create(&f);
+    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
+    give_bytes(&f, 0, 0, VXC_ENOTFOUND, NULL, 0);
+    assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_FAILED);
+    f.sent_count = 0;
+    f.reads = 0;
+    begin(&f);
+    (void)go_on(&f, 1000);
+    check_ready(&f);
+    assert_true(f.reads < f.size / VXC_PEER_IMAGE_READ_SIZE);
+    deinit(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_piece_that_arrives_slowly_is_not_requested_again),
+        cmocka_unit_test(a_site_member_must_have_the_announced_term),
+        cmocka_unit_test(a_site_member_is_awaited_only_while_it_makes_progress),
+        cmocka_unit_test(a_refusal_in_the_site_keeps_an_interrupted_transfer),
         cmocka_unit_test(an_image_comes_in_pieces_a_few_at_a_time),
         cmocka_unit_test(it_is_unpacked_while_it_arrives),
         cmocka_unit_test(what_cannot_be_unpacked_is_not_fetched_to_its_end),
