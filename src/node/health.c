@@ -134,6 +134,7 @@ void vxc_health_judge(struct vxc_health *h, const struct vxc_health_sight *sight
     judge_space(h, sight, now_ms);
     judge_flushes(h, sight, now_ms);
     judge_reader(h, sight, now_ms);
+    vxc_health_judge_sites(h, sight, now_ms);
     vxc_health_judge_members(h, sight, now_ms);
     vxc_health_judge_bounds(h, sight, now_ms);
     h->looked = true;

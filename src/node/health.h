@@ -8,6 +8,7 @@
  *   no_primary     nobody leads                                 … primary_found
  *   member_silent  nothing is heard of a member                 … member_heard
  *   member_behind  a member does not keep up                    … member_caught_up
+ *   site_behind    the lag of a standby site is high or unknown … site_caught_up
  *   reader_pins    another process reads an old state and keeps its pages from being used again, so
  *                  that the file grows                          … reader_gone
  *   clock_jumped   somebody has set the clock of the machine
@@ -37,6 +38,12 @@ struct vxc_health_member {
     uint64_t id;
     bool absent;          /* not connected, or without an answer for longer than it should need */
     uint64_t match_index; /* how far its log goes, as the primary knows */
+    const char *site;     /* borrowed; NULL = unknown */
+};
+
+struct vxc_health_site {
+    const char *name; /* borrowed */
+    uint64_t lag_ms;  /* UINT64_MAX = unknown */
 };
 
 enum { VXC_HEALTH_BOUNDS_MAX = 4 };
@@ -68,6 +75,8 @@ struct vxc_health_sight {
     uint64_t commit_index; /* of the primary; 0 on others */
     uint32_t member_count;
     struct vxc_health_member members[VXC_CONFIGURATION_MEMBERS_MAX]; /* the others */
+    uint32_t site_count;                                             /* 0 except on the primary */
+    struct vxc_health_site sites[VXC_CONFIGURATION_MEMBERS_MAX];     /* those without voters */
 };
 
 struct vxc_health *vxc_health_create(const struct vxc_logger *logger); /* NULL = no memory */

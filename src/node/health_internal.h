@@ -3,6 +3,7 @@
 #define VXC_NODE_HEALTH_INTERNAL_H
 
 #include "base/limits.h"
+#include "base/site.h"
 #include "node/health.h"
 
 /* Something that lasts. It is told once it has lasted for `after_ms`, and is over when it has not
@@ -51,11 +52,21 @@ struct vxc_health {
         uint64_t id;
         struct vxc_episode silence, lag;
     } members[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t site_count;
+    struct {
+        char name[VXC_SITE_TEXT_SIZE];
+        struct vxc_episode lag;
+    } sites[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
 /* health_members.c */
 void vxc_health_judge_members(struct vxc_health *health, const struct vxc_health_sight *sight,
                               uint64_t now_ms);
+/* health_sites.c */
+void vxc_health_judge_sites(struct vxc_health *health, const struct vxc_health_sight *sight,
+                            uint64_t now_ms);
+/* True from site_behind until site_caught_up. `site` may be NULL. */
+bool vxc_health_site_is_behind(const struct vxc_health *health, const char *site);
 /* health_bounds.c */
 void vxc_health_judge_bounds(struct vxc_health *health, const struct vxc_health_sight *sight,
                              uint64_t now_ms);

@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "node/node_internal.h"
+#include "node/site.h"
 #include "storage/disk/volume.h"
 
 #include <fcntl.h>
@@ -148,6 +149,19 @@ static void look_at_bounds(const struct vxc_node *n, const struct vxc_replica_st
         (struct vxc_health_bound){"unsynced_log", replica->unsynced_log_bytes, n->budget.log};
 }
 
+static void look_at_sites(const struct vxc_node *n, const struct vxc_replica_member *members,
+                          uint32_t member_count, struct vxc_health_sight *s)
+{
+    struct vxc_site_summary sites[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_node_sites(n, members, member_count, sites);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (sites[i].voters == 0) {
+            s->sites[s->site_count++] = (struct vxc_health_site){sites[i].name, sites[i].lag_ms};
+        }
+    }
+}
+
 /* A primary is answered by every member. Others hear each other only by being connected. */
 static void look_at_members(const struct vxc_node *n, struct vxc_health_sight *s)
 {
@@ -160,9 +174,13 @@ static void look_at_members(const struct vxc_node *n, struct vxc_health_sight *s
             s->members[s->member_count++] = (struct vxc_health_member){
                 .id = members[i].id,
                 .match_index = members[i].match_index,
+                .site = vxc_cluster_site(n->cluster, members[i].id),
                 .absent = !vxc_cluster_is_connected(n->cluster, members[i].id) ||
                           (primary && members[i].heard_ms > n->options.election_timeout_ms)};
         }
+    }
+    if (primary) {
+        look_at_sites(n, members, count, s);
     }
 }
 

@@ -68,6 +68,10 @@ static void judge_lag(struct vxc_health *h, const struct vxc_health_sight *s,
     if (m->absent) {
         return; /* that is told, and says nothing of this */
     }
+    if (!e->told && vxc_health_site_is_behind(h, m->site)) {
+        *e = (struct vxc_episode){0}; /* site_behind covers the site's members */
+        return;
+    }
     switch (vxc_episode_follow(e, m->match_index < long_ago, now_ms, VXC_HEALTH_BEHIND_MS, 0)) {
     case VXC_NEWS_BEGINS:
         vxc_logger_event(h->logger, VXC_LOGGED_MEMBER_BEHIND,

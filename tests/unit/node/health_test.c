@@ -312,6 +312,80 @@ static void a_member_that_does_not_keep_up_is_told(void **state)
     vxc_health_free(health);
 }
 
+static void a_lagging_site_is_reported_once_and_so_is_its_recovery(void **state)
+{
+    struct vxc_health_sight sight = {.data = "/d",
+                                     .reader_name = "",
+                                     .site_count = 2,
+                                     .sites = {{"b", 200}, {"c", VXC_HEALTH_SITE_LAG_MS}}};
+    struct vxc_health *health = begin();
+    uint64_t now_ms = 5000;
+
+    (void)state;
+    see(health, &sight, 60000, &now_ms);
+    assert_string_equal(events, "");
+    for (int i = 0; i < 5; i++) { /* it oscillates around the limit */
+        sight.sites[1].lag_ms = VXC_HEALTH_SITE_LAG_MS + 1;
+        see(health, &sight, 1, &now_ms);
+        sight.sites[1].lag_ms = VXC_HEALTH_SITE_LAG_MS - 1;
+        see(health, &sight, VXC_HEALTH_QUIET_MS / 2, &now_ms);
+    }
+    assert_string_equal(events, "site_behind ");
+    assert_non_null(strstr(last_line, "site=\"c\" lag_ms=10001;"));
+    sight.sites[0] = sight.sites[1]; /* site b is removed */
+    sight.site_count = 1;
+    see(health, &sight, 60000, &now_ms);
+    assert_string_equal(events, "site_behind site_caught_up ");
+    assert_non_null(strstr(last_line, "site=\"c\""));
+    vxc_health_free(health);
+}
+
+static void an_unknown_site_lag_is_reported_if_it_lasts(void **state)
+{
+    struct vxc_health_sight sight = {
+        .data = "/d", .reader_name = "", .site_count = 1, .sites = {{"b", 0}}};
+    struct vxc_health *health = begin();
+    uint64_t now_ms = 5000;
+
+    (void)state;
+    for (int i = 0; i < 5; i++) { /* leader elections */
+        sight.sites[0].lag_ms = UINT64_MAX;
+        see(health, &sight, VXC_HEALTH_SITE_LAG_MS / 2, &now_ms);
+        sight.sites[0].lag_ms = 200;
+        see(health, &sight, 1, &now_ms);
+    }
+    assert_string_equal(events, "");
+    sight.sites[0].lag_ms = UINT64_MAX;
+    see(health, &sight, 60000, &now_ms);
+    assert_string_equal(events, "site_behind ");
+    assert_non_null(strstr(last_line, "lag_unknown_for_ms=10000;"));
+    sight.site_count = 0; /* this node is no longer the primary: that is no recovery */
+    see(health, &sight, 60000, &now_ms);
+    assert_string_equal(events, "site_behind ");
+    vxc_health_free(health);
+}
+
+static void members_of_a_lagging_site_are_not_reported_again(void **state)
+{
+    struct vxc_health_sight sight = {.data = "/d",
+                                     .reader_name = "",
+                                     .commit_index = 100000,
+                                     .member_count = 1,
+                                     .members = {{.id = 2, .site = "b"}},
+                                     .site_count = 1,
+                                     .sites = {{"b", 50000}}};
+    struct vxc_health *health = begin();
+    uint64_t now_ms = 5000;
+
+    (void)state;
+    lag(health, &sight, 5000, 60000, &now_ms);
+    assert_string_equal(events, "site_behind ");
+    sight.sites[0].lag_ms = 200; /* the site's other members have caught up */
+    lag(health, &sight, 5000, 60000, &now_ms);
+    assert_string_equal(events, "site_behind site_caught_up member_behind ");
+    vxc_health_free(health);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -324,6 +398,9 @@ int main(void)
         cmocka_unit_test(a_clock_that_is_set_is_told),
         cmocka_unit_test(a_cluster_without_primary_is_told_unless_it_elects_one),
         cmocka_unit_test(a_member_that_does_not_keep_up_is_told),
+        cmocka_unit_test(a_lagging_site_is_reported_once_and_so_is_its_recovery),
+        cmocka_unit_test(an_unknown_site_lag_is_reported_if_it_lasts),
+        cmocka_unit_test(members_of_a_lagging_site_are_not_reported_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
