@@ -8,6 +8,6 @@ vxc_layer(node
         backup/backup.c backup/directory.c backup/history.c backup/link.c backup/make.c backup/record.c
         backup/report.c backup/retention.c backup/schedule.c backup/view.c
         monitor/checks.c monitor/metrics.c monitor/metrics_limits.c
-        monitor/metrics_process.c monitor/metrics_text.c monitor/monitor.c
+        monitor/metrics_process.c monitor/metrics_sites.c monitor/metrics_text.c monitor/monitor.c
         monitor/probe.c
     LINK vxc_gateway vxc_cluster vxc_client vxc_net vxc_wire vxc_consensus vxc_fsm vxc_image vxc_base)

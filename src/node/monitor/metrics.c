@@ -3,6 +3,7 @@
 #include "base/json_view.h"
 #include "node/monitor/metrics_limits.h"
 #include "node/monitor/metrics_process.h"
+#include "node/monitor/metrics_sites.h"
 #include "node/monitor/metrics_text.h"
 
 #include <inttypes.h>
@@ -20,8 +21,9 @@ struct metric {
 };
 
 static const struct metric metrics[] = {
-    {"elections_total", "counter", "Current Raft term; each leader election increments it.", NULL,
-     "term", 1},
+    {"epoch", "gauge", "This node's epoch: 1, plus one for each site failover.", NULL, "epoch", 1},
+    {"failover_incomplete", "gauge", "1 if a site failover has started here but not completed.",
+     NULL, "failover_incomplete", 1},
     {"cluster_conflicts", "gauge", "Peers with another cluster id or --initial-cluster.", NULL,
      "cluster_conflicts", 1},
     {"commit_index", "gauge", "Index of the last committed Raft log entry.", NULL, "commit_index",
@@ -40,6 +42,14 @@ static const struct metric metrics[] = {
     {"disk_slow_seconds", "gauge", "How long the disk has been slow or unresponsive.", NULL,
      "flush_slow_ms", 1e-3},
     {"log_bytes", "gauge", "Size of the Raft log files.", "log", "bytes", 1},
+    {"log_retained_bytes", "gauge", "Raft log that is kept only for standbys in other sites.",
+     "wan", "log_retained_bytes", 1},
+    {"log_retention_bytes", "gauge", "Limit of the retained Raft log (--log-retention).", "wan",
+     "log_retention_bytes", 1},
+    {"wan_raw_bytes_total", "counter", "Raft log data sent to other sites, before compression.",
+     "wan", "append_raw_bytes_total", 1},
+    {"wan_sent_bytes_total", "counter", "Raft log data sent to other sites, after compression.",
+     "wan", "append_sent_bytes_total", 1},
     {"state_bytes", "gauge", "Size of the state file.", "store", "file_bytes", 1},
     {"state_pinned_bytes", "gauge", "State pages pinned by a reader in another process.", "store",
      "pinned_bytes", 1},
@@ -164,7 +174,8 @@ static void put_members(struct vxc_buffer *out, struct vxc_slice status, const c
         double value;
 
         if (id != own && read(status, m, &value)) {
-            vxc_metrics_put(out, "vxc_%s{member=\"%" PRId64 "\"} %.15g\n", name, id, value);
+            vxc_metrics_put(out, "vxc_%s{member=\"%" PRId64 "\"}", name, id);
+            vxc_metrics_value(out, value);
         }
     }
 }
@@ -174,6 +185,12 @@ static bool read_reachable(struct vxc_slice status, struct vxc_slice member, dou
     (void)status;
     *value = is_reachable(member);
     return true;
+}
+
+static bool read_voter(struct vxc_slice status, struct vxc_slice member, double *value)
+{
+    *value = vxc_json_member_is(member, "voter", "true");
+    return is_primary(status);
 }
 
 static bool read_silence(struct vxc_slice status, struct vxc_slice member, double *value)
@@ -192,6 +209,12 @@ static bool read_lag(struct vxc_slice status, struct vxc_slice member, double *v
     const int64_t has = vxc_json_get_integer(member, "match_index");
 
     *value = last > has ? (double)(last - has) : 0;
+    return is_primary(status);
+}
+
+static bool read_lag_seconds(struct vxc_slice status, struct vxc_slice member, double *value)
+{
+    *value = vxc_metrics_lag_seconds(member);
     return is_primary(status);
 }
 
@@ -302,7 +325,12 @@ static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *
                 "Time since the last message from the member.", read_silence);
     put_members(out, status, "member_behind_entries",
                 "Replication lag of the member (primary only).", read_lag);
+    put_members(out, status, "member_lag_seconds",
+                "Upper bound of the member's replication lag (primary only).", read_lag_seconds);
+    put_members(out, status, "member_voter", "1 for a voter, 0 for a standby (primary only).",
+                read_voter);
     put_voters(out, status);
+    vxc_metrics_put_sites(out, status);
     put_bounds(out, status);
     vxc_metrics_put_limits(out, status);
     put_latencies(out, vxc_json_member(status, "latency"));

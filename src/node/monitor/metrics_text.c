@@ -1,5 +1,6 @@
 #include "node/monitor/metrics_text.h"
 
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -20,4 +21,13 @@ void vxc_metrics_put(struct vxc_buffer *out, const char *format, ...)
 void vxc_metrics_head(struct vxc_buffer *out, const char *name, const char *type, const char *help)
 {
     vxc_metrics_put(out, "# HELP vxc_%s %s\n# TYPE vxc_%s %s\n", name, help, name, type);
+}
+
+void vxc_metrics_value(struct vxc_buffer *out, double value)
+{
+    if (isinf(value)) {
+        vxc_metrics_put(out, " +Inf\n");
+    } else {
+        vxc_metrics_put(out, " %.15g\n", value);
+    }
 }

@@ -200,3 +200,101 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VertxClusterVersionsDiffer",alertstate="firing"})', eval_time: 25h, exp_samples: [{labels: '{}', value: 1}]}
       - {expr: 'count(ALERTS{alertname="VertxClusterVersionsDiffer",alertstate="firing"})', eval_time: 27h, exp_samples: []}
+  # Only the active site is scraped. Site b is healthy, lags, recovers, and then its lag is unknown.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="a1",site_name="a"}', values: '3x25'}
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="a1",site_name="b"}', values: '0x25'}
+      - {series: 'vxc_site_lag_seconds{job="vertx-cluster",instance="a1",site_name="a"}', values: '0x25'}
+      - {series: 'vxc_site_lag_seconds{job="vertx-cluster",instance="a1",site_name="b"}', values: '0.3x4 11+60x4 0.3x4 Inf Inf Inf Inf Inf'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing"})', eval_time: 4m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing",site_name="b"})', eval_time: 9m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing"})', eval_time: 14m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing",site_name="b"})', eval_time: 19m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing"})', eval_time: 19m, exp_samples: [{labels: '{}', value: 1}]}
+  # Only the standby site is scraped. One lagging node of three does not make the site lag; two do.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_site_info{job="vertx-cluster",instance="b1",site_name="b"}', values: '1x19'}
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="b1",site_name="b"}', values: '0x19'}
+      - {series: 'vxc_replication_lag_seconds{job="vertx-cluster",instance="b1"}', values: '0.3x4 11+60x14'}
+      - {series: 'vxc_site_info{job="vertx-cluster",instance="b2",site_name="b"}', values: '1x19'}
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="b2",site_name="b"}', values: '0x19'}
+      - {series: 'vxc_replication_lag_seconds{job="vertx-cluster",instance="b2"}', values: '0.3x9 Inf Inf Inf Inf Inf 0.3x4'}
+      - {series: 'vxc_site_info{job="vertx-cluster",instance="b3",site_name="b"}', values: '1x19'}
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="b3",site_name="b"}', values: '0x19'}
+      - {series: 'vxc_replication_lag_seconds{job="vertx-cluster",instance="b3"}', values: '0.3x19'}
+      - {series: 'vxc_is_primary{job="vertx-cluster",instance="b3"}', values: '0x19'}
+      - {series: 'vxc_has_primary{job="vertx-cluster",instance="b3"}', values: '1x19'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing",site_name="b"})', eval_time: 14m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing"})', eval_time: 19m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterNoPrimary",alertstate="firing"})', eval_time: 19m, exp_samples: []}
+  # Both sites are scraped, with the target label "site". The alert fires once, and continues when the active site is lost.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="a1",site="a",site_name="b"}', values: '0x4 stale'}
+      - {series: 'vxc_site_lag_seconds{job="vertx-cluster",instance="a1",site="a",site_name="b"}', values: '11+60x4 stale'}
+      - {series: 'vxc_site_info{job="vertx-cluster",instance="b1",site="b",site_name="b"}', values: '1x9'}
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="b1",site="b",site_name="b"}', values: '0x9'}
+      - {series: 'vxc_replication_lag_seconds{job="vertx-cluster",instance="b1",site="b"}', values: '11+60x9'}
+      - {series: 'vxc_is_primary{job="vertx-cluster",instance="b1",site="b"}', values: '0x9'}
+      - {series: 'vxc_has_primary{job="vertx-cluster",instance="b1",site="b"}', values: '1x4 0x4'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing"})', eval_time: 4m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterNoPrimary",alertstate="firing"})', eval_time: 9m, exp_samples: [{labels: '{}', value: 1}]}
+  # A cluster without sites has lost its quorum.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_site_info{job="vertx-cluster",instance="a",site_name="default"}', values: '1x9'}
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="a",site_name="default"}', values: '3x9'}
+      - {series: 'vxc_replication_lag_seconds{job="vertx-cluster",instance="a"}', values: 'Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterSiteLag",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+  # The active site has a single voter and loses its standby. Later, member 2 is a voter.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_voters_to_lose{job="vertx-cluster",instance="a"}', values: '0x19'}
+      - {series: 'vxc_member_reachable{job="vertx-cluster",instance="a",member="2"}', values: '0x19'}
+      - {series: 'vxc_member_voter{job="vertx-cluster",instance="a",member="2"}', values: '0x9 1x9'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterNoVoterToLose",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterNoVoterToLose",alertstate="firing"})', eval_time: 19m, exp_samples: [{labels: '{}', value: 1}]}
+  # A distant standby has many entries in flight, and later falls behind. Then it is a voter.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_member_behind_entries{job="vertx-cluster",instance="a",member="2"}', values: '30000x29'}
+      - {series: 'vxc_member_lag_seconds{job="vertx-cluster",instance="a",member="2"}', values: '0.3x9 40x9 0.3x9'}
+      - {series: 'vxc_member_voter{job="vertx-cluster",instance="a",member="2"}', values: '0x19 1x9'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterMemberBehind",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterMemberBehind",alertstate="firing"})', eval_time: 19m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterMemberBehind",alertstate="firing"})', eval_time: 29m, exp_samples: [{labels: '{}', value: 1}]}
+  # A failover is interrupted and repeated. The old site keeps running until it is fenced.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_failover_incomplete{job="vertx-cluster",instance="b1"}', values: '1x4 0x9'}
+      - {series: 'vxc_epoch{job="vertx-cluster",instance="b1"}', values: '1x4 2x9'}
+      - {series: 'vxc_epoch{job="vertx-cluster",instance="a1"}', values: '1x9 stale'}
+      - {series: 'vxc_elections_total{job="vertx-cluster",instance="b1"}', values: '40x4 1x9'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterFailoverIncomplete",alertstate="firing"})', eval_time: 4m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterFailoverIncomplete",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterEpochsDiffer",alertstate="firing"})', eval_time: 4m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterEpochsDiffer",alertstate="firing"})', eval_time: 9m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterEpochsDiffer",alertstate="firing"})', eval_time: 14m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterElections",alertstate="firing"})', eval_time: 9m, exp_samples: []}
+  # A switchover stops halfway and is completed. Later, three sites have a voter each.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="a1",site_name="a"}', values: '3x19 0x19 1x19'}
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="a1",site_name="b"}', values: '1x19 3x19 1x19'}
+      - {series: 'vxc_site_voters{job="vertx-cluster",instance="a1",site_name="c"}', values: '0x39 1x19'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterSwitchoverIncomplete",alertstate="firing"})', eval_time: 10m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSwitchoverIncomplete",alertstate="firing"})', eval_time: 19m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSwitchoverIncomplete",alertstate="firing"})', eval_time: 39m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterSwitchoverIncomplete",alertstate="firing"})', eval_time: 59m, exp_samples: []}

@@ -1,5 +1,6 @@
 /* The metrics of a node that has everything stand in docs/monitoring.md, word by word, and no
  * others do. What makes a node unwell is found in its status. */
+#include "base/site.h"
 #include "node/monitor/checks.h"
 #include "node/monitor/metrics.h"
 
@@ -104,6 +105,48 @@ static void numbers_have_the_units_of_their_names(void **state)
     free(text);
 }
 
+static void an_unknown_lag_is_infinite(void **state)
+{
+    char *text = metrics_of(
+        "{\"role\":\"primary\",\"node_id\":1,\"site\":\"a\",\"lag_ms\":0,\"members\":["
+        "{\"id\":2,\"voter\":false,\"lag_ms\":240},{\"id\":3,\"voter\":false,\"lag_ms\":null}],"
+        "\"sites\":[{\"name\":\"a\",\"lag_ms\":0},{\"name\":\"b\",\"lag_ms\":240},"
+        "{\"name\":\"c\",\"lag_ms\":null}]}");
+
+    (void)state;
+    has(text, "\nvxc_replication_lag_seconds 0\n");
+    has(text, "\nvxc_member_lag_seconds{member=\"2\"} 0.24\n");
+    has(text, "\nvxc_member_lag_seconds{member=\"3\"} +Inf\n");
+    has(text, "\nvxc_site_lag_seconds{site_name=\"b\"} 0.24\n");
+    has(text, "\nvxc_site_lag_seconds{site_name=\"c\"} +Inf\n");
+    free(text);
+
+    /* Other nodes cannot know the lag of a site, which must not raise an alert. */
+    text = metrics_of("{\"role\":\"standby\",\"lag_ms\":null,\"failover_incomplete\":true,"
+                      "\"sites\":[{\"name\":\"b\",\"lag_ms\":null}]}");
+    has(text, "\nvxc_replication_lag_seconds +Inf\n");
+    has(text, "\nvxc_failover_incomplete 1\n");
+    assert_null(strstr(text, "\nvxc_site_lag_seconds"));
+    free(text);
+}
+
+static void a_failover_does_not_count_as_many_elections(void **state)
+{
+    static const uint64_t epochs[] = {1, 2, 512};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof epochs / sizeof epochs[0]; i++) {
+        char status[64];
+        char *text;
+
+        (void)snprintf(status, sizeof status, "{\"term\":%" PRIu64 "}",
+                       vxc_epoch_first_term(epochs[i], i == 0 ? 0 : UINT16_MAX) + 3);
+        text = metrics_of(status);
+        has(text, "\nvxc_elections_total 3\n");
+        free(text);
+    }
+}
+
 /* ---- checks ---- */
 
 static void judged(const char *name, const char *text, enum check_level expected)
@@ -179,6 +222,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_page_has_each_metric),
         cmocka_unit_test(numbers_have_the_units_of_their_names),
+        cmocka_unit_test(an_unknown_lag_is_infinite),
+        cmocka_unit_test(a_failover_does_not_count_as_many_elections),
         cmocka_unit_test(what_is_wrong_is_found),
     };
 

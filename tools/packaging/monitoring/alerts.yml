@@ -13,8 +13,9 @@ groups:
         annotations:
           summary: No node of the cluster reports metrics.
           description: 'All nodes are down or unreachable, or Prometheus has lost its targets. Run vxc status.'
+      # The primary need not be among the targets: a standby site may have its own Prometheus.
       - alert: VertxClusterNoPrimary
-        expr: max by (job) (vxc_is_primary) == 0
+        expr: max by (job) (vxc_is_primary) == 0 unless on (job) vxc_has_primary == 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -56,19 +57,54 @@ groups:
           summary: The primary cannot reach member {{ $labels.member }}.
           description: 'Restart the member, or replace it with vxc member remove and vxc member add.'
       - alert: VertxClusterNoVoterToLose
-        expr: vxc_voters_to_lose == 0 and on (job, instance) min by (job, instance) (vxc_member_reachable) == 0
+        expr: vxc_voters_to_lose == 0 and on (job, instance) (vxc_member_reachable == 0 unless vxc_member_voter == 0)
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: One more voter failure will cause quorum loss.
           description: 'Bring the unreachable member back before you restart any other. vxc check names it.'
+      # Under load, a distant standby always has many entries in flight, so its lag in seconds decides.
       - alert: VertxClusterMemberBehind
-        expr: vxc_member_behind_entries > 10000
+        expr: vxc_member_behind_entries > 10000 unless (vxc_member_voter == 0 and vxc_member_lag_seconds <= 10)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.member }} is {{ $value }} entries behind the primary.
           description: 'Its disk or network is too slow for replication. Compare vxc_flush_duration_seconds across members.'
+      # Either the primary reports it, or at least half of the site's scraped nodes do. An unknown lag is +Inf.
+      - alert: VertxClusterSiteLag
+        expr: >
+          count by (job, site_name) (vxc_site_lag_seconds > 10 and vxc_site_voters == 0)
+          or avg by (job, site_name) (
+            (vxc_site_info and vxc_site_voters == 0)
+            * on (job, instance) group_left () (vxc_replication_lag_seconds > bool 10)) >= 0.5
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: The replication lag of standby site {{ $labels.site_name }} is above 10 s or unknown.
+          description: 'A failover would lose the writes that the site lacks. Run vxc site status, and check its nodes and the link.'
+      - alert: VertxClusterFailoverIncomplete
+        expr: vxc_failover_incomplete == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A site failover has started on {{ $labels.instance }} but not completed.
+          description: 'The node no longer follows the old active site. Repeat vxc site failover. See docs/sites.md, Failover.'
+      - alert: VertxClusterEpochsDiffer
+        expr: max by (job) (vxc_epoch) > min by (job) (vxc_epoch)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Some nodes have not learned of the failover to epoch {{ $value }}.
+          description: 'The old active site may still accept writes, which will be lost. Stop its nodes. See docs/sites.md, Failover.'
+      # Voters in three sites are a supported topology. With two, the loss of one site can stop the cluster.
+      - alert: VertxClusterSwitchoverIncomplete
+        expr: max by (job) (count by (job, instance) (vxc_site_voters > 0)) == 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The voters are spread over two sites.
+          description: 'Writes may wait for the link between them. Run vxc site switchover with the site that should be active.'
       - alert: VertxClusterElections
         expr: increase(vxc_elections_total[15m]) > 3
         labels: {severity: warning}
