@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
 # The page of a node in headless Chromium, with three members: a queue shrinks in its order, the primary is killed and
 # the page shows the next one, names of users stay text, axe finds nothing, and nobody else is asked for anything.
+# Then the same page with two sites: healthy, lagging, without the active site, and after a failover.
 # CHROMIUM names a browser that is not on the path; pictures go to PAGE_PICTURES, if that is a folder.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../lib/sites.sh
+. "$(dirname "$0")/../../lib/sites.sh"
 folder=$(cd "$(dirname "$0")/page" && pwd)
 
 # ---- what a browser is driven with ----
@@ -43,4 +46,19 @@ END
 export CHROMIUM
 exec 3>&2 2>/dev/null # the shell would tell of each member that is killed
 NODE_PATH=$modules/node_modules node "$folder/page.js" "$work/members.json" "$primary" 2>&3 || checks_failed=1
+
+# ---- two sites of three members; the page is that of standby 7 ----
+
+members_end
+member_pids=()
+admin=$(free_port)
+sites_found east 4 5 6
+sites_add 4 west 7 --admin "127.0.0.1:$admin"
+sites_add 4 west 8
+sites_add 4 west 9
+cat >"$work/sites.json" <<END
+{"admin": $admin, "endpoints": "$(sites_endpoints 7 8 9)",
+ "east": [${member_pids[4]}, ${member_pids[5]}, ${member_pids[6]}], "others": [${member_pids[8]}, ${member_pids[9]}]}
+END
+NODE_PATH=$modules/node_modules node "$folder/sites.js" "$work/sites.json" 2>&3 || checks_failed=1
 finish

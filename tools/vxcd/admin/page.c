@@ -96,13 +96,14 @@ static int append(const char *text, size_t size, void *data)
 void page_write_data(struct vxc_node *node, const json_t *status, const char *token,
                      struct vxc_buffer *out)
 {
-    static const char *const numbers[][2] = {
+    static const char *const fields[][2] = {
         {"node_id", "node_id"},   {"primary_id", "primary_id"}, {"total_sessions", "sessions"},
-        {"total_locks", "locks"}, {"locks_held", "locks_held"}, {"locks_waiting", "locks_waiting"}};
+        {"total_locks", "locks"}, {"locks_held", "locks_held"}, {"locks_waiting", "locks_waiting"},
+        {"epoch", "epoch"},       {"sites", "sites"},           {"last_failover", "last_failover"}};
     json_t *data = json_object();
 
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        (void)json_object_set(data, numbers[i][0], json_object_get(status, numbers[i][1]));
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        (void)json_object_set(data, fields[i][0], json_object_get(status, fields[i][1]));
     }
     (void)json_object_set_new(data, "now_ms", json_integer((json_int_t)time(NULL) * 1000));
     (void)json_object_set_new(data, "members", members_json(status, token));

@@ -5,35 +5,18 @@ const { spawn } = require("node:child_process");
 const fs = require("node:fs");
 const path = require("node:path");
 const readline = require("node:readline");
-const { chromium } = require("playwright-core");
+const { PATIENCE_MS, accessibility, address, check, complaints, drive, equal } = require("./browser.js");
+const { open, picture, says, strangers, until } = require("./browser.js");
 
 const SIZE_MAX = 60000; // bytes of the page with its style and script
 const ANSWER_SIZE_MAX = 100000; // bytes once a second, however much there is
-const PATIENCE_MS = 60000;
 
 const members = JSON.parse(fs.readFileSync(process.argv[2]));
 const primary = members.find((m) => m.id === Number(process.argv[3]));
 const other = members.find((m) => m !== primary); // whose page is looked at
-const address = (member) => `http://127.0.0.1:${member.admin}/`;
-let failed = 0;
-
-async function check(name, run) {
-    try {
-        await run();
-        console.log("ok " + name);
-    } catch (error) {
-        failed++;
-        console.log("not ok " + name + "\n" + String(error.stack).replace(/^/gm, "#   "));
-    }
-}
 
 function measure(name, value) {
     if (process.env.VXC_MEASUREMENTS) fs.appendFileSync(process.env.VXC_MEASUREMENTS, `${name} ${value}\n`);
-}
-
-function equal(actual, expected) {
-    const [a, b] = [JSON.stringify(actual), JSON.stringify(expected)];
-    if (a !== b) throw new Error(`expected: ${b}\nactual:   ${a}`);
 }
 
 // ---- clients ----
@@ -58,25 +41,6 @@ class Clients {
 
 // ---- the browser ----
 
-const strangers = []; // requests to anybody else
-const complaints = [];
-
-async function open(browser, member) {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
-    page.on("request", (request) => {
-        if (!request.url().startsWith(address(member)) && !request.url().startsWith("data:"))
-            strangers.push(request.url());
-    });
-    page.on("console", (message) => complaints.push(message.text()));
-    page.on("pageerror", (error) => complaints.push(String(error)));
-    await page.goto(address(member));
-    return page;
-}
-
-const until = (page, condition, argument) =>
-    page.waitForFunction(condition, argument, { timeout: PATIENCE_MS, polling: 20 });
-const says = (page, title) =>
-    until(page, (text) => document.getElementById("verdict-title").textContent === text, title);
 const queueIs = (page, holder, waiters) =>
     until(
         page,
@@ -89,20 +53,6 @@ const queueIs = (page, holder, waiters) =>
         },
         [holder, waiters],
     );
-
-async function picture(page, name) {
-    const folder = process.env.PAGE_PICTURES;
-    if (folder) await page.screenshot({ path: path.join(folder, name + ".png"), fullPage: true });
-}
-
-async function isAccessible(page) {
-    await page.evaluate(fs.readFileSync(require.resolve("axe-core/axe.min.js"), "utf8") + ";0");
-    const { violations } = await page.evaluate(() => axe.run());
-    equal(
-        violations.map((v) => [v.id, v.nodes.map((n) => n.html + " " + n.failureSummary)]),
-        [],
-    );
-}
 
 // ---- the checks ----
 
@@ -183,22 +133,6 @@ async function crowd(page) {
     });
 }
 
-async function accessibility(page, state) {
-    for (const [name, { colorScheme, width }] of [
-        ["light", { colorScheme: "light", width: 1280 }],
-        ["dark", { colorScheme: "dark", width: 1280 }],
-        ["phone", { colorScheme: "dark", width: 360 }],
-    ]) {
-        await check(`axe finds nothing: ${state}, ${name}`, async () => {
-            await page.emulateMedia({ colorScheme });
-            await page.setViewportSize({ width, height: 900 });
-            await isAccessible(page);
-            equal(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), true);
-            await picture(page, `${state}-${name}`);
-        });
-    }
-}
-
 async function keyboard(page) {
     await check("the keyboard gets everywhere, and scrolls long lists", async () => {
         const seen = [];
@@ -225,7 +159,7 @@ async function troubles(page) {
         const titles = await page.evaluate(() => {
             const member = (id, role, figures, more) => ({ id, role, voter: true, figures, ...more });
             const judge = (primary_id, members, backup) =>
-                findings({ primary_id }, members, backup).map((f) => f.title);
+                findings({ primary_id }, members, backup, []).map((f) => f.title);
             const soon = new Date(Date.now() + 5.5 * 86400e3).toISOString();
             return [
                 judge(1, [member(1, "primary", {}), member(2, "backup", {}), member(3, "backup", {})]),
@@ -330,21 +264,14 @@ async function silence(page) {
     });
 }
 
-async function main() {
-    const browser = await chromium.launch({
-        executablePath: process.env.CHROMIUM,
-        args: [
-            "--disable-gpu",
-            "--disable-quic",
-            "--no-first-run",
-            "--disable-background-networking",
-            "--disable-component-update",
-            "--disable-sync",
-        ],
-    });
+async function main(browser) {
     const clients = new Clients(primary);
     const page = await open(browser, other);
     await check("the page shows that all is well", () => says(page, "The cluster is healthy"));
+    await check("a cluster without sites shows none", async () => {
+        equal(await page.locator("#sites-section").isVisible(), false);
+        equal(/site/i.test(await page.locator("#verdict, #members").allInnerTexts()), false);
+    });
     await size(page);
     await troubles(page);
     await stalledStateFile(page);
@@ -361,11 +288,6 @@ async function main() {
     await rest(page);
     await denial(page);
     await silence(page);
-    await browser.close();
-    process.exitCode = failed > 0 ? 1 : 0;
 }
 
-main().catch((error) => {
-    console.log("not ok the browser is driven to the end\n" + String(error.stack).replace(/^/gm, "#   "));
-    process.exit(1);
-});
+drive(main);

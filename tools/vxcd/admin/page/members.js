@@ -16,6 +16,7 @@ function membersOf(data) {
 
             behind: isPrimary ? 0 : seen && Math.max(0, primary.last_index - seen.match_index),
             silent_ms: seen?.silent_ms ?? m.silent_ms,
+            lag_ms: seen?.lag_ms ?? m.figures?.lag_ms ?? Infinity,
         };
     });
 }
@@ -26,18 +27,19 @@ function roleOf(m) {
     return [m.silent_ms > SILENT_MS ? "unreachable for " + duration(m.silent_ms) : "unreachable", "bad"];
 }
 
-function memberCells(m, isOwn) {
+function memberCells(m, isOwn, hasSites) {
     const f = m.figures ?? {};
     const [role, look] = roleOf(m);
     const why = m.figures || m.role === "unreachable" ? "" : "Status unavailable: " + m.why;
+    const where = hasSites ? `site ${m.site}, ${m.address}` : m.address;
     const who = () => [
         make("strong", "", "Node " + m.id),
         make("small", "", isOwn ? " this node" : ""),
-        make("span", "sub", m.address),
+        make("span", "sub", where),
         make("span", "sub", why),
     ];
     return [
-        [m.address + why, who],
+        [where + why, who],
         [role, () => [make("span", "role " + look, role)]],
         m.behind === undefined ? "–" : number(m.behind),
         short(f.flush_us_recent || f.flush_us_last),
@@ -47,8 +49,8 @@ function memberCells(m, isOwn) {
     ];
 }
 
-function showMembers(data, members) {
-    const rows = members.map((m) => ({ key: m.id, cells: memberCells(m, m.id === data.node_id) }));
+function showMembers(data, members, hasSites) {
+    const rows = members.map((m) => ({ key: m.id, cells: memberCells(m, m.id === data.node_id, hasSites) }));
     fill("members", rows);
 }
 

@@ -30,15 +30,18 @@ let timer, heard;
 function show(data) {
     const members = membersOf(data);
     const own = members.find((m) => m.id === data.node_id);
+    const sites = sitesOf(data, members);
     const backup = backupOf(data);
     const locks = locksOf(data);
     const now = Math.max(...members.map((m) => m.figures?.cluster_time_ms ?? 0)); // the primary's clock
-    say("who", `node ${data.node_id} of ${members.length}, ${own?.address ?? ""}`);
-    showVerdict(findings(data, members, backup), wellness(data, members));
+    const among = sites.length > 0 ? "in site " + own?.site : "of " + members.length;
+    say("who", `node ${data.node_id} ${among}, ${own?.address ?? ""}`);
+    showVerdict(findings(data, members, backup, sites), wellness(data, members));
     record(members, performance.now());
     showFigures();
     showBackup(backup);
-    showMembers(data, members);
+    showSites(data, sites);
+    showMembers(data, members, sites.length > 0);
     showLocks(data, locks, now);
     showSessions(data, locks);
     showEvents(data);

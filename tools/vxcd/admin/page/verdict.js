@@ -16,23 +16,32 @@ function majorityOf(members) {
 
 // ---- the cluster ----
 
-function withoutPrimary(members) {
+function withoutPrimary(members, sites) {
     const { voters, alive, need } = majorityOf(members);
-    const lost = lostOf(members);
+    const lost = lostOf(members.filter((m) => m.voter));
+    const target = failoverTarget(sites);
     if (alive >= need) {
         const text = "A leader election is in progress. Writes resume when it completes.";
         return { look: "bad", title: "No primary", text };
     }
+    const remedy = target
+        ? "If they are lost, and not merely cut off from this node, fail over to the standby site:"
+        : "If the data is lost, see docs/recovery.md, Quorum loss.";
     const text =
         `Reachable voters: ${alive} of ${voters}; a quorum needs ${need}. ` +
-        `Restart ${nodes(lost).toLowerCase()}. If the data is lost, see docs/recovery.md, Quorum loss.`;
-    return { look: "bad", title: "No quorum: writes are rejected", text };
+        `Restart ${nodes(lost).toLowerCase()}. ${remedy}`;
+    const run = target && "vxc site failover " + target.name;
+    // Seen from a standby site, a broken link looks the same, and the active site may still accept writes.
+    const active = sites.find((site) => site.role === "active" && isLostSite(site));
+    const title = active ? `Active site ${active.name} is unreachable` : "No quorum: writes are rejected";
+    return { look: "bad", title, text, run };
 }
 
 function lostMembers(members) {
     const { spare } = majorityOf(members);
     const lost = lostOf(members);
-    const rest = spare > 0 ? `and tolerates ${several(spare, "more failure")}.` : "but one more failure stops writes.";
+    const risk = spare > 0 ? `and tolerates ${several(spare, "more failure")}.` : "but one more failure stops writes.";
+    const rest = members.some((m) => m.voter && lost.includes(m.id)) ? risk : "and standbys do not affect its quorum.";
     const them = lost.length > 1 ? "them" : "it";
     return {
         look: "warn",
@@ -83,7 +92,8 @@ function troublesOf(m) {
         const text = "It is fetching a snapshot from another member and will then serve clients again.";
         found.push({ look: "warn", title: what + " is repairing its state", text });
     }
-    if (m.behind > BEHIND && m.role !== "unreachable") {
+    const isOnlyDistant = !m.voter && m.lag_ms <= SITE_LAG_MS; // its entries are in flight
+    if (m.behind > BEHIND && m.role !== "unreachable" && !isOnlyDistant) {
         const text = `It is ${number(m.behind)} entries behind and cannot become primary until it catches up.`;
         found.push({ look: "warn", title: what + " is lagging", text });
     }
@@ -100,10 +110,14 @@ function backupTroubles(backup) {
     return [{ look: "warn", title: "Backups are overdue", text }];
 }
 
-function findings(data, members, backup) {
-    const found = [...members.flatMap(troublesOf), ...backupTroubles(backup)];
-    if (!data.primary_id) found.unshift(withoutPrimary(members));
-    else if (lostOf(members).length > 0) found.unshift(lostMembers(members));
+function findings(data, members, backup, sites) {
+    const found = epochTroubles(members);
+    // A standby site that is lost as a whole is reported once, not member by member.
+    const lostSites = sites.filter((site) => site.role === "standby" && isLostSite(site));
+    const rest = members.filter((m) => !lostSites.some((site) => site.name === m.site));
+    if (!data.primary_id) found.push(withoutPrimary(members, sites));
+    else found.push(...(lostOf(rest).length > 0 ? [lostMembers(rest)] : []), ...siteTroubles(sites));
+    found.push(...members.flatMap(troublesOf), ...backupTroubles(backup));
     return [...found.filter((f) => f.look === "bad"), ...found.filter((f) => f.look !== "bad")];
 }
 
