@@ -1,8 +1,11 @@
 # shellcheck shell=sh
-# For tools/up 3: a cluster of three nodes on loopback, in ./vxc-cluster.
+# For tools/up 3: a cluster of three nodes on loopback, in ./vxc-cluster. sites.sh builds on it.
 
 : "${root:?}" "${logs=}" "${bold=}" "${plain=}" # of tools/up
 cluster=./vxc-cluster
+first_port=7401
+port_count=3
+examples='vxc member list ; vxc member transfer ; vxc status --checkpoint ; vxc --help'
 
 data_of() {
     printf '%s/%s\n' "$cluster" "$1"
@@ -17,44 +20,63 @@ port_is_taken() {
 choose_ports() {
     mkdir -p "$cluster"
     if [ -s "$cluster/ports" ]; then
-        read -r port_1 port_2 port_3 <"$cluster/ports"
-        for port in "$port_1" "$port_2" "$port_3"; do
-            ! port_is_taken "$port" ||
-                die 2 "port $port of the cluster in $cluster is in use: is the cluster already running?"
-        done
+        read -r ports <"$cluster/ports"
+        port=$(first_taken_port)
+        [ -z "$port" ] || die 2 "port $port of the cluster in $cluster is in use: is the cluster already running?"
         return 0
     fi
-    port_1=7401
-    while port_is_taken "$port_1" || port_is_taken $((port_1 + 1)) || port_is_taken $((port_1 + 2)); do
-        port_1=$((port_1 + 10))
-        [ "$port_1" -lt 8400 ] || die 2 "cannot find three consecutive free ports between 7401 and 8403"
+    for base in $(seq "$first_port" 10 8399); do
+        ports=$(seq -s ' ' "$base" $((base + port_count - 1)))
+        [ -z "$(first_taken_port)" ] || continue
+        printf '%s\n' "$ports" >"$cluster/ports"
+        return 0
     done
-    port_2=$((port_1 + 1))
-    port_3=$((port_1 + 2))
-    printf '%s %s %s\n' "$port_1" "$port_2" "$port_3" >"$cluster/ports"
+    die 2 "cannot find $port_count consecutive free ports between $first_port and 8399"
+}
+
+first_taken_port() {
+    for port in $ports; do
+        ! port_is_taken "$port" || { printf '%s\n' "$port" && break; }
+    done
+}
+
+nth_port() {
+    printf '%s\n' "$ports" | cut -d ' ' -f "$1"
 }
 
 port_of() {
-    case $1 in
-    1) printf '%s\n' "$port_1" ;;
-    2) printf '%s\n' "$port_2" ;;
-    *) printf '%s\n' "$port_3" ;;
-    esac
+    nth_port "$1"
 }
 
+# endpoints_of NUMBER…
+endpoints_of() {
+    for endpoint_node in "$@"; do
+        printf '127.0.0.1:%s\n' "$(port_of "$endpoint_node")"
+    done | paste -s -d , -
+}
+
+# show_start NUMBER OPTION…: prints the command and starts the node.
+show_start() {
+    shown_node=$1
+    shift
+    set -- --node-id "$shown_node" --port "$(port_of "$shown_node")" "$@"
+    printf '%s$ vxcd --data %s %s &%s\n' "$bold" "$(data_of "$shown_node")" "$*" "$plain"
+    start_node "$shown_node" "$@"
+}
+
+# start_member NUMBER OPTION…: one of the three initial members.
 start_member() {
-    printf '%s$ vxcd --data %s --node-id %s --port %s --initial-cluster %s &%s\n' "$bold" \
-        "$(data_of "$1")" "$1" "$(port_of "$1")" "$initial_cluster" "$plain"
-    start_node "$1" --node-id "$1" --port "$(port_of "$1")" --initial-cluster "$initial_cluster"
+    show_start "$@" --initial-cluster "1=$(endpoints_of 1),2=$(endpoints_of 2),3=$(endpoints_of 3)"
 }
 
+# start_cluster OPTION…
+# shellcheck disable=SC2120 # sites.sh passes options
 start_cluster() {
     choose_ports
-    initial_cluster=1=127.0.0.1:$port_1,2=127.0.0.1:$port_2,3=127.0.0.1:$port_3
-    VERTX_CLUSTER_ENDPOINTS=127.0.0.1:$port_1,127.0.0.1:$port_2,127.0.0.1:$port_3
+    VERTX_CLUSTER_ENDPOINTS=$(endpoints_of 1 2 3)
     export VERTX_CLUSTER_ENDPOINTS
     for member in 1 2 3; do
-        start_member "$member"
+        start_member "$member" "$@"
     done
     for member in 1 2 3; do
         await_node "$member"
@@ -103,10 +125,10 @@ follow_cluster() {
     step "running; stop with Ctrl-C (the data is kept in $cluster)"
     say "in another terminal:  export PATH=$root/build/release:\$PATH" \
         "VERTX_CLUSTER_ENDPOINTS=$VERTX_CLUSTER_ENDPOINTS"
-    say "then, for example:  vxc member list ; vxc member transfer ; vxc status --checkpoint ; vxc --help"
+    say "then, for example:  $examples"
     trap 'printf "\n"; stop_nodes; say "stopped; the data is kept in $cluster"; exit 0' INT TERM HUP
     while :; do
-        for number in 1 2 3; do
+        for number in $(running_nodes); do
             kill -0 "$(pid_of "$number")" 2>/dev/null || {
                 tail -n 20 "$logs/vxcd-$number.log" >&2
                 die 1 "node $number exited"

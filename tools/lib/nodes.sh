@@ -18,6 +18,12 @@ pid_of() {
     done
 }
 
+running_nodes() {
+    for started_node in $started_nodes; do
+        printf '%s\n' "${started_node%%:*}"
+    done
+}
+
 # forget_node NUMBER: it has ended.
 forget_node() {
     kept=''
@@ -30,6 +36,7 @@ forget_node() {
 stop_nodes() {
     for started_node in $started_nodes; do
         kill -TERM "${started_node#*:}" 2>/dev/null || true
+        kill -CONT "${started_node#*:}" 2>/dev/null || true # a demo may have paused it
     done
     for started_node in $started_nodes; do
         wait "${started_node#*:}" 2>/dev/null || true

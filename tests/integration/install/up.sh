@@ -1,10 +1,23 @@
 #!/bin/bash
-# up.sh [3 | vertx]: tools/up completes its demonstration.
+# up.sh [3 | sites | vertx]: tools/up completes its demonstration.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 
 cd "$work" || exit
-if [ "${1:-}" != vertx ]; then
+if [ "${1:-}" = sites ]; then
+    for epoch in 2 3; do # the second run continues with the data of the first
+        check "tools/up sites, to epoch $epoch" "$repository/tools/up" --no-install --once sites
+        cp check.out output
+        equal 'it counts its runs' $((epoch - 1)) "$(grep -A 1 'counter add visits' output | tail -n 1)"
+        equal 'the value survives the switchover, the failover and the lost write' 'world world world' \
+            "$(grep -A 1 'map get greetings hello' output | grep -v '^[$-]' | xargs)"
+        equal 'the old site is fenced' 3 "$(grep -c 'is fenced and exited with status 6' output)"
+        check 'its lost write is listed' grep '^{.*only in site b' output
+        equal 'it returns with new ids' "1 2 3 $(seq -s ' ' $((3 * epoch + 1)) $((3 * epoch + 3)))" \
+            "$(find vxc-sites -mindepth 1 -maxdepth 1 -type d -printf '%f\n' | sort -n | xargs)"
+    done
+    finish
+elif [ "${1:-}" != vertx ]; then
     check "tools/up $*" "$repository/tools/up" --no-install --once "$@"
     finish
 fi
