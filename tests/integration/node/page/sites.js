@@ -7,7 +7,8 @@ const { accessibility, check, complaints, drive, equal, open, says, strangers, u
 
 const cluster = JSON.parse(fs.readFileSync(process.argv[2]));
 const signal = (pids, name) => pids.forEach((pid) => process.kill(pid, name));
-const vxc = (...words) => execFileSync("vxc", ["-e", cluster.endpoints, "--timeout", "60s", ...words], { stdio: "pipe" });
+const vxc = (...words) =>
+    execFileSync("vxc", ["-e", cluster.endpoints, "--timeout", "60s", ...words], { stdio: "pipe" });
 
 /* Waits until the text of the element matches; table cells are separated by "|". */
 const shows = (page, selector, pattern) =>
