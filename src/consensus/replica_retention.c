@@ -85,7 +85,7 @@ void vxc_replica_check_retention(struct vxc_replica *replica)
         if (peer == NULL) {
             continue;
         }
-        if (match >= vxc_max_u64(peer->offered_index, vxc_log_base(log)->index)) {
+        if (match >= vxc_max_u64(peer->offered_index, replica->freeze.synced.index)) {
             peer->offered_index = 0;
         }
         if (is_lost && !peer->lost_log) {

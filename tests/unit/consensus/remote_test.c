@@ -1,0 +1,308 @@
+/* A standby in another site: the log that is retained for it, and what is sent to it. */
+#include "cluster.h"
+
+#include "consensus/remote.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { VOTERS = 3, STANDBY = 4, SEGMENT = 128 * 1024, VALUE_SIZE = 16000 };
+
+/* The disk's free space: this program is linked with --wrap=vxc_store_space. */
+static uint64_t disk_free;
+
+bool __wrap_vxc_store_space(struct vxc_store *store, struct vxc_store_space *space);
+
+bool __wrap_vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
+{
+    (void)store;
+    *space = (struct vxc_store_space){.disk_free = disk_free};
+    return true;
+}
+
+static unsigned images_wanted;
+
+static void count_image(void *data, uint64_t peer)
+{
+    (void)data;
+    images_wanted += peer == STANDBY;
+}
+
+static void command(struct cluster *c, struct vxc_command command)
+{
+    struct write write = {.proposal = {.data = &write}};
+
+    assert_int_equal(vxc_replica_propose(c->worlds[primary(c)].replica, &command, &write.proposal),
+                     0);
+    wait_for(c, &write, 0);
+}
+
+static void begin(struct cluster *c, uint64_t retention_bytes, const char *site)
+{
+    struct write write = {.proposal = {.data = &write}};
+    struct vxc_error err;
+
+    disk_free = 1ull << 40;
+    images_wanted = 0;
+    cluster_create_of(c, 0);
+    c->count = STANDBY;
+    c->initial.count = VOTERS;
+    for (uint32_t i = 0; i < VOTERS; i++) {
+        c->initial.members[i].id = i + 1;
+        c->initial.members[i].role = VXC_MEMBER_VOTER;
+    }
+    for (uint64_t id = 1; id <= STANDBY; id++) {
+        world_create(&c->worlds[id], &(struct world_options){.seed = id,
+                                                             .node_id = id,
+                                                             .synchronous = true,
+                                                             .lockstep = true,
+                                                             .sites = true,
+                                                             .segment_size = SEGMENT,
+                                                             .sync_log_bytes = SEGMENT / 2,
+                                                             .retention_bytes = retention_bytes,
+                                                             .initial = &c->initial,
+                                                             .joins = id == STANDBY});
+        c->worlds[id].on_image_wanted = count_image;
+        start_node(c, id);
+    }
+    command(c, (struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST});
+    assert_int_equal(
+        vxc_replica_add_standby(c->worlds[primary(c)].replica, STANDBY, &write.proposal, &err), 0);
+    wait_for(c, &write, 0);
+    command(c, (struct vxc_command){
+                   .op = VXC_OP_SITE_SET, .a = STANDBY, .name = vxc_slice_of_string(site)});
+    settle(c);
+    turns(c, 100);
+}
+
+static void write_segments(struct cluster *c, int count)
+{
+    static char value[VALUE_SIZE + 1];
+
+    memset(value, 'v', VALUE_SIZE);
+    for (int i = 0; i < count * SEGMENT / VALUE_SIZE; i++) {
+        put(c, primary(c), "k", value);
+    }
+    turns(c, 100);
+}
+
+static void assert_retained(struct cluster *c, uint64_t low, uint64_t high)
+{
+    for (uint64_t id = 1; id <= VOTERS; id++) {
+        assert_in_range(vxc_replica_retained_bytes(c->worlds[id].replica), low, high);
+    }
+}
+
+static void assert_needs_image(struct cluster *c)
+{
+    start_node(c, STANDBY);
+    for (int i = 0; images_wanted == 0; i++) {
+        assert_true(i < TURNS_MAX);
+        cluster_turn(c);
+    }
+}
+
+static void the_log_is_retained_across_restarts_and_terms(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    begin(&c, 100 * SEGMENT, "b");
+    crash(&c, STANDBY);
+    for (int round = 0; round < 8; round++) {
+        write_segments(&c, 1);
+        for (uint64_t id = 1; id <= VOTERS; id++) {
+            crash(&c, id);
+            start_node(&c, id);
+        }
+    }
+    write_segments(&c, 1);
+    assert_retained(&c, 5 * SEGMENT, 100 * SEGMENT);
+    start_node(&c, STANDBY);
+    settle(&c);
+    turns(&c, 100);
+    assert_int_equal(images_wanted, 0);
+    assert_int_equal(world_digest(&c.worlds[STANDBY]), world_digest(&c.worlds[1]));
+    assert_retained(&c, 0, 0);
+    cluster_destroy(&c);
+}
+
+static void beyond_the_limit_the_standby_gets_a_snapshot(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    begin(&c, 3 * SEGMENT, "b");
+    crash(&c, STANDBY);
+    write_segments(&c, 6);
+    assert_retained(&c, 2 * SEGMENT, 2 * SEGMENT); /* and the usual trailing segment */
+    assert_needs_image(&c);
+    cluster_destroy(&c);
+}
+
+static void nothing_is_retained_for_a_local_standby(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    begin(&c, 100 * SEGMENT, "default");
+    crash(&c, STANDBY);
+    write_segments(&c, 4);
+    assert_retained(&c, 0, 0);
+    cluster_destroy(&c);
+}
+
+/* The base does not move meanwhile, so the engine has to learn of the loss without a snapshot. */
+static void retention_yields_to_a_full_disk_before_a_write_is_refused(void **state)
+{
+    struct cluster c;
+    struct write write;
+    uint64_t id;
+
+    (void)state;
+    begin(&c, 100 * SEGMENT, "b");
+    crash(&c, STANDBY);
+    write_segments(&c, 14);
+    assert_retained(&c, 12 * SEGMENT, 100 * SEGMENT);
+    id = primary(&c);
+    disk_free = VXC_DISK_FLOOR_BYTES;
+    world_turn(&c.worlds[id], 50);
+    world_turn(&c.worlds[id], 0);
+    assert_int_equal(world_put(&c.worlds[id], &write, "k", vxc_slice("v", 1)), VXC_EBUSY);
+    turns(&c, 20);
+    for (id = 1; id <= VOTERS; id++) {
+        assert_true(vxc_replica_retained_bytes(c.worlds[id].replica) < 5 * SEGMENT);
+    }
+    disk_free = 1ull << 40;
+    assert_needs_image(&c);
+    cluster_destroy(&c);
+}
+
+/* As during a transfer: the log is held at the snapshot, which is all that the standby has. */
+static void the_log_after_a_snapshot_outlasts_the_limit_while_it_is_used(void **state)
+{
+    struct cluster c;
+    struct vxc_replica *replica;
+    struct vxc_log_base image = {0};
+    uint64_t id;
+
+    (void)state;
+    begin(&c, 2 * SEGMENT, "b");
+    id = primary(&c);
+    replica = c.worlds[id].replica;
+    image.index = vxc_log_last_index(c.worlds[STANDBY].log);
+    crash(&c, STANDBY);
+    vxc_replica_hold_log(replica, image.index);
+    write_segments(&c, 6);
+    vxc_replica_offer_image(replica, STANDBY, &image);
+    turns(&c, 20);
+    vxc_replica_hold_log(replica, UINT64_MAX);
+    write_segments(&c, 1);
+    assert_true(vxc_replica_base_index(replica) > image.index);
+    assert_true(vxc_log_first_index(c.worlds[id].log) <= image.index);
+    turns(&c, VXC_SNAPSHOT_IDLE_MS / 5); /* the standby makes no progress */
+    assert_retained(&c, 0, SEGMENT);
+    cluster_destroy(&c);
+}
+
+struct traffic {
+    uint64_t batches, entries;
+};
+
+/* Turns of the voters, with a write in each. Nothing reaches the standby. */
+static struct traffic observe(struct cluster *c, int count, bool writes)
+{
+    const uint64_t id = primary(c);
+    struct traffic sent = {0};
+    struct vxc_peer_message m;
+
+    c->count = VOTERS;
+    for (int i = 0; i < count; i++) {
+        const struct vxc_command noop = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST};
+        const uint64_t before = sent.entries;
+
+        assert_true(!writes || vxc_replica_propose(c->worlds[id].replica, &noop, NULL) == 0);
+        cluster_turn(c);
+        while (vxc_replica_next(c->worlds[id].replica, STANDBY, SIZE_MAX, &m)) {
+            if (m.type == VXC_PEER_ENGINE && m.engine.type == VXC_ENGINE_APPEND) {
+                sent.entries += m.engine.append.count;
+            }
+        }
+        sent.batches += sent.entries > before;
+    }
+    c->count = STANDBY;
+    return sent;
+}
+
+static void appends_leave_in_batches(void **state)
+{
+    struct cluster c;
+    struct traffic sent;
+
+    (void)state;
+    begin(&c, 0, "b");
+    sent = observe(&c, 20, true);
+    assert_in_range(sent.entries, 18, 20);
+    assert_in_range(sent.batches, 9, 10); /* a turn takes 5 ms */
+    cluster_destroy(&c);
+    begin(&c, 0, "default");
+    assert_int_equal(observe(&c, 20, true).batches, 20);
+    cluster_destroy(&c);
+}
+
+static void an_unacknowledged_probe_is_not_repeated_but_a_lost_one_is(void **state)
+{
+    struct cluster c;
+    uint64_t sent = 0, id;
+
+    (void)state;
+    begin(&c, 100 * SEGMENT, "b");
+    crash(&c, STANDBY);
+    id = primary(&c);
+    crash(&c, id);
+    (void)primary(&c); /* it probes with the entries of its term */
+    start_node(&c, id);
+    for (int i = 0; sent == 0; i++) { /* they are read in the background */
+        assert_true(i < TURNS_MAX);
+        vxc_replica_disconnected(c.worlds[primary(&c)].replica, STANDBY);
+        sent = observe(&c, 40, false).entries;
+    }
+    assert_int_equal(observe(&c, 200, false).entries, 0);
+    start_node(&c, STANDBY);
+    settle(&c);
+    cluster_destroy(&c);
+}
+
+static void a_standby_without_space_gets_only_heartbeats(void **state)
+{
+    const struct vxc_peer_message lack = {
+        .type = VXC_PEER_LACK, .peer = STANDBY, .lack = {.code = VXC_ENOSPC}};
+    struct cluster c;
+
+    (void)state;
+    begin(&c, 100 * SEGMENT, "b");
+    assert_int_equal(vxc_replica_receive(c.worlds[primary(&c)].replica, &lack), 0);
+    assert_int_equal(observe(&c, 20, true).entries, 0);
+    settle(&c);
+    cluster_destroy(&c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_log_is_retained_across_restarts_and_terms),
+        cmocka_unit_test(beyond_the_limit_the_standby_gets_a_snapshot),
+        cmocka_unit_test(nothing_is_retained_for_a_local_standby),
+        cmocka_unit_test(retention_yields_to_a_full_disk_before_a_write_is_refused),
+        cmocka_unit_test(the_log_after_a_snapshot_outlasts_the_limit_while_it_is_used),
+        cmocka_unit_test(appends_leave_in_batches),
+        cmocka_unit_test(an_unacknowledged_probe_is_not_repeated_but_a_lost_one_is),
+        cmocka_unit_test(a_standby_without_space_gets_only_heartbeats),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
