@@ -1,5 +1,6 @@
 #include "tools/vxc/status/census.h"
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/order.h"
 
@@ -197,6 +198,8 @@ json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeou
 
 /* ---- exploring ---- */
 
+enum { REFRESH_ROUNDS = 2 }; /* all nodes, then the near ones that waited for the distant ones */
+
 /* Polls a member unless it has a row already. */
 static int add_member(struct vxc_census *census, const json_t *member)
 {
@@ -263,19 +266,27 @@ int vxc_census_explore(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_cens
     return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
 }
 
+/* Whether the response has aged for longer than a new one would take. */
+static bool is_outdated(const struct vxc_census_row *row, uint64_t now_ms)
+{
+    return now_ms - row->responded_ms > row->responded_ms - row->requested_ms;
+}
+
 int vxc_census_refresh(struct vxc_cli *cli, struct vxc_census *census)
 {
-    int rv = VXC_OK;
+    for (int round = 0; round < REFRESH_ROUNDS; round++) {
+        const uint64_t now_ms = vxc_clock_now_ms();
 
-    for (size_t i = 0; rv == VXC_OK && i < census->count; i++) {
-        if (census->rows[i].status != NULL) {
-            rv = request(census, &census->rows[i]);
+        for (struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
+            const bool is_due = r->status != NULL && (round == 0 || is_outdated(r, now_ms));
+            const int rv = is_due ? request(census, r) : VXC_OK;
+
+            if (rv != VXC_OK) {
+                return vxc_cli_fail_code(cli, rv, "");
+            }
         }
+        await_all(census);
     }
-    if (rv != VXC_OK) {
-        return vxc_cli_fail_code(cli, rv, "");
-    }
-    await_all(census);
     return 0;
 }
 

@@ -32,6 +32,7 @@ struct vxc_census_row {
     /* private */
     bool must_reconnect; /* the next request replaces the client */
     bool is_pending;
+    uint64_t responded_ms;
     bool has_new_hello; /* since the last status */
 };
 
@@ -92,7 +93,8 @@ typedef bool (*vxc_census_done_cb)(const struct vxc_census_row *row, const void 
 int vxc_census_explore(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_census *census,
                        vxc_census_done_cb is_done, const void *data);
 
-/* After vxc_census_explore(), polls the nodes that responded once more. */
+/* After vxc_census_explore(), polls the nodes that responded again, so that each status is about one
+ * round trip old. */
 int vxc_census_refresh(struct vxc_cli *cli, struct vxc_census *census);
 
 /* Whether the nodes that answered are not all of one cluster. If so, `text` names two of them. */

@@ -133,6 +133,7 @@ static void on_status(void *data, const struct vxc_reply *reply)
     json_decref(row->status);
     row->status = json_loadb(reply->value.data, reply->value.size, JSON_ALLOW_NUL, NULL);
     row->err = (struct vxc_error){0};
+    row->responded_ms = vxc_clock_now_ms();
     row->responses += row->has_new_hello ? 2 : 1;
     row->has_new_hello = false;
     if (!json_is_object(row->status)) {
