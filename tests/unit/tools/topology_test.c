@@ -1,0 +1,189 @@
+/* The sites and their problems, derived from the statuses of a census. */
+#include "tools/vxc/site/topology.h"
+
+#include "base/clock.h"
+#include "tools/vxc/site/diagnosis.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+/* Node 1 is the primary in site a, and knows the lag of two of the three members of site b. */
+#define PRIMARY                                                                                    \
+    "{'role':'primary','epoch':1,'term':2,'last_term':2,'primary_id':1,'commit_index':100,"        \
+    "'members':[{'id':1,'voter':true,'site':'a'},"                                                 \
+    "{'id':2,'site':'b','lag_ms':1000,'match_index':90},"                                          \
+    "{'id':3,'site':'b','lag_ms':9000000,'match_index':40},{'id':4,'site':'b','lag_ms':null}]}"
+
+struct fixture {
+    struct vxc_census census;
+    struct vxc_topology topology;
+    uint64_t began_ms;
+    struct vxc_site_problem problems[8];
+    size_t problems_count;
+};
+
+static int set_up(void **state)
+{
+    struct fixture *f = calloc(1, sizeof *f);
+
+    assert_non_null(f);
+    f->began_ms = vxc_clock_now_ms();
+    *state = f;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct fixture *f = *state;
+
+    vxc_census_free(&f->census);
+    free(f);
+    return 0;
+}
+
+/* The status is JSON with single quotes. */
+static struct vxc_census_row *respond(struct fixture *f, uint64_t id, const char *status)
+{
+    struct vxc_census_row *row = vxc_census_add(&f->census, id, "127.0.0.1:7400");
+    char text[1024];
+
+    assert_true(snprintf(text, sizeof text, "%s", status) < (int)sizeof text);
+    for (char *quote = strchr(text, '\''); quote != NULL; quote = strchr(quote, '\'')) {
+        *quote = '"';
+    }
+    row->status = json_loads(text, 0, NULL);
+    row->requested_ms = f->began_ms;
+    assert_non_null(row->status);
+    return row;
+}
+
+static void on_problem(void *data, const struct vxc_site_problem *problem)
+{
+    struct fixture *f = data;
+
+    assert_true(f->problems_count < sizeof f->problems / sizeof f->problems[0]);
+    f->problems[f->problems_count++] = *problem;
+}
+
+static const struct vxc_site *site_b(struct fixture *f)
+{
+    f->problems_count = 0;
+    vxc_topology_of_census(&f->census, &f->topology);
+    vxc_site_diagnose(&f->census, &f->topology, f, on_problem);
+    return vxc_topology_find(&f->topology, "b");
+}
+
+static void assert_lag(struct fixture *f, uint64_t lag_ms)
+{
+    const uint64_t reported_ms = site_b(f)->lag_ms;
+
+    assert_in_range(reported_ms, lag_ms, lag_ms + (vxc_clock_now_ms() - f->began_ms));
+}
+
+static void lag_is_that_of_the_majority(void **state)
+{
+    struct fixture *f = *state;
+
+    (void)respond(f, 1, PRIMARY);
+    assert_lag(f, 9000000);
+    assert_int_equal(site_b(f)->lag_entries, 60);
+    assert_int_equal(site_b(f)->reachable, 0);
+    assert_int_equal(vxc_topology_find(&f->topology, "a")->lag_ms, 0);
+    assert_int_equal(f->problems_count, 1);
+    assert_int_equal(f->problems[0].severity, VXC_SITE_WARNING);
+}
+
+static void lag_is_the_smaller_of_both_bounds(void **state)
+{
+    struct fixture *f = *state;
+
+    (void)respond(f, 1, PRIMARY);
+    (void)respond(f, 2, "{'role':'standby','epoch':1,'lag_ms':8000000}");
+    (void)respond(f, 3, "{'role':'standby','epoch':1,'lag_ms':2000,'applied_index':95}");
+    assert_lag(f, 2000);
+    assert_int_equal(site_b(f)->lag_entries, 10);
+}
+
+static void lag_includes_the_age_of_the_response(void **state)
+{
+    struct fixture *f = *state;
+
+    respond(f, 1, PRIMARY)->requested_ms -= 700;
+    assert_lag(f, 9000700);
+}
+
+static void a_deposed_primary_is_not_the_source(void **state)
+{
+    struct fixture *f = *state;
+
+    (void)respond(f, 1, PRIMARY);
+    (void)respond(f, 2,
+                  "{'role':'backup','epoch':1,'term':3,'last_term':3,'primary_id':3,"
+                  "'members':[{'id':2,'voter':true,'site':'b'}]}");
+    assert_int_equal(site_b(f)->voters, 1);
+    assert_int_equal(site_b(f)->lag_entries, VXC_LAG_UNKNOWN);
+    assert_int_equal(f->topology.primary_id, 3);
+}
+
+static void the_highest_epoch_wins_even_without_a_primary(void **state)
+{
+    struct fixture *f = *state;
+
+    (void)respond(f, 1, PRIMARY);
+    (void)respond(f, 2,
+                  "{'role':'candidate','epoch':2,'primary_id':0,"
+                  "'members':[{'id':2,'voter':true,'site':'b'},{'id':5,'site':'c'}]}");
+    (void)respond(f, 5, "{'role':'standby','epoch':1,'lag_ms':5}");
+    assert_string_equal(vxc_site_role(&f->topology, site_b(f)), "active");
+    assert_int_equal(f->topology.epoch, 2);
+    assert_int_equal(f->topology.primary_id, 0);
+    assert_null(vxc_topology_find(&f->topology, "a"));
+    assert_int_equal(vxc_topology_find(&f->topology, "c")->lag_ms, VXC_LAG_UNKNOWN);
+    assert_int_equal(f->problems_count, 2);
+    assert_int_equal(f->problems[0].severity, VXC_SITE_CRITICAL);
+    assert_int_equal(f->problems[1].severity, VXC_SITE_WARNING);
+}
+
+static void an_incomplete_failover_must_be_repeated(void **state)
+{
+    struct fixture *f = *state;
+
+    (void)respond(f, 2,
+                  "{'role':'standby','epoch':1,'site':'b','failover_incomplete':true,"
+                  "'members':[{'id':1,'voter':true,'site':'a'},{'id':2,'site':'b'}]}");
+    assert_ptr_equal(site_b(f), &f->topology.sites[1]);
+    assert_int_equal(f->problems_count, 1);
+    assert_int_equal(f->problems[0].severity, VXC_SITE_CRITICAL);
+    assert_string_equal(f->problems[0].command, "site failover b");
+}
+
+static void an_older_primary_knows_no_sites(void **state)
+{
+    struct fixture *f = *state;
+    const struct vxc_census_row *old = respond(
+        f, 1, "{'role':'primary','primary_id':1,'members':[{'id':1,'voter':true},{'id':2}]}");
+
+    (void)respond(f, 2, "{'role':'standby','epoch':1,'site':'b','lag_ms':null}");
+    assert_true(vxc_status_predates_sites(old->status));
+    assert_int_equal(site_b(f)->lag_ms, VXC_LAG_UNKNOWN);
+    assert_int_equal(vxc_topology_find(&f->topology, VXC_SITE_DEFAULT)->voters, 1);
+    assert_int_equal(f->problems_count, 0);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(lag_is_that_of_the_majority),
+        TEST(lag_is_the_smaller_of_both_bounds),
+        TEST(lag_includes_the_age_of_the_response),
+        TEST(a_deposed_primary_is_not_the_source),
+        TEST(the_highest_epoch_wins_even_without_a_primary),
+        TEST(an_incomplete_failover_must_be_repeated),
+        TEST(an_older_primary_knows_no_sites),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
