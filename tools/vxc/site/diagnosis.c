@@ -96,30 +96,39 @@ static void diagnose_voters(const struct diagnosis *d)
             names[count++] = t->sites[i].name;
         }
     }
-    if (count == 2) {
-        report(
-            d, VXC_SITE_WARNING,
-            (struct remedy){"add a voter in a third site, or complete the switchover to either one",
-                            "site switchover SITE", NULL},
-            "the voters are split between sites %s and %s, as in an incomplete switchover: "
-            "losing one site can stop writes",
-            names[0], names[1]);
+    if (count != 2) {
+        return;
     }
+    const bool has_default =
+        strcmp(names[0], VXC_SITE_DEFAULT) == 0 || strcmp(names[1], VXC_SITE_DEFAULT) == 0;
+    const char *advice =
+        has_default ? "restart voters that lack --site with that option, or complete the "
+                      "switchover to either site"
+                    : "add a voter in a third site, or complete the switchover to either one";
+
+    report(d, VXC_SITE_WARNING, (struct remedy){advice, "site switchover SITE", NULL},
+           "the voters are split between sites %s and %s, as in an incomplete switchover: "
+           "losing one site can stop writes",
+           names[0], names[1]);
 }
 
 void vxc_site_diagnose(const struct vxc_census *census, const struct vxc_topology *topology,
                        void *data, vxc_site_problem_cb on_problem)
 {
     const struct diagnosis d = {.topology = topology, .data = data, .on_problem = on_problem};
+    bool is_upgrading = false;
 
     for (size_t i = 0; i < census->count; i++) {
         if (census->rows[i].status != NULL) {
             diagnose_node(&d, &census->rows[i]);
+            is_upgrading = is_upgrading || vxc_status_predates_sites(census->rows[i].status);
         }
     }
-    /* Without a primary every lag grows, and a release without sites measures none. */
-    const bool has_lag = topology->primary_id != 0 && !vxc_status_predates_sites(topology->source);
-    for (size_t i = 0; has_lag && i < topology->count; i++) {
+    if (is_upgrading) {
+        return; /* the older members have neither a site nor a lag */
+    }
+    /* Without a primary every lag grows. */
+    for (size_t i = 0; topology->primary_id != 0 && i < topology->count; i++) {
         if (topology->sites[i].voters == 0) {
             diagnose_lag(&d, &topology->sites[i]);
         }
