@@ -102,9 +102,7 @@ def site_power_cut(t: Any) -> None:
     for node in t.random.sample(cluster.sites["b"], 3):
         t.network.cut([node.number], [other.number for other in old])
         t.pause(0.05, 0.1)
-    now_ns = int(t.now() * 1e9)
-    eventually(lambda: any(r["t0"] > now_ns and (r["f"], r["st"]) == ("log_add", "ok") for r in t.history.lines()),
-               "site a acknowledges a write that site b cannot have")
+    t.history.await_progress("log_add")
     cut_power(old)
     began = t.now()
     report = fail_over(t, "b")

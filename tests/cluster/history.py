@@ -43,18 +43,24 @@ class History:
             self.process.kill()
             self.process.wait()
 
-    def lines(self):
-        with open(self.path, encoding="utf-8") as lines:
+    def lines(self, after=0):
+        """With `after`, only the lines that begin after that byte offset."""
+        with open(self.path, "rb") as lines:
+            if after:
+                lines.seek(after)
+                if not lines.readline().endswith(b"\n"):
+                    return
             for line in lines:
-                if not line.endswith("\n"):  # the last line is incomplete while the clients run
+                if not line.endswith(b"\n"):  # the last line is incomplete while the clients run
                     return
                 yield json.loads(line)
 
-    def await_progress(self):
-        """Waits until the history contains a successful operation that began after this call."""
-        now_ns = time.monotonic_ns()
-        eventually(lambda: os.path.exists(self.path) and
-                   any(line["t0"] > now_ns and line["st"] == "ok" for line in self.lines()), "the clients work")
+    def await_progress(self, function=None):
+        """Waits until the history contains a successful operation (of that function) that began after this call."""
+        eventually(lambda: os.path.exists(self.path), "the clients start")
+        size, now_ns = os.path.getsize(self.path), time.monotonic_ns()
+        eventually(lambda: any(line["t0"] > now_ns and line["st"] == "ok" and function in (None, line["f"])
+                               for line in self.lines(size)), "the clients work")
 
     def slowest_ms(self):
         """The longest latency, not counting the time that an acquire was allowed to wait for its lock."""

@@ -50,7 +50,7 @@ def switchover(t: Any) -> None:
     t.cluster.place_clients("a")
     slowest = 0.0
     with lock_kept(t):
-        while t.time(min_rounds=10 if t.seconds >= 300 else 2):
+        while t.time(min_rounds=max(2, t.seconds // 30)):
             for site in "ba":
                 began = t.now()
                 switch_over(t, site)
