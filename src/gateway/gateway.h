@@ -31,6 +31,7 @@
  *   audit.c       who did what, in the log      slow.c        what took long, in the log
  *   backlog.c     watchers that fall behind     revocation.c  changes of users
  *   limit.c       tenant limits                 site.c        switchover and failover
+ *   topology.c    member list events
  *
  * Loop thread only.
  */

@@ -23,7 +23,8 @@
 enum {
     VXC_FEATURE_DELTAS = 1,
     VXC_FEATURE_RESUME_LIMIT = 2, /* the client keeps its session if a resume fails with ELIMIT */
-    VXC_FEATURES = VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT,
+    VXC_FEATURE_MEMBERS = 4,      /* changes of the member list are sent as events */
+    VXC_FEATURES = VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS,
 };
 
 /* A message with all fields zero, absent, empty. */
@@ -173,6 +174,7 @@ struct vxc_caller {
     uint64_t features;                     /* agreed in its hello */
     uint64_t epoch;                        /* that its hello_reply named; 0 = it had none */
     uint32_t max_staleness_ms;             /* of its stale reads; 0 = no limit */
+    LIST_ENTRY(vxc_caller) of_topology;    /* valid while follows_members */
     uint64_t produced_bytes; /* of events that it caused while the backlog was over its budget */
     LIST_ENTRY(vxc_caller) of_producers; /* valid while produced_bytes > 0 */
     uint64_t deferred;                   /* bytes of reads that wait for room for their replies */
@@ -188,6 +190,7 @@ struct vxc_caller {
     bool is_refused;          /* its certificate */
     bool is_listed;           /* it is open, and has a user or a certificate */
     bool is_outdated;         /* its identity has changed (revocation.c) */
+    bool follows_members;     /* it is sent the member list when that changes */
     bool has_dumped;          /* and the audit log says so */
     bool has_listed_users;    /* the same */
     int leave_code;           /* … with this code … */
@@ -255,6 +258,11 @@ struct vxc_gateway {
         uint64_t queued_total; /* of the feed, at the last result */
         uint64_t looked_ms;    /* at the slow watchers; 0 while within the budget */
     } backlog;
+    struct {
+        LIST_HEAD(, vxc_caller) callers;
+        uint32_t checksum; /* of the members, as last sent */
+        uint64_t due_ms;   /* of the next check */
+    } topology;
     uint64_t upgrade_due_ms; /* the state format is not proposed again before then */
     struct vxc_buffer scratch;
     struct vxc_gateway_stats stats;
@@ -570,6 +578,13 @@ int vxc_site_switchover(struct vxc_pending *request, struct vxc_slice name,
 int vxc_site_failover(struct vxc_pending *request, const struct vxc_msg_site_failover *message,
                       struct vxc_error *err);
 
+/* ---- topology.c ---- */
+
+/* The caller has asked for the member list. */
+void vxc_topology_subscribe(struct vxc_caller *caller);
+void vxc_topology_unsubscribe(struct vxc_caller *caller);
+void vxc_topology_turn(struct vxc_gateway *gateway, uint64_t now_ms);
+
 /* ---- membership.c: kinds 270–278 ---- */
 
 /* True for the kinds that change the members. They begin when their turn has come. */
@@ -583,7 +598,7 @@ void vxc_membership_on_role(struct vxc_gateway *gateway);
 void vxc_membership_lead(struct vxc_gateway *gateway);
 /* Gives up a transfer that takes too long. Returns ms until it wants to be called again. */
 uint64_t vxc_membership_turn(struct vxc_gateway *gateway, uint64_t now_ms);
-void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id);
+void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t flags);
 /* Where a member can be reached, size 0 when nobody knows. */
 struct vxc_slice vxc_membership_address(const struct vxc_gateway *gateway, uint64_t id);
 

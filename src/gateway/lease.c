@@ -242,6 +242,7 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
     }
     g->last_turn_ms = now_ms;
     vxc_gateway_log_rest(g, now_ms);
+    vxc_topology_turn(g, now_ms);
     if (g->heard_total != g->stats.requests_total) {
         g->heard_total = g->stats.requests_total;
         g->heard_ms = now_ms;

@@ -88,7 +88,7 @@ static int put_member(const struct vxc_gateway *g, const struct vxc_replica_memb
     return rv != 0 ? rv : vxc_record_put(&m, out);
 }
 
-void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id)
+void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t flags)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -103,13 +103,16 @@ void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id)
     for (uint32_t i = 0; rv == 0 && i < count; i++) {
         rv = put_member(g, &members[i], status.primary_id, &g->scratch);
     }
-    if (rv != 0) {
+    if (rv != 0 && flags == 0) {
         vxc_reply_error(caller, VXC_KIND_MEMBER_LIST, request_id, rv, NULL);
-        return;
     }
+    if (rv != 0) {
+        return; /* a client that misses an event still polls */
+    }
+    vxc_topology_subscribe(caller);
     reply.page_reply.index = vxc_fsm_applied_index(g->options.fsm);
     reply.page_reply.rows = (struct vxc_list){.count = count, .raw = vxc_buffer_slice(&g->scratch)};
-    vxc_reply_message(caller, request_id, 0, &reply);
+    vxc_reply_message(caller, request_id, flags, &reply);
 }
 
 /* ---- how they change ---- */

@@ -514,7 +514,7 @@ bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id, const struc
         answer_status(caller, request_id);
         return true;
     case VXC_KIND_MEMBER_LIST:
-        vxc_membership_list(caller, request_id);
+        vxc_membership_list(caller, request_id, 0);
         return true;
     case VXC_KIND_NAMESPACE_LIST:
         answer_page(caller, request_id, m, true, namespace_row);

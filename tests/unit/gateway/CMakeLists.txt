@@ -16,5 +16,7 @@ foreach(name right revocation)
 endforeach()
 vxc_test(gateway read SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+vxc_test(gateway topology SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 vxc_test(gateway audit SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
