@@ -271,10 +271,10 @@ static struct pending *new_pending(uint16_t kind, struct vxc_slice payload)
     return p;
 }
 
-/* A client with a staleness limit falls back to the primary while its own node lags. */
+/* Stale reads fall back to the primary when their node exceeds the limit or changes its epoch. */
 static bool may_return(const struct vxc_core *core, uint64_t now_ms)
 {
-    return core->max_staleness_ms != 0 && core->options.router != NULL &&
+    return (core->max_staleness_ms != 0 || core->was_displaced) && core->options.router != NULL &&
            now_ms >= core->return_ms &&
            vxc_router_is_fallback(core->options.router, core->server.primary) &&
            !vxc_core_needs_primary(core);

@@ -12,7 +12,7 @@ void vxc_core_send_hello(struct vxc_core *core)
 
     hello.hello = (struct vxc_msg_hello){.version_min = VXC_PROTOCOL_VERSION,
                                          .version_max = VXC_PROTOCOL_VERSION,
-                                         .features = FEATURE_TOPOLOGY,
+                                         .features = FEATURE_MEMBERS,
                                          .client_name = vxc_buffer_slice(&core->client_name),
                                          .max_staleness_ms = core->max_staleness_ms};
     if (!core->probing) {
@@ -124,17 +124,6 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
 }
 
 /* ---- the epoch ---- */
-
-void vxc_core_on_epoch_event(struct vxc_core *core, const struct vxc_msg_hello_reply *h)
-{
-    if (core->probing || h->epoch <= core->reported_epoch) {
-        return;
-    }
-    core->reported_epoch = h->epoch;
-    if (core->options.router != NULL && !core->provisional) {
-        vxc_router_note_epoch(core->options.router, h->epoch);
-    }
-}
 
 uint64_t vxc_core_epoch(const struct vxc_core *core)
 {

@@ -60,6 +60,7 @@ static void ask_elsewhere(struct vxc_core *core, struct pending *p, struct vxc_s
 {
     vxc_core_move(core, p, PENDING_WAITING);
     p->retry_ms = 0;
+    core->was_displaced = core->was_displaced || p->stale;
     p->too_stale = p->stale && core->max_staleness_ms != 0;
     vxc_core_note_primary(core, named);
     vxc_core_start_leaving(core, now_ms);
@@ -257,10 +258,6 @@ static int on_event(struct vxc_core *core, const struct vxc_message *m)
 {
     struct vxc_notice notice;
 
-    if (m->kind == VXC_KIND_HELLO_REPLY) {
-        vxc_core_on_epoch_event(core, &m->hello_reply);
-        return 0;
-    }
     if (m->kind == VXC_KIND_PAGE_REPLY && core->state != VXC_CORE_HELLO) {
         on_members(core, m);
         return 0;

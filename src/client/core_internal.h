@@ -16,7 +16,7 @@
 #define BUSY_RETRY_MS_MAX 250u
 #define SECRET_SIZE_MAX   64u
 #define ADDRESS_SIZE_MAX  300u
-#define FEATURE_TOPOLOGY  4u /* in hello: send changes of the epoch and the members as events */
+#define FEATURE_MEMBERS   4u /* in hello: send changes of the member list as events */
 
 enum pending_state {
     PENDING_WAITING, /* to be written when READY and not before retry_ms */
@@ -120,6 +120,7 @@ struct vxc_core {
     struct vxc_buffer client_name;
     struct vxc_buffer token;
     uint32_t max_staleness_ms;
+    bool was_displaced;   /* a node has rejected a stale read */
     uint64_t return_ms;   /* from then on, a stale read may leave a fallback node */
     uint64_t refused_ms;  /* since when followers have refused the credential; 0 = they have not */
     bool authenticated;   /* the hello reply named the user */
@@ -216,7 +217,6 @@ void vxc_core_enter(struct vxc_core *core);
 void vxc_core_send_hello(struct vxc_core *core);
 int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err);
-void vxc_core_on_epoch_event(struct vxc_core *core, const struct vxc_msg_hello_reply *h);
 /* Has the client seen a higher epoch than this one? */
 bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch);
 

@@ -68,7 +68,6 @@ static uint32_t expect(struct fixture *f, uint16_t kind)
     return f->frame.request_id;
 }
 
-/* Request id 0 makes it an event. */
 static int hello_reply(struct fixture *f, uint32_t request_id, struct node node)
 {
     const uint8_t id[16] = {node.cluster};
@@ -81,8 +80,7 @@ static int hello_reply(struct fixture *f, uint32_t request_id, struct node node)
         .primary = node.primary == NULL,
         .primary_address = vxc_slice_of_string(node.primary == NULL ? "" : node.primary),
         .epoch = node.epoch};
-    return peer_send(&f->peer, &m, request_id == 0 ? VXC_FRAME_EVENT : VXC_FRAME_RESPONSE,
-                     request_id);
+    return peer_reply(&f->peer, &m, request_id);
 }
 
 static void leave(struct fixture *f, int why)
@@ -222,18 +220,6 @@ static void the_least_recently_seen_cluster_is_forgotten(void **state)
     }
     assert_int_equal(vxc_epochs_highest(&epochs, first), 5);
     assert_int_equal(vxc_epochs_highest(&epochs, second), 0);
-}
-
-static void a_failover_of_the_connected_node_is_remembered(void **state)
-{
-    struct fixture *f = *state;
-
-    assert_int_equal(greet(f, (struct node){1, "", CLUSTER}), 0);
-    assert_int_equal(f->peer.notices_count, 1);
-    assert_int_equal(hello_reply(f, 0, (struct node){2, NULL, CLUSTER}), 0);
-    assert_int_equal(tick(f, 1), 0);
-    leave(f, VXC_ECLOSED);
-    assert_int_equal(greet(f, (struct node){1, NULL, CLUSTER}), VXC_ECONFLICT);
 }
 
 static void a_higher_epoch_ends_the_connection_and_the_trust_in_locks(void **state)
@@ -402,10 +388,10 @@ static void a_release_without_sites_serves_no_stale_read_under_a_limit(void **st
     assert_int_equal(f->frame.flags, VXC_FRAME_REQUEST | VXC_FRAME_STALE);
 }
 
-/* The first endpoint lags, and the read goes to the primary a:2. */
-static void fall_back(struct fixture *f)
+/* The first endpoint rejects a stale read, which goes to the primary a:2. */
+static void fall_back(struct fixture *f, uint32_t staleness_ms)
 {
-    vxc_core_set_max_staleness(f->peer.core, 300);
+    vxc_core_set_max_staleness(f->peer.core, staleness_ms);
     submit_stale(f);
     assert_int_equal(greet(f, (struct node){1, "a:2", CLUSTER}), 0);
     assert_int_equal(peer_fail_with(&f->peer, expect(f, VXC_KIND_MAP_GET), VXC_ENOTPRIMARY, "a:2"),
@@ -418,7 +404,7 @@ static void stale_reads_return_to_the_first_endpoint(void **state)
 {
     struct fixture *f = *state;
 
-    fall_back(f);
+    fall_back(f, 300);
     assert_int_equal(greet(f, (struct node){1, NULL, CLUSTER}), 0);
     assert_int_equal(peer_value(&f->peer, expect(f, VXC_KIND_MAP_GET), "v"), 0);
     f->peer.now_ms += VXC_CLIENT_RETURN_MS - 1;
@@ -442,6 +428,20 @@ static void stale_reads_return_to_the_first_endpoint(void **state)
     (void)expect(f, VXC_KIND_MAP_GET);
 }
 
+static void stale_reads_without_a_limit_return_too(void **state)
+{
+    struct fixture *f = *state;
+
+    fall_back(f, 0);
+    assert_int_equal(greet(f, (struct node){2, NULL, CLUSTER}), 0);
+    assert_int_equal(peer_value(&f->peer, expect(f, VXC_KIND_MAP_GET), "v"), 0);
+    f->peer.now_ms += VXC_CLIENT_RETURN_MS;
+    submit_stale(f);
+    assert_int_equal(tick(f, 0), VXC_ENOTPRIMARY);
+    leave(f, VXC_ENOTPRIMARY);
+    assert_at(f, "a:1");
+}
+
 static void a_session_stays_on_the_primary(void **state)
 {
     struct fixture *f = *state;
@@ -459,7 +459,7 @@ static void a_read_without_a_fresh_node_fails_because_of_the_lag(void **state)
 {
     struct fixture *f = *state;
 
-    fall_back(f);
+    fall_back(f, 300);
     assert_int_equal(tick(f, 3000), 0);
     assert_int_equal(f->outcomes[0].code, VXC_ENOTPRIMARY);
     assert_non_null(strstr(f->outcomes[0].message, "replication lag"));
@@ -473,7 +473,6 @@ int main(void)
         TEST(a_lower_epoch_gets_no_request_and_its_redirect_is_ignored),
         TEST(epochs_are_compared_within_a_cluster),
         TEST(the_least_recently_seen_cluster_is_forgotten),
-        TEST(a_failover_of_the_connected_node_is_remembered),
         TEST(a_higher_epoch_ends_the_connection_and_the_trust_in_locks),
         TEST(a_failover_loses_the_session_and_its_log_indexes),
         TEST(a_learned_primary_needs_two_round_trips),
@@ -482,6 +481,7 @@ int main(void)
         TEST(a_failover_request_is_neither_redirected_nor_retried),
         TEST(a_release_without_sites_serves_no_stale_read_under_a_limit),
         TEST(stale_reads_return_to_the_first_endpoint),
+        TEST(stale_reads_without_a_limit_return_too),
         TEST(a_session_stays_on_the_primary),
         TEST(a_read_without_a_fresh_node_fails_because_of_the_lag),
     };
