@@ -629,6 +629,14 @@ void vxc_engine_look_after_heir(struct vxc_engine *engine, uint64_t now_ms)
     }
 }
 
+uint64_t vxc_engine_heir(const struct vxc_engine *engine)
+{
+    if (engine->raft.state != RAFT_LEADER) {
+        return 0;
+    }
+    return engine->heir_id != 0 ? engine->heir_id : raft_transferee(&engine->raft);
+}
+
 bool vxc_engine_has_handed_over(const struct vxc_engine *engine)
 {
     return engine->raft.state == RAFT_LEADER && engine->raft.leader_state.transferee != 0 &&

@@ -179,6 +179,9 @@ int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
  * voter, or not this one. */
 int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id);
 
+/* The target of the transfer in progress; 0 = none. */
+uint64_t vxc_engine_heir(const struct vxc_engine *engine);
+
 /* True when the heir has been told to take over. */
 bool vxc_engine_has_handed_over(const struct vxc_engine *engine);
 

@@ -205,6 +205,13 @@ bool vxc_replica_is_changing_members(const struct vxc_replica *replica);
 /* Hands the primaryship to `id` (0: to the best there is); on_role tells the outcome. */
 int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err);
 
+/* A transfer to another site takes two round trips. During the first, the target receives the rest
+ * of the log, and new writes should wait instead of being retried with backoff. */
+bool vxc_replica_prepares_successor(const struct vxc_replica *replica);
+/* During the second, the target is elected. This returns its id, or 0 at other times. Proposals
+ * fail with VXC_ENOTPRIMARY, so that clients connect to the target in the meantime. */
+uint64_t vxc_replica_successor(const struct vxc_replica *replica);
+
 /* ---- sites ---- */
 
 /* The applied state contains every write that was acknowledged at least this long ago; UINT64_MAX =

@@ -125,7 +125,7 @@ static int propose(struct vxc_replica *replica, const struct vxc_command *comman
         proposal->refusal = NULL;
     }
     if (lack != 0) {
-        return lack;
+        return vxc_replica_successor(replica) != 0 ? VXC_ENOTPRIMARY : lack;
     }
     if (!replica->ready) {
         return VXC_EBUSY;

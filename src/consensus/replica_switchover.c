@@ -151,3 +151,22 @@ int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
     }
     return rv == VXC_EINVAL ? VXC_ELIMIT : rv; /* too few voters are reachable */
 }
+
+/* ---- writes during a transfer to another site ---- */
+
+static uint64_t remote_heir(const struct vxc_replica *replica)
+{
+    const uint64_t heir = vxc_engine_heir(replica->engine);
+
+    return heir == 0 || vxc_replica_share_site(replica, heir, replica->options.node_id) ? 0 : heir;
+}
+
+bool vxc_replica_prepares_successor(const struct vxc_replica *replica)
+{
+    return remote_heir(replica) != 0 && !vxc_engine_has_handed_over(replica->engine);
+}
+
+uint64_t vxc_replica_successor(const struct vxc_replica *replica)
+{
+    return vxc_engine_has_handed_over(replica->engine) ? remote_heir(replica) : 0;
+}

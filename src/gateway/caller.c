@@ -276,6 +276,13 @@ static bool look_early(struct vxc_pending *r)
     return true;
 }
 
+bool vxc_write_must_wait(const struct vxc_gateway *g, uint64_t size)
+{
+    return (g->options.replica != NULL && vxc_replica_prepares_successor(g->options.replica)) ||
+           (g->options.write_must_wait != NULL &&
+            g->options.write_must_wait(g->options.data, size));
+}
+
 bool vxc_caller_admit_write(struct vxc_caller *caller, uint16_t kind, uint64_t size)
 {
     struct vxc_gateway *g = caller->gateway;
@@ -283,8 +290,7 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, uint16_t kind, uint64_t s
     if (vxc_user_change_holds(caller, NULL) ||
         (vxc_is_user_change(kind) && vxc_user_change_must_wait(g))) {
         await(caller);
-    } else if (g->options.write_must_wait != NULL &&
-               g->options.write_must_wait(g->options.data, size)) {
+    } else if (vxc_write_must_wait(g, size)) {
         g->rounds.held_write_size = vxc_max_u64(g->rounds.held_write_size, size + 1);
         await(caller);
     } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX

@@ -218,7 +218,7 @@ struct vxc_gateway {
         int refusal;        /* why */
         uint64_t work;      /* of the large reads in this turn */
         bool yielded;       /* a read waits for the next turn */
-        /* of the largest write that waits for earlier ones to be stored, plus 1; 0 = none waits */
+        /* of the largest write that vxc_write_must_wait() holds, plus 1; 0 = none waits */
         uint64_t held_write_size;
     } rounds;
 
@@ -448,6 +448,8 @@ void vxc_read_answer(struct vxc_pending *request);
 int vxc_rounds_ask(struct vxc_gateway *gateway, uint64_t *round);
 /* Refuses all reads that wait for this round or an earlier one. */
 void vxc_rounds_refuse(struct vxc_gateway *gateway, uint64_t round, int code);
+/* True while earlier writes must be stored first, or the primary role is about to move away. */
+bool vxc_write_must_wait(const struct vxc_gateway *g, uint64_t size);
 /* Resumes the reads that yielded, and the writes that need not wait any longer. */
 void vxc_rounds_end_turn(struct vxc_gateway *g);
 

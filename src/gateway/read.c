@@ -253,7 +253,7 @@ void vxc_rounds_end_turn(struct vxc_gateway *g)
     const uint64_t held = g->rounds.held_write_size;
 
     g->rounds.work = 0;
-    if (held != 0 && !g->options.write_must_wait(g->options.data, held)) {
+    if (held != 0 && !vxc_write_must_wait(g, held)) {
         g->rounds.held_write_size = 0;
         g->rounds.yielded = true;
     }

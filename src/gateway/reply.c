@@ -81,7 +81,10 @@ static void refuse_as_backup(struct vxc_caller *caller, uint16_t kind, struct vx
     struct vxc_slice address = {0};
 
     if (g->options.replica != NULL) {
+        const uint64_t successor = vxc_replica_successor(g->options.replica);
+
         vxc_replica_status(g->options.replica, &status);
+        status.primary_id = successor != 0 ? successor : status.primary_id;
         address = vxc_membership_address(g, status.primary_id);
     }
     if (kind < VXC_KIND_ERROR_REPLY) {

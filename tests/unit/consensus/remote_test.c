@@ -1,6 +1,7 @@
 /* A standby in another site: the log that is retained for it, and what is sent to it. */
 #include "cluster.h"
 
+#include "base/site.h"
 #include "consensus/remote.h"
 
 #include <setjmp.h>
@@ -291,6 +292,62 @@ static void a_standby_without_space_gets_only_heartbeats(void **state)
     cluster_destroy(&c);
 }
 
+/* Starts a transfer to a voter of that site, which lacks the last entry. */
+static struct vxc_replica *begin_transfer(struct cluster *c, const char *site, uint64_t *heir)
+{
+    const struct vxc_command checkpoint = {.op = VXC_OP_CHECKPOINT};
+    struct vxc_replica *replica;
+
+    begin(c, 0, "b");
+    *heir = primary(c) % VOTERS + 1;
+    command(c, (struct vxc_command){
+                   .op = VXC_OP_SITE_SET, .a = (int64_t)*heir, .name = vxc_slice_of_string(site)});
+    replica = c->worlds[primary(c)].replica;
+    assert_int_equal(vxc_replica_propose(replica, &checkpoint, NULL), 0);
+    (void)vxc_replica_turn(replica);
+    assert_int_equal(vxc_replica_transfer(replica, *heir, NULL), 0);
+    return replica;
+}
+
+static void a_remote_heir_is_named_once_it_has_the_log(void **state)
+{
+    const struct vxc_command checkpoint = {.op = VXC_OP_CHECKPOINT};
+    struct cluster c;
+    uint64_t heir;
+    struct vxc_replica *replica = begin_transfer(&c, "b", &heir);
+
+    (void)state;
+    assert_true(vxc_replica_prepares_successor(replica));
+    assert_int_equal(vxc_replica_successor(replica), 0);
+    for (int i = 0; vxc_replica_prepares_successor(replica); i++) {
+        assert_true(i < TURNS_MAX);
+        cluster_turn(&c);
+    }
+    assert_true(vxc_replica_is_primary(replica));
+    assert_int_equal(vxc_replica_successor(replica), heir);
+    assert_int_equal(vxc_replica_propose(replica, &checkpoint, NULL), VXC_ENOTPRIMARY);
+    turns(&c, 100);
+    assert_int_equal(primary(&c), heir);
+    assert_int_equal(vxc_replica_successor(replica), 0);
+    cluster_destroy(&c);
+}
+
+static void a_local_heir_is_not_named_early(void **state)
+{
+    struct cluster c;
+    uint64_t heir;
+    struct vxc_replica *replica = begin_transfer(&c, VXC_SITE_DEFAULT, &heir);
+
+    (void)state;
+    for (int i = 0; vxc_replica_is_primary(replica); i++) {
+        assert_true(i < TURNS_MAX);
+        assert_false(vxc_replica_prepares_successor(replica));
+        assert_int_equal(vxc_replica_successor(replica), 0);
+        cluster_turn(&c);
+    }
+    cluster_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +359,8 @@ int main(void)
         cmocka_unit_test(appends_leave_in_batches),
         cmocka_unit_test(an_unacknowledged_probe_is_not_repeated_but_a_lost_one_is),
         cmocka_unit_test(a_standby_without_space_gets_only_heartbeats),
+        cmocka_unit_test(a_remote_heir_is_named_once_it_has_the_log),
+        cmocka_unit_test(a_local_heir_is_not_named_early),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

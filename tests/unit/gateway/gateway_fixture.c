@@ -28,6 +28,8 @@ int __wrap_vxc_replica_remove(struct vxc_replica *r, uint64_t id, struct vxc_pro
 int __wrap_vxc_replica_transfer(struct vxc_replica *r, uint64_t id, struct vxc_error *err);
 int __wrap_vxc_replica_checkpoint(struct vxc_replica *r, struct vxc_proposal *proposal);
 uint64_t __wrap_vxc_replica_ask_commit(struct vxc_replica *r);
+bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r);
+uint64_t __wrap_vxc_replica_successor(const struct vxc_replica *r);
 void __wrap_vxc_snapshots_forget(struct vxc_snapshots *snapshots, const void *owner);
 
 static int enqueue(struct vxc_replica *r, const struct vxc_command *command,
@@ -35,7 +37,7 @@ static int enqueue(struct vxc_replica *r, const struct vxc_command *command,
 {
     struct puppet_proposal *p;
 
-    if (!r->primary) {
+    if (!r->primary || r->successor != 0) {
         return VXC_ENOTPRIMARY;
     }
     if (r->propose_code != 0) {
@@ -127,6 +129,16 @@ int __wrap_vxc_replica_remove(struct vxc_replica *r, uint64_t id, struct vxc_pro
 int __wrap_vxc_replica_transfer(struct vxc_replica *r, uint64_t id, struct vxc_error *err)
 {
     return change(r, id, &r->transferred, NULL, err);
+}
+
+bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r)
+{
+    return r->prepares_successor;
+}
+
+uint64_t __wrap_vxc_replica_successor(const struct vxc_replica *r)
+{
+    return r->successor;
 }
 
 int __wrap_vxc_replica_checkpoint(struct vxc_replica *r, struct vxc_proposal *proposal)

@@ -18,7 +18,8 @@ enum { PUPPET_PROPOSALS_MAX = 64 };
 /* What the wrapped vxc_replica_… functions look at. */
 struct vxc_replica {
     bool primary, ready;
-    uint64_t term, primary_id;
+    bool prepares_successor;
+    uint64_t term, primary_id, successor;
     uint64_t round; /* 0 = alone: reads need none */
     int read_code, propose_code;
     struct puppet_proposal {

@@ -1161,6 +1161,36 @@ static void a_transfer_that_nobody_takes_times_out(void **state)
     client_close(&c);
 }
 
+static void a_write_waits_for_the_outcome_of_a_remote_transfer(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    uint32_t id;
+
+    client_open(w, &c);
+    have_members(w, 3);
+    (void)fixture_run(&w->state,
+                      &(struct vxc_command){
+                          .op = VXC_OP_MEMBER_SET, .a = 3, .b = 5, .name = text("10.0.0.3:7400")});
+    w->replica.prepares_successor = true;
+    id = put(&c, "k", "v");
+    client_expect_nothing(&c);
+    assert_int_equal(w->replica.proposal_count, 0);
+    w->replica.prepares_successor = false;
+    w->replica.successor = 3;
+    world_settle(w);
+    client_expect_error(&c, id, VXC_ENOTPRIMARY, "the primary is node 3 at 10.0.0.3:7400");
+
+    w->replica.successor = 0;
+    w->replica.prepares_successor = true;
+    (void)put(&c, "k", "v");
+    w->replica.prepares_successor = false; /* this transfer is abandoned */
+    world_settle(w);
+    assert_int_equal(w->replica.proposal_count, 1);
+    world_commit(w);
+    client_close(&c);
+}
+
 static void a_change_whose_client_left_ends_all_the_same(void **state)
 {
     struct world *w = *state;
@@ -1459,6 +1489,7 @@ int main(void)
         TEST(a_refused_change_says_why),
         TEST(a_transfer_is_answered_when_the_role_has_changed),
         TEST(a_transfer_that_nobody_takes_times_out),
+        TEST(a_write_waits_for_the_outcome_of_a_remote_transfer),
         TEST(a_change_whose_client_left_ends_all_the_same),
         TEST(a_checkpoint_says_where_it_is),
         TEST(a_state_sync_is_one_entry_applied_once),
