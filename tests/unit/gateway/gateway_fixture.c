@@ -30,6 +30,7 @@ int __wrap_vxc_replica_checkpoint(struct vxc_replica *r, struct vxc_proposal *pr
 uint64_t __wrap_vxc_replica_ask_commit(struct vxc_replica *r);
 bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_successor(const struct vxc_replica *r);
+uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r);
 void __wrap_vxc_snapshots_forget(struct vxc_snapshots *snapshots, const void *owner);
 
 static int enqueue(struct vxc_replica *r, const struct vxc_command *command,
@@ -129,6 +130,11 @@ int __wrap_vxc_replica_remove(struct vxc_replica *r, uint64_t id, struct vxc_pro
 int __wrap_vxc_replica_transfer(struct vxc_replica *r, uint64_t id, struct vxc_error *err)
 {
     return change(r, id, &r->transferred, NULL, err);
+}
+
+uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r)
+{
+    return vxc_term_epoch(r->term);
 }
 
 bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r)
