@@ -125,4 +125,21 @@ equal "the restored node has the data" 2 "$(vxc map get m after)"
 equal "and no sites or failovers" "default null" "$(vxc status -o json | jq -r '"\(.site) \(.last_failover)"')"
 check "its tokens are above those in the snapshot" \
     test "$(vxc lock run fence -- printenv VERTX_CLUSTER_FENCING_TOKEN)" -gt "$old_token"
+
+# Two sites have a voter, so each failover removes the other. They meet through the standby of a third site.
+sites_found d 8
+sites_add 8 e 9
+sites_add 8 f 10
+check "a second site gets a voter" eventually at 8 member promote 9
+check "which knows it" eventually has_roles 9 "d:voting:1/1 e:voting:1/1 f:standby:0/1"
+member_kill 8
+check "one side fails over" at 9 site failover e --yes
+check "and the standby follows" eventually site_says 10 '.epoch == 2'
+member_stop 9
+member_stop 10
+member_start 8
+check "the other side fails over too" at 8 site failover d --yes
+member_start 10
+check "it reports the rival epoch" eventually member_said cluster_conflict 8
+check "and is not fenced by it" at 8 map put m rival 1
 finish
