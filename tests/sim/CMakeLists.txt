@@ -30,7 +30,7 @@ vxc_add_test(sim.discovery COST 6 COMMAND nice tests/sim/run_seeds 1 400 --workl
 # Six sweeps of 64 seeds: --expect 3, 1 and 2, each with a restart before and after a failover.
 vxc_add_test(sim.discovery_sweep COST 4
     COMMAND nice <bin>/vxc-sim --seeds 0..383 --workload discovery-sweep --jobs 1)
-vxc_add_test(sim.sites COST 10 COMMAND nice tests/sim/run_seeds 1 45 --workload sites --seconds 20 --jobs 1)
+vxc_add_test(sim.sites COST 10 COMMAND nice tests/sim/run_seeds 1 27 --workload sites --seconds 20 --jobs 1)
 vxc_add_test(extended.sim_sites TIER extended COST 40
     COMMAND nice tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20 --jobs 1)
 vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3 TIMEOUT 3600

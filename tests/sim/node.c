@@ -550,6 +550,7 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .trailing_bytes = node->trailing_bytes,
         /* a few entries, so that the bound is often met; a long round trip needs more */
         .inflight_bytes = node->trailing_bytes / (node->world->sites != NULL ? 4 : 64),
+        .retention_bytes = node->retention_bytes,
         .budget = budget_of(node),
         .apply_work = work_limit(node, 1),
         .sites = true,

@@ -186,11 +186,14 @@ static bool fences(const struct node *node, struct node *other)
     return true;
 }
 
+/* A node dials the members of its configuration, and only a dialer is fenced. */
 bool sites_on_contact(struct node *a, struct node *b)
 {
-    const bool is_refused = fences(a, b);
+    const bool a_dials = (members_of(a, false) & node_bit(b)) != 0;
+    const bool b_dials = (members_of(b, false) & node_bit(a)) != 0;
+    const bool is_refused = b_dials && fences(a, b);
 
-    if ((b->up && fences(b, a)) || is_refused) {
+    if ((a_dials && a->up && b->up && fences(b, a)) || is_refused || (!a_dials && !b_dials)) {
         peers_break(a->world, a->id, b->id);
         return false;
     }
@@ -226,6 +229,7 @@ void sites_create(struct world *world)
     static const unsigned layouts[][SITES_MAX] = {{3, 3}, {3, 1},    {1, 1},    {3, 2}, {3, 3, 3},
                                                   {1, 3}, {1, 1, 1}, {3, 2, 1}, {3, 3}};
     static const uint64_t delays_ms[] = {2, 15, 50, 100};
+    static const uint64_t retentions[] = {0, 0, 256 * VXC_KIB, 16 * VXC_MIB};
     const unsigned *layout = layouts[world->seed % (sizeof layouts / sizeof layouts[0])];
     struct sites *sites = sim_must(calloc(1, sizeof *sites));
     unsigned id = 0;
@@ -250,6 +254,7 @@ void sites_create(struct world *world)
         node->sync_log_bytes = node->trailing_bytes = id % 4 == 0 ? 256 * VXC_KIB : 64 * VXC_KIB;
         node->member = id <= world->options.nodes;
         node->joins = id > layout[0];
+        node->retention_bytes = retentions[world->seed % 4];
         if (percent(world, 15)) {
             node_set_rate(node, percent(world, 50) ? 500 : 2000);
         }
