@@ -80,6 +80,7 @@ public final class Core {
     private long epoch; // the highest seen in the cluster
     private boolean lacksMembers; // no member list has been received
     private boolean spansSites; // the members are in more than one site
+    boolean readsLocally; // a node has rejected a stale read, which it also does once when its epoch changes
     private long settledMs; // when the connection became ready, or a call last needed the primary
 
     public Core(String clientName, byte[] namespace, long pingIntervalMs, Random random, CoreListener listener) {
@@ -396,7 +397,9 @@ public final class Core {
         if (call.kind == Kind.SESSION_CLOSE) {
             session.closing = true; // not sequenced: the record of what was answered goes with the session
         }
-        if (mayWrite() && handshake.provisional && !p.anyNode) {
+        // After a failover, a standby closes the connection, which would leave the outcome of a write unknown.
+        boolean greetAgain = handshake.provisional || spansSites && !server.isPrimary();
+        if (mayWrite() && greetAgain && !p.anyNode) {
             startLeaving(nowMs);
         } else if (mayWrite()) {
             write(p, nowMs);
@@ -775,9 +778,7 @@ public final class Core {
         } catch (OutOfMemoryError e) {
             throw outOfMemory(frame.requestId, frame.size, e);
         }
-        if (event && m.kind == Kind.HELLO_REPLY) {
-            takeEpoch(m);
-        } else if (event && m.kind == Kind.PAGE_REPLY) {
+        if (event && m.kind == Kind.PAGE_REPLY) {
             takeMembers(m);
         } else if (event) {
             events.take(m);
@@ -828,12 +829,6 @@ public final class Core {
         } else {
             becomeReady(nowMs);
         }
-    }
-
-    /** The node has entered a new epoch. Its role is not taken from the event: a new primary is greeted again. */
-    private void takeEpoch(Message m) {
-        server = handshake.update(m).as(server.isPrimary());
-        epoch = Math.max(epoch, server.epoch());
     }
 
     void becomeReady(long nowMs) {
@@ -970,13 +965,13 @@ public final class Core {
     }
 
     /**
-     * Returns whether a client with a staleness limit should take its pending stale reads back to the local node.
+     * Returns whether the client should take its pending stale reads back to the local node.
      *
      * @param afterMs how long it must have been connected without needing the primary
      */
     public boolean takeReturnToLocal(long nowMs, long afterMs) {
-        boolean due = handshake.maxStalenessMs != 0 && mayWrite() && nowMs - settledMs >= afterMs && !session.wanted
-                && pending.first() != null && pending.first().call.stale && !needsPrimary();
+        boolean due = (readsLocally || handshake.maxStalenessMs != 0) && mayWrite() && nowMs - settledMs >= afterMs
+                && !session.wanted && pending.first() != null && pending.first().call.stale && !needsPrimary();
         searching = searching && !due;
         return due;
     }

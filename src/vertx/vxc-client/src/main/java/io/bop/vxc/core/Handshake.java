@@ -17,7 +17,7 @@ import java.nio.charset.StandardCharsets;
 final class Handshake {
     private static final long FEATURE_DELTA_EVENTS = 1;
     private static final long FEATURE_RESUME_LIMIT = 2; // a resume over the connection limit fails with ELIMIT
-    private static final long FEATURE_CLUSTER_EVENTS = 4; // the node reports changes of its epoch and members
+    private static final long FEATURE_TOPOLOGY = 4; // the node sends the member list as an event when it changes
     private static final byte[] NONE = new byte[0];
 
     private final byte[] clientName;
@@ -51,7 +51,7 @@ final class Handshake {
 
     Message request() {
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION,
-                FEATURE_RESUME_LIMIT | FEATURE_CLUSTER_EVENTS | (deltaEvents ? FEATURE_DELTA_EVENTS : 0), clientName,
+                FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | (deltaEvents ? FEATURE_DELTA_EVENTS : 0), clientName,
                 anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs);
     }
 
@@ -77,22 +77,6 @@ final class Handshake {
             return null;
         }
         authenticated = reply.number("levels") != 0;
-        return describe(reply);
-    }
-
-    /**
-     * Returns the node as described by the hello reply that it sends as an event when its epoch changes.
-     *
-     * @throws VxcException the connection must be dropped
-     */
-    ServerInfo update(Message event) {
-        if (check != null) {
-            check.verify(event.bytes("cluster_id"), event.number("epoch"));
-        }
-        return describe(event);
-    }
-
-    private static ServerInfo describe(Message reply) {
         return new ServerInfo(reply.number("node_id"), reply.bytes("cluster_id"), reply.text("server_version"),
                 reply.truth("primary"), (reply.number("features") & FEATURE_DELTA_EVENTS) != 0, reply.number("epoch"),
                 reply.text("site"));

@@ -15,7 +15,7 @@ public final class Probe {
     private final Handshake handshake;
     private final Input in = new Input();
     final byte[] token;
-    Message reply; // to the latest hello; null while it is outstanding or outdated
+    Message reply; // to the latest hello; null while it is outstanding, or if it cannot be adopted
     boolean anonymous; // that hello had neither the namespace nor the token
 
     Probe(Handshake handshake, byte[] token) {
@@ -45,9 +45,7 @@ public final class Probe {
         ByteBuffer bytes = in.beginReading();
         boolean answered = false;
         for (Frame frame; (frame = Frame.decode(bytes)) != null; ) {
-            if (frame.has(Frame.EVENT)) {
-                reply = null; // the epoch has changed since
-            } else {
+            if (!frame.has(Frame.EVENT)) {
                 reply = frame.message();
                 handshake.accept(reply);
                 answered = true;

@@ -140,6 +140,7 @@ final class Refusals {
             case ENOTPRIMARY: // refused, hence not carried out: it is asked again at the primary
                 core.pending.move(p, State.WAITING);
                 p.retryMs = 0;
+                core.readsLocally |= p.read && p.call.stale;
                 core.leaveFor(Replies.primary(m), nowMs);
                 break;
             case ESESSION:

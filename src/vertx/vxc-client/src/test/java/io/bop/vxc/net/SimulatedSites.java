@@ -83,11 +83,6 @@ final class SimulatedSites {
                     bytes(primary == null ? "" : primary.address()), 1L << 24, NONE, NONE, 1L, epoch, bytes(site));
         }
 
-        /** Sends the event that announces a new epoch. */
-        void announceEpoch() {
-            wires.stream().filter(wire -> wire.node == this).forEach(wire -> wire.send(Frame.EVENT, 0, hello()));
-        }
-
         void announceMembers() {
             wires.stream().filter(wire -> wire.node == this).forEach(wire -> wire.send(Frame.EVENT, 0, members()));
         }
@@ -165,6 +160,7 @@ final class SimulatedSites {
         long endMs = Long.MAX_VALUE;
         boolean established;
         long maxStalenessMs;
+        long epoch; // of the node at the last hello
         long session;
 
         Wire(Node node) {
@@ -191,7 +187,12 @@ final class SimulatedSites {
             Message m = frame.message();
             if (m.kind == Kind.HELLO) {
                 maxStalenessMs = node.epoch == 0 ? 0 : m.number("max_staleness_ms");
+                epoch = node.epoch;
                 return node.hello();
+            }
+            if (epoch != node.epoch) {
+                endMs = nowMs + node.delayMs;
+                return error(VxcError.ENOTPRIMARY, "it is at " + primary.address());
             }
             if (m.kind == Kind.PING || m.kind == Kind.MEMBER_LIST) {
                 return m.kind == Kind.PING ? new Message(Kind.PONG) : members();

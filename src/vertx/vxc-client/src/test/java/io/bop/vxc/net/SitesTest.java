@@ -244,16 +244,15 @@ class SitesTest {
     }
 
     @Test
-    void aClientOfAStandbyLearnsTheEpochFromItsConnection() {
+    void aClientOfAStandbyLearnsTheEpochAndReturnsToIt() {
         twoSites(1, 0);
         Client client = client(b);
         assertEquals("node 2", client.staleRead());
         world.failover(b);
-        b.get(0).announceEpoch();
-        world.pass(5);
+        assertEquals(primary(), client.staleRead());
         assertEquals(2, client.router.epoch());
-        stop(b);
-        assertContains(client.staleRead(), "no usable node in epoch 2");
+        world.pass(Limits.LOCAL_RETURN_MS);
+        assertEquals("node 2", client.staleRead());
     }
 
     @Test
