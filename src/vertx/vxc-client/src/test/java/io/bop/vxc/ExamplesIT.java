@@ -3,6 +3,7 @@ package io.bop.vxc;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import example.Encrypted;
+import example.LocalReads;
 import example.Locks;
 import example.Maps;
 import example.Watching;
@@ -55,6 +56,11 @@ class ExamplesIT {
     @Test
     void locks() {
         assertTrue(output(() -> Locks.main(new String[] {node.endpoint()})).contains("deploying under token"));
+    }
+
+    @Test
+    void localReads() {
+        assertTrue(output(() -> LocalReads.main(new String[] {node.endpoint()})).contains("read from site default"));
     }
 
     @Test

@@ -54,6 +54,13 @@ public final class Vxcd implements AutoCloseable {
         return new Vxcd(folder, 1, LOCALHOST, port);
     }
 
+    /** Not started yet. It joins the cluster at these endpoints. */
+    static Vxcd joining(Path folder, long id, String endpoints, String... options) {
+        List<String> all = new ArrayList<>(Arrays.asList("--join", endpoints));
+        all.addAll(Arrays.asList(options));
+        return new Vxcd(folder, id, LOCALHOST, freePorts(1)[0], all.toArray(new String[0]));
+    }
+
     /** Started, as one cluster. */
     public static Vxcd[] cluster(Path folder, int count, String... options) {
         return cluster(Project.programs(), folder, count, options);

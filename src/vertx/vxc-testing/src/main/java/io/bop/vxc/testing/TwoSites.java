@@ -1,0 +1,87 @@
+package io.bop.vxc.testing;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A cluster of real nodes on loopback, with its voters in site a and, after {@link #addB}, standbys in site b. */
+public final class TwoSites implements AutoCloseable {
+    private static final String TIMEOUT = Wait.HANG_MS + "ms";
+    private static final Pattern APPLIED_INDEX = Pattern.compile("\"applied_index\": *([0-9]+)");
+
+    public final Vxcd[] a;
+    public final Vxcd[] b;
+    private final Path directory;
+    private final List<Vxcd> all = new ArrayList<>();
+
+    public TwoSites(Path directory, int sizeOfA, int sizeOfB) {
+        this.directory = directory;
+        a = Vxcd.cluster(directory, sizeOfA, "--site", "a");
+        b = new Vxcd[sizeOfB];
+        all.addAll(Arrays.asList(a));
+    }
+
+    public void addB() {
+        for (int i = 0; i < b.length; i++) {
+            int id = a.length + i + 1;
+            b[i] = Vxcd.joining(directory.resolve(String.valueOf(id)), id, Vxcd.endpoints(a), "--site", "b");
+            all.add(b[i]);
+            Vxc.run("-q", "-e", Vxcd.endpoints(a), "--timeout", TIMEOUT, "member", "add", b[i].endpoint(), "--id",
+                    String.valueOf(id), "--standby", "--no-wait");
+            b[i].start();
+        }
+        for (Vxcd node : b) { // a failover requires this
+            String data = directory.resolve(String.valueOf(node.id)).toString();
+            Wait.until("the site of node " + node.id + " is recorded", () -> Vxc.awaitOutput("dump", "--data", data)
+                    .contains("\"site_of_member\":" + node.id + ",\"site\":\"b\""));
+        }
+        awaitReplication();
+    }
+
+    /** Returns when site b has every write that was acknowledged before. */
+    public void awaitReplication() {
+        long index = Arrays.stream(a).mapToLong(TwoSites::appliedIndex).max().orElse(0);
+        for (Vxcd node : b) {
+            Wait.until("node " + node.id + " has caught up", () -> appliedIndex(node) >= index);
+        }
+    }
+
+    private static long appliedIndex(Vxcd node) {
+        String status = Vxc.awaitOutput("-e", node.endpoint(), "-o", "json", "status");
+        Matcher index = APPLIED_INDEX.matcher(status);
+        if (!index.find()) {
+            throw new AssertionError("no applied index in " + status);
+        }
+        return Long.parseLong(index.group(1));
+    }
+
+    /** Repeats the command, which a busy machine can make the cluster refuse. */
+    public void switchover(String site) {
+        Vxc.awaitOutput("-e", Vxcd.endpoints(all.toArray(new Vxcd[0])), "site", "switchover", site);
+    }
+
+    public void failoverToB() {
+        Vxc.awaitOutput("-e", Vxcd.endpoints(b), "site", "failover", "b", "--yes");
+    }
+
+    /** Sends a signal to each node. After STOP, a site accepts connections and never responds. */
+    public static void signal(Vxcd[] site, String name) {
+        Arrays.stream(site).forEach(node -> node.signal(name));
+    }
+
+    public static void kill(Vxcd[] site) {
+        Arrays.stream(site).forEach(Vxcd::kill);
+    }
+
+    public static boolean has(Vxcd[] site, long nodeId) {
+        return Arrays.stream(site).anyMatch(node -> node.id == nodeId);
+    }
+
+    @Override
+    public void close() {
+        all.forEach(Vxcd::close);
+    }
+}
