@@ -546,6 +546,7 @@ void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms)
     struct raft *raft = &engine->raft;
 
     vxc_engine_look_after_heir(engine, now_ms);
+    vxc_engine_keep_standbys_pipelined(engine, now_ms);
     if (waits_for_disk(engine)) {
         engine->now_ms = now_ms > engine->now_ms ? now_ms : engine->now_ms;
         return;

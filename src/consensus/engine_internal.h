@@ -71,6 +71,9 @@ struct vxc_engine {
     struct raft_snapshot_metadata image; /* while installing */
     uint64_t heir_id; /* who is to be told to take over once it has all of the log; 0 = nobody */
     uint64_t heir_until_ms; /* then that is given up */
+    struct {
+        uint64_t id, heard_ms;
+    } responses[VXC_CONFIGURATION_MEMBERS_MAX]; /* the last of each member, by its position (G10) */
 };
 
 /* Feeds one event and carries its updates out, in the order of engine.h. Only a submit or a
@@ -84,6 +87,9 @@ void vxc_engine_look_after_heir(struct vxc_engine *engine, uint64_t now_ms);
 
 /* After the start event: adds the entries from start->retained_index on (engine_trail.c). */
 void vxc_engine_extend_trail(struct vxc_engine *engine, const struct vxc_engine_start *start);
+
+/* Before the timeout of a leader (G10). */
+void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_ms);
 
 /* Sends the messages of an update. */
 void vxc_engine_send(struct vxc_engine *engine, const struct raft_update *update);

@@ -1,7 +1,8 @@
 /* Messages of the engine, out and in, and the guards that stand in the way of those coming in:
  * G1 (a configuration is the first of its batch), G2 (stale terms are answered here), G3 (no
  * election by surprise), G5 (appends from below the compaction), G6 (overtaken refusals), G8 (votes
- * of a node that believes that it has none), G9 (a stale pre-vote is told the term). */
+ * of a node that believes that it has none), G9 (a stale pre-vote is told the term), G10 (a standby
+ * may be silent for longer than a heartbeat). */
 #include "consensus/engine_internal.h"
 
 #include "base/check.h"
@@ -222,6 +223,40 @@ static void receive_append_result(struct vxc_engine *engine, uint64_t now_ms,
     vxc_engine_look_after_heir(engine, now_ms); /* G7 */
 }
 
+static void note_response(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer)
+{
+    const struct raft_configuration *members = &engine->raft.configuration;
+
+    for (unsigned i = 0; i < members->n; i++) {
+        if (members->servers[i].id == peer) {
+            engine->responses[i].id = peer;
+            engine->responses[i].heard_ms = now_ms;
+        }
+    }
+}
+
+/* G10: at each timeout, a leader takes a member for unreachable if it was silent since the last
+ * one. That is only a heartbeat ago when the cluster is idle or some member is down. The leader then
+ * pauses and resends all that is in flight, although on a long link one lost packet causes such a
+ * silence. So a standby's last response is repeated for an election timeout. A voter's must not be,
+ * because it counts toward the quorum. */
+void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_ms)
+{
+    const struct raft *raft = &engine->raft;
+
+    for (unsigned i = 0; raft->state == RAFT_LEADER && i < raft->configuration.n; i++) {
+        const struct raft_server *member = &raft->configuration.servers[i];
+        struct vxc_engine_message repeated = {.peer = member->id, .term = raft->current_term};
+
+        repeated.append_result.last_index = vxc_engine_match_index(engine, member->id);
+        if (member->role == RAFT_STANDBY && engine->responses[i].id == member->id &&
+            now_ms < engine->responses[i].heard_ms + engine->options.election_timeout_ms &&
+            repeated.append_result.last_index != 0) {
+            receive_append_result(engine, now_ms, &repeated);
+        }
+    }
+}
+
 /* G9: the engine answers a stale pre-vote in the term that was asked for. Whoever asks never learns
  * that it is behind, and is refused for ever; and when its log is the newest, it refuses everybody
  * else. Told the term, the engine that asks takes it over and is heard the next time. */
@@ -354,6 +389,7 @@ int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
         receive_append(engine, now_ms, message);
         return 0;
     case VXC_ENGINE_APPEND_RESULT:
+        note_response(engine, now_ms, message->peer);
         receive_append_result(engine, now_ms, message);
         return 0;
     case VXC_ENGINE_VOTE:
