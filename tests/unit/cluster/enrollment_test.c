@@ -27,6 +27,14 @@ static const char *address_of(void *data, uint64_t id)
     return address;
 }
 
+static const char *sites; /* a letter per member; NULL = all in one */
+
+static const char *site_of(void *data, uint64_t id)
+{
+    (void)data;
+    return sites == NULL || sites[id - 1] == 'a' ? "a" : "b";
+}
+
 /* The candidate at the address of this id is the next to ask. */
 static void introduce(uint64_t id)
 {
@@ -59,7 +67,8 @@ static void ask(uint64_t id)
                                               .node_id = id,
                                               .expect = expect,
                                               .silence_ms = SILENCE_MS,
-                                              .address_of = address_of};
+                                              .address_of = address_of,
+                                              .site_of = site_of};
 
     response = (struct vxc_discovery_response){0};
     vxc_enroll(&enrollment, &request, &response);
@@ -108,6 +117,24 @@ static void only_a_request_for_this_cluster_adds_a_member(void **state)
     introduce(2);
     assert_int_equal(enroll(), 2);
     assert_int_equal(enroll(), 2);
+}
+
+static void a_member_of_a_standby_site_is_not_promoted(void **state)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+
+    (void)state;
+    create(1);
+    request.node_id = enroll();
+    assert_int_equal(join_node(&cluster), request.node_id);
+    expect = 3;
+    settle(&cluster);
+    for (int same = 0; same <= 1; same++) {
+        sites = same ? NULL : "ab";
+        (void)enroll();
+        assert_int_equal(vxc_replica_members(cluster.worlds[1].replica, members), 2);
+        assert_int_equal(members[1].role, same ? VXC_MEMBER_VOTER : VXC_MEMBER_STANDBY);
+    }
 }
 
 static void a_primary_without_discover_adds_no_member(void **state)
@@ -200,6 +227,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_follower_names_the_primary, destroy),
+        cmocka_unit_test_teardown(a_member_of_a_standby_site_is_not_promoted, destroy),
         cmocka_unit_test_teardown(only_a_request_for_this_cluster_adds_a_member, destroy),
         cmocka_unit_test_teardown(a_primary_without_discover_adds_no_member, destroy),
         cmocka_unit_test_teardown(a_recorded_address_is_taken_whichever_one_is_dialed, destroy),

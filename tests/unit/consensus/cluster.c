@@ -89,7 +89,10 @@ void carry(struct cluster *c, uint64_t from, uint64_t to)
         }
         message.peer = from;
         message.engine.peer = message.type == VXC_PEER_ENGINE ? from : message.engine.peer;
-        assert_int_equal(vxc_replica_receive(c->worlds[to].replica, &message), 0);
+        const int rv = vxc_replica_receive(c->worlds[to].replica, &message);
+
+        assert_int_equal(rv, rv != 0 ? c->refusal : 0);
+        c->refusals += rv != 0;
     }
 }
 

@@ -15,6 +15,8 @@ struct cluster {
     struct vxc_configuration initial;
     uint32_t count;
     size_t frame_bytes;
+    int refusal; /* that a receiver may return, and how often one did */
+    uint64_t refusals;
     uint64_t carried[VXC_PEER_FAILOVER + 1]; /* messages by type */
 };
 

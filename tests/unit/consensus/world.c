@@ -137,6 +137,18 @@ static void install(void *data, uint64_t peer, const struct vxc_log_base *base)
     world->on_install(world->data, peer, base);
 }
 
+static void note_failover(void *data, const struct vxc_error *err,
+                          const struct vxc_failover *failover)
+{
+    struct world *world = data;
+
+    world->failovers++;
+    world->failover_code = err != NULL ? err->code : 0;
+    if (failover != NULL) {
+        world->failover = *failover;
+    }
+}
+
 static void note_damage(void *data, uint64_t index, uint64_t ours, uint64_t theirs)
 {
     (void)index;
@@ -225,6 +237,7 @@ int world_start(struct world *world)
         .on_image_wanted = want_image,
         .on_install = install,
         .on_damaged = note_damage,
+        .on_failover = note_failover,
     };
     static struct vxc_logger logger;
     int rv;

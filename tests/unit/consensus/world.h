@@ -51,6 +51,9 @@ struct world {
     uint64_t reads_round; /* the newest that may be answered … */
     int reads_code;       /* … or not */
     uint64_t damages;     /* how often it was told that its state is damaged */
+    uint64_t failovers;   /* that have ended, and how the last one did */
+    int failover_code;
+    struct vxc_failover failover;
 };
 
 /* A write and what became of it. */

@@ -31,6 +31,7 @@ uint64_t __wrap_vxc_replica_ask_commit(struct vxc_replica *r);
 bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_successor(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r);
+uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r);
 void __wrap_vxc_snapshots_forget(struct vxc_snapshots *snapshots, const void *owner);
 
 static int enqueue(struct vxc_replica *r, const struct vxc_command *command,
@@ -86,6 +87,16 @@ uint32_t __wrap_vxc_replica_members(const struct vxc_replica *r, struct vxc_repl
     return r->member_count;
 }
 
+uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r)
+{
+    return vxc_term_epoch(r->term);
+}
+
+uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r)
+{
+    return r->lag_ms;
+}
+
 static int change(struct vxc_replica *r, uint64_t id, uint64_t *called,
                   struct vxc_proposal *proposal, struct vxc_error *err)
 {
@@ -130,11 +141,6 @@ int __wrap_vxc_replica_remove(struct vxc_replica *r, uint64_t id, struct vxc_pro
 int __wrap_vxc_replica_transfer(struct vxc_replica *r, uint64_t id, struct vxc_error *err)
 {
     return change(r, id, &r->transferred, NULL, err);
-}
-
-uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r)
-{
-    return vxc_term_epoch(r->term);
 }
 
 bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r)

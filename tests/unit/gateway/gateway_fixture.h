@@ -21,6 +21,7 @@ struct vxc_replica {
     bool prepares_successor;
     uint64_t term, primary_id, successor;
     uint64_t round; /* 0 = alone: reads need none */
+    uint64_t lag_ms;
     int read_code, propose_code;
     struct puppet_proposal {
         struct vxc_proposal *proposal;

@@ -367,6 +367,76 @@ static void stale_reads_are_answered_by_any_node_and_say_what_they_saw(void **st
     client_close(&c);
 }
 
+static uint64_t say_hello_with_limit(struct client *c, uint32_t max_staleness_ms)
+{
+    struct vxc_message m = message_of(VXC_KIND_HELLO);
+
+    m.hello.version_min = m.hello.version_max = 1;
+    m.hello.max_staleness_ms = max_staleness_ms;
+    client_expect(c, client_send(c, &m), VXC_KIND_HELLO_REPLY, &m);
+    return m.hello_reply.epoch;
+}
+
+static void a_read_that_would_be_too_stale_is_linearizable(void **state)
+{
+    const uint8_t stale = VXC_FRAME_REQUEST | VXC_FRAME_STALE;
+    const struct vxc_message m = get_of("k");
+    struct world *w = *state;
+    struct client c;
+    uint32_t id;
+
+    client_open(w, &c);
+    (void)say_hello_with_limit(&c, 500);
+    w->replica.round = 1;
+    w->replica.lag_ms = UINT64_MAX;
+    id = client_send_flags(&c, stale, &m);
+    client_expect_nothing(&c);
+    world_confirm(w, 1);
+    expect_read(&c, id, NULL);
+    world_follow(w, 2);
+    w->replica.lag_ms = 500;
+    expect_read(&c, client_send_flags(&c, stale, &m), NULL);
+    w->replica.lag_ms = 501;
+    client_expect_error(&c, client_send_flags(&c, stale, &m), VXC_ENOTPRIMARY, "node 2");
+    client_close(&c);
+}
+
+static void a_connection_does_not_outlive_its_epoch(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+
+    world_follow(w, 2);
+    client_open(w, &c);
+    assert_int_equal(say_hello_with_limit(&c, 0), 1);
+    w->replica.term = vxc_epoch_first_term(2, 7);
+    world_lead(w);
+    client_expect_error(&c, get(&c, "k"), VXC_ENOTPRIMARY, "");
+    assert_null(c.conn);
+    client_close(&c);
+    client_open(w, &c);
+    assert_int_equal(say_hello_with_limit(&c, 0), 2);
+    client_close(&c);
+}
+
+/* The lag measurement starts such rounds. */
+static void a_round_without_reads_does_not_count_for_the_next_replica(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    uint32_t id;
+
+    client_open(w, &c);
+    world_confirm(w, 9);
+    vxc_gateway_set_replica(w->gateway, &w->replica, w->state.fsm);
+    w->replica.round = 1;
+    id = get(&c, "k");
+    client_expect_nothing(&c);
+    world_confirm(w, 1);
+    expect_read(&c, id, NULL);
+    client_close(&c);
+}
+
 static void stale_writes_are_writes(void **state)
 {
     struct world *w = *state;
@@ -1150,7 +1220,7 @@ static void a_transfer_that_nobody_takes_times_out(void **state)
     client_open(w, &c);
     have_members(w, 3);
     id = member_transfer(&c, 0);
-    w->now_ms += 499;
+    w->now_ms += 999;
     assert_true(vxc_gateway_turn(w->gateway) <= 1);
     client_expect_nothing(&c);
     w->now_ms += 1;
@@ -1462,6 +1532,9 @@ int main(void)
         TEST(a_new_primary_that_is_not_ready_says_busy),
         TEST(losing_the_role_refuses_reads_and_tells_where_to_go),
         TEST(stale_reads_are_answered_by_any_node_and_say_what_they_saw),
+        TEST(a_read_that_would_be_too_stale_is_linearizable),
+        TEST(a_connection_does_not_outlive_its_epoch),
+        TEST(a_round_without_reads_does_not_count_for_the_next_replica),
         TEST(stale_writes_are_writes),
         TEST(the_original_protocol_is_redirected),
         TEST(ping_status_and_members_are_answered_by_any_node),

@@ -1,0 +1,284 @@
+/* Lag, switchover and failover at chosen moments; the simulator explores the rest. */
+#include "cluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { TURN_MS = 5, SECOND = 1000 / TURN_MS };
+
+static void commit(struct cluster *c, struct vxc_command command)
+{
+    struct write write = {.proposal = {.data = &write}};
+
+    assert_int_equal(vxc_replica_propose(c->worlds[primary(c)].replica, &command, &write.proposal),
+                     0);
+    wait_for(c, &write, 0);
+}
+
+/* One letter per node. Node 1 is the only voter. */
+static void create(struct cluster *c, const char *sites)
+{
+    cluster_create_of(c, 1);
+    commit(c, (struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_SITES});
+    for (size_t i = 0; sites[i] != '\0'; i++) {
+        const uint64_t id = i == 0 ? 1 : join_node(c);
+        struct write write = {.proposal = {.data = &write}};
+
+        world_stop(&c->worlds[id]);
+        c->worlds[id].options.sites = true;
+        start_node(c, id);
+        if (id != 1) {
+            assert_int_equal(
+                vxc_replica_add_standby(c->worlds[1].replica, id, &write.proposal, NULL), 0);
+            wait_for(c, &write, 0);
+        }
+        commit(c, (struct vxc_command){
+                      .op = VXC_OP_SITE_SET, .a = (int64_t)id, .name = vxc_slice(&sites[i], 1)});
+    }
+    turns(c, SECOND);
+}
+
+static void isolate(struct cluster *c, uint64_t id, bool cut)
+{
+    for (uint64_t other = 1; other <= c->count; other++) {
+        c->cut[id][other] = c->cut[other][id] = cut;
+    }
+}
+
+static struct vxc_replica_status status_of(struct cluster *c, uint64_t id)
+{
+    struct vxc_replica_status status;
+
+    vxc_replica_status(c->worlds[id].replica, &status);
+    return status;
+}
+
+static int take_step(struct cluster *c, const char *site, struct vxc_switchover_step *step)
+{
+    return vxc_replica_switchover(c->worlds[primary(c)].replica, site, NULL, step, NULL);
+}
+
+static void switch_over(struct cluster *c, const char *site)
+{
+    struct vxc_switchover_step step;
+
+    for (int i = 0; i < TURNS_MAX; i++) {
+        const int rv = take_step(c, site, &step);
+
+        if (rv == 0 && step.kind == VXC_SWITCHOVER_DONE) {
+            return;
+        }
+        cluster_turn(c);
+    }
+    fail_msg("the switchover to %s does not complete", site);
+}
+
+static int await_failover(struct cluster *c, uint64_t id, uint64_t before)
+{
+    for (int i = 0; i < TURNS_MAX && c->worlds[id].failovers == before; i++) {
+        cluster_turn(c);
+    }
+    assert_int_equal(c->worlds[id].failovers, before + 1);
+    return c->worlds[id].failover_code;
+}
+
+static int fail_over(struct cluster *c, uint64_t id, const char *site, uint32_t flags)
+{
+    const uint64_t before = c->worlds[id].failovers;
+    const int rv = vxc_replica_failover(c->worlds[id].replica, site, flags, NULL);
+
+    return rv != 0 ? rv : await_failover(c, id, before);
+}
+
+static void the_lag_grows_without_contact_even_when_idle(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "ab");
+    assert_in_range(vxc_replica_lag_ms(c.worlds[2].replica), 1, 100);
+    isolate(&c, 2, true);
+    turns(&c, 3 * SECOND);
+    assert_in_range(vxc_replica_lag_ms(c.worlds[2].replica), 3000, 3100);
+    crash(&c, 2);
+    start_node(&c, 2);
+    assert_int_equal(vxc_replica_lag_ms(c.worlds[2].replica), UINT64_MAX);
+    cluster_destroy(&c);
+}
+
+static void guard_g10_keeps_sending_to_a_standby_that_is_briefly_silent(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abb");
+    crash(&c, 3); /* its heartbeats make the engine look at every member */
+    turns(&c, 2 * SECOND);
+    put(&c, 1, "k", "v");
+    settle(&c);
+    c.cut[2][1] = true;
+    for (const uint64_t end_ns = c.worlds[1].now_ns + 350000000; c.worlds[1].now_ns < end_ns;) {
+        put(&c, 1, "k", "v");
+        assert_int_equal(status_of(&c, 2).last_index, status_of(&c, 1).last_index);
+    }
+    cluster_destroy(&c);
+}
+
+static void a_switchover_is_refused_before_it_changes_anything(void **state)
+{
+    struct vxc_switchover_step step;
+    struct cluster c;
+    uint64_t last_index;
+
+    (void)state;
+    create(&c, "abb");
+    isolate(&c, 3, true);
+    turns(&c, SECOND);
+    last_index = status_of(&c, 1).last_index;
+    assert_int_equal(take_step(&c, "c", &step), VXC_ENOTFOUND);
+    assert_int_equal(take_step(&c, "b", &step), VXC_ELIMIT);
+    assert_int_equal(status_of(&c, 1).last_index, last_index);
+    cluster_destroy(&c);
+}
+
+/* Without the flush, only the demoted node would have the last configuration. */
+static void the_last_voter_survives_a_crash_in_the_last_step(void **state)
+{
+    struct vxc_switchover_step step = {.remaining = 1};
+    struct cluster c;
+    uint64_t last_index;
+
+    (void)state;
+    create(&c, "ab");
+    while (take_step(&c, "b", &step) != 0 || step.remaining > 0) {
+        cluster_turn(&c);
+    }
+    last_index = status_of(&c, 2).last_index;
+    assert_int_equal(status_of(&c, 2).durable_index, last_index);
+    carry(&c, 2, 1);
+    crash(&c, 2);
+    start_node(&c, 2);
+    assert_int_equal(primary(&c), 2);
+    put(&c, 2, "k", "v");
+    switch_over(&c, "a");
+    has(&c, 1, "k", "v");
+    cluster_destroy(&c);
+}
+
+static void the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch(void **state)
+{
+    struct cluster c;
+    uint64_t kept;
+    uint64_t old_term;
+
+    (void)state;
+    create(&c, "abbb");
+    assert_int_equal(fail_over(&c, 2, "b", 0), VXC_ECONFLICT);
+    c.cut[1][2] = c.cut[1][3] = true;
+    put(&c, 1, "k", "kept");
+    kept = status_of(&c, 1).last_index;
+    for (int i = 0; status_of(&c, 4).last_index < kept; i++) {
+        assert_true(i < SECOND);
+        cluster_turn(&c);
+    }
+    isolate(&c, 1, true);
+    put(&c, 1, "k", "lost");
+    old_term = status_of(&c, 1).term;
+
+    assert_int_equal(fail_over(&c, 2, "b", VXC_FAILOVER_DRY_RUN), 0);
+    assert_int_equal(c.worlds[2].failover.index, kept);
+    assert_int_equal(status_of(&c, 2).term, old_term);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    assert_int_equal(c.worlds[2].failover.index, kept);
+    assert_int_equal(c.worlds[2].failover.voters, 3);
+    assert_int_equal(fail_over(&c, 3, "b", 0), VXC_EEXISTS);
+
+    isolate(&c, 1, false);
+    turns(&c, 3 * SECOND);
+    has(&c, 2, "k", "kept");
+    assert_int_equal(status_of(&c, 1).term, old_term);
+    cluster_destroy(&c);
+}
+
+static void of_two_concurrent_failovers_one_is_refused(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abbcc");
+    crash(&c, 1);
+    turns(&c, 2 * SECOND);
+    assert_int_equal(vxc_replica_failover(c.worlds[4].replica, "c", 0, NULL), 0);
+    assert_int_equal(vxc_replica_failover(c.worlds[4].replica, "c", 0, NULL), VXC_ELOCKED);
+    turns(&c, SECOND / 2);
+    assert_int_equal(fail_over(&c, 3, "b", 0), 0);
+    assert_int_equal(await_failover(&c, 4, 0), VXC_ELOCKED);
+    settle(&c);
+    assert_string_equal(status_of(&c, 4).role, "standby");
+    assert_int_equal(vxc_replica_epoch(c.worlds[4].replica), 2);
+    cluster_destroy(&c);
+}
+
+static void an_interrupted_failover_is_repeated_in_the_same_epoch(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abbb");
+    crash(&c, 1);
+    assert_int_equal(vxc_replica_failover(c.worlds[2].replica, "b", 0, NULL), 0);
+    while (!status_of(&c, 3).failover_incomplete) {
+        cluster_turn(&c);
+    }
+    crash(&c, 2);
+    turns(&c, 3 * SECOND);
+    assert_true(status_of(&c, 3).failover_incomplete);
+    assert_int_equal(fail_over(&c, 4, "b", 0), 0);
+    assert_int_equal(c.worlds[4].failover.epoch, 2);
+    start_node(&c, 2);
+    put(&c, primary(&c), "k", "v");
+    settle(&c);
+    has(&c, 2, "k", "v");
+    cluster_destroy(&c);
+}
+
+static void rival_epochs_exchange_nothing(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abc");
+    crash(&c, 1);
+    isolate(&c, 2, true);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    assert_int_equal(fail_over(&c, 3, "c", 0), 0);
+    put(&c, 2, "k", "b");
+    put(&c, 3, "k", "c");
+    c.refusal = VXC_ECONFLICT;
+    isolate(&c, 2, false);
+    turns(&c, 2 * SECOND);
+    assert_true(c.refusals > 0);
+    has(&c, 2, "k", "b");
+    has(&c, 3, "k", "c");
+    cluster_destroy(&c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_lag_grows_without_contact_even_when_idle),
+        cmocka_unit_test(guard_g10_keeps_sending_to_a_standby_that_is_briefly_silent),
+        cmocka_unit_test(a_switchover_is_refused_before_it_changes_anything),
+        cmocka_unit_test(the_last_voter_survives_a_crash_in_the_last_step),
+        cmocka_unit_test(the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch),
+        cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
+        cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
+        cmocka_unit_test(rival_epochs_exchange_nothing),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
