@@ -209,6 +209,25 @@ static void on_resumed_bytes(struct world *world, void *subject, uint64_t number
     free(kept);
 }
 
+static bool is_expected(const struct client *client, int code)
+{
+    switch (code) {
+    case VXC_ENOTPRIMARY:
+    case VXC_EBUSY:
+    case VXC_ENOQUORUM:
+    case VXC_EUNKNOWN:
+    case VXC_ENOSPC:
+    case VXC_ESESSION:
+        return true;
+    case VXC_EFOREIGN: /* a learned address, and one side knows no cluster id yet */
+        return vxc_router_is_learned(&client->router);
+    case VXC_ECONFLICT: /* an older epoch */
+        return client->world->sites != NULL;
+    default:
+        return false;
+    }
+}
+
 void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_slice bytes,
                     struct conn_progress progress)
 {
@@ -231,9 +250,7 @@ void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_sli
     client->progress = progress;
     const int rv = vxc_core_input(client->core, bytes, client_now_ms(client), &err);
     if (rv != 0) {
-        if (rv != VXC_ENOTPRIMARY && rv != VXC_EBUSY && rv != VXC_ENOQUORUM && rv != VXC_EUNKNOWN &&
-            rv != VXC_ENOSPC && rv != VXC_ESESSION &&
-            !(client->world->sites != NULL && (rv == VXC_ECONFLICT || rv == VXC_EFOREIGN))) {
+        if (!is_expected(client, rv)) {
             sim_violation(client->world, "client %u got what it cannot use: %s (%s)",
                           client->number, err.text, vxc_error_name(rv));
         }
