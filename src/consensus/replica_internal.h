@@ -414,7 +414,7 @@ bool vxc_replica_defers(const struct vxc_replica *replica, struct vxc_replica_pe
 uint64_t vxc_replica_batch_wait_ms(const struct vxc_replica *replica, uint64_t now_ms);
 /* The last entry that may leave memory: applied, and not about to be sent in a batch. */
 uint64_t vxc_replica_releasable_index(struct vxc_replica *replica);
-/* Removes from a current append what a remote standby already has in flight, or cannot store. */
+/* Removes from a current append what a remote standby already has in flight, or may discard. */
 void vxc_replica_shorten_append(const struct vxc_replica *replica,
                                 const struct vxc_replica_peer *peer,
                                 struct vxc_engine_message *append);

@@ -135,23 +135,25 @@ uint64_t vxc_replica_releasable_index(struct vxc_replica *replica)
 
 /* ---- what is sent ---- */
 
-/* Until its first append is acknowledged, the engine repeats it with every heartbeat, and a slow
- * link would carry every copy. If entries were lost after all, the standby rejects what follows
- * them, which clears the flow. */
+/* The engine probes with entries before it knows that they fit the standby's log, and repeats them
+ * with every heartbeat until they are acknowledged. A slow link would carry little else. If entries
+ * were lost after all, the standby rejects what follows them, which clears the flow. */
 void vxc_replica_shorten_append(const struct vxc_replica *replica,
                                 const struct vxc_replica_peer *peer,
                                 struct vxc_engine_message *append)
 {
     const uint64_t prev = append->append.prev_index;
+    const uint64_t last_sent = peer->flow.term == append->term ? peer->flow.last_index : 0;
 
     if (!vxc_replica_is_remote_standby(replica, peer->id)) {
         return;
     }
     append->append.commit_index = vxc_engine_commit_index(replica->engine); /* it has waited */
-    if (vxc_replica_peer_lacks_space(replica, peer->id)) {
-        append->append.count = 0; /* it would discard them */
-    } else if (peer->flow.term == append->term && peer->flow.last_index > prev) {
-        const uint64_t sent = vxc_min_u64(peer->flow.last_index - prev, append->append.count);
+    if (vxc_replica_peer_lacks_space(replica, peer->id) ||
+        prev > vxc_max_u64(last_sent, vxc_engine_match_index(replica->engine, peer->id))) {
+        append->append.count = 0;
+    } else if (last_sent > prev) {
+        const uint64_t sent = vxc_min_u64(last_sent - prev, append->append.count);
 
         append->append.prev_index += sent;
         append->append.prev_term = vxc_log_term(replica->options.log, prev + sent);

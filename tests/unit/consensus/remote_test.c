@@ -255,24 +255,41 @@ static void appends_leave_in_batches(void **state)
     cluster_destroy(&c);
 }
 
-static void an_unacknowledged_probe_is_not_repeated_but_a_lost_one_is(void **state)
+static void lost_entries_are_sent_again_once(void **state)
 {
     struct cluster c;
-    uint64_t sent = 0, id;
+    uint64_t id;
+
+    (void)state;
+    begin(&c, 100 * SEGMENT, "b");
+    id = primary(&c);
+    assert_true(observe(&c, 4, true).entries > 0);
+    (void)observe(&c, 4, false);
+    for (int i = 0; i < 30; i++) { /* a heartbeat, which the standby rejects */
+        world_turn(&c.worlds[id], 5);
+    }
+    carry(&c, id, STANDBY);
+    carry(&c, STANDBY, id);
+    for (int i = 0; observe(&c, 1, false).entries == 0; i++) { /* they are read in the background */
+        assert_true(i < TURNS_MAX);
+    }
+    assert_int_equal(observe(&c, 200, false).entries, 0);
+    settle(&c);
+    cluster_destroy(&c);
+}
+
+static void a_new_primary_probes_without_entries(void **state)
+{
+    struct cluster c;
+    uint64_t id;
 
     (void)state;
     begin(&c, 100 * SEGMENT, "b");
     crash(&c, STANDBY);
     id = primary(&c);
     crash(&c, id);
-    (void)primary(&c); /* it probes with the entries of its term */
-    start_node(&c, id);
-    for (int i = 0; sent == 0; i++) { /* they are read in the background */
-        assert_true(i < TURNS_MAX);
-        vxc_replica_disconnected(c.worlds[primary(&c)].replica, STANDBY);
-        sent = observe(&c, 40, false).entries;
-    }
-    assert_int_equal(observe(&c, 200, false).entries, 0);
+    (void)primary(&c);
+    assert_int_equal(observe(&c, 60, true).entries, 0);
     start_node(&c, STANDBY);
     settle(&c);
     cluster_destroy(&c);
@@ -357,7 +374,8 @@ int main(void)
         cmocka_unit_test(retention_yields_to_a_full_disk_before_a_write_is_refused),
         cmocka_unit_test(the_log_after_a_snapshot_outlasts_the_limit_while_it_is_used),
         cmocka_unit_test(appends_leave_in_batches),
-        cmocka_unit_test(an_unacknowledged_probe_is_not_repeated_but_a_lost_one_is),
+        cmocka_unit_test(lost_entries_are_sent_again_once),
+        cmocka_unit_test(a_new_primary_probes_without_entries),
         cmocka_unit_test(a_standby_without_space_gets_only_heartbeats),
         cmocka_unit_test(a_remote_heir_is_named_once_it_has_the_log),
         cmocka_unit_test(a_local_heir_is_not_named_early),
