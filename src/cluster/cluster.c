@@ -138,6 +138,9 @@ int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_messag
 {
     struct peer *peer = vxc_cluster_peer(c, id);
 
+    if (peer != NULL && peer->out != NULL && peer->out->is_asynchronous && c->replica != NULL) {
+        vxc_link_pump(peer->out); /* or a snapshot would keep heartbeats off a slow link */
+    }
     if (peer == NULL || peer->out == NULL || peer->out->state != LINK_OPEN) {
         return VXC_ECLOSED;
     }
@@ -145,6 +148,11 @@ int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_messag
         return VXC_EBUSY;
     }
     return vxc_link_send(peer->out, message, VXC_FRAME_EVENT);
+}
+
+bool vxc_cluster_is_full(struct vxc_cluster *c, uint64_t id)
+{
+    return vxc_cluster_is_connected(c, id) && vxc_link_room(vxc_cluster_peer(c, id)->out) == 0;
 }
 
 const char *vxc_cluster_address(const struct vxc_cluster *c, uint64_t id)

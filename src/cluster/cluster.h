@@ -189,6 +189,9 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *cluster);
 /* Sends a message about an image. VXC_ECLOSED: no connection; VXC_EBUSY: it is full. */
 int vxc_cluster_send(struct vxc_cluster *cluster, uint64_t peer, const struct vxc_message *message);
 
+/* Whether vxc_cluster_send() would return VXC_EBUSY. */
+bool vxc_cluster_is_full(struct vxc_cluster *cluster, uint64_t peer);
+
 /* Where a member can be reached; "" when nobody knows. Lives until the next turn. */
 const char *vxc_cluster_address(const struct vxc_cluster *cluster, uint64_t id);
 

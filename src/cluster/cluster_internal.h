@@ -230,7 +230,7 @@ void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame
 /* Appends a message to the connection. */
 int vxc_link_send(struct link *link, const struct vxc_message *message, uint8_t flags);
 int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags);
-/* Bytes that may be appended before VXC_PEER_OUTBOUND_BYTES_MAX wait. */
+/* Bytes that may be appended before the link's limit of waiting bytes is reached. */
 size_t vxc_link_room(const struct link *link);
 /* Moves what the replica has for the peer into the connection, as much as there is room for. */
 void vxc_link_pump(struct link *link);

@@ -170,8 +170,10 @@ void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame
 size_t vxc_link_room(const struct link *link)
 {
     uint64_t waiting = vxc_conn_outbound_bytes(link->conn);
+    const uint64_t limit =
+        link->is_asynchronous ? VXC_REMOTE_OUTBOUND_BYTES_MAX : VXC_PEER_OUTBOUND_BYTES_MAX;
 
-    return waiting < VXC_PEER_OUTBOUND_BYTES_MAX ? VXC_PEER_OUTBOUND_BYTES_MAX - waiting : 0;
+    return waiting < limit ? limit - waiting : 0;
 }
 
 static void compress_append(struct vxc_cluster *c, struct vxc_buffer *out, size_t at)
@@ -203,19 +205,12 @@ static int send_peer_message(struct link *link, const struct vxc_peer_message *m
     return rv;
 }
 
-static bool takes_more(const struct link *link)
-{
-    return link->state == LINK_OPEN && vxc_conn_outbound_bytes(link->conn) <
-                                           (link->is_asynchronous ? VXC_REMOTE_OUTBOUND_BYTES_MAX
-                                                                  : VXC_PEER_OUTBOUND_BYTES_MAX);
-}
-
 void vxc_link_pump(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_peer_message message;
 
-    while (takes_more(link)) {
+    while (link->state == LINK_OPEN && vxc_link_room(link) > 0) {
         size_t bytes_max = vxc_link_room(link) < VXC_PEER_FRAME_SIZE_TARGET
                                ? vxc_link_room(link)
                                : VXC_PEER_FRAME_SIZE_TARGET;

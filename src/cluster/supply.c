@@ -457,7 +457,7 @@ static void answer_some(struct vxc_supply *s, struct consumer *c, uint64_t *sent
     memmove(c->questions, c->questions + 1, c->questions_count * sizeof *c->questions);
 }
 
-/* One piece for each in turn until the turn has sent enough. True when questions are left. */
+/* One piece for each in turn until the turn has sent enough. True when more can be sent. */
 static bool answer_all(struct vxc_supply *s)
 {
     uint64_t sent = 0;
@@ -466,6 +466,10 @@ static bool answer_all(struct vxc_supply *s)
     for (uint32_t i = 0; i < PEERS_MAX; i++) {
         struct consumer *c = &s->consumers[(s->first + i) % PEERS_MAX];
 
+        if (c->questions_count != 0 && s->options.is_full != NULL &&
+            s->options.is_full(s->options.data, c->peer)) {
+            continue; /* the piece would be read in every turn for nothing */
+        }
         if (c->peer != 0 && s->ready && sent < VXC_PEER_IMAGE_TURN_BYTES) {
             answer_some(s, c, &sent);
         }

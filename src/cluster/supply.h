@@ -47,6 +47,8 @@ struct vxc_supply_options {
     void *data;
     /* VXC_ECLOSED: no connection; VXC_EBUSY: it is full. */
     int (*send)(void *data, uint64_t peer, const struct vxc_message *message);
+    /* Whether send() would return VXC_EBUSY. The owner runs a turn when that ends. May be NULL. */
+    bool (*is_full)(void *data, uint64_t peer);
 };
 
 /* Empties the folder. VXC_ENOMEM, VXC_EIO. */

@@ -21,6 +21,13 @@ static int send_to_peer(void *data, uint64_t peer, const struct vxc_message *mes
     return n->cluster == NULL ? VXC_ECLOSED : vxc_cluster_send(n->cluster, peer, message);
 }
 
+static bool is_full(void *data, uint64_t peer)
+{
+    struct vxc_node *n = data;
+
+    return n->cluster != NULL && vxc_cluster_is_full(n->cluster, peer);
+}
+
 static bool is_receiving(void *data, uint64_t peer)
 {
     struct vxc_node *n = data;
@@ -86,7 +93,8 @@ int vxc_node_open_images(struct vxc_node *n, struct vxc_error *err)
                                         .node_id = n->options.node_id,
                                         .retention_bytes = n->options.log_retention_mib * VXC_MIB,
                                         .data = n,
-                                        .send = send_to_peer};
+                                        .send = send_to_peer,
+                                        .is_full = is_full};
     struct vxc_fetch_options fetch = {.folder = path,
                                       .clock = n->clock,
                                       .logger = &n->logger,

@@ -35,8 +35,10 @@ struct world {
     int question_count[PEERS];
     struct parcel parcels[PEERS][QUEUE_MAX];
     int parcel_count[PEERS];
-    bool full; /* the connection takes no pieces */
-    uint64_t pieces, named;
+    bool full;   /* the connection takes no pieces */
+    bool remote; /* the peers are standbys in another site */
+    bool low_on_space;
+    uint64_t pieces, named, wasted;
     struct vxc_error err;
 };
 
@@ -68,6 +70,7 @@ static int to_peer(void *data, uint64_t peer, const struct vxc_message *message)
     assert_true(i < PEERS && w->parcel_count[i] < QUEUE_MAX);
     if (message->kind == VXC_KIND_PEER_IMAGE_BYTES && message->peer_image_bytes.code == 0) {
         if (w->full) {
+            w->wasted++;
             return VXC_EBUSY;
         }
         w->pieces++;
@@ -82,6 +85,12 @@ static int to_peer(void *data, uint64_t peer, const struct vxc_message *message)
         *bytes = vxc_buffer_slice(&p->bytes);
     }
     return 0;
+}
+
+static bool is_full(void *data, uint64_t peer)
+{
+    (void)peer;
+    return ((struct world *)data)->full;
 }
 
 static int to_supply(struct world *w, size_t i, const struct vxc_message *message)
@@ -144,7 +153,8 @@ static void make_world(struct world *w)
     static int (*const senders[PEERS])(void *, uint64_t,
                                        const struct vxc_message *) = {from_first, from_second};
     char path[230];
-    struct vxc_supply_options supply = {.folder = path, .node_id = 1, .data = w, .send = to_peer};
+    struct vxc_supply_options supply = {
+        .folder = path, .node_id = 1, .data = w, .send = to_peer, .is_full = is_full};
 
     memset(w, 0, sizeof *w);
     test_clock_resume();
@@ -370,6 +380,7 @@ static void a_full_connection_is_tried_again_and_nothing_is_lost(void **state)
         turn(&w);
     }
     assert_int_equal(vxc_fetch_state(w.fetch[0]), VXC_FETCH_FETCHING);
+    assert_int_equal(w.wasted, 0);
     w.full = false;
     turn_until(&w, 0, VXC_FETCH_READY);
     check_state(&w, 0, 1);
@@ -469,6 +480,57 @@ static void senseless_questions_are_harmless(void **state)
     unmake_world(&w);
 }
 
+/* The node has no members, so these two are wrapped as well. */
+static const struct world *remote_world;
+
+bool __wrap_vxc_replica_is_remote_standby(const struct vxc_replica *replica, uint64_t id);
+bool __wrap_vxc_replica_is_low_on_space(const struct vxc_replica *replica);
+
+bool __wrap_vxc_replica_is_remote_standby(const struct vxc_replica *replica, uint64_t id)
+{
+    (void)replica;
+    return remote_world != NULL && remote_world->remote && id >= FIRST_PEER;
+}
+
+bool __wrap_vxc_replica_is_low_on_space(const struct vxc_replica *replica)
+{
+    (void)replica;
+    return remote_world != NULL && remote_world->low_on_space;
+}
+
+static void a_remote_image_yields_to_the_disk_and_is_retried_with_backoff(void **state)
+{
+    struct world w;
+
+    (void)state;
+    make_world(&w);
+    attach(&w);
+    remote_world = &w;
+    put_much(&w, 20);
+    test_clock_pause();
+    for (uint64_t delay_ms = 1000; delay_ms <= 4000; delay_ms *= 2) {
+        fetch(&w, 0, 1);
+        turn_until(&w, 0, VXC_FETCH_READY);
+        w.remote = false;
+        w.low_on_space = true;
+        turn(&w);
+        assert_true(vxc_supply_index(w.supply) > 0); /* a local member still gets it */
+        w.remote = true;
+        turn(&w);
+        assert_int_equal(vxc_supply_index(w.supply), 0);
+        w.low_on_space = false;
+        w.ahead_ms += delay_ms - 1;
+        fetch(&w, 0, 1);
+        for (int i = 0; i < 100; i++) {
+            turn(&w);
+        }
+        assert_int_equal(vxc_fetch_state(w.fetch[0]), VXC_FETCH_ASKING);
+        w.ahead_ms++;
+    }
+    remote_world = NULL;
+    unmake_world(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -480,6 +542,7 @@ int main(void)
         cmocka_unit_test(what_this_node_cannot_have_is_refused),
         cmocka_unit_test(an_image_is_shared_as_long_as_it_is_new_enough),
         cmocka_unit_test(senseless_questions_are_harmless),
+        cmocka_unit_test(a_remote_image_yields_to_the_disk_and_is_retried_with_backoff),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
