@@ -139,14 +139,13 @@ static bool is_remote(const struct vxc_supply *s, const struct consumer *c)
     return vxc_replica_is_primary(s->replica) && vxc_replica_is_remote_standby(s->replica, c->peer);
 }
 
-/* Whether there are consumers, and all are remote standbys; `full`: … that have no space. */
-static bool has_only_remote(const struct vxc_supply *s, bool full)
+/* Whether there are consumers, and all are remote standbys. */
+static bool has_only_remote(const struct vxc_supply *s)
 {
     for (uint32_t i = 0; i < PEERS_MAX; i++) {
         const struct consumer *c = &s->consumers[i];
 
-        if (c->peer != 0 &&
-            (!is_remote(s, c) || (full && !vxc_replica_peer_lacks_space(s->replica, c->peer)))) {
+        if (c->peer != 0 && !is_remote(s, c)) {
             return false;
         }
     }
@@ -219,7 +218,7 @@ static void postpone_remote(struct vxc_supply *s, const char *why)
 static void abandon(struct vxc_supply *s, const char *why)
 {
     give_up(s, why);
-    if (has_only_remote(s, false)) {
+    if (has_only_remote(s)) {
         postpone_remote(s, why);
     }
 }
@@ -360,8 +359,14 @@ static uint64_t held_bytes_max(const struct vxc_supply *s)
     struct vxc_log_stats log;
 
     vxc_log_stats(s->log, &log);
-    return log.no_space ? log.segment_size / 2
-                        : vxc_max_u64(VXC_LOG_HELD_BYTES_MAX, s->options.retention_bytes);
+    if (log.no_space) {
+        return log.segment_size / 2;
+    }
+    if (s->options.retention_bytes == 0) {
+        return VXC_LOG_HELD_BYTES_MAX;
+    }
+    return vxc_max_u64(s->options.retention_bytes,
+                       has_only_remote(s) ? log.segment_size : VXC_LOG_HELD_BYTES_MAX);
 }
 
 static void judge_image(struct vxc_supply *s)
@@ -374,11 +379,8 @@ static void judge_image(struct vxc_supply *s)
         abandon(s, "too much Raft log has accumulated since the snapshot");
     } else if (s->ready && has_shrunk(s)) {
         give_up(s, "the state is now much smaller than the snapshot");
-    } else if (vxc_replica_is_low_on_space(s->replica) && has_only_remote(s, false)) {
+    } else if (vxc_replica_is_low_on_space(s->replica) && has_only_remote(s)) {
         abandon(s, TEXT_LOW_ON_SPACE);
-    } else if (held > vxc_max_u64(s->options.retention_bytes, VXC_LOG_TRAILING_SIZE) &&
-               has_only_remote(s, true)) {
-        abandon(s, "the standby has no disk space for the snapshot");
     }
 }
 

@@ -20,8 +20,8 @@
  * fetches it gets VXC_ENOTFOUND, and another image is made when the replica wants it.
  *
  * An image that only remote standbys need must not burden the primary. It is abandoned when the
- * primary is low on disk space, or when the standbys have no space for it and the log after it
- * exceeds the retention limit. Each further attempt waits twice as long.
+ * primary is low on disk space, or when the log after it exceeds the retention limit, if there is
+ * one. Each further attempt waits twice as long.
  *
  * Loop thread only. Hooks of the replica only take notes here; all work is done in turns.
  */

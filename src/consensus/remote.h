@@ -12,9 +12,6 @@ struct vxc_replica;
 /* Whether `id` is a standby in another site than this node's. */
 bool vxc_replica_is_remote_standby(const struct vxc_replica *replica, uint64_t id);
 
-/* Whether the member has just reported that it has no space for entries or for a snapshot. */
-bool vxc_replica_peer_lacks_space(const struct vxc_replica *replica, uint64_t id);
-
 /* Whether this node is close to rejecting writes for lack of disk space. */
 bool vxc_replica_is_low_on_space(const struct vxc_replica *replica);
 

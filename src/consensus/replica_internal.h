@@ -96,11 +96,10 @@ struct vxc_replica_peer {
     uint64_t digest_index, digest;   /* what it said at its last checkpoint */
     bool digest_seen;                /* that was compared with ours */
     struct vxc_outbox outbox;
-    struct vxc_flow flow;   /* of the entries that left it */
-    uint64_t appended_ms;   /* loop clock: when the last append left, with entries or without */
-    uint64_t drained_ms;    /* when its outbox became empty; 0 = a batch is leaving */
-    uint64_t offered_index; /* of the snapshot offered to it, until it has caught up; else 0 */
-    bool lost_log;          /* it was logged that the log no longer has what it needs */
+    struct vxc_flow flow; /* of the entries that left it */
+    uint64_t appended_ms; /* loop clock: when the last append left, with entries or without */
+    uint64_t drained_ms;  /* when its outbox became empty; 0 = a batch is leaving */
+    bool lost_log;        /* it was logged that the log no longer has what it needs */
     struct vxc_lag_bound lag;
     uint32_t round_trip_ms; /* as it reports; 0 = unknown */
     uint64_t lag_round;     /* that lag_result waits for; 0 = none */
@@ -427,7 +426,7 @@ bool vxc_replica_can_read_for(const struct vxc_replica *replica, uint64_t id, ui
 uint64_t vxc_replica_retain_index(const struct vxc_replica *replica);
 /* Bytes of trailing log to keep for remote standbys, with the log's base at this index. */
 uint64_t vxc_replica_retention_bytes(const struct vxc_replica *replica, uint64_t base_index);
-/* Notes which remote standbys have caught up, and logs those that the log has left behind. */
+/* Logs the remote standbys that the log has left behind. */
 void vxc_replica_check_retention(struct vxc_replica *replica);
 
 /* ---- replica_peers.c ---- */

@@ -534,7 +534,6 @@ void vxc_replica_offer_image(struct vxc_replica *replica, uint64_t id,
         return;
     }
     begin_anew(peer); /* nothing before it is of use; and its buffer may be reused */
-    peer->offered_index = image->index;
     vxc_buffer_clear(&peer->image_offered);
     vxc_need_memory(vxc_buffer_append(&peer->image_offered, image->configuration.data,
                                       image->configuration.size) == 0,

@@ -60,14 +60,6 @@ bool vxc_replica_is_remote_standby(const struct vxc_replica *replica, uint64_t i
     return false;
 }
 
-bool vxc_replica_peer_lacks_space(const struct vxc_replica *replica, uint64_t id)
-{
-    const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
-
-    return peer != NULL && peer->lack != 0 &&
-           vxc_replica_now_ms(replica) - peer->lack_ms < VXC_PEER_LACK_MS;
-}
-
 /* ---- batching ---- */
 
 /* When the next batch may leave for this peer; 0 = it gets no batches. */
@@ -149,7 +141,7 @@ void vxc_replica_shorten_append(const struct vxc_replica *replica,
         return;
     }
     append->append.commit_index = vxc_engine_commit_index(replica->engine); /* it has waited */
-    if (vxc_replica_peer_lacks_space(replica, peer->id) ||
+    if ((peer->lack != 0 && vxc_replica_now_ms(replica) - peer->lack_ms < VXC_PEER_LACK_MS) ||
         prev > vxc_max_u64(last_sent, vxc_engine_match_index(replica->engine, peer->id))) {
         append->append.count = 0;
     } else if (last_sent > prev) {

@@ -27,40 +27,22 @@ uint64_t vxc_replica_retain_index(const struct vxc_replica *replica)
     return index;
 }
 
-/* The log that accumulated during a snapshot transfer may exceed the limit. Without it, the standby
- * would need the next snapshot as soon as it has installed this one. */
-static uint64_t bytes_after_snapshots(const struct vxc_replica *replica, uint64_t base_index)
-{
-    const uint64_t now_ms = vxc_replica_now_ms(replica);
-    uint64_t index = UINT64_MAX;
-
-    for (uint32_t i = 0; replica->role == VXC_ENGINE_LEADER && i < replica->remote.count; i++) {
-        const uint64_t id = replica->remote.standbys[i];
-        const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
-        const uint64_t match = vxc_engine_match_index(replica->engine, id);
-
-        if (peer != NULL && peer->offered_index != 0 && match >= peer->offered_index &&
-            now_ms - peer->stored_ms < VXC_SNAPSHOT_IDLE_MS) {
-            index = vxc_min_u64(index, match);
-        }
-    }
-    return vxc_min_u64(vxc_log_trailing_bytes(replica->options.log, index, base_index),
-                       VXC_LOG_HELD_BYTES_MAX);
-}
-
 uint64_t vxc_replica_retention_bytes(const struct vxc_replica *replica, uint64_t base_index)
 {
     const struct vxc_log *log = replica->options.log;
     const uint64_t oldest = base_index - vxc_min_u64(base_index, RETAINED_ENTRIES_MAX);
+    uint64_t limit = replica->options.retention_bytes;
     uint64_t bytes;
 
     if (replica->remote.count == 0) {
         return 0;
     }
+    if (replica->held_index != UINT64_MAX) { /* the log held for a snapshot counts too */
+        limit -= vxc_min_u64(limit, vxc_log_bytes_after(log, replica->held_index));
+    }
     bytes = vxc_log_trailing_bytes(log, vxc_max_u64(vxc_replica_retain_index(replica), oldest),
                                    base_index);
-    bytes = vxc_min_u64(bytes, replica->options.retention_bytes);
-    bytes = vxc_max_u64(bytes, bytes_after_snapshots(replica, base_index));
+    bytes = vxc_min_u64(bytes, limit);
     return replica->space.known ? vxc_min_u64(bytes, replica->space.retention_max) : bytes;
 }
 
@@ -84,9 +66,6 @@ void vxc_replica_check_retention(struct vxc_replica *replica)
 
         if (peer == NULL) {
             continue;
-        }
-        if (match >= vxc_max_u64(peer->offered_index, replica->freeze.synced.index)) {
-            peer->offered_index = 0;
         }
         if (is_lost && !peer->lost_log) {
             vxc_logger_event(replica->options.logger, VXC_LOGGED_LOG_RETENTION_EXCEEDED,

@@ -95,7 +95,7 @@ const struct vxc_option vxc_option_table[] = {
      "\"default\"",
      IN(cluster)},
     {"log-retention", "SIZE", KIND_SIZE, ANYWHERE, AT(log_retention_mib), 0,
-     VXC_LOG_RETENTION_MAX / VXC_MIB, "1G",
+     VXC_LOG_RETENTION_MAX / VXC_MIB, "4G",
      "Raft log to keep for a standby in another site that is behind or unreachable, so that it "
      "needs no snapshot; 0 = none",
      IN(cluster)},

@@ -15,7 +15,7 @@
 #include "node/node_internal.h"
 #include "storage/state/verify.h"
 
-enum { PEERS = 2, QUEUE_MAX = 64, FIRST_PEER = 2 };
+enum { PEERS = 2, QUEUE_MAX = 64, FIRST_PEER = 2, RETENTION = 200 * 1024 * 1024 };
 
 /* What is under way from the supply to a peer. */
 struct parcel {
@@ -153,8 +153,12 @@ static void make_world(struct world *w)
     static int (*const senders[PEERS])(void *, uint64_t,
                                        const struct vxc_message *) = {from_first, from_second};
     char path[230];
-    struct vxc_supply_options supply = {
-        .folder = path, .node_id = 1, .data = w, .send = to_peer, .is_full = is_full};
+    struct vxc_supply_options supply = {.folder = path,
+                                        .node_id = 1,
+                                        .data = w,
+                                        .send = to_peer,
+                                        .retention_bytes = RETENTION,
+                                        .is_full = is_full};
 
     memset(w, 0, sizeof *w);
     test_clock_resume();
@@ -531,6 +535,29 @@ static void a_remote_image_yields_to_the_disk_and_is_retried_with_backoff(void *
     unmake_world(&w);
 }
 
+static void the_log_held_for_a_remote_image_is_bounded_by_the_retention(void **state)
+{
+    struct world w;
+
+    (void)state;
+    make_world(&w);
+    attach(&w);
+    remote_world = &w;
+    w.remote = true;
+    put_much(&w, 20);
+    fetch(&w, 0, 1);
+    turn_until(&w, 0, VXC_FETCH_READY);
+    bytes_after = RETENTION;
+    turn(&w);
+    assert_true(vxc_supply_index(w.supply) > 0);
+    bytes_after = RETENTION + 1;
+    turn(&w);
+    bytes_after = 0;
+    assert_int_equal(vxc_supply_index(w.supply), 0);
+    remote_world = NULL;
+    unmake_world(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -543,6 +570,7 @@ int main(void)
         cmocka_unit_test(an_image_is_shared_as_long_as_it_is_new_enough),
         cmocka_unit_test(senseless_questions_are_harmless),
         cmocka_unit_test(a_remote_image_yields_to_the_disk_and_is_retried_with_backoff),
+        cmocka_unit_test(the_log_held_for_a_remote_image_is_bounded_by_the_retention),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

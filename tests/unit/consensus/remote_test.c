@@ -183,30 +183,22 @@ static void retention_yields_to_a_full_disk_before_a_write_is_refused(void **sta
     cluster_destroy(&c);
 }
 
-/* As during a transfer: the log is held at the snapshot, which is all that the standby has. */
-static void the_log_after_a_snapshot_outlasts_the_limit_while_it_is_used(void **state)
+static void the_log_held_for_a_snapshot_counts_toward_the_limit(void **state)
 {
     struct cluster c;
     struct vxc_replica *replica;
-    struct vxc_log_base image = {0};
     uint64_t id;
 
     (void)state;
-    begin(&c, 2 * SEGMENT, "b");
+    begin(&c, 4 * SEGMENT, "b");
     id = primary(&c);
     replica = c.worlds[id].replica;
-    image.index = vxc_log_last_index(c.worlds[STANDBY].log);
     crash(&c, STANDBY);
-    vxc_replica_hold_log(replica, image.index);
-    write_segments(&c, 6);
-    vxc_replica_offer_image(replica, STANDBY, &image);
-    turns(&c, 20);
-    vxc_replica_hold_log(replica, UINT64_MAX);
-    write_segments(&c, 1);
-    assert_true(vxc_replica_base_index(replica) > image.index);
-    assert_true(vxc_log_first_index(c.worlds[id].log) <= image.index);
-    turns(&c, VXC_SNAPSHOT_IDLE_MS / 5); /* the standby makes no progress */
-    assert_retained(&c, 0, SEGMENT);
+    write_segments(&c, 5);
+    assert_int_equal(vxc_replica_retained_bytes(replica), 3 * SEGMENT);
+    vxc_replica_hold_log(replica, vxc_log_last_index(c.worlds[id].log));
+    write_segments(&c, 3);
+    assert_int_equal(vxc_replica_retained_bytes(replica), 0);
     cluster_destroy(&c);
 }
 
@@ -372,7 +364,7 @@ int main(void)
         cmocka_unit_test(beyond_the_limit_the_standby_gets_a_snapshot),
         cmocka_unit_test(nothing_is_retained_for_a_local_standby),
         cmocka_unit_test(retention_yields_to_a_full_disk_before_a_write_is_refused),
-        cmocka_unit_test(the_log_after_a_snapshot_outlasts_the_limit_while_it_is_used),
+        cmocka_unit_test(the_log_held_for_a_snapshot_counts_toward_the_limit),
         cmocka_unit_test(appends_leave_in_batches),
         cmocka_unit_test(lost_entries_are_sent_again_once),
         cmocka_unit_test(a_new_primary_probes_without_entries),
