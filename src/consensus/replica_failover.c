@@ -177,6 +177,10 @@ static int check_not_active(const struct vxc_replica *replica, struct vxc_error 
 {
     struct vxc_configuration newest;
 
+    /* It has promised to a later attempt, and so cannot campaign with this configuration. */
+    if (vxc_replica_is_between_epochs(replica)) {
+        return 0;
+    }
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; i < newest.count; i++) {
         if (newest.members[i].role == VXC_MEMBER_VOTER &&
