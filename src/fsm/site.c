@@ -228,7 +228,7 @@ static void apply_failover(struct vxc_fsm *fsm, const struct vxc_command *comman
     }
     /* An epoch that this state never saw may have served, with a jump of its own. */
     jump = (epoch - vxc_fsm_epoch(fsm)) * VXC_FAILOVER_TOKEN_JUMP;
-    fsm->next_token += VXC_PLANTED(sites_tokens_jump_once) ? VXC_FAILOVER_TOKEN_JUMP : jump;
+    fsm->next_token += VXC_PLANTED(sites_tokens_continue) ? 0 : jump;
     fsm->next_id += jump;
     fsm->meta_dirty = true;
     failover.epoch = epoch;
