@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +64,28 @@ class TlsIT {
             add(client, CALLS).forEach(call -> of(call));
             assertEquals(CALLS, (long) of(client.counter("c").get()));
             assertTrue(tls.accepted() > 2, tls.accepted() + " connections");
+        }
+    }
+
+    /** Tried in turn, the silent endpoints would all time out before the node is reached. */
+    @Test
+    void aProbeFindsTheNodeBehindSilentEndpoints() {
+        List<Proxy> proxies = new ArrayList<>();
+        try (Vxcd node = Vxcd.alone(folder.resolve("data"))) {
+            for (int i = 1; i < Limits.ENDPOINTS_MAX; i++) {
+                Proxy silent = new Proxy(0, node.endpoint(), Proxy.Cut.NEVER);
+                silent.cutSilently();
+                proxies.add(silent);
+            }
+            proxies.add(before(node, Proxy.Cut.NEVER));
+            String endpoints = proxies.stream().map(Proxy::endpoint).collect(Collectors.joining(","));
+            try (VxcClient client = VxcClient.create(options(endpoints).namespace("shop"))) {
+                of(client.openSession(Wait.HANG_MS));
+                add(client, CALLS).forEach(call -> of(call));
+                assertEquals(CALLS, (long) of(client.counter("c").get()));
+            }
+        } finally {
+            proxies.forEach(Proxy::close);
         }
     }
 
