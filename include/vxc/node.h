@@ -263,6 +263,12 @@ void vxc_node_free(struct vxc_node *node);
 int vxc_node_call(struct vxc_node *node, const struct vxc_request *request,
                   struct vxc_reply *reply);
 
+/* Like vxc_node_call(), with a staleness limit for a VXC_REQUEST_STALE read; 0 means none. While
+ * the node's replication lag is unknown or above the limit, the read is treated as a linearizable
+ * one, which a follower or standby rejects with VXC_ENOTPRIMARY. */
+int vxc_node_call_within(struct vxc_node *node, const struct vxc_request *request,
+                         uint32_t max_staleness_ms, struct vxc_reply *reply);
+
 /* ---- connections without a socket ---- */
 
 /* An in-process connection that uses the protocol of docs/protocol.md, either directly or through a

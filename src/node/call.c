@@ -11,6 +11,8 @@
 #include <pthread.h>
 #include <time.h>
 
+enum { REQUEST_ID = 1, HELLO_ID = 2 };
+
 /* Two have it, the caller and the connection; the last of them frees it. */
 struct call {
     pthread_mutex_t lock;
@@ -54,6 +56,9 @@ static void on_frame(void *data, const void *bytes, size_t size)
     if (vxc_frame_decode(vxc_slice(bytes, size), VXC_FRAME_SIZE_MAX, &frame, &need) != 0 ||
         (frame.flags & VXC_FRAME_RESPONSE) == 0) {
         return; /* an event: nobody asked for one */
+    }
+    if (frame.kind == VXC_KIND_HELLO_REPLY) {
+        return; /* the staleness limit is set; an error in its place fails the call */
     }
     vxc_payload_read_reply(frame.kind, frame.payload, &reply, &text);
     (void)pthread_mutex_lock(&call->lock);
@@ -159,11 +164,23 @@ static int encode(const struct vxc_request *request, struct vxc_buffer *out, str
         vxc_operation_is_read(request->operation) && (request->flags & VXC_REQUEST_STALE) != 0;
     const size_t offset =
         vxc_frame_begin(out, stale ? VXC_FRAME_REQUEST | VXC_FRAME_STALE : VXC_FRAME_REQUEST,
-                        (uint16_t)request->operation, 1);
+                        (uint16_t)request->operation, REQUEST_ID);
     int rv = vxc_payload_write(request, out, err);
 
     rv = rv != 0 ? rv : vxc_frame_finish(out, offset);
     return rv == 0 || (err->text[0] != '\0') ? rv : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
+}
+
+static int encode_limit(uint32_t max_staleness_ms, struct vxc_buffer *out, struct vxc_error *err)
+{
+    struct vxc_message m = {.kind = VXC_KIND_HELLO};
+    int rv;
+
+    m.hello = (struct vxc_msg_hello){.version_min = VXC_PROTOCOL_VERSION,
+                                     .version_max = VXC_PROTOCOL_VERSION,
+                                     .max_staleness_ms = max_staleness_ms};
+    rv = max_staleness_ms == 0 ? 0 : vxc_message_frame(&m, VXC_FRAME_REQUEST, HELLO_ID, out);
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
 }
 
 static struct call *new_call(void)
@@ -241,11 +258,18 @@ static int ask(struct vxc_node *n, const struct vxc_request *request, struct vxc
 
 int vxc_node_call(struct vxc_node *n, const struct vxc_request *request, struct vxc_reply *reply)
 {
+    return vxc_node_call_within(n, request, 0, reply);
+}
+
+int vxc_node_call_within(struct vxc_node *n, const struct vxc_request *request,
+                         uint32_t max_staleness_ms, struct vxc_reply *reply)
+{
     struct vxc_reply own = {.message = ""};
     struct vxc_buffer frame = {0};
     struct vxc_error err = {0};
     int rv = check(n, request, &err);
 
+    rv = rv != 0 ? rv : encode_limit(max_staleness_ms, &frame, &err);
     rv = rv != 0 ? rv : encode(request, &frame, &err);
     rv = rv != 0 ? rv : ask(n, request, vxc_buffer_slice(&frame), &own, &err);
     vxc_buffer_free(&frame);
