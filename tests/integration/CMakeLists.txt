@@ -9,6 +9,8 @@ if(VXC_TESTS)
     # The C library's client, as failover.py drives it.
     add_executable(failover_client cluster/failover_client.c)
     target_link_libraries(failover_client PRIVATE vxc_client)
+    add_executable(sites_client cluster/sites_client.c)
+    target_link_libraries(sites_client PRIVATE vxc_node vxc_client)
     add_executable(stop_client node/stop_client.c)
     target_link_libraries(stop_client PRIVATE vxc_client)
     # Preloaded into a program: a loader that takes a variable away and a clock that jumps (process.sh), a
