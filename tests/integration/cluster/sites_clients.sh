@@ -137,7 +137,8 @@ equal "each took effect once" "$(grep -c '^ack' "$work/load.out")" "$(vxc counte
 # ---- local reads ----
 
 program_start reader 1000 "$(address 4)"
-check "a standby serves a read within the limit" wait_until "$hang_seconds" gives "OK 1 1 $(address 4)" reader stale idle
+check "a standby serves a read within the limit" \
+    wait_until "$hang_seconds" gives "OK 1 1 $(address 4)" reader stale idle
 check "an embedded standby does too" wait_until "$hang_seconds" gives 'OK 1' embedded stale idle
 program_start strict 1 "$(address 4)"
 check "the primary serves a read that the standby is too stale for" \
@@ -163,6 +164,8 @@ check "a client fails them, and names the limit" \
     wait_until "$hang_seconds" gives 'ENOTPRIMARY .*staleness limit of 1000 ms' reader stale idle 500
 check "reads without a limit continue" gives 'OK 1 1' unlimited stale idle
 
+program_start newcomer 0 "$site_a,$(address 6)"
+send newcomer add newcomer
 send idle add idle-before
 started_ms=$(now_ms)
 check "failover to site b" vxc -e "$site_b" site failover b --yes
@@ -170,6 +173,8 @@ receive idle
 equal "a write without a session that was sent to site a is unknown" EUNKNOWN "$code"
 check "a client that was idle while site b was added writes there" gives "OK 2 2 $in_b" idle add idle
 measure sites_clients.failover_to_write_ms $(($(now_ms) - started_ms))
+receive newcomer
+equal "a client that started during the outage writes in the new epoch" 'OK 1 2' "$code $value $epoch"
 
 receive holder
 equal "the write in flight of a session is unknown" EUNKNOWN "$code"
