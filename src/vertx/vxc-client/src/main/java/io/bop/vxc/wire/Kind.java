@@ -277,7 +277,8 @@ public enum Kind {
     PEER_IMAGE_BYTES(323, EVENT, null, "image:U64 offset:U64 code:I64 bytes:BYTES"),
     PEER_DISK_FULL(330, EVENT, null, "free_bytes:U64"),
     PEER_LAG(331, EVENT, null, "term:U64 nonce:U64 asked_ms:U64 confirmed_ms:OPT_U64 round_trip_ms:U32"),
-    PEER_LAG_RESULT(332, EVENT, null, "term:U64 nonce:U64 asked_ms:U64 received_ms:U64 held_ms:U32 commit_index:U64 retain_index:U64"),
+    PEER_LAG_RESULT(332, EVENT, null,
+            "term:U64 nonce:U64 asked_ms:U64 received_ms:U64 held_ms:U32 commit_index:U64 retain_index:U64"),
     PEER_SURVEY(333, EVENT, null, "attempt:U64 promise_term:U64 dry_run:BOOL"),
     PEER_SURVEY_RESULT(334, EVENT, null,
             "attempt:U64 term:U64 coordinator:U64 last_index:U64 last_term:U64 lag_ms:OPT_U64 silent_ms:OPT_U64 "
