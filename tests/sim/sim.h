@@ -182,6 +182,7 @@ struct sim_counts {
     X(conflicting_tails, "conflicting_tails")                                                      \
     X(pending_changes, "pending_changes")                                                          \
     X(snapshot_disasters, "snapshot_disasters")                                                    \
+    X(failover_cuts, "failover_cuts")                                                              \
     X(failover_crashes, "failover_crashes")                                                        \
     X(failover_full_disks, "failover_full_disks")                                                  \
     X(refused_active, "refused_active")                                                            \

@@ -2,7 +2,7 @@
 
 #include "../conn.h"
 
-enum { RETRIES = 4, FULL_MS_MAX = 3000, DISK_CALLS_MAX = 6 };
+enum { RETRIES = 4, FAULT_MS_MAX = 3000, DISK_CALLS_MAX = 6 };
 
 /* ---- faults in the middle ---- */
 
@@ -10,6 +10,11 @@ static void on_space(struct world *world, void *subject, uint64_t number)
 {
     (void)world, (void)number;
     ((struct node *)subject)->disk.full = false;
+}
+
+static void on_mend(struct world *world, void *subject, uint64_t number)
+{
+    mend(world, node_bit(subject), site_nodes(world, (unsigned)number));
 }
 
 static void on_sabotage(struct world *world, void *subject, uint64_t number)
@@ -20,10 +25,16 @@ static void on_sabotage(struct world *world, void *subject, uint64_t number)
     if (node == NULL || world->healed) {
         return;
     }
+    if (percent(world, 25)) {
+        world->counts.failover_cuts++;
+        sever(world, node_bit(node), site_nodes(world, (unsigned)number));
+        sim_after(world, draw_ms(world, 50, FAULT_MS_MAX) * SIM_MS, on_mend, node, number);
+        return;
+    }
     if (percent(world, 40)) {
         world->counts.failover_full_disks++;
         node->disk.full = node->disk.copies = true;
-        sim_after(world, draw_ms(world, 50, FULL_MS_MAX) * SIM_MS, on_space, node, 0);
+        sim_after(world, draw_ms(world, 50, FAULT_MS_MAX) * SIM_MS, on_space, node, 0);
         return;
     }
     world->counts.failover_crashes++;
@@ -34,13 +45,16 @@ static void on_sabotage(struct world *world, void *subject, uint64_t number)
     }
 }
 
-void failover_on_promise(struct node *node)
+void failover_on_term(struct node *node)
 {
     struct world *world = node->world;
     struct sites *sites = world->sites;
 
+    if (!sites->sabotages_promise || sites->site_of[node->id] != sites->rescuing_site) {
+        return;
+    }
     /* Promise, first entries and election take a few milliseconds within a site. */
-    for (uint64_t n = sites->sabotages_promise ? draw_ms(world, 1, 3) : 0; n > 0; n--) {
+    for (uint64_t n = draw_ms(world, 1, 3); n > 0; n--) {
         sim_after(world, sim_draw(&sites->chance, percent(world, 70) ? 3000 : 30000) * SIM_US,
                   on_sabotage, NULL, sites->site_of[node->id]);
     }
@@ -110,7 +124,7 @@ static int ask_split(struct world *world, unsigned site, uint32_t flags)
 
 static int first_attempt(struct world *world, unsigned site, uint32_t flags)
 {
-    switch (draw_ms(world, 0, 6)) {
+    switch (draw_ms(world, 0, 7)) {
     case 0:
         return ask_twice(world, site, site_nodes(world, site), flags);
     case 1:
@@ -119,9 +133,10 @@ static int first_attempt(struct world *world, unsigned site, uint32_t flags)
         return ask_twice(world, site, ~site_nodes(world, world->sites->lost_site), flags);
     case 3:
     case 4:
+    case 5:
         world->sites->sabotages_promise = true;
         return failover_ask(world, site, flags);
-    case 5:
+    case 6:
         (void)failover_ask(world, site, flags | VXC_FAILOVER_DRY_RUN);
         /* fallthrough */
     default:
@@ -150,7 +165,7 @@ bool failover_run(struct world *world, unsigned site)
         flags |= code == VXC_ECONFLICT ? VXC_FAILOVER_IGNORE_ACTIVE : 0;
         flags |= code == VXC_ELIMIT && percent(world, 30) ? VXC_FAILOVER_WITHOUT_MAJORITY : 0;
         sim_run_for(world, draw_ms(world, 0, 1500));
-        world->sites->sabotages_promise = percent(world, 20);
+        world->sites->sabotages_promise = percent(world, is_incomplete ? 70 : 20);
         code = failover_ask(world, site, flags);
     }
     world->sites->sabotages_promise = false;

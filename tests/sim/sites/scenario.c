@@ -79,7 +79,7 @@ static void fail_over_needlessly(struct world *world)
 void sites_operate(struct world *world)
 {
     /* A failover removes a site, so some runs have none. */
-    const unsigned disaster_percent = percent(world, 25) ? 0 : 35;
+    const unsigned disaster_percent = percent(world, 25) ? 0 : percent(world, 50) ? 35 : 70;
 
     while (world->now_ns < world->calm_ns) {
         const bool may_fail_over =

@@ -43,6 +43,7 @@ struct sites {
     /* verdict.c */
     struct promise promises[PROMISES_MAX];
     unsigned promise_count;
+    uint64_t highest_term;
     unsigned
         unrefused[SIM_NODES_MAX + 1]; /* failovers asked of a node, less epochs promised to it */
     bool waived_majority[SITES_MAX];
@@ -118,7 +119,8 @@ void disaster_end(struct world *world);
 int failover_ask(struct world *world, unsigned site, uint32_t flags);
 /* A first attempt with faults, then retries. True when the site has become the active one. */
 bool failover_run(struct world *world, unsigned site);
-void failover_on_promise(struct node *node);
+/* The node is the first with its term. */
+void failover_on_term(struct node *node);
 
 /* ---- verdict.c ---- */
 

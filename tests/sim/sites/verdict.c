@@ -49,6 +49,10 @@ void sites_on_turn(struct node *node)
     struct vxc_replica_status status;
 
     sites->slowest_per_mille = vxc_min_u64(sites->slowest_per_mille, node->rate_per_mille);
+    if (node_term(node) > sites->highest_term) {
+        sites->highest_term = node_term(node);
+        failover_on_term(node);
+    }
     if (vxc_term_epoch(node_term(node)) == 1 || find_promise(sites, node_term(node)) != NULL) {
         return;
     }
@@ -58,7 +62,6 @@ void sites_on_turn(struct node *node)
     sites->promises[sites->promise_count++] =
         (struct promise){.term = status.term, .site = sites->site_of[node->id]};
     charge(&node->world->nodes[status.voted_for]);
-    failover_on_promise(node);
 }
 
 /* ---- the response ---- */
