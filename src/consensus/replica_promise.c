@@ -84,6 +84,7 @@ static void promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t 
         return;
     }
     if (vxc_replica_store_vote(replica, term, coordinator) == 0) {
+        replica->diverged = false; /* a snapshot of an older epoch must not replace the new log */
         vxc_logger_event(replica->options.logger, VXC_LOGGED_FAILOVER_PROMISED,
                          "epoch=%" PRIu64 " coordinator=%" PRIu64 " last_index=%" PRIu64,
                          vxc_term_epoch(term), coordinator,

@@ -31,6 +31,8 @@ vxc_add_test(sim.discovery COST 6 COMMAND nice tests/sim/run_seeds 1 400 --workl
 vxc_add_test(sim.discovery_sweep COST 4
     COMMAND nice <bin>/vxc-sim --seeds 0..383 --workload discovery-sweep --jobs 1)
 vxc_add_test(sim.sites COST 10 COMMAND nice tests/sim/run_seeds 1 27 --workload sites --seconds 20 --jobs 1)
+# Regression: a diverged standby starts a newer epoch while it waits for a snapshot.
+vxc_add_test(sim.diverged_founder COMMAND <bin>/vxc-sim --seed 3201 --workload sites --seconds 15)
 vxc_add_test(extended.sim_sites TIER extended COST 40
     COMMAND nice tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20 --jobs 1)
 vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3 TIMEOUT 3600
