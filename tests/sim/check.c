@@ -1,6 +1,7 @@
 #include "check.h"
 
 #include "base/check.h"
+#include "base/site.h"
 #include "client/core_internal.h"
 #include "deltas.h"
 #include "lag.h"
@@ -222,9 +223,10 @@ static void check_read(struct world *world, const struct op *op, const struct vx
 }
 
 /* After a request has succeeded. */
-static void check_epoch(struct world *world, const struct op *op)
+static void check_epoch(struct world *world, const struct op *op, uint64_t index)
 {
     struct client *client = op->client;
+    const struct entry *first = world->epochs.all[epoch_of(client)].first;
     const uint64_t epoch = client->progress.epoch;
 
     if (epoch < client->epoch) {
@@ -233,10 +235,13 @@ static void check_epoch(struct world *world, const struct op *op)
                       " in epoch %" PRIu64,
                       client->number, client->epoch, client->endpoint, epoch);
     }
-    world->counts.client_moves += client->epoch != 0 && epoch > client->epoch;
     world->counts.old_site_writes +=
         !op->is_read && epochs_have_newer(world, client->progress.term);
-    client->epoch = epoch;
+    /* The node may have entered its epoch after it answered, in the same turn. */
+    if (first != NULL && index >= first->index && vxc_term_epoch(first->term) > client->epoch) {
+        world->counts.client_moves += client->epoch != 0;
+        client->epoch = vxc_term_epoch(first->term);
+    }
 }
 
 void check_reply(struct world *world, const struct op *op, const struct vxc_reply *reply)
@@ -245,7 +250,7 @@ void check_reply(struct world *world, const struct op *op, const struct vxc_repl
     uint64_t *floor = &world->epochs.floors.index[epoch_of(op->client)];
 
     if (reply->code == 0) {
-        check_epoch(world, op);
+        check_epoch(world, op, reply->index);
     }
     if (op->is_read) {
         if (reply->code == 0) {

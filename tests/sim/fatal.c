@@ -1,6 +1,7 @@
 /* base/check.h for the simulator: where a process would end, a life of a node does. */
 #include "base/check.h"
 
+#include "consensus/replica_internal.h"
 #include "world.h"
 
 #include <execinfo.h>
@@ -47,11 +48,25 @@ static void without_folder(char *text)
     }
 }
 
+/* A sole voter's engine starts only once it has stored a new term. Without space for that, the
+ * node exits, as it does at start-up (node_open). */
+static bool lacks_space_for_term(const struct node *node)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+
+    return node != NULL && node->disk.full && node->disk.copies && node->replica != NULL &&
+           node->replica->restart_engine && node->replica->vote_retry_ms != 0 &&
+           vxc_replica_members(node->replica, members) == 0;
+}
+
 _Noreturn void vxc_fatal(const char *format, ...)
 {
     char text[1024];
     va_list args;
 
+    if (lacks_space_for_term(node_current)) {
+        node_end_now(NODE_KILLED);
+    }
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
