@@ -68,62 +68,71 @@ SEGMENT_MIB = 32  # a 16th of the disk
 # What any node keeps: a segment of trailing log, the log since the last sync of the state, the partly used
 # segments at both ends, and the spare one.
 USUAL_MIB = 32 + 4 * SEGMENT_MIB
-REMOTE = {"sites": {"a": 3, "b": 1}, "disk_mib": 512, "uninterrupted": True, "error_free": True,
+LIMIT_MIB = RETENTION_MIB + USUAL_MIB
+REMOTE = {"disk_mib": 512, "uninterrupted": True, "error_free": True,
           "node_options": ["--log-retention", "%dM" % RETENTION_MIB, "--election-timeout", "2000"]}
 
 
-def write_mib(t: Any, count: int) -> None:
+def log_mib(t: Any) -> int:
+    """The largest log in the active site. A primary that supplies a snapshot has a higher limit (docs/tuning.md)."""
+    statuses = [t.cluster.own_status(node) for node in t.cluster.sites["a"]]
+    return max((s["log"]["bytes"] for s in statuses if not s["image"]["supplied_index"]), default=0) // MIB
+
+
+def write_until(t: Any, condition: Callable[[], bool], at_least_mib: int = 0) -> None:
     """Overwrites a few keys with values that cannot be compressed: the log grows and the state stays small."""
-    value = t.random.randbytes(MIB - 1024)
-    for number in range(count):
-        eventually(lambda: code_of(t.cluster.ask(t.cluster.primary(), "map_put", map="bulk", key=str(number % 4),
-                                                 value=value)) == 0, "the active site accepts a write")
-
-
-def outlast(t: Any, has_failed: Callable[[], bool] = lambda: True) -> None:
-    """Writes more than the active site may keep, while the remote site cannot follow."""
-    cluster, (remote,) = t.cluster, t.cluster.sites["b"]
-    limit_mib, written_mib, peak_mib = RETENTION_MIB + USUAL_MIB, 0, 0
-
-    def log_mib() -> int:
-        return max(cluster.own_status(node)["log"]["bytes"] for node in cluster.sites["a"]) // MIB
-    while written_mib <= limit_mib + SEGMENT_MIB or t.time(min_rounds=0) or not has_failed():
-        assert written_mib < 10 * limit_mib or has_failed(), "the remote site still follows"
-        write_mib(t, 16)
-        written_mib += 16
-        peak_mib = max(peak_mib, log_mib())
+    value, written_mib, peak_mib = t.random.randbytes(MIB - 1024), 0, 0
+    while written_mib < at_least_mib or not condition():
+        assert t.now() < t.end + 10 * HANG_SECONDS, "no end after %d MiB" % written_mib
+        for number in range(8):
+            eventually(lambda: code_of(t.cluster.ask(t.cluster.primary(), "map_put", map="bulk", key=str(number % 4),
+                                                     value=value)) == 0, "the active site accepts a write")
+        written_mib += 8
+        peak_mib = max(peak_mib, log_mib(t))
         # Compaction runs in the background, so a busy machine may exceed the limit for a moment.
-        eventually(lambda: log_mib() <= limit_mib, lambda: "the log of %d MiB shrinks to %d" % (log_mib(), limit_mib))
+        eventually(lambda: log_mib(t) <= LIMIT_MIB, lambda: "the log of %d MiB shrinks to %d" % (log_mib(t), LIMIT_MIB))
     t.check("the log of the active site stays within its limit", True,
             "%d MiB written, at most %d MiB kept" % (written_mib, peak_mib))
-    primary = cluster.primary()
-    t.check("control: the remote site has fallen behind",
-            cluster.members_of(primary)[remote.id].match_index < cluster.own_status(primary)["log_first_index"])
+
+
+def needs_snapshot(t: Any) -> bool:
+    primary, (remote,) = t.cluster.primary(), t.cluster.sites["b"]
+    return t.cluster.members_of(primary)[remote.id].match_index < t.cluster.own_status(primary)["log_first_index"]
+
+
+def outlast(t: Any, condition: Callable[[], bool]) -> None:
+    """Writes more than the active site may keep, and until the condition holds. Then the remote site recovers."""
+    write_until(t, lambda: t.now() >= t.end and condition(), at_least_mib=LIMIT_MIB + SEGMENT_MIB)
     t.history.await_progress()
-    cluster.link("a", "b")
-    cluster.heal()
+    t.cluster.link("a", "b")
+    t.cluster.heal()
     began = t.now()
-    cluster.await_applied([remote])
+    t.cluster.await_applied(t.cluster.sites["b"])
     t.measure("catch_up_s", t.now() - began)
 
 
-@scenario(10, "wan", **REMOTE)
+@scenario(10, "wan", sites={"a": 3, "b": 1}, **REMOTE)
 def remote_stopped(t: Any) -> None:
     """The remote site is stopped: the active site is uninterrupted, and its log stays within --log-retention."""
     t.cluster.sites["b"][0].pause()
-    outlast(t)
+    outlast(t, lambda: needs_snapshot(t))
 
 
-@scenario(10, "wan", **REMOTE)
+@scenario(10, "wan", sites={"a": 1, "b": 1}, **REMOTE)
 def remote_disk_full(t: Any) -> None:
     """The remote site's disk is full: the active site is uninterrupted, and its log stays within --log-retention."""
-    remote = t.cluster.sites["b"][0]
+    (remote,) = t.cluster.sites["b"]
     remote.disk.fill()
     outlast(t, lambda: "image_fetch_failed" in remote.log_text())
 
 
-@scenario(10, "wan", **REMOTE)
+@scenario(10, "wan", sites={"a": 1, "b": 1}, **REMOTE)
 def remote_thin_link(t: Any) -> None:
     """1 Mbit/s to the remote site: the active site is uninterrupted, and its log stays within --log-retention."""
+    (remote,) = t.cluster.sites["b"]
     t.cluster.link("a", "b", delay_ms=DELAY_MS, kbit=1000)
-    outlast(t)
+    write_until(t, lambda: needs_snapshot(t))
+    remote.kill()  # the entries that are queued for it would delay the snapshot by a minute
+    remote.start()
+    eventually(lambda: "image_fetch_begun" in remote.log_text(), "the snapshot transfer begins")
+    outlast(t, lambda: True)
