@@ -12,24 +12,34 @@ from cluster import Node, eventually
 from failover_history import WITHOUT_LOCKS, check_lost_writes, judge_across_failover
 from network import HANG_SECONDS
 from resource_server import Resource
-from scenarios import ALL, STATE_FORMAT, Holder, Scenario, hand_over_to, scenario
+from scenarios import ALL, OUTCOME_UNKNOWN, STATE_FORMAT, Holder, Scenario, hand_over_to, scenario
 from site_cluster import SiteCluster, succeeded
-from site_steps import (ECONFLICT, EEXISTS, ELIMIT, ELOCKED, EUNKNOWN, EUNSUPPORTED, await_known_lag, code_of,
-                        cut_power, ids, repeat_until_done, switch_over)
+from site_steps import (ECONFLICT, EEXISTS, ELIMIT, ELOCKED, EUNKNOWN, EUNSUPPORTED, FEW_KEYS, await_known_lag,
+                        code_of, cut_power, ids, repeat_until_done, switch_over)
 
 FENCED = 6  # exit status of vxcd
 TOKEN_JUMP = 1 << 40
 # A failover takes a member that is silent for some election timeouts as lost. A busy machine must not cause that.
-FAILOVER = {"options": WITHOUT_LOCKS, "node_options": ["--election-timeout", "1500"]}
+FAILOVER = {"options": [*WITHOUT_LOCKS, *FEW_KEYS], "node_options": ["--election-timeout", "1500"]}
 
 Report = dict[str, Any]  # failover_info
 
 
 def fail_over(t: Any, site: str, *flags: str) -> Report:
-    """Runs the command on a machine of that site."""
+    """Runs the command on a machine of that site, and repeats it if a member is late, as an operator would."""
     nodes = [node for node in t.cluster.sites[site] if node.alive()]
-    report = json.loads(repeat_until_done(t, "site", "failover", site, "--yes", "-o", "json", *flags,
-                                          endpoints=t.cluster.endpoints(nodes), place=nodes[0].number))
+    attempts = []
+
+    def attempt() -> Report | None:
+        done = t.cluster.client("site", "failover", site, "--yes", "-o", "json", *flags,
+                                endpoints=t.cluster.endpoints(nodes), place=nodes[0].number)
+        attempts.append(done)
+        if done.returncode == 0:
+            return json.loads(done.stdout)
+        print("# %s: status %d: %s" % (t.name, done.returncode, " ".join(done.stderr.split())), flush=True)
+        may_be_complete = any(earlier.returncode == OUTCOME_UNKNOWN for earlier in attempts)
+        return t.cluster.own_status(nodes[0])["last_failover"] if may_be_complete else None
+    report, _ = eventually(attempt, "the failover succeeds")
     t.check("the failover starts epoch 2", (report["epoch"], report["site"]) == (2, site), json.dumps(report))
     return report
 
@@ -243,16 +253,19 @@ def partitioned_sites_one_link(t: Any) -> None:
 # ---- several failovers at once ----
 
 def complete_failover(t: Any, codes: list[int], nodes: Sequence[Node]) -> Report:
-    """At most one of the concurrent requests has succeeded. If none has, one more completes the failover."""
+    """At most one of the concurrent requests has succeeded. If none has, the operator repeats the failover."""
     t.check("at most one failover succeeds, and the others are refused",
             codes.count(0) <= 1 and set(codes) <= {0, ECONFLICT, EEXISTS, ELIMIT, ELOCKED, EUNKNOWN}, str(codes))
-    if 0 not in codes:
+    if not {0, EUNKNOWN} & set(codes):
         fail_over(t, "b")
+    elif 0 not in codes:
+        started = nodes[codes.index(EUNKNOWN)]
+        eventually(lambda: fail_over_at_once(t, [started])[0] in (0, EEXISTS), "the repeated failover completes")
     t.cluster.heal()
     for node in t.cluster.nodes.values():
         eventually(lambda: t.cluster.own_status(node)["last_failover"], "node %d learns of the failover" % node.id)
     reports = [t.cluster.own_status(node)["last_failover"] for node in t.cluster.nodes.values()]
-    winner = t.cluster.site_of(nodes[codes.index(0)]) if 0 in codes else "b"
+    winner = next((t.cluster.site_of(nodes[codes.index(code)]) for code in (0, EUNKNOWN) if code in codes), "b")
     t.check("all members agree on one failover", all(report == reports[0] for report in reports) and
             (reports[0]["epoch"], reports[0]["site"]) == (2, winner), json.dumps(reports[0]))
     return reports[0]

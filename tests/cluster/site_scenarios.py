@@ -5,7 +5,7 @@ from typing import Any
 
 from cluster import Node, eventually
 from scenarios import hand_over_to, scenario
-from site_steps import (EBUSY, ELIMIT, ENOQUORUM, ENOTPRIMARY, ETIMEOUT, EUNKNOWN, await_known_lag,
+from site_steps import (EBUSY, ELIMIT, ENOQUORUM, ENOTPRIMARY, ETIMEOUT, EUNKNOWN, FEW_KEYS, await_known_lag,
                         check_one_primary_per_term, code_of, cut_power, ids, lock_kept, switch_over)
 
 TWO_SITES = {"a": 3, "b": 3}
@@ -14,7 +14,7 @@ STEPS = 7  # of a switchover between them: three promotions, two demotions, the 
 TRANSIENT = (EBUSY, ELIMIT, ENOQUORUM, ENOTPRIMARY, ETIMEOUT, EUNKNOWN)
 
 
-@scenario(20, "sites", sites={"a": 1, "b": 1, "c": 1}, voting=("a", "b", "c"), disk_mib=1024)
+@scenario(20, "sites", sites={"a": 1, "b": 1, "c": 1}, voting=("a", "b", "c"), disk_mib=1024, options=FEW_KEYS)
 def nearby_sites(t: Any) -> None:
     """Three sites with one voter each, at 30 ms round trip: losing any site loses nothing."""
     cluster = t.cluster

@@ -14,6 +14,7 @@ from site_cluster import succeeded
 # include/vxc/error.h
 EBUSY, EEXISTS, ECONFLICT, EUNKNOWN, ETIMEOUT, ENOTPRIMARY, ENOQUORUM = -5, -7, -8, -9, -10, -12, -13
 ELOCKED, ELIMIT, EUNSUPPORTED = -24, -28, -32
+FEW_KEYS = ["--keys", "5"]  # for clients in a distant site: the final reads take one round trip each
 
 
 def code_of(reply: Any) -> int:

@@ -11,6 +11,7 @@ from site_steps import await_known_lag, code_of
 
 MIB = 1 << 20
 DELAY_MS = 100
+STABLE_PRIMARY = ["--election-timeout", "3000"]  # a stall of the machine does not cause an election
 
 
 def site_lag_ms(t: Any, site: str) -> int:
@@ -21,7 +22,7 @@ def site_lag_ms(t: Any, site: str) -> int:
     return eventually(known, "the primary knows the lag of site " + site)[0][0]
 
 
-@scenario(20, "wan", sites={"a": 3, "b": 3}, uninterrupted=True)
+@scenario(20, "wan", sites={"a": 3, "b": 3}, uninterrupted=True, node_options=STABLE_PRIMARY)
 def wan_lag(t: Any) -> None:
     """A standby site at 100 ms each way and 1 % loss follows under load, and its lag is never understated."""
     cluster = t.cluster
@@ -63,30 +64,35 @@ def wan_lag(t: Any) -> None:
 
 # ---- a remote site that cannot follow ----
 
-RETENTION_MIB = 32
-SEGMENT_MIB = 32  # a 16th of the disk
+RETENTION_MIB = 20
+SEGMENT_MIB = 20  # on a small disk
 # What any node keeps: a segment of trailing log, the log since the last sync of the state, the partly used
 # segments at both ends, and the spare one.
 USUAL_MIB = 32 + 4 * SEGMENT_MIB
 LIMIT_MIB = RETENTION_MIB + USUAL_MIB
-REMOTE = {"disk_mib": 512, "uninterrupted": True, "error_free": True,
-          "node_options": ["--log-retention", "%dM" % RETENTION_MIB, "--election-timeout", "2000"]}
+REMOTE = {"disk_mib": 350, "uninterrupted": True, "error_free": True,
+          "node_options": ["--log-retention", "%dM" % RETENTION_MIB, *STABLE_PRIMARY]}
 
 
 def log_mib(t: Any) -> int:
-    """The largest log in the active site. A primary that supplies a snapshot has a higher limit (docs/tuning.md)."""
-    statuses = [t.cluster.own_status(node) for node in t.cluster.sites["a"]]
-    return max((s["log"]["bytes"] for s in statuses if not s["image"]["supplied_index"]), default=0) // MIB
+    """The largest log in the active site."""
+    return max(t.cluster.own_status(node)["log"]["bytes"] for node in t.cluster.sites["a"]) // MIB
+
+
+def write_mib(t: Any, count: int) -> None:
+    """Overwrites a few keys with values that cannot be compressed: the log grows and the state stays small."""
+    for number in range(count):
+        value = t.random.randbytes(MIB - 1024)
+        eventually(lambda: code_of(t.cluster.ask(t.cluster.primary(), "map_put", map="bulk", key=str(number % 4),
+                                                 value=value)) == 0, "the active site accepts a write")
 
 
 def write_until(t: Any, condition: Callable[[], bool], at_least_mib: int = 0) -> None:
-    """Overwrites a few keys with values that cannot be compressed: the log grows and the state stays small."""
-    value, written_mib, peak_mib = t.random.randbytes(MIB - 1024), 0, 0
+    """Meanwhile, the log of the active site must stay within its limit."""
+    written_mib = peak_mib = 0
     while written_mib < at_least_mib or not condition():
         assert t.now() < t.end + 10 * HANG_SECONDS, "no end after %d MiB" % written_mib
-        for number in range(8):
-            eventually(lambda: code_of(t.cluster.ask(t.cluster.primary(), "map_put", map="bulk", key=str(number % 4),
-                                                     value=value)) == 0, "the active site accepts a write")
+        write_mib(t, 8)
         written_mib += 8
         peak_mib = max(peak_mib, log_mib(t))
         # Compaction runs in the background, so a busy machine may exceed the limit for a moment.
