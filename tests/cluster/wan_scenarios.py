@@ -1,5 +1,6 @@
 """A standby site behind a distant, slow or broken link, or with a full disk."""
 import os
+import re
 import subprocess
 from collections.abc import Callable
 from typing import Any
@@ -64,13 +65,14 @@ def wan_lag(t: Any) -> None:
 
 # ---- a remote site that cannot follow ----
 
-RETENTION_MIB = 20
-SEGMENT_MIB = 20  # on a small disk
+RETENTION_MIB = 32
+DISK_MIB = 512  # on a smaller disk, the lack of space would limit the log first
+SEGMENT_MIB = DISK_MIB // 16
 # What any node keeps: a segment of trailing log, the log since the last sync of the state, the partly used
 # segments at both ends, and the spare one.
 USUAL_MIB = 32 + 4 * SEGMENT_MIB
 LIMIT_MIB = RETENTION_MIB + USUAL_MIB
-REMOTE = {"disk_mib": 350, "uninterrupted": True, "error_free": True,
+REMOTE = {"disk_mib": DISK_MIB, "uninterrupted": True, "error_free": True,
           "node_options": ["--log-retention", "%dM" % RETENTION_MIB, *STABLE_PRIMARY]}
 
 
@@ -109,6 +111,8 @@ def needs_snapshot(t: Any) -> bool:
 def outlast(t: Any, condition: Callable[[], bool]) -> None:
     """Writes more than the active site may keep, and until the condition holds. Then the remote site recovers."""
     write_until(t, lambda: t.now() >= t.end and condition(), at_least_mib=LIMIT_MIB + SEGMENT_MIB)
+    reasons = {reason for node in t.cluster.sites["a"] for reason in re.findall(r"limited_by=(\w+)", node.log_text())}
+    t.check("the primary reports that the retention was exceeded", reasons == {"log_retention"}, str(reasons))
     t.history.await_progress()
     t.cluster.link("a", "b")
     t.cluster.heal()
