@@ -33,6 +33,8 @@ vxc_add_test(sim.discovery_sweep COST 4
 vxc_add_test(sim.sites COST 10 COMMAND nice tests/sim/run_seeds 1 27 --workload sites --seconds 20 --jobs 1)
 # Regression: a diverged standby starts a newer epoch while it waits for a snapshot.
 vxc_add_test(sim.diverged_founder COMMAND <bin>/vxc-sim --seed 3201 --workload sites --seconds 15)
+# Regression: the old primary confirms a standby's lag after the new epoch has started.
+vxc_add_test(sim.lag_across_epochs COMMAND <bin>/vxc-sim --seed 78 --workload sites)
 vxc_add_test(extended.sim_sites TIER extended COST 40
     COMMAND nice tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20 --jobs 1)
 vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3 TIMEOUT 3600
