@@ -235,8 +235,9 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
         return;
     }
     rv = append_epoch(replica, &failover, &next);
-    if (rv != 0) {                                         /* the coordinator repeats its order */
-        (void)vxc_log_truncate(log, last_index + 1, NULL); /* entries that stay are valid too */
+    if (rv != 0) {
+        /* What was appended is written when there is space, and the coordinator repeats its order
+         * for the rest. A truncation would block the loop until then. */
         vxc_replica_refuse_for_a_while(replica, vxc_is_lack(rv) ? rv : VXC_ENOSPC);
     }
     vxc_replica_restart_engine(replica);
