@@ -134,6 +134,14 @@ static void count_participant(struct tally *t, const struct vxc_survey_answer *a
     }
 }
 
+/* A partition has hidden from this node a failover that is complete. */
+static bool follows_newer_epoch(const struct vxc_replica *replica,
+                                const struct vxc_peer_survey_result *r)
+{
+    return (r->flags & VXC_SURVEY_CONFIGURED) != 0 && r->silent_ms < window_ms(replica) &&
+           vxc_term_epoch(r->last_term) > vxc_term_epoch(replica->vote.term);
+}
+
 static struct tally count_answers(const struct vxc_replica *replica, uint64_t now_ms)
 {
     const struct vxc_replica_failover *f = &replica->failover;
@@ -155,6 +163,9 @@ static struct tally count_answers(const struct vxc_replica *replica, uint64_t no
         }
         t.silent_ms = vxc_min_u64(t.silent_ms, r->silent_ms);
         t.rival = r->coordinator != 0 && r->coordinator != self ? r->coordinator : t.rival;
+        if (vxc_replica_share_site(replica, a->id, self) && follows_newer_epoch(replica, r)) {
+            t.rival = a->id;
+        }
         if (vxc_replica_share_site(replica, a->id, self) &&
             (f->phase == VXC_FAILOVER_SURVEY ? (r->flags & VXC_SURVEY_CANNOT_STORE) == 0
                                              : (r->flags & VXC_SURVEY_PROMISED) != 0)) {
