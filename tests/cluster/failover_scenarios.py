@@ -15,7 +15,7 @@ from resource_server import Resource
 from scenarios import ALL, OUTCOME_UNKNOWN, STATE_FORMAT, Holder, Scenario, hand_over_to, scenario
 from site_cluster import SiteCluster, succeeded
 from site_steps import (ECONFLICT, EEXISTS, ELIMIT, ELOCKED, EUNKNOWN, EUNSUPPORTED, FEW_KEYS, await_known_lag,
-                        code_of, cut_power, ids, repeat_until_done, switch_over)
+                        code_of, cut_power, ids, repeat_until_done, switch_over, with_distant_sites)
 
 FENCED = 6  # exit status of vxcd
 TOKEN_JUMP = 1 << 40
@@ -100,11 +100,11 @@ def lost_writes(t: Any, site: str, *words: str) -> list[list[dict[str, Any]]]:
             for node in t.cluster.sites[site]]
 
 
-@scenario(10, "wan", sites={"a": 3, "b": 3}, disk_mib=1024, options=WITHOUT_LOCKS)
+@scenario(10, "wan", sites={"a": 3, "b": 3}, prepare=with_distant_sites(loss_percent=1), disk_mib=1024,
+          options=WITHOUT_LOCKS)
 def site_power_cut(t: Any) -> None:
     """Power cut of the active site under load: the failover loses only the reported suffix; then the failback."""
     cluster, old = t.cluster, t.cluster.sites["a"]
-    cluster.link("a", "b", delay_ms=100, loss_percent=1)
     await_known_lag(t)
     while t.time():
         t.pause(0.3, 0.5)

@@ -2,8 +2,8 @@
 
     cluster = SiteCluster(work, programs, {"a": 3, "b": 3}, seed=1)
     try:
-        cluster.start()
         cluster.link("a", "b", delay_ms=100, loss_percent=1)
+        cluster.start()
         cluster.client("site", "switchover", "b")
     finally:
         cluster.close()

@@ -6,7 +6,7 @@ from typing import Any
 from cluster import Node, eventually
 from scenarios import hand_over_to, scenario
 from site_steps import (EBUSY, ELIMIT, ENOQUORUM, ENOTPRIMARY, ETIMEOUT, EUNKNOWN, FEW_KEYS, await_known_lag,
-                        check_one_primary_per_term, code_of, cut_power, ids, lock_kept, switch_over)
+                        check_one_primary_per_term, code_of, cut_power, ids, lock_kept, switch_over, with_distant_sites)
 
 TWO_SITES = {"a": 3, "b": 3}
 STEPS = 7  # of a switchover between them: three promotions, two demotions, the transfer, and the last demotion
@@ -43,10 +43,9 @@ def nearby_sites(t: Any) -> None:
     t.check("no failover was needed", cluster.site_status()["epoch"] == 1)
 
 
-@scenario(300, "wan", sites=TWO_SITES, error_free=True, uninterrupted=True)
+@scenario(300, "wan", sites=TWO_SITES, prepare=with_distant_sites(loss_percent=0), error_free=True, uninterrupted=True)
 def switchover(t: Any) -> None:
     """Switchovers there and back under load at 100 ms each way: no operation fails, sessions and locks are kept."""
-    t.cluster.link("a", "b", delay_ms=100)
     t.cluster.place_clients("a")
     slowest = 0.0
     with lock_kept(t):

@@ -4,17 +4,23 @@ import json
 import os
 import re
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from cluster import Node, eventually
 from network import HANG_SECONDS
-from site_cluster import succeeded
+from site_cluster import SiteCluster, succeeded
 
 # include/vxc/error.h
 EBUSY, EEXISTS, ECONFLICT, EUNKNOWN, ETIMEOUT, ENOTPRIMARY, ENOQUORUM = -5, -7, -8, -9, -10, -12, -13
 ELOCKED, ELIMIT, EUNSUPPORTED = -24, -28, -32
+DELAY_MS = 100  # each way between distant sites
 FEW_KEYS = ["--keys", "5"]  # for clients in a distant site: the final reads take one round trip each
+
+
+def with_distant_sites(loss_percent: float) -> Callable[[SiteCluster], None]:
+    """Shapes the link before the nodes connect: BBR would rely on the round trip of a perfect link for 10 s more."""
+    return lambda cluster: cluster.link("a", "b", delay_ms=DELAY_MS, loss_percent=loss_percent)
 
 
 def code_of(reply: Any) -> int:

@@ -8,10 +8,9 @@ from typing import Any
 from cluster import eventually
 from network import HANG_SECONDS
 from scenarios import scenario
-from site_steps import await_known_lag, code_of
+from site_steps import DELAY_MS, await_known_lag, code_of, with_distant_sites
 
 MIB = 1 << 20
-DELAY_MS = 100
 STABLE_PRIMARY = ["--election-timeout", "3000"]  # a stall of the machine does not cause an election
 
 
@@ -23,13 +22,11 @@ def site_lag_ms(t: Any, site: str) -> int:
     return eventually(known, "the primary knows the lag of site " + site)[0][0]
 
 
-@scenario(20, "wan", sites={"a": 3, "b": 3}, uninterrupted=True, node_options=STABLE_PRIMARY)
+@scenario(20, "wan", sites={"a": 3, "b": 3}, prepare=with_distant_sites(loss_percent=1), uninterrupted=True,
+          node_options=STABLE_PRIMARY)
 def wan_lag(t: Any) -> None:
     """A standby site at 100 ms each way and 1 % loss follows under load, and its lag is never understated."""
     cluster = t.cluster
-    cluster.link("a", "b", delay_ms=DELAY_MS, loss_percent=1)
-    t.history.await_progress()
-    cluster.await_applied(cluster.sites["b"])
     await_known_lag(t)
     command = cluster.client_command("bench", "--op", "map-put", "--connections", "8", "--pipeline", "4", "--no-fill",
                                      "--seconds", "%g" % t.seconds)
