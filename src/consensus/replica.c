@@ -74,6 +74,14 @@ int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for)
     return rv;
 }
 
+static bool has_configuration_from(const struct vxc_log *log, uint64_t index)
+{
+    while (index <= vxc_log_last_index(log) && vxc_log_type(log, index) != VXC_LOG_CHANGE) {
+        index++;
+    }
+    return index <= vxc_log_last_index(log);
+}
+
 /* Entries of a peer or of the engine itself. If the log has no space for them, the engine is begun
  * anew from what the log does hold, as after a crash: nothing of them was acknowledged. */
 static void append_entries(void *data, uint64_t index, const struct vxc_engine_entry *entries,
@@ -87,6 +95,7 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
         return; /* the same event, of which the vote or an earlier step found no space */
     }
     if (index <= vxc_log_last_index(log)) {
+        const bool drops_configuration = has_configuration_from(log, index);
         int rv = vxc_log_truncate(log, index, &err);
 
         if (vxc_is_lack(rv)) {
@@ -98,6 +107,13 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
             vxc_fatal("cannot truncate the Raft log at entry %" PRIu64 ": %s", index, err.text);
         }
         replica->flushes = 0; /* what was in flight is no more */
+        /* G11: libraft rolls back to the last configuration that it saw committed, which can be
+         * several changes old. A new engine takes the newest one in the log. */
+        if (drops_configuration) {
+            vxc_log_sync(log); /* the new engine counts every entry as stored */
+            replica->restart_engine = true;
+            return;
+        }
     }
     for (uint32_t i = 0; i < count; i++) {
         int rv =
