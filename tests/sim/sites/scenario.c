@@ -155,6 +155,9 @@ static struct node *complete_failover(struct world *world)
         }
         request_failover(&request, newest_node(world), flags);
         flags |= request_await(&request) == VXC_ELIMIT ? VXC_FAILOVER_WITHOUT_MAJORITY : 0;
+        if (request.code == VXC_ENOTFOUND && node_primary(world) != NULL) {
+            discard(request.node); /* a new member that has crashed before it stored its site */
+        }
     }
     sim_violation(world, "liveness: no primary in epoch %" PRIu64 " after healing",
                   vxc_term_epoch(node_term(newest_node(world))));
