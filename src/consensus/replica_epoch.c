@@ -39,6 +39,14 @@ uint64_t vxc_replica_epoch(const struct vxc_replica *replica)
                                            : vxc_fsm_epoch(replica->options.fsm);
 }
 
+bool vxc_replica_is_sole_voter(const struct vxc_replica *replica)
+{
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    return vxc_configuration_sole_voter(&newest, replica->options.node_id);
+}
+
 bool vxc_replica_has_diverged(const struct vxc_replica *replica)
 {
     return replica->diverged;
@@ -100,7 +108,8 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
         }
         /* A voter of another site may hold the only copies of acknowledged writes. */
         if (vxc_engine_is_voter(replica->engine) &&
-            !vxc_replica_share_site(replica, replica->options.node_id, m->peer)) {
+            (!vxc_replica_share_site(replica, replica->options.node_id, m->peer) ||
+             vxc_replica_is_sole_voter(replica))) {
             return VXC_EFOREIGN;
         }
     }

@@ -78,7 +78,7 @@ static void promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t 
 {
     const uint64_t ours = replica->vote.term;
 
-    if (term <= ours || !can_store(replica) ||
+    if (term <= ours || !can_store(replica) || vxc_replica_is_sole_voter(replica) ||
         (vxc_term_epoch(term) == vxc_term_epoch(ours) && !vxc_terms_share_epoch(term, ours)) ||
         !sync_log(replica->options.log)) {
         return;
@@ -113,7 +113,7 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
     if (result.term == survey->promise_term && replica->vote.voted_for == coordinator) {
         result.flags |= VXC_SURVEY_PROMISED;
     }
-    if (!can_store(replica)) {
+    if (!can_store(replica) || vxc_replica_is_sole_voter(replica)) {
         result.flags |= VXC_SURVEY_CANNOT_STORE;
     }
     if (vxc_replica_configured_epoch(replica) == vxc_term_epoch(result.last_term)) {

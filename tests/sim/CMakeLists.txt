@@ -39,6 +39,8 @@ vxc_add_test(sim.lag_across_epochs COMMAND <bin>/vxc-sim --seed 78 --workload si
 vxc_add_test(sim.failover_full_disk COMMAND <bin>/vxc-sim --seed 5013 --workload sites --seconds 15)
 # Regression: the last of several consecutive membership changes is truncated (guard G11).
 vxc_add_test(sim.configuration_rollback COMMAND <bin>/vxc-sim --seed 5854 --workload sites --seconds 15)
+# Regression: a sole voter is asked to promise a newer epoch.
+vxc_add_test(sim.sole_voter_promise COMMAND <bin>/vxc-sim --seed 6216 --workload sites --seconds 15)
 vxc_add_test(extended.sim_sites TIER extended COST 40
     COMMAND nice tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20 --jobs 1)
 vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3 TIMEOUT 3600
