@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The life in a candidate's row is first the term that wrote the row, then this. Every start of a
- * node has a higher one. */
+/* The life in a candidate's row is first the term that wrote the row, modulo this, and then this.
+ * Every start of a node has a higher one. */
 #define LIFE_ADDED UINT32_MAX
 
 /* The membership, as it concerns the sender of one request. */
@@ -214,7 +214,7 @@ void vxc_enroll(const struct vxc_enrollment *e, const struct vxc_discovery_reque
                             "--discover and --expect on all members, or use vxc member add and "
                             "--join");
     } else {
-        (void)add(e, &s, status.term, &err); /* the reason is the result */
+        (void)add(e, &s, status.term % LIFE_ADDED, &err); /* the reason is the result */
     }
     (void)snprintf(response->reason, sizeof response->reason, "%s", err.text);
 }
