@@ -19,17 +19,30 @@ static const struct peer *find_peer(const struct vxc_cluster *c, uint64_t id)
     return id == c->node_id ? &c->self : NULL;
 }
 
-/* What a peer said counts only while it is connected: it may have moved since. */
+static bool knows_primary(const struct vxc_cluster *c)
+{
+    struct vxc_replica_status status = {0};
+
+    if (c->replica != NULL) {
+        vxc_replica_status(c->replica, &status);
+    }
+    return status.primary_id != 0;
+}
+
+/* What a peer said counts only while it is connected, since it may have moved, and only while a
+ * primary can record it, since a failover goes by the recorded sites. */
 const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = find_peer(c, id);
     const bool is_recorded = c->fsm != NULL && vxc_fsm_format(c->fsm) >= VXC_FORMAT_SITES;
+    const char *recorded = is_recorded ? vxc_fsm_member_site(c->fsm, id) : VXC_SITE_DEFAULT;
 
-    if (peer != NULL && peer->said.site[0] != '\0' &&
-        (peer == &c->self || peer->in != NULL || !is_recorded)) {
-        return peer->said.site;
+    if (peer == NULL || peer->said.site[0] == '\0' || strcmp(peer->said.site, recorded) == 0) {
+        return recorded;
     }
-    return is_recorded ? vxc_fsm_member_site(c->fsm, id) : VXC_SITE_DEFAULT;
+    return !is_recorded || ((peer == &c->self || peer->in != NULL) && knows_primary(c))
+               ? peer->said.site
+               : recorded;
 }
 
 uint8_t vxc_cluster_version_of(const struct vxc_cluster *c, uint64_t id)

@@ -220,6 +220,14 @@ static int judge_survey(const struct vxc_replica *replica, const struct tally *t
     if (check_not_active(replica, err) != 0) {
         return VXC_EEXISTS;
     }
+    if (replica->leader != 0 && t->silent_ms < window &&
+        (f->flags & VXC_FAILOVER_IGNORE_ACTIVE) == 0 &&
+        vxc_replica_share_site(replica, replica->leader, replica->options.node_id)) {
+        return vxc_error_set(err, VXC_ECONFLICT,
+                             "site %s already has the primary: run vxc site switchover %s, which "
+                             "makes its members the only voters and loses nothing",
+                             own_site(replica), own_site(replica));
+    }
     if (t->silent_ms < window && (f->flags & VXC_FAILOVER_IGNORE_ACTIVE) == 0) {
         return elapsed_ms <= window + t->silent_ms
                    ? VXC_EBUSY
