@@ -228,8 +228,9 @@ static int show_command(struct vxc_cli *cli, const struct new_node *node,
 struct joining {
     uint64_t id;
     int signals;
-    uint64_t give_up_ms; /* UINT64_MAX = never */
-    uint64_t goal;       /* the primary's index at the look before this one */
+    uint64_t give_up_ms;           /* UINT64_MAX = never */
+    uint64_t goal;                 /* the primary's index at the look before this one */
+    char site[VXC_SITE_TEXT_SIZE]; /* as of the last look; "" = unknown */
     struct vxc_bar bar;
 };
 
@@ -274,6 +275,7 @@ static bool has_caught_up(struct vxc_cli *cli, struct joining *j)
         return false;
     }
     j->goal = primary->match_index;
+    (void)snprintf(j->site, sizeof j->site, "%s", member->site);
     if (member->match_index == 0) {
         draw_beginning(cli, j, member->address);
         return false;
@@ -310,12 +312,30 @@ static int nap(struct vxc_cli *cli, const struct joining *j)
     return 0;
 }
 
+/* A node's site comes from its own options. 0, or an exit status, said. */
+static int check_site(struct vxc_cli *cli, struct joining *j)
+{
+    const char *wanted = cli->value[VXC_OPTION_SITE];
+
+    if (wanted == NULL || j->site[0] == '\0' || strcmp(j->site, wanted) == 0) {
+        return 0;
+    }
+    vxc_bar_clear(&j->bar);
+    return vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
+                        "node %" PRIu64 " is a standby in site %s instead of %s: restart it with "
+                        "--site %s",
+                        j->id, j->site, wanted, wanted);
+}
+
 static int see_through(struct vxc_cli *cli, struct joining *j)
 {
     const bool standby = vxc_cli_has(cli, VXC_OPTION_STANDBY);
 
     for (;;) {
         int rv = has_caught_up(cli, j) ? VXC_OK : VXC_EBUSY;
+        if (rv == VXC_OK && check_site(cli, j) != 0) {
+            return VXC_EXIT_CONFLICT;
+        }
         if (rv == VXC_OK && !standby) {
             rv = promote(cli, j->id);
         }

@@ -29,6 +29,15 @@ token() {
     at "$1" lock run fence -- printenv VERTX_CLUSTER_FENCING_TOKEN
 }
 
+# start_by_discovery ID SITE
+start_by_discovery() {
+    vxcd --data "$work/$1" --port "${member_ports[$1]}" --site "$2" --discover "$(sites_endpoints 12 13 14)" \
+        --expect 3 >"$work/$1.log" 2>&1 &
+    member_pids[$1]=$!
+    eventually member_is_settled "$1" || give_up "member $1 starts" "$(cat "$work/$1.log")"
+    member_is_up "$1" || give_up "member $1 runs" "$(cat "$work/$1.log")"
+}
+
 switch_over() {
     check "switchover to $2" eventually at "$1" site switchover "$2"
 }
@@ -86,7 +95,7 @@ members_are_alike "after the failover"
 member_start 1 --site a
 member_wait 1
 equal "an old member exits at its first contact" 6 "$member_status"
-check "its unreplicated write can be listed" grep -q '"key":"lost"' <(vxc site lost-writes --data "$work/1")
+check "its unreplicated write can be listed" grep -q '"key":"lost"' <(vxc site lost-writes --data "$work/1" 2>&1)
 for id in 4 5 6; do
     member_stop "$id"
 done
@@ -142,4 +151,27 @@ check "the other side fails over too" at 8 site failover d --yes
 member_start 10
 check "it reports the rival epoch" eventually member_said cluster_conflict 8
 check "and is not fenced by it" at 8 map put m rival 1
+
+# A forgotten --site, corrected too late. Then --discover, which must cope with the terms of a later epoch.
+sites_found g 11
+sites_add 11 h 12
+for id in 13 14; do
+    member_ports[id]=$(free_port)
+    member_start "$id" --join "$(sites_endpoints 11)"
+    at 11 member add --standby --site h --id "$id" "$(sites_endpoints "$id")" >"$work/out" 2>&1
+    check "member add notices a node without --site" grep -q 'in site default instead of h' "$work/out"
+done
+member_kill 11
+for id in 12 13 14; do
+    member_stop "$id"
+    start_by_discovery "$id" h
+done
+check "without a primary, the recorded sites count" \
+    eventually has_roles 13 "default:standby:0/2 g:active:1/1 h:standby:0/1"
+check "so the failover has one voter" at 13 site failover h --yes
+check "and then the new sites are recorded" eventually site_says 12 '.sites | map(.name) == ["h"]'
+check "a switchover to the same site promotes the rest" eventually at 12 site switchover h
+member_ports[15]=$(free_port)
+start_by_discovery 15 g
+check "a node of the lost site returns by --discover" eventually has_roles 12 "g:standby:0/1 h:active:3/3"
 finish

@@ -147,6 +147,34 @@ static void the_highest_epoch_wins_even_without_a_primary(void **state)
     assert_int_equal(f->problems[1].severity, VXC_SITE_WARNING);
 }
 
+static void members_that_missed_a_failover_should_be_promoted(void **state)
+{
+    struct fixture *f = *state;
+
+    (void)respond(f, 2,
+                  "{'role':'primary','epoch':2,'primary_id':2,'members':["
+                  "{'id':2,'voter':true,'site':'b'},{'id':3,'site':'b'},{'id':4,'site':'b'}]}");
+    (void)respond(f, 3, "{'role':'standby','epoch':2}");
+    (void)site_b(f);
+    assert_int_equal(f->problems_count, 0);
+    (void)respond(f, 4, "{'role':'standby','epoch':2}");
+    (void)site_b(f);
+    assert_int_equal(f->problems_count, 1);
+    assert_string_equal(f->problems[0].command, "site switchover b");
+}
+
+static void split_voters_without_a_primary_need_a_failover(void **state)
+{
+    struct fixture *f = *state;
+
+    (void)respond(f, 2,
+                  "{'role':'candidate','epoch':1,'primary_id':0,'members':["
+                  "{'id':1,'voter':true,'site':'a'},{'id':2,'voter':true,'site':'b'}]}");
+    (void)site_b(f);
+    assert_int_equal(f->problems_count, 1);
+    assert_string_equal(f->problems[0].command, "site failover SITE");
+}
+
 static void an_incomplete_failover_must_be_repeated(void **state)
 {
     struct fixture *f = *state;
@@ -182,6 +210,10 @@ int main(void)
         TEST(lag_includes_the_age_of_the_response),
         TEST(a_deposed_primary_is_not_the_source),
         TEST(the_highest_epoch_wins_even_without_a_primary),
+        TEST(members_that_missed_a_failover_should_be_promoted),
+        TEST(an_older_primary_knows_no_sites),
+        TEST(split_voters_without_a_primary_need_a_failover),
+        TEST(an_older_primary_knows_no_sites),
         TEST(an_incomplete_failover_must_be_repeated),
         TEST(an_older_primary_knows_no_sites),
     };

@@ -99,6 +99,14 @@ static void diagnose_voters(const struct diagnosis *d)
     if (count != 2) {
         return;
     }
+    if (t->primary_id == 0) {
+        report(d, VXC_SITE_WARNING,
+               (struct remedy){"if one of them is lost, fail over to the other",
+                               "site failover SITE", NULL},
+               "the voters are split between sites %s and %s, and there is no primary", names[0],
+               names[1]);
+        return;
+    }
     const bool has_default =
         strcmp(names[0], VXC_SITE_DEFAULT) == 0 || strcmp(names[1], VXC_SITE_DEFAULT) == 0;
     const char *advice =
@@ -110,6 +118,19 @@ static void diagnose_voters(const struct diagnosis *d)
            "the voters are split between sites %s and %s, as in an incomplete switchover: "
            "losing one site can stop writes",
            names[0], names[1]);
+}
+
+/* As after a failover without a majority, once the other members are back. */
+static void diagnose_unused_members(const struct diagnosis *d, const struct vxc_site *site)
+{
+    const struct vxc_topology *t = d->topology;
+
+    if (t->epoch > 1 && site->voters == t->voters && site->voters < 3 && site->reachable >= 3) {
+        report(d, VXC_SITE_WARNING,
+               (struct remedy){"promote the others", "site switchover", site->name},
+               "only %zu of the %zu members of site %s vote, so the cluster tolerates no failure",
+               site->voters, site->members, site->name);
+    }
 }
 
 void vxc_site_diagnose(const struct vxc_census *census, const struct vxc_topology *topology,
@@ -131,6 +152,8 @@ void vxc_site_diagnose(const struct vxc_census *census, const struct vxc_topolog
     for (size_t i = 0; topology->primary_id != 0 && i < topology->count; i++) {
         if (topology->sites[i].voters == 0) {
             diagnose_lag(&d, &topology->sites[i]);
+        } else {
+            diagnose_unused_members(&d, &topology->sites[i]);
         }
     }
     diagnose_voters(&d);
