@@ -74,12 +74,6 @@ static int prepare(struct switchover *s)
     if (site == NULL || site->voters == s->before.voters) {
         return 0; /* the server refuses it, or has nothing to do */
     }
-    if (site->members < s->before.voters) {
-        vxc_cli_warn("site %s has %zu member%s, so the cluster goes from %zu voters to %zu, with a "
-                     "failure tolerance of %zu",
-                     s->target, site->members, site->members == 1 ? "" : "s", s->before.voters,
-                     site->members, (site->members - 1) / 2);
-    }
     return confirm(s);
 }
 
@@ -113,6 +107,20 @@ static bool is_transient(const struct switchover *s, int code)
     }
 }
 
+/* Only after the first step: a member without sites is refused, and would be counted in the wrong
+ * one. */
+static void warn_of_fewer_voters(const struct switchover *s)
+{
+    const struct vxc_site *site = vxc_topology_find(&s->before, s->target);
+
+    if (site != NULL && site->members < s->before.voters) {
+        vxc_cli_warn("site %s has %zu member%s, so the cluster goes from %zu voters to %zu, with a "
+                     "failure tolerance of %zu",
+                     s->target, site->members, site->members == 1 ? "" : "s", s->before.voters,
+                     site->members, (site->members - 1) / 2);
+    }
+}
+
 static void take_step(struct switchover *s, uint64_t timeout_ms)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SITE_SWITCHOVER);
@@ -123,7 +131,9 @@ static void take_step(struct switchover *s, uint64_t timeout_ms)
     vxc_site_call(s->cli, &request, &s->call);
     if (call->err.code == VXC_OK && call->found) {
         s->may_have_changed = true;
-        s->steps++;
+        if (s->steps++ == 0) {
+            warn_of_fewer_voters(s);
+        }
         vxc_cli_say(s->cli, "step %" PRIu64 " of %" PRIu64 " is complete", s->steps,
                     s->steps + (uint64_t)call->number);
     } else if (call->err.code != VXC_OK) {
