@@ -117,6 +117,9 @@ vxc_script(cluster/cluster_upgrade REQUIRES build.releases COST 60 SOAK CLUSTER_
 vxc_script(install/abi)
 vxc_script(install/released_programs)
 
+set(tier soak)
+vxc_add_test(soak.cluster.switchover TIER soak TIMEOUT 1800 COMMAND tests/cluster/run --scenario switchover)
+
 set(tier packaging)
 vxc_script(install/chart REQUIRES build.static TIMEOUT 1800)
 vxc_script(install/fresh_machine SLOTS 6 TIMEOUT 3600 VARIANT debian12 ARGS bookworm root)
