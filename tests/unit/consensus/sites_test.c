@@ -246,6 +246,24 @@ static void an_interrupted_failover_is_repeated_in_the_same_epoch(void **state)
     cluster_destroy(&c);
 }
 
+/* Member 4 sees neither the other coordinator nor its promises. */
+static void a_failover_that_completed_unseen_refuses_the_next(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abbb");
+    crash(&c, 1);
+    isolate(&c, 4, true);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    turns(&c, SECOND);
+    const uint64_t follower = primary(&c) == 2 ? 3 : 2;
+    c.cut[4][follower] = c.cut[follower][4] = false;
+    assert_int_equal(fail_over(&c, 4, "b", VXC_FAILOVER_IGNORE_ACTIVE), VXC_ELOCKED);
+    assert_int_equal(vxc_term_epoch(status_of(&c, follower).term), 2);
+    cluster_destroy(&c);
+}
+
 static void rival_epochs_exchange_nothing(void **state)
 {
     struct cluster c;
@@ -277,6 +295,7 @@ int main(void)
         cmocka_unit_test(the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch),
         cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
+        cmocka_unit_test(a_failover_that_completed_unseen_refuses_the_next),
         cmocka_unit_test(rival_epochs_exchange_nothing),
     };
 
