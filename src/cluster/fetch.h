@@ -69,8 +69,8 @@ void vxc_fetch_free(struct vxc_fetch *fetch);
 void vxc_fetch_begin(struct vxc_fetch *fetch, uint64_t peer, uint64_t index,
                      const uint8_t *cluster_id);
 /* The same from a member of this site, in place of the primary that announced entry `index` of
- * `term`. The snapshot must be of that term or a later one of its epoch. The fetch also fails if the
- * member reports no progress, and does not log a refusal. */
+ * `term`. The snapshot must be of that term or a later one of its epoch. The fetch also fails if
+ * the member reports no progress, and does not log a refusal. */
 void vxc_fetch_begin_in_site(struct vxc_fetch *fetch, uint64_t peer, uint64_t index, uint64_t term,
                              const uint8_t *cluster_id);
 /* Messages 320 and 323 of a peer; others, and those of somebody else, are ignored. */

@@ -1,8 +1,9 @@
-/* Chooses the member from which a snapshot is fetched, so that a site fetches only one over the WAN.
+/* Chooses the member from which a snapshot is fetched, so that a site fetches only one over the
+ * WAN.
  *
  * A member that the primary of another site has offered a snapshot first asks the other members of
- * its own site, one at a time, and the primary last. A member that needs a snapshot itself tells the
- * asker to wait if it is fetching from the primary or has the lower id, and otherwise refuses.
+ * its own site, one at a time, and the primary last. A member that needs a snapshot itself tells
+ * the asker to wait if it is fetching from the primary or has the lower id, and otherwise refuses.
  * Having refused a lower id, it asks that member again before it turns to the primary. So of two
  * members that reach each other, the second always waits for the first, and waiting forms no cycle.
  *

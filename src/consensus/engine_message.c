@@ -236,10 +236,10 @@ static void note_response(struct vxc_engine *engine, uint64_t now_ms, uint64_t p
 }
 
 /* G10: at each timeout, a leader takes a member for unreachable if it was silent since the last
- * one. That is only a heartbeat ago when the cluster is idle or some member is down. The leader then
- * pauses and resends all that is in flight, although on a long link one lost packet causes such a
- * silence. So a standby's last response is repeated for an election timeout. A voter's must not be,
- * because it counts toward the quorum. */
+ * one. That is only a heartbeat ago when the cluster is idle or some member is down. The leader
+ * then pauses and resends all that is in flight, although on a long link one lost packet causes
+ * such a silence. So a standby's last response is repeated for an election timeout. A voter's must
+ * not be, because it counts toward the quorum. */
 void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_ms)
 {
     const struct raft *raft = &engine->raft;

@@ -5,7 +5,8 @@
 
 #include "load.h"
 
-/* After a turn that the witness has seen: the node's own lag, and a primary's view of the others. */
+/* After a turn that the witness has seen: the node's own lag, and a primary's view of the
+ * others. */
 void lag_check_node(const struct node *node);
 /* A stale read was answered from the state at `index`, on a connection with a staleness limit. */
 void lag_check_read(const struct op *op, uint64_t index);

@@ -6,8 +6,8 @@
  *   1. a row in the member table gives the candidate's incarnation a new id
  *   2. that id is added to the configuration as a standby
  *   3. once that is committed, the response carries the id, and the node starts
- *   4. a standby that has caught up is promoted while there are fewer than `expect` voters, unless it
- *      is in a standby site
+ *   4. a standby that has caught up is promoted while there are fewer than `expect` voters, unless
+ *      it is in a standby site
  *
  * No member is ever removed. A candidate that would take the place of an unreachable member waits
  * until an operator has removed that member. */

@@ -93,8 +93,8 @@ typedef bool (*vxc_census_done_cb)(const struct vxc_census_row *row, const void 
 int vxc_census_explore(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_census *census,
                        vxc_census_done_cb is_done, const void *data);
 
-/* After vxc_census_explore(), polls the nodes that responded again, so that each status is about one
- * round trip old. */
+/* After vxc_census_explore(), polls the nodes that responded again, so that each status is about
+ * one round trip old. */
 int vxc_census_refresh(struct vxc_cli *cli, struct vxc_census *census);
 
 /* Whether the nodes that answered are not all of one cluster. If so, `text` names two of them. */
