@@ -65,6 +65,6 @@ await_synchronized() {
 }
 
 start_isolated() { # ID SITE: with a secret that the other sites do not have
-    (umask 077 && echo "the secret of site $2 alone" >"$BATS_FILE_TMPDIR/secret-$2")
-    start_node "$1" "$2" --secret-file "$BATS_FILE_TMPDIR/secret-$2"
+    (umask 077 && echo "the secret of site $2 alone" >"$BATS_FILE_TMPDIR/secret$1")
+    start_node "$1" "$2" --secret-file "$BATS_FILE_TMPDIR/secret$1"
 }
