@@ -584,3 +584,9 @@ void vxc_gateway_set_replica(struct vxc_gateway *g, struct vxc_replica *replica,
         vxc_max_u64(g->rounds.asked, vxc_max_u64(g->rounds.confirmed, g->rounds.refused));
     vxc_gateway_on_role(g);
 }
+
+void vxc_gateway_forget_replica(struct vxc_gateway *g)
+{
+    vxc_gateway_close(g);
+    g->options.replica = NULL;
+}

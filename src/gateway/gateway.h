@@ -113,6 +113,9 @@ void vxc_gateway_free(struct vxc_gateway *gateway);
 void vxc_gateway_set_replica(struct vxc_gateway *gateway, struct vxc_replica *replica,
                              struct vxc_fsm *fsm);
 
+/* The replica has stopped for good. The state stays, so that queued events are still delivered. */
+void vxc_gateway_forget_replica(struct vxc_gateway *gateway);
+
 /* Hooks for the listener. */
 void *vxc_gateway_on_open(void *gateway, struct vxc_conn *conn);
 void vxc_gateway_on_frame(void *gateway, struct vxc_conn *conn, const struct vxc_frame *frame);

@@ -685,6 +685,8 @@ void vxc_node_free(struct vxc_node *n)
     vxc_node_close_images(n); /* a supply holds the log of the replica */
     if (n->replica != NULL) {
         vxc_replica_stop(n->replica); /* unknown outcomes are told to whom is still there */
+        n->replica = NULL;
+        vxc_gateway_forget_replica(n->gateway);
     }
     /* a full disk may have kept the last rows out of LMDB: the log has them, but it is not clean */
     clean = n->started && n->store != NULL &&
