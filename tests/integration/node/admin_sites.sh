@@ -56,7 +56,7 @@ metric 'and of its members' 1 'member_lag_seconds{member="3"}' "$low && v > 0"
 vxc -e "$(sites_endpoints 1)" map put m k "$(printf '%050000d' 0)"
 metric 'it counts the data for the other site' 1 wan_raw_bytes_total 'v > 100000'
 metric 'which is smaller on the wire' 1 wan_sent_bytes_total 'v > 0 && v < 50000'
-metric 'the default log retention is reported' 1 log_retention_bytes 'v == 2 ^ 30'
+metric 'the default log retention is reported' 1 log_retention_bytes 'v == 2 ^ 32'
 eventually 'a standby is ready' get 2 /readyz
 eventually "a standby's web UI has the sites, and the lag of another standby" has_page 2 \
     '[.sites[] | .name, .role] == ["a", "active", "b", "standby"] and .epoch == 1 and .last_failover == null

@@ -70,7 +70,7 @@ public abstract class Upgrade extends Scenario {
         workload.awaitProgress();
         upgrade(servers[2]);
         for (Vxcd server : servers) {
-            Wait.until("server " + server.id + " migrates", () -> stateFormat(server) == 3);
+            Wait.until("server " + server.id + " migrates", () -> stateFormat(server) == 4);
         }
         leave(stayer);
         workload.awaitProgress();
