@@ -20,7 +20,7 @@ static void say(const char *format, va_list args) __attribute__((format(printf, 
 
 static void say(const char *format, va_list args)
 {
-    (void)fflush(stdout); /* both streams may be one file */
+    vxc_out_flush_stdout();
     (void)fputs("vxc: ", stderr);
     (void)vfprintf(stderr, format, args);
     (void)fputc('\n', stderr);
@@ -50,7 +50,7 @@ void vxc_cli_warn(const char *format, ...)
 {
     va_list args;
 
-    (void)fflush(stdout);
+    vxc_out_flush_stdout();
     (void)fputs("vxc: warning: ", stderr);
     va_start(args, format);
     (void)vfprintf(stderr, format, args);
@@ -61,7 +61,7 @@ void vxc_cli_warn(const char *format, ...)
 int vxc_cli_fail(const struct vxc_cli *cli, int status, const char *format, ...)
 {
     va_list args;
-    (void)fflush(stdout);
+    vxc_out_flush_stdout();
     (void)fprintf(stderr, "vxc: %s: ", cli->doing);
     va_start(args, format);
     (void)vfprintf(stderr, format, args);

@@ -351,11 +351,23 @@ void vxc_out_plain(struct vxc_out *out, struct vxc_slice bytes)
     }
 }
 
+static _Atomic int stdout_error; /* of the last vxc_out_flush_stdout() that failed */
+
+void vxc_out_flush_stdout(void)
+{
+    const int saved = errno;
+
+    if (fflush(stdout) != 0) {
+        stdout_error = errno;
+    }
+    errno = saved;
+}
+
 int vxc_out_finish(struct vxc_out *out)
 {
     int failed = 0;
 
-    errno = 0;
+    errno = out->file == stdout ? stdout_error : 0;
     if (fflush(out->file) != 0 || ferror(out->file)) {
         failed = out->error != 0 ? out->error : errno != 0 ? errno : EIO;
     }

@@ -71,6 +71,9 @@ void vxc_out_end(struct vxc_out *out);
 /* Bytes as they are, in every mode. */
 void vxc_out_plain(struct vxc_out *out, struct vxc_slice bytes);
 
+/* Call before a diagnostic: both streams may be one file. vxc_out_finish() reports a failure. */
+void vxc_out_flush_stdout(void);
+
 /* Everything is out: 0, or the errno of the first write that failed. */
 int vxc_out_finish(struct vxc_out *out);
 
