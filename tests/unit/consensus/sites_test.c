@@ -39,6 +39,7 @@ static void create(struct cluster *c, const char *sites)
         commit(c, (struct vxc_command){
                       .op = VXC_OP_SITE_SET, .a = (int64_t)id, .name = vxc_slice(&sites[i], 1)});
     }
+    settle(c); /* catching up takes more turns on a busy machine */
     turns(c, SECOND);
 }
 
