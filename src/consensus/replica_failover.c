@@ -409,7 +409,8 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
         return vxc_error_set(err, VXC_EUNSUPPORTED,
                              "the state of node %" PRIu64
                              " has no sites: a member ran a release without them, or this node "
-                             "never caught up; restore a snapshot instead (docs/recovery.md)",
+                             "never caught up; try another member of the site, or restore a "
+                             "snapshot (docs/recovery.md)",
                              replica->options.node_id);
     }
     rv = vxc_replica_find_site(replica, site, err);

@@ -41,6 +41,8 @@ vxc_add_test(sim.failover_full_disk COMMAND <bin>/vxc-sim --seed 5013 --workload
 vxc_add_test(sim.configuration_rollback COMMAND <bin>/vxc-sim --seed 5854 --workload sites --seconds 15)
 # Regression: a sole voter is asked to promise a newer epoch.
 vxc_add_test(sim.sole_voter_promise COMMAND <bin>/vxc-sim --seed 6216 --workload sites --seconds 15)
+# Regression: a member with an empty log has promised, so another one must repeat the failover.
+vxc_add_test(sim.empty_member_promise COMMAND <bin>/vxc-sim --seed 20012 --workload sites --seconds 20)
 vxc_add_test(extended.sim_sites TIER extended COST 40
     COMMAND nice tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20 --jobs 1)
 vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3 TIMEOUT 3600

@@ -109,7 +109,10 @@ static struct node *newest_node(struct world *world)
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
         struct node *node = &world->nodes[id];
 
-        if (node->up && (newest == NULL || node_term(node) > node_term(newest))) {
+        /* Like vxc, avoid a coordinator that has promised but never received the log. */
+        if (node->up && (newest == NULL || node_term(node) > node_term(newest) ||
+                         (node_term(node) == node_term(newest) &&
+                          vxc_fsm_format(newest->fsm) < VXC_FORMAT_SITES))) {
             newest = node;
         }
     }
