@@ -497,13 +497,15 @@ public final class Connection {
             denial = VxcException.failed(why, reason);
             ended = VxcError.EDENIED;
         }
+        // A node that accepts the connection may be overloaded, and probes would add to the cluster's load.
+        boolean unreachable = why == VxcError.ETIMEOUT && connecting && !greeting;
         closeLink(why == VxcError.ETIMEOUT);
         endAttempt();
         if (core.isDeniedByPrimary()) {
             router.deniedByPrimary();
         } else if (!core.isRenewing()) {
             router.ended(nowMs, ended, text, primary);
-            if (router.spansSites() && core.needsPrimary() || why == VxcError.ETIMEOUT && !router.knowsMembers()) {
+            if (router.spansSites() && core.needsPrimary() || unreachable && !router.knowsMembers()) {
                 probeFromMs = Math.min(probeFromMs, nowMs);
             }
         }

@@ -60,6 +60,7 @@ final class SimulatedSites {
         boolean member = true;
         boolean refusing;
         boolean blackholed;
+        boolean overloaded; // accepts connections, but does not read from them
         boolean claimsPrimary; // although it was deposed
         int connections;
 
@@ -175,7 +176,7 @@ final class SimulatedSites {
         }
 
         void serve() {
-            while (!node.blackholed && endMs == Long.MAX_VALUE && hasArrived(toNode)) {
+            while (!node.blackholed && !node.overloaded && endMs == Long.MAX_VALUE && hasArrived(toNode)) {
                 ByteBuffer bytes = toNode.remove().bytes;
                 for (Frame frame; (frame = Frame.decode(bytes)) != null; ) {
                     send(Frame.RESPONSE, frame.requestId, answer(frame));

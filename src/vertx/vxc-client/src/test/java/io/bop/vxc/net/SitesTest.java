@@ -154,6 +154,20 @@ class SitesTest {
     }
 
     @Test
+    void aNewClientOpensOneConnectionAtATimeToAnOverloadedCluster() {
+        a = world.addSite("a", 3, 0);
+        a.forEach(node -> node.overloaded = true);
+        Client client = client(a);
+        CompletableFuture<String> write = client.startWrite();
+        for (int ms = 0; ms < 4 * Limits.HELLO_MS; ms++) {
+            world.pass(1);
+            assertTrue(world.openConnections() <= 1, "after " + ms + " ms");
+        }
+        a.forEach(node -> node.overloaded = false);
+        assertEquals("node 1", client.await(write));
+    }
+
+    @Test
     void theOutdatedListOfAFollowerRemovesNoAddress() {
         twoSites(2, 0);
         Client client = connected(false);
