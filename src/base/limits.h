@@ -98,6 +98,9 @@
  * of a site failover, of which the server needs about 1,100. */
 #define VXC_CLIENT_SCOUT_HELLO_MS 200u
 #define VXC_CLIENT_SCOUT_TURN_MS  20u
+/* scouts of all clients of a process. Each takes two descriptors and a TLS handshake; together they
+ * use a quarter of the usual descriptor limit of 1,024. */
+#define VXC_CLIENT_SCOUTS_MAX 128u
 /* ms that a client with a staleness limit stays on the primary without needing it. Each attempt to
  * return to a node that still lags costs one read about three WAN round trips. */
 #define VXC_CLIENT_RETURN_MS 5000u

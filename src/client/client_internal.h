@@ -180,6 +180,7 @@ int vxc_client_create_scout(const struct vxc_client *client, const struct vxc_en
  * NULL. */
 const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client);
 uint64_t vxc_scouts_due_ms(const struct vxc_client *client); /* UINT64_MAX = never */
+/* Call it before the socket is closed. */
 void vxc_scouts_on_disconnect(struct vxc_client *client, int why);
 void vxc_scouts_stop(struct vxc_client *client);
 void vxc_scouts_abandon(struct vxc_client *client); /* in the child of a fork, without the lock */

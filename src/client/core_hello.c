@@ -51,6 +51,7 @@ static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *
         if (rv != 0) {
             return rv;
         }
+        vxc_router_note_site(router, h->site);
         core->provisional = !h->primary && !vxc_cluster_id_is_set(server.cluster_id);
     }
     core->server = server;

@@ -2,6 +2,7 @@
 
 #include "base/order.h"
 #include "base/planted.h"
+#include "base/site.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -126,6 +127,14 @@ void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *a
     }
     router->layout = remote_count > 0 ? VXC_LAYOUT_SITES : VXC_LAYOUT_ONE_SITE;
     router->has_nearby = count - remote_count > 1;
+}
+
+void vxc_router_note_site(struct vxc_router *router, struct vxc_slice site)
+{
+    if (router->layout == VXC_LAYOUT_UNKNOWN && site.size > 0 &&
+        !vxc_slice_equal(site, vxc_slice_of_string(VXC_SITE_DEFAULT))) {
+        router->layout = VXC_LAYOUT_SITES;
+    }
 }
 
 void vxc_router_add(struct vxc_router *router, const char *address)

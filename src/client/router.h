@@ -59,7 +59,7 @@ struct vxc_router {
     struct vxc_epochs epochs;
     struct vxc_endpoint outdated; /* the last node that responded was here, … */
     uint64_t outdated_epoch;      /* … in this lower epoch; 0: it was usable */
-    enum vxc_layout layout;       /* according to the last member list */
+    enum vxc_layout layout;       /* from the last member list, or guessed from a hello reply */
     bool has_nearby;              /* the site of the node that sent it has other members */
     bool was_found;               /* the current place has served */
     uint64_t nearby_until_ms;     /* remote places wait until then, unless they are named */
@@ -135,6 +135,8 @@ void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *address
  * sent the list. */
 void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
                             const bool *remote, size_t count);
+/* The site in a hello reply. Until a member list arrives, a named site implies several sites. */
+void vxc_router_note_site(struct vxc_router *router, struct vxc_slice site);
 /* Learns one more "host:port", if it is valid and fits. */
 void vxc_router_add(struct vxc_router *router, const char *address);
 

@@ -9,10 +9,16 @@
  * usable node replaces the current connection attempt. The client then connects and verifies that
  * node as usual.
  *
- * They are driven by a timer, because an application's event loop polls only one descriptor. A
- * cluster that is known to have a single site never gets any: its election is the limit, and extra
- * TLS handshakes would only delay the clients of the new primary. */
+ * They are driven by a timer, because an application's event loop polls only one descriptor.
+ *
+ * An overloaded cluster causes timeouts too, and the scouts' TLS handshakes would add to its load.
+ * So they start only if the cluster is known to use sites, and not because of a node that accepts a
+ * connection but is slow to complete the handshake. */
 #include "client/client_internal.h"
+
+#include <stdatomic.h>
+
+static atomic_uint process_scouts;
 
 /* ---- start and stop ---- */
 
@@ -22,6 +28,7 @@ void vxc_scouts_stop(struct vxc_client *client)
 
     while (scouts->count > 0) {
         vxc_client_free(scouts->list[--scouts->count]);
+        atomic_fetch_sub(&process_scouts, 1);
     }
     scouts->active = false;
 }
@@ -30,13 +37,16 @@ void vxc_scouts_abandon(struct vxc_client *client)
 {
     for (size_t i = 0; i < client->scouts.count; i++) {
         vxc_client_abandon(client->scouts.list[i]);
+        atomic_fetch_sub(&process_scouts, 1);
     }
 }
 
 void vxc_scouts_on_disconnect(struct vxc_client *client, int why)
 {
+    const bool in_handshake = client->tls.shaking || vxc_core_state(client->core) == VXC_CORE_HELLO;
+
     client->scouts.following = false;
-    if (why == VXC_ETIMEOUT && client->router.layout != VXC_LAYOUT_ONE_SITE &&
+    if (why == VXC_ETIMEOUT && !in_handshake && client->router.layout == VXC_LAYOUT_SITES &&
         vxc_router_has_others(&client->router)) {
         client->scouts.active = true;
     }
@@ -68,10 +78,23 @@ static bool has_scout(const struct vxc_scouts *scouts, const struct vxc_endpoint
     return false;
 }
 
+/* Without a scout, the client still tries that address itself. */
+static void add_scout(struct vxc_client *client, const struct vxc_endpoint *endpoint)
+{
+    struct vxc_scouts *scouts = &client->scouts;
+
+    if (atomic_fetch_add(&process_scouts, 1) < VXC_CLIENT_SCOUTS_MAX &&
+        vxc_client_create_scout(client, endpoint, &scouts->list[scouts->count]) == 0) {
+        scouts->count++;
+    } else {
+        atomic_fetch_sub(&process_scouts, 1);
+    }
+}
+
 static void add_scouts(struct vxc_client *client)
 {
     const struct vxc_router *router = &client->router;
-    struct vxc_scouts *scouts = &client->scouts;
+    const struct vxc_scouts *scouts = &client->scouts;
     /* A learned address gets the token only after its cluster id has been verified. */
     const size_t count =
         vxc_cluster_id_is_set(router->cluster_id) ? router->count : router->given_count;
@@ -79,10 +102,8 @@ static void add_scouts(struct vxc_client *client)
     for (size_t i = 0; i < count && scouts->count < VXC_ROUTER_PLACES_MAX; i++) {
         const struct vxc_endpoint *endpoint = &router->places[i].endpoint;
 
-        /* Without memory or descriptors for a scout, the client still tries that address itself. */
-        if (i != router->at && !has_scout(scouts, endpoint) &&
-            vxc_client_create_scout(client, endpoint, &scouts->list[scouts->count]) == 0) {
-            scouts->count++;
+        if (i != router->at && !has_scout(scouts, endpoint)) {
+            add_scout(client, endpoint);
         }
     }
 }
@@ -125,8 +146,9 @@ const struct vxc_endpoint *vxc_scouts_turn(struct vxc_client *client)
     if (!scouts->active || now_ms < scouts->turn_ms) {
         return NULL;
     }
-    scouts->turn_ms = now_ms + VXC_CLIENT_SCOUT_TURN_MS;
     add_scouts(client);
+    scouts->turn_ms =
+        now_ms + (scouts->count > 0 ? VXC_CLIENT_SCOUT_TURN_MS : VXC_CLIENT_RECONNECT_MS_MAX);
     for (size_t i = 0; i < scouts->count; i++) {
         (void)vxc_client_dispatch(scouts->list[i]); /* it has no callbacks to count */
         if (take_report(client, scouts->list[i]) && found == NULL) {

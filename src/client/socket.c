@@ -112,8 +112,8 @@ static void disconnect(struct vxc_client *client, int why)
     if (client->fd >= 0 && !client->connecting) {
         vxc_core_on_closed(client->core, closed_since_ms(client, why));
     }
-    vxc_socket_close(client);
     vxc_scouts_on_disconnect(client, why);
+    vxc_socket_close(client);
     client->addresses_left = 0;
     /* However it ended: it had said that it is not the primary. */
     why = vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : why;

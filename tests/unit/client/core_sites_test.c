@@ -13,6 +13,7 @@ struct fixture {
     struct vxc_message message;
     struct session_done done;
     struct outcome outcomes[3];
+    struct vxc_slice site; /* in hello replies */
 };
 
 struct node {
@@ -79,7 +80,8 @@ static int hello_reply(struct fixture *f, uint32_t request_id, struct node node)
         .cluster_id = vxc_slice(id, sizeof id),
         .primary = node.primary == NULL,
         .primary_address = vxc_slice_of_string(node.primary == NULL ? "" : node.primary),
-        .epoch = node.epoch};
+        .epoch = node.epoch,
+        .site = f->site};
     return peer_reply(&f->peer, &m, request_id);
 }
 
@@ -326,6 +328,26 @@ static void a_write_behind_an_unanswered_resume_may_have_been_applied(void **sta
     assert_int_equal(f->outcomes[0].code, VXC_EUNKNOWN);
 }
 
+static void a_named_site_implies_sites_until_the_members_are_known(void **state)
+{
+    const struct {
+        const char *site;
+        enum vxc_layout before, after;
+    } cases[] = {{"", VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_UNKNOWN},
+                 {"default", VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_UNKNOWN},
+                 {"b", VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_SITES},
+                 {"b", VXC_LAYOUT_ONE_SITE, VXC_LAYOUT_ONE_SITE}};
+    struct fixture *f = *state;
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        f->site = vxc_slice_of_string(cases[i].site);
+        f->router.layout = cases[i].before;
+        assert_int_equal(greet(f, (struct node){1, NULL, CLUSTER}), 0);
+        assert_int_equal(f->router.layout, cases[i].after);
+        leave(f, VXC_ECLOSED);
+    }
+}
+
 static void the_nearby_members_are_asked_for_the_successor_first(void **state)
 {
     struct fixture *f = *state;
@@ -477,6 +499,7 @@ int main(void)
         TEST(a_failover_loses_the_session_and_its_log_indexes),
         TEST(a_learned_primary_needs_two_round_trips),
         TEST(a_write_behind_an_unanswered_resume_may_have_been_applied),
+        TEST(a_named_site_implies_sites_until_the_members_are_known),
         TEST(the_nearby_members_are_asked_for_the_successor_first),
         TEST(a_failover_request_is_neither_redirected_nor_retried),
         TEST(a_release_without_sites_serves_no_stale_read_under_a_limit),
