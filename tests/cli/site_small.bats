@@ -19,6 +19,16 @@ teardown_file() {
     kill_all_nodes
 }
 
+@test "a voter is not removed just after another one has failed" {
+    await_synchronized
+    primary=$(vxc site status -o json | jq .primary_id)
+    failed=$((primary % 3 + 1))
+    signal_nodes STOP "$failed"
+    exits 5 vxc -e "$(address "$primary")" --timeout 30s member remove "$((failed % 3 + 1))" --yes
+    exits 0 vxc -e "$(address "$primary")" map put m available yes
+    signal_nodes CONT "$failed"
+}
+
 @test "three voting sites are healthy, and collapsing them needs confirmation" {
     await_synchronized
     await_sites '.sites | map(.role) == ["voting", "voting", "voting"]'
@@ -32,23 +42,43 @@ teardown_file() {
     await_sites '.sites | map(.role) == ["active", "standby", "standby"]'
 }
 
-has_promoted_or_exited() { # PID
-    has_exited "$1" || vxc status -q -e "$(address 1)" --timeout 200ms -o json 2>/dev/null |
-        jq -e '.sites[1].voters == 1' >/dev/null
+@test "a member that has just failed is not made a voter" {
+    for command in 'site switchover b' 'member promote 2'; do
+        read -ra words <<<"$command"
+        await_synchronized
+        signal_nodes STOP 2
+        eventually_exits 5 'member 2' vxc -e "$(address 1)" --timeout 3s "${words[@]}"
+        exits 0 vxc -e "$(address 1)" map put m available yes
+        signal_nodes CONT 2
+    done
 }
 
-# Node 2 is stopped while it still counts as healthy, so its promotion cannot commit. After a stall
-# of the machine the switchover is refused instead, and the caller tries again.
+audited_steps() {
+    grep -cE 'what=site_switchover .*result=(ok|ELIMIT)' "$BATS_FILE_TMPDIR/node1.log" || true
+}
+
+has_more_steps_than() { # COUNT
+    [ "$(audited_steps)" -gt "$1" ]
+}
+
+# A full pipe blocks vxc when it reports the first step. After a stall of the machine the switchover
+# is refused instead, and the caller tries again.
 interrupt_switchover() {
-    local pid status=0
+    local pid steps status=0
     await_synchronized || return 1
-    signal_nodes STOP 2
-    vxc site switchover b --timeout 1h -e "$(address 1)" 2>errors 3>&- &
+    steps=$(audited_steps)
+    [ -p pipe ] || mkfifo pipe
+    exec 7<>pipe
+    exec 8<pipe
+    dd if=/dev/zero of=pipe bs=4096 oflag=nonblock 2>/dev/null || true
+    vxc site switchover b --timeout 1h -e "$(address 1)" 2>pipe 3>&- &
     pid=$!
-    cli_wait_until has_promoted_or_exited "$pid"
-    kill -TERM "$pid" 2>/dev/null
+    exec 7>&-
+    cli_wait_until has_more_steps_than "$steps"
+    kill -TERM "$pid"
+    tr -d '\0' <&8 >errors
+    exec 8<&-
     wait "$pid" || status=$?
-    signal_nodes CONT 2
     [ "$status" -eq 143 ]
 }
 

@@ -3,6 +3,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/limits.h"
+#include "base/order.h"
 
 #include "tools/vxc/site/topology.h"
 #include "tools/vxc/status/trouble.h"
@@ -13,6 +15,7 @@
 enum {
     SILENT_MS = 3000, /* a voter that was not heard for so long counts as failed */
     AGAIN_MS = 100,   /* between two attempts while the cluster is busy */
+    CONTACT_POLL_MS = 20,
 };
 
 /* ---- requests ---- */
@@ -52,6 +55,42 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
     }
     *reply = cli->kept;
     return rv == VXC_OK ? 0 : vxc_member_refused(cli, rv, reply->message);
+}
+
+/* The primary still counts it as reachable, but it may have failed more than `within_ms` ago. The
+ * lag is preferred, because a message that was already in flight does not reduce it. */
+static bool is_in_doubt(const struct vxc_member *member, uint64_t within_ms, uint64_t election_ms)
+{
+    return member->silent_ms >= 0 && (uint64_t)member->silent_ms <= election_ms &&
+           (uint64_t)(member->lag_ms >= 0 ? member->lag_ms : member->silent_ms) >= within_ms;
+}
+
+void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
+{
+    const uint64_t start_ms = vxc_clock_now_ms();
+    json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), VXC_CENSUS_MS, NULL);
+    const uint64_t election_ms = vxc_max_u64(vxc_census_number(status, "election_timeout_ms"),
+                                             VXC_ELECTION_TIMEOUT_MS_DEFAULT);
+    /* Beyond this, a member that is still in doubt is running but lags. */
+    const uint64_t limit_ms = vxc_min_u64(2 * election_ms, cli->timeout_ms);
+    struct vxc_members members;
+
+    json_decref(status);
+    for (;;) {
+        const uint64_t elapsed_ms = vxc_clock_now_ms() - start_ms;
+        size_t doubts = 0;
+
+        if (elapsed_ms >= limit_ms || vxc_members_ask(cli, false, limit_ms, &members) != VXC_OK) {
+            return;
+        }
+        for (const struct vxc_member *m = members.list; m < members.list + members.count; m++) {
+            doubts += m->id != ignored_id && is_in_doubt(m, elapsed_ms, election_ms);
+        }
+        if (doubts == 0) {
+            return;
+        }
+        pause_until(cli, vxc_clock_now_ms() + CONTACT_POLL_MS);
+    }
 }
 
 static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
@@ -110,6 +149,7 @@ static int run_promote(struct vxc_cli *cli)
         return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
     }
     const struct vxc_member *member = vxc_members_find(&members, id);
+    vxc_member_await_contact(cli, 0);
     rv = run_change(cli);
     if (rv == 0 && member != NULL) {
         vxc_member_warn_about_site(&members, member->site);
@@ -208,6 +248,9 @@ static int run_remove(struct vxc_cli *cli)
         if (member->rank != VXC_RANK_PRIMARY && then.voters > 1) {
             rv = ask_about_voter(cli, member, &now, &then);
         }
+    }
+    if (rv == 0 && voter) {
+        vxc_member_await_contact(cli, request.id);
     }
     rv = rv != 0 ? rv : vxc_member_change(cli, &request, &reply);
     if (rv == 0) {

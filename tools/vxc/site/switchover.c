@@ -74,7 +74,11 @@ static int prepare(struct switchover *s)
     if (site == NULL || site->voters == s->before.voters) {
         return 0; /* the server refuses it, or has nothing to do */
     }
-    return confirm(s);
+    const int status = confirm(s);
+    if (status == 0) {
+        vxc_member_await_contact(cli, 0);
+    }
+    return status;
 }
 
 /* ---- the steps ---- */
