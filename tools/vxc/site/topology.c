@@ -44,6 +44,18 @@ uint64_t vxc_status_lag_ms(const json_t *object)
                                                               : VXC_LAG_UNKNOWN;
 }
 
+bool vxc_status_has_newer_log(const json_t *a, const json_t *b)
+{
+    static const char *const order[] = {"last_term", "last_index"};
+
+    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
+        if (vxc_census_number(a, order[i]) != vxc_census_number(b, order[i])) {
+            return vxc_census_number(a, order[i]) > vxc_census_number(b, order[i]);
+        }
+    }
+    return false;
+}
+
 static bool is_primary(const json_t *status)
 {
     const char *role = json_string_value(json_object_get(status, "role"));
@@ -127,8 +139,6 @@ const char *vxc_site_role(const struct vxc_topology *topology, const struct vxc_
 /* Whether a's member list is more current than b's. */
 static bool is_newer(const json_t *a, const json_t *b)
 {
-    static const char *const order[] = {"last_term", "last_index"};
-
     if (vxc_status_epoch(a) != vxc_status_epoch(b)) {
         return vxc_status_epoch(a) > vxc_status_epoch(b);
     }
@@ -140,12 +150,7 @@ static bool is_newer(const json_t *a, const json_t *b)
 
         return is_primary(a) != is_deposed;
     }
-    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
-        if (vxc_census_number(a, order[i]) != vxc_census_number(b, order[i])) {
-            return vxc_census_number(a, order[i]) > vxc_census_number(b, order[i]);
-        }
-    }
-    return false;
+    return vxc_status_has_newer_log(a, b);
 }
 
 static const struct vxc_census_row *find_response(const struct vxc_census *census, uint64_t id)
