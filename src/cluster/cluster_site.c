@@ -176,6 +176,7 @@ int vxc_fence_explain(const struct vxc_fence *fence, struct vxc_error *err)
         "this node was removed by the failover to site %s, which continued from entry %" PRIu64
         " in epoch %" PRIu64
         ": list its unreplicated writes with vxc site lost-writes --data DIR; to rejoin, start it "
-        "with an empty --data, a new --node-id and --join, then run vxc member add --standby",
+        "with an empty --data, a new --node-id, its --site and --join, then run vxc member add "
+        "--standby",
         fence->site, fence->index, fence->epoch);
 }

@@ -233,8 +233,9 @@ static int judge_survey(const struct vxc_replica *replica, const struct tally *t
                    ? VXC_EBUSY
                    : vxc_error_set(err, VXC_ECONFLICT,
                                    "the active site is reachable (last contact %" PRIu64
-                                   " ms ago): use vxc site switchover %s, which loses nothing, or "
-                                   "stop that site's nodes; --ignore-active overrides this check",
+                                   " ms ago): if it has a primary, use vxc site switchover %s, "
+                                   "which loses nothing; otherwise restore its quorum or stop its "
+                                   "nodes; --ignore-active overrides this check",
                                    t->silent_ms, own_site(replica));
     }
     if (t->count > t->members / 2 || (elapsed_ms >= 2 * window && has_majority(replica, t))) {

@@ -130,7 +130,7 @@ served_by() { # ID COMMAND…: the command's last response came from that node
     exits 0 vxc member remove 7
     exits 0 vxc member add "$(address 7)" --id 8 --no-wait --standby
     [[ $output != *--site* ]]
-    says 'add --site SITE'
+    says 'started with --site SITE'
     exits 0 vxc member remove 8
     exits 0 vxc member add "$(address 7)" --id 9 --no-wait --site b
     [[ $output == *' --site b '* ]]
@@ -185,6 +185,7 @@ served_by() { # ID COMMAND…: the command's last response came from that node
     await_synchronized
     exits 4 vxc site failover b --yes
     says 'the active site is reachable'
+    says 'otherwise restore its quorum'
     says 'nothing was changed'
     exits 4 vxc site failover a --yes
     says 'already the active site'
@@ -240,6 +241,7 @@ served_by() { # ID COMMAND…: the command's last response came from that node
         and .epoch == 2 and .site == "b" and .voters == 3 and .removed == 3'
     index=$(jq .index <<<"$output")
     says "--after $index"
+    says '--standby --site SITE'
     echo "$index" >"$BATS_FILE_TMPDIR/index"
     await_sites ".epoch == 2 and .last_failover.index == $index and (.sites | map(.name)) == [\"b\"]" -e "$(address 4)"
     exits 1 vxc -e "$(address 4)" map get m lost

@@ -139,7 +139,8 @@ static int put_site(struct vxc_cli *cli, const struct vxc_members *members, stru
         if (is_voter && topology.voting_sites == 1 && primary != NULL) {
             site = primary->site;
         } else {
-            vxc_cli_say(cli, "this cluster uses sites: add --site SITE to the command");
+            vxc_cli_say(cli,
+                        "this cluster uses sites: make sure that vxcd is started with --site SITE");
         }
     }
     return site == NULL ? 0 : put_option(out, " --site ", site);
@@ -322,8 +323,9 @@ static int check_site(struct vxc_cli *cli, struct joining *j)
     }
     vxc_bar_clear(&j->bar);
     return vxc_cli_fail(cli, VXC_EXIT_CONFLICT,
-                        "node %" PRIu64 " is a standby in site %s instead of %s: restart it with "
-                        "--site %s",
+                        "node %" PRIu64
+                        " was added as a standby, but in site %s instead of %s: if that is "
+                        "wrong, restart it with --site %s",
                         j->id, j->site, wanted, wanted);
 }
 

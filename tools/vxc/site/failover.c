@@ -322,7 +322,7 @@ static int fail_over(struct failover *f)
                     "  stop the nodes of the previous site, and keep their data directories\n"
                     "  list the lost writes there: vxc site lost-writes --data DIR --after %" PRIu64
                     "\n  add them again with empty directories and new ids: vxc member add ADDRESS "
-                    "--standby",
+                    "--standby --site SITE",
                     f->call.failover.index);
     }
     return rv;

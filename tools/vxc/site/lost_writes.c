@@ -60,7 +60,8 @@ static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
                             index, log->term_at_start, term);
     }
     if (log->last_index < index) {
-        vxc_cli_warn("this node was behind the new site; only another node can have lost writes");
+        vxc_cli_warn("this log ends before that index: either --after is too high, or the node was "
+                     "behind the new site and only another node can have lost writes");
     } else {
         vxc_cli_say(cli, "other nodes of the site may have more: use the log with the highest "
                          "term, then the highest index");
