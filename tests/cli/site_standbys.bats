@@ -24,6 +24,7 @@ teardown_file() {
     await_sites '.sites[2].lag_entries == 0'
     signal_nodes STOP 1
     start_node 2 b --join "$(address 1)"
+    await_sites '.sites[1].reachable == 1' --timeout 500ms
     eventually_exits 0 'site c has a more recent log than site b' vxc site failover b --dry-run --timeout 1h
     says 'fail over to site c, and then switch over to site b'
     kill_nodes 1
