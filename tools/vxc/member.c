@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/limits.h"
 #include "base/order.h"
 
 #include "tools/vxc/site/topology.h"
@@ -69,8 +68,7 @@ void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
 {
     const uint64_t start_ms = vxc_clock_now_ms();
     json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), VXC_CENSUS_MS, NULL);
-    const uint64_t election_ms = vxc_max_u64(vxc_census_number(status, "election_timeout_ms"),
-                                             VXC_ELECTION_TIMEOUT_MS_DEFAULT);
+    const uint64_t election_ms = vxc_status_election_ms(status);
     /* Beyond this, a member that is still in doubt is running but lags. */
     const uint64_t limit_ms = vxc_min_u64(2 * election_ms, cli->timeout_ms);
     struct vxc_members members;

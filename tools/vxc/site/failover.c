@@ -2,7 +2,6 @@
 #include "tools/vxc/site/site.h"
 
 #include "base/clock.h"
-#include "base/limits.h"
 #include "base/order.h"
 #include "tools/vxc/member.h"
 
@@ -148,8 +147,7 @@ static int connect_to_site(struct failover *f)
     if (rv == 0 && row == census.rows + census.count) {
         rv = refuse(f, &census);
     } else if (rv == 0) {
-        const uint64_t election_ms = vxc_max_u64(
-            vxc_census_number(row->status, "election_timeout_ms"), VXC_ELECTION_TIMEOUT_MS_DEFAULT);
+        const uint64_t election_ms = vxc_status_election_ms(row->status);
 
         check_other_sites(f, &census);
         f->timeout_ms = HOLD_ELECTION_TIMEOUTS * election_ms + cli->timeout_ms;

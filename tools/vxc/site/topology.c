@@ -1,6 +1,7 @@
 #include "tools/vxc/site/topology.h"
 
 #include "base/clock.h"
+#include "base/limits.h"
 #include "base/order.h"
 
 #include <stdlib.h>
@@ -10,6 +11,12 @@
 uint64_t vxc_status_epoch(const json_t *status)
 {
     return vxc_max_u64(vxc_census_number(status, "epoch"), 1);
+}
+
+uint64_t vxc_status_election_ms(const json_t *status)
+{
+    return vxc_max_u64(vxc_census_number(status, "election_timeout_ms"),
+                       VXC_ELECTION_TIMEOUT_MS_DEFAULT);
 }
 
 bool vxc_status_predates_sites(const json_t *status)

@@ -56,6 +56,9 @@ const char *vxc_topology_site_of(const struct vxc_topology *topology,
 
 uint64_t vxc_status_epoch(const json_t *status);
 
+/* The node's election timeout, but at least the default. `status` may be NULL. */
+uint64_t vxc_status_election_ms(const json_t *status);
+
 /* Whether a node responded, and runs a release without sites. */
 bool vxc_status_predates_sites(const json_t *status);
 
