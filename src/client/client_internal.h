@@ -155,7 +155,8 @@ bool vxc_identity_has_changed(const struct vxc_client *client);
 
 /* ---- denial.c; the lock is held ---- */
 
-/* Authentication has failed, and there is no connection: fails the calls and backs off. */
+/* Authentication has failed, and there is no connection: fails the calls and backs off, unless the
+ * credential files have changed since they were loaded. */
 void vxc_denial_begin(struct vxc_client *client, const char *reason);
 /* Part of each turn without a connection. True while backing off; calls are failed then. */
 bool vxc_denial_holds(struct vxc_client *client);

@@ -47,7 +47,10 @@ void vxc_denial_begin(struct vxc_client *client, const char *reason)
     client->denial.until_ms = vxc_client_now_ms(client) + backoff_ms(client);
     client->denial.count++;
     client->refusal.code = 0;
-    fail_calls(client);
+    /* If the files were replaced during the attempt, the calls wait for the next one. */
+    if (!vxc_identity_has_changed(client)) {
+        fail_calls(client);
+    }
 }
 
 bool vxc_denial_holds(struct vxc_client *client)

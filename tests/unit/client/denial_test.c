@@ -163,6 +163,25 @@ static void session_lock_and_watch_survive_a_renewal(void **state)
     assert_int_equal(vxc_unlock(client, "l"), 0);
 }
 
+static void a_token_that_is_replaced_during_an_attempt_fails_no_call(void **state)
+{
+    (void)state;
+    mode = BY_LOOP;
+    (void)vxc_client_fd(client);
+    assert_int_equal(vxc_client_session_open(client, LEASE_MS, vxc_text("")), 0);
+    revoke_token();
+
+    /* The stopped server delays its refusal of the old token until the file has been replaced. */
+    assert_int_equal(kill(server.pid, SIGSTOP), 0);
+    assert_int_equal(waitpid(server.pid, NULL, WUNTRACED), server.pid);
+    for (const time_t start_s = test_now_s(); vxc_client_fd(client) < 0; test_check_hang(start_s)) {
+        drive();
+    }
+    run("mv new token");
+    assert_int_equal(kill(server.pid, SIGCONT), 0);
+    assert_int_equal(put(), 0);
+}
+
 static void a_denial_for_a_whole_lease_loses_the_locks_with_the_reason(void **state)
 {
     (void)state;
@@ -251,6 +270,7 @@ int main(void)
         RENEWAL(BY_THREAD),
         RENEWAL(BY_LOOP),
         RENEWAL(BY_KEEPER),
+        TEST(a_token_that_is_replaced_during_an_attempt_fails_no_call),
         TEST(a_denial_for_a_whole_lease_loses_the_locks_with_the_reason),
         TEST(a_narrowed_grant_ends_the_session_with_the_reason),
         TEST(calls_of_a_denied_client_do_not_each_connect),

@@ -341,10 +341,8 @@ class ConnectionTest implements CoreListener {
         assertTrue(add.outcome.toString().matches("EDENIED: .*: shop: unknown token"), add.outcome::toString);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aDeniedClientBacksOffUntilItsCredentialsChange(boolean released) {
-        cluster("10.0.0.1:1", 1);
+    /** Returns the revision, which a test increments to replace the credentials. */
+    private long[] useCredentials() {
         long[] revision = {0};
         connection.setCredentials(new Credentials() {
             @Override
@@ -357,6 +355,28 @@ class ConnectionTest implements CoreListener {
                 return null;
             }
         });
+        return revision;
+    }
+
+    @Test
+    void credentialsThatAreReplacedDuringAnAttemptFailNoCall() {
+        cluster("10.0.0.1:1", 1);
+        long[] revision = useCredentials();
+        primary.refuses = true;
+        until(() -> connection.link() != null && connection.link().hasInput(), 1000); // the refusal is in flight
+        primary.refuses = false;
+        revision[0]++;
+        Add add = new Add(5000);
+        until(add::isOver, 1000);
+        assertEquals(1L, add.outcome);
+        assertEquals(2, attempts.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDeniedClientBacksOffUntilItsCredentialsChange(boolean released) {
+        cluster("10.0.0.1:1", 1);
+        long[] revision = useCredentials();
         primary.released = released;
         primary.refuses = true;
         int seconds = 60;
