@@ -18,6 +18,6 @@ teardown() {
     # shellcheck disable=SC2154 # exits() sets it
     eval "exec $(sed -n 's/^vxc: start it: //p' <<<"$errors")" >log 2>&1 3>&- &
     restored=$!
-    cli_wait_until grep -q 'ready\|vxcd:' log
-    grep ready log || { cat log >&2 && false; }
+    cli_wait_until grep -qw 'ready\|vxcd:' log
+    grep -w ready log || { cat log >&2 && false; }
 }

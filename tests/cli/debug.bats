@@ -87,7 +87,7 @@ saves_both_statuses() { # ARCHIVE
 @test "it works when the node hangs, and when it is down" {
     vxcd --data other --port "$(free_ports 1)" >other.log 2>&1 3>&- &
     local node=$! began
-    cli_wait_until grep -q ready other.log
+    cli_wait_until grep -qw ready other.log
     unset VERTX_CLUSTER_ENDPOINTS
     kill -STOP "$node"
     began=$(now_ms)

@@ -33,7 +33,7 @@ start_another() { # NAME OPTION…: its process is $another
     shift
     vxcd --data "$name" "$@" >"$name.log" 2>&1 3>&- &
     another=$!
-    cli_wait_until grep -q ready "$name.log"
+    cli_wait_until grep -qw ready "$name.log"
 }
 
 end_another() { # PID…

@@ -105,7 +105,7 @@ reports_memory_and_slow_disk() {
     finds 'file size' '1.9 GiB'
     (ulimit -n 700 && exec vxcd --data bound >bound.log 2>&1 3>&-) &
     local bound=$!
-    cli_wait_until grep -q ready bound.log
+    cli_wait_until grep -qw ready bound.log
     cli_wait_until answered --data bound
     end_another "$bound"
     finds 'open files' 'only 700'

@@ -44,7 +44,7 @@ load doctor
     # shellcheck disable=SC2016 # the shell inside expands it
     sh -c 'echo $$ >"$0/cgroup.procs" && exec vxcd --data bound --memory 1G' "$group" >bound.log 2>&1 3>&- &
     local bound=$!
-    cli_wait_until grep -q ready bound.log
+    cli_wait_until grep -qw ready bound.log
     cli_wait_until answered --data bound
     end_another "$bound"
     cli_wait_until rmdir "$group"

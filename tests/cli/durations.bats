@@ -9,7 +9,7 @@ load helper
         : >log # here: the child may get there later than the first look for its ready line
         vxcd --data d --port 0 "${options[@]}" >log 2>&1 3>&- &
         node=$!
-        cli_wait_until grep -q ready log
+        cli_wait_until grep -qw ready log
         kill "$node"
         wait "$node"
     done

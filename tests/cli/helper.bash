@@ -47,7 +47,7 @@ cli_wait_until() {
 }
 
 cli_node_is_ready() {
-    grep -q ready "$BATS_FILE_TMPDIR/node.log"
+    grep -qw ready "$BATS_FILE_TMPDIR/node.log"
 }
 
 # cli_start_node: on the same port as before when there was one.

@@ -21,7 +21,7 @@ place() { # NUMBER
 }
 
 member_is_ready() { # NUMBER
-    grep -q ready "$BATS_FILE_TMPDIR/node$1.log"
+    grep -qw ready "$BATS_FILE_TMPDIR/node$1.log"
 }
 
 end_member() { # SIGNAL NUMBER

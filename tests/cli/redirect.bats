@@ -7,7 +7,7 @@ load helper
 start() { # NAME COMMAND…
     "${@:2}" >"$BATS_FILE_TMPDIR/$1.log" 2>&1 3>&- &
     echo $! >"$BATS_FILE_TMPDIR/$1.pid"
-    cli_wait_until grep -q ready "$BATS_FILE_TMPDIR/$1.log"
+    cli_wait_until grep -qw ready "$BATS_FILE_TMPDIR/$1.log"
 }
 
 start_node() { # NAME ADDRESS OPTION…

@@ -7,7 +7,7 @@ start_restored() {
     : >restored.log # here, for the child may get there later than the first look
     vxcd --data "$1" --port 0 >restored.log 2>&1 3>&- &
     restored_pid=$!
-    cli_wait_until grep -q ready restored.log
+    cli_wait_until grep -qw ready restored.log
     restored=$(cat "$1/endpoint")
 }
 
@@ -142,8 +142,8 @@ started_as_printed() {
     : >restored.log
     eval "exec $line" >restored.log 2>&1 3>&- &
     restored_pid=$!
-    cli_wait_until grep -q 'ready\|vxcd:' restored.log
-    grep ready restored.log || { cat restored.log >&2 && return 1; }
+    cli_wait_until grep -qw 'ready\|vxcd:' restored.log
+    grep -w ready restored.log || { cat restored.log >&2 && return 1; }
 }
 
 @test "the line that restore prints starts the node" {
@@ -259,7 +259,7 @@ started_as_printed() {
     exits 0 vxc snapshot restore s.snap --data d2
     vxcd --data d1 --port "$port" >restored.log 2>&1 3>&- &
     restored_pid=$!
-    cli_wait_until grep -q ready restored.log
+    cli_wait_until grep -qw ready restored.log
     vxc -e "127.0.0.1:$port" watch map watched >events 2>messages 3>&- &
     watch=$!
     cli_wait_until grep -q watching messages
@@ -269,7 +269,7 @@ started_as_printed() {
     : >restored.log
     vxcd --data d2 --port "$port" >restored.log 2>&1 3>&- &
     restored_pid=$!
-    cli_wait_until grep -q ready restored.log
+    cli_wait_until grep -qw ready restored.log
     # its first session has the same id as that of the watch
     exits 0 vxc -e "127.0.0.1:$port" lock acquire another --no-wait
     wait "$watch" || other=$?

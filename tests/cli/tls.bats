@@ -90,7 +90,7 @@ time.sleep(600)' >silent.port 2>&1 3>&- &
 @test "a client of TLS at a node without it hears so" {
     env -u VERTX_CLUSTER_TLS vxcd --data plain --port 0 >plain.log 2>&1 3>&- &
     pid=$!
-    cli_wait_until grep -q ready plain.log
+    cli_wait_until grep -qw ready plain.log
     status=0
     eventually_exits 3 'does not use TLS' \
         vxc -e "$(cat plain/endpoint)" --timeout 500ms --tls "$CERTS/client" ping || status=1

@@ -9,7 +9,7 @@ port() { # NUMBER
 }
 
 member_is_ready() { # NUMBER
-    grep -q ready "$BATS_FILE_TMPDIR/node$1.log"
+    grep -qw ready "$BATS_FILE_TMPDIR/node$1.log"
 }
 
 setup_file() {

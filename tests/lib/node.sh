@@ -134,7 +134,7 @@ free_port() {
 }
 
 node_said_ready() {
-    grep -q ready "$node_log" 2>/dev/null || ! kill -0 "$node" 2>/dev/null
+    grep -qw ready "$node_log" 2>/dev/null || ! kill -0 "$node" 2>/dev/null
 }
 
 # node_try DATA [OPTION…]: starts vxcd and waits until it is ready or gone; node_status is '' or its
@@ -156,7 +156,7 @@ node_try() {
     if ! wait_until "${VXC_READY_SECONDS:-$hang_seconds}" node_said_ready; then
         give_up "the node is ready in ${VXC_READY_SECONDS:-$hang_seconds} s"
     fi
-    if ! kill -0 "$node" 2>/dev/null || ! grep -q ready "$node_log"; then
+    if ! kill -0 "$node" 2>/dev/null || ! grep -qw ready "$node_log"; then
         node_status=0
         wait "$node" 2>/dev/null || node_status=$?
         node=''

@@ -36,7 +36,7 @@ start() { # ID: without --initial-cluster, for the restored state knows its memb
     : >"$work/log$1" # the ready line of an earlier start must not count
     vxcd --data "$work/d$1" --node-id "$1" --port "${ports[$1]}" >"$work/log$1" 2>&1 &
     pids[$1]=$!
-    eventually grep -q ready "$work/log$1" ||
+    eventually grep -qw ready "$work/log$1" ||
         give_up "node $1 starts" "$(tail -n 5 "$work/log$1")"
 }
 

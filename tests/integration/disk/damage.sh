@@ -36,7 +36,7 @@ opened_right() {
     vxcd --data "$copy" --port 0 >"$copy.log" 2>&1 &
     pid=$!
     deadline=$(($(now_ms) + hang_seconds * 1000))
-    until grep -q ready "$copy.log"; do
+    until grep -qw ready "$copy.log"; do
         if ! kill -0 "$pid" 2>/dev/null; then
             status=0
             wait "$pid" || status=$?
@@ -183,7 +183,7 @@ tr '\t' '\n' <"$work/plan" | xargs -d '\n' -n 4 -P "$(($(nproc) + 1))" \
 case_count=$(wc -l <"$work/plan")
 equal "all cases ran, $((($(now_ms) - started) / case_count)) ms each" "$case_count" "$(wc -l <"$work/outcomes")"
 while IFS= read -r file; do
-    wrong=$(awk -F '\t' -v file="$file" '$2 == file && $6 ~ /^WRONG/' "$work/outcomes")
+    wrong=$(awk -F '\t' -v file="$file" '$2 == file && $6 !~ /^(refused|served)$/' "$work/outcomes")
     tally=$(awk -F '\t' -v file="$file" '$2 == file { n[$6 == "refused" ? "refused" : $6 == "served" ? "served" : "wrong"]++ }
         END { printf "%d refused, %d served with correct data, %d wrong", n["refused"], n["served"], n["wrong"] }' "$work/outcomes")
     if [ -z "$wrong" ]; then

@@ -35,7 +35,7 @@ refused() {
         not_ok "$name" "stderr does not match /$pattern/:" "$(cat "$work/err")"
     elif [ "$(grep -c . "$work/err")" -gt 4 ]; then
         not_ok "$name" "more than four lines for one mistake:" "$(cat "$work/err")"
-    elif grep -q ready "$work/out"; then
+    elif grep -qw ready "$work/out"; then
         not_ok "$name" "it says ready all the same"
     else
         ok "$name: $(grep -m 1 -E -- "$pattern" "$work/err")"

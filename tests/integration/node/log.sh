@@ -102,7 +102,7 @@ journal() { # INODE-OFFSET: 0 = that file
     JOURNAL_STREAM="${is% *}:$((${is#* } + $1))" vxcd --data "$work/data" --port 0 \
         >"$work/out" 2>"$work/journal" &
     node=$!
-    wait_until "$hang_seconds" grep -q ready "$work/out"
+    wait_until "$hang_seconds" grep -qw ready "$work/out"
     kill -USR2 "$node"
     wait_until "$hang_seconds" log_says SIGUSR2 "$work/journal"
     vxc -q --yes -e "$(cat "$work/data/endpoint")" map clear m
