@@ -39,13 +39,18 @@ static void turn_endpoints(char to[1024], const char *list, uint32_t by)
 static int create_client(struct worker *worker)
 {
     struct vxc_client_options options = vxc_client_options();
+    int rv;
 
     options.endpoints = worker->endpoints;
     options.client_name = "vxc-history";
     options.timeout_ms = worker->timeout_ms;
     options.data = worker;
     options.on_notice = on_notice;
-    return vxc_client_create(&options, &worker->client);
+    rv = vxc_client_create(&options, &worker->client);
+    if (rv == VXC_OK) {
+        vxc_client_close_grace(worker->client, 0); /* lease_end_ns() assumes the whole lease */
+    }
+    return rv;
 }
 
 static void take_number(struct worker *worker)
