@@ -113,7 +113,7 @@
  * change an LMDB page, so an entry exceeds the budget of a commit by about 8 MiB at most */
 #define VXC_ENTRY_OPS_TARGET 2048u
 #define VXC_LOG_BLOCK_SIZE   4096u           /* bytes; write units are padded to it */
-#define VXC_LOG_SEGMENT_SIZE (64u * VXC_MIB) /* bytes; preallocated and zero-filled */
+#define VXC_LOG_SEGMENT_SIZE (64u * VXC_MIB) /* bytes; preallocated and recycled */
 /* bytes of a segment on a small disk: the largest entry still fits */
 #define VXC_LOG_SEGMENT_SIZE_MIN (20u * VXC_MIB)
 /* bytes of the last segment that are kept for removals and releases: some thousand of them */
@@ -123,6 +123,11 @@
 #define VXC_LOG_UNCOMMITTED_MAX (64u * VXC_MIB)
 #define VXC_LOG_TRAILING_SIZE   (64u * VXC_MIB) /* bytes kept below the base for slow backups */
 #define VXC_LOG_MARKER_IDLE_MS  100u            /* an idle log writes one marker unit after this */
+
+/* bytes of dropped segments that wait to be recycled: the log of one commit at its largest */
+#define VXC_LOG_RECYCLE_BYTES_MAX (VXC_LOG_UNSYNCED_MAX / 8)
+/* ms after which they are removed instead: under load the next commit comes sooner */
+#define VXC_LOG_RECYCLE_MS 30000u
 
 #define VXC_LOG_RECENT_MS 10000u /* a flush counts as recent for so long: a look or two of people */
 

@@ -407,6 +407,8 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     trim(replica, time_ms);
     release_retained(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_log_idle(log, time_ms));
+    wait_ms =
+        vxc_min_u64(wait_ms, vxc_log_expire_dropped(log, replica->space.recycle_max, time_ms));
     vxc_table_end_turn(replica->options.table);
 
     timeout_ms = vxc_engine_timeout_ms(replica->engine);

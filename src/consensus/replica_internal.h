@@ -121,6 +121,7 @@ struct vxc_replica_space {
     uint64_t quota_in_flight; /* bytes that proposed commands may add, at most */
     uint64_t quota_refusals_total;
     uint64_t retention_max; /* bytes that the disk can spare for remote standbys */
+    uint64_t recycle_max;   /* and for dropped segments that wait to be recycled */
 };
 
 struct vxc_replica_remote {

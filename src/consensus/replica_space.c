@@ -57,6 +57,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->known = vxc_store_space(replica->options.store, &s->disk.state);
     if (!s->known) {
         s->tight = s->trims_early = false;
+        s->recycle_max = VXC_LOG_RECYCLE_BYTES_MAX;
         replica->freeze.disk_commit_bytes = UINT64_MAX;
         return;
     }
@@ -72,6 +73,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->disk.log_can_shrink = replica->held_index == UINT64_MAX && !replica->freeze.no_space &&
                              vxc_log_base(log)->index < replica->applied_index;
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
+    s->recycle_max = vxc_space_recycle_max(&s->disk);
     s->trims_early = s->tight && stats.segments > 1;
     replica->freeze.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
 }

@@ -17,6 +17,8 @@ enum {
     /* The part of the reserve that a backlog may occupy. Without it, commits would become ever
      * smaller as the disk fills. */
     OVERDRAFT_DIVISOR = 4,
+    /* The part of the unused space that dropped segments may keep from other programs. */
+    RECYCLE_DIVISOR = 8,
 };
 
 static uint64_t minus(uint64_t a, uint64_t b)
@@ -98,12 +100,22 @@ uint64_t vxc_space_commit_bytes(const struct vxc_space *space)
     return vxc_max_u64(available(space, 0), space->state.reserve) / COMMIT_DIVISOR;
 }
 
+/* The headroom includes free pages of the state file, which the log cannot use. */
+static uint64_t log_headroom(const struct vxc_space *space)
+{
+    return vxc_min_u64(vxc_space_headroom(space), space->state.disk_free);
+}
+
 uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing)
 {
-    /* The headroom includes free pages of the state file, which the log cannot use. */
-    const uint64_t unused = vxc_min_u64(vxc_space_headroom(space), space->state.disk_free);
+    const uint64_t unused = log_headroom(space);
 
     return minus(unused + space->log_dropped + trailing, 2 * LOG_SEGMENTS * space->segment) / 2;
+}
+
+uint64_t vxc_space_recycle_max(const struct vxc_space *space)
+{
+    return vxc_min_u64(log_headroom(space) / RECYCLE_DIVISOR, VXC_LOG_RECYCLE_BYTES_MAX);
 }
 
 bool vxc_space_is_tight(const struct vxc_space *space)

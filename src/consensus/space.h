@@ -20,7 +20,7 @@ struct vxc_space {
     struct vxc_store_space state;
     uint64_t segment;     /* size of a log segment */
     uint64_t log;         /* all segments, the spare included */
-    uint64_t log_dropped; /* other segments, whose space is about to become free */
+    uint64_t log_dropped; /* other segments, whose space becomes free when it is needed */
     bool log_can_shrink;  /* the next commit and sync will drop segments */
 };
 
@@ -55,6 +55,9 @@ uint64_t vxc_space_commit_bytes(const struct vxc_space *space);
 /* Bytes of trailing log that may be retained for remote standbys, when the log has `trailing` bytes
  * of it now: half of the space that neither the state nor the rest of the log is about to need. */
 uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing);
+
+/* Bytes of dropped segments that may wait to be recycled; 0 long before a write is refused. */
+uint64_t vxc_space_recycle_max(const struct vxc_space *space);
 
 /* So little is left that the log has to be kept as short as possible. */
 bool vxc_space_is_tight(const struct vxc_space *space);

@@ -85,7 +85,7 @@ static void of_log_files(struct vxc_node *n, struct vxc_node_stats *s)
     vxc_log_stats(n->log, &log);
     s->log_io = log.io;
     s->log_segments = log.segments;
-    s->log_bytes = log.bytes_on_disk;
+    s->log_bytes = log.bytes_on_disk + log.bytes_dropped;
     s->log_memory_bytes = log.bytes_in_memory;
     s->log_units_total = log.units_total;
     s->flush_us_last = log.flush_us_last;

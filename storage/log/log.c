@@ -223,6 +223,32 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
     return rv;
 }
 
+/* A running node recycles or removes segments under a read-only log. That is not corruption. */
+static int explain_read_failure(const struct vxc_log *log, int rv, struct vxc_error *err)
+{
+    const struct vxc_log_options anyone = {0};
+    struct judge_data judge = {&anyone};
+    struct vxc_log_base_record now;
+    uint8_t bytes[VXC_LOG_BASE_SIZE];
+    struct vxc_pair pair = {.fd = {-1, -1}};
+    struct vxc_error ignored;
+
+    if (rv == 0 || !log->read_only ||
+        vxc_pair_open(&pair, log->folder, "base", bytes, sizeof bytes, true, judge_base, &judge,
+                      &ignored) != 0) {
+        return rv;
+    }
+    vxc_pair_close(&pair);
+    if (vxc_log_base_decode(vxc_slice(bytes, sizeof bytes), &now, NULL) != 0 ||
+        now.first_segment == log->record.first_segment) {
+        return rv;
+    }
+    return vxc_error_set(err, VXC_EBUSY,
+                         "%s: the running node compacted its Raft log while it was being read; "
+                         "retry, or stop the node first",
+                         log->path);
+}
+
 /* ---- birth and death ---- */
 
 static struct vxc_log *log_create(const char *path, const struct vxc_log_options *options)
@@ -263,6 +289,7 @@ static void log_free(struct vxc_log *log)
         log->device->free(log->device);
     }
     log_segment_deinit(log);
+    log_spare_deinit(log);
     log_unit_deinit(log);
     log_read_deinit(log);
     vxc_log_index_deinit(&log->index);
@@ -289,7 +316,7 @@ static int make_ready(struct vxc_log *log, struct vxc_error *err)
         rv = log_base_store_first(log, record, err);
     }
     if (current == NULL) { /* a log without any room is not ready */
-        rv = log_segment_prepare_now(log, err);
+        rv = log_spare_prepare_now(log, err);
     }
     if (rv == 0) {
         log->keeper = vxc_log_keeper_create(log->device->event_fd);
@@ -323,7 +350,7 @@ static int open_once(const char *path, const struct vxc_log_options *options,
         log->device = device;
     }
     if (rv == 0) {
-        rv = log_recover(log, err);
+        rv = explain_read_failure(log, log_recover(log, err), err);
     }
     if (rv == 0 && !log->read_only) {
         rv = make_ready(log, err);
@@ -443,7 +470,7 @@ int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry
     }
     unit = log_unit_find(log, index);
     if (unit == NULL) {
-        return log_read_entry(log, index, entry, err);
+        return explain_read_failure(log, log_read_entry(log, index, entry, err), err);
     }
     *entry = (struct vxc_log_entry){
         index, vxc_log_term(log, index), vxc_log_type(log, index),
@@ -507,8 +534,7 @@ static size_t droppable(const struct vxc_log *log, uint64_t index, uint64_t trai
 
     while (covered + 1 < log->segment_count &&
            log->segments[covered + 1]->first_index <= index + 1 &&
-           log->segments[covered + 1]->first_sequence <= log->durable_sequence + 1 &&
-           !(log->zero.busy && log->zero.segment == log->segments[covered])) {
+           log->segments[covered + 1]->first_sequence <= log->durable_sequence + 1) {
         covered++;
     }
     while (covered > 0 && kept + log->segments[covered - 1]->size <= trailing_bytes) {
@@ -593,6 +619,7 @@ int vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base, uint6
         log->first_index = log->segments[0]->first_index;
         vxc_log_index_drop(&log->index, log->first_index, log->segments[0]->number);
         log_read_reset(log);
+        log_segment_upkeep(log);
     }
     return 0;
 }

@@ -9,7 +9,7 @@
  * checked by CRC.
  *
  * docs/format.md has the formats (segments, units, records, markers, the base record) and the rules
- * of recovery. In short: segments are reserved and zeroed ahead. Every record carries CRC, index,
+ * of recovery. In short: segments are preallocated and recycled. Every record carries CRC, index,
  * term and the chain to the one before. Every unit header carries the durable index known when it
  * was issued, and an idle or cleanly closed log writes one marker unit. Damage at or below the
  * highest durable index that recovery finds is reported (VXC_ECORRUPT, file and offset) and never
@@ -109,7 +109,8 @@ void vxc_log_sync(struct vxc_log *log);
 uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms);
 
 /* Entry by index: from memory while unreleased, else read back and checked.
- * VXC_ENOTFOUND outside first..last, VXC_ECORRUPT with file and offset. */
+ * VXC_ENOTFOUND outside first..last, VXC_ECORRUPT with file and offset. A read-only log gives
+ * VXC_EBUSY, also in open, if a running node has dropped a segment that it needs. */
 int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry,
                 struct vxc_error *err);
 
@@ -141,6 +142,10 @@ uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index,
 /* Whether setting the current base again with these trailing_bytes would drop a segment. */
 bool vxc_log_exceeds_trailing(const struct vxc_log *log, uint64_t trailing_bytes);
 
+/* Dropped segments wait to be recycled. This removes those that exceed bytes_max or have waited for
+ * VXC_LOG_RECYCLE_MS. Returns the ms until the next one expires, or UINT64_MAX. */
+uint64_t vxc_log_expire_dropped(struct vxc_log *log, uint64_t bytes_max, uint64_t now_ms);
+
 /* Empties the log so that it begins after `base` (an installed image). Durable on return. After
  * VXC_ENOSPC or VXC_ENOMEM close the log: what its disk holds is what was durable before. */
 int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct vxc_error *err);
@@ -155,12 +160,13 @@ bool vxc_log_is_low(const struct vxc_log *log, size_t size);
 struct vxc_log_stats {
     uint64_t bytes_in_memory; /* payloads not yet released, with their units */
     uint64_t bytes_on_disk;   /* of all segments */
-    uint64_t bytes_dropped;   /* of others, whose files are still being removed */
+    uint64_t bytes_dropped;   /* of others, which wait to be recycled or removed */
     uint64_t segments;
-    uint64_t segment_size;  /* bytes of a new one */
-    uint64_t units_total;   /* issued since open */
-    uint64_t bytes_total;   /* issued since open */
-    uint64_t flush_us_last; /* issue → durable of the last unit */
+    uint64_t segment_size;   /* bytes of a new one */
+    uint64_t units_total;    /* issued since open */
+    uint64_t bytes_total;    /* issued since open */
+    uint64_t recycled_total; /* segments, since open */
+    uint64_t flush_us_last;  /* issue → durable of the last unit */
     uint64_t flush_us_max;
     uint64_t flush_us_recent; /* the longest of the last VXC_LOG_RECENT_MS; what waits counts */
     uint64_t

@@ -253,6 +253,7 @@ void vxc_log_unit_encode(const struct vxc_log_unit_header *header,
     put_u64(&c, header->first_index);
     put_u64(&c, header->prev_term);
     put_u32(&c, header->prev_chain);
+    put_u32(&c, header->last_chain);
     vxc_check(c.at <= out + VXC_LOG_UNIT_HEADER_SIZE);
     vxc_store_u32(out + UNIT_AT_CRC,
                   vxc_crc32(0, out + UNIT_AT_BODY, VXC_LOG_UNIT_HEADER_SIZE - UNIT_AT_BODY));
@@ -323,6 +324,7 @@ int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *head
     got.first_index = vxc_reader_u64(&r);
     got.prev_term = vxc_reader_u64(&r);
     got.prev_chain = vxc_reader_u32(&r);
+    got.last_chain = vxc_reader_u32(&r);
     vxc_check(vxc_reader_ok(&r)); /* the header's size is fixed */
     if (!unit_is_possible(&got)) {
         return corrupt_at(fault, UNIT_AT_BODY, "invalid values in a write unit header");
@@ -367,6 +369,11 @@ int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *
     }
     if (at != end) {
         return corrupt_at(fault, at, "unexpected data after the last record of a write unit");
+    }
+    /* A torn write can leave the intact records of an older unit after this header. */
+    if (header->last_chain != 0 && chain != header->last_chain) {
+        return corrupt_at(fault, VXC_LOG_UNIT_HEADER_SIZE,
+                          "the records do not belong to this write unit");
     }
     *last_term = term;
     *last_chain = chain;
@@ -414,6 +421,11 @@ uint32_t vxc_log_record_encode(const struct vxc_log_record *record, uint8_t *out
 struct vxc_slice vxc_log_record_payload(const uint8_t *record)
 {
     return vxc_slice(record + VXC_LOG_RECORD_HEADER_SIZE, vxc_load_u32(record + RECORD_AT_SIZE));
+}
+
+uint32_t vxc_log_record_crc(const uint8_t *record)
+{
+    return vxc_load_u32(record + RECORD_AT_CRC);
 }
 
 int vxc_log_record_decode(struct vxc_slice bytes, struct vxc_log_record *record, uint32_t *size,

@@ -83,6 +83,7 @@ struct vxc_log_unit_header {
     uint64_t first_index;      /* entries: of the first record; marker: last index + 1 */
     uint64_t prev_term;        /* of entry first_index − 1 */
     uint32_t prev_chain;       /* CRC of the record of entry first_index − 1 */
+    uint32_t last_chain;       /* CRC of its last record; 0 = not recorded */
 };
 
 struct vxc_log_record {
@@ -121,8 +122,9 @@ uint32_t vxc_log_record_size(size_t payload_size);
 /* Writes header, payload and padding; returns the record's CRC, the chain of the next one. */
 uint32_t vxc_log_record_encode(const struct vxc_log_record *record, uint8_t *out);
 
-/* Payload of a record in memory that is known to be whole. */
+/* Payload and CRC of a record in memory that is known to be whole. */
 struct vxc_slice vxc_log_record_payload(const uint8_t *record);
+uint32_t vxc_log_record_crc(const uint8_t *record);
 
 /* The record at the beginning of `bytes`; *size is what it takes. Index, chain and term are for the
  * caller to compare. */
@@ -130,9 +132,9 @@ int vxc_log_record_decode(struct vxc_slice bytes, struct vxc_log_record *record,
                           struct vxc_error *err);
 
 /* Checks a whole unit whose header was decoded: records intact, consecutive, chained, terms never
- * falling, count and size as the header says. On success *last_term and *last_chain are those of
- * its last record (of the header when it has none). `visit` sees each record in order. It and
- * `fault` may be NULL. */
+ * falling, count, size and last CRC as in the header. On success *last_term and *last_chain are
+ * those of its last record (of the header when it has none). `visit` sees each record in order. It
+ * and `fault` may be NULL. */
 typedef void (*vxc_log_record_cb)(void *data, const struct vxc_log_record *record, uint32_t offset);
 int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *header,
                        uint64_t *last_term, uint32_t *last_chain, vxc_log_record_cb visit,

@@ -4,7 +4,8 @@
  *   log_recover.c  segments on disk → what the log holds
  *   log_unit.c     write units in memory: encode entries into them, find entries in them
  *   log_write.c    append → issue → durable; truncation, markers
- *   log_segment.c  where units go: the current segment, the spare one, housekeeping jobs
+ *   log_segment.c  where units go: the current segment and its rotation
+ *   log_spare.c    the next segment: a new file or a recycled one
  *   log_read.c     entries back from disk
  *   log_prefetch.c the same in the background
  *
@@ -30,9 +31,6 @@ enum {
     LOG_UNIT_CAPACITY_MIN = 16 * 1024,    /* bytes of the smallest unit buffer */
     LOG_POOL_CLASSES = 12,                /* buffers of 16 KiB · 2^n, n below this: to 32 MiB */
     LOG_POOL_BYTES_MAX = 8 * 1024 * 1024, /* bytes of unused buffers kept for reuse */
-    LOG_ZERO_FIRST = 128 * 1024,          /* bytes zeroed when a segment is made */
-    LOG_ZERO_CHUNK = 4 * 1024 * 1024,     /* bytes zeroed per job */
-    LOG_ZERO_AHEAD = 8 * 1024 * 1024,     /* bytes kept zeroed ahead of the write position */
     LOG_SPACE_RETRY_MS = 100,             /* after "no space", ask the file system again */
     LOG_READ_WINDOW = 256 * 1024,         /* bytes read at once; more for a larger unit */
     LOG_READ_KEEP = 1024 * 1024,          /* bytes; a larger read buffer is given back */
@@ -47,17 +45,17 @@ struct log_segment {
     uint64_t first_index; /* of its first live entry; lowered by truncation */
     uint32_t first_chain; /* CRC of the record before that one */
     uint64_t first_sequence;
-    uint64_t offset;     /* where the next unit goes */
-    uint64_t zeroed_end; /* below it all is written zeros or units */
-    int fd;              /* open for writing; -1 once it is full and durable */
-    bool active;         /* its name is durable: its units may count as durable */
-    bool activating;     /* the job is under way */
-    bool recycled;       /* it was dropped while there was no spare */
-    bool named;          /* the job has got as far as the name */
+    uint64_t offset; /* where the next unit goes */
+    int fd;          /* open for writing; -1 once it is full and durable */
+    bool active;     /* its name is durable: units may be written to it */
+    bool activating; /* the job is running */
+    bool named;      /* the job has got as far as the name */
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
     struct vxc_log *log;
     struct vxc_log_segment_header header; /* to be written by the activation job */
     struct vxc_log_job job;               /* activation, at the end the unlinking */
+    uint64_t dropped_ms;                  /* UINT64_MAX until vxc_log_expire_dropped has seen it */
+    struct log_segment *older;            /* among the dropped ones */
 };
 
 struct log_unit {
@@ -80,14 +78,13 @@ struct log_unit {
     struct log_unit *next; /* in the pool */
 };
 
-/* The spare segment: made and zeroed by jobs, then becomes the current one. */
+/* The spare segment: prepared by a job, then becomes the current one. */
 enum spare_state { SPARE_NONE, SPARE_PREPARING, SPARE_READY };
 struct log_spare {
     enum spare_state state;
     int fd;
     uint64_t size;
-    uint64_t zeroed_end;
-    bool reserved; /* the file system has reserved the blocks that are not zeroed yet */
+    bool recycled; /* it was a segment before */
 };
 
 struct prepare_job {
@@ -95,18 +92,10 @@ struct prepare_job {
     int folder;
     int open_flags;
     uint64_t size;
-    struct log_spare made; /* result */
-    int errnum;            /* of a failure */
-};
-
-struct zero_job {
-    struct vxc_log_job job;
-    bool busy;
-    bool of_spare;
-    struct log_segment *segment; /* NULL for the spare */
-    int fd;
-    uint64_t from, to;
-    int errnum;
+    uint64_t log_id, first_segment;
+    struct log_segment *source; /* owned; the dropped segment to recycle, or NULL */
+    struct log_spare made;      /* result */
+    int errnum;                 /* of a failure */
 };
 
 /* Reads entries back: one window over one segment. */
@@ -165,17 +154,15 @@ struct vxc_log {
     /* housekeeping */
     struct log_spare spare;
     struct prepare_job prepare;
-    struct zero_job zero;
-    size_t jobs;       /* submitted, not collected */
-    bool no_spare;     /* the last try to make a spare found no space */
-    bool no_zeros;     /* the last try to zero ahead did (blocks were not reserved) */
-    bool no_name;      /* the last try to rename the spare did */
-    bool no_segment;   /* the last try to take the spare found no memory */
+    struct log_segment *dropped; /* waiting to be recycled; the newest first */
+    size_t jobs;                 /* submitted, not collected */
+    bool no_spare;               /* the last try to make a spare found no space */
+    bool no_name;                /* the last try to rename the spare did */
+    bool no_segment;             /* the last try to take the spare found no memory */
     bool no_blocks;    /* units were refused: the file system writes elsewhere than it reserved */
     int lack;          /* what the last try that failed had none of: VXC_ENOSPC, VXC_ENOMEM */
     uint64_t retry_us; /* then the next try is at this time */
     uint64_t wanted_size; /* of the spare, when a unit needs more than segment_size */
-    uint64_t wanted_zero; /* of the current segment: a waiting unit ends here */
     struct log_reader reader;
     struct log_prefetch *prefetch; /* NULL while nothing is prefetched */
     /* idle */
@@ -196,6 +183,8 @@ int log_unit_begin(struct vxc_log *log, uint16_t kind, size_t size, struct log_u
 /* Room for one more record of `size` bytes, its offset entry included. */
 int log_unit_reserve(const struct vxc_log *log, struct log_unit *unit, uint32_t size, bool *fits);
 void log_unit_put(struct log_unit *unit, const struct vxc_log_record *record, uint32_t *crc);
+/* The CRC of its last record; 0 if it has none. */
+uint32_t log_unit_last_chain(const struct log_unit *unit);
 /* Cuts records from index on off a unit that has not been issued or whose bytes stay on disk. */
 void log_unit_cut(struct log_unit *unit, uint64_t index);
 /* The unit in memory that holds entry `index`, or NULL. */
@@ -219,16 +208,32 @@ struct log_segment *log_segment_add(struct vxc_log *log); /* zeroed, at the end;
 /* Finds room for `size` bytes; false when it has to wait (a job is under way, or no space). */
 bool log_segment_room(struct vxc_log *log, uint64_t size, uint64_t first_index, uint64_t prev_term,
                       uint32_t prev_chain, struct log_segment **segment);
-/* Submits what jobs are due: the spare, zeros ahead. Never blocks. */
+/* Submits what jobs are due: the activation, the spare. Never blocks. */
 void log_segment_upkeep(struct vxc_log *log);
-/* Makes the spare here and now (open). */
-int log_segment_prepare_now(struct vxc_log *log, struct vxc_error *err);
-/* Forgets the first `count` segments and unlinks them in the background. */
+/* Removes the first `count` segments from the log. */
 void log_segment_drop(struct vxc_log *log, size_t count);
 bool log_segment_no_space(const struct vxc_log *log);
 /* Whether `more` bytes beyond what waits would have no place while there is no space. */
 bool log_segment_is_full(const struct vxc_log *log, uint64_t more);
 void log_segment_deinit(struct vxc_log *log);
+static inline struct log_segment *log_segment_of(struct vxc_log_job *job)
+{
+    return (struct log_segment *)((char *)job - offsetof(struct log_segment, job));
+}
+void log_job_submit(struct vxc_log *log, struct vxc_log_job *job);
+/* Judges a finished job: true when it did its work, else it is tried again later; *failed tells
+ * which. */
+bool log_job_succeeded(struct vxc_log *log, int rv, int errnum, bool *failed, const char *what);
+
+/* ---- log_spare.c ---- */
+/* Starts to prepare a spare if there is none, or if a dropped segment can replace a new file. */
+void log_spare_upkeep(struct vxc_log *log);
+/* Prepares the spare on the calling thread. */
+int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err);
+/* Takes ownership of a dropped segment, and recycles or removes it. */
+void log_spare_offer(struct vxc_log *log, struct log_segment *segment);
+void log_spare_close(struct vxc_log *log);
+void log_spare_deinit(struct vxc_log *log); /* also removes the dropped segments */
 
 /* ---- log_write.c ---- */
 uint64_t log_now_us(void);

@@ -1,4 +1,4 @@
-/* The keeper: one thread for the log's slow housekeeping (preallocate and zero the next segment,
+/* The keeper: one thread for the log's slow housekeeping (create or recycle the next segment,
  * put it in place, unlink old ones), so that the loop never waits for the file system's journal.
  *
  * Jobs run one after the other in the order of submission. A job is memory of the caller, embedded

@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 void log_read_reset(struct vxc_log *log)
@@ -72,6 +73,9 @@ static int open_segment(struct vxc_log *log, const struct log_segment *segment,
     if (rv != 0) {
         r->fd = -1;
         return vxc_error_set(err, rv, "%s/%s: open: %s", log->path, segment->name, strerror(errno));
+    }
+    if (log->read_only) {
+        (void)flock(r->fd, LOCK_SH | LOCK_NB); /* asks a running node not to recycle it */
     }
     r->segment = segment->number;
     return 0;

@@ -8,12 +8,17 @@
  * tail: at most VXC_LOG_INFLIGHT_MAX units that were in flight together, none of which was ever
  * acknowledged unless the last marker was lost with it (docs/format.md, "Undetectable
  * corruption"). A torn tail is cut: the base record stops counting later segments, these are
- * unlinked, the rest of this one is zeroed, and all is flushed before open returns.
+ * unlinked, the torn units in this one are zeroed, and all is flushed before open returns.
+ *
+ * A recycled segment ends in the units of its earlier uses. They name other segments, so they are
+ * neither entries nor evidence, and they are left in place.
  */
 #include "storage/log/log_internal.h"
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
+#include "base/planted.h"
 #include "storage/disk/disk.h"
 
 #include <dirent.h>
@@ -53,7 +58,7 @@ struct scan {
     size_t hole_file;
     uint64_t hole_offset;
     struct vxc_error hole_err; /* its offset is relative to the file */
-    uint64_t garbage_end;      /* in the hole's file: end of what is not zero */
+    uint64_t torn_end;         /* in the hole's file: end of the last unit with a valid header */
     /* where a record visit adds to */
     int visit_rv;
 };
@@ -369,11 +374,13 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
         describe_hole(s, offset + fault.offset, fault.text);
         return 0;
     }
-    if (!is_in_place(s, segment, offset, &h) || h.sequence != s->sequence ||
-        (h.kind != VXC_LOG_UNIT_TRUNCATE &&
-         (h.first_index != log->last_index + 1 || h.prev_term != log->last_term ||
-          h.prev_chain != log->last_chain)) ||
-        (h.kind == VXC_LOG_UNIT_TRUNCATE && h.first_index > log->last_index + 1)) {
+    if (VXC_PLANTED(recycled_unit_accepted) && h.segment < segment->number) {
+        s->sequence = h.sequence;
+    } else if (!is_in_place(s, segment, offset, &h) || h.sequence != s->sequence ||
+               (h.kind != VXC_LOG_UNIT_TRUNCATE &&
+                (h.first_index != log->last_index + 1 || h.prev_term != log->last_term ||
+                 h.prev_chain != log->last_chain)) ||
+               (h.kind == VXC_LOG_UNIT_TRUNCATE && h.first_index > log->last_index + 1)) {
         describe_hole(s, offset, "misplaced or out-of-sequence write unit");
         return 0;
     }
@@ -414,10 +421,9 @@ static int take_unit(struct scan *s, struct log_segment *segment, uint64_t offse
 
 /* ---- behind a hole ---- */
 
-/* Looks at every block from `offset` on: valid unit headers are evidence, the last byte that is not
- * zero ends the garbage. */
+/* Looks at every block from `offset` on for unit headers of this segment, which are evidence. */
 static int search(struct scan *s, const struct log_segment *segment, uint64_t offset,
-                  uint64_t *garbage_end)
+                  uint64_t *torn_end)
 {
     uint64_t o = vxc_disk_next_data(s->fd, offset, segment->size);
 
@@ -430,12 +436,10 @@ static int search(struct scan *s, const struct log_segment *segment, uint64_t of
         if (rv != 0) {
             return rv;
         }
-        if (!vxc_disk_is_zero(at(s, o), VXC_LOG_BLOCK_SIZE)) {
-            *garbage_end = o + VXC_LOG_BLOCK_SIZE;
-            if (vxc_log_unit_decode(vxc_slice(at(s, o), VXC_LOG_BLOCK_SIZE), &h, NULL) == 0 &&
-                is_in_place(s, segment, o, &h) && h.durable_sequence > s->evidence) {
-                s->evidence = h.durable_sequence;
-            }
+        if (vxc_log_unit_decode(vxc_slice(at(s, o), VXC_LOG_BLOCK_SIZE), &h, NULL) == 0 &&
+            is_in_place(s, segment, o, &h)) {
+            *torn_end = vxc_max_u64(*torn_end, o + h.size);
+            s->evidence = vxc_max_u64(s->evidence, h.durable_sequence);
         }
         o += VXC_LOG_BLOCK_SIZE;
         if (o >= s->window_offset + s->window_size) {
@@ -466,7 +470,7 @@ static int search_rest(struct scan *s, size_t i, const struct log_segment *segme
 {
     struct log_segment later;
     bool bad;
-    int rv = search(s, segment, s->hole_offset, &s->garbage_end);
+    int rv = search(s, segment, s->hole_offset, &s->torn_end);
     struct vxc_error hole_err = s->hole_err;
 
     for (size_t j = i + 1; rv == 0 && j < s->file_count; j++) {
@@ -639,10 +643,10 @@ static int cut(struct scan *s)
     rv = cut_segments(s, keep);
     for (size_t i = 0; rv == 0 && i < keep; i++) {
         bool last = i + 1 == keep && !header_bad;
-        rv = flush_file(s, s->files[i].name, last ? s->hole_offset : 0, last ? s->garbage_end : 0);
+        rv = flush_file(s, s->files[i].name, last ? s->hole_offset : 0, last ? s->torn_end : 0);
     }
-    if (rv == 0 && !header_bad && s->garbage_end > s->hole_offset) {
-        log->stats.recovered_cut_bytes += s->garbage_end - s->hole_offset;
+    if (rv == 0 && !header_bad && s->torn_end > s->hole_offset) {
+        log->stats.recovered_cut_bytes += s->torn_end - s->hole_offset;
     }
     return rv;
 }
@@ -663,8 +667,6 @@ static int open_current(struct scan *s)
         segment->fd = -1;
         return io_error(s, segment->name, "open", rv);
     }
-    segment->zeroed_end = vxc_disk_next_hole(segment->fd, segment->offset, segment->size) /
-                          VXC_LOG_BLOCK_SIZE * VXC_LOG_BLOCK_SIZE;
     return 0;
 }
 

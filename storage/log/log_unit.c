@@ -147,6 +147,11 @@ void log_unit_put(struct log_unit *unit, const struct vxc_log_record *record, ui
     unit->size += vxc_log_record_size(record->payload.size);
 }
 
+uint32_t log_unit_last_chain(const struct log_unit *unit)
+{
+    return unit->count == 0 ? 0 : vxc_log_record_crc(unit->data + unit->offsets[unit->count - 1]);
+}
+
 void log_unit_cut(struct log_unit *unit, uint64_t index)
 {
     /* Wholly cut units begin at the cut, so that the ring stays in order for log_unit_find. */

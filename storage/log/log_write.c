@@ -174,7 +174,8 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
                                          .durable_index = log->durable_index,
                                          .first_index = unit->first_index,
                                          .prev_term = unit->prev_term,
-                                         .prev_chain = unit->prev_chain};
+                                         .prev_chain = unit->prev_chain,
+                                         .last_chain = log_unit_last_chain(unit)};
     struct log_segment *segment;
 
     if (!log_segment_room(log, size, unit->first_index, unit->prev_term, unit->prev_chain,
@@ -256,7 +257,7 @@ int vxc_log_flush(struct vxc_log *log)
         return VXC_EREADONLY;
     }
     issue_all(log);
-    /* One that waits for zeros in a segment that has room will be written soon. */
+    /* One that waits for the activation of its segment will be written soon. */
     return log->units_issued < log->units_end && log_segment_is_full(log, 0) &&
                    log->units_issued == log->units_durable
                ? VXC_ENOSPC
@@ -308,7 +309,7 @@ static void collect_writes(struct vxc_log *log)
     }
 }
 
-/* Moves over the contiguous prefix of written units whose segments are in place. */
+/* Moves over the contiguous prefix of written units. */
 static bool advance(struct vxc_log *log)
 {
     uint64_t before = log->durable_index;
@@ -316,7 +317,7 @@ static bool advance(struct vxc_log *log)
 
     while (log->units_durable < log->units_issued) {
         const struct log_unit *unit = log_unit_at(log, log->units_durable);
-        if (!unit->written || !unit->segment->active) {
+        if (!unit->written) {
             break;
         }
         vxc_check(unit->sequence == log->durable_sequence + 1);

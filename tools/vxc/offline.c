@@ -212,7 +212,8 @@ static int dump_state(struct offline *o, uint64_t left)
 {
     int rv = open_and_replay(o);
 
-    for (int i = 1; i < TRIES && (rv == VXC_ECORRUPT || rv == VXC_ENOTFOUND); i++) {
+    for (int i = 1; i < TRIES && (rv == VXC_ECORRUPT || rv == VXC_ENOTFOUND || rv == VXC_EBUSY);
+         i++) {
         close_all(o); /* damage stays, a running node's truncation does not */
         rv = open_and_replay(o);
     }

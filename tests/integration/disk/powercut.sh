@@ -7,6 +7,7 @@
 #   an acknowledged key has the value of this round, or the test has failed;
 #   a key sent but not acknowledged has the value of this round or the one before, and keeps it;
 #   any other key has the value it had.
+# The second half of the cuts hits recycled log segments.
 # Two controls prove that the cuts lose what is not flushed and that the model sees loss: a file
 # written and not flushed just before each cut must be gone, and a node whose flushes are lies
 # (no_flush) must be caught losing acknowledged keys.
@@ -35,7 +36,7 @@ mkdir "$mount_point"
 new_disk() {
     umount "$mount_point" 2>/dev/null
     rm -f "$work/image"
-    truncate -s 1G "$work/image"
+    truncate -s 400M "$work/image"
     mkfs.ext4 -q -F -E lazy_itable_init=1,lazy_journal_init=1 "$work/image" || give_up 'mkfs.ext4'
     mount_disk || give_up 'a loop device with ext4 can be mounted' 'this test needs root'
 }
@@ -140,11 +141,29 @@ start_series() {
     node_start "$mount_point/data"
 }
 
+# The newest segment is a recycled one if the end of its file has been written before.
+writes_over_old_units() {
+    local segments=("$mount_point"/data/log/*.log)
+    [ "$(tail -c 1M "${segments[-1]}" | tr -d '\0' | wc -c)" -gt 0 ]
+}
+
+# recycle_segments: writes enough log that the following cuts tear units in front of older ones.
+recycle_segments() {
+    local i
+    for ((i = 0; i < 30; i++)); do
+        vxc bench -q --op map-put --keys 4 --value-size 65536 --pipeline 4 --count 350 >/dev/null &&
+            vxc -q status --checkpoint >/dev/null || return 1
+        if [ "$i" -ge 5 ] && writes_over_old_units; then return 0; fi
+    done
+    return 1
+}
+
 start_series
 started=$(now_ms)
 term=0
 term_went_back=''
 for ((cut = 1; cut <= cuts; cut++)); do
+    [ "$cut" -ne $((cuts / 2)) ] || check 'the log continues in recycled segments' recycle_segments
     power_cut_round "$cut"
     term_now=$(status_value term 2>"$work/status.err")
     if [ -z "$term_now" ]; then

@@ -124,10 +124,25 @@ static void retention_leaves_half_of_the_unused_space(void **state)
     assert_int_equal(vxc_space_retention_max(&space, 0), 0);
 }
 
+static void recycling_keeps_nothing_that_a_write_could_need(void **state)
+{
+    struct vxc_space space = with_headroom(100000 * MIB);
+
+    (void)state;
+    assert_int_equal(vxc_space_recycle_max(&space), 512 * MIB);
+    space = with_headroom(7 * space.segment);
+    assert_true(vxc_space_recycle_max(&space) < space.segment);
+    assert_false(vxc_space_is_tight(&space));
+    space.state.reusable = 100000 * MIB;
+    space.state.disk_free = space.segment;
+    assert_true(vxc_space_recycle_max(&space) < space.segment);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(retention_leaves_half_of_the_unused_space),
+        cmocka_unit_test(recycling_keeps_nothing_that_a_write_could_need),
         cmocka_unit_test(a_write_fits_up_to_the_headroom),
         cmocka_unit_test(a_backlog_delays_a_write_but_does_not_refuse_it),
         cmocka_unit_test(a_long_log_delays_a_write_if_it_can_shrink),

@@ -187,6 +187,11 @@ static void records_that_do_not_follow_each_other_are_refused(void **state)
                                         NULL, NULL, NULL),
                      VXC_ECORRUPT);
     changed = header;
+    changed.last_chain = 12345; /* intact and chained, but written with another header */
+    assert_int_equal(vxc_log_unit_check(vxc_slice(bytes, sizeof bytes), &changed, &term, &chain,
+                                        NULL, NULL, NULL),
+                     VXC_ECORRUPT);
+    changed = header;
     changed.count = 2;
     assert_int_equal(vxc_log_unit_check(vxc_slice(bytes, sizeof bytes), &changed, &term, &chain,
                                         NULL, NULL, NULL),

@@ -82,6 +82,16 @@ static void fill(struct vxc_log *log, uint64_t term, int n, size_t size_max, uin
     vxc_log_sync(log);
 }
 
+/* Leaves an empty log whose next segments are recycled ones, full of entries with the same indexes
+ * and term as those that follow. */
+static void wear(struct vxc_log *log, uint64_t *seed)
+{
+    const struct vxc_log_base base = {.configuration = vxc_slice("conf", 4)};
+
+    fill(log, 1, 100, 6000, seed);
+    assert_int_equal(vxc_log_reset(log, &base, NULL), 0);
+}
+
 /* ---- faults ---- */
 
 struct fault {
@@ -189,6 +199,9 @@ static void damage_is_reported_or_harmless(void **state)
 
         folder_empty(path);
         log = log_open_ok(path, &options);
+        if (made >= 6) {
+            wear(log, &seed);
+        }
         fill(log, 1, 20, made % 3 == 2 ? 30000 : 3000, &seed);
         if (made % 4 >= 2) {
             assert_int_equal(vxc_log_truncate(log, 1 + random_next(&seed) % 20, NULL), 0);
@@ -278,9 +291,8 @@ static void corruption_is_reported_with_its_file_offset(void **state)
     log = log_open_ok(path, &options);
     for (int i = 0; i < 3; i++) { /* one block each */
         entry_append(log, 1, 100);
-        assert_int_equal(vxc_log_flush(log), 0);
+        vxc_log_sync(log);
     }
-    vxc_log_sync(log);
     vxc_log_close(log);
     image_load(&whole, path);
     vxc_log_segment_name(1, 1, name);
@@ -538,6 +550,7 @@ static void live(struct vxc_log *log, struct sim *sim, uint64_t *term)
         return;
     case 4:
         (void)vxc_log_idle(log, random_next(seed) % 100000);
+        (void)vxc_log_expire_dropped(log, random_next(seed) % 300000, 0);
         return;
     case 5:
     case 6:
@@ -562,7 +575,7 @@ static void power_cuts_lose_nothing_durable(void **state)
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE], copy[PATH_SIZE];
     const uint64_t first_seed = test_seed(1);
-    uint64_t cuts = 0;
+    uint64_t cuts = 0, cuts_after_recycling = 0;
 
     (void)state;
     folder_make_fast(path);
@@ -579,6 +592,7 @@ static void power_cuts_lose_nothing_durable(void **state)
         for (int i = 0; i < 20; i++) {
             struct sim *next;
             struct vxc_log *recovered;
+            struct vxc_log_stats stats;
             uint64_t durable;
 
             for (uint64_t n = random_next(&seed) % 60; n > 0; n--) {
@@ -587,6 +601,8 @@ static void power_cuts_lose_nothing_durable(void **state)
             durable = vxc_log_durable_index(log);
             power_cut(sim, path, copy);
             cuts++;
+            vxc_log_stats(log, &stats);
+            cuts_after_recycling += stats.recycled_total > 0;
             next = sim_create(&seed);
             if (vxc_log_open_on(copy, &options, &next->device, &recovered, &err) != 0) {
                 fail_msg("seed %llu cut %d: %s", (unsigned long long)s, i, err.text);
@@ -615,7 +631,9 @@ static void power_cuts_lose_nothing_durable(void **state)
         }
         vxc_log_close(log);
     }
-    print_message("%llu power cuts\n", (unsigned long long)cuts);
+    print_message("%llu power cuts, %llu after recycling\n", (unsigned long long)cuts,
+                  (unsigned long long)cuts_after_recycling);
+    assert_true(cuts_after_recycling > cuts / 10);
     folder_remove(path);
     folder_remove(copy);
 }

@@ -1,7 +1,7 @@
 /* How long a flush takes: each write waits for one.
  *
  * A file of its own beside the log is written as the log writes: whole blocks of a range that was
- * reserved and zeroed, past the page cache, each made durable before the next. It is FILE_SIZE
+ * written before, past the page cache, each made durable before the next. It is FILE_SIZE
  * bytes long, and with all that is written over it the disk gets one MiB, behind everybody else's
  * requests. The file is removed by the process that made it, also when that is told to end,
  * and by its parent when that is not there any more.

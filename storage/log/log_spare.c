@@ -1,0 +1,280 @@
+/* The files that become segments: the spare, and the dropped segments that wait to replace it.
+ *
+ * The first write to a preallocated block also updates file system metadata, which makes its flush
+ * slower. Dropped segments are therefore recycled with their old contents. Those cannot be mistaken
+ * for new units, because every unit names its segment and a dropped number is never used again.
+ * New files are not zero-filled, because that delays the log more than the metadata updates do.
+ *
+ * A dropped segment keeps its name until it is renamed to "spare", so the next open removes it
+ * after a crash. A new file is created only if none is waiting, so recycling never raises the peak
+ * size of the log, and two files keep it working while another program takes all free space.
+ */
+#include "storage/log/log_internal.h"
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/order.h"
+#include "storage/disk/disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- preparation, on the keeper's thread ---- */
+
+/* Whether the file was last used as a segment that this log has dropped. */
+static bool was_dropped(const struct prepare_job *p, int fd, uint8_t *block)
+{
+    struct vxc_log_segment_header header;
+
+    return vxc_disk_read(fd, 0, block, VXC_LOG_BLOCK_SIZE) == 0 &&
+           vxc_log_segment_decode(vxc_slice(block, VXC_LOG_BLOCK_SIZE), &header, NULL) == 0 &&
+           header.identity.log_id == p->log_id && header.number < p->first_segment;
+}
+
+/* Keeps the contents of a dropped segment and erases anything else: releases that write units
+ * before the rename can leave some with the number of the next segment. */
+static int inspect(const struct prepare_job *p, struct log_spare *made)
+{
+    uint8_t *bytes = vxc_disk_memory(LOG_READ_WINDOW);
+    uint64_t at;
+    int rv = 0;
+
+    if (bytes == NULL) {
+        return VXC_ENOMEM;
+    }
+    made->recycled = was_dropped(p, made->fd, bytes);
+    at = made->recycled ? p->size : vxc_disk_next_data(made->fd, 0, p->size);
+    while (rv == 0 && at < p->size) {
+        const size_t part = (size_t)vxc_min_u64(p->size - at, LOG_READ_WINDOW);
+
+        rv = vxc_disk_read(made->fd, at, bytes, part);
+        if (rv == 0 && !vxc_disk_is_zero(bytes, part)) {
+            rv = vxc_disk_zero(made->fd, at, at + part);
+        }
+        at = vxc_disk_next_data(made->fd, at + part, p->size);
+    }
+    vxc_disk_memory_free(bytes);
+    return rv;
+}
+
+static int make(const struct prepare_job *p, struct log_spare *made)
+{
+    struct stat st;
+    bool reserved = true;
+    int rv;
+
+    if (fstat(made->fd, &st) != 0) {
+        return vxc_error_from_errno(errno);
+    }
+    rv = (uint64_t)st.st_size == p->size ? inspect(p, made) : vxc_disk_empty(made->fd);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = vxc_disk_allocate(made->fd, p->size, &reserved);
+    if (made->recycled) {
+        return 0; /* a full XFS refuses to allocate even blocks that the file already has */
+    }
+    if (rv == 0 && !reserved) { /* only writing reserves space on this file system */
+        rv = vxc_disk_zero(made->fd,
+                           vxc_disk_next_hole(made->fd, 0, p->size) / VXC_LOG_BLOCK_SIZE *
+                               VXC_LOG_BLOCK_SIZE,
+                           p->size);
+    }
+    return rv == 0 && fsync(made->fd) != 0 ? vxc_error_from_errno(errno) : rv;
+}
+
+/* Whether another process, such as vxc dump, is reading the segment. */
+static bool is_read(int folder, const char *name)
+{
+    const int fd = openat(folder, name, O_RDWR | O_CLOEXEC);
+    bool locked;
+
+    if (fd < 0) {
+        return false;
+    }
+    locked = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    (void)close(fd);
+    return locked;
+}
+
+static void prepare_run(struct vxc_log_job *job)
+{
+    struct prepare_job *p = (struct prepare_job *)job;
+    struct log_spare made = {.state = SPARE_READY, .fd = -1, .size = p->size};
+
+    if (p->source != NULL &&
+        (is_read(p->folder, p->source->name) ||
+         renameat(p->folder, p->source->name, p->folder, LOG_SPARE_NAME) != 0)) {
+        (void)unlinkat(p->folder, p->source->name, 0); /* otherwise the next open removes it */
+    }
+    job->rv =
+        vxc_disk_open_block(p->folder, LOG_SPARE_NAME, O_RDWR | O_CREAT | p->open_flags, &made.fd);
+    if (job->rv == 0) {
+        job->rv = make(p, &made);
+    }
+    p->errnum = errno;
+    if (job->rv == 0) {
+        p->made = made;
+    } else if (made.fd >= 0) {
+        (void)close(made.fd);
+        (void)unlinkat(p->folder, LOG_SPARE_NAME, 0); /* releases what it reserved */
+    }
+}
+
+/* ---- dropped segments ---- */
+
+static void forget(struct vxc_log *log, struct log_segment *segment)
+{
+    log->stats.bytes_dropped -= segment->size;
+    vxc_free(segment);
+}
+
+static void unlink_run(struct vxc_log_job *job)
+{
+    const struct log_segment *segment = log_segment_of(job);
+
+    (void)unlinkat(segment->log->folder, segment->name, 0); /* otherwise the next open removes it */
+}
+
+static void unlink_done(struct vxc_log_job *job)
+{
+    struct vxc_log *log = job->data;
+
+    log->jobs--;
+    log->retry_us = 0; /* there may be space now */
+    forget(log, log_segment_of(job));
+}
+
+static void unlink_start(struct vxc_log *log, struct log_segment *segment)
+{
+    segment->job = (struct vxc_log_job){.run = unlink_run, .done = unlink_done};
+    log_job_submit(log, &segment->job);
+}
+
+void log_spare_offer(struct vxc_log *log, struct log_segment *segment)
+{
+    if (segment->fd >= 0) {
+        (void)close(segment->fd); /* its contents are no longer needed */
+    }
+    log->stats.bytes_dropped += segment->size;
+    if (segment->size != log->segment_size || !segment->active) {
+        unlink_start(log, segment);
+        return;
+    }
+    segment->dropped_ms = UINT64_MAX;
+    segment->older = log->dropped;
+    log->dropped = segment;
+    log->retry_us = 0;
+}
+
+/* Whether the next preparation would use a dropped segment. */
+static bool wants_dropped(const struct vxc_log *log)
+{
+    return log->wanted_size <= log->segment_size &&
+           (log->spare.state != SPARE_READY || !log->spare.recycled);
+}
+
+uint64_t vxc_log_expire_dropped(struct vxc_log *log, uint64_t bytes_max, uint64_t now_ms)
+{
+    const uint64_t count_max = bytes_max / log->segment_size + wants_dropped(log);
+    struct log_segment **link = &log->dropped;
+    uint64_t wait_ms = UINT64_MAX;
+
+    for (uint64_t kept = 0; *link != NULL;) {
+        struct log_segment *segment = *link;
+
+        segment->dropped_ms = vxc_min_u64(segment->dropped_ms, now_ms);
+        if (kept == count_max || now_ms - segment->dropped_ms >= VXC_LOG_RECYCLE_MS) {
+            *link = segment->older;
+            unlink_start(log, segment);
+        } else {
+            wait_ms = segment->dropped_ms + VXC_LOG_RECYCLE_MS - now_ms;
+            link = &segment->older;
+            kept++;
+        }
+    }
+    return wait_ms;
+}
+
+/* ---- the spare ---- */
+
+static void prepare_done(struct vxc_log_job *job)
+{
+    struct vxc_log *log = job->data;
+
+    log->spare.state = SPARE_NONE;
+    vxc_free(log->prepare.source);
+    if (log_job_succeeded(log, job->rv, log->prepare.errnum, &log->no_spare,
+                          "preparing a segment")) {
+        log->spare = log->prepare.made;
+    }
+}
+
+static void prepare_init(struct vxc_log *log)
+{
+    log->prepare = (struct prepare_job){.job = {.run = prepare_run, .done = prepare_done},
+                                        .folder = log->folder,
+                                        .open_flags = log->device->open_flags,
+                                        .size = vxc_max_u64(log->segment_size, log->wanted_size),
+                                        .log_id = log->identity.log_id,
+                                        .first_segment = log->next_segment - log->segment_count};
+}
+
+void log_spare_close(struct vxc_log *log)
+{
+    if (log->spare.state == SPARE_READY) {
+        (void)close(log->spare.fd); /* nothing was written through it */
+        log->spare.state = SPARE_NONE;
+    }
+}
+
+void log_spare_upkeep(struct vxc_log *log)
+{
+    const bool recycles = log->dropped != NULL && wants_dropped(log);
+
+    if (log->spare.state == SPARE_PREPARING || (log->spare.state == SPARE_READY && !recycles)) {
+        return;
+    }
+    log_spare_close(log);
+    prepare_init(log);
+    if (recycles) {
+        log->prepare.source = log->dropped;
+        log->dropped = log->dropped->older;
+        log->stats.bytes_dropped -= log->segment_size;
+        log->stats.recycled_total++;
+    }
+    log->spare.state = SPARE_PREPARING;
+    log_job_submit(log, &log->prepare.job);
+}
+
+int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err)
+{
+    struct prepare_job *p = &log->prepare;
+
+    prepare_init(log);
+    prepare_run(&p->job);
+    if (p->job.rv != 0) {
+        return vxc_error_set(err, p->job.rv,
+                             "%s: cannot preallocate a Raft log segment of %llu bytes: %s",
+                             log->path, (unsigned long long)p->size, strerror(p->errnum));
+    }
+    log->spare = p->made;
+    return 0;
+}
+
+void log_spare_deinit(struct vxc_log *log)
+{
+    log_spare_close(log);
+    while (log->dropped != NULL) {
+        struct log_segment *segment = log->dropped;
+
+        log->dropped = segment->older;
+        unlink_run(&segment->job);
+        forget(log, segment);
+    }
+}
