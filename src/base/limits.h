@@ -174,8 +174,10 @@
     (256ull * VXC_MIB) /* bytes of clean rows that an offline tool keeps */
 /* bytes of dirty + frozen rows; admission paces at half. After kill -9 they are replayed */
 #define VXC_DIRTY_BYTES_MAX (1024ull * VXC_MIB)
-/* bytes of changed pages that LMDB keeps in memory until a commit; it writes more of them before */
-#define VXC_COMMIT_PAGES_BYTES_MAX (512ull * VXC_MIB)
+/* bytes of modified pages after which a commit writes them to the disk, so that its final flush is
+ * short; the interval grows from the minimum to the maximum in a very large commit */
+#define VXC_COMMIT_PAGES_BYTES_MIN (32ull * VXC_MIB)
+#define VXC_COMMIT_PAGES_BYTES_MAX (128ull * VXC_MIB)
 /* bytes that one commit may need for those pages, its rows and their copies in LMDB; apply waits
  * for the running commit rather than collect more */
 #define VXC_COMMIT_BYTES_MAX (2048ull * VXC_MIB)

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/order.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,6 +26,7 @@ enum {
     ZERO_CHUNK_SIZE = 1024 * 1024,
     TRICKLE_SIZE =
         256 * 1024, /* bytes: a millisecond or less of a disk, and enough to keep it busy */
+    WRITE_OUT_STEPS_MAX = 8192, /* each costs two system calls, even if it has nothing to write */
 };
 
 int vxc_disk_open_block(int folder, const char *name, int flags, int *fd)
@@ -119,15 +121,16 @@ int vxc_disk_write_out(int fd)
 {
     struct vxc_disk_trickle trickle = {0};
     struct stat status;
-    uint64_t size;
+    uint64_t size, step;
     int rv = 0;
 
     if (fstat(fd, &status) != 0) {
         return vxc_error_from_errno(errno);
     }
     size = (uint64_t)status.st_size;
+    step = vxc_max_u64(TRICKLE_SIZE, vxc_disk_round_up(size / WRITE_OUT_STEPS_MAX));
     for (uint64_t at = 0; rv == 0 && at < size;) {
-        at = size - at < TRICKLE_SIZE ? size : at + TRICKLE_SIZE;
+        at = vxc_min_u64(size, at + step);
         rv = vxc_disk_trickle(&trickle, fd, at);
     }
     return rv;

@@ -5,10 +5,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "storage/disk/disk.h"
 #include "storage/state/key_sort.h"
-
-enum { WRITE_OUT_PAGES = 32768 }; /* 128 MiB: little beside what the system lets lie by itself */
 
 /* One LMDB transaction under way. The cursor walks the databases in the order of the sorted
  * changes, so that every leaf page is visited once. */
@@ -23,8 +20,8 @@ struct commit {
     bool appending;          /* this change and all that follow lie behind `last` */
     struct vxc_store_sums sums;
     bool garbage_left;
-    uint64_t pages;     /* written, at the most */
-    uint64_t pages_out; /* of them, when the file was written out last */
+    uint64_t pages;         /* written, at the most */
+    uint64_t pages_spilled; /* of them, before the last spill */
 };
 
 struct header {
@@ -71,17 +68,13 @@ static int find_old(struct commit *c, struct vxc_slice key, MDB_val *old)
     return rc;
 }
 
-/* Of a large commit LMDB writes pages before its end. The system would let them lie and then write
- * all of them at once, in front of the log; so they go to the disk in small steps. */
-static int write_out(struct commit *c)
+static int spill_if_due(struct commit *c)
 {
-    int fd;
-
-    if (c->pages - c->pages_out < WRITE_OUT_PAGES) {
+    if (c->pages - c->pages_spilled < vxc_store_spill_interval(c->pages)) {
         return 0;
     }
-    c->pages_out = c->pages;
-    return mdb_env_get_fd(c->store->env, &fd) != 0 || vxc_disk_write_out(fd) == 0 ? 0 : errno;
+    c->pages_spilled = c->pages;
+    return vxc_store_spill(c->store, c->txn);
 }
 
 /* Writes checksum and body straight into the page; *value is where it lies until the next write. */
@@ -90,12 +83,8 @@ static int put_row(struct commit *c, const struct vxc_store_change *change, unsi
 {
     MDB_val k = to_val(change->key);
     MDB_val v = {VXC_ROW_CHECKSUM_SIZE + change->value.size, NULL};
-    int rc = write_out(c);
+    const int rc = mdb_cursor_put(c->cursor, &k, &v, flags | MDB_RESERVE);
 
-    if (rc != 0) {
-        return rc;
-    }
-    rc = mdb_cursor_put(c->cursor, &k, &v, flags | MDB_RESERVE);
     c->pages += 1 + v.mv_size / VXC_LOG_BLOCK_SIZE;
     if (rc == 0) {
         *value = v.mv_data;
@@ -112,8 +101,12 @@ static int commit_row(struct commit *c, const struct vxc_store_change *change, u
 {
     MDB_val old;
     uint8_t *value;
-    int rc = find_old(c, change->key, &old);
+    int rc = spill_if_due(c);
 
+    if (rc != 0) {
+        return rc;
+    }
+    rc = find_old(c, change->key, &old);
     if (rc == 0) {
         *sum -= checksum_of(old);
         if (change->deleted) {
@@ -481,6 +474,7 @@ static int finish(struct commit *c, int rc, uint64_t applied_index)
 {
     struct vxc_store_writer *writer = &c->store->writer;
 
+    vxc_store_spill_end(c->txn);
     rc = rc != 0 ? rc : find_space_to_commit(c);
     if (rc != 0) {
         rc = name_of_failure(rc);

@@ -262,6 +262,16 @@ int vxc_store_commit_reclaim(struct vxc_store *store);
 /* The rows of an empty state. */
 int vxc_store_commit_birth(struct vxc_store *store);
 
+/* ---- early writes of a large transaction (store_spill.c) ---- */
+
+/* Pages between two spills of a transaction that has modified about `pages`. */
+uint64_t vxc_store_spill_interval(uint64_t pages);
+/* Writes the transaction's modified pages to the disk in small steps and releases their buffers.
+ * Invalidates values that were read from it. Returns LMDB codes. */
+int vxc_store_spill(const struct vxc_store *store, MDB_txn *txn);
+/* After the last change of a write transaction, before it is committed or aborted. */
+void vxc_store_spill_end(MDB_txn *txn);
+
 /* ---- observing a long commit (store_watch.c) ---- */
 
 void vxc_store_watch_stop(struct vxc_store *store);

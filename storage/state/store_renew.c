@@ -1,10 +1,10 @@
 /* Memory that LMDB keeps is given back.
  *
- * LMDB keeps the buffers of all pages that its largest transaction has written, up to 512 MiB with
- * pages of 4 KiB, until its environment is closed. So after a load the environment is closed and
- * opened again: on the loop thread, which is where reads are, when nothing of it is in use; it
- * takes some milliseconds. The storage thread says when it is time, and then gives the freed memory
- * back to the system.
+ * LMDB keeps the buffers of all pages that it has held at one time, up to
+ * VXC_COMMIT_PAGES_BYTES_MAX, until its environment is closed. So after a load the environment is
+ * closed and opened again: on the loop thread, which is where reads are, when nothing of it is in
+ * use; it takes some milliseconds. The storage thread says when it is time, and then gives the
+ * freed memory back to the system.
  */
 #include "storage/state/store_internal.h"
 
@@ -19,7 +19,7 @@
 void vxc_store_note_pages(struct vxc_store *store, uint64_t pages)
 {
     struct vxc_store_writer *writer = &store->writer;
-    const uint64_t bytes = vxc_min_u64(pages * PAGE_SIZE_USUAL, VXC_COMMIT_PAGES_BYTES_MAX);
+    const uint64_t bytes = vxc_min_u64(pages, vxc_store_spill_interval(pages)) * PAGE_SIZE_USUAL;
 
     if (bytes > writer->kept_bytes) {
         writer->kept_bytes = bytes;

@@ -1,0 +1,93 @@
+/* Writing the pages of a large transaction before it commits.
+ *
+ * LMDB holds up to 512 MiB of modified pages in memory and flushes them together, which blocks the
+ * Raft log on the same disk for as long. It writes them earlier ("spills") only if a put might not
+ * fit into that memory, and has no function to request this. So a put of such a size is made that
+ * LMDB always rejects after spilling: one that would replace the record of a named database.
+ *
+ * Spilled pages belong to no committed state, so writing them early does not affect crash safety.
+ * Changes are sorted, so few pages are modified again. */
+#include "storage/state/store_internal.h"
+
+#include "base/check.h"
+#include "base/order.h"
+#include "storage/disk/disk.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+enum {
+    /* bytes; more than LMDB's limit of 131,072 modified pages leaves to one put, which it counts
+     * twice, at its largest page size of 32 KiB */
+    OVERSIZED_PUT = INT32_MAX,
+    /* LMDB sorts all spilled pages at each spill, so the interval grows with their number. */
+    INTERVAL_DIVISOR = 32,
+};
+
+/* LMDB 0.9.24, the version of Debian 12 and Ubuntu 22.04, never frees a transaction's list of
+ * spilled pages (ITS#9155), which is at least 1 MiB. This is the start of its private MDB_txn. */
+enum { LEAKING_VERSION = 924 };
+
+struct leaking_txn {
+    void *parent, *child;
+    size_t next_page, id;
+    MDB_env *env;
+    void *free_pages, *loose_pages;
+    int loose_count;
+    size_t *spilled; /* the second word of its allocation */
+};
+
+/* NULL for any other version or layout. */
+static struct leaking_txn *as_leaking(MDB_txn *txn)
+{
+    struct leaking_txn *view = (struct leaking_txn *)txn;
+
+    return vxc_store_lmdb_version() == LEAKING_VERSION && view->id == mdb_txn_id(txn) &&
+                   view->env == mdb_txn_env(txn)
+               ? view
+               : NULL;
+}
+
+/* Without the list, LMDB treats spilled pages as unmodified ones, and a commit changes none of
+ * them. Clearing the field keeps this safe with a library that has the fix backported. */
+void vxc_store_spill_end(MDB_txn *txn)
+{
+    struct leaking_txn *view = as_leaking(txn);
+
+    if (view != NULL && view->spilled != NULL) {
+        free(view->spilled - 1);
+        view->spilled = NULL;
+    }
+}
+
+uint64_t vxc_store_spill_interval(uint64_t pages)
+{
+    return vxc_min_u64(
+        vxc_max_u64(pages / INTERVAL_DIVISOR, VXC_COMMIT_PAGES_BYTES_MIN / VXC_LOG_BLOCK_SIZE),
+        VXC_COMMIT_PAGES_BYTES_MAX / VXC_LOG_BLOCK_SIZE);
+}
+
+int vxc_store_spill(const struct vxc_store *store, MDB_txn *txn)
+{
+    const struct vxc_slice name = vxc_slice_of_string(vxc_database_name(VXC_DB_META));
+    MDB_val key = {name.size, (void *)(uintptr_t)name.data};
+    MDB_val value = {OVERSIZED_PUT, NULL};
+    MDB_dbi databases;
+    int fd;
+    int rc;
+
+    if (vxc_store_lmdb_version() <= LEAKING_VERSION && as_leaking(txn) == NULL) {
+        return 0;
+    }
+    rc = mdb_dbi_open(txn, NULL, 0, &databases);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = mdb_put(txn, databases, &key, &value, MDB_RESERVE);
+    vxc_check(rc != 0); /* such a transaction must never commit */
+    if (rc != MDB_INCOMPATIBLE) {
+        return rc;
+    }
+    rc = mdb_env_get_fd(store->env, &fd);
+    return rc != 0 || vxc_disk_write_out(fd) == 0 ? rc : errno;
+}

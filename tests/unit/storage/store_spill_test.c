@@ -1,0 +1,109 @@
+/* Large commits write their pages early. This depends on LMDB's behavior (store_spill.c). */
+#include "state_model.h"
+
+#include <errno.h>
+#include <lmdb.h>
+
+enum { ROWS = 50000, VALUE_SIZE = 200 };
+
+__typeof__(mdb_txn_commit) __real_mdb_txn_commit, __wrap_mdb_txn_commit;
+
+static char path[4200];
+static bool commits_fail;
+static uint64_t bytes_before_commit;
+
+static uint64_t file_bytes(void)
+{
+    char file[4300];
+    struct stat status;
+
+    (void)snprintf(file, sizeof file, "%s/data.mdb", path);
+    return stat(file, &status) == 0 ? (uint64_t)status.st_size : 0;
+}
+
+int __wrap_mdb_txn_commit(MDB_txn *txn)
+{
+    bytes_before_commit = file_bytes();
+    if (commits_fail) {
+        mdb_txn_abort(txn);
+        return ENOSPC;
+    }
+    return __real_mdb_txn_commit(txn);
+}
+
+static uint8_t keys[ROWS][8];
+static uint8_t values[3][VALUE_SIZE] = {"first", "second", "third"};
+static struct vxc_store_change changes[ROWS];
+
+static bool is_deleted(size_t row, uint64_t round)
+{
+    return round == 1 && row % 3 == 0;
+}
+
+static void start_commit(struct vxc_store *store, uint64_t round)
+{
+    const struct vxc_store_meta meta = {.applied_index = round + 1, .applied_term = 1};
+
+    for (size_t i = 0; i < ROWS; i++) {
+        vxc_store_be64(keys[i], i);
+        changes[i] = (struct vxc_store_change){.db = VXC_DB_COUNTERS,
+                                               .key = vxc_slice(keys[i], sizeof keys[i]),
+                                               .value = vxc_slice(values[round], VALUE_SIZE),
+                                               .deleted = is_deleted(i, round)};
+        changes[i].checksum = vxc_row_checksum(changes[i].db, changes[i].key, changes[i].value);
+    }
+    vxc_store_commit(store, changes, ROWS, &meta);
+}
+
+static void check_rows(struct vxc_store *store, uint64_t round)
+{
+    for (size_t i = 0; i < ROWS; i++) {
+        struct vxc_error err = {0, ""};
+        struct vxc_slice body;
+        const int rv = vxc_store_get(store, VXC_DB_COUNTERS, vxc_slice(keys[i], 8), &body, &err);
+
+        assert_int_equal(rv, is_deleted(i, round) ? VXC_ENOTFOUND : 0);
+        assert_true(rv != 0 || vxc_slice_equal(body, vxc_slice(values[round], VALUE_SIZE)));
+    }
+    vxc_store_end_reads(store);
+}
+
+static void most_pages_are_written_early_and_count_only_after_the_commit(void **state)
+{
+    const struct vxc_store_options options = {.synchronous = true};
+    char *directory = make_folder();
+    struct vxc_verify_report report;
+    struct vxc_error err = {0, ""};
+    struct vxc_store *store;
+
+    (void)state;
+    (void)snprintf(path, sizeof path, "%s/state", directory);
+    assert_int_equal(vxc_store_open(path, &options, &store, &err), 0);
+    start_commit(store, 0);
+    assert_true(vxc_store_collect(store));
+    assert_true(file_bytes() > ROWS * VALUE_SIZE);
+    assert_true(bytes_before_commit > file_bytes() * 4 / 5);
+    check_rows(store, 0);
+
+    for (uint64_t round = 1; round < 3; round++) {
+        commits_fail = true;
+        start_commit(store, round);
+        assert_false(vxc_store_collect(store));
+        check_rows(store, round - 1);
+        commits_fail = false;
+        assert_true(vxc_store_collect(store));
+        check_rows(store, round);
+    }
+    vxc_store_close(store);
+    assert_int_equal(vxc_verify_state(path, &report, &err), 0);
+    remove_folder_of_test(directory);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(most_pages_are_written_early_and_count_only_after_the_commit),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
