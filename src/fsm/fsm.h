@@ -132,7 +132,7 @@ void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
 /* Announces a query or command that comes after some VXC_FSM_EXPECT_AHEAD others, so that its
  * memory is fetched meanwhile. Only operation, namespace, name and key are looked at; nothing
  * changes. */
-#define VXC_FSM_EXPECT_AHEAD 8u
+#define VXC_FSM_EXPECT_AHEAD 16u
 void vxc_fsm_expect(struct vxc_fsm *fsm, const struct vxc_command *command);
 
 /* Writes resident objects back as rows; fills applied index, term, time into *meta. */

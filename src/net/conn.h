@@ -22,7 +22,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define VXC_CONN_AHEAD 8u /* frames of a batch between the hint and the frame */
+#define VXC_CONN_AHEAD 16u /* frames of a batch between the hint and the frame */
 
 struct vxc_conn;
 struct vxc_listener;

@@ -3,12 +3,13 @@
 #include "base/memory.h"
 
 enum {
-    MISS_WORK = 4,          /* units of work for a read from LMDB */
-    SETTLE_PER_TURN = 2048, /* thawing rows settled at the end of a turn */
-    SETTLE_PER_CHANGE = 2,  /* and before each put or del, to be done before the next freeze */
-    EVICT_BUCKETS_PER_TURN = 8192, /* looked at in one turn … */
-    EVICT_BYTES_PER_BUCKET = 16,   /* … and one more for so many bytes that it has cached */
+    MISS_WORK = 4,               /* units of work for a read from LMDB */
+    SETTLE_PER_TURN = 2048,      /* thawing rows settled at the end of a turn */
+    SETTLE_PER_CHANGE = 2,       /* and before each put or del, to be done before the next freeze */
+    EVICT_STEPS_PER_TURN = 8192, /* a bucket is one step, and each row in it two */
+    EVICT_BYTES_PER_STEP = 16,   /* one more step for so many bytes that the turn has cached */
     EVICT_URGENT_TIMES = 8,    /* as many, while the cache is far above a limit that was lowered */
+    ROW_BYTES_MIN = 64,        /* of a typical small row with its overhead */
     PREFETCH = 16,             /* rows fetched ahead of their turn */
     CACHED_VALUE_MAX = VXC_MIB /* bytes; larger values are read from the store each time */
 };
@@ -24,7 +25,7 @@ int vxc_table_create(struct vxc_store *store, uint64_t clean_bytes_max, struct v
     }
     t->store = store;
     t->clean_bytes_max = clean_bytes_max;
-    vxc_row_hash_init(&t->hash);
+    vxc_index_init(&t->index);
     t->dirty = vxc_batch_create(1);
     *table = t;
     return 0;
@@ -63,7 +64,7 @@ void vxc_table_free(struct vxc_table *table)
         free_detached(table->frozen[i], 0);
     }
     vxc_batch_free(table->dirty);
-    vxc_row_hash_deinit(&table->hash);
+    vxc_index_deinit(&table->index);
     vxc_table_scans_free(table);
     vxc_free(table);
 }
@@ -113,7 +114,7 @@ static void settle_row(struct vxc_table *table, uint32_t epoch, struct vxc_row *
     }
     row->epoch = 0;
     if (row->deleted || crowds_cache(table, row)) {
-        vxc_row_hash_remove(&table->hash, row);
+        vxc_index_remove(&table->index, row);
         vxc_row_free(row);
     } else {
         table->clean_rows++;
@@ -153,10 +154,10 @@ static void clear_digest(enum vxc_database db, struct vxc_slice key, uint8_t *bo
     }
 }
 
-static struct vxc_row *copy_stored(enum vxc_database db, struct vxc_slice key, uint32_t hash,
+static struct vxc_row *copy_stored(enum vxc_database db, struct vxc_slice key,
                                    struct vxc_slice stored)
 {
-    struct vxc_row *row = vxc_row_create(db, key, hash, stored.size);
+    struct vxc_row *row = vxc_row_create(db, key, stored.size);
 
     if (stored.size != 0) {
         memcpy(vxc_row_room(row), stored.data, stored.size);
@@ -166,9 +167,9 @@ static struct vxc_row *copy_stored(enum vxc_database db, struct vxc_slice key, u
 }
 
 /* Makes a row of the store resident and clean. */
-static void keep(struct vxc_table *table, struct vxc_row *row)
+static void keep(struct vxc_table *table, struct vxc_row *row, uint64_t hash)
 {
-    vxc_row_hash_insert(&table->hash, row);
+    vxc_index_insert(&table->index, row, hash);
     table->clean_rows++;
     table->clean_bytes += vxc_row_bytes(row);
 }
@@ -178,6 +179,7 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
 {
     const struct vxc_slice all = vxc_slice(NULL, 0);
     struct vxc_row *waiting[PREFETCH] = {NULL};
+    uint64_t hashes[PREFETCH] = {0};
     struct vxc_store_cursor *cursor;
     struct vxc_error err;
     struct vxc_slice key, stored;
@@ -189,23 +191,24 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
     }
     while (bytes < table->clean_bytes_max &&
            vxc_store_cursor_next(cursor, &key, &stored, &err) == 0) {
-        const uint32_t hash = vxc_row_hash_of(&table->hash, db, key);
+        const uint64_t hash = vxc_index_hash(&table->index, db, key);
         struct vxc_row **slot = &waiting[count % PREFETCH];
 
         if (stored.size > CACHED_VALUE_MAX) {
             continue;
         }
         if (*slot != NULL) {
-            keep(table, *slot);
+            keep(table, *slot, hashes[count % PREFETCH]);
         }
-        vxc_row_hash_fetch_bucket(&table->hash, hash);
-        *slot = copy_stored(db, key, hash, stored);
+        vxc_index_prefetch_bucket(&table->index, hash);
+        *slot = copy_stored(db, key, stored);
+        hashes[count % PREFETCH] = hash;
         bytes += vxc_row_bytes(*slot);
         count++;
     }
     for (size_t i = 0; i < PREFETCH; i++) {
         if (waiting[i] != NULL) {
-            keep(table, waiting[i]);
+            keep(table, waiting[i], hashes[i]);
         }
     }
     vxc_store_cursor_close(cursor);
@@ -213,10 +216,10 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
 
 void vxc_table_preload(struct vxc_table *table, uint64_t rows)
 {
-    const uint64_t rows_most = table->clean_bytes_max / sizeof(struct vxc_row);
+    const uint64_t rows_most = table->clean_bytes_max / ROW_BYTES_MIN;
 
-    vxc_check(table->hash.row_count == 0);
-    vxc_row_hash_reserve(&table->hash, (size_t)(rows < rows_most ? rows : rows_most));
+    vxc_check(table->index.row_count == 0);
+    vxc_index_reserve(&table->index, (size_t)(rows < rows_most ? rows : rows_most));
     for (int db = 0; db < VXC_DB_COUNT; db++) {
         if (db != VXC_DB_META && db != VXC_DB_GARBAGE) { /* few rows, and not the table's */
             preload_database(table, (enum vxc_database)db);
@@ -225,7 +228,7 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows)
     vxc_store_end_reads(table->store);
 }
 
-static int load(struct vxc_table *table, enum vxc_database db, struct vxc_slice key, uint32_t hash,
+static int load(struct vxc_table *table, enum vxc_database db, struct vxc_slice key, uint64_t hash,
                 struct vxc_slice *body)
 {
     struct vxc_error err;
@@ -249,20 +252,43 @@ static int load(struct vxc_table *table, enum vxc_database db, struct vxc_slice 
         *body = stored;
         return 0;
     }
-    row = copy_stored(db, key, hash, stored);
-    keep(table, row);
+    row = copy_stored(db, key, stored);
+    keep(table, row, hash);
     row->marks |= VXC_ROW_REFERENCED;
     table->cached_in_turn += vxc_row_bytes(row);
     *body = vxc_row_value_of(row);
     return 0;
 }
 
+static void prefetch_oldest(struct vxc_table *table)
+{
+    vxc_index_prefetch_row(&table->index,
+                           table->expected[table->expected_begin++ % VXC_TABLE_EXPECTED]);
+}
+
+void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
+{
+    const uint64_t hash = vxc_index_hash(&table->index, db, key);
+
+    vxc_index_prefetch_bucket(&table->index, hash);
+    if (table->expected_end - table->expected_begin == VXC_TABLE_EXPECTED) {
+        prefetch_oldest(table);
+    }
+    table->expected[table->expected_end++ % VXC_TABLE_EXPECTED] = hash;
+    table->expects_more = true;
+}
+
 int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                   struct vxc_slice *body)
 {
-    uint32_t hash = vxc_row_hash_of(&table->hash, db, key);
-    struct vxc_row *row = vxc_row_hash_find(&table->hash, db, key, hash);
+    uint64_t hash = vxc_index_hash(&table->index, db, key);
+    struct vxc_row *row;
 
+    if (!table->expects_more && table->expected_begin != table->expected_end) {
+        prefetch_oldest(table); /* the last keys of a batch have no later calls to do it */
+    }
+    table->expects_more = false;
+    row = vxc_index_find(&table->index, db, key, hash);
     if (row == NULL) {
         return load(table, db, key, hash, body);
     }
@@ -276,23 +302,6 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
     }
     *body = vxc_row_value_of(row);
     return 0;
-}
-
-static uint32_t expected(const struct vxc_table *table, unsigned at)
-{
-    return table->expected[at % VXC_TABLE_EXPECTED];
-}
-
-void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
-{
-    const unsigned at = table->expected_count++;
-    const uint32_t hash = vxc_row_hash_of(&table->hash, db, key);
-
-    table->expected[at % VXC_TABLE_EXPECTED] = hash;
-    vxc_row_hash_fetch_bucket(&table->hash, hash);
-    vxc_row_hash_fetch_first(&table->hash, expected(table, at - VXC_TABLE_BUCKET_CALLS));
-    vxc_row_hash_fetch_second(&table->hash,
-                              expected(table, at - VXC_TABLE_BUCKET_CALLS - VXC_TABLE_FIRST_CALLS));
 }
 
 /* ---- put and del ---- */
@@ -358,7 +367,7 @@ static void check_header(struct vxc_row *row)
 /* A row in the hash, dirty, with room for `size` bytes, whose old value is still readable while
  * *graveyard and *outside are not freed. */
 static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *row,
-                                     enum vxc_database db, struct vxc_slice key, uint32_t hash,
+                                     enum vxc_database db, struct vxc_slice key, uint64_t hash,
                                      size_t size, struct vxc_row **graveyard,
                                      struct vxc_row_outside **outside)
 {
@@ -378,11 +387,11 @@ static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *ro
         make_dirty(table, row);
         return row;
     }
-    fresh = vxc_row_create(db, key, hash, size);
+    fresh = vxc_row_create(db, key, size);
     if (row == NULL) {
-        vxc_row_hash_insert(&table->hash, fresh);
+        vxc_index_insert(&table->index, fresh, hash);
     } else {
-        vxc_row_hash_replace(&table->hash, row, fresh);
+        vxc_index_replace(&table->index, row, fresh, hash);
         give_up(table, row, graveyard);
     }
     make_dirty(table, fresh);
@@ -392,14 +401,14 @@ static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *ro
 void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                    struct vxc_slice head, struct vxc_slice tail)
 {
-    uint32_t hash = vxc_row_hash_of(&table->hash, db, key);
+    uint64_t hash = vxc_index_hash(&table->index, db, key);
     struct vxc_row_outside *outside = NULL;
     struct vxc_row *graveyard = NULL;
     struct vxc_row *row;
 
     table->work += 1 + (head.size + tail.size) / VXC_WORK_UNIT_BYTES;
     settle(table, SETTLE_PER_CHANGE);
-    row = vxc_row_hash_find(&table->hash, db, key, hash);
+    row = vxc_index_find(&table->index, db, key, hash);
     if (row == NULL || row->deleted) {
         vxc_table_gaps_cut(table, db, key);
     }
@@ -416,14 +425,14 @@ void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_sli
 
 void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
 {
-    uint32_t hash = vxc_row_hash_of(&table->hash, db, key);
+    uint64_t hash = vxc_index_hash(&table->index, db, key);
     struct vxc_row_outside *outside = NULL;
     struct vxc_row *graveyard = NULL;
     struct vxc_row *row;
 
     table->work++;
     settle(table, SETTLE_PER_CHANGE);
-    row = vxc_row_hash_find(&table->hash, db, key, hash);
+    row = vxc_index_find(&table->index, db, key, hash);
     if (row != NULL && row->deleted) {
         return;
     }
@@ -573,39 +582,30 @@ bool vxc_table_is_evicting(const struct vxc_table *table)
            table->clean_bytes + table->thawing_bytes > table->clean_bytes_max;
 }
 
-static void evict_from(struct vxc_table *table, struct vxc_row **link)
+static bool evicts(void *data, struct vxc_row *row)
 {
-    while (*link != NULL) {
-        struct vxc_row *row = *link;
-
-        if (row->epoch == 0 && (row->marks & VXC_ROW_REFERENCED) == 0) {
-            uncount(table, row);
-            *link = row->hash_next;
-            table->hash.row_count--;
-            vxc_row_free(row);
-            continue;
-        }
-        if (row->epoch == 0) {
-            row->marks &= (uint8_t)~VXC_ROW_REFERENCED;
-        }
-        link = &row->hash_next;
+    if (row->epoch != 0) {
+        return false;
     }
+    if ((row->marks & VXC_ROW_REFERENCED) != 0) {
+        row->marks &= (uint8_t)~VXC_ROW_REFERENCED;
+        return false;
+    }
+    uncount(data, row);
+    return true;
 }
 
 /* The clock: its hand goes round the buckets and takes clean rows not read since it came by last.
  */
 static void evict(struct vxc_table *table)
 {
-    size_t budget = EVICT_BUCKETS_PER_TURN + table->cached_in_turn / EVICT_BYTES_PER_BUCKET;
+    size_t budget = EVICT_STEPS_PER_TURN + table->cached_in_turn / EVICT_BYTES_PER_STEP;
 
     if (table->clean_bytes > table->clean_bytes_max + table->clean_bytes_max / 8) {
         budget *= EVICT_URGENT_TIMES;
     }
-    while (vxc_table_is_evicting(table) && budget-- > 0) {
-        if (table->clock_hand >= table->hash.bucket_count) {
-            table->clock_hand = 0;
-        }
-        evict_from(table, vxc_row_hash_bucket(&table->hash, table->clock_hand++));
+    for (size_t steps = 0; vxc_table_is_evicting(table) && steps < budget;) {
+        steps += 1 + 2 * vxc_index_sweep(&table->index, evicts, table);
     }
 }
 

@@ -1,6 +1,6 @@
-/* Inside the table: what its parts share. table_row.c owns rows and their hash, table_batch.c the
- * rows of one freeze and their ordered views, table_scan.c the merge, table.c the rest. Nobody else
- * includes this.
+/* Inside the table: what its parts share. table_row.c owns rows, table_index.c their hash index,
+ * table_batch.c the rows of one freeze and their ordered views, table_scan.c the merge, table.c the
+ * rest. Nobody else includes this.
  *
  * States of a resident row, told by its epoch, which is the number of the batch that holds its last
  * change (0 = clean):
@@ -31,42 +31,21 @@ enum {
  * row is dirty moves outside, so that a dirty row keeps its address: batches and views point to it.
  */
 struct vxc_row {
-    struct vxc_row *hash_next;
-    uint32_t hash;
     uint32_t epoch;
     uint32_t value_size;
-    uint32_t capacity; /* bytes of room for the value */
     uint16_t key_size;
     uint8_t db;
-    uint8_t marks;   /* loop thread only */
-    uint8_t deleted; /* a tombstone; a byte of its own, for the storage thread reads it */
-    uint8_t outside; /* the room holds the address of a struct vxc_row_outside */
-    uint8_t data[];  /* key, then the room */
+    uint8_t size_class; /* of the allocation */
+    uint8_t marks;      /* loop thread only; a byte of its own, because the storage thread … */
+    bool deleted : 1;   /* … reads these: a tombstone */
+    bool outside : 1;   /* the room holds the address of a struct vxc_row_outside */
+    uint8_t data[];     /* key, then the room */
 };
 
 struct vxc_row_outside {
     size_t capacity;
     uint8_t data[];
 };
-
-/* Linear hashing: the table grows by one bucket at a time, so no insertion ever pays for all rows.
- */
-struct vxc_row_hash {
-    struct vxc_row ***segments; /* of VXC_HASH_SEGMENT_BUCKETS chains each */
-    size_t segments_capacity;
-    size_t bucket_count;
-    size_t level_mask; /* the power of two at or below bucket_count, less one */
-    size_t row_count;
-    uint64_t seed; /* so that nobody can choose keys that collide */
-};
-
-enum { VXC_HASH_SEGMENT_BUCKETS = 8192 };
-
-/* Calls of expect after which a key's bucket is there, and then its first row. */
-enum { VXC_TABLE_BUCKET_CALLS = 3, VXC_TABLE_FIRST_CALLS = 3, VXC_TABLE_EXPECTED = 8 };
-_Static_assert(VXC_TABLE_BUCKET_CALLS + VXC_TABLE_FIRST_CALLS < VXC_TABLE_EXPECT_AHEAD &&
-                   VXC_TABLE_BUCKET_CALLS + VXC_TABLE_FIRST_CALLS < VXC_TABLE_EXPECTED,
-               "all is on its way before the key is used");
 
 static inline struct vxc_slice vxc_row_key_of(const struct vxc_row *row)
 {
@@ -80,8 +59,7 @@ static inline struct vxc_slice vxc_row_value_of(struct vxc_row *row)
 }
 
 /* Ends the process when memory is out: put cannot fail. The value is not filled in. */
-struct vxc_row *vxc_row_create(enum vxc_database db, struct vxc_slice key, uint32_t hash,
-                               size_t value_size);
+struct vxc_row *vxc_row_create(enum vxc_database db, struct vxc_slice key, size_t value_size);
 void vxc_row_free(struct vxc_row *row);
 bool vxc_row_fits(const struct vxc_row *row, size_t value_size);
 /* True when a value of this size had better go into a smaller row. */
@@ -91,25 +69,44 @@ void vxc_row_grow(struct vxc_row *row, size_t value_size, struct vxc_row_outside
 /* Bytes of memory, with the overhead of allocator and hash. */
 uint64_t vxc_row_bytes(struct vxc_row *row);
 
-void vxc_row_hash_init(struct vxc_row_hash *hash);
-void vxc_row_hash_deinit(struct vxc_row_hash *hash); /* frees all rows in it */
-uint32_t vxc_row_hash_of(const struct vxc_row_hash *hash, enum vxc_database db,
-                         struct vxc_slice key);
-struct vxc_row *vxc_row_hash_find(const struct vxc_row_hash *hash, enum vxc_database db,
-                                  struct vxc_slice key, uint32_t value);
-/* Fetch into the caches, without waiting: the bucket of a hash; the first row of its bucket; the
- * second row where the first is not the one. Each is best called when what the one before it
- * fetches has come. */
-void vxc_row_hash_fetch_bucket(const struct vxc_row_hash *hash, uint32_t value);
-void vxc_row_hash_fetch_first(const struct vxc_row_hash *hash, uint32_t value);
-void vxc_row_hash_fetch_second(const struct vxc_row_hash *hash, uint32_t value);
-void vxc_row_hash_insert(struct vxc_row_hash *hash, struct vxc_row *row);
+/* ---- the index (table_index.c) ---- */
+
+enum { VXC_INDEX_SHARDS = 4096 }; /* with 100 million rows, resizing one takes about 1 ms */
+
+struct vxc_index_shard {
+    struct vxc_index_bucket *buckets;
+    uint32_t bucket_count;
+    uint32_t row_count;
+};
+
+struct vxc_index {
+    uint64_t seed; /* so that nobody can choose keys that collide */
+    size_t row_count;
+    struct {
+        uint32_t shard, bucket;
+    } hand; /* where the next sweep continues */
+    struct vxc_index_shard shards[VXC_INDEX_SHARDS];
+};
+
+void vxc_index_init(struct vxc_index *index);
+void vxc_index_deinit(struct vxc_index *index); /* frees all rows in it */
+uint64_t vxc_index_hash(const struct vxc_index *index, enum vxc_database db, struct vxc_slice key);
+struct vxc_row *vxc_index_find(const struct vxc_index *index, enum vxc_database db,
+                               struct vxc_slice key, uint64_t hash);
+/* Request what a lookup will read, without waiting. The second reads what the first requests. */
+void vxc_index_prefetch_bucket(const struct vxc_index *index, uint64_t hash);
+void vxc_index_prefetch_row(const struct vxc_index *index, uint64_t hash);
+void vxc_index_insert(struct vxc_index *index, struct vxc_row *row, uint64_t hash);
 /* Buckets for so many rows at once, which is cheap while there are no rows to move. */
-void vxc_row_hash_reserve(struct vxc_row_hash *hash, size_t rows);
-void vxc_row_hash_remove(struct vxc_row_hash *hash, struct vxc_row *row);
+void vxc_index_reserve(struct vxc_index *index, size_t rows);
+void vxc_index_remove(struct vxc_index *index, const struct vxc_row *row);
 /* Puts `row` into the place of `old`, which has the same key. */
-void vxc_row_hash_replace(struct vxc_row_hash *hash, struct vxc_row *old, struct vxc_row *row);
-struct vxc_row **vxc_row_hash_bucket(const struct vxc_row_hash *hash, size_t index);
+void vxc_index_replace(struct vxc_index *index, const struct vxc_row *old, struct vxc_row *row,
+                       uint64_t hash);
+/* Visits the next bucket, in a cycle over all, and frees the rows for which `evicts` is true.
+ * Returns the number of rows visited. */
+unsigned vxc_index_sweep(struct vxc_index *index, bool (*evicts)(void *data, struct vxc_row *row),
+                         void *data);
 
 /* ---- batches and views (table_batch.c) ---- */
 
@@ -174,6 +171,7 @@ struct vxc_view_node *vxc_batch_seek(struct vxc_batch *batch, enum vxc_database 
 /* ---- the table ---- */
 
 enum {
+    VXC_TABLE_EXPECTED = VXC_TABLE_EXPECT_AHEAD / 2,
     VXC_TABLE_GAPS = 16,     /* ranges without live rows remembered per database */
     VXC_TABLE_GAP_ROWS = 16, /* dead rows that a scan must have met to remember a range */
 };
@@ -193,10 +191,12 @@ struct vxc_table_gaps {
 struct vxc_table {
     struct vxc_store *store; /* borrowed */
     uint64_t clean_bytes_max;
-    struct vxc_row_hash hash;
-    uint32_t expected[VXC_TABLE_EXPECTED]; /* ring of hashes, the newest at expected_count - 1 */
-    unsigned expected_count;               /* wraps around */
-    struct vxc_batch *dirty;               /* never NULL */
+    struct vxc_index index;
+    /* Hashes whose bucket has been requested but not yet their row. The counters wrap around. */
+    uint64_t expected[VXC_TABLE_EXPECTED];
+    unsigned expected_begin, expected_end;
+    bool expects_more;       /* the last call was vxc_table_expect, not a get */
+    struct vxc_batch *dirty; /* never NULL */
     /* Oldest first, with consecutive epochs. The first is in the running commit. */
     struct vxc_batch *frozen[VXC_TABLE_FROZEN_MAX];
     unsigned frozen_count;
@@ -204,7 +204,6 @@ struct vxc_table {
     size_t thawing_next;       /* first unsettled row of the oldest */
     uint64_t thawing_rows;     /* unsettled ones that have not been changed again */
     uint64_t thawing_bytes;
-    size_t clock_hand;     /* bucket that eviction looks at next */
     size_t cached_in_turn; /* bytes of rows that were loaded or settled */
     struct vxc_table_gaps gaps[VXC_DB_COUNT];
     struct vxc_table_scan *idle_scans;

@@ -14,6 +14,7 @@ vxc_test(storage row SOAK LINK vxc_state)
 vxc_test(storage store LINK vxc_state)
 vxc_test(storage store_idle LINK vxc_state PkgConfig::LMDB -Wl,--wrap=mdb_reader_check)
 vxc_test(storage store_spill LINK vxc_state PkgConfig::LMDB -Wl,--wrap=mdb_txn_commit)
+vxc_test(storage table_index LINK vxc_state)
 vxc_test(storage table SOAK LINK vxc_state)
 vxc_test(storage verify LINK vxc_state)
 # Not under TSan: it runs single-threaded, in hundreds of child processes.
