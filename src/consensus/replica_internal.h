@@ -110,6 +110,7 @@ struct vxc_replica_space {
     struct vxc_space disk;
     bool known; /* false: the store does not measure, and only failed writes are noticed */
     uint64_t measured_ms, measured_index;
+    bool ample;            /* writes need not be checked one by one */
     bool tight;            /* the log keeps no trailing part */
     bool trims_early;      /* … and has a segment to drop: commit and sync now */
     bool write_waits;      /* for a commit */

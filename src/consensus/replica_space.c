@@ -45,6 +45,17 @@ static struct vxc_space_backlog backlog_of(const struct vxc_replica *replica)
                                       .entry_bytes = unapplied_bytes(replica)};
 }
 
+/* Whether any write fits, whatever is admitted until the next measurement. */
+static bool has_ample_space(const struct vxc_replica *replica)
+{
+    struct vxc_space_backlog backlog = backlog_of(replica);
+
+    backlog.rows += replica->space.disk.state.live / VXC_LOG_BLOCK_SIZE;
+    backlog.row_bytes += VXC_DIRTY_BYTES_MAX;
+    backlog.entry_bytes += VXC_LOG_UNCOMMITTED_MAX;
+    return vxc_space_judge(&replica->space.disk, &backlog, VXC_ENTRY_SIZE_MAX) == VXC_SPACE_FITS;
+}
+
 static void measure(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_space *s = &replica->space;
@@ -75,6 +86,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
     s->recycle_max = vxc_space_recycle_max(&s->disk);
     s->trims_early = s->tight && stats.segments > 1;
+    s->ample = has_ample_space(replica);
     replica->freeze.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
 }
 
@@ -83,7 +95,7 @@ static enum vxc_space_verdict judge(const struct vxc_replica *replica, uint64_t 
     struct vxc_space_backlog backlog;
     enum vxc_space_verdict verdict;
 
-    if (!replica->space.known) {
+    if (!replica->space.known || replica->space.ample) {
         return VXC_SPACE_FITS;
     }
     backlog = backlog_of(replica);
