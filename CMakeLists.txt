@@ -101,6 +101,15 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
         set(VXC_LTO_OBJECT -flto=auto -flinker-output=nolto-rel)
         add_link_options(-fno-lto)
     endif()
+    if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
+        # At -O2, gcc inlines few of those functions, and on x86 it copies and clears short buffers
+        # with string instructions that are slower than libc. More inlining gives false warnings.
+        list(APPEND VXC_LTO --param=max-inline-insns-auto=80 --param=inline-unit-growth=100
+            -Wno-format-truncation -Wno-maybe-uninitialized)
+        if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+            list(APPEND VXC_LTO -mstringop-strategy=libcall)
+        endif()
+    endif()
 endif()
 if(VXC_SANITIZE)
     add_compile_options(-fsanitize=${VXC_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
