@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/thread.h"
+#include "cluster/pace.h"
 #include "storage/disk/disk.h"
 
 #include <dirent.h>
@@ -57,6 +58,7 @@ struct snapshot {
     atomic_uint step;
     _Atomic uint64_t done, total;
     _Atomic uint64_t stored; /* bytes of the file that can be read already */
+    struct vxc_pace pace;
     int code;
     struct vxc_error err;
     struct vxc_image_info info;
@@ -140,6 +142,7 @@ static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uin
     atomic_store(&s->total, total);
     atomic_store(&s->step, (unsigned)step);
     atomic_store(&s->done, done);
+    vxc_pace_pause(&s->pace);
     return !atomic_load(&s->canceled);
 }
 
@@ -448,6 +451,10 @@ static int begin(struct vxc_snapshots *all, const void *owner, uint8_t compressi
     }
     s = admit(all, owner);
     if (s == NULL) {
+        s = in_progress(all);
+        if (s != NULL) {
+            vxc_pace_end(&s->pace);
+        }
         return vxc_error_set(err, VXC_EBUSY, "another snapshot is being saved; retry later");
     }
     s->state = COMMITTING;
@@ -458,6 +465,7 @@ static int begin(struct vxc_snapshots *all, const void *owner, uint8_t compressi
     memcpy(s->write.cluster_id, cluster_id, sizeof s->write.cluster_id);
     s->index = UINT64_MAX;
     s->read_to = s->advised = 0;
+    vxc_pace_init(&s->pace);
     s->code = 0;
     s->err = (struct vxc_error){0};
     atomic_store(&s->canceled, false);
@@ -542,6 +550,19 @@ uint64_t vxc_snapshots_turn(struct vxc_snapshots *all, struct vxc_replica *repli
         }
     }
     return wait_ms;
+}
+
+void vxc_snapshots_pace(struct vxc_snapshots *all, uint64_t work)
+{
+    struct snapshot *s = in_progress(all);
+    struct vxc_store_space space;
+    struct vxc_store_stats stats;
+
+    if (s != NULL && s->state == WRITING && vxc_pace_is_due(&s->pace, now_ms(all))) {
+        vxc_store_stats(all->options.store, &stats);
+        vxc_pace_look(&s->pace, now_ms(all), work, &stats,
+                      vxc_store_space(all->options.store, &space) ? space.disk_free : UINT64_MAX);
+    }
 }
 
 /* An owner has at most one. */

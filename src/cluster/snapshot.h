@@ -73,6 +73,9 @@ void vxc_snapshots_cancel(struct vxc_snapshots *snapshots);
 void vxc_snapshots_await(struct vxc_snapshots *snapshots, uint64_t index);
 /* Part of each turn; returns ms until it wants the next. */
 uint64_t vxc_snapshots_turn(struct vxc_snapshots *snapshots, struct vxc_replica *replica);
+/* Called each turn, this slows the snapshot in progress while clients are active (pace.h). `work`
+ * is vxc_fsm_work(). Snapshots for other members are not paced. */
+void vxc_snapshots_pace(struct vxc_snapshots *snapshots, uint64_t work);
 
 struct vxc_snapshot_view {
     uint64_t id;

@@ -50,9 +50,11 @@ static bool must_end(struct vxc_node *n)
 /* A node whose state is being repaired has no replica, and nothing for clients. */
 static uint64_t turn_replica(struct vxc_node *n)
 {
-    return n->replica == NULL ? UINT64_MAX
-                              : vxc_min_u64(vxc_snapshots_turn(n->snapshots, n->replica),
-                                            vxc_replica_turn(n->replica));
+    if (n->replica == NULL) {
+        return UINT64_MAX;
+    }
+    vxc_snapshots_pace(n->snapshots, vxc_fsm_work(n->fsm));
+    return vxc_min_u64(vxc_snapshots_turn(n->snapshots, n->replica), vxc_replica_turn(n->replica));
 }
 
 /* Everything that was read in this turn is submitted, applied and answered here. */

@@ -1,0 +1,41 @@
+/* Pacing of a snapshot that nothing urgent waits for.
+ *
+ * A low priority does not keep a snapshot from delaying clients: it also occupies the disk and the
+ * event loop. So while the node is serving requests, the snapshot's thread works a quarter of the
+ * time. LMDB cannot reuse pages during a snapshot, so pacing ends when the state file has grown by
+ * half of the state or by a quarter of the free disk space. */
+#ifndef VXC_CLUSTER_PACE_H
+#define VXC_CLUSTER_PACE_H
+
+#include "storage/state/store.h"
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    VXC_PACE_LOOK_MS = 100,
+    VXC_PACE_BUSY_WORK_PER_S = 200, /* row operations; an idle node does far fewer */
+    VXC_PACE_PAUSE_TIMES = 3,       /* the CPU time used since the last pause */
+};
+
+struct vxc_pace {
+    bool ended;
+    uint64_t looked_ms, work;
+    uint64_t file_bytes_max; /* 0 = not looked yet */
+    atomic_bool pauses;
+    uint64_t cpu_ns; /* of the snapshot's thread at its last pause; only that thread uses it */
+};
+
+/* Loop thread. `work` is vxc_fsm_work(). */
+void vxc_pace_init(struct vxc_pace *pace);
+bool vxc_pace_is_due(const struct vxc_pace *pace, uint64_t now_ms);
+void vxc_pace_look(struct vxc_pace *pace, uint64_t now_ms, uint64_t work,
+                   const struct vxc_store_stats *store, uint64_t disk_free_bytes);
+/* The rest of the snapshot runs at full speed. */
+void vxc_pace_end(struct vxc_pace *pace);
+
+/* The snapshot's thread, after each chunk. */
+void vxc_pace_pause(struct vxc_pace *pace);
+
+#endif

@@ -1,0 +1,94 @@
+/* When a snapshot pauses for clients. */
+#include "cluster/pace.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include <time.h>
+
+__typeof__(nanosleep) __wrap_nanosleep;
+
+enum { BUSY = VXC_PACE_BUSY_WORK_PER_S * VXC_PACE_LOOK_MS / 1000, PLENTY = 1000000 };
+
+static int sleeps;
+static struct vxc_pace pace;
+static struct vxc_store_stats store;
+static uint64_t now_ms, total_work;
+
+int __wrap_nanosleep(const struct timespec *duration, struct timespec *left)
+{
+    (void)left;
+    assert_int_equal(duration->tv_sec, 0);
+    sleeps++;
+    return 0;
+}
+
+/* Whether the thread pauses after an interval with so much work. */
+static bool pauses_after(uint64_t work, uint64_t disk_free)
+{
+    now_ms += VXC_PACE_LOOK_MS;
+    total_work += work;
+    if (vxc_pace_is_due(&pace, now_ms)) {
+        vxc_pace_look(&pace, now_ms, total_work, &store, disk_free);
+    }
+    sleeps = 0;
+    vxc_pace_pause(&pace);
+    return sleeps > 0;
+}
+
+static void begin(uint64_t disk_free)
+{
+    store = (struct vxc_store_stats){.file_bytes = 3000, .live_bytes = 2000};
+    vxc_pace_init(&pace);
+    assert_false(pauses_after(BUSY, disk_free));
+}
+
+static void it_pauses_only_while_the_node_is_busy(void **state)
+{
+    (void)state;
+    begin(PLENTY);
+    assert_true(pauses_after(BUSY, PLENTY));
+    assert_false(pauses_after(BUSY - 1, PLENTY));
+    assert_true(pauses_after(BUSY, PLENTY));
+    vxc_pace_end(&pace);
+    assert_false(pauses_after(BUSY, PLENTY));
+}
+
+static void growth_of_the_state_file_ends_the_pauses(void **state)
+{
+    static const struct {
+        uint64_t disk_free, growth;
+    } cases[] = {{PLENTY, 1000}, {400, 100}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        begin(cases[i].disk_free);
+        store.file_bytes += cases[i].growth;
+        assert_true(pauses_after(BUSY, cases[i].disk_free));
+        store.file_bytes++;
+        assert_false(pauses_after(BUSY, cases[i].disk_free));
+        assert_false(pauses_after(BUSY, PLENTY));
+    }
+}
+
+static void a_commit_without_disk_space_ends_the_pauses(void **state)
+{
+    (void)state;
+    begin(PLENTY);
+    store.no_space = true;
+    assert_false(pauses_after(BUSY, PLENTY));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(it_pauses_only_while_the_node_is_busy),
+        cmocka_unit_test(growth_of_the_state_file_ends_the_pauses),
+        cmocka_unit_test(a_commit_without_disk_space_ends_the_pauses),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
