@@ -4,16 +4,18 @@ import io.bop.vxc.core.Call;
 import io.bop.vxc.wire.Message;
 import java.util.function.Function;
 
-/** A call of the public API: its outcome goes to a stage, on the client's executor. */
+/** A call of the public API: its outcome goes to a stage, on the client's executor unless it is direct. */
 class ClientCall<T> extends Call {
     final VxcClient client;
     final CallFuture<T> future = new CallFuture<>(this::canceled);
+    final CallMode mode;
     private final Function<Message, T> decode;
     long queuedNs; // when it began to wait for its turn
 
-    ClientCall(VxcClient client, Message request, long timeoutMs, boolean stale, Function<Message, T> decode) {
-        super(request, timeoutMs, stale);
+    ClientCall(VxcClient client, Message request, CallMode mode, Function<Message, T> decode) {
+        super(request, mode.timeoutMs, mode.stale);
         this.client = client;
+        this.mode = mode;
         this.decode = decode;
     }
 
@@ -25,7 +27,11 @@ class ClientCall<T> extends Call {
     @Override
     protected void done(Message reply) {
         client.ended(this);
-        client.dispatch(() -> complete(reply));
+        if (mode.direct) {
+            client.dispatchDirectly(() -> complete(reply));
+        } else {
+            client.dispatch(() -> complete(reply));
+        }
     }
 
     @Override

@@ -13,6 +13,7 @@ final class Dispatcher {
     private static final AtomicInteger COUNT = new AtomicInteger();
 
     private final Executor executor;
+    private final AtomicInteger unfinished = new AtomicInteger(); // tasks given to the executor
     private volatile Thread here; // runs a task now
 
     Dispatcher(Executor given) {
@@ -32,12 +33,28 @@ final class Dispatcher {
     }
 
     void execute(Runnable task) {
-        Runnable guarded = () -> run(task);
+        unfinished.incrementAndGet();
+        Runnable guarded = () -> {
+            try {
+                run(task);
+            } finally {
+                unfinished.decrementAndGet();
+            }
+        };
         try {
             executor.execute(guarded);
         } catch (RejectedExecutionException | OutOfMemoryError e) {
             // The executor has ended, or cannot start a thread: a stage completes all the same.
             guarded.run();
+        }
+    }
+
+    /** Runs the task on this thread if all earlier ones have finished, and otherwise after them on the executor. */
+    void executeDirectly(Runnable task) {
+        if (unfinished.get() == 0) {
+            run(task);
+        } else {
+            execute(task);
         }
     }
 

@@ -10,10 +10,11 @@ import java.util.function.Supplier;
  * The base class of the handles for maps, sets, counters and other objects. A handle holds a client, a call timeout and
  * the read consistency.
  *
- * <p>Handles are immutable, cheap to create and thread-safe; {@link #withTimeout} and {@link #stale} return copies.
- * Methods return immediately with a stage that always completes, either with the result or with a {@link VxcException}
- * that indicates whether the operation may have taken effect. A {@code null} argument throws NullPointerException. Do
- * not modify a byte array argument until the stage completes. Returned arrays belong to the caller.
+ * <p>Handles are immutable, cheap to create and thread-safe; {@link #withTimeout}, {@link #stale} and {@link #direct}
+ * return copies. Methods return immediately with a stage that always completes, either with the result or with a
+ * {@link VxcException} that indicates whether the operation may have taken effect. A {@code null} argument throws
+ * NullPointerException. Do not modify a byte array argument until the stage completes. Returned arrays belong to the
+ * caller.
  *
  * @param <H> the type of the concrete handle
  */
@@ -21,24 +22,22 @@ public abstract class Handle<H extends Handle<H>> {
     final VxcClient client;
     /** Of what it is a handle on; {@code null} where there is one for all. */
     final byte[] name;
-    final long timeoutMs;
-    final boolean stale;
+    final CallMode mode;
 
-    Handle(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
+    Handle(VxcClient client, byte[] name, CallMode mode) {
         this.client = client;
         this.name = name;
-        this.timeoutMs = timeoutMs;
-        this.stale = stale;
+        this.mode = mode;
     }
 
-    abstract H with(long timeoutMs, boolean stale);
+    abstract H with(CallMode mode);
 
     /** Returns a copy of this handle with a different timeout for each call, in milliseconds. */
     public H withTimeout(long timeoutMs) {
         if (timeoutMs <= 0) {
             throw new IllegalArgumentException("invalid timeout: " + timeoutMs + " ms");
         }
-        return with(timeoutMs, stale);
+        return with(mode.withTimeout(timeoutMs));
     }
 
     /**
@@ -46,14 +45,26 @@ public abstract class Handle<H extends Handle<H>> {
      * client's {@linkplain VxcOptions#maxStalenessMs staleness limit}.
      */
     public H stale() {
-        return with(timeoutMs, true);
+        return with(mode.withStale(true));
+    }
+
+    /**
+     * Returns a copy of this handle whose calls avoid thread hand-offs where possible. A successful stage completes on
+     * the client's I/O thread, unless the executor has yet to finish an earlier stage or notification of this client.
+     * The order of completions is therefore unchanged. Failures always complete on the executor.
+     *
+     * <p><b>Code that depends on such a stage must never block</b>, because the I/O thread also keeps the session
+     * alive. It may run concurrently with tasks that others have submitted to the executor.
+     */
+    public H direct() {
+        return with(mode.withDirect());
     }
 
     /** Arguments over a bound fail the stage, not the caller. */
     <T> CompletionStage<T> call(Supplier<Message> request, Function<Message, T> decode) {
         try {
             checkName();
-            return client.submit(new ClientCall<>(client, request.get(), timeoutMs, stale, decode));
+            return client.submit(new ClientCall<>(client, request.get(), mode, decode));
         } catch (VxcException tooBig) {
             return client.failed(tooBig);
         }

@@ -51,13 +51,15 @@ import java.util.function.LongConsumer;
  *
  * <p>Thread-safe. Each client has one I/O thread. Stages complete and listeners run on {@linkplain VxcOptions#executor
  * the executor} in a single order, in which a write's stage completes after the events that the write caused. Code on
- * the executor must not block on a stage of the same client.
+ * the executor must not block on a stage of the same client. The stages of a {@linkplain Handle#direct direct} handle
+ * keep that order, but may complete on the I/O thread.
  */
 public final class VxcClient implements AutoCloseable {
     /** Disables the timeout of {@link #openSession(long, String, long)}. */
     public static final long FOREVER = Long.MAX_VALUE / 4;
 
     private final VxcOptions options;
+    private final CallMode mode;
     private final Dispatcher dispatcher;
     private final Core core;
     private final ClusterMemory memory;
@@ -75,6 +77,7 @@ public final class VxcClient implements AutoCloseable {
 
     private VxcClient(VxcOptions options) throws IOException {
         this.options = options;
+        mode = new CallMode(options.timeoutMs);
         dispatcher = new Dispatcher(options.executor);
         admission = new Admission(options.queueMax, this::start);
         Random random = new Random();
@@ -115,35 +118,35 @@ public final class VxcClient implements AutoCloseable {
      * {@link VxcException} with ETOOBIG if the name exceeds {@link Limits#NAME_SIZE_MAX}.
      */
     public VxcMap map(String name) {
-        return new VxcMap(this, Arguments.utf8(name), options.timeoutMs, false);
+        return new VxcMap(this, Arguments.utf8(name), mode);
     }
 
     public VxcSet set(String name) {
-        return new VxcSet(this, Arguments.utf8(name), options.timeoutMs, false);
+        return new VxcSet(this, Arguments.utf8(name), mode);
     }
 
     public VxcMultimap multimap(String name) {
-        return new VxcMultimap(this, Arguments.utf8(name), options.timeoutMs, false);
+        return new VxcMultimap(this, Arguments.utf8(name), mode);
     }
 
     public VxcCounter counter(String name) {
-        return new VxcCounter(this, Arguments.utf8(name), options.timeoutMs, false);
+        return new VxcCounter(this, Arguments.utf8(name), mode);
     }
 
     public VxcLock lock(String name) {
-        return new VxcLock(this, Arguments.utf8(name), options.timeoutMs, false);
+        return new VxcLock(this, Arguments.utf8(name), mode);
     }
 
     public VxcNodes nodes() {
-        return new VxcNodes(this, options.timeoutMs, false);
+        return new VxcNodes(this, mode);
     }
 
     public VxcRegistrations registrations() {
-        return new VxcRegistrations(this, options.timeoutMs, false);
+        return new VxcRegistrations(this, mode);
     }
 
     public VxcCluster cluster() {
-        return new VxcCluster(this, options.timeoutMs, false);
+        return new VxcCluster(this, mode);
     }
 
     /**
@@ -160,7 +163,7 @@ public final class VxcClient implements AutoCloseable {
 
     CompletionStage<Void> unwatch(long id) {
         Message request = new Message(Kind.WATCH_REMOVE, id);
-        return submit(new ClientCall<>(this, request, options.timeoutMs, false, reply -> {
+        return submit(new ClientCall<>(this, request, mode, reply -> {
             watches.closed(id);
             return null;
         }));
@@ -256,7 +259,7 @@ public final class VxcClient implements AutoCloseable {
 
     /** Closes the session. Its locks, registrations, watches and node entry are removed when the stage completes. */
     public CompletionStage<Void> closeSession() {
-        return submit(new ClientCall<>(this, new Message(Kind.SESSION_CLOSE), options.timeoutMs, false, reply -> {
+        return submit(new ClientCall<>(this, new Message(Kind.SESSION_CLOSE), mode, reply -> {
             sessionEnded("the session was closed");
             return null;
         }));
@@ -273,7 +276,7 @@ public final class VxcClient implements AutoCloseable {
 
     /** Returns a stage that completes when any server, not necessarily the primary, has responded. */
     public CompletionStage<ServerInfo> connect() {
-        return submit(new ClientCall<>(this, new Message(Kind.STATUS), options.timeoutMs, false, reply -> server));
+        return submit(new ClientCall<>(this, new Message(Kind.STATUS), mode, reply -> server));
     }
 
     /** Returns the server that the client was most recently connected to. */
@@ -296,6 +299,11 @@ public final class VxcClient implements AutoCloseable {
     /** Returns the local address of the most recent connection, or {@code null} before the first. */
     public SocketAddress localAddress() {
         return connection.localAddress();
+    }
+
+    /** Returns whether the current thread is the I/O thread of any client, which must never block. */
+    public static boolean isIoThread() {
+        return Loop.isLoopThread();
     }
 
     // ---- the end ----
@@ -390,6 +398,11 @@ public final class VxcClient implements AutoCloseable {
 
     void dispatch(Runnable task) {
         dispatcher.execute(task);
+    }
+
+    /** Called on the I/O thread, which runs the task itself if that keeps the order. */
+    void dispatchDirectly(Runnable task) {
+        dispatcher.executeDirectly(task);
     }
 
     private VxcException closed() {

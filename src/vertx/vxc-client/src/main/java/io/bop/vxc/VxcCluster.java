@@ -7,13 +7,13 @@ import java.util.concurrent.CompletionStage;
 
 /** Operations on the cluster itself: members, status and client sessions. */
 public final class VxcCluster extends Handle<VxcCluster> {
-    VxcCluster(VxcClient client, long timeoutMs, boolean stale) {
-        super(client, null, timeoutMs, stale);
+    VxcCluster(VxcClient client, CallMode mode) {
+        super(client, null, mode);
     }
 
     @Override
-    VxcCluster with(long timeoutMs, boolean stale) {
-        return new VxcCluster(client, timeoutMs, stale);
+    VxcCluster with(CallMode mode) {
+        return new VxcCluster(client, mode);
     }
 
     /** Returns all members ordered by id, as known to the primary or, with {@link #stale}, to any node. */

@@ -8,13 +8,13 @@ import java.util.concurrent.CompletionStage;
  * takes effect exactly once, even if the connection fails. See {@link Handle} for how calls complete.
  */
 public final class VxcCounter extends Handle<VxcCounter> {
-    VxcCounter(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
-        super(client, name, timeoutMs, stale);
+    VxcCounter(VxcClient client, byte[] name, CallMode mode) {
+        super(client, name, mode);
     }
 
     @Override
-    VxcCounter with(long timeoutMs, boolean stale) {
-        return new VxcCounter(client, name, timeoutMs, stale);
+    VxcCounter with(CallMode mode) {
+        return new VxcCounter(client, name, mode);
     }
 
     public CompletionStage<Long> get() {

@@ -15,13 +15,13 @@ public final class VxcLock extends Handle<VxcLock> {
     /** Waits until the lock is granted or the session is lost. */
     public static final long FOREVER = -1;
 
-    VxcLock(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
-        super(client, name, timeoutMs, stale);
+    VxcLock(VxcClient client, byte[] name, CallMode mode) {
+        super(client, name, mode);
     }
 
     @Override
-    VxcLock with(long timeoutMs, boolean stale) {
-        return new VxcLock(client, name, timeoutMs, stale);
+    VxcLock with(CallMode mode) {
+        return new VxcLock(client, name, mode);
     }
 
     /**
@@ -41,8 +41,9 @@ public final class VxcLock extends Handle<VxcLock> {
         } catch (VxcException tooBig) {
             return client.failed(tooBig);
         }
-        long limitMs = waitMs == FOREVER ? Call.FOREVER : Math.min(waitMs, Long.MAX_VALUE / 4) + timeoutMs;
-        return client.submit(new Acquire(message(Kind.LOCK_ACQUIRE, name, waitMs), limitMs));
+        long limitMs = waitMs == FOREVER ? Call.FOREVER : Math.min(waitMs, Long.MAX_VALUE / 4) + mode.timeoutMs;
+        return client.submit(new Acquire(message(Kind.LOCK_ACQUIRE, name, waitMs),
+                mode.withTimeout(limitMs).withStale(false)));
     }
 
     /** Returns the holder and the waiters, or an empty result if there are none. */
@@ -61,8 +62,8 @@ public final class VxcLock extends Handle<VxcLock> {
     }
 
     private final class Acquire extends ClientCall<Optional<HeldLock>> {
-        Acquire(Message request, long limitMs) {
-            super(VxcLock.this.client, request, limitMs, false, VxcLock.this::held);
+        Acquire(Message request, CallMode mode) {
+            super(VxcLock.this.client, request, mode, VxcLock.this::held);
         }
 
         @Override

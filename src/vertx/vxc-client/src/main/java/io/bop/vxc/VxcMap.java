@@ -14,13 +14,13 @@ import java.util.concurrent.CompletionStage;
  * expire slightly late, but never early. See {@link Handle} for how calls complete.
  */
 public final class VxcMap extends Handle<VxcMap> {
-    VxcMap(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
-        super(client, name, timeoutMs, stale);
+    VxcMap(VxcClient client, byte[] name, CallMode mode) {
+        super(client, name, mode);
     }
 
     @Override
-    VxcMap with(long timeoutMs, boolean stale) {
-        return new VxcMap(client, name, timeoutMs, stale);
+    VxcMap with(CallMode mode) {
+        return new VxcMap(client, name, mode);
     }
 
     // ---- reads ----

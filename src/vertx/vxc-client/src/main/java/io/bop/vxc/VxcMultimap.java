@@ -11,13 +11,13 @@ import java.util.concurrent.CompletionStage;
  * write. See {@link Handle} for how calls complete.
  */
 public final class VxcMultimap extends Handle<VxcMultimap> {
-    VxcMultimap(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
-        super(client, name, timeoutMs, stale);
+    VxcMultimap(VxcClient client, byte[] name, CallMode mode) {
+        super(client, name, mode);
     }
 
     @Override
-    VxcMultimap with(long timeoutMs, boolean stale) {
-        return new VxcMultimap(client, name, timeoutMs, stale);
+    VxcMultimap with(CallMode mode) {
+        return new VxcMultimap(client, name, mode);
     }
 
     /** Adds the value to the key. Returns whether the entry is new. */

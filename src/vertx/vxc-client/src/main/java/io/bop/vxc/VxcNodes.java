@@ -16,13 +16,13 @@ import java.util.concurrent.CompletionStage;
  * belongs to the session that joined and is removed with it. See {@link Handle} for how calls complete.
  */
 public final class VxcNodes extends Handle<VxcNodes> {
-    VxcNodes(VxcClient client, long timeoutMs, boolean stale) {
-        super(client, null, timeoutMs, stale);
+    VxcNodes(VxcClient client, CallMode mode) {
+        super(client, null, mode);
     }
 
     @Override
-    VxcNodes with(long timeoutMs, boolean stale) {
-        return new VxcNodes(client, timeoutMs, stale);
+    VxcNodes with(CallMode mode) {
+        return new VxcNodes(client, mode);
     }
 
     /** Joins under this node id, taking it over if another session has it. Returns all node ids in join order. */

@@ -15,13 +15,13 @@ import java.util.concurrent.CompletionStage;
  * it. Once an addition has completed, every later read sees it. See {@link Handle} for how calls complete.
  */
 public final class VxcRegistrations extends Handle<VxcRegistrations> {
-    VxcRegistrations(VxcClient client, long timeoutMs, boolean stale) {
-        super(client, null, timeoutMs, stale);
+    VxcRegistrations(VxcClient client, CallMode mode) {
+        super(client, null, mode);
     }
 
     @Override
-    VxcRegistrations with(long timeoutMs, boolean stale) {
-        return new VxcRegistrations(client, timeoutMs, stale);
+    VxcRegistrations with(CallMode mode) {
+        return new VxcRegistrations(client, mode);
     }
 
     /** Adds a registration. This session becomes its owner, even if another session owned it before. */
@@ -63,7 +63,7 @@ public final class VxcRegistrations extends Handle<VxcRegistrations> {
     public CompletionStage<Watch> watch(String address, WatchListener listener) {
         try {
             WatchTarget target = address == null ? WatchTarget.registrations() : WatchTarget.registrations(address);
-            return client.submit(new WatchCall(client, client.watches(), target, listener, timeoutMs));
+            return client.submit(new WatchCall(client, client.watches(), target, listener, mode.timeoutMs));
         } catch (VxcException tooBig) {
             return client.failed(tooBig);
         }

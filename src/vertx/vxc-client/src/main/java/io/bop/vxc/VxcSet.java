@@ -11,13 +11,13 @@ import java.util.concurrent.CompletionStage;
  * how calls complete.
  */
 public final class VxcSet extends Handle<VxcSet> {
-    VxcSet(VxcClient client, byte[] name, long timeoutMs, boolean stale) {
-        super(client, name, timeoutMs, stale);
+    VxcSet(VxcClient client, byte[] name, CallMode mode) {
+        super(client, name, mode);
     }
 
     @Override
-    VxcSet with(long timeoutMs, boolean stale) {
-        return new VxcSet(client, name, timeoutMs, stale);
+    VxcSet with(CallMode mode) {
+        return new VxcSet(client, name, mode);
     }
 
     /** Adds the value. Returns whether it is new. */

@@ -9,7 +9,7 @@ final class WatchCall extends ClientCall<Watch> {
     private boolean submitted;
 
     WatchCall(VxcClient client, Watches watches, WatchTarget target, WatchListener listener, long timeoutMs) {
-        super(client, target.request(), timeoutMs, false, reply -> new Watch(client, reply.number("number")));
+        super(client, target.request(), new CallMode(timeoutMs), reply -> new Watch(client, reply.number("number")));
         this.watches = watches;
         this.listener = listener;
     }

@@ -15,7 +15,7 @@ class AdmissionTest {
 
     private static ClientCall<Void> call(int size) {
         Message put = new Message(Kind.MAP_PUT, new byte[0], new byte[0], new byte[size], 0L, false);
-        return new ClientCall<>(null, put, 1000, false, reply -> null);
+        return new ClientCall<>(null, put, new CallMode(1000), reply -> null);
     }
 
     private static List<ClientCall<?>> enter(Admission admission, int count) {

@@ -106,7 +106,7 @@ class ErrorsIT {
         try (VxcClient client = VxcClient.create(options)) {
             Error error = new StackOverflowError();
             CompletionStage<Object> undecodable = client.submit(
-                    new ClientCall<>(client, new Message(Kind.STATUS), Wait.HANG_MS, false, reply -> {
+                    new ClientCall<>(client, new Message(Kind.STATUS), new CallMode(Wait.HANG_MS), reply -> {
                         throw error;
                     }));
             assertSame(error, of(undecodable.handle((result, thrown) -> thrown)));

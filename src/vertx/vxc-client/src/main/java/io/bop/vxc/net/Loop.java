@@ -24,6 +24,12 @@ public final class Loop {
         void rejected();
     }
 
+    private static final class LoopThread extends Thread {
+        LoopThread(Runnable body, String name) {
+            super(body, name);
+        }
+    }
+
     private static final long SELECT_MS_MAX = 60_000;
     private static final AtomicInteger COUNT = new AtomicInteger();
 
@@ -50,13 +56,18 @@ public final class Loop {
         this.connection = connection;
         this.onEnd = onEnd;
         this.selector = Selector.open();
-        this.thread = new Thread(this::run, "vxc-client-" + COUNT.incrementAndGet());
+        this.thread = new LoopThread(this::run, "vxc-client-" + COUNT.incrementAndGet());
         thread.setDaemon(true);
     }
 
     /** Returns the time of the monotonic clock that the core uses. It advances during process pauses. */
     public static long nowMs() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    /** Returns whether the current thread belongs to any loop. */
+    public static boolean isLoopThread() {
+        return Thread.currentThread() instanceof LoopThread;
     }
 
     public void start() {

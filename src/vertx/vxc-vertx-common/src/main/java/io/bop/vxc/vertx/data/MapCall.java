@@ -54,7 +54,7 @@ final class MapCall {
     }
 
     <T> CompletionStage<T> send(Function<VxcMap, CompletionStage<T>> request) {
-        return node.inSession(client -> request.apply(client.map(name)));
+        return node.inSession(client -> request.apply(client.map(name).direct()));
     }
 
     <T, R> CompletionStage<Supplier<R>> send(Function<VxcMap, CompletionStage<T>> request, Function<T, R> decode) {

@@ -54,6 +54,6 @@ public final class SharedCounter implements Counter {
     }
 
     private <T> Future<T> call(Function<VxcCounter, CompletionStage<T>> call) {
-        return Contexts.future(node.vertx(), node.inSession(client -> call.apply(client.counter(name))));
+        return Contexts.future(node.vertx(), node.inSession(client -> call.apply(client.counter(name).direct())));
     }
 }

@@ -53,7 +53,8 @@ import java.util.function.Supplier;
  * are reported as lost.
  *
  * <p>Thread-safe. Only {@linkplain #syncMap sync maps} block. Stages complete on the dispatcher, a single thread that
- * preserves Raft log order.
+ * preserves Raft log order. Those of maps, counters and locks are {@linkplain io.bop.vxc.Handle#direct direct}: they
+ * may complete on a client's I/O thread, so they must move to a context before they run application code.
  */
 public final class ClusterNode {
     /** Calls of an application that registers all its addresses, or fills a map, in one go. */

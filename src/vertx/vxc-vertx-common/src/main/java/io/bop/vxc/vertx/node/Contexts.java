@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.node;
 
+import io.bop.vxc.VxcClient;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -9,10 +10,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /**
- * Moves results from the dispatcher to the Vert.x context of the caller. Further processing happens there, so that a
- * value that is slow to decode does not delay other results.
+ * Moves results from the dispatcher or the I/O thread to the Vert.x context of the caller. Further processing happens
+ * there, so that a value that is slow to decode does not delay other results.
  */
 public final class Contexts {
+    private static final OrderedThread ORPHANS = new OrderedThread("orphans", failure -> {
+        Thread thread = Thread.currentThread();
+        thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
+    });
+
     private Contexts() {
     }
 
@@ -33,12 +39,19 @@ public final class Contexts {
         return there;
     }
 
-    /** Schedules the task on the context, or runs it immediately if Vert.x has closed. */
+    /**
+     * Schedules the task on the context. If the context has closed, the task runs immediately, except on a client's
+     * I/O thread, which application code must not block.
+     */
     public static void run(Context context, Runnable task) {
         try {
             context.runOnContext(none -> task.run());
         } catch (RejectedExecutionException ended) {
-            task.run();
+            if (VxcClient.isIoThread()) {
+                ORPHANS.execute(task);
+            } else {
+                task.run();
+            }
         }
     }
 }

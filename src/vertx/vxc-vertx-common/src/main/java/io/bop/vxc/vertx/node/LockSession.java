@@ -84,7 +84,7 @@ final class LockSession {
             mine = ++acquires;
             waiting.add(mine);
         }
-        CompletionStage<Optional<HeldLock>> granted = Stages.of(() -> client.lock(name).acquire(waitMs));
+        CompletionStage<Optional<HeldLock>> granted = Stages.of(() -> client.lock(name).direct().acquire(waitMs));
         return granted.whenComplete((lock, failure) -> {
             synchronized (this) {
                 waiting.remove(mine);
