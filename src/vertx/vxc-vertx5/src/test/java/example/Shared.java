@@ -2,6 +2,7 @@ package example;
 
 import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.data.MapWatch;
+import io.bop.vxc.vertx.data.NearCacheStats;
 import io.bop.vxc.vertx.data.SharedMap;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -41,6 +42,16 @@ public final class Shared {
         return vertx.sharedData().<Long, JsonObject>getAsyncMap("orders").compose(map -> {
             ReadStream<JsonObject> orders = SharedMap.of(map).valueStream();
             return orders.collect(Collectors.summingInt(order -> order.getInteger("count")));
+        });
+    }
+
+    /** Reads a map that has a near cache. */
+    public static Future<NearCacheStats> cached(Vertx vertx) {
+        return vertx.sharedData().<String, String>getAsyncMap("prices").compose(map -> {
+            SharedMap<String, String> prices = SharedMap.of(map);
+            return prices.get("tea") // may be served from memory
+                    .compose(cached -> prices.getUncached("tea")) // always linearizable
+                    .map(latest -> prices.nearCacheStats()); // hits, misses, evictions, entries and bytes
         });
     }
 

@@ -97,6 +97,19 @@ class ExamplesIT {
     }
 
     @Test
+    void aSystemPropertyEnablesTheNearCache() {
+        System.setProperty("vxc.nearCache", "prices,catalog.*");
+        try {
+            with(Clustered.given(), vertx -> {
+                Wait.until("a get is a hit", () -> of(Shared.cached(vertx)).hits() > 0);
+                return null;
+            });
+        } finally {
+            System.clearProperty("vxc.nearCache");
+        }
+    }
+
+    @Test
     void theHealthOfTheClusterIsTold() {
         CheckResult result = with(Clustered.given(), vertx -> of(Health.check(vertx)));
         assertTrue(result.getUp());

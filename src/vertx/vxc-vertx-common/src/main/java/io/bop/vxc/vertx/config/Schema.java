@@ -53,6 +53,11 @@ final class Schema {
             .key("allow", value -> AllowList.of(checkStrings(value)))
             .key("maxDepth", whole(1, NESTING_DEPTH_MAX));
 
+    private static final Schema NEAR_CACHE = new Schema()
+            .key("maxEntries", whole(1, Integer.MAX_VALUE))
+            .key("maxBytes", whole(NearCacheLimits.BYTES_MIN, NearCacheLimits.BYTES_MAX))
+            .key("maxStalenessMs", whole(NearCacheLimits.STALENESS_MS_MIN, NearCacheLimits.STALENESS_MS_MAX));
+
     static final Schema ROOT = new Schema()
             .key("endpoints", Schema::checkEndpoints)
             .key("onlyGivenEndpoints", BOOLEAN)
@@ -74,7 +79,9 @@ final class Schema {
             .key("clusterHost", TEXT_OR_NULL)
             .key("clusterPublicHost", TEXT_OR_NULL)
             .object("serialization", SERIALIZATION, false)
-            .object("server", SERVER, true);
+            .object("server", SERVER, true)
+            .key("nearCache", value -> expect(value == null || value instanceof JsonObject,
+                    "expected an object with map names as keys, such as {\"prices\": {}}, or null", value));
 
     private final Map<String, Rule> rules = new LinkedHashMap<>();
     private final Map<String, Schema> objects = new LinkedHashMap<>();
@@ -97,6 +104,25 @@ final class Schema {
     /** @throws ConfigException at the first key that is unknown or holds what it may not */
     void check(String source, JsonObject config) {
         check(source, "", config);
+        JsonObject nearCache = this == ROOT ? config.getJsonObject("nearCache") : null;
+        if (nearCache != null) {
+            nearCache.fieldNames().forEach(pattern -> checkNearCache(source, pattern, nearCache.getValue(pattern)));
+        }
+    }
+
+    private static void checkNearCache(String source, String pattern, Object settings) {
+        String key = "nearCache." + pattern;
+        try {
+            NearCacheConfig.checkPattern(pattern);
+            expect(settings == null || settings instanceof JsonObject, NEAR_CACHE.rules.containsKey(pattern)
+                    ? "expected a map name around this setting, as in {\"prices\": {\"" + pattern + "\": ...}}"
+                    : "expected an object ({} for the defaults) or null (no cache)", settings);
+        } catch (IllegalArgumentException e) {
+            throw ConfigException.ofKey(source, key, e.getMessage());
+        }
+        if (settings != null) {
+            NEAR_CACHE.check(source, key + ".", (JsonObject) settings);
+        }
     }
 
     private void check(String source, String above, JsonObject config) {
@@ -153,7 +179,7 @@ final class Schema {
         return value instanceof String && !((String) value).isEmpty();
     }
 
-    private static Rule whole(int min, int max) {
+    private static Rule whole(long min, long max) {
         return value -> {
             boolean fits = (value instanceof Integer || value instanceof Long)
                     && ((Number) value).longValue() >= min && ((Number) value).longValue() <= max;

@@ -38,10 +38,11 @@ import javax.net.ssl.SSLContext;
  * <li>{@code vxc.json} on the class path
  * <li>the file named by the system property {@code vxc.config}: a path, or {@code classpath:name}
  * <li>the environment variables {@code VERTX_CLUSTER_ENDPOINTS}, {@code VERTX_CLUSTER_CLIENT_TLS},
- *     {@code VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}, {@code VERTX_CLUSTER_NAMESPACE}, and, for the
- *     bundled vxcd or a cluster member, the variables of vxcd, such as {@code VERTX_CLUSTER_DATA}
+ *     {@code VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}, {@code VERTX_CLUSTER_NAMESPACE},
+ *     {@code VERTX_CLUSTER_NEAR_CACHE}, and, for the bundled vxcd or a cluster member, the variables of vxcd, such as
+ *     {@code VERTX_CLUSTER_DATA}
  * <li>the system properties {@code vxc.endpoints}, {@code vxc.tls}, {@code vxc.tlsName}, {@code vxc.token},
- *     {@code vxc.namespace}
+ *     {@code vxc.namespace}, {@code vxc.nearCache}
  * <li>the JsonObject that the application passes
  * </ol>
  * An unknown key or an invalid value throws a {@link ConfigException}. An empty variable or property counts as unset,
@@ -86,6 +87,9 @@ import javax.net.ssl.SSLContext;
  *     {@code com.acme.Order}, {@code com.acme.*}, {@code com.acme.**}</td></tr>
  * <tr><td>{@code serialization.maxDepth}</td><td>256</td><td>the nesting limit of a Java-serialized value; 1 to
  *     10000</td></tr>
+ * <tr><td>{@code nearCache}</td><td>null</td><td>the maps that have a near cache: an object whose keys are map names or
+ *     prefixes followed by {@code *}, and whose values are objects with the optional keys {@code maxEntries} (10000),
+ *     {@code maxBytes} (32 MiB) and {@code maxStalenessMs} (1000), or null for no cache</td></tr>
  * <tr><td>{@code server}</td><td>null</td><td>the settings of a vxcd that the manager starts</td></tr>
  * <tr><td>{@code server.binary}</td><td>the bundled one, or vxcd</td><td>a path, or a name to look up in
  *     {@code PATH}</td></tr>
@@ -114,6 +118,8 @@ public final class VxcConfig {
     public static final String TOKEN_VARIABLE = "VERTX_CLUSTER_TOKEN_FILE";
     public static final String NAMESPACE_PROPERTY = "vxc.namespace";
     public static final String NAMESPACE_VARIABLE = "VERTX_CLUSTER_NAMESPACE";
+    public static final String NEAR_CACHE_PROPERTY = "vxc.nearCache";
+    public static final String NEAR_CACHE_VARIABLE = "VERTX_CLUSTER_NEAR_CACHE";
     /** Maximum size of a configuration file in bytes. */
     public static final int FILE_SIZE_MAX = 1 << 20;
 
@@ -178,11 +184,13 @@ public final class VxcConfig {
         config.addSingle("tlsName", TLS_NAME_VARIABLE, ENVIRONMENT, environment);
         config.addSingle("token", TOKEN_VARIABLE, ENVIRONMENT, environment);
         config.addSingle("namespace", NAMESPACE_VARIABLE, ENVIRONMENT, environment);
+        config.addNearCache(NEAR_CACHE_VARIABLE, ENVIRONMENT, environment);
         config.addSingle("endpoints", ENDPOINTS_PROPERTY, PROPERTIES, properties);
         config.addSingle("tls", TLS_PROPERTY, PROPERTIES, properties);
         config.addSingle("tlsName", TLS_NAME_PROPERTY, PROPERTIES, properties);
         config.addSingle("token", TOKEN_PROPERTY, PROPERTIES, properties);
         config.addSingle("namespace", NAMESPACE_PROPERTY, PROPERTIES, properties);
+        config.addNearCache(NEAR_CACHE_PROPERTY, PROPERTIES, properties);
         JsonObject serverOfFiles = config.json.getJsonObject("server");
         config.json.putNull("server");
         int givenIndex = config.sources.size();
@@ -299,6 +307,11 @@ public final class VxcConfig {
         return json.getJsonObject("serialization").getInteger("maxDepth");
     }
 
+    /** Returns the near cache settings that apply to a map, or {@code null} if it is not cached. */
+    public NearCacheConfig nearCache(String map) {
+        return NearCacheConfig.find(json.getJsonObject("nearCache"), map);
+    }
+
     /** Returns the settings of the vxcd to start, or {@code null} if none should be started. */
     public ServerConfig server() {
         return choice.server;
@@ -388,6 +401,20 @@ public final class VxcConfig {
         if (isSet(value)) {
             add(kind + name, new JsonObject().put(key, value));
         }
+    }
+
+    private void addNearCache(String name, String kind, UnaryOperator<String> values) {
+        String value = values.apply(name);
+        if (!isSet(value)) {
+            return;
+        }
+        JsonObject patterns;
+        try {
+            patterns = NearCacheConfig.parse(value);
+        } catch (IllegalArgumentException e) {
+            throw ConfigException.ofKey(kind + name, "nearCache", e.getMessage());
+        }
+        add(kind + name, new JsonObject().put("nearCache", patterns));
     }
 
     private void addNamed(String name) {

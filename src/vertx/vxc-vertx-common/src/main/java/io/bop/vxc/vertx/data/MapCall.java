@@ -9,6 +9,7 @@ import io.vertx.core.VertxException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -31,6 +32,7 @@ final class MapCall {
     private final Values values;
     private final Classes classes;
     private final Executor caller;
+    private Consumer<byte[]> submitted = key -> { };
 
     /** @param caller runs a task on the caller's context or thread */
     MapCall(ClusterNode node, String name, Values values, Classes classes, Executor caller) {
@@ -39,6 +41,12 @@ final class MapCall {
         this.values = values;
         this.classes = classes;
         this.caller = caller;
+    }
+
+    /** Passes the encoded key to the listener as soon as the operation's first request has been submitted. */
+    MapCall onSubmitted(Consumer<byte[]> listener) {
+        submitted = listener;
+        return this;
     }
 
     <T> T withClasses(Supplier<T> work) {
@@ -65,7 +73,12 @@ final class MapCall {
     <T, R> CompletionStage<Supplier<R>> send(Object key, BiFunction<VxcMap, byte[], CompletionStage<T>> request,
             BiFunction<byte[], T, R> decode) {
         byte[] keyBytes = encode(key);
-        return send(map -> request.apply(map, keyBytes), reply -> decode.apply(keyBytes, reply));
+        return submitted(keyBytes, send(map -> request.apply(map, keyBytes), reply -> decode.apply(keyBytes, reply)));
+    }
+
+    private <T> CompletionStage<T> submitted(byte[] key, CompletionStage<T> stage) {
+        submitted.accept(key);
+        return stage;
     }
 
     <T, R> CompletionStage<Supplier<R>> write(Object key, Object value, Write<T> write,
@@ -82,7 +95,9 @@ final class MapCall {
      */
     CompletionStage<Supplier<Boolean>> ifMatches(Object key, Object expectedValue, Write<Boolean> write) {
         byte[] expected = encode(expectedValue);
-        return attempt(encode(key), expected, expected, write, ATTEMPTS_MAX).thenApply(done -> () -> done);
+        byte[] keyBytes = encode(key);
+        return submitted(keyBytes, attempt(keyBytes, expected, expected, write, ATTEMPTS_MAX))
+                .thenApply(done -> () -> done);
     }
 
     private CompletionStage<Boolean> attempt(byte[] key, byte[] expected, byte[] bytes, Write<Boolean> write,

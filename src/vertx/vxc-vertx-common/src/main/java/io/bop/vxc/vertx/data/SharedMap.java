@@ -4,6 +4,7 @@ import io.bop.vxc.Entry;
 import io.bop.vxc.Rows;
 import io.bop.vxc.VxcMap;
 import io.bop.vxc.WatchTarget;
+import io.bop.vxc.vertx.config.NearCacheConfig;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Stages;
@@ -30,6 +31,8 @@ import java.util.function.Supplier;
  * TTL. Keys are compared by their bytes and values by their state; see {@link Values}. Their classes are loaded by the
  * context class loader of the calling thread, and then by that of the thread that obtained the map. Thread-safe.
  *
+ * <p>If the {@code nearCache} setting names the map, {@link #get} may be served from memory and is not linearizable.
+ *
  * <p>It also supports watches, streams and TTL updates:
  *
  * <pre>
@@ -43,12 +46,14 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     private final Values values;
     private final Contents<K, V> contents;
     private final Classes classes = Classes.ofCaller();
+    private final NearCacheConfig nearCache; // null: none
 
     public SharedMap(ClusterNode node, String name, Values values) {
         this.node = node;
         this.name = name;
         this.values = values;
         this.contents = new Contents<>(name, values);
+        this.nearCache = node.config().nearCache(name);
     }
 
     /**
@@ -89,7 +94,24 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
             ((Probe) key).receiver = this;
             return Future.succeededFuture();
         }
+        if (nearCache == null) {
+            return getUncached(key);
+        }
+        return run(call -> {
+            byte[] keyBytes = call.encode(key);
+            return node.nearCaches().get(name, nearCache, keyBytes, () -> call.send(map -> map.get(keyBytes)))
+                    .thenApply(value -> () -> contents.value(keyBytes, value));
+        });
+    }
+
+    /** Like {@link #get}, but always reads from the cluster, so it is linearizable even with a near cache. */
+    public Future<V> getUncached(K key) {
         return run(call -> call.send(key, VxcMap::get, contents::value));
+    }
+
+    /** Returns the statistics of this map's near cache on this node, or {@code null} if none is configured. */
+    public NearCacheStats nearCacheStats() {
+        return nearCache == null ? null : node.nearCaches().stats(name);
     }
 
     @Override
@@ -168,12 +190,12 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<V> remove(K key) {
-        return run(call -> call.send(key, VxcMap::remove, contents::before));
+        return change(call -> call.send(key, VxcMap::remove, contents::before));
     }
 
     @Override
     public Future<Boolean> removeIfPresent(K key, V value) {
-        return run(call -> call.ifMatches(key, value, VxcMap::removeIf));
+        return change(call -> call.ifMatches(key, value, VxcMap::removeIf));
     }
 
     @Override
@@ -188,7 +210,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Boolean> replaceIfPresent(K key, V oldValue, V newValue) {
-        return run(call -> {
+        return change(call -> {
             byte[] bytes = call.encode(newValue);
             return call.ifMatches(key, oldValue, (map, keyBytes, old) -> map.replaceIf(keyBytes, old, bytes));
         });
@@ -196,7 +218,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Boolean> replaceIfPresent(K key, V oldValue, V newValue, long ttlMs) {
-        return run(call -> {
+        return change(call -> {
             byte[] bytes = call.encode(newValue);
             return call.ifMatches(key, oldValue, (map, keyBytes, old) -> map.replaceIf(keyBytes, old, bytes, ttlMs));
         });
@@ -204,7 +226,9 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Void> clear() {
-        return call(VxcMap::clear, count -> null);
+        Future<Void> cleared = call(VxcMap::clear, count -> null);
+        invalidate(null);
+        return cleared;
     }
 
     // ---- times to live ----
@@ -225,7 +249,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     }
 
     private Future<Boolean> retime(K key, MapCall.Write<Boolean> put) {
-        return run(call -> call.send(key, (map, keyBytes) -> retime(map, keyBytes, put, MapCall.ATTEMPTS_MAX),
+        return change(call -> call.send(key, (map, keyBytes) -> retime(map, keyBytes, put, MapCall.ATTEMPTS_MAX),
                 (keyBytes, done) -> done));
     }
 
@@ -267,13 +291,38 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     }
 
     private Future<MapWatch> watch(Supplier<WatchTarget> target, Classes known, Handler<MapChange<K, V>> handler) {
-        return MapWatch.open(node, target, event -> MapChange.of(event, contents, known), handler);
+        // The near cache has its own watch, which may be notified later. A get in the handler must see the change.
+        return MapWatch.<K, V>open(node, target, event -> {
+            invalidate(NearCache.changedKey(event));
+            return MapChange.of(event, contents, known);
+        }, change -> {
+            if (change.type() == MapChange.Type.MISSED) {
+                invalidate(null);
+            }
+            handler.handle(change);
+        });
     }
 
     // ---- calls ----
 
     private <T, R> Future<R> write(K key, V value, MapCall.Write<T> write, BiFunction<byte[], T, R> read) {
-        return run(call -> call.write(key, value, write, read));
+        return change(call -> call.write(key, value, write, read));
+    }
+
+    /**
+     * Runs a write to one key. The key is invalidated just after the request is submitted, so a later get is queued
+     * behind the write as it is without a cache, whatever the outcome. If it were invalidated before, another thread
+     * could cache the old value in between.
+     */
+    private <T> Future<T> change(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
+        return run(nearCache == null ? operation : call -> operation.apply(call.onSubmitted(this::invalidate)));
+    }
+
+    /** @param key {@code null} for all keys */
+    private void invalidate(byte[] key) {
+        if (nearCache != null) {
+            node.nearCaches().invalidate(name, key);
+        }
     }
 
     private <T, R> Future<R> call(Function<VxcMap, CompletionStage<T>> request, Function<T, R> read) {

@@ -12,6 +12,7 @@ import io.bop.vxc.vertx.config.Roster;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.data.LockTimeoutException;
+import io.bop.vxc.vertx.data.NearCaches;
 import io.bop.vxc.vertx.data.SharedCounter;
 import io.bop.vxc.vertx.data.SharedMap;
 import io.bop.vxc.vertx.data.SyncMap;
@@ -78,6 +79,7 @@ public final class ClusterNode {
     private final Registrations registrations;
     private final Sessions sessions;
     private final Locks locks;
+    private final NearCaches nearCaches;
     private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
     private final CompletableFuture<Void> left = new CompletableFuture<>();
     private final AtomicReference<ManagedServer> server = new AtomicReference<>();
@@ -116,6 +118,7 @@ public final class ClusterNode {
         ha = new HighAvailability(this, log, members, sessions, this::client);
         locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, () ->
                 options().credentialsOf(client).clusterOf(client));
+        nearCaches = new NearCaches(this, log, sessions::dispatchAfter);
     }
 
     // ---- coming and going ----
@@ -380,6 +383,7 @@ public final class ClusterNode {
         CompletionStage<Void> closed = own == null ? CompletableFuture.completedFuture(null) : own.shutdown();
         sessions.end();
         ha.close();
+        nearCaches.close();
         CompletionStage<Void> all = locks.close().thenCompose(done -> closed).thenCompose(done -> stopServer());
         if (first) {
             all.whenComplete((done, failure) -> left.complete(null));
@@ -520,6 +524,7 @@ public final class ClusterNode {
                     if (!held.isPresent()) {
                         throw new LockTimeoutException(name);
                     }
+                    nearCaches.barrier(); // the grant uses another connection, and can overtake invalidations
                     return new FencedLock(held.get(), context, locks::release);
                 }));
     }
@@ -528,6 +533,10 @@ public final class ClusterNode {
 
     public Vertx vertx() {
         return vertx;
+    }
+
+    public NearCaches nearCaches() {
+        return nearCaches;
     }
 
     /**
@@ -568,6 +577,7 @@ public final class ClusterNode {
 
         @Override
         public void disconnected(String reason) {
+            nearCaches.barrier();
             outage.disconnected();
             if (isActive() && !broken) {
                 broken = true;
@@ -594,6 +604,7 @@ public final class ClusterNode {
         @Override
         public void sessionDoubtful(long session) {
             doubtful = true;
+            nearCaches.barrier();
             outage.begin();
             if (isActive()) {
                 log.warn(client.epoch() > epoch

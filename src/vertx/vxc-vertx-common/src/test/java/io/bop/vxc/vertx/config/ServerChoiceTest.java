@@ -135,6 +135,7 @@ class ServerChoiceTest {
         assertEquals("127.0.0.1:7400,a:7400,b:7401,[::1]:7400,[::2]:9", new MemberAddresses(server).all());
         assertTrue(server.inherits("VERTX_CLUSTER_CLUSTER_ID"));
         assertFalse(server.inherits("VERTX_CLUSTER_PORT"));
+        assertFalse(server.inherits("VERTX_CLUSTER_NEAR_CACHE"));
     }
 
     @Test

@@ -306,7 +306,7 @@ class VxcConfigTest {
         "quorum                     | valid keys are endpoints, onlyGivenEndpoints, tls, trustStore, "
                 + "trustStorePasswordFile, keyStore, keyStorePasswordFile, tlsName, token, namespace, "
                 + "clientName, sessionTimeoutMs, closeGraceMs, timeoutMs, joinTimeoutMs, onExpired, "
-                + "clusterHost, clusterPublicHost, serialization, server"})
+                + "clusterHost, clusterPublicHost, serialization, server, nearCache"})
     void unknownKeysComeWithASuggestion(String key, String hint) {
         ConfigException e = refused(new JsonObject().put(key, "x"));
         assertEquals("unknown key \"" + key + "\" in the given JsonObject: " + hint, e.getMessage());

@@ -1,0 +1,102 @@
+package io.bop.vxc.vertx.config;
+
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+
+/** One entry of the {@code nearCache} setting: a map name or a prefix, and the limits for those maps. Immutable. */
+public final class NearCacheConfig {
+    /** Vert.x reserves map names with this prefix. They are never cached. */
+    private static final String INTERNAL = "__vertx.";
+
+    private final String pattern;
+    private final int maxEntries;
+    private final long maxBytes;
+    private final long maxStalenessMs;
+
+    NearCacheConfig(String pattern, JsonObject settings) {
+        this.pattern = pattern;
+        maxEntries = settings.getInteger("maxEntries", NearCacheLimits.ENTRIES_DEFAULT);
+        maxBytes = settings.getLong("maxBytes", NearCacheLimits.BYTES_DEFAULT);
+        maxStalenessMs = settings.getLong("maxStalenessMs", (long) NearCacheLimits.STALENESS_MS_DEFAULT);
+    }
+
+    /** Returns the map name, or the prefix followed by {@code *}. */
+    public String pattern() {
+        return pattern;
+    }
+
+    /** Returns the maximum number of entries of all maps to which this pattern applies. */
+    public int maxEntries() {
+        return maxEntries;
+    }
+
+    /** Returns the maximum size in bytes of the entries of all maps to which this pattern applies. */
+    public long maxBytes() {
+        return maxBytes;
+    }
+
+    /** Returns for how many milliseconds a hit may miss another client's write. */
+    public long maxStalenessMs() {
+        return maxStalenessMs;
+    }
+
+    /** Returns the settings for a map, or {@code null}. Its name takes precedence, and then the longest prefix. */
+    static NearCacheConfig find(JsonObject patterns, String map) {
+        if (patterns == null || map.startsWith(INTERNAL)) {
+            return null;
+        }
+        String best = null;
+        for (String pattern : patterns.fieldNames()) {
+            if (!pattern.endsWith("*")) {
+                if (pattern.equals(map)) {
+                    best = pattern;
+                    break;
+                }
+            } else if (map.regionMatches(0, pattern, 0, pattern.length() - 1)
+                    && (best == null || pattern.length() > best.length())) {
+                best = pattern;
+            }
+        }
+        JsonObject settings = best == null ? null : patterns.getJsonObject(best);
+        return settings == null ? null : new NearCacheConfig(best, settings);
+    }
+
+    /** @throws IllegalArgumentException if the pattern is invalid */
+    static void checkPattern(String pattern) {
+        int star = pattern.indexOf('*');
+        if (pattern.isEmpty()) {
+            throw new IllegalArgumentException("the map name is empty; specify a name, or a prefix followed by *");
+        } else if (star >= 0 && star < pattern.length() - 1) {
+            throw new IllegalArgumentException("* is allowed only at the end; specify a name, or a prefix followed"
+                    + " by *");
+        } else if (pattern.startsWith(INTERNAL)) {
+            throw new IllegalArgumentException("the internal maps of Vert.x cannot be cached; remove this name");
+        }
+    }
+
+    /**
+     * Parses an environment variable or system property: comma-separated patterns, or the JSON object.
+     *
+     * @throws IllegalArgumentException if it is neither
+     */
+    static JsonObject parse(String text) {
+        String expected = "expected map names, such as prices,catalog.*, or a JSON object, such as"
+                + " {\"prices\": {\"maxEntries\": 1000}}, not " + text;
+        if (text.trim().startsWith("{")) {
+            try {
+                return new JsonObject(text);
+            } catch (DecodeException e) {
+                throw new IllegalArgumentException(expected + ": " + e.getMessage(), e);
+            }
+        }
+        // These would otherwise be accepted as names of maps that do not exist.
+        if (text.trim().matches("(?is)true|false|null|[\\[\"'].*|.*=.*")) {
+            throw new IllegalArgumentException(expected);
+        }
+        JsonObject patterns = new JsonObject();
+        for (String pattern : text.split(",", -1)) {
+            patterns.put(pattern.trim(), new JsonObject());
+        }
+        return patterns;
+    }
+}
