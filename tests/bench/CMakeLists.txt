@@ -7,6 +7,9 @@ target_link_libraries(copy_bench PRIVATE PkgConfig::LMDB PkgConfig::LZ4 Threads:
 # A client while nodes end.
 add_executable(write_probe write_probe.c)
 target_link_libraries(write_probe PRIVATE vxc_client)
+# The cost of a durable write without vxcd.
+add_executable(floor_probe floor_probe.c)
+target_link_libraries(floor_probe PRIVATE Threads::Threads)
 # Puts at a fixed rate.
 add_executable(paced_load paced_load.c)
 target_link_libraries(paced_load PRIVATE vxc_client)

@@ -3,8 +3,10 @@
 Each cluster has
     NAME                    for tables
     fill(keys, value_size)  writes each key once
-    bench(op, connections, pipeline, seconds, keys, value_size)  → JSON of its load; op is "put" or "get"
+    load(op, connections, pipeline, seconds, keys, value_size)  → JSON of its load; op is "put" or "get"
     processes()             that serve
+    cpu_seconds()           of these processes
+    has_background_work()   for programs.quiesce
     stop()
 and is driven through its leader, which for each of them is the shortest way of a write.
 """
@@ -14,8 +16,9 @@ import re
 import shutil
 import socket
 import subprocess
+from typing import Any
 
-from programs import Vxcd, bench_arguments, free_ports, output_of, spawn, until
+from programs import Vxcd, bench_arguments, cpu_seconds, free_ports, option_words, output_of, spawn, until
 
 NODES = 3
 
@@ -82,6 +85,9 @@ class VxcdCluster:
     def bench(self, op, **options):
         return json.loads(output_of(self.bench_command("map-" + op, **options)))
 
+    def load(self, op: str, **options: Any) -> dict[str, Any]:
+        return self.bench(op, no_fill=True, **options)
+
     def bench_command(self, op, **options):
         """Of `vxc bench`, which goes to the primary."""
         return self.command(*bench_arguments(op, options))
@@ -93,10 +99,18 @@ class VxcdCluster:
     def processes(self):
         return [node.process for node in self.nodes.values()]
 
+    def cpu_seconds(self) -> float:
+        return sum(node.cpu_seconds() for node in self.nodes.values())
+
+    def has_background_work(self) -> bool:
+        return not self.is_settled() or any(node.has_background_work() for node in self.nodes.values())
+
 
 class _Peer:
     """What etcd and ZooKeeper have in common. They add LOAD, the program that loads them, leader(), and version(),
     which says the release that runs and whose build it is."""
+
+    _processes: list[subprocess.Popen]
 
     def _load(self, *arguments):
         leader = until(self.leader, 60, "%s to elect a leader" % self.NAME)
@@ -106,12 +120,18 @@ class _Peer:
     def fill(self, keys, value_size):
         self._load("--fill", "--connections", 4, "--pipeline", 64, "--keys", keys, "--value-size", value_size)
 
-    def bench(self, op, **options):
-        return self._load("--op", op, *(word for name, value in options.items()
-                                        for word in ("--" + name.replace("_", "-"), value)))
+    def load(self, op, **options):
+        return self._load("--op", op, *option_words(options))
 
     def processes(self):
         return self._processes
+
+    def cpu_seconds(self) -> float:
+        return sum(cpu_seconds(process.pid) for process in self._processes)
+
+    def has_background_work(self) -> bool:
+        """Neither reports any; it shows only as CPU time."""
+        return False
 
     def stop(self):
         for process in self._processes:

@@ -7,7 +7,7 @@ import sys
 import time
 
 from clusters import VxcdCluster
-from programs import BenchError, cpu_seconds, loop_cpu_ns, spawn, status_bytes
+from programs import BenchError, loop_cpu_ns, spawn, status_bytes
 
 MEMORY_MIB = 256
 IDLE_SECONDS = 2
@@ -23,9 +23,6 @@ class ObservedCluster(VxcdCluster):
     def _term(self):
         self.settle()
         return max(member["term"] for member in self.members().values())
-
-    def _cpu_seconds(self):
-        return sum(cpu_seconds(node.pid) for node in self.nodes.values())
 
     def _start_probes(self):
         probes = [spawn([sys.executable, PROBE, node.endpoint, str(node.pid)], stdin=subprocess.PIPE,
@@ -53,12 +50,12 @@ class ObservedCluster(VxcdCluster):
         self.settle()
         probes = self._start_probes()
         found = {"idle_cpu_per_second": self._idle_cpu_per_second}
-        cpu_before, started = self._cpu_seconds(), time.perf_counter()
+        cpu_before, started = self.cpu_seconds(), time.perf_counter()
         yield found
         found["seconds"] = time.perf_counter() - started
         found["elections"] = self._term() - self._first_term  # also waits until the followers have applied the load
         idle_s = self._idle_cpu_per_second * (time.perf_counter() - started)
-        found["cpu_s"] = max(0, self._cpu_seconds() - cpu_before - idle_s)
+        found["cpu_s"] = max(0, self.cpu_seconds() - cpu_before - idle_s)
         outputs = [probe.communicate()[0] for probe in probes]
         if not all(outputs):
             raise BenchError("a node stopped answering pings")

@@ -30,17 +30,21 @@ def _rows(section: dict) -> dict[str, dict]:
     return {name: row for name, row in section.items() if isinstance(row, dict)}
 
 
+def _both(row: dict, columns: list[str], places: int = 0) -> list[str]:
+    return [digits(row[prefix + column], places) for column in columns for prefix in ("", "valkey_")]
+
+
 def _throughput(data: Data) -> str:
-    return table(["workload", "per second (range)", "Redis", "ratio", "p99 µs", "Redis p99 µs"],
-                 [[name, "%s (%s–%s)" % (count(row["rate"]), count(row["min"]), count(row["max"])),
-                   count(row["redis_rate"]), digits(row["rate"] / row["redis_rate"]), count(row["p99_us"]),
-                   count(row["redis_p99_us"])] for name, row in _rows(data["throughput"]).items()])
+    rows = _rows(data["throughput"]) | {"%s, 50 x 16, 10,000,000 keys" % op: data["scale"][op]
+                                        for op in ("map-put", "map-get")}
+    return table(["workload", "per second", "Valkey", "ratio", "server CPU µs", "Valkey", "p99 µs", "Valkey"],
+                 [[name, *_both(row, ["rate"]), digits(row["rate"] / row["valkey_rate"]), *_both(row, ["cpu_us"], 2),
+                   *_both(row, ["p99_us"])] for name, row in rows.items()])
 
 
 def _latency(data: Data) -> str:
-    return table(["operation", "p50 µs", "Redis p50 µs", "p99 µs", "Redis p99 µs"],
-                 [[name, *(count(row[key]) for key in ("p50_us", "redis_p50_us", "p99_us", "redis_p99_us"))]
-                  for name, row in _rows(data["latency"]).items()])
+    return table(["operation", "p50 µs", "Valkey", "p99 µs", "Valkey", "server CPU µs", "Valkey"],
+                 [[name, *_both(row, ["p50_us", "p99_us", "cpu_us"])] for name, row in _rows(data["latency"]).items()])
 
 
 def _cluster(data: Data) -> str:
@@ -58,6 +62,12 @@ def _vertx(data: Data) -> str:
                   if place in vertx.PUBLISHED])
 
 
+def _floors(data: Data) -> str:
+    return table(["p50 relative to the floor", *(MANAGERS[name] for name in vertx.FLOOR_NODES)],
+                 [[what, *(digits(data["vertx"][load + " floor_ratio"][name]) for name in vertx.FLOOR_NODES)]
+                  for load, what in vertx.WRITES.items()])
+
+
 def _scale(data: Data) -> str:
     rows, base = {count(keys): data["scale"][count(keys)] for keys in scale.KEYS}, data["scale"]["1,000,000"]
     return table(["keys", "anonymous memory (MB)", "put throughput", "CPU per put", "get throughput"],
@@ -67,8 +77,8 @@ def _scale(data: Data) -> str:
 
 
 def _tls(data: Data) -> str:
-    return table(["workload", "relative to plaintext", "relative to Redis with TLS"],
-                 [[name, digits(row["rate"] / row["plaintext_rate"]), digits(row["rate"] / row["redis_rate"])]
+    return table(["workload", "relative to plaintext", "relative to Valkey with TLS"],
+                 [[name, digits(row["rate"] / row["plaintext_rate"]), digits(row["rate"] / row["valkey_rate"])]
                   for name, row in _rows(data["tls"]).items()])
 
 
@@ -86,8 +96,8 @@ def _sources(data: Data) -> str:
                   for name, text in SOURCES.items() if name in data]).replace("---:", "---")
 
 
-TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "vertx": _vertx, "scale": _scale,
-          "tls": _tls, "impact": _impact, "sources": _sources,
+TABLES = {"throughput": _throughput, "latency": _latency, "cluster": _cluster, "vertx": _vertx, "floors": _floors,
+          "scale": _scale, "tls": _tls, "impact": _impact, "sources": _sources,
           "site_lag": lambda data: sites.lag_table(data["sites"]),
           "site_durations": lambda data: sites.duration_table(data["sites"])}
 

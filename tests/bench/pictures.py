@@ -13,8 +13,8 @@ def charts(data: Data) -> dict[str, str]:
     one, three, killed = data["throughput"], data["cluster"], data["vertx"]["killed requests_s"]
     return {
         "one-node.svg": draw(
-            "One node compared with Redis", "operations per second, 800 in flight",
-            [Group(title, [_bar("ours", one[row]["rate"]), _bar("Redis", one[row]["redis_rate"])])
+            "One node compared with Valkey", "operations per second, 800 in flight",
+            [Group(title, [_bar("ours", one[row]["rate"]), _bar("Valkey", one[row]["valkey_rate"])])
              for title, row in (("durable puts", "map-put, 50 x 16"), ("gets", "map-get, 50 x 16"))]),
         "three-nodes.svg": draw(
             "Three-node write throughput", "durable puts per second",

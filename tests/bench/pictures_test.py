@@ -42,26 +42,25 @@ class BarChart(unittest.TestCase):
 
 def _raw_results() -> dict[str, dict]:
     """Made-up results in the shape that each published section's measure() returns, with all peers."""
-    run = dict.fromkeys(["ops_per_second", "rate", "p50_us", "p99_us", "cpu_us", "seconds"], 2.0)
-    pairs = [[2.0, 3.0]]
+    run: dict = dict.fromkeys(["ops_per_second", "operations", "rate", "p50_us", "p99_us", "cpu_s", "seconds",
+                               "value_size", "anonymous_bytes"], 2.0) | {"per_second": [2]}
+    pair = dict.fromkeys(["ours", "plaintext", "valkey"], [run])
     steady = {"lag": dict.fromkeys(sections.sites.LAGS, [2]), "paced": run, "unthrottled": run}
     jars = dict.fromkeys([name + "-1.0.jar" for name in vertx.VERSIONED_JARS], 1)
     manager: dict = {kind: [defaultdict(lambda: 2.0)] for kind in ["formed", "killed", *vertx.LOADS]}
     return {
         "machine": {"cpu": "", "cores": 2, "memory_bytes": 1, "flushes": {"fdatasync 4096": [1.0]}, "system": "",
-                    "kernel": "", "filesystem": "", "redis": ""},
-        "throughput": {"rows": [{"name": row[0], "ours": [2.0], "p99_us": [1], "redis": [1.0], "redis_p99_us": [1]}
-                                for row in sections.throughput.ROWS]},
-        "latency": {"rows": [{"operation": row[0], "pin": pin[0], "ours": pairs, "redis": pairs}
-                             for pin in sections.latency.PINS for row in sections.latency.OPERATIONS]},
-        "values": {"rows": [{"size": size, "ours": [1.0], "redis": [1.0]} for size, _ in sections.values.SIZES]},
-        "tls": {"rows": [{"name": row[0], "clear": pairs, "tls": pairs, "redis": pairs} for row in sections.tls.ROWS]},
+                    "kernel": "", "filesystem": "", "valkey": ""},
+        "throughput": {row.name: pair for row in sections.throughput.ROWS},
+        "latency": dict.fromkeys([*sections.latency.SECONDS, sections.latency.NEW_LOG], pair),
+        "values": {"%d KiB" % (size >> 10): pair for size, _ in sections.values.SIZES},
+        "tls": {row.name: pair for row in sections.tls.ROWS},
         "scale": {"sizes": [{"keys": keys, "put": run, "get": run, "memory": 1} for keys in sections.scale.KEYS],
-                  "minute": {"per_second": [1]}, "redis": {"memory": 1}},
+                  "compared": {"put": pair, "get": pair}},
         "readiness": {"fresh_s": [1.0], "stopped_s": [1.0], "killed_s": [1.0]},
         "snapshot": {"before": [run], "during": [run], "state_bytes": 1, "file_bytes": 1, "image_bytes": 1,
                      "save_s": [1.0]},
-        "cluster": {"versions": {"etcd": "1", "ZooKeeper": "1"},
+        "cluster": {"versions": {"etcd": "1", "ZooKeeper": "1"}, "new_log": [run],
                     "rows": [{"op": op, "connections": connections, "pipeline": pipeline,
                               "runs": dict.fromkeys(page.SYSTEMS, [run])}
                              for op in ("put", "get") for connections, pipeline in sections.cluster.LOADS]},
@@ -70,7 +69,7 @@ def _raw_results() -> dict[str, dict]:
         "catch_up": {"before": [run], "during": [run], "state_bytes": 1, "seconds": 1.0},
         "sites": {"local": [steady], "remote": [steady], "switchover": [defaultdict(lambda: 2.0)],
                   **dict.fromkeys(sections.sites.OUTAGE_SECONDS, [{"command_s": 1.0, "write_s": 2.0}])},
-        "vertx": {"core": "vertx-core-1.0.jar",
+        "vertx": {"core": "vertx-core-1.0.jar", "near_cache": [run],
                   "managers": dict.fromkeys(page.MANAGERS, manager | {"jar_bytes": jars})},
         "growth": {"runs": defaultdict(lambda: [{"seconds": 1.0, "failures": {}}])},
     }

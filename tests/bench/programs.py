@@ -1,4 +1,4 @@
-"""The programs that are measured and those that measure: vxcd, redis-server, etcd, and their loads.
+"""The programs that are measured and those that measure: vxcd, etcd, and their loads.
 
 Servers are started on loopback, on free ports, with data folders below one work folder; whatever
 still runs at the end is ended by its process id.
@@ -6,12 +6,15 @@ still runs at the end is ended by its process id.
 import atexit
 import json
 import os
-import re
 import shutil
 import signal
 import socket
 import subprocess
 import time
+from typing import Any
+
+IDLE_SECONDS, IDLE_CORES_MAX = 0.2, 0.1  # an idle system uses at most this much CPU for this long
+AGING_ROUNDS, AGING_PUTS, AGING_VALUE_SIZE = 10, 900, 64 << 10  # a round is less than one log segment
 
 _running: list[subprocess.Popen] = []
 
@@ -51,7 +54,7 @@ def output_of(command, timeout=900):
     return done.stdout
 
 
-def until(condition, seconds, what):
+def until(condition, seconds, what, interval=0.005):
     end = time.monotonic() + seconds
     while True:
         value = condition()
@@ -59,7 +62,7 @@ def until(condition, seconds, what):
             return value
         if time.monotonic() > end:
             raise BenchError("timed out after %d s waiting for %s" % (seconds, what))
-        time.sleep(0.005)
+        time.sleep(interval)
 
 
 def free_ports(count):
@@ -92,10 +95,8 @@ def anonymous_bytes(pid):
 
 
 def cpu_seconds(pid):
-    """User and system time of all threads of a process so far."""
-    with open("/proc/%d/stat" % pid, encoding="ascii") as stat:
-        fields = stat.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """User and system time of all threads of a process so far, with nanosecond resolution."""
+    return time.clock_gettime(~pid << 3 | 2)  # Linux's result of clock_getcpuclockid(3), which Python lacks
 
 
 def loop_cpu_ns(pid):
@@ -104,12 +105,39 @@ def loop_cpu_ns(pid):
         return int(file.read().split()[0])
 
 
+def option_words(options: dict[str, Any]) -> list[str]:
+    """Returns command-line arguments. An option whose value is True is a flag."""
+    words = []
+    for name, value in options.items():
+        words += ["--" + name.replace("_", "-"), *([] if value is True else [str(value)])]
+    return words
+
+
 def bench_arguments(op, options):
     """Of vxc, for a load whose figures are read by a program."""
-    arguments = ["bench", "-q", "-o", "json", "--timeout", "60s", "--op", op]
-    for name, value in options.items():
-        arguments += ["--" + name.replace("_", "-"), str(value)]
-    return arguments
+    return ["bench", "-q", "-o", "json", "--timeout", "60s", "--op", op, *option_words(options)]
+
+
+def quiesce(system: Any) -> None:
+    """Waits until a server or cluster has finished its background work and its files are on disk."""
+    def is_idle() -> bool:
+        before = system.cpu_seconds()
+        time.sleep(IDLE_SECONDS)
+        return system.cpu_seconds() - before < IDLE_SECONDS * IDLE_CORES_MAX and not system.has_background_work()
+    if system.ctx.quick:  # the tests run this on a busy machine
+        until(lambda: not system.has_background_work(), 900, "background work to finish", interval=0.05)
+        return
+    until(is_idle, 900, "background work to finish", interval=0)
+    os.sync()
+
+
+def age_log(system: Any) -> None:
+    """Writes enough to a node or cluster that its Raft log is in the steady state, in which old segments have been
+    released many times. The keys are in a namespace of their own."""
+    for _ in range(1 if system.ctx.quick else AGING_ROUNDS):
+        output_of(system.bench_command("map-put", namespace="aging", keys=1, value_size=AGING_VALUE_SIZE,
+                                       count=1 if system.ctx.quick else AGING_PUTS))
+        quiesce(system)
 
 
 class Vxcd:
@@ -159,10 +187,26 @@ class Vxcd:
     def bench_command(self, op, cores=None, **options):
         return self.command(*bench_arguments(op, options), cores=cores)
 
+    def load(self, op: str, **options: Any) -> dict[str, Any]:
+        """As bench(), but never fills the map, so that a missing key fails the measurement."""
+        return self.bench(op, no_fill=True, **options)
+
     def fill(self, keys, value_size=64):
         """Every key of map bench once, and all of it in LMDB."""
         self.bench("map-put", connections=50, pipeline=16, count=1, keys=keys, value_size=value_size)
-        self.drain()
+        quiesce(self)
+
+    def fill_counters(self, count: int) -> None:
+        """Random increments, enough to miss a given counter with a probability of e^-40."""
+        self.bench("counter-add", count=40 * count, keys=count)
+        quiesce(self)
+
+    def key_count(self) -> int:
+        """The keys of map bench plus the counters."""
+        return int(output_of(self.command("map", "size", "bench"))) + self.status()["counters"]
+
+    def cpu_seconds(self) -> float:
+        return cpu_seconds(self.pid)
 
     def drain(self):
         """Waits until LMDB has all that was applied; the seconds that took."""
@@ -174,12 +218,11 @@ class Vxcd:
         until(drained, 120, "the LMDB commit")
         return time.perf_counter() - started
 
-    def settle(self):
-        """Waits until the file of the state is compacted, if it is to be: half of it is free, and at least 64 MiB."""
-        def settled():
-            store = self.status()["store"]
-            return store["free_bytes"] < max(store["file_bytes"] / 2, 64 << 20)
-        until(settled, 600, "compaction")
+    def has_background_work(self) -> bool:
+        """An LMDB commit is due, or a compaction: half of the state file is free, and at least 64 MiB."""
+        status = self.status()
+        return (status["lmdb_applied_index"] < status["applied_index"]
+                or status["store"]["free_bytes"] >= max(status["store"]["file_bytes"] / 2, 64 << 20))
 
     def kill(self):
         self.process.kill()
@@ -196,91 +239,6 @@ class Vxcd:
     def remove(self):
         if self.process.poll() is None:
             self.kill()
-        shutil.rmtree(self.data, ignore_errors=True)
-
-
-class Redis:
-    """redis-server as Debian ships it, but append-only with a flush before each answer, and no RDB."""
-
-    def __init__(self, ctx, name, cores=None, certificates=None):
-        """`certificates`: a folder as `vxc cert` makes it; redis-benchmark speaks TLS then."""
-        self.ctx, self.data = ctx, os.path.join(ctx.work, name)
-        os.makedirs(self.data)
-        self.port, tls_port = free_ports(2)
-        self.way, options = ["-p", str(self.port)], []
-        if certificates:
-            ca, own, key = (os.path.join(certificates, name) for name in ("ca.crt", "tls.crt", "tls.key"))
-            options = ["--tls-port", str(tls_port), "--tls-ca-cert-file", ca, "--tls-cert-file", own,
-                       "--tls-key-file", key, "--tls-auth-clients", "no"]
-            self.way = ["-p", str(tls_port), "--tls", "--cacert", ca]
-        self.process = spawn(
-            pinned(["redis-server", "--bind", "127.0.0.1", "--port", str(self.port), "--dir", self.data,
-                    "--appendonly", "yes", "--appendfsync", "always", "--save", "", "--daemonize", "no",
-                    "--logfile", os.path.join(self.data, "log"), *options], cores), stdout=subprocess.DEVNULL)
-        until(self.answers, 20, "redis-server to start")
-
-    @property
-    def pid(self):
-        return self.process.pid
-
-    def answers(self):
-        try:
-            return self.ask("PING") == "+PONG"
-        except OSError:
-            return False
-
-    def ask(self, *words, timeout=120):
-        """One command; the first line of its answer, and the rest when it is a bulk string."""
-        request = b"*%d\r\n" % len(words) + b"".join(
-            b"$%d\r\n%s\r\n" % (len(word), word) for word in (str(w).encode() for w in words))
-        with socket.create_connection(("127.0.0.1", self.port), timeout=timeout) as s:
-            s.sendall(request)
-            answer = s.makefile("rb")
-            line = answer.readline().decode().rstrip("\r\n")
-            if line.startswith("$") and line != "$-1":
-                return answer.read(int(line[1:])).decode()
-            if line.startswith("-"):
-                raise BenchError("redis: " + line)
-            return line
-
-    def info(self, section, field):
-        found = re.search(r"^%s:(.*?)\r?$" % re.escape(field), self.ask("INFO", section), re.M)
-        return found.group(1) if found else None
-
-    def calls(self, command):
-        """How often the command was carried out so far."""
-        stat = self.info("commandstats", "cmdstat_" + command)
-        return int(re.search(r"calls=(\d+)", stat).group(1)) if stat else 0
-
-    def fill(self, keys, value_size=64):
-        """Every key that redis-benchmark may ask for."""
-        script = ("for i=tonumber(ARGV[1]),tonumber(ARGV[2])-1 do "
-                  "redis.call('SET', string.format('key:%012d', i), ARGV[3]) end")
-        for first in range(0, keys, 50000):
-            self.ask("EVAL", script, 0, first, min(keys, first + 50000), "x" * value_size)
-        self.settle()
-
-    def settle(self):
-        """Waits until no rewrite of the append-only file is under way."""
-        until(lambda: self.info("persistence", "aof_rewrite_in_progress") == "0"
-              and self.info("persistence", "aof_rewrite_scheduled") == "0", 120, "the Redis AOF rewrite")
-
-    def command(self, test, connections, pipeline, count, keys, value_size=64, cores=None):
-        return pinned(["redis-benchmark", *self.way, "-t", test, "-c", str(connections), "-P",
-                       str(pipeline), "-n", str(count), "-r", str(keys), "-d", str(value_size), "--csv"], cores)
-
-    def bench(self, test, connections, pipeline, count, keys, value_size=64, cores=None):
-        """redis-benchmark; operations per second and percentiles in microseconds."""
-        text = output_of(self.command(test, connections, pipeline, count, keys, value_size, cores))
-        rows = [line.strip('"').split('","') for line in text.splitlines() if line.startswith('"')]
-        row = dict(zip(rows[0], rows[-1]))
-        return {"ops_per_second": float(row["rps"]), "p50_us": float(row["p50_latency_ms"]) * 1000,
-                "p99_us": float(row["p99_latency_ms"]) * 1000}
-
-    def stop(self):
-        if self.process.poll() is None:
-            self.process.terminate()
-            self.process.wait(timeout=60)
         shutil.rmtree(self.data, ignore_errors=True)
 
 
@@ -307,7 +265,7 @@ class Etcd:
         return subprocess.run(self.command("put", "k", "v"), stdin=subprocess.DEVNULL,
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False).returncode == 0
 
-    def stop(self):
+    def remove(self):
         self.process.terminate()
         self.process.wait(timeout=60)
         shutil.rmtree(self.data, ignore_errors=True)

@@ -3,7 +3,9 @@
 notes.md has a heading `## NAME` for each section that needs an explanation; the text appears below its figures.
 """
 import re
+import sys
 from pathlib import Path
+from typing import Any
 
 import figures
 
@@ -20,8 +22,23 @@ def _notes() -> dict[str, str]:
     return {name: text.strip() for name, text in zip(parts[1::2], parts[2::2])}
 
 
+def _is_usable(section: Any, result: dict | None) -> bool:
+    """An earlier commit may have saved the results in another format."""
+    if result is None:
+        return False
+    try:
+        section.targets(result["raw"])
+        section.render(result["raw"])
+    except (KeyError, TypeError) as error:
+        print("%s: ignoring the results of commit %s: %r" % (section.NAME, result["commit"], error), file=sys.stderr)
+        return False
+    return True
+
+
 def write(path: str, sections: list, results: dict, quick: bool) -> tuple[int, int]:
     """Returns the number of targets that were met and the number that were missed."""
+    results = {section.NAME: results[section.NAME] for section in sections
+               if _is_usable(section, results.get(section.NAME))}
     measured = [(section, results[section.NAME]) for section in sections if section.NAME in results]
     targets = [(target, section.TITLE) for section, result in measured for target in section.targets(result["raw"])]
     parts, notes = [INTRODUCTION], _notes()

@@ -24,8 +24,6 @@ CONNECTIONS, PIPELINE = 16, 4  # of the unthrottled load
 def started(ctx: Any, seed: int, remote: bool = True) -> Iterator[SiteCluster]:
     """Yields a new cluster with a filled map and the clients in site a. Without `remote`, the standbys belong to
     site a too, and their links are perfect."""
-    if os.geteuid() != 0:
-        raise BenchError("the section sites needs network namespaces: run it as root")
     work = os.path.join(ctx.work, "sites")
     cluster = SiteCluster(work, os.path.dirname(ctx.program("vxcd")), {"a": 3, "b": 3}, seed)
     try:

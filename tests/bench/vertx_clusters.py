@@ -114,6 +114,8 @@ class Manager:
     """A cluster manager, its servers when it has some, and three nodes. Subclasses say NAME (for tables), MODULE (below
     vxc-bench/managers) and DURABLE: what is acknowledged is on disks."""
 
+    NAME: str
+
     def __init__(self, ctx):
         self.ctx, self.nodes = ctx, []
         started = time.perf_counter()
@@ -138,6 +140,9 @@ class Manager:
 
     def jvm_options(self, number):
         raise NotImplementedError
+
+    def pids(self) -> list[int]:
+        return [process.pid for process in [*(node.process for node in self.nodes), *self.server_processes()]]
 
     def ask_some(self, among, command, **arguments):
         """The first nodes, all at the same time; their answers."""
@@ -195,6 +200,16 @@ class OursAlone(Manager):
 
     def jvm_options(self, number):
         return ["-Dvxc.endpoints=" + self.server.endpoint]
+
+
+class OursNearCache(Ours):
+    """Three vxcd, and a near cache with enough capacity for every key of the benchmark's map."""
+
+    NAME = "ours, near cache"
+    CONFIG = json.dumps({"*": {"maxEntries": 100_000}})
+
+    def jvm_options(self, number: int) -> list[str]:
+        return [*super().jvm_options(number), "-Dvxc.nearCache=" + self.CONFIG]
 
 
 def _parsed(module, jar_prefix, path):

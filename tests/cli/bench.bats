@@ -102,9 +102,9 @@ counter_sum() { # of the counters bench/…
 @test "tests/bench/run refuses a peer, a section and a number of nodes that it does not know" {
     local repository
     repository=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-    run "$repository/tests/bench/run" --peers redis,etdc
+    run "$repository/tests/bench/run" --peers valkey,etdc
     [ "$status" -eq 2 ]
-    [[ $output == *'--peers etdc: expected one of redis, etcd, zookeeper'* ]]
+    [[ $output == *'--peers etdc: expected one of valkey, etcd, zookeeper'* ]]
     run "$repository/tests/bench/run" --only lattency
     [ "$status" -eq 2 ]
     [[ $output == *'--only lattency: expected one of machine, '* ]]

@@ -51,8 +51,8 @@ linters='ruff==0.17.8 mypy==2.5.0'
 # What tools/test coverage needs.
 packages_coverage='gcovr'
 
-# What tests/bench/run measures beside this program, and with; it installs nothing by itself.
-packages_bench="redis-server redis-tools golang-go zookeeper default-jre-headless
+# The peers and tools of tests/bench/run. It builds etcd and obtains Valkey itself, because Debian's are too old.
+packages_bench="golang-go zookeeper default-jre-headless
     libzookeeper-mt-dev libnghttp2-dev linux-perf util-linux python3 $packages_maven"
 
 # install_packages GROUP…: installs the missing packages of the groups. On a system without apt, it names them and

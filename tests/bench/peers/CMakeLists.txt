@@ -11,3 +11,5 @@ if(ZOOKEEPER_LIBRARY)
     target_compile_definitions(zookeeper_load PRIVATE THREADED) # its waiting calls, beside the asynchronous ones
     target_link_libraries(zookeeper_load PRIVATE vxc_base ${ZOOKEEPER_LIBRARY} Threads::Threads)
 endif()
+add_executable(valkey_load valkey_load.c load.c)
+target_link_libraries(valkey_load PRIVATE vxc_base vxc_tls)

@@ -8,9 +8,6 @@
 #include "load.h"
 
 #include <errno.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -270,18 +267,6 @@ static int on_close(nghttp2_session *session, int32_t stream, uint32_t error, vo
 
 /* ---- the socket ---- */
 
-static void send_all(const struct connection *c, const uint8_t *bytes, size_t size)
-{
-    while (size > 0) {
-        const ssize_t sent = send(c->fd, bytes, size, MSG_NOSIGNAL);
-        if (sent < 0 && errno != EINTR) {
-            load_fail(c->authority, strerror(errno));
-        }
-        bytes += sent < 0 ? 0 : sent;
-        size -= sent < 0 ? 0 : (size_t)sent;
-    }
-}
-
 /* Writes what the session has to say. The socket blocks: the server reads at all times, and what it
  * may owe is bounded by the requests under way. */
 static void flush(struct connection *c)
@@ -293,14 +278,14 @@ static void flush(struct connection *c)
 
     while ((more = nghttp2_session_mem_send(c->session, &bytes)) > 0) {
         if (size + (size_t)more > sizeof batch) {
-            send_all(c, batch, size);
+            load_send(c->fd, batch, size);
             size = 0;
         }
         memcpy(batch + size, bytes, (size_t)more); /* a frame: far smaller than the batch */
         size += (size_t)more;
     }
     check("sending", more);
-    send_all(c, batch, size);
+    load_send(c->fd, batch, size);
 }
 
 static void serve(struct connection *c)
@@ -317,32 +302,6 @@ static void serve(struct connection *c)
     l->now_ns = load_now_ns();
     check("receiving", nghttp2_session_mem_recv(c->session, l->input, (size_t)got));
     flush(c);
-}
-
-/* Connects to "host:port". */
-static int dial(const char *where, size_t size)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    char host[256];
-    int one = 1;
-
-    (void)snprintf(host, sizeof host, "%.*s", (int)size, where);
-    char *colon = strrchr(host, ':');
-    if (colon == NULL) {
-        load_fail(host, "expected HOST:PORT");
-    }
-    *colon = 0;
-    if (getaddrinfo(host, colon + 1, &hints, &found) != 0) {
-        load_fail(host, "no such host");
-    }
-    const int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || connect(fd, found->ai_addr, found->ai_addrlen) != 0) {
-        load_fail(host, strerror(errno));
-    }
-    freeaddrinfo(found);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one); /* only costs time */
-    return fd;
 }
 
 static void open_session(struct connection *c)
@@ -368,7 +327,7 @@ static void open_connection(struct load *l, struct connection *c, const char *wh
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = c};
 
     c->load = l;
-    c->fd = dial(where, size);
+    c->fd = load_dial(where, size);
     (void)snprintf(c->authority, sizeof c->authority, "%.*s", (int)size, where);
     open_session(c);
     c->slots = calloc(o->pipeline, sizeof *c->slots);

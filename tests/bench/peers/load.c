@@ -5,13 +5,18 @@
 #include <errno.h> /* the name of the program */
 #include <getopt.h>
 #include <inttypes.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 static const char usage[] =
     "usage: %s --endpoints HOST:PORT,… --op put|get [--connections N] [--pipeline N]\n"
-    "          [--seconds N] [--keys N] [--value-size BYTES] | --fill\n";
+    "          [--seconds N] [--keys N] [--value-size BYTES] | --fill\n"
+    "valkey_load also accepts --op add, --count N and --tls DIRECTORY\n";
 
 _Noreturn void load_fail(const char *what, const char *why)
 {
@@ -43,6 +48,8 @@ struct load_options load_options(int argc, char **argv)
         {"keys", required_argument, NULL, 'k'},
         {"value-size", required_argument, NULL, 'v'},
         {"fill", no_argument, NULL, 'f'},
+        {"count", required_argument, NULL, 'n'},
+        {"tls", required_argument, NULL, 't'},
         {0},
     };
     struct load_options o = {
@@ -58,7 +65,8 @@ struct load_options load_options(int argc, char **argv)
             break;
         case 'o':
             o.get = strcmp(optarg, "get") == 0;
-            right = right && (o.get || strcmp(optarg, "put") == 0);
+            o.add = strcmp(optarg, "add") == 0;
+            right = right && (o.get || o.add || strcmp(optarg, "put") == 0);
             break;
         case 'c':
             o.connections = (unsigned)number(name, optarg, 1000);
@@ -77,6 +85,12 @@ struct load_options load_options(int argc, char **argv)
             break;
         case 'f':
             o.fill = true;
+            break;
+        case 'n':
+            o.count = number(name, optarg, 1000000000);
+            break;
+        case 't':
+            o.tls = optarg;
             break;
         default:
             right = false;
@@ -104,7 +118,7 @@ void load_key(char out[LOAD_KEY_SIZE], uint64_t key)
     }
 }
 
-uint64_t load_random_key(const struct load_options *options, uint64_t *state)
+uint64_t load_random(uint64_t *state)
 {
     uint64_t x = *state; /* xorshift64 */
 
@@ -112,7 +126,49 @@ uint64_t load_random_key(const struct load_options *options, uint64_t *state)
     x ^= x >> 7;
     x ^= x << 17;
     *state = x;
-    return (x >> 16) % options->keys;
+    return x;
+}
+
+uint64_t load_random_key(const struct load_options *options, uint64_t *state)
+{
+    return (load_random(state) >> 16) % options->keys;
+}
+
+int load_dial(const char *where, size_t size)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    char host[256];
+    int one = 1;
+
+    (void)snprintf(host, sizeof host, "%.*s", (int)size, where);
+    char *colon = strrchr(host, ':');
+    if (colon == NULL) {
+        load_fail(host, "expected HOST:PORT");
+    }
+    *colon = 0;
+    if (getaddrinfo(host, colon + 1, &hints, &found) != 0) {
+        load_fail(host, "no such host");
+    }
+    const int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0 || connect(fd, found->ai_addr, found->ai_addrlen) != 0) {
+        load_fail(host, strerror(errno));
+    }
+    freeaddrinfo(found);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one); /* only costs time */
+    return fd;
+}
+
+void load_send(int fd, const uint8_t *bytes, size_t size)
+{
+    while (size > 0) {
+        const ssize_t sent = send(fd, bytes, size, MSG_NOSIGNAL);
+        if (sent < 0 && errno != EINTR) {
+            load_fail("send", strerror(errno));
+        }
+        bytes += sent < 0 ? 0 : sent;
+        size -= sent < 0 ? 0 : (size_t)sent;
+    }
 }
 
 static double us(uint64_t ns)
@@ -130,6 +186,7 @@ void load_report(const struct load_options *o, const struct load_tally *tally, u
                  ",\"ops_per_second\":%.0f,\"p50_us\":%.1f,\"p99_us\":%.1f,\"max_us\":%.1f}\n",
                  o->fill  ? "fill"
                  : o->get ? "get"
+                 : o->add ? "add"
                           : "put",
                  o->connections, o->pipeline, o->keys, o->value_size, tally->operations, seconds,
                  seconds > 0 ? (double)tally->operations / seconds : 0,

@@ -9,15 +9,14 @@ A section that appears in docs/performance.md also has
     summary(raw)      returns the figures for published.json, as row name -> column name -> value
     PEERS             the peers that the summary needs, if any
 """
-from . import (machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, snapshot, others,
-               profile, cluster, slow_backup, failover, crowd, catch_up, sites, vertx, watched, growth, static)
+from . import (machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, snapshot, profile,
+               cluster, slow_backup, failover, crowd, catch_up, sites, vertx, watched, growth, static)
 
 BY_NODES = {
-    1: [machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, watched, snapshot, others,
-        profile],
+    1: [machine, throughput, endurance, latency, values, tls, scale, readiness, oneshot, watched, snapshot, profile],
     3: [cluster, slow_backup, failover, crowd, catch_up, sites],
 }
 # These need a Maven build or the static programs, so they run only with --only or --all.
 APART = [vertx, growth, static]
 ALL = [section for chosen in BY_NODES.values() for section in chosen] + APART
-PEERS = ["redis", "etcd", "zookeeper", "hazelcast", "infinispan"]
+PEERS = ["valkey", "etcd", "zookeeper", "hazelcast", "infinispan"]

@@ -6,7 +6,7 @@ import time
 
 import figures
 from clusters import VxcdCluster
-from programs import BenchError, Vxcd, free_port, spawn, until
+from programs import BenchError, Vxcd, free_port, quiesce, spawn, until
 
 NAME, TITLE = "catch_up", "Catch-up of a new member"
 KEYS, VALUE_SIZE = 1_000_000, 1000  # 1 GB of values
@@ -46,7 +46,7 @@ def measure(ctx):
     cluster = VxcdCluster(ctx)
     ctx.step("filling %s keys of %d bytes" % (figures.count(ctx.keys(KEYS)), VALUE_SIZE))
     cluster.fill(ctx.keys(KEYS), VALUE_SIZE)
-    cluster.settle()
+    quiesce(cluster)
     ctx.step("client latency before the join")
     raw = {"state_bytes": ctx.keys(KEYS) * (VALUE_SIZE + 16), "before": [], "during": []}
     for _ in range(2):

@@ -1,13 +1,15 @@
 """Writes and linearizable reads of three nodes, beside etcd and ZooKeeper in the same sitting."""
-import os
+from typing import Any
 
 import figures
+import turns
 from clusters import EtcdCluster, VxcdCluster, ZookeeperCluster
-from programs import cpu_seconds
+from programs import age_log, quiesce
 
 NAME, TITLE = "cluster", "Three nodes compared with etcd and ZooKeeper"
 PEERS = {"etcd": EtcdCluster, "zookeeper": ZookeeperCluster}
-KEYS, VALUE_SIZE, SECONDS, WARM_UP_SECONDS = 100_000, 256, 3, 5
+KEYS, VALUE_SIZE, WARM_UP_SECONDS = 100_000, 256, 5
+SECONDS = {"put": 4, "get": 2}
 LOADS = [(1, 1), (4, 4), (8, 32), (16, 64)]  # connections, requests under way on each
 OPERATIONS = [("put", "durable puts"), ("get", "linearizable gets")]
 
@@ -16,26 +18,35 @@ def _warm_up(ctx, cluster):
     """A program that compiles itself while it runs is slow at first."""
     for op, _ in OPERATIONS:
         ctx.step("warming up %s: %s" % (cluster.NAME, op))
-        cluster.bench(op, connections=LOADS[-1][0], pipeline=LOADS[-1][1], seconds=ctx.seconds(WARM_UP_SECONDS),
-                      keys=ctx.keys(KEYS), value_size=VALUE_SIZE)
+        cluster.load(op, connections=LOADS[-1][0], pipeline=LOADS[-1][1], seconds=ctx.seconds(WARM_UP_SECONDS),
+                     keys=ctx.keys(KEYS), value_size=VALUE_SIZE)
+    quiesce(cluster)
 
 
 def _run(ctx, cluster, op, connections, pipeline):
-    os.sync()  # what the load before has left to write is not to hinder this one
-    before = sum(cpu_seconds(process.pid) for process in cluster.processes())
-    result = cluster.bench(op, connections=connections, pipeline=pipeline, seconds=ctx.seconds(SECONDS),
-                           keys=ctx.keys(KEYS), value_size=VALUE_SIZE)
-    cpu = sum(cpu_seconds(process.pid) for process in cluster.processes()) - before
-    return {"ops_per_second": result["ops_per_second"], "p50_us": result["p50_us"], "p99_us": result["p99_us"],
-            "cpu_us": cpu * 1e6 / max(1, result["operations"])}
+    return turns.take(cluster, op, connections=connections, pipeline=pipeline, seconds=ctx.seconds(SECONDS[op]),
+                      keys=ctx.keys(KEYS), value_size=VALUE_SIZE)
+
+
+def _new_log(ctx: Any) -> turns.Run:
+    """One put at a time on a new cluster, which writes only to log segments that were never used."""
+    cluster = VxcdCluster(ctx)
+    cluster.fill(ctx.keys(KEYS), VALUE_SIZE)
+    quiesce(cluster)
+    run = _run(ctx, cluster, "put", 1, 1)
+    cluster.stop()
+    return run
 
 
 def measure(ctx):
+    ctx.step("one put at a time on a new log")
+    new_log = [_new_log(ctx) for _ in range(ctx.runs)]
     clusters = [VxcdCluster(ctx)] + [PEERS[name](ctx) for name in sorted(ctx.peers & set(PEERS))]
     for cluster in clusters:
         ctx.step("filling %s keys of %s" % (figures.count(ctx.keys(KEYS)), cluster.NAME))
         cluster.fill(ctx.keys(KEYS), VALUE_SIZE)
         _warm_up(ctx, cluster)
+    age_log(clusters[0])
     rows = []
     for op, _ in OPERATIONS:
         for connections, pipeline in LOADS:
@@ -49,7 +60,7 @@ def measure(ctx):
     versions = {cluster.NAME: cluster.version() for cluster in clusters[1:]}
     for cluster in clusters:
         cluster.stop()
-    return {"keys": ctx.keys(KEYS), "versions": versions, "rows": rows}
+    return {"keys": ctx.keys(KEYS), "versions": versions, "rows": rows, "new_log": new_log}
 
 
 def _median(row, name, key):
@@ -70,19 +81,26 @@ def _against(rows, key, best):
     return ours / best(_median(row, name, key) for row in rows for name in _peers(row))
 
 
+def _single_puts(raw: dict) -> dict[str, list[turns.Run]]:
+    return {"new log": raw["new_log"], "steady state": raw["rows"][0]["runs"][VxcdCluster.NAME]}
+
+
 def targets(raw):
+    found = [figures.at_most("three nodes, %s: p99 of one put at a time, relative to its p50" % name,
+                             turns.median(runs, "p99_us") / turns.median(runs, "p50_us"), 2.5, "times")
+             for name, runs in _single_puts(raw).items()]
     puts = [row for row in raw["rows"] if row["op"] == "put" and _peers(row)]
     if not puts:
-        return []
-    gets, ours = [row for row in raw["rows"] if row["op"] == "get"], VxcdCluster.NAME
-    found = [figures.at_least("three nodes: peak put throughput, relative to the best peer",
-                              _against(puts, "ops_per_second", max), 25, "times"),
-             figures.at_least("three nodes: peak get throughput, relative to the best peer",
-                              _against(gets, "ops_per_second", max), 40, "times"),
-             figures.at_most("three nodes: p99 of one put at a time, relative to its p50",
-                             _median(puts[0], ours, "p99_us") / _median(puts[0], ours, "p50_us"), 4, "times"),
-             figures.less_than("three nodes: p50 of one put at a time, relative to the best peer",
-                               _against(puts[:1], "p50_us", min), 1, "times")]
+        return found
+    if EtcdCluster.NAME in raw["versions"]:
+        ours, etcd = (max(_median(row, kind.NAME, "ops_per_second") for row in puts)
+                      for kind in (VxcdCluster, EtcdCluster))
+        found.append(figures.at_least("three nodes: peak put throughput, relative to etcd", ours / etcd, 25, "times"))
+    gets = [row for row in raw["rows"] if row["op"] == "get"]
+    found += [figures.at_least("three nodes: peak get throughput, relative to the best peer",
+                               _against(gets, "ops_per_second", max), 40, "times"),
+              figures.less_than("three nodes: p50 of one put at a time, relative to the best peer",
+                                _against(puts[:1], "p50_us", min), 1, "times")]
     for row in puts[1:]:
         found.append(figures.at_most("three nodes: p99 of puts, %d in flight, relative to the best peer"
                                      % _in_flight(row), _against([row], "p99_us", min), 0.5, "times"))
@@ -103,12 +121,17 @@ def render(raw):
                               figures.spread([run["ops_per_second"] for run in row["runs"][name]]),
                               figures.count(_median(row, name, "p50_us")),
                               figures.count(_median(row, name, "p99_us")),
-                              figures.digits(_median(row, name, "cpu_us"), 1)])
+                              figures.digits(turns.cpu_us(row["runs"][name]), 1),
+                              figures.digits(turns.cpu_us(row["runs"][VxcdCluster.NAME])
+                                             / turns.cpu_us(row["runs"][name]), 3)])
         parts.append("%s, values of %d bytes, %s keys:\n\n"
                      % (title.capitalize(), VALUE_SIZE, figures.count(raw["keys"]))
                      + figures.table(["in flight (connections x requests)", "cluster", "per second", "p50 µs",
-                                      "p99 µs", "CPU µs per request, all nodes"],
+                                      "p99 µs", "CPU µs per request, all nodes", "our CPU relative to it"],
                                      cells))
+    parts.append(figures.table(["one put at a time", "p50 µs", "p99 µs"],
+                               [[name, *(figures.spread([run[key] for run in runs]) for key in ("p50_us", "p99_us"))]
+                                for name, runs in _single_puts(raw).items()]))
     return "\n\n".join(parts)
 
 
@@ -118,4 +141,5 @@ def summary(raw: dict) -> figures.Summary:
                                                           "p50_us": _median(row, name, "p50_us"),
                                                           "p99_us": _median(row, name, "p99_us")}
         for row in raw["rows"] for name in row["runs"]}
+    rows["new log"] = {key: turns.median(raw["new_log"], key) for key in ("p50_us", "p99_us")}
     return rows | {"versions": {name: text.split(",")[0] for name, text in raw["versions"].items()}}

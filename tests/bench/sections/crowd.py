@@ -17,7 +17,7 @@ KINDS = [("clear", "plaintext"), ("tls", "TLS")]
 def _operations(path):
     """What the clients have noted so far, each with its client, its beginning and its end (ns, monotonic clock)."""
     with open(path, encoding="utf-8") as file:
-        lines = [line for line in file if line.endswith("\n")]  # the last one may be half written
+        lines = file.read().split("\n")[:-1]  # one read, because the last line may be incomplete and still growing
     return [operation for operation in map(json.loads, lines) if "t1" in operation]
 
 

@@ -4,7 +4,8 @@ import subprocess
 import time
 
 import figures
-from programs import BenchError, Redis, Vxcd, anonymous_bytes, output_of, spawn
+from programs import BenchError, Vxcd, anonymous_bytes, output_of, spawn
+from valkey_server import Valkey
 
 NAME, TITLE = "endurance", "Sustained writes"
 KEYS, PIPELINE, CONNECTIONS, VALUE_SIZE = 1_000_000, 16, 50, 64
@@ -45,21 +46,21 @@ def _ours(ctx, seconds):
             "drain_s": drain, **seen}
 
 
-def _redis(ctx, seconds):
-    redis, rates = Redis(ctx, "redis"), []
-    redis.fill(ctx.keys(KEYS), VALUE_SIZE)
-    load = spawn(redis.command("set", CONNECTIONS, PIPELINE, 1_000_000_000, ctx.keys(KEYS), VALUE_SIZE),
-                 stdout=subprocess.DEVNULL)
+def _valkey(ctx, seconds):
+    valkey, rates = Valkey(ctx), []
+    valkey.fill(ctx.keys(KEYS), VALUE_SIZE)
+    load = spawn(valkey.load_command("map-put", connections=CONNECTIONS, pipeline=PIPELINE, seconds=seconds,
+                                     keys=ctx.keys(KEYS), value_size=VALUE_SIZE), stdout=subprocess.DEVNULL)
     began = at = time.monotonic()
-    before = redis.calls("set")
+    before = valkey.commands_total()
     for second in range(1, seconds + 1):
         time.sleep(max(0, began + second - time.monotonic()))
-        calls, now = redis.calls("set"), time.monotonic()
+        calls, now = valkey.commands_total(), time.monotonic()
         rates.append((calls - before) / (now - at))
         before, at = calls, now
-    load.kill()
-    load.wait()
-    redis.stop()
+    if load.wait() != 0:
+        raise BenchError("valkey_load exited with status %d" % load.returncode)
+    valkey.remove()
     return {"per_second": rates}
 
 
@@ -67,9 +68,9 @@ def measure(ctx):
     seconds = ctx.seconds(60)
     ctx.step("%d s of map-put" % seconds)
     raw = {"seconds": seconds, "ours": _ours(ctx, seconds)}
-    if "redis" in ctx.peers:
-        ctx.step("%d s of Redis SET" % seconds)
-        raw["redis"] = _redis(ctx, seconds)
+    if "valkey" in ctx.peers:
+        ctx.step("%d s of Valkey SET" % seconds)
+        raw["valkey"] = _valkey(ctx, seconds)
     return raw
 
 
@@ -81,11 +82,11 @@ def _last_rate(rates, extra_seconds=0.0):
 
 def targets(raw):
     ours, found = raw["ours"], []
-    if "redis" in raw:
+    if "valkey" in raw:
         found.append(figures.at_least(
-            "map-put, last %d s including the final LMDB commit, relative to Redis SET"
+            "map-put, last %d s including the final LMDB commit, relative to Valkey SET"
             % len(ours["per_second"][WARM_UP:] or ours["per_second"]),
-            _last_rate(ours["per_second"], ours["drain_s"]) / _last_rate(raw["redis"]["per_second"]), 1.0, "times"))
+            _last_rate(ours["per_second"], ours["drain_s"]) / _last_rate(raw["valkey"]["per_second"]), 1.0, "times"))
     fullest = max(b["used"] / b["limit"] for b in ours["bounds"].values())
     found.append(figures.at_most("highest use of a limit in `vxc status`", 100 * fullest, 100, "%"))
     allowed = sum(ours["bounds"][name]["limit"] for name in MEMORY_BOUNDS)
@@ -95,20 +96,20 @@ def targets(raw):
 
 
 def render(raw):
-    ours, theirs = raw["ours"], raw.get("redis")
+    ours, theirs = raw["ours"], raw.get("valkey")
     rows = [["after warm-up", figures.count(_last_rate(ours["per_second"])),
              figures.count(_last_rate(theirs["per_second"])) if theirs else "–"],
             ["including the final commit", figures.count(_last_rate(ours["per_second"], ours["drain_s"])), "–"],
             ["slowest second", figures.count(min(ours["per_second"])),
              figures.count(min(theirs["per_second"])) if theirs else "–"]]
-    text = figures.table(["operations per second", "map-put", "Redis SET"], rows)
+    text = figures.table(["operations per second", "map-put", "Valkey SET"], rows)
     text += "\n\nThe final LMDB commit finished %.2f s after the last put. The longest stall was %.0f ms.\n" \
         % (ours["drain_s"], ours["stall_us"] / 1000)
     text += "\nAnonymous memory peaked at %s. At most %s was not accounted for by a limit.\n" \
         % (figures.mb(ours["anonymous"]), figures.mb(ours["beyond"]))
     text += "\nThousands of operations in each second:\n\n```\nmap-put    %s\n" % _seconds(ours["per_second"])
     if theirs:
-        text += "Redis SET  %s\n" % _seconds(theirs["per_second"])
+        text += "Valkey SET %s\n" % _seconds(theirs["per_second"])
     text += "```\n\nPeak use of the limits in `vxc status`:\n\n"
     text += figures.table(["name", "peak", "limit", "unit"],
                           [[name, figures.count(b["used"]), figures.count(b["limit"]), b["unit"]]

@@ -20,6 +20,7 @@ FULL = {"few": 10_000, "many": 80_000, "joining": 2_000, "joining_released": 1_0
 QUICK = {"few": 200, "many": 600, "joining": 50, "joining_released": 50, "fleet": 10, "addresses": 5,
          "restarts_released": 2, "puts": 5_000, "watching": 1, "watchers": 100, "events": 300,
          "registrations": 2_000, "users": 4}
+RUNS_MAX = 3  # one run of all loads takes minutes
 LOOP_MS_MAX = 50
 MIB = 1 << 20
 
@@ -83,10 +84,11 @@ def measure(ctx):
     raw = {"sizes": QUICK if ctx.quick else FULL, "peers": peers, "runs": collections.defaultdict(list)}
     ctx.step("building the Vert.x nodes")
     vertx_clusters.build([loads.Ours] + [PEERS[peer] for peer in peers])
-    for run in range(ctx.runs):
+    runs = min(RUNS_MAX, ctx.runs)
+    for run in range(runs):
         for row in _rows(raw["sizes"], peers):
             if row.has_targets or run == 0:
-                ctx.step("%s, run %d of %d" % (row.title, run + 1, ctx.runs if row.has_targets else 1))
+                ctx.step("%s, run %d of %d" % (row.title, run + 1, runs if row.has_targets else 1))
                 raw["runs"][row.key].append(_run(ctx, row))
     return raw
 
@@ -111,7 +113,7 @@ def _failed(runs):
 def _load_targets(raw):
     """Yields the key of a row and one of its targets."""
     def cpu_ratio(key, base):
-        return _median(raw, key, "cpu_s") / max(_median(raw, base, "cpu_s"), 0.01)  # the resolution of /proc
+        return _median(raw, key, "cpu_s") / max(_median(raw, base, "cpu_s"), 0.01)  # a quick run may measure 0
 
     def finished(*keys):
         return all(_finished(raw, key) for key in keys)

@@ -1,65 +1,70 @@
-"""One connection, one request at a time: what a caller waits for."""
+"""Latency of one request at a time, on a new Raft log and in the steady state."""
 import os
+from typing import Any
 
+import comparison
 import figures
-from programs import Redis, Vxcd
+import turns
+from programs import age_log
 
 NAME, TITLE = "latency", "Latency"
-PEERS = ["redis"]
-KEYS, VALUE_SIZE = 100_000, 64
-PINS = [("server on core 0, client on core 1", "0", "1"), ("not pinned", None, None)]
-OPERATIONS = [("put", "map-put", "set", 10_000, 1.2), ("get", "map-get", "get", 50_000, 1.5)]  # bound of both figures
+PEERS = ["valkey"]
+KEYS = 100_000
+LOAD = {"connections": 1, "pipeline": 1}
+SECONDS = {"put": 3, "get": 1}
+RATIOS_MAX = {"put": {"p50": 1.2, "p99": 0.9}, "get": {"p50": 1.5, "p99": 1.5}}  # relative to Valkey
+NEW_LOG, PINNED = "put, new log", ", server on core 0, client on core 1"
+
+Results = dict[str, turns.Runs]  # by row name, which starts with the operation
 
 
-def measure(ctx):
-    rows = []
-    for pin, server, client in PINS if len(os.sched_getaffinity(0)) > 1 else PINS[1:]:
-        node = Vxcd(ctx, "ours", cores=server)
-        redis = Redis(ctx, "redis", cores=server) if "redis" in ctx.peers else None
-        node.fill(ctx.keys(KEYS), VALUE_SIZE)
-        if redis:
-            redis.fill(ctx.keys(KEYS), VALUE_SIZE)
-        for name, op, test, count, _ in OPERATIONS:
-            ctx.step("one %s at a time, %s" % (name, pin))
-            row = {"operation": name, "pin": pin, "ours": [], "redis": []}
-            for _ in range(ctx.runs):
-                node.drain()
-                ours = node.bench(op, cores=client, connections=1, pipeline=1, count=ctx.count(count),
-                                  keys=ctx.keys(KEYS), value_size=VALUE_SIZE)
-                row["ours"].append([ours["p50_us"], ours["p99_us"]])
-                if redis:
-                    redis.settle()
-                    theirs = redis.bench(test, 1, 1, ctx.count(count), ctx.keys(KEYS), VALUE_SIZE, cores=client)
-                    row["redis"].append([theirs["p50_us"], theirs["p99_us"]])
-            rows.append(row)
-        node.remove()
-        if redis:
-            redis.stop()
-    return {"rows": rows}
+def _new_log(ctx: Any) -> turns.Runs:
+    """Each run has new servers, so that it writes only to log segments that were never used."""
+    ctx.step(NEW_LOG)
+    found: turns.Runs = {"ours": [], "valkey": []}
+    for _ in range(ctx.runs):
+        pair = turns.Pair(ctx, KEYS)
+        for name, runs in pair.compare("map-put", SECONDS["put"], 1, **LOAD).items():
+            found[name] += runs
+        pair.remove()
+    return found
 
 
-def _median(pairs, index):
-    return figures.median([pair[index] for pair in pairs])
+def _steady_state(ctx: Any, suffix: str, server_core: str | None, client_core: str | None) -> Results:
+    pair, rows = turns.Pair(ctx, KEYS, cores=server_core), {}
+    age_log(pair.node)
+    for op, seconds in SECONDS.items():
+        ctx.step(op + suffix)
+        rows[op + suffix] = pair.compare("map-" + op, seconds, ctx.runs, cores=client_core, **LOAD)
+    pair.remove()
+    return rows
 
 
-def targets(raw):
-    bounds = {name: bound for name, _, _, _, bound in OPERATIONS}
-    return [figures.at_most("%s %s relative to Redis, %s" % (row["operation"], name, row["pin"]),
-                            _median(row["ours"], i) / _median(row["redis"], i), bounds[row["operation"]], "times")
-            for row in raw["rows"] if row["redis"] for i, name in enumerate(("p50", "p99"))]
+def measure(ctx: Any) -> Results:
+    raw = {NEW_LOG: _new_log(ctx)} | _steady_state(ctx, "", None, None)
+    if os.sched_getaffinity(0) >= {0, 1}:
+        raw |= _steady_state(ctx, PINNED, "0", "1")
+    return raw
 
 
-def render(raw):
-    rows = []
-    for row in raw["rows"]:
-        cells = [figures.digits(_median(row["ours"], i), 0) for i in (0, 1)]
-        cells += [figures.digits(_median(row["redis"], i), 0) if row["redis"] else "–" for i in (0, 1)]
-        rows.append([row["operation"] + ", " + row["pin"], *cells])
+def targets(raw: Results) -> list[dict]:
+    return [figures.at_most("one %s: %s relative to Valkey" % (name, percentile),
+                            turns.median(runs["ours"], percentile + "_us")
+                            / turns.median(runs["valkey"], percentile + "_us"), ratio_max, "times")
+            for name, runs in raw.items() if runs["valkey"]
+            for percentile, ratio_max in RATIOS_MAX[name.split(",")[0]].items()]
+
+
+def render(raw: Results) -> str:
+    def cells(runs: list[turns.Run]) -> list[str]:
+        if not runs:
+            return ["–"] * 3
+        return [figures.count(turns.median(runs, "p50_us")), figures.spread([run["p99_us"] for run in runs]),
+                figures.count(turns.cpu_us(runs))]
     return "One request at a time, %s keys.\n\n" % figures.count(KEYS) + figures.table(
-        ["operation", "p50 µs", "p99 µs", "Redis p50 µs", "Redis p99 µs"], rows)
+        ["operation", "p50 µs", "p99 µs", "server CPU µs", "Valkey p50 µs", "p99 µs", "server CPU µs"],
+        [[name, *cells(runs["ours"]), *cells(runs["valkey"])] for name, runs in raw.items()])
 
 
-def summary(raw: dict) -> figures.Summary:
-    return {row["operation"]: {"p50_us": _median(row["ours"], 0), "p99_us": _median(row["ours"], 1),
-                               "redis_p50_us": _median(row["redis"], 0), "redis_p99_us": _median(row["redis"], 1)}
-            for row in raw["rows"] if row["pin"] == "not pinned"}
+def summary(raw: Results) -> figures.Summary:
+    return {name: comparison.summary(raw[name]) for name in [*SECONDS, NEW_LOG]}

@@ -5,10 +5,11 @@ import platform
 import time
 
 import figures
+import valkey_programs
 from programs import output_of
 
 NAME, TITLE = "machine", "Hardware"
-PEERS = ["redis"]
+PEERS = ["valkey"]
 FILE_BYTES = 16 << 20
 
 
@@ -56,8 +57,8 @@ def measure(ctx):
         "commit": ctx.commit,
         "flushes": {},
     }
-    if "redis" in ctx.peers:
-        raw["redis"] = output_of(["redis-server", "--version"]).split()[2].removeprefix("v=")
+    if "valkey" in ctx.peers:
+        raw["valkey"] = valkey_programs.version(ctx.valkey)
     if "etcd" in ctx.peers:
         raw["etcd"] = output_of([os.path.join(ctx.etcd, "etcd"), "--version"]).split()[2]
     for direct in (False, True):
@@ -83,8 +84,8 @@ def render(raw):
             ["system", "%s, Linux %s" % (raw["system"], raw["kernel"])],
             ["file system", raw["filesystem"]],
             ["vertx-cluster", "%s, commit %s" % (raw["vxc"], raw["commit"])]]
-    if "redis" in raw:
-        rows.append(["redis-server", raw["redis"]])
+    if "valkey" in raw:
+        rows.append(["Valkey", raw["valkey"]])
     if "etcd" in raw:
         rows.append(["etcd", raw["etcd"]])
     text = figures.table(["", ""], rows).replace("---:", "---")
@@ -97,4 +98,4 @@ def render(raw):
 def summary(raw: dict) -> figures.Summary:
     return {"host": {"cpu": raw["cpu"], "cores": raw["cores"], "memory_gib": raw["memory_bytes"] / 2**30,
                      "fdatasync_rate": figures.median(raw["flushes"]["fdatasync 4096"])},
-            "software": {key: raw[key] for key in ("system", "kernel", "filesystem", "redis")}}
+            "software": {key: raw[key] for key in ("system", "kernel", "filesystem", "valkey")}}

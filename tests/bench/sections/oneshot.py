@@ -4,7 +4,8 @@ import shutil
 import time
 
 import figures
-from programs import BenchError, Etcd, Redis, Vxcd
+from programs import BenchError, Etcd, Vxcd
+from valkey_server import Valkey
 
 NAME, TITLE = "oneshot", "Command-line latency"
 RUNS = 60
@@ -28,11 +29,11 @@ def measure(ctx):
     commands = {"vxc map put": node.command("map", "put", "m", "k", "v"),
                 "vxc map get": node.command("map", "get", "m", "k")}
     peers = []
-    if "redis" in ctx.peers:
-        redis = Redis(ctx, "redis")
-        peers.append(redis)
-        ask = ["redis-cli", "-p", str(redis.port)]
-        commands |= {"redis-cli set": [*ask, "set", "k", "v"], "redis-cli get": [*ask, "get", "k"]}
+    if "valkey" in ctx.peers:
+        valkey = Valkey(ctx)
+        peers.append(valkey)
+        ask = [os.path.join(ctx.valkey, "valkey-cli"), "-p", str(valkey.port)]
+        commands |= {"valkey-cli set": [*ask, "set", "k", "v"], "valkey-cli get": [*ask, "get", "k"]}
     if "etcd" in ctx.peers:
         etcd = Etcd(ctx, "etcd")
         peers.append(etcd)
@@ -44,7 +45,7 @@ def measure(ctx):
             raw[name].append(_wall_ms(command))
     node.remove()
     for peer in peers:
-        peer.stop()
+        peer.remove()
     return raw
 
 

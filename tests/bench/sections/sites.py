@@ -12,9 +12,10 @@ from write_probe import Probe
 
 NAME, TITLE = "sites", "Two sites"
 WARM_UP_SECONDS = 5  # for TCP slow start
-PACED_SECONDS, UNTHROTTLED_SECONDS = 30, 10
+PACED_SECONDS, UNTHROTTLED_SECONDS = 15, 5
 SETTLE_SECONDS = 5  # observed before and after a switchover
 OUTAGE_SECONDS = {"immediate": 0, "delayed": 30}  # before the command; after 30 s, clients are at their maximum backoff
+DELAYED_RUNS_MAX = 3  # each waits for the whole outage, and they differ little
 ROUND_TRIP_MS = 2 * DELAY_MS
 SECOND_NS = 10**9
 
@@ -97,7 +98,8 @@ def measure(ctx: Any) -> Results:
             raw[name].append(_steady_state(ctx, seed, name == "remote"))
         raw["switchover"].append(_switchover(ctx, seed))
         for name, seconds in OUTAGE_SECONDS.items():
-            raw[name].append(_failover(ctx, seed, seconds))
+            if seconds == 0 or seed <= DELAYED_RUNS_MAX:
+                raw[name].append(_failover(ctx, seed, seconds))
     return raw
 
 

@@ -7,7 +7,7 @@ import figures
 from clusters import VxcdCluster
 
 NAME, TITLE = "slow_backup", "Slow follower"
-KEYS, VALUE_SIZE, SECONDS = 100_000, 256, 5
+KEYS, VALUE_SIZE, SECONDS = 100_000, 256, 3
 CONNECTIONS, PIPELINE = 8, 32
 FLUSH_MS = 500
 

@@ -6,7 +6,7 @@ import threading
 import time
 
 import figures
-from programs import BenchError, Vxcd, anonymous_bytes, output_of, spawn
+from programs import BenchError, Vxcd, anonymous_bytes, output_of, quiesce, spawn
 from .endurance import MEMORY_BOUNDS
 
 NAME, TITLE = "snapshot", "Snapshots"
@@ -74,8 +74,11 @@ def measure(ctx):
         took, raw["image_bytes"] = _save(node, path)
         raw["save_s"].append(took)
     ctx.step("client latency before and during saves")
-    raw["before"] = [_clients(ctx, node, ctx.seconds(SECONDS), lambda: time.sleep(0.1)) for _ in range(2)]
-    raw["during"] = [_clients(ctx, node, ctx.seconds(SECONDS), lambda: _save(node, path)) for _ in range(2)]
+    raw["before"], raw["during"] = [], []
+    for _ in range(min(3, ctx.runs)):
+        for phase, busy in ("before", lambda: time.sleep(0.1)), ("during", lambda: _save(node, path)):
+            quiesce(node)
+            raw[phase].append(_clients(ctx, node, ctx.seconds(SECONDS), busy))
     for phase in raw["before"]:
         del phase["saves"]
     node.remove()

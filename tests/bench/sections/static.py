@@ -22,11 +22,16 @@ ROWS = [
 Rates = dict[str, dict[str, list[float]]]  # row -> "static" or "dynamic" -> operations per second of each run
 
 
+def directory(ctx: Any) -> str:
+    path = os.path.join(os.path.dirname(ctx.folder), "packages/static", platform.machine())
+    if not os.path.exists(os.path.join(path, "vxcd")):
+        raise BenchError("%s/vxcd not found: run tools/package static" % path)
+    return path
+
+
 def measure(ctx: Any) -> Rates:
     static = copy.copy(ctx)
-    static.bin = os.path.join(os.path.dirname(ctx.folder), "packages/static", platform.machine())
-    if not os.path.exists(os.path.join(static.bin, "vxcd")):
-        raise BenchError("%s/vxcd not found: run tools/package static" % static.bin)
+    static.bin = directory(ctx)
     certificates = os.path.join(ctx.work, "certificates")
     output_of([ctx.program("vxc"), "-q", "cert", "init", certificates])
     options = ("--port", "0", "--tls", os.path.join(certificates, "node"), "--i-accept-plaintext-on", "127.0.0.1")

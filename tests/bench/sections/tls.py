@@ -1,90 +1,88 @@
-"""TLS beside clear text, on one node that takes both, and beside redis with its tls-port."""
+"""TLS compared with plaintext on the same node, and with Valkey's TLS."""
+import itertools
 import os
+from typing import Any, NamedTuple
 
+import comparison
 import figures
-from programs import Redis, Vxcd, output_of
+import turns
+from programs import output_of
 
 NAME, TITLE = "tls", "TLS"
-PEERS = ["redis"]
-
-# name, our operation, redis-benchmark's test, connections, in flight, operations, keys, bytes of a value,
-# at least so much of the rate in the clear
-ROWS = [
-    ("map-put, 50 x 16", "map-put", "set", 50, 16, 1_000_000, 100_000, 64, 0.85),
-    ("map-get, 50 x 16", "map-get", "get", 50, 16, 2_000_000, 100_000, 64, 0.85),
-    ("map-get of 1 MiB, 8 x 4", "map-get", "get", 8, 4, 4_000, 60, 1 << 20, 0.5),
-    ("one put at a time", "map-put", "set", 1, 1, 10_000, 100_000, 64, None),
-]
+PEERS = ["valkey"]
 LATENCY_MORE_US = 5  # of one put, at the median
 
 
-def _row(ctx, node, redis, certificates, row):
-    name, op, test, connections, pipeline, count, keys, size, _ = row
-    keys, count = ctx.keys(keys), ctx.count(count)
-    result = {"name": name, "clear": [], "tls": [], "redis": []}
-    load = {"connections": connections, "pipeline": pipeline, "count": count, "keys": keys, "value_size": size}
-    node.fill(keys, size)
-    if redis:
-        redis.fill(keys, size)
-    for run in range(ctx.runs):
-        ctx.step("%s, run %d of %d" % (name, run + 1, ctx.runs))
-        for kind, options in ("clear", {}), ("tls", {"tls": os.path.join(certificates, "client")}):
-            node.drain()
-            ours = node.bench(op, **load, **options)
-            result[kind].append([ours["ops_per_second"], ours["p50_us"]])
-        if redis:
-            redis.settle()
-            theirs = redis.bench(test, connections, pipeline, count, keys, size)
-            result["redis"].append([theirs["ops_per_second"], theirs["p50_us"]])
-    return result
+class Row(NamedTuple):
+    name: str
+    op: str
+    connections: int
+    pipeline: int
+    seconds: int
+    keys: int
+    value_size: int
+    share_min: float | None  # of the plaintext throughput
 
 
-def measure(ctx):
-    certificates = os.path.join(ctx.work, "certificates")
-    output_of([ctx.program("vxc"), "-q", "cert", "init", certificates])
-    folder = os.path.join(certificates, "node")
-    node = Vxcd(ctx, "ours", options=("--port", "0", "--tls", folder, "--i-accept-plaintext-on", "127.0.0.1"))
-    redis = Redis(ctx, "redis", certificates=folder) if "redis" in ctx.peers else None
-    rows = [_row(ctx, node, redis, certificates, row) for row in ROWS]
-    node.remove()
-    if redis:
-        redis.stop()
-    return {"rows": rows}
+ROWS = [
+    Row("map-put, 50 x 16", "map-put", 50, 16, 4, 100_000, 64, 0.85),
+    Row("map-get, 50 x 16", "map-get", 50, 16, 2, 100_000, 64, 0.85),
+    Row("one put at a time", "map-put", 1, 1, 2, 100_000, 64, None),
+    Row("map-get of 1 MiB, 8 x 4", "map-get", 8, 4, 2, 60, 1 << 20, 0.5),
+]
+Results = dict[str, turns.Runs]  # by row name; "ours" and "valkey" use TLS, and "plaintext" is ours without it
 
 
-def _rate(pairs):
-    return figures.median([pair[0] for pair in pairs])
-
-
-def _p50(pairs):
-    return figures.median([pair[1] for pair in pairs])
-
-
-def targets(raw):
-    shares, found = {row[0]: row[-1] for row in ROWS}, []
-    for row in raw["rows"]:
-        name, share = row["name"], shares[row["name"]]
-        if share is None:
-            found.append(figures.at_most("%s with TLS: added p50 latency" % name,
-                                         _p50(row["tls"]) - _p50(row["clear"]), LATENCY_MORE_US, "µs"))
-        else:
-            found.append(figures.at_least("%s with TLS: throughput relative to plaintext" % name,
-                                          _rate(row["tls"]) / _rate(row["clear"]), share, "times"))
-        if row["redis"]:
-            found.append(figures.at_least("%s with TLS: throughput relative to Redis with TLS" % name,
-                                          _rate(row["tls"]) / _rate(row["redis"]), 1, "times"))
+def _row(ctx: Any, pair: turns.Pair, row: Row, client_certificates: str) -> turns.Runs:
+    ctx.step(row.name)
+    found: turns.Runs = {"plaintext": [], "ours": [], "valkey": []}
+    load = {"connections": row.connections, "pipeline": row.pipeline}
+    for _ in range(ctx.runs):
+        found["plaintext"].append(pair.turn("ours", row.op, row.seconds, **load))
+        for name in pair.servers:
+            found[name].append(pair.turn(name, row.op, row.seconds, tls=client_certificates, **load))
     return found
 
 
-def render(raw):
-    def cells(pairs):
-        return [figures.count(_rate(pairs)), figures.count(_p50(pairs))] if pairs else ["–", "–"]
-    return "Small values use 100,000 keys, so rates are higher than under Throughput.\n\n" + figures.table(
-        ["operation, connections x in flight", "plaintext, per second", "p50 µs", "TLS, per second", "p50 µs",
-         "Redis with TLS, per second", "p50 µs"],
-        [[row["name"], *cells(row["clear"]), *cells(row["tls"]), *cells(row["redis"])] for row in raw["rows"]])
+def measure(ctx: Any) -> Results:
+    certificates = os.path.join(ctx.work, "certificates")
+    output_of([ctx.program("vxc"), "-q", "cert", "init", certificates])
+    raw: Results = {}
+    for (keys, value_size), rows in itertools.groupby(ROWS, lambda row: (row.keys, row.value_size)):
+        pair = turns.Pair(ctx, keys, value_size, certificates=os.path.join(certificates, "node"))
+        raw |= {row.name: _row(ctx, pair, row, os.path.join(certificates, "client")) for row in rows}
+        pair.remove()
+    return raw
 
 
-def summary(raw: dict) -> figures.Summary:
-    return {row["name"]: {"plaintext_rate": _rate(row["clear"]), "rate": _rate(row["tls"]),
-                          "redis_rate": _rate(row["redis"])} for row in raw["rows"]}
+def targets(raw: Results) -> list[dict]:
+    found = []
+    for row in ROWS:
+        plaintext, ours, valkey = (raw[row.name][name] for name in ("plaintext", "ours", "valkey"))
+        if row.share_min is None:
+            found.append(figures.at_most("%s with TLS: added p50 latency" % row.name,
+                                         turns.median(ours, "p50_us") - turns.median(plaintext, "p50_us"),
+                                         LATENCY_MORE_US, "µs"))
+        else:
+            found.append(figures.at_least("%s with TLS: throughput relative to plaintext" % row.name,
+                                          turns.median(ours) / turns.median(plaintext), row.share_min, "times"))
+        if valkey:
+            found.append(figures.at_least("%s with TLS: throughput relative to Valkey with TLS" % row.name,
+                                          turns.median(ours) / turns.median(valkey), 1, "times"))
+    return found
+
+
+def render(raw: Results) -> str:
+    def cells(runs: list[turns.Run]) -> list[str]:
+        return [figures.count(turns.median(runs)), figures.count(turns.median(runs, "p50_us"))]
+    return "\n\n".join([
+        "Small values use 100,000 keys, so rates are higher than under Throughput.",
+        figures.table(["operation, connections x in flight", "plaintext, per second", "p50 µs", "TLS, per second",
+                       "p50 µs"], [[name, *cells(runs["plaintext"]), *cells(runs["ours"])]
+                                   for name, runs in raw.items()]),
+        "Both servers with TLS:", comparison.table(raw)])
+
+
+def summary(raw: Results) -> figures.Summary:
+    return {name: {"plaintext_rate": turns.median(runs["plaintext"]), "rate": turns.median(runs["ours"]),
+                   "valkey_rate": turns.median(runs["valkey"])} for name, runs in raw.items()}

@@ -1,50 +1,43 @@
-"""Large values, read."""
+"""Gets of large values."""
+from typing import Any
+
+import comparison
 import figures
-from programs import Redis, Vxcd
+import turns
 
 NAME, TITLE = "values", "Large values"
-PEERS = ["redis"]
+PEERS = ["valkey"]
 SIZES = [(64 << 10, 1000), (1 << 20, 60)]  # bytes, keys: both fit the cache of clean rows
-CONNECTIONS, PIPELINE, GB_PER_SECOND = 8, 4, 1.25
+CONNECTIONS, PIPELINE, SECONDS, GB_PER_SECOND = 8, 4, 2, 1.25
+
+Results = dict[str, turns.Runs]  # by value size, as text
 
 
-def measure(ctx):
-    rows = []
+def measure(ctx: Any) -> Results:
+    raw: Results = {}
     for size, keys in SIZES:
-        ctx.step("values of %d KiB" % (size >> 10))
-        node = Vxcd(ctx, "ours")
-        redis = Redis(ctx, "redis") if "redis" in ctx.peers else None
-        count = ctx.count(6_000_000_000 // size)
-        node.fill(keys, size)
-        if redis:
-            redis.fill(keys, size)
-        row = {"size": size, "ours": [], "redis": []}
-        for _ in range(ctx.runs):
-            ours = node.bench("map-get", connections=CONNECTIONS, pipeline=PIPELINE, count=count, keys=keys,
-                              value_size=size)
-            row["ours"].append(ours["ops_per_second"] * size / 1e9)
-            if redis:
-                theirs = redis.bench("get", CONNECTIONS, PIPELINE, count, keys, size)
-                row["redis"].append(theirs["ops_per_second"] * size / 1e9)
-        rows.append(row)
-        node.remove()
-        if redis:
-            redis.stop()
-    return {"rows": rows}
+        name = "%d KiB" % (size >> 10)
+        ctx.step("values of " + name)
+        pair = turns.Pair(ctx, keys, size)
+        raw[name] = pair.compare("map-get", SECONDS, ctx.runs, connections=CONNECTIONS, pipeline=PIPELINE)
+        pair.remove()
+    return raw
 
 
-def targets(raw):
-    return [figures.more_than("map-get of %d KiB" % (row["size"] >> 10), figures.median(row["ours"]),
-                              GB_PER_SECOND, "GB/s") for row in raw["rows"]]
+def _gb_per_second(runs: list[turns.Run]) -> float:
+    return turns.median(runs) * runs[0]["value_size"] / 1e9
 
 
-def render(raw):
-    return figures.table(
-        ["value size", "map-get GB/s", "Redis GET GB/s"],
-        [["%d KiB" % (row["size"] >> 10), figures.digits(figures.median(row["ours"])),
-          figures.digits(figures.median(row["redis"])) if row["redis"] else "–"] for row in raw["rows"]])
+def targets(raw: Results) -> list[dict]:
+    return [figures.more_than("map-get of " + name, _gb_per_second(runs["ours"]), GB_PER_SECOND, "GB/s")
+            for name, runs in raw.items()]
 
 
-def summary(raw: dict) -> figures.Summary:
-    return {"%d KiB" % (row["size"] >> 10): {"gb_per_s": figures.median(row["ours"]),
-                                             "redis_gb_per_s": figures.median(row["redis"])} for row in raw["rows"]}
+def render(raw: Results) -> str:
+    return comparison.table({"map-get of %s, %d x %d" % (name, CONNECTIONS, PIPELINE): runs
+                             for name, runs in raw.items()})
+
+
+def summary(raw: Results) -> figures.Summary:
+    return {name: {"gb_per_s": _gb_per_second(runs["ours"]), "valkey_gb_per_s": _gb_per_second(runs["valkey"])}
+            for name, runs in raw.items()}

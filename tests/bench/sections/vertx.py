@@ -1,32 +1,46 @@
 """Vert.x with our cluster manager, beside Hazelcast's, Infinispan's and ZooKeeper's in the same sitting."""
+import itertools
 import os
 import re
 import time
+from typing import Any
 
 import figures
+import floor_probe
+import jit
 import vertx_clusters
-from vertx_clusters import Hazelcast, Infinispan, Ours, OursAlone, Zookeeper
+from vertx_clusters import Hazelcast, Infinispan, Ours, OursAlone, OursNearCache, Zookeeper
 
 NAME, TITLE = "vertx", "Vert.x cluster managers"
 PEERS = {"hazelcast": Hazelcast, "infinispan": Infinispan, "zookeeper": Zookeeper}
-KEYS, VALUE_SIZE, SECONDS, WARM_UP_SECONDS = 10_000, 256, 2, 4
+KEYS, VALUE_SIZE, SECONDS = 10_000, 256, 2
+WARM_UP_SECONDS_MAX = 120  # for each load and manager
 MAP, ADDRESS = "bench", "bench.watched"
 OTHERS = 1_000  # consumers that the killed node has besides the one that is watched
 VICTIM = 2
+# Every run has its own locks. After a request has timed out, Infinispan may never grant that lock again.
+LOCK_NAMES = ("%s.%d" % (MAP, run) for run in itertools.count())
 
-# Load → operation, under way on each node, nodes at once, all on one lock.
+# Load → operation, in flight on each node, nodes at once, all on one lock. The faster load of an operation comes
+# first, because it gets the shared code compiled sooner.
 LOADS = {
     "register": ("register", 64, 1, False),
-    "put 1": ("put", 1, 1, False),
-    "get 1": ("get", 1, 1, False),
     "put 64": ("put", 64, 1, False),
+    "put 1": ("put", 1, 1, False),
     "get 64": ("get", 64, 1, False),
-    "lock 1": ("lock", 1, 1, False),
+    "get 1": ("get", 1, 1, False),
     "lock 16": ("lock", 16, 1, False),
+    "lock 1": ("lock", 1, 1, False),
     "lock contended": ("lock", 1, 3, True),
-    "counter 1": ("counter", 1, 1, False),
     "counter 16": ("counter", 16, 1, False),
+    "counter 1": ("counter", 1, 1, False),
 }
+
+# The writes that are compared with the floor, and the servers of the managers that have one. An unlock is not awaited
+# and can share the round trip and the flush of the next lock, so the pair has the floor of one write.
+WRITES = {"put 1": "put", "counter 1": "increment", "lock 1": "lock and unlock"}
+FLOOR_NODES = {Ours.NAME: vertx_clusters.NODES, OursAlone.NAME: 1}
+FLOOR_RATIO_MAX = 1.2
 
 RATE = "ops_per_second"
 # Rows of a group: what it is, the unit, where in the raw figures it is, how it is written, whether more is better.
@@ -128,8 +142,9 @@ def _form(ctx, kind):
 def _load(ctx, manager, load, seconds):
     operation, under_way, nodes, contended = LOADS[load]
     os.sync()  # what the load before has left to write is not to hinder this one
+    name = next(LOCK_NAMES) if operation == "lock" else MAP
     answers = manager.ask_some(nodes, "load", op=operation, inFlight=under_way, contended=contended,
-                               name=MAP, seconds=seconds, keys=ctx.keys(KEYS), valueSize=VALUE_SIZE)
+                               name=name, seconds=seconds, keys=ctx.keys(KEYS), valueSize=VALUE_SIZE)
     if operation == "register":
         manager.nodes[0].ask("unregister")
     return {RATE: sum(answer[RATE] for answer in answers),
@@ -137,6 +152,24 @@ def _load(ctx, manager, load, seconds):
             "failed": sum(answer["failed"] for answer in answers),
             "p50_us": max(answer["p50_us"] for answer in answers),
             "p99_us": max(answer["p99_us"] for answer in answers)}
+
+
+def _run(ctx: Any, manager: vertx_clusters.Manager, load: str) -> dict[str, Any]:
+    return jit.observe(manager.pids(), lambda: _load(ctx, manager, load, ctx.seconds(SECONDS)))
+
+
+def _warm_up(ctx: Any, manager: vertx_clusters.Manager, load: str) -> float:
+    return jit.warm_up(lambda: _run(ctx, manager, load), ctx.seconds(WARM_UP_SECONDS_MAX))
+
+
+def _run_with_floor(ctx: Any, manager: vertx_clusters.Manager, load: str) -> dict[str, Any]:
+    """The disk's latency drifts, so each run has its own floor."""
+    run = _run(ctx, manager, load)
+    if load not in WRITES or manager.NAME not in FLOOR_NODES:
+        return run
+    floor = floor_probe.measure(ctx, FLOOR_NODES[manager.NAME], ctx.seconds(SECONDS), VALUE_SIZE)
+    return run | {"floor_p50_us": floor["p50_us"], "floor_p99_us": floor["p99_us"],
+                  "floor_ratio": run["p50_us"] / floor["p50_us"]}
 
 
 def _kill(manager):
@@ -155,11 +188,28 @@ def _kill(manager):
     return {key: max(answer[key] for answer in answers) for key in ("requests_s", "registrations_s")}
 
 
+def _fill(ctx: Any, manager: vertx_clusters.Manager) -> None:
+    ctx.step("filling %s keys of %s" % (figures.count(ctx.keys(KEYS)), manager.NAME))
+    manager.nodes[0].ask("fill", name=MAP, to=ctx.keys(KEYS), valueSize=VALUE_SIZE, **{"from": 0})
+
+
+def _near_cache_hits(ctx: Any) -> list[dict[str, Any]]:
+    """Uses its own cluster, so that all other figures are for the default configuration."""
+    manager = OursNearCache(ctx)
+    _fill(ctx, manager)
+    ctx.step("near cache hits")
+    _run(ctx, manager, "get 64")  # fills the cache
+    _warm_up(ctx, manager, "get 1")
+    runs = [_run(ctx, manager, "get 1") for _ in range(ctx.runs)]
+    manager.stop()
+    return runs
+
+
 def measure(ctx):
     kinds = [Ours, OursAlone] + [PEERS[name] for name in ("zookeeper", "hazelcast", "infinispan") if name in ctx.peers]
     ctx.step("building the Vert.x nodes")
     vertx_clusters.build(kinds)
-    raw = {"keys": ctx.keys(KEYS), "managers": {kind.NAME: {"formed": [], "loaded": [], "killed": [],
+    raw = {"keys": ctx.keys(KEYS), "managers": {kind.NAME: {"formed": [], "loaded": [], "killed": [], "warm_up_s": {},
                                                             **{load: [] for load in LOADS}} for kind in kinds}}
     for run in range(ctx.runs):
         for kind in kinds:
@@ -168,18 +218,18 @@ def measure(ctx):
     ctx.step("starting all clusters for the workloads")
     managers = [kind(ctx) for kind in kinds]
     for manager in managers:
-        ctx.step("filling %s keys of %s" % (figures.count(ctx.keys(KEYS)), manager.NAME))
-        manager.nodes[0].ask("fill", name=MAP, to=ctx.keys(KEYS), valueSize=VALUE_SIZE, **{"from": 0})
+        _fill(ctx, manager)
         for node in manager.nodes[:VICTIM]:
             node.ask("consume", address=ADDRESS, others=0)
     for load in LOADS:
         ctx.step("warming up: %s" % load)
         for manager in managers:
-            _load(ctx, manager, load, ctx.seconds(WARM_UP_SECONDS))
+            raw["managers"][manager.NAME]["warm_up_s"][load] = _warm_up(ctx, manager, load)
         for run in range(ctx.runs):
             ctx.step("%s, run %d of %d" % (load, run + 1, ctx.runs))
             for manager in managers:
-                raw["managers"][manager.NAME][load].append(_load(ctx, manager, load, ctx.seconds(SECONDS)))
+                jit.await_idle([pid for each in managers for pid in each.pids()])
+                raw["managers"][manager.NAME][load].append(_run_with_floor(ctx, manager, load))
     for manager in managers:
         raw["managers"][manager.NAME]["loaded"].append({"heap_mb": _heap_mb(manager)})
     for run in range(ctx.runs):
@@ -192,12 +242,21 @@ def measure(ctx):
         raw["managers"][manager.NAME]["jars"] = [{"mb": sum(jars.values()) / 1e6}]
         raw["managers"][manager.NAME]["jar_bytes"] = jars
         manager.stop()
+    raw["near_cache"] = _near_cache_hits(ctx)
     return raw
 
 
 def _values(raw, name, place):
     kind, key = place
     return [run[key] for run in raw["managers"][name][kind]]
+
+
+def _median(raw: dict, name: str, load: str, key: str) -> float:
+    return figures.median(_values(raw, name, (load, key)))
+
+
+def _near_cache_us(raw: dict, key: str) -> float:
+    return figures.median([run[key] for run in raw["near_cache"]])
 
 
 def _durable(name):
@@ -222,8 +281,25 @@ def _equals(raw, structure):
     return [name for name in _ranked(raw) if structure is None or _durable(name)]
 
 
+def _latency_targets(raw: dict) -> list[dict]:
+    found = [figures.at_most("%s, one at a time, %s: p50 relative to the floor" % (what, name),
+                             _median(raw, name, load, "floor_ratio"), FLOOR_RATIO_MAX)
+             for name in FLOOR_NODES for load, what in WRITES.items()]
+    peers = [name for name in raw["managers"] if name not in FLOOR_NODES]
+    if peers:
+        best = min(peers, key=lambda peer: _median(raw, peer, "put 1", "p99_us"))
+        found += [figures.less_than("put, one at a time, %s: p99 against the best of %d peers, %s"
+                                    % (name, len(peers), best), _median(raw, name, "put 1", "p99_us"),
+                                    _median(raw, best, "put 1", "p99_us"), "µs") for name in FLOOR_NODES]
+    if Infinispan.NAME in peers:
+        found.append(figures.at_most("near cache hit, one at a time: p50 against the gets of " + Infinispan.NAME,
+                                     _near_cache_us(raw, "p50_us"), _median(raw, Infinispan.NAME, "get 1", "p50_us"),
+                                     "µs"))
+    return found
+
+
 def targets(raw):
-    found = []
+    found = _latency_targets(raw)
     for title, structure, rows in GROUPS:
         among = _equals(raw, structure)
         if len(among) == 1:
@@ -265,8 +341,36 @@ def _failures(raw):
             if failed]
 
 
+def _floor_table(raw: dict) -> str:
+    return figures.table(["", "p50 µs", "floor p50 µs", "ratio", "p99 µs", "floor p99 µs"], [
+        ["%s, %s" % (what, name),
+         *(figures.spread(_values(raw, name, (load, key))) for key in ("p50_us", "floor_p50_us")),
+         figures.digits(_median(raw, name, load, "floor_ratio")),
+         *(figures.spread(_values(raw, name, (load, key))) for key in ("p99_us", "floor_p99_us"))]
+        for name in FLOOR_NODES for load, what in WRITES.items()])
+
+
+def _near_cache_table(raw: dict) -> str:
+    keys = "p50_us", "p99_us"
+    rows = [[OursNearCache.NAME, *(figures.digits(_near_cache_us(raw, key), 1) for key in keys)]]
+    rows += [[name, *(figures.digits(_median(raw, name, "get 1", key), 1) for key in keys)] for name in raw["managers"]]
+    return figures.table(["", "p50 µs", "p99 µs"], rows)
+
+
+def _warm_up_table(raw: dict) -> str:
+    return figures.table(["", *raw["managers"]], [
+        [load, *("%.0f s, %.1f%%" % (runs["warm_up_s"][load], _median(raw, name, load, "jit_percent"))
+                 for name, runs in raw["managers"].items())] for load in LOADS])
+
+
 def render(raw):
     parts = ["%s:\n\n%s" % (title, _table(raw, structure, rows)) for title, structure, rows in GROUPS]
+    parts.append("One write at a time, and its floor: the same round trips and flush in `floor_probe.c`, measured "
+                 "after each run. The ratio is the median of the runs' ratios:\n\n" + _floor_table(raw))
+    parts.append("One get at a time. With the near cache, every get is a hit, which may be stale by up to 1 s:\n\n"
+                 + _near_cache_table(raw))
+    parts.append("Warm-up time, and the share of one core that JIT compilers used during the measured runs:\n\n"
+                 + _warm_up_table(raw))
     failures = _failures(raw)
     if failures:
         parts.append("Failed operations, which are not counted:\n\n" + "\n".join(failures))
@@ -281,6 +385,10 @@ def summary(raw: dict) -> figures.Summary:
     managers = raw["managers"]
     rows: figures.Summary = {"%s %s" % place: {name: figures.median(_values(raw, name, place)) for name in managers}
                              for _, _, group in GROUPS for _, _, place, _, _ in group if place in PUBLISHED}
+    for load in WRITES:
+        for key in "p50_us", "floor_p50_us", "floor_ratio":
+            rows.setdefault("%s %s" % (load, key), {name: _median(raw, name, load, key) for name in FLOOR_NODES})
+    rows["near cache"] = {key: _near_cache_us(raw, key) for key in ("p50_us", "p99_us")}
     rows["failed"] = {name: sum(run["failed"] for load in LOADS for run in runs[load])
                       for name, runs in managers.items()}
     jars = [raw["core"], *(jar for runs in managers.values() for jar in runs["jar_bytes"])]

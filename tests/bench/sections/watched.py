@@ -9,7 +9,7 @@ NAME, TITLE = "watched", "Monitoring overhead"
 KEYS, VALUE_SIZE = 100_000, 64
 LOAD = {"connections": 4, "pipeline": 1}  # clients that ask one by one: p99 is what they feel
 OPERATIONS = [("put", "map-put"), ("get", "map-get")]
-PAGE_SECONDS = 30  # the processor's time is counted in hundredths of a second
+PAGE_SECONDS, LOAD_SECONDS = 10, 2
 
 
 def _each_second(url, ended):
@@ -44,7 +44,6 @@ def measure(ctx):
     node = Vxcd(ctx, "ours", options=("--port", "0", "--admin", admin))
     scrape, page = "http://%s/metrics" % admin, "http://%s/v1/page" % admin
     node.fill(ctx.keys(KEYS), VALUE_SIZE)
-    node.drain()
     ctx.step("CPU use with and without the web UI")
     raw = {"idle": _core_percent(node, ctx.seconds(PAGE_SECONDS)),
            "open": _beside(page, lambda: _core_percent(node, ctx.seconds(PAGE_SECONDS))), "p99_us": {}}
@@ -53,8 +52,8 @@ def measure(ctx):
         for run in range(2 * ctx.runs):
             ctx.step("one %s at a time per client, scraped and not, run %d of %d" % (name, run + 1, 2 * ctx.runs))
             for way, url in (("alone", None), ("scraped", scrape)):
-                result = _beside(url, lambda op=op: node.bench(op, seconds=ctx.seconds(4), keys=ctx.keys(KEYS),
-                                                               value_size=VALUE_SIZE, **LOAD))
+                result = _beside(url, lambda op=op: node.bench(op, seconds=ctx.seconds(LOAD_SECONDS),
+                                                               keys=ctx.keys(KEYS), value_size=VALUE_SIZE, **LOAD))
                 raw["p99_us"][name][way].append(result["p99_us"])
     node.remove()
     return raw

@@ -1,0 +1,23 @@
+"""Checks what the chosen sections need before the first one runs, so that a long run does not fail near its end."""
+import os
+import shutil
+from typing import Any
+
+from programs import BenchError
+from sections import static
+
+
+def check(ctx: Any, names: list[str]) -> None:
+    programs = ["vxcd", "vxc"] if names else []
+    if names and "valkey" in ctx.peers:
+        programs.append("test-programs/valkey_load")
+    if "cluster" in names:
+        programs += ["test-programs/%s_load" % peer for peer in ("etcd", "zookeeper") if peer in ctx.peers]
+    for name in programs:
+        ctx.program(name)
+    if "sites" in names and os.geteuid() != 0:
+        raise BenchError("the section sites needs network namespaces: run it as root")
+    if {"vertx", "growth"} & set(names) and shutil.which("mvn") is None:
+        raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
+    if "static" in names:
+        static.directory(ctx)
