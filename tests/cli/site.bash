@@ -57,10 +57,10 @@ await_sites() {
     eventually_prints 0 "$1" vxc site status -o json "${@:2}"
 }
 
-# Every member is reachable, and has applied everything.
+# Every member is reachable, and has committed everything to LMDB, so that it knows the sites after a crash.
 await_synchronized() {
     await_sites '.primary_id > 0 and all(.sites[]; .reachable == .members and .lag_entries == 0 and (.lag_ms // 1e9) < 500)' "$@"
-    eventually_prints 0 '.members | all(.lag_ms != null) and (map(.applied_index) | unique | length == 1)' \
+    eventually_prints 0 '.members | all(.lag_ms != null) and (map(.applied_index, .lmdb_applied_index) | unique | length == 1)' \
         vxc status -o json "$@"
 }
 

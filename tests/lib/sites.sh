@@ -33,13 +33,19 @@ sites_found() {
 
 # sites_add VIA SITE ID [OPTION…]: a standby that joins through member VIA and has caught up.
 sites_add() {
-    local via=$1 site=$2 id=$3
+    local via=$1 site=$2 id=$3 index member
     shift 3
     member_ports[id]=$(free_port)
     member_start "$id" --site "$site" --join "$(sites_endpoints "$via")" "$@"
     vxc -e "$(sites_endpoints "$via")" --timeout "${hang_seconds}s" member add --standby --id "$id" \
         "127.0.0.1:${member_ports[$id]}" >"$work/add.log" 2>&1 || give_up "member $id is added" "$(cat "$work/add.log")"
     wait_until "$hang_seconds" site_is_recorded "$id" "$site" || give_up "the site of member $id is recorded" ""
+    # A member that restarts without a primary knows only the sites that had reached LMDB.
+    index=$(member_value "$id" last_index)
+    for member in "$via" "$id"; do
+        wait_until "$hang_seconds" site_says "$member" ".lmdb_applied_index >= $index" ||
+            give_up "member $member commits the site to LMDB" ""
+    done
 }
 
 site_is_recorded() {

@@ -10,7 +10,6 @@ import java.util.regex.Pattern;
 /** A cluster of real nodes on loopback, with its voters in site a and, after {@link #addB}, standbys in site b. */
 public final class TwoSites implements AutoCloseable {
     private static final String TIMEOUT = Wait.HANG_MS + "ms";
-    private static final Pattern APPLIED_INDEX = Pattern.compile("\"applied_index\": *([0-9]+)");
 
     public final Vxcd[] a;
     public final Vxcd[] b;
@@ -38,22 +37,31 @@ public final class TwoSites implements AutoCloseable {
             Wait.until("the site of node " + node.id + " is recorded", () -> Vxc.awaitOutput("dump", "--data", data)
                     .contains("\"site_of_member\":" + node.id + ",\"site\":\"b\""));
         }
+        // A standby that restarts without a primary knows only the sites that had reached LMDB.
+        awaitB("lmdb_applied_index", highest(b, "last_index"));
         awaitReplication();
     }
 
     /** Returns when site b has every write that was acknowledged before. */
     public void awaitReplication() {
-        long index = Arrays.stream(a).mapToLong(TwoSites::appliedIndex).max().orElse(0);
+        awaitB("applied_index", highest(a, "applied_index"));
+    }
+
+    private void awaitB(String field, long index) {
         for (Vxcd node : b) {
-            Wait.until("node " + node.id + " has caught up", () -> appliedIndex(node) >= index);
+            Wait.until("the " + field + " of node " + node.id + " is " + index, () -> index(node, field) >= index);
         }
     }
 
-    private static long appliedIndex(Vxcd node) {
+    private static long highest(Vxcd[] site, String field) {
+        return Arrays.stream(site).mapToLong(node -> index(node, field)).max().orElse(0);
+    }
+
+    private static long index(Vxcd node, String field) {
         String status = Vxc.awaitOutput("-e", node.endpoint(), "-o", "json", "status");
-        Matcher index = APPLIED_INDEX.matcher(status);
+        Matcher index = Pattern.compile("\"" + field + "\": *([0-9]+)").matcher(status);
         if (!index.find()) {
-            throw new AssertionError("no applied index in " + status);
+            throw new AssertionError("no " + field + " in " + status);
         }
         return Long.parseLong(index.group(1));
     }

@@ -202,7 +202,7 @@ public abstract class NearCacheFaults extends NearCacheScenario {
         sites.addB();
         cacheOld(config(sites.a[0], sites.b[0]), patient());
         sites.awaitReplication();
-        sites.b[0].stop();
+        TwoSites.kill(sites.b);
         of(map.put("k", "lost"));
         warm(map, "k", "lost");
         TwoSites.kill(sites.a);
