@@ -75,6 +75,21 @@ class SitesIT {
         Wait.of(client.map("m").put(KEY, value.getBytes(UTF_8)));
     }
 
+    /** Without a session, an election leaves the outcome of a write unknown, and the caller has to retry. */
+    private static void putWithoutSession(VxcClient client, String value) {
+        Wait.until("the put is acknowledged", () -> {
+            try {
+                put(client, value);
+                return true;
+            } catch (VxcException e) {
+                if (e.error() != VxcError.EUNKNOWN) {
+                    throw e;
+                }
+                return false;
+            }
+        });
+    }
+
     private static HeldLock lock(VxcClient client) {
         return Wait.of(client.lock("l").acquire(0)).orElseThrow(AssertionError::new);
     }
@@ -143,13 +158,13 @@ class SitesIT {
         Wait.until("the new watch works", () -> changes.contains("new"));
         assertEquals(Arrays.asList("unreplicated", "lost", "new"), changes);
         VxcClient later = client(inA().clusterOf(client));
-        put(later, "later");
+        putWithoutSession(later, "later");
 
         // Site a returns while site b is down, so nothing fences it.
         TwoSites.kill(sites.a);
         TwoSites.kill(sites.b);
         Arrays.stream(sites.a).forEach(Vxcd::start);
-        put(client(inA()), "old epoch");
+        putWithoutSession(client(inA()), "old epoch");
         for (VxcClient each : Arrays.asList(client, later)) {
             Wait.until("it has rejected site a", () -> failure(each.map("m").stale().withTimeout(BRIEF_MS).get(KEY))
                     .getMessage().contains("older epoch 1"));
@@ -166,7 +181,7 @@ class SitesIT {
         assertEquals(1, reader.epoch());
         TwoSites.kill(sites.a);
         sites.failoverToB();
-        put(client(new VxcOptions(Vxcd.endpoints(sites.b))), "new");
+        putWithoutSession(client(new VxcOptions(Vxcd.endpoints(sites.b))), "new");
         Wait.until("it reads the new value", () -> Wait.of(reader.map("m").stale().get(KEY)) != null);
         assertEquals(2, reader.epoch());
     }
@@ -186,7 +201,7 @@ class SitesIT {
                 .handle((size, failure) -> failure != null && failure.getMessage().contains("staleness limit"))));
         assertEquals(0, Wait.of(client(new VxcOptions(local.endpoint())).map("m").stale().size()));
         TwoSites.signal(sites.a, "CONT");
-        put(reader, "written");
+        putWithoutSession(reader, "written");
         assertTrue(TwoSites.has(sites.a, reader.server().nodeId()));
         Wait.until("it has returned", () -> Wait.of(map.size()) == 1 && reader.server().nodeId() == local.id);
     }

@@ -28,8 +28,7 @@ public final class TwoSites implements AutoCloseable {
             int id = a.length + i + 1;
             b[i] = Vxcd.joining(directory.resolve(String.valueOf(id)), id, Vxcd.endpoints(a), "--site", "b");
             all.add(b[i]);
-            Vxc.run("-q", "-e", Vxcd.endpoints(a), "--timeout", TIMEOUT, "member", "add", b[i].endpoint(), "--id",
-                    String.valueOf(id), "--standby", "--no-wait");
+            addStandby(b[i]);
             b[i].start();
         }
         for (Vxcd node : b) { // a failover requires this
@@ -40,6 +39,14 @@ public final class TwoSites implements AutoCloseable {
         // A standby that restarts without a primary knows only the sites that had reached LMDB.
         awaitB("lmdb_applied_index", highest(b, "last_index"));
         awaitReplication();
+    }
+
+    /** Retries, because an election can interrupt the change before or after it takes effect. */
+    private void addStandby(Vxcd node) {
+        String endpoints = Vxcd.endpoints(a);
+        Wait.until("node " + node.id + " is added", () -> Vxc.succeeds("-q", "-e", endpoints, "--timeout", TIMEOUT,
+                "member", "add", node.endpoint(), "--id", String.valueOf(node.id), "--standby", "--no-wait")
+                || Vxc.awaitOutput("-e", endpoints, "member", "list").contains(node.endpoint()));
     }
 
     /** Returns when site b has every write that was acknowledged before. */
