@@ -79,3 +79,13 @@ END
     run python3 "$BATS_TEST_DIRNAME/summarize.py" junit.xml
     reports 1 '5 passed, 2 failed'
 }
+
+@test "the summary ends with the failed case and its cause" {
+    cd "$BATS_TEST_TMPDIR"
+    { printf '%s\n' 'not ok b' '# expected 1' '# at B:7' && seq 50 && echo '0 passed, 1 failed'; } >printed
+    echo 'add_test(noisy cat printed)' >CTestTestfile.cmake
+    run ctest --output-junit junit.xml
+    run python3 "$BATS_TEST_DIRNAME/summarize.py" junit.xml
+    reports 1 '0 passed, 1 failed'
+    [ "${lines[*]: -5:3}" = 'noisy: not ok b noisy: # expected 1 noisy: # at B:7' ]
+}

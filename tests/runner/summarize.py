@@ -6,10 +6,14 @@ import re
 import sys
 from xml.etree import ElementTree
 
+# A failed case and the two lines that explain it. Repeated at the end, because CI may keep only the last lines.
+FIRST_FAILURE = re.compile(r"^(not ok|.*\[  ERROR   \]).*(\n.*){0,2}", re.MULTILINE)
+
 
 def main(reports: list[str]) -> int:
     passed = failed = 0
     failures = []
+    causes = []
     for report in reports:
         for test in ElementTree.parse(report).iter("testcase"):
             output = test.findtext("system-out", "").strip()
@@ -20,6 +24,10 @@ def main(reports: list[str]) -> int:
                 failed += bad or 1
                 failures.append(test.attrib["name"])
                 print(f"-- {failures[-1]}", *(f"   {line}" for line in output.splitlines()), sep="\n")
+                if cause := FIRST_FAILURE.search(output):
+                    causes += [f"{failures[-1]}: {line}" for line in cause[0].splitlines()]
+    for line in causes:
+        print(line)
     if failures:
         print("failed tests:", *failures)
     print(f"{passed} passed, {failed} failed")
