@@ -95,6 +95,10 @@ public final class NearCacheConfig {
         }
         JsonObject patterns = new JsonObject();
         for (String pattern : text.split(",", -1)) {
+            if (pattern.trim().matches("(?s).*[\\s;].*")) {
+                throw new IllegalArgumentException(expected + "; separate names with commas, and use the JSON object"
+                        + " for a name that contains a space or a semicolon");
+            }
             patterns.put(pattern.trim(), new JsonObject());
         }
         return patterns;

@@ -101,7 +101,8 @@ class NearCacheConfigTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"true", "False", "a,,b", " ", "a*b", "{a", "{\"a\": 1}", "[\"a\"]", "a=100"})
+    @ValueSource(strings = {"true", "False", "a,,b", " ", "a*b", "{a", "{\"a\": 1}", "[\"a\"]", "a=100",
+        "a b", "a;b", "a\nb"})
     void anInvalidPropertyIsNamed(String value) {
         properties.put("vxc.nearCache", value);
         assertEquals("the system property vxc.nearCache",
