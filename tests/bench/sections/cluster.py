@@ -2,6 +2,7 @@
 from typing import Any
 
 import figures
+import floor_probe
 import turns
 from clusters import EtcdCluster, VxcdCluster, ZookeeperCluster
 from programs import age_log, quiesce
@@ -24,8 +25,12 @@ def _warm_up(ctx, cluster):
 
 
 def _run(ctx, cluster, op, connections, pipeline):
-    return turns.take(cluster, op, connections=connections, pipeline=pipeline, seconds=ctx.seconds(SECONDS[op]),
-                      keys=ctx.keys(KEYS), value_size=VALUE_SIZE)
+    seconds = ctx.seconds(SECONDS[op])
+    run = turns.take(cluster, op, connections=connections, pipeline=pipeline, seconds=seconds, keys=ctx.keys(KEYS),
+                     value_size=VALUE_SIZE)
+    if isinstance(cluster, VxcdCluster) and op == "put" and connections * pipeline == 1:
+        run |= floor_probe.compare(ctx, run, nodes=3, seconds=seconds, size=VALUE_SIZE)
+    return run
 
 
 def _new_log(ctx: Any) -> turns.Run:
@@ -129,8 +134,9 @@ def render(raw):
                      + figures.table(["in flight (connections x requests)", "cluster", "per second", "p50 µs",
                                       "p99 µs", "CPU µs per request, all nodes", "our CPU relative to it"],
                                      cells))
-    parts.append(figures.table(["one put at a time", "p50 µs", "p99 µs"],
-                               [[name, *(figures.spread([run[key] for run in runs]) for key in ("p50_us", "p99_us"))]
+    columns = {"p50 µs": "p50_us", "floor p50 µs": "floor_p50_us", "p99 µs": "p99_us", "floor p99 µs": "floor_p99_us"}
+    parts.append(figures.table(["one put at a time", *columns],
+                               [[name, *(figures.spread([run[key] for run in runs]) for key in columns.values())]
                                 for name, runs in _single_puts(raw).items()]))
     return "\n\n".join(parts)
 

@@ -163,13 +163,10 @@ def _warm_up(ctx: Any, manager: vertx_clusters.Manager, load: str) -> float:
 
 
 def _run_with_floor(ctx: Any, manager: vertx_clusters.Manager, load: str) -> dict[str, Any]:
-    """The disk's latency drifts, so each run has its own floor."""
     run = _run(ctx, manager, load)
     if load not in WRITES or manager.NAME not in FLOOR_NODES:
         return run
-    floor = floor_probe.measure(ctx, FLOOR_NODES[manager.NAME], ctx.seconds(SECONDS), VALUE_SIZE)
-    return run | {"floor_p50_us": floor["p50_us"], "floor_p99_us": floor["p99_us"],
-                  "floor_ratio": run["p50_us"] / floor["p50_us"]}
+    return run | floor_probe.compare(ctx, run, FLOOR_NODES[manager.NAME], ctx.seconds(SECONDS), VALUE_SIZE)
 
 
 def _kill(manager):
