@@ -178,6 +178,8 @@
  * short; the interval grows from the minimum to the maximum in a very large commit */
 #define VXC_COMMIT_PAGES_BYTES_MIN (32ull * VXC_MIB)
 #define VXC_COMMIT_PAGES_BYTES_MAX (128ull * VXC_MIB)
+/* ms for which a commit may pause between its writes; it ends before the next one is due */
+#define VXC_COMMIT_PACE_MS_MAX 1000u
 /* bytes that one commit may need for those pages, its rows and their copies in LMDB; apply waits
  * for the running commit rather than collect more */
 #define VXC_COMMIT_BYTES_MAX (2048ull * VXC_MIB)

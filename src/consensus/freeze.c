@@ -176,7 +176,7 @@ static void finish_commit(struct vxc_freeze *freeze)
     note_committed(freeze);
     freeze->logged_at[COMMITTED] = batch.logged_bytes;
     freeze->released_committed = batch.released_bytes;
-    freeze->no_space = false;
+    freeze->no_space = freeze->paced = false;
     if (batch.is_checkpoint) {
         freeze->checkpoint_index = freeze->committed.index;
         freeze->checkpoint_digest = vxc_store_digest(freeze->store);
@@ -287,6 +287,21 @@ static uint64_t due_ms(const struct vxc_freeze *freeze, const struct vxc_table_s
     return vxc_min_u64(freeze->newest_ms + freeze->idle_ms, freeze->applied_ms + most_ms);
 }
 
+/* Whether a light load continues and nothing waits for a commit. */
+static bool is_trickling(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats,
+                         uint64_t now_ms)
+{
+    return now_ms < freeze->newest_ms + freeze->idle_ms && freeze->wanted == 0 &&
+           stats->dirty_rows < VXC_FREEZE_MANY_ROWS && !is_large(freeze, stats) &&
+           vxc_table_frozen_batches(freeze->table) <= 1;
+}
+
+static void set_paced(struct vxc_freeze *freeze, bool paced)
+{
+    freeze->paced = paced;
+    vxc_store_pace(freeze->store, paced);
+}
+
 /* A commit without space would be retried unchanged for ever, even when all its rows have been
  * deleted since. So it is merged with what was applied after it. */
 static void merge_failed_commit(struct vxc_freeze *freeze, uint64_t now_ms)
@@ -314,6 +329,12 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
         }
     }
     maybe_sync(freeze);
+    if (freeze->paced) {
+        vxc_table_stats(freeze->table, &table);
+        if (!is_trickling(freeze, &table, now_ms)) {
+            set_paced(freeze, false);
+        }
+    }
     if (vxc_table_freezing(freeze->table)) {
         return VXC_FREEZE_LOOK_MS;
     }
@@ -322,6 +343,7 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
     }
     vxc_table_stats(freeze->table, &table);
     if (is_large(freeze, &table) || now_ms >= due_ms(freeze, &table) || freeze->wanted != 0) {
+        set_paced(freeze, is_trickling(freeze, &table, now_ms));
         start_commit(freeze);
         maybe_sync(freeze);
         return VXC_FREEZE_LOOK_MS;
@@ -336,6 +358,7 @@ static bool await_commit(struct vxc_freeze *freeze)
 {
     struct vxc_store_stats stats;
 
+    set_paced(freeze, false);
     vxc_freeze_collect(freeze);
     while (vxc_table_freezing(freeze->table)) {
         struct pollfd ready = {.fd = vxc_store_fd(freeze->store), .events = POLLIN};

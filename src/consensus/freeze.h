@@ -11,7 +11,7 @@
  *   by age   VXC_FREEZE_IDLE_MS after the newest change: the node is idle. Each commit is flushed,
  *            and a flush of the log waits for the pages that it writes; so while changes go on, one
  *            comes when the oldest change is VXC_FREEZE_TRICKLE_MS old, and with many changed rows
- *            VXC_FREEZE_LOADED_MS
+ *            VXC_FREEZE_LOADED_MS. The first kind is paced (vxc_store_pace) while that load lasts
  *
  * Truncation: when what is committed is VXC_SYNC_LOG_BYTES of log ahead of the last sync, and at a
  * clean stop, the store is synced. What the sync covers becomes the log's base, and the caller cuts
@@ -85,6 +85,7 @@ struct vxc_freeze {
     uint64_t merged_ms;                  /* a commit without space with later changes */
     uint64_t looked_ms;                  /* at the statistics below */
     /* the node is not ready: what it replays is in the log, and commits only delay */
+    bool paced; /* the running commit may pause */
     bool replaying;
     bool no_space; /* the store keeps its frozen rows and tries again */
 

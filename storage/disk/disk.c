@@ -136,6 +136,12 @@ int vxc_disk_write_out(int fd)
     return rv;
 }
 
+int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size)
+{
+    return judge_write_out(sync_file_range(fd, (off_t)offset, (off_t)size,
+                                           SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER));
+}
+
 int vxc_disk_allocate(int fd, uint64_t size, bool *reserved)
 {
     int rv;

@@ -40,6 +40,8 @@ struct vxc_disk_trickle {
 int vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size);
 /* The same for a file that is there: writes all of it out, step by step. */
 int vxc_disk_write_out(int fd);
+/* Writes the modified pages of a range and waits for them. `size` must not be 0. */
+int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size);
 
 /* Makes the file `size` bytes long and reserves them. *reserved says whether the file system could
  * reserve; if not, only writing tells whether there is room. */

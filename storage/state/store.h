@@ -134,7 +134,12 @@ uint64_t vxc_store_progress(struct vxc_store *store);
  * slowly. This takes a thread, so it is for those that have already run for a while. */
 void vxc_store_watch(struct vxc_store *store);
 
-/* Clients are waiting for the running commit: it should not wait for a compaction. */
+/* With true, the commit that is started next spreads its writes over at most
+ * VXC_COMMIT_PACE_MS_MAX, so that they do not delay the Raft log. False ends that, as does hurrying
+ * the commit or waiting for it. A synchronous store is never paced. */
+void vxc_store_pace(struct vxc_store *store, bool paced);
+
+/* Clients are waiting for the running commit: it should not pause or wait for a compaction. */
 void vxc_store_hurry(struct vxc_store *store);
 
 /* Takes back a commit that has met no space, if it is between two tries; never blocks. The store is

@@ -70,11 +70,13 @@ static int find_old(struct commit *c, struct vxc_slice key, MDB_val *old)
 
 static int spill_if_due(struct commit *c)
 {
-    if (c->pages - c->pages_spilled < vxc_store_spill_interval(c->pages)) {
+    const uint64_t pages = c->pages - c->pages_spilled;
+
+    if (pages < vxc_store_spill_interval(c->pages)) {
         return 0;
     }
     c->pages_spilled = c->pages;
-    return vxc_store_spill(c->store, c->txn);
+    return vxc_store_spill(c->store, c->txn, pages);
 }
 
 /* Writes checksum and body straight into the page; *value is where it lies until the next write. */
@@ -573,6 +575,9 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
     c.changes = job->changes;
     c.order = job->order;
     rc = commit_rows(&c, job->count);
+    if (rc == 0 && vxc_store_is_paced(store, c.pages - c.pages_spilled)) {
+        rc = vxc_store_spill(store, c.txn, c.pages - c.pages_spilled);
+    }
     if (rc == 0) {
         rc = reclaim(&c);
     }

@@ -57,6 +57,7 @@ struct vxc_store_writer {
     uint64_t readers_checked_us; /* when dead readers were last looked for */
     uint64_t kept_bytes;         /* of page buffers that LMDB keeps, at the most */
     uint64_t much_ms;            /* when a transaction last left much */
+    uint64_t paused_us;          /* by the running commit */
     bool garbage_left;
     uint64_t file_bytes; /* before the last commit that was tried */
     bool pages_released; /* for the commit that has no space: nothing more is to be gained */
@@ -113,6 +114,7 @@ struct vxc_store {
 
     struct vxc_store_writer writer;
     struct vxc_store_watch watch;
+    atomic_uint_least64_t paced_until_us; /* monotonic; 0 = the commit is not paced */
 
     pthread_mutex_t gate; /* held by a commit; whoever holds it knows that none comes in between */
 
@@ -266,11 +268,18 @@ int vxc_store_commit_birth(struct vxc_store *store);
 
 /* Pages between two spills of a transaction that has modified about `pages`. */
 uint64_t vxc_store_spill_interval(uint64_t pages);
-/* Writes the transaction's modified pages to the disk in small steps and releases their buffers.
- * Invalidates values that were read from it. Returns LMDB codes. */
-int vxc_store_spill(const struct vxc_store *store, MDB_txn *txn);
+/* Writes the transaction's modified pages, about `pages`, to the disk in small steps and releases
+ * their buffers. Invalidates values that were read from it. Returns LMDB codes. */
+int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages);
 /* After the last change of a write transaction, before it is committed or aborted. */
 void vxc_store_spill_end(MDB_txn *txn);
+
+/* ---- paced commits (store_pace.c) ---- */
+
+/* Whether the running commit should pause while it writes so many pages. */
+bool vxc_store_is_paced(const struct vxc_store *store, uint64_t pages);
+/* Writes the file's modified pages, about `pages`, to the disk. Returns 0 or an errno value. */
+int vxc_store_write_out(struct vxc_store *store, int fd, uint64_t pages);
 
 /* ---- observing a long commit (store_watch.c) ---- */
 
@@ -278,6 +287,7 @@ void vxc_store_watch_stop(struct vxc_store *store);
 
 /* ---- the storage thread (store_writer.c) ---- */
 
+uint64_t vxc_store_now_us(void); /* monotonic */
 int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err);
 void vxc_store_writer_stop(struct vxc_store *store);
 /* Storage thread: makes the loop thread collect, and waits for a signal, at most so long. */

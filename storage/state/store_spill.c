@@ -1,4 +1,4 @@
-/* Writing the pages of a large transaction before it commits.
+/* Writing the pages of a large or paced transaction before it commits.
  *
  * LMDB holds up to 512 MiB of modified pages in memory and flushes them together, which blocks the
  * Raft log on the same disk for as long. It writes them earlier ("spills") only if a put might not
@@ -11,9 +11,7 @@
 
 #include "base/check.h"
 #include "base/order.h"
-#include "storage/disk/disk.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 enum {
@@ -67,7 +65,7 @@ uint64_t vxc_store_spill_interval(uint64_t pages)
         VXC_COMMIT_PAGES_BYTES_MAX / VXC_LOG_BLOCK_SIZE);
 }
 
-int vxc_store_spill(const struct vxc_store *store, MDB_txn *txn)
+int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages)
 {
     const struct vxc_slice name = vxc_slice_of_string(vxc_database_name(VXC_DB_META));
     MDB_val key = {name.size, (void *)(uintptr_t)name.data};
@@ -89,5 +87,5 @@ int vxc_store_spill(const struct vxc_store *store, MDB_txn *txn)
         return rc;
     }
     rc = mdb_env_get_fd(store->env, &fd);
-    return rc != 0 || vxc_disk_write_out(fd) == 0 ? rc : errno;
+    return rc != 0 ? rc : vxc_store_write_out(store, fd, pages);
 }

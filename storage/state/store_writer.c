@@ -17,7 +17,7 @@ enum {
     READER_IDLE_MS = 5000   /* the same while there are none: nothing grows then */
 };
 
-static uint64_t now_us(void)
+uint64_t vxc_store_now_us(void)
 {
     struct timespec t;
 
@@ -72,7 +72,7 @@ static void free_job(struct vxc_store_job *job)
  * when it is asked to, so that is part of the work of a busy store as well as of an idle one. */
 static void clear_dead_readers(struct vxc_store *store)
 {
-    const uint64_t now = now_us();
+    const uint64_t now = vxc_store_now_us();
     int dead;
 
     if (now - store->writer.readers_checked_us >= READER_CHECK_MS * 1000ull) {
@@ -128,7 +128,7 @@ static bool release_pages(struct vxc_store *store)
 static bool run_commit(struct vxc_store *store)
 {
     const bool was_full = store->stats.no_space;
-    const uint64_t begun = now_us();
+    const uint64_t begun = vxc_store_now_us();
     uint64_t took;
     bool full;
     int rc;
@@ -137,7 +137,9 @@ static bool run_commit(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
     vxc_store_heed_guard();
     clear_dead_readers(store);
+    store->writer.paused_us = 0;
     rc = try_commit(store);
+    vxc_store_pace(store, false);
     full = is_no_space(store, rc);
     /* The second try may succeed: then the failure is not reported. */
     if (full && (release_pages(store) || !was_full)) {
@@ -148,7 +150,7 @@ static bool run_commit(struct vxc_store *store)
         vxc_fatal("%s/data.mdb: commit of entry %llu: %s", store->path,
                   (unsigned long long)store->job.meta.applied_index, mdb_strerror(rc));
     }
-    took = now_us() - begun;
+    took = vxc_store_now_us() - begun - store->writer.paused_us;
     store->writer.pages_released = store->writer.pages_released && full;
     (void)pthread_mutex_lock(&store->mutex);
 
@@ -344,6 +346,7 @@ int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err)
 void vxc_store_writer_stop(struct vxc_store *store)
 {
     if (store->thread_started) {
+        vxc_store_pace(store, false);
         vxc_store_watch_stop(store);
         (void)pthread_mutex_lock(&store->mutex);
         store->closing = true;
@@ -414,6 +417,7 @@ bool vxc_store_busy(const struct vxc_store *store)
 
 void vxc_store_hurry(struct vxc_store *store)
 {
+    vxc_store_pace(store, false);
     (void)pthread_mutex_lock(&store->mutex);
     store->hurried = true;
     (void)pthread_mutex_unlock(&store->mutex);
@@ -458,6 +462,7 @@ bool vxc_store_collect(struct vxc_store *store)
 
 void vxc_store_wait(struct vxc_store *store)
 {
+    vxc_store_pace(store, false);
     (void)pthread_mutex_lock(&store->mutex);
     store->waiters++;
     (void)pthread_cond_signal(&store->work); /* it may wait for this thread */
@@ -474,6 +479,7 @@ void vxc_store_wait(struct vxc_store *store)
 
 void vxc_store_abandon(struct vxc_store *store)
 {
+    vxc_store_pace(store, false);
     (void)pthread_mutex_lock(&store->mutex);
     if (store->options.synchronous && store->commit_pending) {
         drop_commit(store);

@@ -295,7 +295,7 @@ static void put_latencies(struct vxc_buffer *out, struct vxc_slice latency)
     put_latency(out, latency, "flush", "flush_duration_seconds",
                 "Latency of Raft log writes, including fsync.");
     put_latency(out, latency, "commit", "commit_duration_seconds",
-                "Latency of commits to the state file.");
+                "Latency of commits to the state file, excluding deliberate pauses.");
     put_latency(out, latency, "apply", "apply_duration_seconds",
                 "Time spent applying entries, per loop iteration.");
 }

@@ -297,6 +297,63 @@ static void a_single_node_whose_state_hangs_keeps_serving(void **state)
     finish(&c);
 }
 
+/* ---- paced commits ---- */
+
+static bool is_paced(const struct cluster *c, uint64_t id)
+{
+    return c->worlds[id].replica->freeze.paced;
+}
+
+/* Returns the id of the primary, whose commit has started between single writes and still runs. */
+static uint64_t start_paced(struct cluster *c)
+{
+    const uint64_t id = start_stalled(c, 3, 0);
+
+    stall(c, id);
+    for (int i = 0; i < 2 * TURNS_S && !vxc_table_freezing(c->worlds[id].table); i++) {
+        put(c, id, "a", "2");
+    }
+    put(c, id, "a", "3");
+    assert_true(is_paced(c, id));
+    return id;
+}
+
+static void pacing_ends_when_the_writes_stop(void **state)
+{
+    struct cluster c;
+    const uint64_t id = start_paced(&c);
+
+    (void)state;
+    turns(&c, TURNS_S / 5);
+    assert_false(is_paced(&c, id));
+    finish(&c);
+}
+
+static void pacing_ends_at_a_checkpoint(void **state)
+{
+    struct cluster c;
+    const uint64_t id = start_paced(&c);
+
+    (void)state;
+    (void)checkpoint(&c, id);
+    put(&c, id, "a", "4");
+    assert_false(is_paced(&c, id));
+    finish(&c);
+}
+
+static void pacing_ends_when_the_next_commit_is_large(void **state)
+{
+    struct cluster c;
+    const uint64_t id = start_paced(&c);
+    struct vxc_freeze *freeze = &c.worlds[id].replica->freeze;
+
+    (void)state;
+    vxc_freeze_logged(freeze, freeze->budget->log / 8);
+    put(&c, id, "a", "4");
+    assert_false(is_paced(&c, id));
+    finish(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -309,6 +366,9 @@ int main(void)
         cmocka_unit_test(a_node_whose_state_hangs_is_elected_if_only_it_can_be),
         cmocka_unit_test(state_files_that_are_all_slow_cause_no_election),
         cmocka_unit_test(a_single_node_whose_state_hangs_keeps_serving),
+        cmocka_unit_test(pacing_ends_when_the_writes_stop),
+        cmocka_unit_test(pacing_ends_at_a_checkpoint),
+        cmocka_unit_test(pacing_ends_when_the_next_commit_is_large),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
