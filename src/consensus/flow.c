@@ -56,3 +56,17 @@ void vxc_flow_stored(struct vxc_flow *flow, uint64_t index)
         flow->count--;
     }
 }
+
+bool vxc_flow_is_stalled(const struct vxc_flow *flow, uint64_t term, uint64_t index)
+{
+    return flow->stall.term == term && flow->stall.index == index;
+}
+
+void vxc_flow_stall(struct vxc_flow *flow, uint64_t term, uint64_t index)
+{
+    if (!vxc_flow_is_stalled(flow, term, index)) {
+        flow->stall.term = term;
+        flow->stall.index = index;
+        flow->stall.retry_ms = 0;
+    }
+}

@@ -6,6 +6,10 @@
  * largest entry passes.
  *
  * Sent messages are counted in parts, and a part counts until the peer has stored all of it.
+ *
+ * A peer without disk space or memory drops entries and rejects those that follow, and the engine
+ * would resend its whole backlog at once, without end. So after a loss the flow is stalled: it only
+ * retries the first missing entry, at intervals, until the peer has stored more.
  */
 #ifndef VXC_CONSENSUS_FLOW_H
 #define VXC_CONSENSUS_FLOW_H
@@ -26,6 +30,10 @@ struct vxc_flow {
         uint64_t bytes;
     } parts[VXC_FLOW_PARTS_MAX]; /* ring */
     uint32_t head, count;
+    struct {
+        uint64_t term, index; /* the peer lost the entries after this one; term 0 = never */
+        uint64_t retry_ms;    /* the earliest time of the next retry */
+    } stall;
 };
 
 void vxc_flow_init(struct vxc_flow *flow, uint64_t bytes_max);
@@ -41,5 +49,10 @@ void vxc_flow_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes);
 
 /* The peer has stored the log up to `index`. */
 void vxc_flow_stored(struct vxc_flow *flow, uint64_t index);
+
+/* The peer has stored the log up to `index`, and has lost the entries that were sent after it. */
+void vxc_flow_stall(struct vxc_flow *flow, uint64_t term, uint64_t index);
+/* Whether that still holds for a peer that has stored the log up to `index`. */
+bool vxc_flow_is_stalled(const struct vxc_flow *flow, uint64_t term, uint64_t index);
 
 #endif

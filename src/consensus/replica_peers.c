@@ -244,6 +244,10 @@ static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *pe
     message->engine.append.count = count;
     message->engine.append.entries = replica->outgoing_entries;
     vxc_flow_sent(&peer->flow, first->append.prev_index + count, bytes);
+    if (vxc_flow_is_stalled(&peer->flow, first->term, first->append.prev_index)) {
+        /* Less than a heartbeat, so that the engine's next one is not dropped. */
+        peer->flow.stall.retry_ms = vxc_replica_now_ms(replica) + replica->options.heartbeat_ms / 2;
+    }
     if (count == first->append.count) {
         vxc_outbox_pop(&peer->outbox);
         return;
@@ -297,6 +301,20 @@ static bool take_first(struct vxc_replica *replica, struct vxc_replica_peer *pee
     return true;
 }
 
+/* Reduces an append for a stalled peer to its first missing entry, or to a heartbeat whose response
+ * leads the engine back to that entry. Returns false if it is too early for either. */
+static bool limit_retry(const struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                        struct vxc_engine_message *append)
+{
+    const uint64_t match = vxc_engine_match_index(replica->engine, peer->id);
+
+    if (!vxc_flow_is_stalled(&peer->flow, append->term, match)) {
+        return true;
+    }
+    append->append.count = append->append.prev_index == match ? 1 : 0;
+    return vxc_replica_now_ms(replica) >= peer->flow.stall.retry_ms;
+}
+
 bool vxc_replica_next(struct vxc_replica *replica, uint64_t id, size_t bytes_max,
                       struct vxc_peer_message *message)
 {
@@ -310,7 +328,7 @@ bool vxc_replica_next(struct vxc_replica *replica, uint64_t id, size_t bytes_max
         if (!vxc_outbox_is_range(first)) {
             return take_first(replica, peer, bytes_max, message);
         }
-        if (is_current(replica, &first->engine)) {
+        if (is_current(replica, &first->engine) && limit_retry(replica, peer, &first->engine)) {
             vxc_replica_shorten_append(replica, peer, &first->engine);
             return take_first(replica, peer, bytes_max, message);
         }
@@ -374,6 +392,9 @@ static void note_stored(const struct vxc_replica *replica, const struct vxc_engi
     }
     if (message->append_result.rejected != 0) {
         vxc_flow_clear(&peer->flow);
+        if (index == vxc_engine_match_index(replica->engine, peer->id)) {
+            vxc_flow_stall(&peer->flow, replica->term, index);
+        }
         return;
     }
     vxc_flow_stored(&peer->flow, index);
