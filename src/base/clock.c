@@ -45,6 +45,11 @@ const struct vxc_clock *vxc_clock_system(void)
     return &clock;
 }
 
+uint64_t vxc_clock_now_us(void)
+{
+    return system_monotonic_ns(NULL) / 1000;
+}
+
 void vxc_utc_text(int64_t seconds, char text[VXC_UTC_TEXT])
 {
     const time_t time = (time_t)seconds;

@@ -31,4 +31,7 @@ static inline uint64_t vxc_clock_now_ms(void)
     return vxc_clock_ms(vxc_clock_system());
 }
 
+/* The same in microseconds. */
+uint64_t vxc_clock_now_us(void);
+
 #endif

@@ -498,7 +498,7 @@ uint64_t vxc_log_memory_bytes(const struct vxc_log *log)
 
 void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
 {
-    const uint64_t now_us = log_now_us();
+    const uint64_t now_us = vxc_clock_now_us();
 
     *stats = log->stats;
     stats->flush_us_waiting = log_waiting_us(log, now_us);

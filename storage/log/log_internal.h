@@ -236,7 +236,6 @@ void log_spare_close(struct vxc_log *log);
 void log_spare_deinit(struct vxc_log *log); /* also removes the dropped segments */
 
 /* ---- log_write.c ---- */
-uint64_t log_now_us(void);
 /* For how long the disk has made nothing durable of what waits for it; 0 = nothing waits for it. */
 uint64_t log_waiting_us(const struct vxc_log *log, uint64_t now_us);
 /* The longest flush of the last VXC_LOG_RECENT_MS, what waits included. */

@@ -8,6 +8,7 @@
 #include "storage/log/log_internal.h"
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/memory.h"
 #include "base/order.h"
 #include "storage/disk/disk.h"
@@ -34,7 +35,7 @@ bool log_job_succeeded(struct vxc_log *log, int rv, int errnum, bool *failed, co
     if (rv != 0) {
         log->lack = rv;
         log->stats.lacks_total++;
-        log->retry_us = log_now_us() + LOG_SPACE_RETRY_MS * 1000;
+        log->retry_us = vxc_clock_now_us() + LOG_SPACE_RETRY_MS * 1000;
     }
     return rv == 0;
 }
@@ -274,7 +275,7 @@ void log_segment_upkeep(struct vxc_log *log)
 {
     struct log_segment *current = log_segment_current(log);
 
-    if (log_segment_no_space(log) && log_now_us() < log->retry_us) {
+    if (log_segment_no_space(log) && vxc_clock_now_us() < log->retry_us) {
         return;
     }
     if (current != NULL && !current->active && !current->activating) {

@@ -8,21 +8,13 @@
 #include "storage/log/log_internal.h"
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "storage/disk/disk.h"
 
 #include <inttypes.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <time.h>
-
-uint64_t log_now_us(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t); /* cannot fail for this clock */
-    return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
-}
 
 /* ---- how the disk does ---- */
 
@@ -191,7 +183,7 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
 
     unit->sequence = header.sequence;
     unit->segment = segment;
-    unit->issued_us = log_now_us();
+    unit->issued_us = vxc_clock_now_us();
     unit->write = (struct vxc_log_write){.owner = unit,
                                          .fd = segment->fd,
                                          .offset = segment->offset,
@@ -216,7 +208,7 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
 /* What found no space: the same bytes at the same place, until there is some. */
 static void issue_again(struct vxc_log *log)
 {
-    if (!log->no_blocks || log_now_us() < log->retry_us) {
+    if (!log->no_blocks || vxc_clock_now_us() < log->retry_us) {
         return;
     }
     for (uint64_t i = log->units_durable; i < log->units_issued; i++) {
@@ -224,7 +216,7 @@ static void issue_again(struct vxc_log *log)
 
         if (unit->refused) {
             unit->refused = false;
-            unit->issued_us = log_now_us();
+            unit->issued_us = vxc_clock_now_us();
             log->device->submit(log->device, &unit->write);
         }
     }
@@ -245,7 +237,7 @@ void log_issue(struct vxc_log *log)
 static void issue_all(struct vxc_log *log)
 {
     if (log->units_durable == log->units_flushed) {
-        log->moved_us = log_now_us(); /* nothing has waited until now */
+        log->moved_us = vxc_clock_now_us(); /* nothing has waited until now */
     }
     log->units_flushed = log->units_end;
     log_issue(log);
@@ -273,7 +265,7 @@ static void refuse(struct vxc_log *log, struct log_unit *unit)
     log->no_blocks = true;
     log->lack = VXC_ENOSPC;
     log->stats.lacks_total++;
-    log->retry_us = log_now_us() + LOG_SPACE_RETRY_MS * 1000;
+    log->retry_us = vxc_clock_now_us() + LOG_SPACE_RETRY_MS * 1000;
 }
 
 static bool has_refused(const struct vxc_log *log)
@@ -292,7 +284,7 @@ static void collect_writes(struct vxc_log *log)
 
     while ((write = log->device->collect(log->device)) != NULL) {
         struct log_unit *unit = write->owner;
-        uint64_t now_us = log_now_us();
+        uint64_t now_us = vxc_clock_now_us();
 
         if (write->result != 0 && vxc_error_from_errno(write->result) == VXC_ENOSPC) {
             refuse(log, unit);
@@ -328,7 +320,7 @@ static bool advance(struct vxc_log *log)
         log->units_durable++;
     }
     if (log->units_durable != units_before) {
-        log->moved_us = log_now_us();
+        log->moved_us = vxc_clock_now_us();
     }
     return log->durable_index != before;
 }

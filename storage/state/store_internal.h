@@ -287,7 +287,6 @@ void vxc_store_watch_stop(struct vxc_store *store);
 
 /* ---- the storage thread (store_writer.c) ---- */
 
-uint64_t vxc_store_now_us(void); /* monotonic */
 int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err);
 void vxc_store_writer_stop(struct vxc_store *store);
 /* Storage thread: makes the loop thread collect, and waits for a signal, at most so long. */

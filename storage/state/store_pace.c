@@ -6,6 +6,7 @@
  * few slices, but those need only a few large requests. */
 #include "storage/state/store_internal.h"
 
+#include "base/clock.h"
 #include "base/order.h"
 #include "storage/disk/disk.h"
 
@@ -23,22 +24,22 @@ enum {
 void vxc_store_pace(struct vxc_store *store, bool paced)
 {
     atomic_store(&store->paced_until_us, paced && !store->options.synchronous
-                                             ? vxc_store_now_us() + VXC_COMMIT_PACE_MS_MAX * 1000ull
+                                             ? vxc_clock_now_us() + VXC_COMMIT_PACE_MS_MAX * 1000ull
                                              : 0);
 }
 
 bool vxc_store_is_paced(const struct vxc_store *store, uint64_t pages)
 {
-    return pages >= PAGES_MIN && vxc_store_now_us() < atomic_load(&store->paced_until_us);
+    return pages >= PAGES_MIN && vxc_clock_now_us() < atomic_load(&store->paced_until_us);
 }
 
 static void pause_until(struct vxc_store *store, uint64_t until_us)
 {
-    const uint64_t now_us = vxc_store_now_us();
+    const uint64_t now_us = vxc_clock_now_us();
 
     if (now_us < until_us) {
         (void)usleep((useconds_t)(until_us - now_us)); /* a shorter pause is harmless */
-        store->writer.paused_us += vxc_store_now_us() - now_us;
+        store->writer.paused_us += vxc_clock_now_us() - now_us;
     }
 }
 
@@ -54,7 +55,7 @@ int vxc_store_write_out(struct vxc_store *store, int fd, uint64_t pages)
     size = (uint64_t)file.st_size;
     slice = vxc_max_u64(vxc_disk_round_up(size / slices), SLICE_PAGES * VXC_LOG_BLOCK_SIZE);
     for (uint64_t at = 0; at < size; at += slice) {
-        const uint64_t next_us = vxc_store_now_us() + SLICE_US;
+        const uint64_t next_us = vxc_clock_now_us() + SLICE_US;
 
         if (!vxc_store_is_paced(store, pages)) {
             return vxc_disk_write_out(fd) == 0 ? 0 : errno;

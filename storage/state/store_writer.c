@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/memory.h"
 #include "base/thread.h"
 #include "storage/state/key_sort.h"
@@ -16,14 +17,6 @@ enum {
     READER_CHECK_MS = 1000, /* between two looks for dead readers while there are commits */
     READER_IDLE_MS = 5000   /* the same while there are none: nothing grows then */
 };
-
-uint64_t vxc_store_now_us(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t); /* cannot fail on Linux */
-    return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
-}
 
 /* Whether LMDB gave its environment up, as it does when a meta page could not be written: nothing
  * can be read or committed any more, so trying again is in vain even when there is room again. */
@@ -72,7 +65,7 @@ static void free_job(struct vxc_store_job *job)
  * when it is asked to, so that is part of the work of a busy store as well as of an idle one. */
 static void clear_dead_readers(struct vxc_store *store)
 {
-    const uint64_t now = vxc_store_now_us();
+    const uint64_t now = vxc_clock_now_us();
     int dead;
 
     if (now - store->writer.readers_checked_us >= READER_CHECK_MS * 1000ull) {
@@ -128,7 +121,7 @@ static bool release_pages(struct vxc_store *store)
 static bool run_commit(struct vxc_store *store)
 {
     const bool was_full = store->stats.no_space;
-    const uint64_t begun = vxc_store_now_us();
+    const uint64_t begun = vxc_clock_now_us();
     uint64_t took;
     bool full;
     int rc;
@@ -150,7 +143,7 @@ static bool run_commit(struct vxc_store *store)
         vxc_fatal("%s/data.mdb: commit of entry %llu: %s", store->path,
                   (unsigned long long)store->job.meta.applied_index, mdb_strerror(rc));
     }
-    took = vxc_store_now_us() - begun - store->writer.paused_us;
+    took = vxc_clock_now_us() - begun - store->writer.paused_us;
     store->writer.pages_released = store->writer.pages_released && full;
     (void)pthread_mutex_lock(&store->mutex);
 

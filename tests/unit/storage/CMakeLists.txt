@@ -13,8 +13,8 @@ vxc_test(storage vote LINK vxc_log)
 vxc_test(storage row SOAK LINK vxc_state)
 vxc_test(storage store LINK vxc_state)
 vxc_test(storage store_idle LINK vxc_state PkgConfig::LMDB -Wl,--wrap=mdb_reader_check)
-vxc_test(storage store_pace LINK vxc_state PkgConfig::LMDB
-    -Wl,--wrap=vxc_store_now_us -Wl,--wrap=usleep -Wl,--wrap=vxc_disk_write_out_range)
+vxc_test(storage store_pace LINK vxc_state
+    -Wl,--wrap=vxc_clock_now_us -Wl,--wrap=usleep -Wl,--wrap=vxc_disk_write_out_range)
 vxc_test(storage store_spill LINK vxc_state PkgConfig::LMDB -Wl,--wrap=mdb_txn_commit)
 vxc_test(storage table_index LINK vxc_state)
 vxc_test(storage table SOAK LINK vxc_state)

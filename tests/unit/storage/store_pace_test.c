@@ -1,10 +1,12 @@
 /* Paced commits. Pauses take no time here, and the clock of the pacing advances only in them. */
 #include "state_model.h"
+
+#include "base/clock.h"
 #include "storage/disk/disk.h"
-#include "storage/state/store_internal.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <unistd.h>
 
 enum { ROWS = 2000, MANY_ROWS = 10 * ROWS, VALUE_SIZE = 1000, HANG_MS = 60000, EVENT_SLICE = 10 };
@@ -21,12 +23,12 @@ static struct fixture {
 
 static atomic_uint_least64_t clock_us;
 
-__typeof__(vxc_store_now_us) __wrap_vxc_store_now_us;
+__typeof__(vxc_clock_now_us) __wrap_vxc_clock_now_us;
 __typeof__(usleep) __wrap_usleep;
 __typeof__(vxc_disk_write_out_range) __real_vxc_disk_write_out_range,
     __wrap_vxc_disk_write_out_range;
 
-uint64_t __wrap_vxc_store_now_us(void)
+uint64_t __wrap_vxc_clock_now_us(void)
 {
     return clock_us;
 }
