@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/fork.h"
 #include "base/memory.h"
+#include "base/socket_error.h"
 #include "net/conn_internal.h"
 #include "net/secure.h"
 
@@ -180,6 +181,20 @@ void vxc_conn_abort(struct vxc_conn *conn, int code, const char *reason)
         keep_reason(conn, code, reason);
         vxc_conn_close(conn);
     }
+}
+
+void vxc_conn_fail(struct vxc_conn *conn, int status)
+{
+    int error = status == UV_EOF ? 0 : -status;
+    socklen_t size = sizeof error;
+    uv_os_fd_t fd;
+
+    /* libuv also reports end of file if a socket with unread input has failed. */
+    if (status == UV_EOF && uv_fileno((uv_handle_t *)&conn->tcp, &fd) == 0) {
+        (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size); /* a failure leaves it 0 */
+    }
+    vxc_conn_abort(conn, vxc_socket_error_code(error),
+                   error == 0 ? "connection closed by the remote side" : uv_strerror(-error));
 }
 
 void vxc_conn_cut(struct vxc_conn *conn, int code, const char *reason, bool flush)

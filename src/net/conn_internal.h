@@ -145,6 +145,8 @@ int vxc_conn_start(struct vxc_listener *listener);
 struct vxc_conn *vxc_conn_add(struct vxc_listener *listener);
 /* The socket is connected: its options, and reading. */
 void vxc_conn_tune(struct vxc_conn *conn);
+/* Closes the connection after a read or write has failed with this libuv status. */
+void vxc_conn_fail(struct vxc_conn *conn, int status);
 /* Ends the socket for all processes that have it; close() ends only one reference. */
 void vxc_tcp_shut_down(uv_tcp_t *tcp);
 void vxc_conn_free(struct vxc_conn *conn);

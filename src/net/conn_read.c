@@ -215,9 +215,7 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buf)
         return; /* EAGAIN */
     }
     if (count < 0) {
-        vxc_conn_abort(conn, VXC_ECLOSED,
-                       count == UV_EOF ? "connection closed by the remote side"
-                                       : uv_strerror((int)count));
+        vxc_conn_fail(conn, (int)count);
         return;
     }
     if (conn->channel != CHANNEL_CLEAR) {

@@ -169,7 +169,7 @@ static void on_written(uv_write_t *request, int status)
         return;
     }
     if (status != 0) {
-        vxc_conn_cut(conn, VXC_ECLOSED, uv_strerror(status), false);
+        vxc_conn_fail(conn, status);
         return;
     }
     vxc_conn_count_held(conn);
@@ -226,7 +226,7 @@ void vxc_conn_flush(struct vxc_conn *conn)
     buf = uv_buf_init((char *)out->data, (unsigned)out->size);
     sent = uv_try_write((uv_stream_t *)&conn->tcp, &buf, 1);
     if (sent < 0 && sent != UV_EAGAIN) {
-        vxc_conn_abort(conn, VXC_ECLOSED, uv_strerror(sent));
+        vxc_conn_fail(conn, sent);
         return;
     }
     conn->written_bytes += out->size;
@@ -246,7 +246,7 @@ void vxc_conn_flush(struct vxc_conn *conn)
     if (sent != 0) {
         conn->writing = false;
         vxc_buffer_clear(&conn->sending);
-        vxc_conn_abort(conn, VXC_ECLOSED, uv_strerror(sent));
+        vxc_conn_fail(conn, sent);
     }
 }
 
