@@ -76,6 +76,18 @@
  * be there again, and some times what a client needs to come back; short for who waits for the lock
  * of a process that was killed */
 #define VXC_CLIENT_CLOSE_GRACE_MS 3000u
+/* Pings per session timeout. After an outage of half the timeout, more than a quarter remains for
+ * reconnecting before the session is in doubt. */
+#define VXC_CLIENT_PINGS_PER_LEASE 8u
+/* ms that a step of a connection attempt may take however short the lease is: several WAN round
+ * trips */
+#define VXC_CLIENT_ATTEMPT_MS_MIN 1000u
+/* Abandoned connections that a client keeps open. Each was silent for seconds, or is closed by a
+ * node that is no longer the primary, so a lease expires before there are this many. */
+#define VXC_CLIENT_PARKED_MAX 8u
+/* ms after a stall during which no grace period expires, for clients that close a silent
+ * connection. It covers the interval between lease checks, their backoff and their reconnect. */
+#define VXC_LEASE_RECONNECT_MS 3000u
 /* ms that nobody drives a client with a session until the library keeps it alive: longer than a
  * program needs between two calls, which then cost no change of threads, and much shorter than the
  * grace above */

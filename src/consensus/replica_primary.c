@@ -167,8 +167,7 @@ static int propose(struct vxc_replica *replica, const struct vxc_command *comman
     return lack;
 }
 
-/* A refusal says that the write had no effect, which is false for the retry of one that was
- * applied. That adds nothing to the state, and is busy if even the log has no space. */
+/* The retry of a write that was applied adds nothing to the state. */
 int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *command,
                         struct vxc_proposal *proposal)
 {
@@ -176,7 +175,6 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
 
     if (vxc_is_lack(rv) && vxc_fsm_is_retry(replica->options.fsm, command)) {
         rv = propose(replica, command, false, proposal);
-        rv = vxc_is_lack(rv) ? VXC_EBUSY : rv;
     }
     return rv;
 }

@@ -59,6 +59,10 @@ void vxc_audit_read(struct vxc_caller *caller, const struct vxc_message *message
  * transaction, `object` is the name that is not permitted; size 0 = take it from the message. */
 void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *message,
                       struct vxc_slice object);
+/* Audits a hello if its authentication failed. An anonymous one is audited only by the primary,
+ * when the connection closes without another hello. */
+void vxc_audit_hello(struct vxc_caller *caller, const struct vxc_message *message);
+void vxc_audit_disconnect(struct vxc_caller *caller);
 /* A refusal for another reason: a resume, or a limit of the user. `session`: 0 = none. */
 void vxc_audit_refused(struct vxc_caller *caller, uint16_t kind, uint64_t session, int code,
                        const char *cause);

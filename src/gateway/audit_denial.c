@@ -232,6 +232,29 @@ void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *m,
     deny(caller->gateway, &x, name);
 }
 
+/* Before a client discloses its token to a learned address, it checks the cluster id with an
+ * anonymous hello. It then leaves a follower, and sends another hello to the primary. */
+void vxc_audit_hello(struct vxc_caller *caller, const struct vxc_message *m)
+{
+    const bool is_anonymous =
+        m->hello.token.size == 0 && m->hello.namespace_name.size == 0 && !caller->is_refused;
+
+    caller->may_be_probe =
+        caller->refusal != NULL && is_anonymous && vxc_gateway_serves(caller->gateway) == 0;
+    if (caller->refusal != NULL && !is_anonymous) {
+        vxc_audit_denied(caller, m, vxc_slice(NULL, 0));
+    }
+}
+
+void vxc_audit_disconnect(struct vxc_caller *caller)
+{
+    if (caller->may_be_probe) {
+        const struct vxc_message hello = vxc_message_of(VXC_KIND_HELLO);
+
+        vxc_audit_denied(caller, &hello, vxc_slice(NULL, 0));
+    }
+}
+
 void vxc_audit_refused(struct vxc_caller *caller, uint16_t kind, uint64_t session, int code,
                        const char *cause)
 {

@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "base/planted.h"
 #include "gateway/gateway_internal.h"
 
 #include <stddef.h>
@@ -56,6 +57,8 @@ void vxc_caller_update_pause(struct vxc_caller *caller)
     }
     caller->throttled = over || (caller->throttled && !under);
     if (caller->throttled || caller->blocked || caller->leaving || vxc_delivery_is_full(caller) ||
+        (caller->lease != NULL && caller->lease->expiring &&
+         !VXC_PLANTED(lease_answered_while_expiring)) ||
         caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES) {
         vxc_conn_pause(caller->conn);
     } else {
@@ -90,6 +93,7 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
     r->request_id = frame->request_id;
     r->kind = frame->kind;
     r->flags = frame->flags;
+    r->sequence = frame->sequence;
     r->arrived_us = vxc_gateway_turn_us(g);
     r->cost = frame->size + (uint32_t)sizeof *r; /* a ping, too, takes memory */
     if (caller->tail != NULL) {
@@ -350,12 +354,12 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
         await(caller);
         return true;
     }
-    if (r->state == VXC_PENDING_REFUSED ||
-        (is_settled && (!looks_at_state(r) || vxc_read_may_look(caller, r->kind)))) {
+    if (is_settled && (!looks_at_state(r) || vxc_read_may_look(caller, r->kind))) {
         return false;
     }
     await(caller);
-    if (caller->proposed > 0 && r->state == VXC_PENDING_WAITING) {
+    if (caller->proposed > 0 &&
+        (r->state == VXC_PENDING_WAITING || r->state == VXC_PENDING_REFUSED)) {
         (void)look_early(caller->head);
     }
     return true;
@@ -363,7 +367,17 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
 
 static void refuse_now(struct vxc_caller *caller, const struct vxc_pending *r)
 {
-    vxc_reply_error(caller, r->kind, r->request_id, r->code, r->text);
+    const struct vxc_gateway *g = caller->gateway;
+
+    if (r->round > g->rounds.confirmed) {
+        vxc_reply_error(caller, r->kind, r->request_id, g->rounds.refusal, NULL);
+    } else if (vxc_is_lack(r->code) && vxc_lease_may_have_applied(r)) {
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
+                        "busy: an earlier attempt of this write may take effect, and the node "
+                        "lacks the disk space or memory to find out; retry later");
+    } else {
+        vxc_reply_error(caller, r->kind, r->request_id, r->code, r->text);
+    }
     if (r->code == VXC_EVERSION) {
         vxc_conn_cut(caller->conn, r->code,
                      "the client and the server have no protocol version in common", true);
@@ -497,11 +511,19 @@ void vxc_caller_drain(struct vxc_caller *caller)
 
 /* ---- what the log answers ---- */
 
+/* In a session, a refusal waits for a round. A deposed primary does not know whether a retried
+ * write has been applied, and clients before 0.3.0 renew their lease with any response. */
 void vxc_pending_refuse(struct vxc_pending *r, int code, const char *text)
 {
+    int rv = 0;
+
+    r->round = 0;
+    if (code != VXC_ENOTPRIMARY && vxc_caller_session(r->caller) != 0) {
+        rv = vxc_rounds_ask(r->caller->gateway, &r->round);
+    }
     r->state = VXC_PENDING_REFUSED;
-    r->code = code;
-    r->text = text;
+    r->code = rv != 0 ? rv : code;
+    r->text = rv != 0 ? NULL : text;
 }
 
 void vxc_pending_proposed(struct vxc_pending *r)
@@ -574,6 +596,9 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
     struct vxc_caller *caller = r->caller;
     struct vxc_buffer early = {0};
     bool front = caller->head == r;
+    /* Its entry did not reach the log. */
+    const bool is_refused =
+        vxc_is_lack(result->code) && result->index == 0 && r->sequence != 0 && caller->conn != NULL;
 
     if (r->audit != NULL && !vxc_membership_is_change(r->kind)) { /* those take several steps */
         vxc_audit_result(r, result);
@@ -581,6 +606,8 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
     if (result->code == VXC_EUNKNOWN && (r->flags & VXC_FRAME_SEQUENCED) != 0) {
         /* the next primary knows the answer: the client asks there again, under this sequence */
         vxc_caller_leave(caller);
+    } else if (is_refused) {
+        vxc_pending_refuse(r, result->code, NULL);
     } else if (caller->conn != NULL || vxc_membership_is_change(r->kind)) {
         caller->early = front ? NULL : &early;
         caller->outbound.reply_merges =
@@ -594,7 +621,10 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
     }
     caller->proposed--;
     caller->gateway->proposed--;
-    caller->gateway->returned_total++;
+    if (is_refused) {
+        vxc_caller_drain(caller);
+        return;
+    }
     if (front) {
         pop_head(caller);
         vxc_caller_drain(caller);

@@ -319,6 +319,7 @@ void *vxc_gateway_on_open(void *data, struct vxc_conn *conn)
     caller->gateway = g;
     caller->conn = conn;
     caller->id = vxc_conn_id(conn);
+    caller->serial = g->next_serial++;
     caller->levels.may = caller->legacy.may = VXC_RIGHTS_ALL; /* until its first frame comes */
     g->stats.active_connections++;
     g->sockets += !vxc_conn_is_local(conn);
@@ -497,6 +498,7 @@ void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const cha
     struct vxc_gateway *g = data;
     struct vxc_caller *caller = vxc_conn_user(conn);
 
+    vxc_audit_disconnect(caller);
     log_close(g, caller, code, reason);
     g->stats.active_connections--;
     g->sockets -= !vxc_conn_is_local(conn);
@@ -518,6 +520,13 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = data;
 
+    if (r->session != 0) {
+        vxc_lease_on_result(g, r, result->code);
+    }
+    if (caller == NULL) {
+        vxc_free(r);
+        return;
+    }
     if (result->index != g->result_index) { /* applying the entries before may have taken long */
         g->result_index = result->index;
         g->turn_us = 0;

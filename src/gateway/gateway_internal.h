@@ -24,7 +24,9 @@ enum {
     VXC_FEATURE_DELTAS = 1,
     VXC_FEATURE_RESUME_LIMIT = 2, /* the client keeps its session if a resume fails with ELIMIT */
     VXC_FEATURE_MEMBERS = 4,      /* changes of the member list are sent as events */
-    VXC_FEATURES = VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS,
+    VXC_FEATURE_PARKING = 8, /* the client keeps an abandoned connection open until it resumes */
+    VXC_FEATURES =
+        VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING,
 };
 
 /* A message with all fields zero, absent, empty. */
@@ -43,8 +45,10 @@ struct vxc_caller;
 struct vxc_lease {
     uint64_t session;
     uint64_t namespace_id;
-    uint64_t heard_ms;  /* loop clock; restarted by a new primary */
-    uint64_t closed_ms; /* its client has closed the connection; 0 = it has not */
+    uint64_t heard_ms;   /* loop clock; restarted by a new primary */
+    uint64_t closed_ms;  /* its client has closed the connection; 0 = it has not */
+    uint64_t stalled_ms; /* when its client last had a reason to reconnect; 0 = never */
+    uint64_t serial_min; /* connections with a lower serial number are superseded */
     uint32_t timeout_ms;
     uint32_t close_grace_ms; /* how long it may stay closed; 0 = as long as it may be silent */
     bool legacy;
@@ -55,10 +59,10 @@ struct vxc_lease {
         uint64_t user_index;
         const char *forbidden; /* if set, only a successful resume renews the lease */
     } review;
-    /* The last connection that left it with writes in the log. */
+    /* Writes of its earlier connections that are still in the log. */
     struct {
-        char *user;     /* owned; NULL = unknown */
-        uint64_t until; /* they have been applied when returned_total reaches this */
+        char *user; /* of the last such connection; owned; NULL = unknown */
+        uint64_t count;
     } unsettled;
     char *permitted_user; /* owned; NULL, or whose connection a change of users closed last … */
     struct vxc_index_range permitted; /* … and the events that it was permitted to receive */
@@ -80,8 +84,10 @@ enum { VXC_PENDING_SMALL_SIZE = 64 };
 
 struct vxc_pending {
     struct vxc_proposal proposal; /* first: the replica hands it back */
-    struct vxc_caller *caller;
+    struct vxc_caller *caller;    /* NULL: the expiry of `session` */
     struct vxc_pending *next;
+    uint64_t session;  /* whose lease awaits the result (vxc_lease_on_result); 0 = none */
+    uint64_t sequence; /* of the frame */
     uint32_t request_id;
     uint16_t kind;
     uint8_t flags;           /* of the frame */
@@ -89,7 +95,7 @@ struct vxc_pending {
     uint8_t stage;           /* of requests that take several commands: 0, 1, … */
     int code;                /* REFUSED */
     const char *text;        /* REFUSED; static, or the payload */
-    uint64_t round;          /* of a read or a resume, by our count; 0 = none */
+    uint64_t round;          /* that the response awaits, by our count; 0 = none */
     uint64_t arrived_us;     /* by the clock of the turn; */
     uint64_t begun_us;       /* PROPOSED: since when, by the same */
     uint32_t cost;           /* bytes counted against the in-flight bounds */
@@ -146,6 +152,7 @@ struct vxc_caller {
     struct vxc_gateway *gateway;
     struct vxc_conn *conn; /* NULL once closed; the caller lives on until its proposals are back */
     uint32_t id;
+    uint64_t serial; /* increases with each connection; unlike the id, it never wraps */
     uint64_t namespace_id;
     uint8_t *namespace_name; /* owned; only while the namespace is VXC_NAMESPACE_NONE */
     uint32_t namespace_name_size;
@@ -191,6 +198,7 @@ struct vxc_caller {
     bool is_listed;           /* it is open, and has a user or a certificate */
     bool is_outdated;         /* its identity has changed (revocation.c) */
     bool follows_members;     /* it is sent the member list when that changes */
+    bool may_be_probe;        /* its anonymous hello was denied, but is not audited yet */
     bool has_dumped;          /* and the audit log says so */
     bool has_listed_users;    /* the same */
     int leave_code;           /* … with this code … */
@@ -204,7 +212,7 @@ struct vxc_gateway {
     uint64_t sockets;         /* connections of other processes */
     bool closed;              /* takes no more requests */
     uint64_t proposed;        /* requests in the log's hands */
-    uint64_t returned_total;  /* of those, since the start */
+    uint64_t next_serial;     /* of a connection */
     uint64_t heard_ms;        /* when a turn last had a request … */
     uint64_t heard_total;     /* … and how many there had been by then */
 
@@ -619,6 +627,12 @@ void vxc_lease_forget_review(struct vxc_lease *lease);
 void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller);
 void vxc_lease_detach(struct vxc_caller *caller);
 void vxc_lease_closed(struct vxc_caller *caller, int code); /* its connection is gone; detaches */
+/* Handles the result of a request whose `session` is set. */
+void vxc_lease_on_result(struct vxc_gateway *gateway, struct vxc_pending *request, int code);
+/* True if the client may have abandoned this connection and resumed the session on a newer one. */
+bool vxc_lease_supersedes(const struct vxc_lease *lease, const struct vxc_caller *caller);
+/* True if an earlier attempt of this request has been applied, or still can be. */
+bool vxc_lease_may_have_applied(const struct vxc_pending *request);
 void vxc_lease_drop(struct vxc_gateway *gateway, struct vxc_lease *lease);
 void vxc_leases_restart(struct vxc_gateway *gateway); /* a new primary: all begin anew */
 /* This node is no longer the primary: closes the connections of sessions once their replies are

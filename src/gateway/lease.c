@@ -1,4 +1,4 @@
-/* Leases of sessions: who was heard when, and who must go.
+/* The primary's side of the lease protocol (docs/leases.md).
  *
  * The primary judges by its own monotonic clock: a session that was silent for its timeout is
  * proposed for expiry. All leases begin anew when a primary takes over, a gap of the loop over a
@@ -13,9 +13,19 @@
  */
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
+#include "base/planted.h"
 #include "gateway/gateway_internal.h"
 
 enum { LOOP_GAP_MS = 1000, LOOK_MS_MIN = 20, LOOK_MS_MAX = 1000 };
+
+/* For how long the event loop has not run; 0 unless that is unusually long. */
+static uint64_t loop_gap_ms(const struct vxc_gateway *g, uint64_t now_ms)
+{
+    const uint64_t gap_ms = g->last_turn_ms != 0 ? now_ms - g->last_turn_ms : 0;
+
+    return gap_ms > LOOP_GAP_MS + LOOK_MS_MAX ? gap_ms : 0;
+}
 
 struct vxc_lease *vxc_lease_find(struct vxc_gateway *g, uint64_t session)
 {
@@ -63,6 +73,7 @@ void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller)
     lease->callers = caller;
     lease->heard_ms = vxc_gateway_now_ms(caller->gateway);
     lease->closed_ms = 0;
+    lease->serial_min = caller->serial;
     if (!lease->legacy) {
         vxc_delivery_start(caller, lease->session);
     }
@@ -85,9 +96,57 @@ void vxc_lease_detach(struct vxc_caller *caller)
     if (caller->proposed > 0) {
         vxc_free(lease->unsettled.user);
         lease->unsettled.user = vxc_strdup(vxc_identity_name(caller));
-        lease->unsettled.until = caller->gateway->returned_total + caller->gateway->proposed;
+    }
+    for (struct vxc_pending *r = caller->head; r != NULL; r = r->next) {
+        if (r->state == VXC_PENDING_PROPOSED && !vxc_pending_begins(r->kind)) {
+            r->session = lease->session;
+            lease->unsettled.count++;
+        }
     }
     vxc_delivery_stop(caller);
+    if (lease->expiring) {
+        vxc_caller_update_pause(caller);
+    }
+}
+
+/* Other clients do not expect this rule, and reset a connection when they abandon it. */
+bool vxc_lease_supersedes(const struct vxc_lease *lease, const struct vxc_caller *caller)
+{
+    return (caller->features & VXC_FEATURE_PARKING) != 0 && caller->serial < lease->serial_min &&
+           !VXC_PLANTED(lease_stale_resume_accepted);
+}
+
+/* Attempts on this connection precede the request, and a ready primary has applied those of earlier
+ * terms. */
+bool vxc_lease_may_have_applied(const struct vxc_pending *r)
+{
+    const struct vxc_lease *lease = r->caller->lease;
+
+    if (r->sequence == 0 || VXC_PLANTED(lease_refused_retry_fails)) {
+        return false;
+    }
+    return lease == NULL || lease->unsettled.count > 0 ||
+           vxc_fsm_is_retry(
+               r->caller->gateway->options.fsm,
+               &(struct vxc_command){.session = lease->session, .sequence = r->sequence});
+}
+
+/* A client that does not park connections closes one that seems silent, although it is alive. It
+ * waits for VXC_CLIENT_SILENCE_MS or a quarter of its timeout, and pings after a third. */
+static void note_stall(struct vxc_lease *lease, uint64_t now_ms)
+{
+    const struct vxc_caller *c = lease->callers;
+    const uint64_t patience_ms = vxc_min_u64(VXC_CLIENT_SILENCE_MS, lease->timeout_ms / 4) / 2;
+
+    if (c == NULL || (c->features & VXC_FEATURE_PARKING) != 0) {
+        return;
+    }
+    if ((c->head != NULL && c->head->arrived_us / 1000 + patience_ms < now_ms) ||
+        (c->blocked && lease->heard_ms + patience_ms < now_ms) ||
+        lease->heard_ms + lease->timeout_ms * 2ull / 5 < now_ms ||
+        loop_gap_ms(c->gateway, now_ms) != 0) {
+        lease->stalled_ms = now_ms;
+    }
 }
 
 void vxc_lease_closed(struct vxc_caller *caller, int code)
@@ -95,9 +154,12 @@ void vxc_lease_closed(struct vxc_caller *caller, int code)
     struct vxc_gateway *g = caller->gateway;
     struct vxc_lease *lease = caller->lease;
 
+    if (lease == NULL) {
+        return;
+    }
+    note_stall(lease, vxc_gateway_now_ms(g));
     vxc_lease_detach(caller);
-    if (lease != NULL && lease->callers == NULL && code == VXC_ECLOSED &&
-        lease->close_grace_ms != 0) {
+    if (lease->callers == NULL && code == VXC_ECLOSED && lease->close_grace_ms != 0) {
         lease->closed_ms = vxc_gateway_now_ms(g);
         g->leases_due_ms = 0;
     }
@@ -124,6 +186,7 @@ static void add_each(void *data, const struct vxc_session_view *view)
         lease->heard_ms = vxc_gateway_now_ms(g);
         lease->closed_ms = 0;
         lease->expiring = false;
+        lease->serial_min = g->next_serial;
     }
 }
 
@@ -189,7 +252,47 @@ static uint64_t lease_end_ms(const struct vxc_lease *lease)
     uint64_t silent_ms = lease->heard_ms + lease->timeout_ms;
     uint64_t closed_ms = lease->closed_ms + lease->close_grace_ms;
 
+    if (lease->stalled_ms != 0) {
+        closed_ms = vxc_max_u64(closed_ms, lease->stalled_ms + VXC_LEASE_RECONNECT_MS);
+    }
     return lease->closed_ms != 0 && closed_ms < silent_ms ? closed_ms : silent_ms;
+}
+
+/* Its connection is not read meanwhile, because a response would renew the lease in the client. */
+static void set_expiring(struct vxc_lease *lease, bool expiring)
+{
+    lease->expiring = expiring;
+    for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_of_lease) {
+        vxc_caller_update_pause(c);
+    }
+}
+
+/* After a failure, the next check of the leases retries. */
+static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease)
+{
+    const struct vxc_command expire = {.op = VXC_OP_SESSION_EXPIRE, .a = (int64_t)lease->session};
+    struct vxc_pending *r = vxc_calloc(1, sizeof *r);
+
+    if (r == NULL || vxc_replica_propose(g->options.replica, &expire, &r->proposal) != 0) {
+        vxc_free(r);
+        return;
+    }
+    r->session = lease->session;
+    g->stats.sessions_silent_total++;
+    set_expiring(lease, true);
+}
+
+void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r, int code)
+{
+    struct vxc_lease *lease = vxc_lease_find(g, r->session);
+
+    r->session = 0;
+    if (lease != NULL && r->caller != NULL) {
+        vxc_check(lease->unsettled.count > 0);
+        lease->unsettled.count--;
+    } else if (lease != NULL && code != VXC_EUNKNOWN) { /* the expiry did not reach the log */
+        set_expiring(lease, false);
+    }
 }
 
 /* Proposes the expiry of what was silent too long; returns ms until the next one can be due. */
@@ -206,15 +309,11 @@ static uint64_t judge(struct vxc_gateway *g, uint64_t now_ms)
         if (lease->expiring) {
             continue;
         }
+        note_stall(lease, now_ms);
         if (now_ms > end_ms && is_held_back(lease)) {
             lease->heard_ms = now_ms;
         } else if (now_ms > end_ms) {
-            struct vxc_command expire = {
-                .op = VXC_OP_SESSION_EXPIRE,
-                .a = (int64_t)lease->session,
-            };
-            lease->expiring = vxc_replica_propose(g->options.replica, &expire, NULL) == 0;
-            g->stats.sessions_silent_total += lease->expiring;
+            propose_expiry(g, lease);
         } else if (end_ms - now_ms < next_ms) {
             next_ms = end_ms - now_ms;
         }
@@ -225,15 +324,16 @@ static uint64_t judge(struct vxc_gateway *g, uint64_t now_ms)
 uint64_t vxc_gateway_turn(struct vxc_gateway *g)
 {
     uint64_t now_ms = vxc_gateway_now_ms(g);
+    const uint64_t gap_ms = loop_gap_ms(g, now_ms);
     uint64_t change_ms;
 
-    if (g->last_turn_ms != 0 && now_ms - g->last_turn_ms > LOOP_GAP_MS + LOOK_MS_MAX) {
-        uint64_t gap_ms = now_ms - g->last_turn_ms;
+    if (gap_ms != 0) {
         struct vxc_lease *lease;
         struct vxc_lease *other;
 
         HASH_ITER(by_session, g->leases, lease, other)
         {
+            note_stall(lease, now_ms);
             lease->heard_ms += gap_ms; /* nobody could be heard meanwhile */
             lease->closed_ms += lease->closed_ms != 0 ? gap_ms : 0;
         }

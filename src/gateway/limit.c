@@ -158,8 +158,10 @@ static bool inherit_slot(struct vxc_caller *caller, uint64_t session)
         find_user(caller->gateway, vxc_slice_of_string(caller->user));
     struct vxc_caller *oldest = NULL;
 
-    for (struct vxc_caller *c = lease != NULL ? lease->callers : NULL; c != NULL;
-         c = c->next_of_lease) {
+    if (lease == NULL || vxc_lease_supersedes(lease, caller)) {
+        return false;
+    }
+    for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_of_lease) {
         oldest = user != NULL && c->slot.user == user ? c : oldest;
     }
     if (oldest != NULL) {

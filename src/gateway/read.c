@@ -10,17 +10,19 @@ enum { CHEAP_READS_PER_TURN = 1024 };
  * node answers them at once. */
 static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
 {
-    switch (kind) {
-    case VXC_KIND_PING:
-    case VXC_KIND_STATUS:
-    case VXC_KIND_MEMBER_LIST:
-    case VXC_KIND_SNAPSHOT_GET: /* of this node's own file */
-    case VXC_KIND_SNAPSHOT_READ:
-    case VXC_KIND_SNAPSHOT_END:
+    return vxc_message_is_local(kind) ||
+           ((flags & VXC_FRAME_STALE) != 0 && kind >= VXC_KIND_ERROR_REPLY);
+}
+
+/* A pong renews the lease in the client, so a deposed primary must not send one. Clients before
+ * 0.3.0 count the member list and snapshot reads too. */
+static bool needs_round(const struct vxc_caller *caller, uint16_t kind, uint8_t flags)
+{
+    if (vxc_caller_session(caller) != 0 && kind != VXC_KIND_STATUS &&
+        (flags & VXC_FRAME_STALE) == 0 && !VXC_PLANTED(lease_pong_without_quorum)) {
         return true;
-    default:
-        return (flags & VXC_FRAME_STALE) != 0 && kind >= VXC_KIND_ERROR_REPLY;
     }
+    return !is_answered_anywhere(kind, flags);
 }
 
 /* True for reads whose cost grows with the number of rows. */
@@ -125,10 +127,10 @@ int vxc_read_refusal(const struct vxc_pending *r)
 {
     const struct vxc_gateway *g = r->caller->gateway;
 
-    if (is_answered_anywhere(r->kind, r->flags)) {
-        return 0;
+    if (r->round > g->rounds.confirmed) {
+        return g->rounds.refusal;
     }
-    return r->round > g->rounds.confirmed ? g->rounds.refusal : vxc_gateway_serves(g);
+    return is_answered_anywhere(r->kind, r->flags) ? 0 : vxc_gateway_serves(g);
 }
 
 void vxc_read_answer(struct vxc_pending *r)
@@ -192,7 +194,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
         return false;
     }
     flags = flags_of(caller, frame);
-    rv = is_answered_anywhere(m->kind, flags) ? 0 : vxc_rounds_ask(g, &round);
+    rv = needs_round(caller, m->kind, flags) ? vxc_rounds_ask(g, &round) : 0;
     if (caller->head == NULL && rv != 0) {
         vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
         return true;

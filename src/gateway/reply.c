@@ -347,9 +347,12 @@ void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
         fill_reply(reply, result, &m);
         break;
     }
-    if (rv != 0) {
+    if (rv == 0) {
+        vxc_reply_message(caller, r->request_id, flags, &m);
+    } else if (rv == VXC_ENOMEM && !vxc_message_is_read(r->kind)) { /* it has been applied */
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_EUNKNOWN,
+                        "out of memory for the response; the write may have taken effect");
+    } else {
         vxc_reply_error(caller, r->kind, r->request_id, rv, NULL);
-        return;
     }
-    vxc_reply_message(caller, r->request_id, flags, &m);
 }

@@ -214,9 +214,11 @@ static bool hear(const struct vxc_caller *caller, const struct vxc_msg_session_r
         !vxc_levels_are_some(vxc_levels_at(caller, view.namespace_id))) {
         return false;
     }
-    lease->heard_ms = vxc_gateway_now_ms(g);
-    lease->closed_ms = 0;
-    lease->close_grace_ms = resume->close_grace_ms;
+    if (!vxc_lease_supersedes(lease, caller)) {
+        lease->heard_ms = vxc_gateway_now_ms(g);
+        lease->closed_ms = 0;
+        lease->close_grace_ms = resume->close_grace_ms;
+    }
     return true;
 }
 
@@ -335,7 +337,7 @@ static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
 /* True while writes of another user may still add something that the caller is not permitted. */
 static bool is_unsettled(const struct vxc_lease *lease, const struct vxc_caller *caller)
 {
-    return caller->gateway->returned_total < lease->unsettled.until &&
+    return lease->unsettled.count > 0 &&
            (lease->unsettled.user == NULL ||
             strcmp(lease->unsettled.user, vxc_identity_name(caller)) != 0);
 }
@@ -382,6 +384,13 @@ void vxc_session_resumed(struct vxc_pending *r)
     if (!permit_resume(r, lease)) {
         return;
     }
+    if (lease->expiring || vxc_lease_supersedes(lease, caller)) {
+        vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
+                        lease->expiring ? "the session is about to expire; retry later"
+                                        : "the session may have been resumed on a newer "
+                                          "connection; reconnect and retry");
+        return;
+    }
     cut_others(lease, caller);
     if (is_unsettled(lease, caller)) {
         vxc_lease_forget_review(lease);
@@ -421,9 +430,7 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
         }
         r->caller->max_staleness_ms = (uint32_t)m->hello.max_staleness_ms;
         vxc_identity_hello(r->caller, m->hello.token);
-        if (r->caller->refusal != NULL) {
-            vxc_audit_denied(r->caller, m, vxc_slice(NULL, 0));
-        }
+        vxc_audit_hello(r->caller, m);
         enter_namespace(r, m->hello.namespace_name);
     } else if (m->kind == VXC_KIND_USE_NAMESPACE) {
         enter_namespace(r, m->use_namespace.namespace_name);

@@ -81,6 +81,21 @@ bool vxc_message_is_read(uint16_t kind)
     return schema != NULL && schema->role == VXC_ROLE_READ;
 }
 
+bool vxc_message_is_local(uint16_t kind)
+{
+    switch (kind) {
+    case VXC_KIND_PING:
+    case VXC_KIND_STATUS:
+    case VXC_KIND_MEMBER_LIST:
+    case VXC_KIND_SNAPSHOT_GET: /* of the node's own file */
+    case VXC_KIND_SNAPSHOT_READ:
+    case VXC_KIND_SNAPSHOT_END:
+        return true;
+    default:
+        return false;
+    }
+}
+
 bool vxc_message_is_request(uint16_t kind)
 {
     const struct vxc_message_schema *schema = vxc_message_schema(kind);

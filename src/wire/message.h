@@ -98,6 +98,8 @@ const struct vxc_message_schema *vxc_message_schema(uint16_t kind); /* NULL when
 /* The kind is one of this release, with this role. */
 bool vxc_message_is_read(uint16_t kind);
 bool vxc_message_is_request(uint16_t kind);
+/* True for the reads that a node in any role serves. */
+bool vxc_message_is_local(uint16_t kind);
 const struct vxc_message_schema *vxc_message_schemas(size_t *count);
 
 /* Absent for UINT64_MAX. */

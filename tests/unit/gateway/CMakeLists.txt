@@ -14,8 +14,10 @@ foreach(name right revocation)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 endforeach()
-vxc_test(gateway read SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
-    LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+foreach(name lease read)
+    vxc_test(gateway ${name} SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
+        LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
+endforeach()
 vxc_test(gateway topology SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
     LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshots_forget)
 vxc_test(gateway audit SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c

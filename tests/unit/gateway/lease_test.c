@@ -1,0 +1,271 @@
+/* The primary's side of the lease protocol (docs/leases.md). */
+#include "gateway_fixture.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { TIMEOUT_MS = 10000, GRACE_MS = 500, PARKING = 8 };
+
+static void pass(struct world *w, uint64_t ms)
+{
+    for (uint64_t i = 0; i < ms; i += 100) {
+        w->now_ms += 100;
+        (void)vxc_gateway_turn(w->gateway);
+        world_settle(w);
+    }
+}
+
+static void greet(struct world *w, struct client *c, uint64_t features)
+{
+    struct vxc_message m = message_of(VXC_KIND_HELLO);
+
+    m.hello = (struct vxc_msg_hello){.version_min = 1, .version_max = 1, .features = features};
+    client_open(w, c);
+    client_expect(c, client_send(c, &m), VXC_KIND_HELLO_REPLY, &m);
+}
+
+static uint64_t open_session(struct world *w, struct client *c, uint64_t features)
+{
+    struct vxc_message m = message_of(VXC_KIND_SESSION_OPEN);
+    uint32_t id;
+
+    greet(w, c, features);
+    m.session_open.timeout_ms = TIMEOUT_MS;
+    m.session_open.close_grace_ms = GRACE_MS;
+    id = client_send(c, &m);
+    world_commit(w);
+    client_expect(c, id, VXC_KIND_SESSION_REPLY, &m);
+    return m.session_reply.session;
+}
+
+static uint32_t send_resume(struct client *c, uint64_t session)
+{
+    struct vxc_message m = message_of(VXC_KIND_SESSION_RESUME);
+    uint8_t secret[16];
+
+    c->world->clock.random(NULL, secret, sizeof secret); /* always the same bytes */
+    m.session_resume.session = session;
+    m.session_resume.secret = vxc_slice(secret, sizeof secret);
+    return client_send(c, &m);
+}
+
+static void reconnect(struct world *w, struct client *c, uint64_t session)
+{
+    struct vxc_message m;
+    uint32_t id;
+
+    client_close(c);
+    greet(w, c, 0);
+    id = send_resume(c, session);
+    do { /* a resync may precede the response */
+        assert_true(client_next(c, &m));
+    } while (c->frame.request_id != id);
+    assert_int_equal(m.kind, VXC_KIND_SESSION_REPLY);
+}
+
+static uint32_t send_empty(struct client *c, uint16_t kind)
+{
+    const struct vxc_message m = message_of(kind);
+
+    return client_send(c, &m);
+}
+
+static uint32_t send_increment(struct client *c, uint64_t sequence)
+{
+    struct vxc_message m = message_of(VXC_KIND_COUNTER_ADD);
+
+    m.counter_add.counter = vxc_slice_of_string("n");
+    m.counter_add.delta = 1;
+    return client_send_sequenced(c, sequence, &m);
+}
+
+/* The log has no space for the entry with the last proposal. */
+static void drop_last_proposal(struct world *w)
+{
+    struct puppet_proposal *p = &w->replica.proposals[--w->replica.proposal_count];
+
+    vxc_buffer_free(&p->command);
+    if (p->proposal != NULL) {
+        vxc_gateway_on_result(w->gateway, p->proposal, &(struct vxc_result){.code = VXC_ENOSPC});
+    }
+    world_settle(w);
+}
+
+static bool is_alive(struct world *w, uint64_t session)
+{
+    struct vxc_session_view view;
+
+    world_commit(w);
+    return vxc_fsm_session(w->state.fsm, session, &view) == 0;
+}
+
+/* ---- renewal ---- */
+
+static void a_pong_needs_a_quorum_only_in_a_session(void **state)
+{
+    struct world *w = *state;
+    struct client holder, other;
+    struct vxc_message m;
+    uint32_t id;
+
+    (void)open_session(w, &holder, 0);
+    greet(w, &other, 0);
+    w->replica.round = 1;
+    client_expect(&other, send_empty(&other, VXC_KIND_PING), VXC_KIND_PONG, &m);
+    id = send_empty(&holder, VXC_KIND_PING);
+    client_expect_nothing(&holder);
+    world_confirm(w, 1);
+    client_expect(&holder, id, VXC_KIND_PONG, &m);
+    client_close(&holder);
+    client_close(&other);
+}
+
+static void a_deposed_primary_only_redirects(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message m;
+    struct client c;
+
+    (void)open_session(w, &c, 0);
+    w->replica.round = 1;
+    w->replica.propose_code = VXC_ENOSPC;
+    const uint32_t write = send_increment(&c, 1);
+    const uint32_t members = send_empty(&c, VXC_KIND_MEMBER_LIST);
+    const uint32_t ping = send_empty(&c, VXC_KIND_PING);
+    client_expect_nothing(&c);
+    world_follow(w, 2);
+    client_expect_error(&c, write, VXC_ENOTPRIMARY, "");
+    client_expect_error(&c, members, VXC_ENOTPRIMARY, "");
+    client_expect(&c, ping, VXC_KIND_LEADER_REDIRECT, &m);
+    assert_null(c.conn);
+    client_close(&c);
+}
+
+static void nothing_is_answered_while_the_expiry_is_in_flight(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message m;
+    struct client c;
+    const uint64_t session = open_session(w, &c, 0);
+
+    pass(w, TIMEOUT_MS + 100);
+    const uint32_t id = send_empty(&c, VXC_KIND_PING);
+    client_expect_nothing(&c);
+    assert_false(is_alive(w, session));
+    (void)send_empty(&c, VXC_KIND_PING);
+    client_expect(&c, 0, VXC_KIND_EVENT_SESSION, &m);
+    client_expect(&c, id, VXC_KIND_PONG, &m);
+    client_close(&c);
+}
+
+static void an_expiry_without_disk_space_is_proposed_again(void **state)
+{
+    struct world *w = *state;
+    struct client c;
+    const uint64_t session = open_session(w, &c, 0);
+
+    client_close(&c);
+    pass(w, GRACE_MS + 100);
+    assert_int_equal(w->replica.proposal_count, 1);
+    drop_last_proposal(w);
+    pass(w, 1100);
+    assert_false(is_alive(w, session));
+}
+
+/* ---- the grace period ---- */
+
+static void a_stall_extends_the_grace_period_of_clients_that_do_not_park(void **state)
+{
+    struct world *w = *state;
+    struct client released, current;
+    const uint64_t extended = open_session(w, &released, 0);
+    const uint64_t killed = open_session(w, &current, PARKING);
+
+    (void)send_increment(&released, 1);
+    (void)send_increment(&current, 1);
+    pass(w, 2500);
+    client_close(&released);
+    client_close(&current);
+    pass(w, GRACE_MS + 100);
+    assert_false(is_alive(w, killed));
+    pass(w, 3000 - GRACE_MS - 100);
+    assert_true(is_alive(w, extended));
+    pass(w, 100);
+    assert_false(is_alive(w, extended));
+}
+
+static void a_delayed_resume_does_not_displace_a_newer_connection(void **state)
+{
+    struct world *w = *state;
+    struct client c, abandoned;
+    const uint64_t session = open_session(w, &c, PARKING);
+
+    greet(w, &abandoned, PARKING);
+    reconnect(w, &c, session);
+    client_expect_error(&abandoned, send_resume(&abandoned, session), VXC_EBUSY, "reconnect");
+    client_expect_error(&abandoned, send_increment(&abandoned, 1), VXC_ESESSION, "");
+    assert_non_null(c.conn);
+    client_close(&abandoned);
+    client_close(&c);
+}
+
+static void a_resume_from_an_earlier_term_is_refused(void **state)
+{
+    struct world *w = *state;
+    struct client c, abandoned;
+    const uint64_t session = open_session(w, &c, PARKING);
+
+    greet(w, &abandoned, PARKING);
+    world_follow(w, 2);
+    world_lead(w);
+    client_expect_error(&abandoned, send_resume(&abandoned, session), VXC_EBUSY, "reconnect");
+    client_close(&abandoned);
+    client_close(&c);
+}
+
+/* ---- retries ---- */
+
+static void a_retry_is_not_refused_while_the_original_can_commit(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message m;
+    struct client c;
+    const uint64_t session = open_session(w, &c, 0);
+    uint32_t id;
+
+    (void)send_increment(&c, 1);
+    reconnect(w, &c, session);
+    id = send_increment(&c, 1);
+    drop_last_proposal(w);
+    client_expect_error(&c, id, VXC_EBUSY, "earlier attempt");
+    w->replica.propose_code = VXC_ENOSPC;
+    client_expect_error(&c, send_increment(&c, 1), VXC_EBUSY, "earlier attempt");
+    world_commit(w);
+    client_expect_error(&c, send_increment(&c, 1), VXC_EBUSY, "earlier attempt");
+    client_expect_error(&c, send_increment(&c, 2), VXC_ENOSPC, "");
+    w->replica.propose_code = 0;
+    id = send_increment(&c, 1);
+    world_commit(w);
+    client_expect(&c, id, VXC_KIND_NUMBER_REPLY, &m);
+    assert_int_equal(m.number_reply.number, 1);
+    client_close(&c);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_pong_needs_a_quorum_only_in_a_session),
+        TEST(a_deposed_primary_only_redirects),
+        TEST(nothing_is_answered_while_the_expiry_is_in_flight),
+        TEST(an_expiry_without_disk_space_is_proposed_again),
+        TEST(a_stall_extends_the_grace_period_of_clients_that_do_not_park),
+        TEST(a_delayed_resume_does_not_displace_a_newer_connection),
+        TEST(a_resume_from_an_earlier_term_is_refused),
+        TEST(a_retry_is_not_refused_while_the_original_can_commit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
