@@ -211,6 +211,7 @@ bool vxc_lock_is_held(struct vxc_client *client, const char *lock)
 
     if (client != NULL && lock != NULL) {
         (void)pthread_mutex_lock(&client->lock);
+        vxc_parking_check(client);
         held = vxc_core_holds(client->core, vxc_slice_of_string(lock), vxc_client_now_ms(client));
         (void)pthread_mutex_unlock(&client->lock);
     }

@@ -331,7 +331,7 @@ static void say_farewell(struct vxc_client *client)
         return; /* it was never made */
     }
     lock(client);
-    vxc_core_give_up_acquires(client->core, vxc_client_now_ms(client));
+    vxc_core_give_up_acquires(client->core);
     vxc_core_keep_session(client->core);
     waits = vxc_core_is_telling_grace(client->core);
     unlock(client);
@@ -366,6 +366,7 @@ void vxc_client_free(struct vxc_client *client)
     vxc_scouts_stop(client);
     unlock(client);
     vxc_socket_close(client);
+    vxc_parking_close(client);
     vxc_tunnel_free(client);
     vxc_free(client->token_path);
     vxc_driver_deinit(client);
@@ -377,6 +378,7 @@ void vxc_client_abandon(struct vxc_client *client)
 {
     /* The lock may be held by a thread that this process does not have. */
     vxc_socket_close(client); /* the parent goes on with it */
+    vxc_parking_close(client);
     vxc_scouts_abandon(client);
     (void)close(client->wake_fd);
     vxc_tunnel_free(client);
@@ -453,6 +455,7 @@ size_t vxc_client_pending(struct vxc_client *client)
 struct call {
     struct vxc_client *client;
     struct waiter waiter;
+    int operation;
     struct vxc_reply *reply;
 };
 
@@ -467,7 +470,7 @@ static void on_call_reply(void *data, const struct vxc_reply *reply)
 {
     struct call *call = data;
 
-    vxc_reply_copy(call->reply, reply);
+    vxc_reply_copy_result(call->reply, reply, call->operation);
     call_done(call->client, &call->waiter);
 }
 
@@ -484,13 +487,14 @@ static void note_unreached(struct vxc_client *client)
     }
 }
 
-/* A request that no server was reached for says so instead of "no answer". */
+/* A request that no server was reached for says so instead of "no answer". A sequenced write may
+ * have reached one earlier. */
 static void explain(struct vxc_client *client, struct vxc_reply *reply)
 {
     if (reply->code == 0) {
         return;
     }
-    if (reply->code == VXC_ETIMEOUT &&
+    if (reply->code == VXC_ETIMEOUT && reply->sequence == 0 &&
         (client->refusal.code != 0 ||
          (!client->reached && (client->error.text[0] != '\0' || client->looking_up)))) {
         note_unreached(client);
@@ -522,6 +526,7 @@ static void call(struct vxc_client *client, const struct vxc_request *request,
         rv = vxc_error_set(&client->error, VXC_EINVAL, "the request must not be NULL");
     }
     if (rv == 0) {
+        call.operation = request->operation;
         lending = *request;
         lending.flags |= VXC_REQUEST_BORROW;
         rv = submit(client, &lending, &call, on_call_reply);
@@ -739,6 +744,8 @@ int vxc_client_session_close(struct vxc_client *client)
         }
         vxc_driver_quiet(client);
         vxc_core_forget_session(client->core);
+        vxc_parking_turn(client);
+        vxc_driver_wake(client);
     }
     unlock(client);
     return rv;

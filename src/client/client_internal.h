@@ -56,6 +56,13 @@ struct vxc_scouts {
     struct vxc_client *list[VXC_ROUTER_PLACES_MAX]; /* owned; used only by this client's driver */
 };
 
+/* Abandoned connections that stay open (parking.c). */
+struct vxc_parking {
+    size_t count;
+    int fds[VXC_CLIENT_PARKED_MAX]; /* owned; oldest first */
+    uint64_t checked_ms;            /* when all were last seen open */
+};
+
 struct vxc_client {
     struct vxc_core *core;
     const struct vxc_clock *clock;
@@ -108,6 +115,7 @@ struct vxc_client {
     char endpoint_text[VXC_ENDPOINT_TEXT_SIZE];
     uint8_t *read_buffer;
     struct vxc_scouts scouts;
+    struct vxc_parking parking;
 
     struct {
         char *dir;  /* NULL = clear text */
@@ -185,6 +193,19 @@ uint64_t vxc_scouts_due_ms(const struct vxc_client *client); /* UINT64_MAX = nev
 void vxc_scouts_on_disconnect(struct vxc_client *client, int why);
 void vxc_scouts_stop(struct vxc_client *client);
 void vxc_scouts_abandon(struct vxc_client *client); /* in the child of a fork, without the lock */
+
+/* ---- parking.c; the lock is held ---- */
+
+/* Call it before the connection is dropped with this code. It either takes over client->fd and sets
+ * it to -1, or reports the close to the core if that can start the grace period. */
+void vxc_parking_on_disconnect(struct vxc_client *client, int why);
+/* Closes the parked connections that have ended or are no longer needed. Any thread may call it. */
+void vxc_parking_turn(struct vxc_client *client);
+uint64_t vxc_parking_due_ms(const struct vxc_client *client); /* UINT64_MAX = never */
+/* Reports connections to the core that were closed while the driver did not run. Any thread may
+ * call it. */
+void vxc_parking_check(struct vxc_client *client);
+void vxc_parking_close(struct vxc_client *client); /* all, without reporting it */
 
 /* ---- socket.c; the lock is held ---- */
 

@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
+#include "base/planted.h"
 #include "client/core_internal.h"
 
 #include <stdio.h>
@@ -42,7 +44,10 @@ void vxc_core_free(struct vxc_core *core)
     }
     vxc_core_release(core);
     while ((p = TAILQ_FIRST(&core->pending)) != NULL) {
-        vxc_core_fail(core, p, VXC_ECANCELED, "the client was closed");
+        vxc_core_fail(core, p, VXC_ECANCELED,
+                      p->read || (p->state == PENDING_WAITING && !p->ever_sent)
+                          ? "the client was closed"
+                          : "the client was closed; the write may still take effect");
     }
     vxc_core_output_clear(core);
     vxc_core_forget_locks(core);
@@ -129,6 +134,9 @@ void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_
     final.sequence = p->sequence;
     vxc_core_output_release(core, p);
     vxc_core_note_lock(core, p, &final);
+    if (p->kind == VXC_KIND_SESSION_CLOSE && (final.code == 0 || final.code == VXC_ESESSION)) {
+        core->session.is_attached = false;
+    }
     if (vxc_core_hold_reply(core, p, &final)) {
         return;
     }
@@ -136,7 +144,6 @@ void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_
     vxc_core_leave(core);
     p->on_reply(p->data, &final);
     vxc_core_enter(core);
-    vxc_free(p->lock);
     vxc_free(p);
 }
 
@@ -144,6 +151,30 @@ void vxc_core_fail(struct vxc_core *core, struct pending *p, int code, const cha
 {
     const struct vxc_reply reply = {.code = code, .message = text};
     vxc_core_finish(core, p, &reply);
+}
+
+void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, const char *reason)
+{
+    struct vxc_error unknown = {0};
+
+    vxc_core_move(core, p, PENDING_WAITING); /* this attempt has had no effect */
+    if (code == VXC_EDENIED) {
+        core->denied_kind = p->kind;
+    }
+    if (p->read || !p->ever_sent || VXC_PLANTED(lease_refused_retry_fails)) {
+        vxc_core_fail(core, p, code, reason);
+        return;
+    }
+    (void)vxc_error_set(&unknown, VXC_EUNKNOWN,
+                        "the response was lost and the retry %s (%.400s); the outcome is unknown",
+                        code == VXC_EDENIED ? "was denied" : "failed", reason);
+    vxc_core_fail(core, p, unknown.code, unknown.text);
+}
+
+static void retry_write_later(struct vxc_core *core, struct pending *p, uint64_t now_ms)
+{
+    p->retry_ms = now_ms + BUSY_RETRY_MS_MAX;
+    vxc_core_note_due(core, p->retry_ms);
 }
 
 static uint64_t floor_now(const struct vxc_core *core)
@@ -196,8 +227,10 @@ void vxc_core_write_waiting(struct vxc_core *core, uint64_t now_ms)
             continue;
         }
         const int rv = write_frame(core, p, now_ms);
-        if (rv != 0) {
-            vxc_core_fail(core, p, rv, vxc_strerror(rv));
+        if (rv != 0 && p->internal) {
+            retry_write_later(core, p, now_ms);
+        } else if (rv != 0) {
+            vxc_core_fail_attempt(core, p, rv, vxc_strerror(rv));
         }
     }
 }
@@ -224,7 +257,6 @@ void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms)
     if (core->server.node_id != core->silent_node) {
         core->silent_count = 0;
     }
-    vxc_core_note_life(core, core->sent_bytes, true, now_ms); /* the handshake was answered */
     vxc_core_write_waiting(core, now_ms);
     vxc_core_ask_members(core, now_ms);
     vxc_core_notice(core, VXC_NOTICE_CONNECTED, core->session.id, 0, "");
@@ -244,12 +276,9 @@ static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_m
     core->pending_count++;
     core->waiting_count++;
     vxc_core_note_due(core, p->deadline_ms);
-    if (may_write(core)) {
-        /* Out of memory for the frame: tick tries again. */
-        if (write_frame(core, p, now_ms) != 0) {
-            p->retry_ms = now_ms + BUSY_RETRY_MS_MAX;
-            vxc_core_note_due(core, p->retry_ms);
-        }
+    vxc_core_note_release(core, p);
+    if (may_write(core) && write_frame(core, p, now_ms) != 0) { /* out of memory */
+        retry_write_later(core, p, now_ms);
     }
 }
 
@@ -264,11 +293,33 @@ static struct pending *new_pending(uint16_t kind, struct vxc_slice payload)
     if (payload.size > 0) {
         memcpy(p->payload, payload.data, payload.size);
     }
-    if (vxc_core_prepare_lock(p) != 0) {
-        vxc_free(p);
-        return NULL;
-    }
     return p;
+}
+
+static void ignore_reply(void *data, const struct vxc_reply *reply)
+{
+    (void)data;
+    (void)reply;
+}
+
+struct pending *vxc_core_new_internal(const struct vxc_request *request)
+{
+    struct vxc_buffer payload = {0};
+    struct pending *p = vxc_payload_write(request, &payload, NULL) == 0
+                            ? new_pending((uint16_t)request->operation, vxc_buffer_slice(&payload))
+                            : NULL;
+
+    vxc_buffer_free(&payload);
+    return p;
+}
+
+void vxc_core_add_internal(struct vxc_core *core, struct pending *p)
+{
+    p->internal = true;
+    p->sequence = core->session.next_sequence++;
+    p->deadline_ms = UINT64_MAX;
+    p->on_reply = ignore_reply;
+    add_pending(core, p, core->sent_ms); /* an old time only causes an earlier ping */
 }
 
 /* Stale reads fall back to the primary when their node exceeds the limit or changes its epoch. */
@@ -334,7 +385,12 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
     p->any_node = stale || request->operation == VXC_CALL_STATUS ||
                   request->operation == VXC_CALL_SITE_FAILOVER;
     p->stale = stale;
-    p->sequence = sequenced ? core->session.next_sequence++ : 0;
+    p->sequence = sequenced ? core->session.next_sequence : 0;
+    if (vxc_core_prepare_lock(p, request) != 0) {
+        vxc_free(p);
+        return vxc_error_set(err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
+    }
+    core->session.next_sequence += sequenced;
     p->deadline_ms = deadline_ms;
     p->data = data;
     p->on_reply = on_reply;
@@ -386,6 +442,19 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
     vxc_core_send_hello(core);
 }
 
+/* While the session can be saved, no connection attempt may use up much of its lease. */
+static void limit_attempts(struct vxc_core *core)
+{
+    const struct core_session *s = &core->session;
+
+    if (core->options.router != NULL) {
+        core->options.router->attempt_ms_max =
+            s->id != 0 && !s->doubtful
+                ? vxc_max_u64(s->timeout_ms / VXC_CLIENT_PINGS_PER_LEASE, VXC_CLIENT_ATTEMPT_MS_MIN)
+                : 0;
+    }
+}
+
 void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
 {
     const uint64_t sent_end = core->sent_bytes;
@@ -394,6 +463,8 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
     const bool was_ready = core->state == VXC_CORE_READY;
 
     (void)snprintf(core->trouble, sizeof core->trouble, "%s", reason);
+    core->session.is_attached = false;
+    limit_attempts(core);
     if (core->state == VXC_CORE_DOWN) {
         return;
     }
@@ -514,6 +585,7 @@ int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_m
     size_t at = 0;
     int rv = vxc_buffer_append(&core->in, bytes.data, bytes.size);
 
+    vxc_core_doubt_session(core, now_ms); /* before a response can renew the lease */
     core->heard_ms = now_ms;
     while (rv == 0 && core->state != VXC_CORE_DOWN) {
         struct vxc_frame frame;

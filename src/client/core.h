@@ -70,9 +70,16 @@ void vxc_core_free(struct vxc_core *core);
 /* ---- the connection ---- */
 
 void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms);
-/* The connection was closed, perhaps since then already: the earliest moment at which the server
- * may have seen it. From there on its session has only its grace. To be called before the one
- * below. */
+/* True if closing the connection can start the grace period of the session. Before the driver drops
+ * it, it then either parks it, which keeps it open but unused, or calls vxc_core_on_closed(). */
+bool vxc_core_must_park(const struct vxc_core *core);
+/* False if a connection that ended with this code cannot be parked. */
+bool vxc_core_may_park(const struct vxc_core *core, int why);
+/* False: the driver closes all parked connections, which no longer affects the session. */
+bool vxc_core_keeps_parked(const struct vxc_core *core);
+/* How often the driver checks whether a parked connection was closed. */
+uint64_t vxc_core_park_check_ms(const struct vxc_core *core);
+/* A connection that had to be parked was closed, by either side, at closed_ms or later. */
 void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms);
 /* The connection is gone: ends the requests that cannot be asked again (VXC_EUNKNOWN), and keeps
  * the others. */
@@ -99,6 +106,7 @@ int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_m
  * the caller's own memory where a request lent its value. Valid until the core is called again. */
 size_t vxc_core_output(const struct vxc_core *core, struct vxc_slice *parts, size_t parts_max);
 bool vxc_core_has_output(const struct vxc_core *core);
+/* now_ms must have been read before the bytes were written, because the lease counts from it. */
 void vxc_core_sent(struct vxc_core *core, size_t size, uint64_t now_ms);
 
 /* Lets time pass: deadlines, retries, pings. Not 0: drop the connection. VXC_ETIMEOUT: the server
@@ -170,7 +178,7 @@ void vxc_core_set_close_grace(struct vxc_core *core, uint32_t grace_ms);
  * connection. */
 void vxc_core_keep_session(struct vxc_core *core);
 /* Gives up the places in lock queues, because nobody waits for the answers any more. */
-void vxc_core_give_up_acquires(struct vxc_core *core, uint64_t now_ms);
+void vxc_core_give_up_acquires(struct vxc_core *core);
 /* Does the server still have to confirm the last change of the grace? */
 bool vxc_core_is_telling_grace(const struct vxc_core *core);
 uint64_t vxc_core_session(const struct vxc_core *core, struct vxc_slice *secret);

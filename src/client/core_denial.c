@@ -70,23 +70,8 @@ int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_
 
 /* ---- its effect ---- */
 
-void vxc_core_fail_denied(struct vxc_core *core, struct pending *p, const char *reason)
-{
-    struct vxc_error unknown = {0};
-
-    core->denied_kind = p->kind;
-    if (p->read || !p->ever_sent) {
-        vxc_core_fail(core, p, VXC_EDENIED, reason);
-        return;
-    }
-    (void)vxc_error_set(
-        &unknown, VXC_EUNKNOWN,
-        "the response was lost and the retry was denied (%.400s); the outcome is unknown", reason);
-    vxc_core_fail(core, p, unknown.code, unknown.text);
-}
-
 /* Requests that the callbacks submit are left for the next call, so this one ends. */
-static void deny_requests(struct vxc_core *core, const char *reason, uint64_t now_ms)
+static void deny_requests(struct vxc_core *core, const char *reason)
 {
     struct pending *p = TAILQ_FIRST(&core->pending);
 
@@ -94,8 +79,7 @@ static void deny_requests(struct vxc_core *core, const char *reason, uint64_t no
         struct pending *const next = TAILQ_NEXT(p, link);
 
         if (!p->internal) {
-            vxc_core_give_up_acquire(core, p, now_ms); /* sent when the session is resumed */
-            vxc_core_fail_denied(core, p, reason);
+            vxc_core_fail_attempt(core, p, VXC_EDENIED, reason);
         }
         p = next;
     }
@@ -106,7 +90,7 @@ void vxc_core_deny(struct vxc_core *core, const char *reason, uint64_t now_ms)
     struct core_session *s = &core->session;
     struct vxc_error expired = {0};
 
-    deny_requests(core, reason, now_ms);
+    deny_requests(core, reason);
     vxc_core_give_up_session(core, VXC_EDENIED, reason);
     if (s->id == 0) {
         return;

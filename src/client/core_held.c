@@ -65,7 +65,10 @@ bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct 
         own.message = move_into(copy->bytes, parts, count, reply->message);
         copy->reply = own;
     }
-    p->held = (struct held){.request = p, .reply = copy};
+    p->held =
+        (struct held){.request = p,
+                      .reply = copy,
+                      .token = p->kind == VXC_KIND_LOCK_ACQUIRE && reply->found ? reply->token : 0};
     TAILQ_INSERT_TAIL(&core->held, &p->held, link);
     core->held_replies++;
     return true;
@@ -144,8 +147,12 @@ bool vxc_core_has_held(const struct vxc_core *core)
 
 static void release_reply(struct vxc_core *core, struct pending *p)
 {
-    static const struct vxc_reply no_memory = {.code = VXC_ENOMEM,
-                                               .message = "out of memory for the response"};
+    const struct vxc_reply no_memory = p->held.token != 0
+                                           ? (struct vxc_reply){.message = "",
+                                                                .found = true,
+                                                                .token = p->held.token,
+                                                                .sequence = p->sequence}
+                                           : vxc_reply_without_memory(p->kind);
     struct held_reply *copy = p->held.reply;
 
     core->held_replies--;
@@ -154,7 +161,6 @@ static void release_reply(struct vxc_core *core, struct pending *p)
     p->on_reply(p->data, copy == NULL ? &no_memory : &copy->reply);
     vxc_core_enter(core);
     vxc_free(copy);
-    vxc_free(p->lock);
     vxc_free(p);
 }
 

@@ -12,7 +12,7 @@ void vxc_core_send_hello(struct vxc_core *core)
 
     hello.hello = (struct vxc_msg_hello){.version_min = VXC_PROTOCOL_VERSION,
                                          .version_max = VXC_PROTOCOL_VERSION,
-                                         .features = FEATURE_MEMBERS,
+                                         .features = FEATURE_MEMBERS | FEATURE_PARKING,
                                          .client_name = vxc_buffer_slice(&core->client_name),
                                          .max_staleness_ms = core->max_staleness_ms};
     if (!core->probing) {

@@ -83,7 +83,44 @@ static bool is_known_elsewhere(const struct vxc_core *core, const struct pending
 /* What "busy" means to a change of the membership is for its caller to read. */
 static bool is_to_be_repeated(const struct pending *p, const struct vxc_reply *reply)
 {
-    return reply->code == VXC_EBUSY && !vxc_operation_is_of_members(p->kind);
+    return (reply->code == VXC_EBUSY && !vxc_operation_is_of_members(p->kind)) ||
+           (p->internal && vxc_is_lack(reply->code));
+}
+
+/* True for the results that all attempts of a write share, because the state machine or the
+ * validation of the request produces them. Any other error may concern only the last attempt. */
+static bool is_result_of_all_attempts(int code)
+{
+    switch (code) {
+    case 0:
+    case VXC_EINVAL:
+    case VXC_ENOTFOUND:
+    case VXC_EEXISTS:
+    case VXC_ECONFLICT:
+    case VXC_ETIMEOUT:
+    case VXC_ECANCELED:
+    case VXC_ETOOBIG:
+    case VXC_EPROTO:
+    case VXC_ELIMIT:
+    case VXC_ENOTHELD:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* A grant that arrives while the session is in doubt may have passed to another session already.
+ * The response to a retry either renews the lease or reports the expiry. */
+static void complete(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply,
+                     uint64_t now_ms)
+{
+    if (p->lock != NULL && reply->code == 0 && reply->found && vxc_core_is_in_doubt(core, now_ms)) {
+        p->ever_sent = true;
+        ask_again_later(core, p, now_ms);
+        return;
+    }
+    vxc_core_move(core, p, PENDING_WAITING); /* no attempt is in flight */
+    vxc_core_finish(core, p, reply);
 }
 
 /* An acquire that stands in the queue: its outcome is an event. */
@@ -122,7 +159,9 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         reply = (struct vxc_reply){.message = "timed out waiting for the lock"};
     }
     vxc_core_note_life(core, p->end_offset,
-                       reply.code != VXC_ENOTPRIMARY && !p->any_node && !core->leaving, now_ms);
+                       reply.code == 0 && !p->any_node && !vxc_message_is_local(p->kind) &&
+                           !core->leaving,
+                       now_ms);
     if (reply.code == 0) {
         note_seen(&core->session, p, reply.index);
         core->searching = core->searching && (core->leaving || !p->stale); /* this node will do */
@@ -136,13 +175,11 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         vxc_core_move(core, p, PENDING_WAITING);
         p->retry_ms = 0;
         vxc_core_start_leaving(core, now_ms);
-    } else if (reply.code == VXC_EDENIED) {
-        vxc_core_fail_denied(core, p, reply.message);
     } else if (reply.code == VXC_ENOTPRIMARY && p->kind != VXC_KIND_SITE_FAILOVER) {
         ask_elsewhere(core, p, named_primary(m), now_ms);
     } else if (reply.code == VXC_ESESSION && p->sequence != 0 && core->session.id != 0) {
         if (!p->ever_sent) { /* otherwise an earlier attempt may have been applied */
-            vxc_core_fail(core, p, reply.code, reply.message);
+            vxc_core_fail_attempt(core, p, reply.code, reply.message);
         }
         vxc_core_lose_session(core, reply.message);
     } else if (is_queued(p, frame, m)) {
@@ -150,14 +187,18 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
             vxc_core_move(core, p, PENDING_QUEUED);
             vxc_core_notice(core, VXC_NOTICE_LOCK_QUEUED, p->sequence, reply.number, "");
         }
+    } else if (reply.code == VXC_EDENIED ||
+               (p->ever_sent && !is_result_of_all_attempts(reply.code))) {
+        vxc_core_fail_attempt(core, p, reply.code, reply.message);
     } else {
-        vxc_core_finish(core, p, &reply);
+        complete(core, p, &reply, now_ms);
     }
 }
 
 /* ---- events ---- */
 
-static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lock *e)
+static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lock *e,
+                            uint64_t now_ms)
 {
     struct vxc_reply reply = {.message = "", .index = e->index};
     struct pending *p;
@@ -184,7 +225,7 @@ static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lo
         reply.message = "the lock request was canceled";
         break;
     }
-    vxc_core_finish(core, p, &reply);
+    complete(core, p, &reply, now_ms);
 }
 
 /* Where a watch event stands in the order in which a session is told: by index, by its place within
@@ -254,7 +295,7 @@ static void on_members(struct vxc_core *core, const struct vxc_message *m)
     }
 }
 
-static int on_event(struct vxc_core *core, const struct vxc_message *m)
+static int on_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms)
 {
     struct vxc_notice notice;
 
@@ -263,7 +304,7 @@ static int on_event(struct vxc_core *core, const struct vxc_message *m)
         return 0;
     }
     if (m->kind == VXC_KIND_EVENT_LOCK) {
-        on_lock_outcome(core, &m->event_lock);
+        on_lock_outcome(core, &m->event_lock, now_ms);
         return 0;
     }
     if (vxc_payload_read_notice(m, &notice) != 0) {
@@ -294,10 +335,7 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
     int rv;
 
     if ((frame->flags & VXC_FRAME_PONG) != 0 || frame->kind == VXC_KIND_PONG) {
-        if (core->ping_open && core->state == VXC_CORE_READY) {
-            vxc_core_note_life(core, core->ping_end, !core->leaving, now_ms);
-        }
-        core->ping_open = false;
+        vxc_core_on_pong(core, now_ms);
         return 0;
     }
     rv = vxc_message_decode(frame->kind, frame->payload, &m);
@@ -309,7 +347,7 @@ int vxc_core_take_frame(struct vxc_core *core, const struct vxc_frame *frame, ui
                              frame->kind);
     }
     if ((frame->flags & VXC_FRAME_EVENT) != 0) {
-        return on_event(core, &m);
+        return on_event(core, &m, now_ms);
     }
     core->denied |= m.kind == VXC_KIND_ERROR_REPLY && m.error_reply.code == VXC_EDENIED;
     if (frame->request_id == core->hello_id && core->state == VXC_CORE_HELLO) {

@@ -17,6 +17,7 @@
 #define SECRET_SIZE_MAX   64u
 #define ADDRESS_SIZE_MAX  300u
 #define FEATURE_MEMBERS   4u /* in hello: send changes of the member list as events */
+#define FEATURE_PARKING   8u /* in hello: see vxc_core_must_park() */
 
 enum pending_state {
     PENDING_WAITING, /* to be written when READY and not before retry_ms */
@@ -29,6 +30,7 @@ struct held {
     TAILQ_ENTRY(held) link;
     struct pending *request;  /* whose answer it is; NULL: a notice */
     struct held_reply *reply; /* to it; NULL = there was no memory to keep it */
+    uint64_t token;           /* of a grant, which is delivered even then; 0 = none */
     size_t size;              /* of a notice, with all that it points to */
 };
 
@@ -44,6 +46,7 @@ struct pending {
     bool too_stale;       /* … that a node has rejected because of the staleness limit */
     bool ever_sent;       /* on any connection: then it may have taken effect */
     bool internal;        /* the core's own: nobody waits for it */
+    bool has_marked_lock; /* a release whose lock was held when it was submitted */
     uint8_t flags;        /* of its frame */
     uint8_t busy_count;   /* answers "busy" so far */
     uint32_t request_id;  /* on this connection, while SENT or QUEUED */
@@ -54,6 +57,7 @@ struct pending {
     void *data;
     vxc_reply_cb on_reply;
     struct held_lock *lock; /* of an acquire; owned until it is granted */
+    struct pending *cancel; /* of an acquire, allocated in advance; owned until it is queued */
     struct held held;       /* answered, but not told yet */
     struct loan *loan;      /* its part of the output, until that was sent; owned by the output */
     struct vxc_slice lent;  /* the caller's bytes, which belong into the payload … */
@@ -80,6 +84,7 @@ struct held_lock {
     TAILQ_ENTRY(held_lock) link;
     uint64_t sequence; /* of the acquire */
     uint64_t token;
+    bool releasing; /* another session may get it before the response arrives */
     size_t name_size;
     uint8_t name[];
 };
@@ -97,7 +102,8 @@ struct core_session {
     size_t secret_size;
     uint32_t timeout_ms;
     bool kept;               /* goes on without us: no grace, but its whole lease */
-    uint64_t closed_ms;      /* since when no connection serves it; 0 = one does */
+    bool is_attached;        /* the current connection has opened or resumed it */
+    uint64_t closed_ms;      /* when its grace period may have started; 0 = it has not */
     uint64_t denied_ms;      /* since when authentication has failed; 0 = it has not */
     uint32_t least_grace_ms; /* the shortest that the server may go by; 0 = its whole lease */
     uint32_t told_grace_ms;  /* what the server was told last … */
@@ -155,7 +161,7 @@ struct vxc_core {
     uint64_t next_due_ms;   /* no deadline or retry of a request is earlier */
     uint64_t sent_ms;       /* when something was last sent, and received */
     uint64_t heard_ms;
-    uint64_t life_ms;  /* when a server that serves the session surely heard us last, … */
+    uint64_t life_ms;  /* when the request that last renewed the lease was sent, … */
     uint64_t mark_ms;  /* … and when so much had been sent … */
     uint64_t mark_end; /* … of this connection, which it has not answered yet; 0 = none */
     uint64_t asked_ms; /* since when there have been requests without answer */
@@ -192,6 +198,13 @@ uint32_t vxc_core_random(struct vxc_core *core);
 uint32_t vxc_core_next_id(struct vxc_core *core);
 void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
 void vxc_core_fail(struct vxc_core *core, struct pending *p, int code, const char *text);
+/* Fails a request because its latest attempt was rejected or could not be made. The result is
+ * VXC_EUNKNOWN if an earlier attempt may have been applied. */
+void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, const char *reason);
+/* Creates a sequenced request of the core's own, without a deadline. NULL: out of memory. */
+struct pending *vxc_core_new_internal(const struct vxc_request *request);
+/* Queues it, regardless of VXC_CLIENT_PENDING_MAX. It is sent before any later request. */
+void vxc_core_add_internal(struct vxc_core *core, struct pending *p);
 /* Writes the waiting requests that may go now, in order. */
 void vxc_core_write_waiting(struct vxc_core *core, uint64_t now_ms);
 void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms);
@@ -225,8 +238,6 @@ bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch);
  * primary. */
 int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
                         struct vxc_error *err);
-/* Fails it with VXC_EDENIED, or with VXC_EUNKNOWN if an earlier attempt may have been applied. */
-void vxc_core_fail_denied(struct vxc_core *core, struct pending *p, const char *reason);
 /* Is this a follower, which may lack a new token or grant, with a primary that can be asked? */
 bool vxc_core_can_appeal(const struct vxc_core *core);
 
@@ -243,6 +254,7 @@ int vxc_core_output_add(struct vxc_core *core, struct pending *p, uint64_t floor
 void vxc_core_output_release(struct vxc_core *core, struct pending *p);
 
 /* core_time.c */
+void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms);
 void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms);
 
 /* core_session.c: what follows the hello */
@@ -258,21 +270,26 @@ void vxc_core_give_up_session(struct vxc_core *core, int code, const char *text)
 void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m);
 
 /* core_lease.c */
-/* Notes that the server has answered a request whose frame ended at this offset of the connection.
- * So the lease goes on, unless any server would have answered that. */
-void vxc_core_note_life(struct vxc_core *core, uint64_t end_offset, bool by_primary,
+/* Renews the lease: a quorum has confirmed a request that was sent at sent_ms or later. */
+void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_ms);
+/* Notes the response to a request whose frame ended at this offset of the connection. */
+void vxc_core_note_life(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
                         uint64_t now_ms);
+bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms);
 /* Tells, once per silence, that the lease may be over. */
 void vxc_core_doubt_session(struct vxc_core *core, uint64_t now_ms);
 uint64_t vxc_core_doubt_ms(const struct vxc_core *core); /* when to call it; UINT64_MAX = never */
 
-/* core_session.c: the locks that it holds */
-/* If this request is an acquire, gives up its place in the queue, and gives the lock back if it was
- * granted meanwhile. For an acquire that nobody waits for. */
-void vxc_core_give_up_acquire(struct vxc_core *core, const struct pending *p, uint64_t now_ms);
-/* These keep the list of held locks, by the replies to acquire and release. */
-int vxc_core_prepare_lock(struct pending *p);
+/* core_lock.c */
+/* Allocates what a new acquire needs to record its grant or to cancel it. VXC_ENOMEM. */
+int vxc_core_prepare_lock(struct pending *p, const struct vxc_request *request);
+void vxc_core_unprepare_lock(struct pending *p);
+/* These maintain the list of held locks when any request is submitted, and when it completes. An
+ * acquire that fails is canceled. */
+void vxc_core_note_release(struct vxc_core *core, struct pending *p);
 void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
+/* Empties the list with or without VXC_NOTICE_LOCK_LOST. */
+void vxc_core_lose_locks(struct vxc_core *core, const char *text);
 void vxc_core_forget_locks(struct vxc_core *core);
 
 /* core_input.c */

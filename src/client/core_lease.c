@@ -1,48 +1,88 @@
-/* What nobody says: the lease of a session may be over. Its client judges that by its own clock.
+/* The client's side of the lease protocol (docs/leases.md).
  *
- * While the server is silent: it counts the lease from when it heard us, which we learn later: by
- * an answer, which may have travelled for long, or lain in our socket while this process was
- * stopped. It cannot have heard us before we sent what it answers. So an answer counts from when it
- * came, but at most a tenth of the lease after that; and nine tenths later we are in doubt, never
- * after the server's own judgement. What it says unasked proves nothing: it may not hear us any
- * more.
- *
- * While there is no connection: the server ends the session when its grace is over, which is much
- * sooner. It counts from when the last connection that served the session was closed, at either
- * end.
- *
+ * The session is in doubt after nine tenths of its timeout, counted from when the last confirmed
+ * request was sent, or after nine tenths of its grace period. The last tenth covers clock drift.
  * A site failover expires all sessions, so a higher epoch raises the doubt immediately.
+ *
+ * Requests have no send times of their own. One position of the output is marked with the time at
+ * which it was written, which is a lower bound for every request that ends there or later.
  */
 #include "client/core_internal.h"
+
+#include "base/order.h"
+#include "base/planted.h"
+
+enum { PARK_CHECK_MS_MIN = 10, PARK_CHECK_MS_MAX = 250 };
 
 static uint64_t sure_ms(uint64_t whole_ms)
 {
     return whole_ms - whole_ms / 10;
 }
 
-void vxc_core_note_life(struct vxc_core *core, uint64_t end_offset, bool by_primary,
-                        uint64_t now_ms)
+/* ---- renewal ---- */
+
+void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_ms)
 {
     struct core_session *s = &core->session;
-    const uint64_t latest_ms = core->mark_ms + s->timeout_ms / 10;
-    const uint64_t life_ms = now_ms < latest_ms ? now_ms : latest_ms;
 
+    if (s->id != 0 && s->closed_ms == 0 && sent_ms >= core->life_ms) {
+        core->life_ms = sent_ms;
+        s->doubtful = s->doubtful && now_ms >= sent_ms + sure_ms(s->timeout_ms);
+    }
+}
+
+void vxc_core_note_life(struct vxc_core *core, uint64_t end_offset, bool by_quorum, uint64_t now_ms)
+{
     if (core->mark_end == 0 || end_offset < core->mark_end) {
         return;
     }
-    core->mark_end = 0; /* what is sent next is looked at next */
-    if (by_primary && s->id != 0 && life_ms > core->life_ms) {
-        core->life_ms = life_ms;
-        /* else that answer was of no use */
-        s->doubtful = s->doubtful && now_ms >= life_ms + sure_ms(s->timeout_ms);
+    core->mark_end = 0; /* the next write sets a new mark */
+    if (by_quorum) {
+        vxc_core_renew_lease(core, core->mark_ms, now_ms);
     }
+}
+
+/* ---- the grace period ---- */
+
+bool vxc_core_must_park(const struct vxc_core *core)
+{
+    const struct core_session *s = &core->session;
+
+    return s->id != 0 && s->least_grace_ms != 0 && core->state != VXC_CORE_DOWN &&
+           (s->is_attached || core->session_id != 0);
+}
+
+bool vxc_core_may_park(const struct vxc_core *core, int why)
+{
+    return vxc_core_must_park(core) && why != VXC_ECLOSED &&
+           !VXC_PLANTED(lease_silent_connection_closed);
+}
+
+bool vxc_core_keeps_parked(const struct vxc_core *core)
+{
+    return core->session.id != 0 && !core->session.is_attached;
+}
+
+uint64_t vxc_core_park_check_ms(const struct vxc_core *core)
+{
+    return vxc_min_u64(vxc_max_u64(core->session.least_grace_ms / 20, PARK_CHECK_MS_MIN),
+                       PARK_CHECK_MS_MAX);
 }
 
 void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms)
 {
-    if (core->session.id != 0 && core->session.closed_ms == 0) {
-        core->session.closed_ms = closed_ms;
+    struct core_session *s = &core->session;
+
+    if (s->id != 0 && (s->closed_ms == 0 || closed_ms < s->closed_ms)) {
+        s->closed_ms = closed_ms;
     }
+}
+
+/* ---- doubt ---- */
+
+bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms)
+{
+    return core->session.doubtful || now_ms >= vxc_core_doubt_ms(core);
 }
 
 uint64_t vxc_core_doubt_ms(const struct vxc_core *core)

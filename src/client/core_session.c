@@ -1,6 +1,4 @@
 /* The session of a client: opened or resumed after the hello, lost when the server forgot it. */
-#include "base/check.h"
-#include "base/memory.h"
 #include "client/core_internal.h"
 
 #include <stdio.h>
@@ -182,136 +180,6 @@ static void recall_pipelined(struct vxc_core *core)
     }
 }
 
-/* ---- the locks that it holds ---- */
-
-int vxc_core_prepare_lock(struct pending *p)
-{
-    struct vxc_message m;
-    struct vxc_slice name;
-
-    if (p->kind != VXC_KIND_LOCK_ACQUIRE) {
-        return 0;
-    }
-    vxc_check(vxc_message_decode(p->kind, vxc_slice(p->payload, p->payload_size), &m) == 0);
-    name = m.lock_acquire.lock;
-    p->lock = vxc_malloc(sizeof *p->lock + name.size);
-    if (p->lock == NULL) {
-        return VXC_ENOMEM;
-    }
-    *p->lock = (struct held_lock){.name_size = name.size};
-    if (name.size > 0) {
-        memcpy(p->lock->name, name.data, name.size);
-    }
-    return 0;
-}
-
-static void on_given_up(void *data, const struct vxc_reply *reply)
-{
-    (void)data;
-    (void)reply; /* refused: its session has ended, and all that it waited for with it */
-}
-
-void vxc_core_give_up_acquire(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
-{
-    struct vxc_request cancel = vxc_request(VXC_CALL_LOCK_CANCEL);
-
-    if (p->kind != VXC_KIND_LOCK_ACQUIRE || p->sequence == 0 || core->session.id == 0 ||
-        core->session.closing || (p->state == PENDING_WAITING && !p->ever_sent)) {
-        return;
-    }
-    cancel.name = vxc_bytes(p->lock->name, p->lock->name_size);
-    cancel.id = p->sequence;
-    /* Without room or memory for it the lock may still be granted, as the caller is told. */
-    if (vxc_core_submit(core, &cancel, now_ms, UINT64_MAX, NULL, on_given_up, NULL) == 0) {
-        TAILQ_LAST(&core->pending, pending_list)->internal = true;
-    }
-}
-
-void vxc_core_give_up_acquires(struct vxc_core *core, uint64_t now_ms)
-{
-    const struct pending *const last = TAILQ_LAST(&core->pending, pending_list);
-    const struct pending *p;
-
-    TAILQ_FOREACH(p, &core->pending, link)
-    {
-        vxc_core_give_up_acquire(core, p, now_ms); /* adds behind the last one */
-        if (p == last) {
-            return;
-        }
-    }
-}
-
-static void forget_lock(struct vxc_core *core, struct held_lock *lock)
-{
-    TAILQ_REMOVE(&core->session.locks, lock, link);
-    vxc_free(lock);
-}
-
-void vxc_core_forget_locks(struct vxc_core *core)
-{
-    struct held_lock *lock;
-    while ((lock = TAILQ_FIRST(&core->session.locks)) != NULL) {
-        forget_lock(core, lock);
-    }
-}
-
-/* The one of that name, token (0 = any) and acquire (0 = any) is held no more. Releases come soon
- * after their acquire, so the newest are looked at first. */
-static void note_release(struct vxc_core *core, struct vxc_slice name, uint64_t token,
-                         uint64_t sequence)
-{
-    struct held_lock *lock;
-
-    TAILQ_FOREACH(lock, &core->session.locks, link)
-    {
-        if ((token == 0 || token == lock->token) && (sequence == 0 || sequence == lock->sequence) &&
-            vxc_slice_equal(name, vxc_slice(lock->name, lock->name_size))) {
-            forget_lock(core, lock);
-            return; /* a lock is held once */
-        }
-    }
-}
-
-void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
-{
-    struct vxc_message m;
-
-    if (p->kind != VXC_KIND_LOCK_ACQUIRE && p->kind != VXC_KIND_LOCK_RELEASE &&
-        p->kind != VXC_KIND_LOCK_CANCEL) {
-        return;
-    }
-    if (reply->code != 0 ||
-        vxc_message_decode(p->kind, vxc_slice(p->payload, p->payload_size), &m) != 0) {
-        return;
-    }
-    if (p->kind == VXC_KIND_LOCK_ACQUIRE && reply->found && p->sequence != 0 &&
-        core->session.id != 0) {
-        p->lock->sequence = p->sequence;
-        p->lock->token = reply->token;
-        TAILQ_INSERT_HEAD(&core->session.locks, p->lock, link);
-        p->lock = NULL;
-    } else if (p->kind == VXC_KIND_LOCK_RELEASE) {
-        note_release(core, m.lock_release.lock, m.lock_release.token, 0);
-    } else if (p->kind == VXC_KIND_LOCK_CANCEL && m.lock_cancel.acquire_sequence != 0) {
-        note_release(core, m.lock_cancel.lock, 0, m.lock_cancel.acquire_sequence);
-    }
-}
-
-static void lose_locks(struct vxc_core *core, const char *text)
-{
-    struct held_lock *lock;
-
-    while ((lock = TAILQ_FIRST(&core->session.locks)) != NULL) {
-        const struct vxc_notice notice = {.type = VXC_NOTICE_LOCK_LOST,
-                                          .token = lock->token,
-                                          .name = vxc_bytes(lock->name, lock->name_size),
-                                          .text = text};
-        TAILQ_REMOVE(&core->session.locks, lock, link);
-        vxc_core_tell(core, &notice);
-        vxc_free(lock);
-    }
-}
-
 /* ---- its end ---- */
 
 /* The server does not know the session any more. What was sent under it may have taken effect. */
@@ -339,7 +207,7 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
             vxc_core_fail(core, p, VXC_ESESSION, text);
         }
     }
-    lose_locks(core, text);
+    vxc_core_lose_locks(core, text);
     vxc_core_notice(core, VXC_NOTICE_SESSION_EXPIRED, id, 0, text);
 }
 
@@ -439,7 +307,9 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
     core->server.primary = true; /* nobody else gives sessions */
     s->timeout_ms = r->timeout_ms;
     s->least_grace_ms = s->told_grace_ms;
+    s->is_attached = true;
     s->closed_ms = s->denied_ms = 0; /* it has a connection again */
+    vxc_core_note_life(core, core->sent_bytes, true, now_ms);
     if (r->secret.size > 0) {
         memcpy(s->secret, r->secret.data, r->secret.size);
         s->secret_size = r->secret.size;
@@ -458,10 +328,30 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
     return 0;
 }
 
+/* They time out at the next tick. In another session, a retry could be applied a second time. */
+static void abandon_sequenced(struct vxc_core *core)
+{
+    struct pending *p;
+
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (p->sequence != 0) {
+            vxc_core_unprepare_lock(p);
+            p->deadline_ms = 0;
+            vxc_core_note_due(core, 0);
+        }
+    }
+}
+
 void vxc_core_forget_session(struct vxc_core *core)
 {
     struct vxc_buffer name = core->session.name;
 
+    abandon_sequenced(core);
+    if (core->session.closing && core->session.is_attached && core->session.id != 0) {
+        /* The close has failed, and further requests on this connection would renew the lease. */
+        vxc_core_start_leaving(core, core->sent_ms);
+    }
     vxc_core_forget_locks(core);
     core->session = (struct core_session){.name = name};
     TAILQ_INIT(&core->session.locks);
@@ -478,22 +368,6 @@ uint64_t vxc_core_session(const struct vxc_core *core, struct vxc_slice *secret)
         *secret = vxc_slice(core->session.secret, core->session.secret_size);
     }
     return core->session.id;
-}
-
-bool vxc_core_holds(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms)
-{
-    const struct held_lock *lock;
-
-    if (core->session.id == 0 || core->session.doubtful || now_ms >= vxc_core_doubt_ms(core)) {
-        return false;
-    }
-    TAILQ_FOREACH(lock, &core->session.locks, link)
-    {
-        if (vxc_slice_equal(name, vxc_slice(lock->name, lock->name_size))) {
-            return true;
-        }
-    }
-    return false;
 }
 
 bool vxc_core_has_lost_session(const struct vxc_core *core)

@@ -10,20 +10,25 @@
 
 /* ---- pings ---- */
 
-/* A session needs life signs well within its lease. */
 static uint64_t ping_interval(const struct vxc_core *core)
 {
-    uint64_t interval = core->options.ping_interval_ms;
-    if (core->session.id != 0 && core->session.timeout_ms / 3 < interval) {
-        interval = core->session.timeout_ms / 3;
+    return vxc_max_u64(core->options.ping_interval_ms, 1);
+}
+
+/* Other traffic does not postpone this, because not every response renews the lease. */
+static uint64_t renewal_due_ms(const struct vxc_core *core)
+{
+    if (core->session.id == 0) {
+        return UINT64_MAX;
     }
-    return interval == 0 ? 1 : interval;
+    return vxc_max_u64(core->life_ms, core->ping_ms) +
+           vxc_max_u64(core->session.timeout_ms / VXC_CLIENT_PINGS_PER_LEASE, 1);
 }
 
 /* When the next ping is due, if none is open. */
 static uint64_t ping_due_ms(const struct vxc_core *core)
 {
-    const uint64_t idle_ms = core->sent_ms + ping_interval(core);
+    const uint64_t idle_ms = vxc_min_u64(core->sent_ms + ping_interval(core), renewal_due_ms(core));
     uint64_t asked_ms = core->asked_ms > core->heard_ms ? core->asked_ms : core->heard_ms;
 
     if (core->options.is_scout) {
@@ -46,6 +51,15 @@ static void send_ping(struct vxc_core *core, uint64_t now_ms)
         core->ping_ms = 0;
         core->sent_ms = now_ms;
     }
+}
+
+void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms)
+{
+    if (core->ping_open && core->state == VXC_CORE_READY && !core->leaving) {
+        vxc_core_note_life(core, core->ping_end, false, now_ms); /* it has its own send time */
+        vxc_core_renew_lease(core, core->ping_ms, now_ms);
+    }
+    core->ping_open = false;
 }
 
 static void keep_alive(struct vxc_core *core, uint64_t now_ms)
@@ -76,12 +90,18 @@ void vxc_core_ask_members(struct vxc_core *core, uint64_t now_ms)
 /* How long a server may be silent that has to say something. */
 static uint64_t patience(const struct vxc_core *core)
 {
-    const uint64_t three = 3 * ping_interval(core);
-    const uint64_t alone =
-        three < VXC_CLIENT_SILENCE_MS_ALONE ? three : VXC_CLIENT_SILENCE_MS_ALONE;
     const unsigned doubled = core->silent_count < 4 ? core->silent_count : 4;
+    uint64_t alone = vxc_min_u64(3 * vxc_min_u64(ping_interval(core), VXC_CLIENT_SILENCE_MS_ALONE),
+                                 VXC_CLIENT_SILENCE_MS_ALONE);
     uint64_t others = (uint64_t)VXC_CLIENT_SILENCE_MS << doubled;
 
+    /* After packet loss, a new connection recovers sooner than TCP's retransmissions. */
+    if (core->session.id != 0) {
+        const uint64_t lease_ms = core->session.timeout_ms;
+
+        alone = vxc_min_u64(vxc_min_u64(alone, lease_ms),
+                            vxc_max_u64(lease_ms / 2, VXC_CLIENT_SILENCE_MS));
+    }
     if (core->state == VXC_CORE_HELLO && core->hello_ms != 0) {
         return core->hello_ms < alone ? core->hello_ms : alone;
     }
@@ -128,14 +148,13 @@ static int give_up(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err
 
 /* ---- requests ---- */
 
-static void fail_overdue(struct vxc_core *core, struct pending *p, uint64_t now_ms)
+static void fail_overdue(struct vxc_core *core, struct pending *p)
 {
     const bool unasked = p->state == PENDING_WAITING && (p->read || !p->ever_sent);
     struct vxc_error obstacle = {0}, failure = {0};
     const bool is_explained = vxc_core_explain_wait(core, &obstacle);
     const char *cause = is_explained ? obstacle.text : core->trouble;
 
-    vxc_core_give_up_acquire(core, p, now_ms);
     if (p->too_stale && core->searching) {
         (void)vxc_error_set(&failure, VXC_ENOTPRIMARY,
                             "the node's replication lag is unknown or above the staleness limit of "
@@ -176,7 +195,7 @@ static void serve_requests(struct vxc_core *core, uint64_t now_ms)
     for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
         if (p->deadline_ms <= now_ms) {
-            fail_overdue(core, p, now_ms);
+            fail_overdue(core, p);
         }
     }
     vxc_core_write_waiting(core, now_ms);

@@ -32,8 +32,12 @@ void vxc_payload_reply_of(const struct vxc_message *message, struct vxc_reply *r
                           struct vxc_error *err);
 
 /* Copies a reply together with all that it points to; `to` owns that then. Without memory it is
- * VXC_ENOMEM. */
-void vxc_reply_copy(struct vxc_reply *to, const struct vxc_reply *from);
+ * VXC_ENOMEM, and the result is false. */
+bool vxc_reply_copy(struct vxc_reply *to, const struct vxc_reply *from);
+/* What the caller gets if there is no memory for the result of this operation. */
+struct vxc_reply vxc_reply_without_memory(int operation);
+/* Copies the result of this operation, or falls back to vxc_reply_without_memory(). */
+void vxc_reply_copy_result(struct vxc_reply *to, const struct vxc_reply *from, int operation);
 /* Fails a reply, whatever it was, with a text that is copied. */
 void vxc_reply_fail(struct vxc_reply *reply, int code, const char *text);
 

@@ -33,7 +33,16 @@ static void *take_copy(uint8_t **at, const void *data, size_t size)
     return copy;
 }
 
-void vxc_reply_copy(struct vxc_reply *to, const struct vxc_reply *from)
+struct vxc_reply vxc_reply_without_memory(int operation)
+{
+    if (vxc_operation_is_read(operation)) {
+        return (struct vxc_reply){.code = VXC_ENOMEM, .message = "out of memory for the response"};
+    }
+    return (struct vxc_reply){.code = VXC_EUNKNOWN,
+                              .message = "out of memory for the response; the outcome is unknown"};
+}
+
+bool vxc_reply_copy(struct vxc_reply *to, const struct vxc_reply *from)
 {
     struct vxc_bytes message = vxc_text(from->message);
     struct vxc_bytes *const parts[] = {&to->value, &to->next, &to->rows.rest, &message};
@@ -51,13 +60,13 @@ void vxc_reply_copy(struct vxc_reply *to, const struct vxc_reply *from)
         size += parts[i]->data == NULL ? 0 : parts[i]->size + 1;
     }
     if (size == 0) {
-        return;
+        return true;
     }
     to->memory = at = vxc_malloc(size);
     if (at == NULL) {
         vxc_reply_fail(to, VXC_ENOMEM, vxc_strerror(VXC_ENOMEM));
         to->index = from->index;
-        return;
+        return false;
     }
     for (size_t i = 0; i < count; i++) {
         if (parts[i]->data != NULL) {
@@ -66,5 +75,14 @@ void vxc_reply_copy(struct vxc_reply *to, const struct vxc_reply *from)
     }
     if (message.data != NULL) {
         to->message = message.data;
+    }
+    return true;
+}
+
+void vxc_reply_copy_result(struct vxc_reply *to, const struct vxc_reply *from, int operation)
+{
+    if (!vxc_reply_copy(to, from)) {
+        vxc_reply_free(to);
+        *to = vxc_reply_without_memory(operation);
     }
 }

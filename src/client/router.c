@@ -169,8 +169,10 @@ static uint64_t patience_ms(const struct vxc_router *router, uint64_t limit_ms, 
     const unsigned failures = router->places[router->at].failures;
 
     limit_ms <<= failures < 4 ? failures : 4;
-    return has_others && limit_ms < VXC_CLIENT_CONNECT_MS_ALONE ? limit_ms
-                                                                : VXC_CLIENT_CONNECT_MS_ALONE;
+    if (!has_others || limit_ms > VXC_CLIENT_CONNECT_MS_ALONE) {
+        limit_ms = VXC_CLIENT_CONNECT_MS_ALONE;
+    }
+    return router->attempt_ms_max != 0 ? vxc_min_u64(limit_ms, router->attempt_ms_max) : limit_ms;
 }
 
 uint64_t vxc_router_connect_ms(const struct vxc_router *router, bool is_last)

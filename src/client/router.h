@@ -51,6 +51,7 @@ struct vxc_router {
     size_t at;                /* the place of the connection, or of the next one */
     bool fixed;               /* only those that were given; may be set at any time */
     uint64_t search_began_ms; /* 0: a primary was found last */
+    uint64_t attempt_ms_max;  /* limits each timeout below; may be set at any time; 0 = none */
     uint32_t random;
     uint8_t cluster_id[VXC_ROUTER_CLUSTER_ID_SIZE]; /* zeros: not known yet */
     bool pinned; /* the given endpoints were learned by another client, and cannot change the id */

@@ -5,8 +5,6 @@
 #include "tls/stream.h"
 
 #include <errno.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -36,41 +34,6 @@ void vxc_socket_close(struct vxc_client *client)
     }
     vxc_tunnel_close(client);
     client->connecting = client->looking_up = client->tls.shaking = false;
-}
-
-/* The server is silent: perhaps the network is cut. A connection that is closed in order would be
- * told of its end when the network is whole again, and a session that lives would have no more than
- * its grace. The one packet that says it otherwise is lost in a cut network, and the lease goes
- * on. */
-static void forget_silent(const struct vxc_client *client)
-{
-    const struct linger at_once = {.l_onoff = 1, .l_linger = 0};
-
-    if (client->fd >= 0) {
-        (void)setsockopt(client->fd, SOL_SOCKET, SO_LINGER, &at_once,
-                         sizeof at_once); /* it helps */
-    }
-}
-
-/* The earliest moment at which the server may have seen the end of this connection. One that it
- * closed, or somebody on the way, may have been closed for long when we look: this process was
- * stopped, or did other things. The other side's last packet came not before the end did, unless
- * that was a reset, which counts from our last look. */
-static uint64_t closed_since_ms(const struct vxc_client *client, int why)
-{
-    const uint64_t now_ms = vxc_client_now_ms(client);
-    struct tcp_info info = {0};
-    socklen_t size = sizeof info;
-    uint64_t last_ms = client->looked_ms;
-
-    if (why != VXC_ECLOSED) {
-        return now_ms; /* we close it */
-    }
-    if (getsockopt(client->fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-        info.tcpi_last_ack_recv < now_ms && now_ms - info.tcpi_last_ack_recv > last_ms) {
-        last_ms = now_ms - info.tcpi_last_ack_recv;
-    }
-    return last_ms;
 }
 
 static const char *without_endpoint(const struct vxc_client *client, const char *reason)
@@ -106,12 +69,7 @@ static void disconnect(struct vxc_client *client, int why)
         why == VXC_EDENIED && !client->connecting && vxc_core_server(client->core)->primary;
 
     client->disconnect_cause = disconnect_cause(client, why);
-    if (why == VXC_ETIMEOUT) {
-        forget_silent(client);
-    }
-    if (client->fd >= 0 && !client->connecting) {
-        vxc_core_on_closed(client->core, closed_since_ms(client, why));
-    }
+    vxc_parking_on_disconnect(client, why);
     vxc_scouts_on_disconnect(client, why);
     vxc_socket_close(client);
     client->addresses_left = 0;
@@ -444,10 +402,11 @@ static void read_socket(struct vxc_client *client)
     uint8_t *buffer = client->tls.stream == NULL ? client->read_buffer : client->tls.read_buffer;
 
     for (int i = 0; i < READS_PER_TURN; i++) {
+        const uint64_t before_ms = vxc_client_now_ms(client);
         const ssize_t got = recv(client->fd, buffer, VXC_CLIENT_READ_SIZE, 0);
         const struct vxc_slice bytes = vxc_slice(buffer, got < 0 ? 0 : (size_t)got);
         if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
-            client->looked_ms = vxc_client_now_ms(client);
+            client->looked_ms = before_ms;
             return;
         }
         if (got <= 0) {
@@ -484,11 +443,12 @@ static int write_socket(struct vxc_client *client)
             } address = {.in = parts[i].data};
             vectors[i] = (struct iovec){.iov_base = address.out, .iov_len = parts[i].size};
         }
+        const uint64_t before_ms = vxc_client_now_ms(client);
         const ssize_t sent = sendmsg(client->fd, &message, MSG_NOSIGNAL);
         if (sent < 0) {
             return errno == EAGAIN || errno == EINTR ? VXC_EBUSY : VXC_ECLOSED;
         }
-        vxc_core_sent(client->core, (size_t)sent, vxc_client_now_ms(client));
+        vxc_core_sent(client->core, (size_t)sent, before_ms);
     }
     return 0;
 }
@@ -522,7 +482,9 @@ short vxc_socket_events(const struct vxc_client *client)
 
 uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 {
-    const uint64_t due_ms = vxc_min_u64(vxc_core_due_ms(client->core), vxc_scouts_due_ms(client));
+    const uint64_t due_ms =
+        vxc_min_u64(vxc_core_due_ms(client->core),
+                    vxc_min_u64(vxc_scouts_due_ms(client), vxc_parking_due_ms(client)));
 
     if (client->denial.until_ms != 0) {
         return vxc_min_u64(due_ms, vxc_denial_due_ms(client));
@@ -537,7 +499,7 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 /* Goes to the node that a scout has found, unless the current one has responded. */
 static void follow_scout(struct vxc_client *client, const struct vxc_endpoint *found)
 {
-    if (vxc_core_state(client->core) > VXC_CORE_HELLO) {
+    if (vxc_core_state(client->core) > VXC_CORE_HELLO || vxc_core_must_park(client->core)) {
         return;
     }
     if (!vxc_endpoints_equal(found, vxc_router_place(&client->router))) {
@@ -564,6 +526,7 @@ void vxc_socket_turn(struct vxc_client *client)
     if (client->fd >= 0 && !client->connecting) {
         read_socket(client);
     }
+    vxc_parking_turn(client);
     found = vxc_scouts_turn(client);
     const int rv = vxc_core_tick(client->core, vxc_client_now_ms(client), &err);
     if (rv != 0) {

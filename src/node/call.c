@@ -18,6 +18,7 @@ struct call {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     int users;
+    int operation;
     bool done;
     struct vxc_reply reply; /* owned */
 };
@@ -39,7 +40,7 @@ static void let_go(struct call *call)
 static void finish(struct call *call, const struct vxc_reply *reply)
 {
     if (!call->done) {
-        vxc_reply_copy(&call->reply, reply);
+        vxc_reply_copy_result(&call->reply, reply, call->operation);
         call->done = true;
         (void)pthread_cond_signal(&call->changed);
     }
@@ -68,9 +69,16 @@ static void on_frame(void *data, const void *bytes, size_t size)
 
 static void on_close(void *data, int code, const char *reason)
 {
-    const struct vxc_reply reply = {.code = code, .message = reason};
+    struct vxc_reply reply = {.code = code, .message = reason};
+    struct vxc_error unknown = {0};
     struct call *call = data;
 
+    /* Only at the connection limit has the node certainly not received the request. */
+    if (!vxc_operation_is_read(call->operation) && code != VXC_ELIMIT) {
+        reply.code =
+            vxc_error_set(&unknown, VXC_EUNKNOWN, "%.400s; the outcome is unknown", reason);
+        reply.message = unknown.text;
+    }
     (void)pthread_mutex_lock(&call->lock);
     finish(call, &reply);
     let_go(call);
@@ -224,6 +232,7 @@ static int ask(struct vxc_node *n, const struct vxc_request *request, struct vxc
     options.data = call;
     options.on_frame = on_frame;
     options.on_close = on_close;
+    call->operation = request->operation;
     call->users++;
     rv = vxc_node_connect(n, &options, &connection, err);
     if (rv != 0) {

@@ -26,6 +26,8 @@ target_compile_definitions(client_keeper_test PRIVATE VXC_TESTS_VXCD="$<TARGET_F
 add_dependencies(client_keeper_test vxcd)
 vxc_test(client request LINK vxc_client)
 vxc_test(client router LINK vxc_client)
+vxc_test(client scenario LINK vxc_client)
+target_compile_definitions(client_scenario_test PRIVATE VXC_TESTS_SCENARIOS="${PROJECT_SOURCE_DIR}/tests/scenarios")
 vxc_test(client scout LINK vxc_client)
 vxc_test(client token_file LINK vxc_client)
 vxc_test(client client LINK vxc_client)
