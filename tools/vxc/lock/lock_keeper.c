@@ -162,8 +162,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
     }
 }
 
-/* The lease may have run out at the server, as far as we can know: pings come three times in a
- * lease, and its last tenth is for the way of the last one, and for the command's end. */
+/* The last tenth of the lease covers clock drift and the exit of the command. */
 static uint64_t doubt_ms(const struct keeper *k)
 {
     return k->heard_ms + k->lease_ms - k->lease_ms / 10;
@@ -356,19 +355,39 @@ static bool is_here(const char *address)
            vxc_host_is_loopback(endpoint.host);
 }
 
+/* A session whose handle was taken has no grace period, so the command can rely on the whole lease
+ * even if a proxy closes the connection. If this process is killed, the front closes the session.
+ * The response to the read shows that the server has received the change. */
+static int disable_grace(struct keeper *k)
+{
+    struct vxc_client *client = k->cli->client;
+    struct vxc_request get = vxc_request(VXC_CALL_LOCK_GET);
+    int rv;
+
+    vxc_client_session_handle(client, &k->page->session);
+    get.name = vxc_text(k->cli->argv[0]);
+    get.timeout_ms = k->lease_ms;
+    rv = vxc_client_call(client, &get, NULL);
+    if (rv != 0) {
+        return vxc_cli_fail_code(k->cli, rv, vxc_client_message(client));
+    }
+    return vxc_client_session(client) != 0
+               ? 0
+               : vxc_cli_fail_code(k->cli, VXC_ESESSION,
+                                   "the session expired before the command was started");
+}
+
 static int run_guarded(struct keeper *k, const struct vxc_lock_wait *wait, int gate, int *signals)
 {
-    const int rv = take_signals(k, true, signals);
+    int rv = disable_grace(k);
 
+    rv = rv != 0 ? rv : take_signals(k, true, signals);
     if (rv != 0) {
         return rv;
     }
     atomic_store(&k->page->server_is_here, is_here(vxc_client_endpoint(k->cli->client)));
     k->heard_ms = vxc_lock_now_ms(k->page);
     listen_to_server(k);
-    /* A session that was handed out lives for its whole lease, even if a proxy closes the
-     * connection: the command goes on meanwhile. If we are killed, the front ends the session. */
-    vxc_client_session_handle(k->cli->client, &k->page->session);
     atomic_store(&k->page->command, k->command);
     (void)kill(k->front, SIGCHLD); /* it looks at the page; fails only when it has just gone */
     vxc_cli_detail(k->cli, "fencing token %" PRIu64, wait->token);
