@@ -12,7 +12,7 @@ from cluster import Node, eventually
 from failover_history import WITHOUT_LOCKS, check_lost_writes, judge_across_failover
 from network import HANG_SECONDS
 from resource_server import Resource
-from scenarios import ALL, OUTCOME_UNKNOWN, STATE_FORMAT, Holder, Scenario, hand_over_to, scenario
+from scenarios import ALL, OUTCOME_UNKNOWN, SITES_FORMAT, STATE_FORMAT, Holder, Scenario, hand_over_to, scenario
 from site_cluster import SiteCluster, succeeded
 from site_steps import (ECONFLICT, EEXISTS, ELIMIT, ELOCKED, EUNKNOWN, EUNSUPPORTED, FEW_KEYS, await_known_lag,
                         code_of, cut_power, ids, repeat_until_done, switch_over, with_distant_sites)
@@ -306,16 +306,18 @@ def divided_site(t: Any) -> None:
 
 # ---- old and new releases ----
 
-def with_release(commit: str, cluster: SiteCluster) -> None:
+def with_release(release: old_build.Release, cluster: SiteCluster) -> None:
     for node in cluster.nodes.values():
-        node.programs = old_build.programs(commit)
-        node.options = node.options[:node.options.index("--site")]
+        node.programs = old_build.programs(release.commit)
+        if release.state_format < SITES_FORMAT:
+            node.options = node.options[:node.options.index("--site")]
 
 
 def upgrade_node(t: Any, node: Node) -> None:
     assert node.stop() == 0, "node %d does not stop cleanly" % node.id
     node.programs = t.cluster.programs
-    node.options = [*node.options, "--site", t.cluster.site_of(node)]
+    if "--site" not in node.options:
+        node.options = [*node.options, "--site", t.cluster.site_of(node)]
     node.start()
     t.cluster.await_applied([node])
 
@@ -354,14 +356,33 @@ def sites_upgrade(t: Any) -> None:
     await_known_lag(t)
     switch_over(t, "b")
     t.check("the switchover works after the upgrade", True)
+    fail_back(t)
+
+
+def sites_mixed(t: Any) -> None:
+    """With a release that has sites, switchover and failover work while both sites run both releases."""
+    t.cluster.link("a", "b", delay_ms=15)
+    for nodes in t.cluster.sites.values():
+        upgrade_node(t, nodes[0])
+    for source, position, target in (("a", 0, "b"), ("b", 1, "a"), ("a", 1, "b")):
+        await_known_lag(t)
+        hand_over_to(t, t.cluster.sites[source][position])
+        switch_over(t, target)
+    t.check("a primary of either release can start a switchover", True)
+    fail_back(t)
+
+
+def fail_back(t: Any) -> None:
+    """Destroys the active site b and fails over to site a."""
     t.judge_history()
     t.begin_history("upgraded", *WITHOUT_LOCKS)
-    cluster.await_applied(cluster.sites["a"])
+    t.cluster.await_applied(t.cluster.sites["a"])
     await_known_lag(t)
     destroy(t, "b")
     conclude(t, fail_over(t, "a"), "b")
 
 
-ALL.extend(Scenario(sites_upgrade, 10, "upgrade", sites={"a": 3, "b": 2}, error_free=True,
-                    prepare=functools.partial(with_release, commit), name="sites_upgrade_" + commit[:7])
-           for commit in old_build.releases())
+ALL.extend(Scenario(sites_upgrade if release.state_format < SITES_FORMAT else sites_mixed, 10, "upgrade",
+                    sites={"a": 3, "b": 2}, error_free=True, prepare=functools.partial(with_release, release),
+                    name="sites_upgrade_" + release.commit[:7])
+           for release in old_build.releases())

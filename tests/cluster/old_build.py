@@ -10,15 +10,23 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
+from typing import NamedTuple
 
 LIB = Path(__file__).resolve().parent.parent / "lib"
 PROGRAMS = ("vxc", "vxcd")
 
 
-def releases() -> list[str]:
-    """Returns the commit hashes, oldest first."""
+class Release(NamedTuple):
+    commit: str
+    peer_version: str
+    state_format: int
+
+
+def releases() -> list[Release]:
+    """Returns the releases, oldest first."""
     lines = (LIB / "releases.txt").read_text(encoding="utf-8").splitlines()
-    return [line.split()[0] for line in lines if line.strip() and not line.startswith("#")]
+    rows = [line.split() for line in lines if line.strip() and not line.startswith("#")]
+    return [Release(row[0], row[1], int(row[2])) for row in rows]
 
 
 def run(*command: str | Path, **environment: str) -> str:
@@ -31,7 +39,7 @@ def run(*command: str | Path, **environment: str) -> str:
 
 
 def libraft(tree: Path) -> tuple[str, str]:
-    """Returns the archive and the include directory of libraft, which the releases expect the system to have."""
+    """Returns the archive and the include directory of libraft, which releases before 0.2.0 expect to find."""
     run("cmake", "-S", LIB.parent.parent / "tools/packaging/libraft", "-B", tree, "-G", "Ninja")
     run("cmake", "--build", tree)
     archive, include = (tree / "locations.txt").read_text(encoding="utf-8").splitlines()
@@ -42,12 +50,14 @@ def build(source: Path, target: Path) -> None:
     tree = target.with_suffix(".build")
     shutil.rmtree(tree, ignore_errors=True)
     archive, include = libraft(tree / "libraft")
+    # Later releases compile libraft themselves, and would download its source again.
+    downloads = ["-DVXC_RAFT_SOURCE=%s" % path for path in LIB.parent.parent.glob("build/downloads/raft_*.tar.gz")]
     launcher = ["-DCMAKE_C_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
     # -w: a newer compiler must not trip the release's -Werror. The ceiling keeps the release from deriving its
     # version from the enclosing checkout.
     run("cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=None",
         "-DCMAKE_C_FLAGS=-O0 -DNDEBUG -w -I" + shlex.quote(include), "-DRAFT_ARCHIVE=" + archive,
-        "-DVXC_TESTS=OFF", *launcher, GIT_CEILING_DIRECTORIES=str(source.parent))
+        "-DVXC_TESTS=OFF", *downloads, *launcher, GIT_CEILING_DIRECTORIES=str(source.parent))
     run("cmake", "--build", tree, "-j", str(os.cpu_count() or 2), "--target", *PROGRAMS)
     staging = tree / "staging"
     staging.mkdir()
@@ -69,7 +79,7 @@ def programs(commit: str) -> str:
 
 
 def main() -> int:
-    for commit in releases():
+    for commit, *_ in releases():
         try:
             programs(commit)
         except RuntimeError as error:

@@ -95,7 +95,7 @@ write_data() {
     check "$release: the dump has registrations" grep -q '"db":"registrations"' "$directory/expected-rows"
 }
 
-# reads_unmigrated WHAT COMMAND…: this build reads the same rows in state format 1 as the release.
+# reads_unmigrated WHAT COMMAND…: this build reads the same rows as the release, in its state format.
 reads_unmigrated() {
     check "$release, $1: sessions are complete before the migration" \
         diff "$work/$release/expected-rows" <(session_rows "${@:2}")
@@ -115,7 +115,7 @@ keeps_sessions() {
 # closes the sessions of a data directory; a restore removes them.
 opens_complete() {
     node_start "$2"
-    check "$release, $1: the state is migrated" wait_until "$hang_seconds" is_migrated
+    check "$release, $1: the state has the current format" wait_until "$hang_seconds" is_migrated
     [ $# -lt 3 ] || "$3" "$1"
     equal "$release, $1: no node or registration is left" '' "$(session_contents || echo failed)"
     contents >"$work/actual"

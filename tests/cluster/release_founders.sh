@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The releases (tests/lib/releases.txt) send no list of founders. This build still founds a cluster with them, does not
-# found a second one beside them, and reports a conflict with them. Run by cluster_upgrade.sh.
+# This build founds a cluster with each release (tests/lib/releases.txt), does not found a second one beside it, and
+# reports a conflict with it, although releases before 0.2.0 send no list of founders. Run by cluster_upgrade.sh.
 # shellcheck source=../lib/node.sh
 . "$(dirname "$0")/../lib/node.sh"
 # shellcheck source=../lib/cluster.sh

@@ -214,20 +214,20 @@ def wrong_secret(t):
 # ---- old and new ----
 
 PEER_VERSION, STATE_FORMAT = "5", 4  # of this build
-# Releases that support only version 1 of the protocol between nodes.
-PEER_VERSION_1 = {"e78a8946fa1f3af7ccafface95fb2ec773f17397"}
+LIMITS_FORMAT, SITES_FORMAT = 3, 4  # the state formats that add these features
 
 
-def with_release(commit, cluster):
-    cluster.old_programs = old_build.programs(commit)
-    cluster.old_peer_version = "1" if commit in PEER_VERSION_1 else "2"
+def with_release(release, cluster):
+    cluster.release = release
+    cluster.old_programs = old_build.programs(release.commit)
     for node in cluster.nodes.values():
         node.programs = cluster.old_programs
 
 
 def speaks_with_all(t, node, mark):
     """A node of the current build negotiates the highest protocol version that each peer supports."""
-    versions = {str(other.number): PEER_VERSION if other.programs == t.cluster.programs else t.cluster.old_peer_version
+    old_version = t.cluster.release.peer_version
+    versions = {str(other.number): PEER_VERSION if other.programs == t.cluster.programs else old_version
                 for other in t.cluster.others(node)}
 
     def spoken():
@@ -303,32 +303,55 @@ def refuses_migrated_state(t, node):
     t.caught_up(node)
 
 
+def await_state_format(t, state_format):
+    for node in t.cluster.nodes.values():
+        eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == state_format,
+                   "node %d has state format %d" % (node.number, state_format))
+
+
+def set_limit(t):
+    return t.cluster.client("limit", "set", "namespace-bytes", "", "1T", programs=t.cluster.programs)
+
+
+def check_mixed(t, upgraded):
+    """A mixed cluster has the state format and the features of the older release."""
+    old_format = t.cluster.release.state_format
+    t.check("a mixed cluster keeps state format %d" % old_format,
+            t.cluster.status_of(upgraded)["state_format"] == old_format)
+    if old_format < LIMITS_FORMAT:
+        error = set_limit(t).stderr
+        t.check("a mixed cluster rejects limits", "needs state format %d" % LIMITS_FORMAT in error, error)
+    else:
+        eventually(lambda: set_limit(t).returncode == 0, "a mixed cluster accepts limits")
+
+
 def upgrade(t):
-    """A cluster of an older build is upgraded node by node. It can go back until the last node is upgraded."""
+    """A cluster of an older build is upgraded node by node. It can go back until its state is migrated."""
     nodes = list(t.cluster.nodes.values())
     old, new = t.cluster.old_programs, t.cluster.programs
     for node in nodes:
         t.caught_up(node)
+    if t.cluster.release.state_format > 1:  # older releases report no format
+        await_state_format(t, t.cluster.release.state_format)
     while t.time():
         *most, last = t.random.sample(nodes, len(nodes))
         change_in_turn(t, most, new, [last])
-        t.check("a mixed cluster keeps state format 1", t.cluster.status_of(most[0])["state_format"] == 1)
-        limited = t.cluster.client("limit", "set", "namespace-bytes", "", "1T", programs=new)
-        t.check("a mixed cluster rejects limits", "needs state format 3" in limited.stderr, limited.stderr)
+        check_mixed(t, most[0])
         change_in_turn(t, most, old, [last])
         serves_client_of(t, new)
     change_in_turn(t, t.random.sample(nodes, len(nodes)), new, [])
-    for node in nodes:
-        eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == STATE_FORMAT,
-                   "node %d migrates to state format %d" % (node.number, STATE_FORMAT))
-    eventually(lambda: t.cluster.client("limit", "set", "namespace-bytes", "", "1T", programs=new).returncode == 0,
-               "an upgraded cluster accepts limits")
+    await_state_format(t, STATE_FORMAT)
+    eventually(lambda: set_limit(t).returncode == 0, "an upgraded cluster accepts limits")
     serves_client_of(t, old)
-    refuses_migrated_state(t, t.random.choice(nodes))
+    if t.cluster.release.state_format < STATE_FORMAT:
+        refuses_migrated_state(t, t.random.choice(nodes))
+    else:
+        change_in_turn(t, t.random.sample(nodes, len(nodes)), old, [])
+        t.check("a fully upgraded cluster can be downgraded", True)
 
 
-ALL.extend(Scenario(upgrade, 12, "upgrade", prepare=functools.partial(with_release, commit), error_free=True,
-                    uninterrupted=True, name="upgrade_" + commit[:7]) for commit in old_build.releases())
+ALL.extend(Scenario(upgrade, 12, "upgrade", prepare=functools.partial(with_release, release), error_free=True,
+                    uninterrupted=True, name="upgrade_" + release.commit[:7]) for release in old_build.releases())
 
 
 @scenario(4, "upgrade", error_free=True, uninterrupted=True)
