@@ -3,7 +3,7 @@ vxc_test(consensus cluster_faults SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_truncate)
 vxc_test(consensus disk_hang SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_durable_index)
-vxc_test(consensus engine LINK vxc_consensus)
+vxc_test(consensus engine SOURCES ${FAILING_HEAP} LINK vxc_consensus)
 vxc_test(consensus far SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus flow LINK vxc_consensus)
 vxc_test(consensus members SOURCES cluster.c world.c LINK vxc_consensus)
@@ -13,7 +13,7 @@ vxc_test(consensus remote SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wra
 vxc_test(consensus resend SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_memory_bytes -Wl,--wrap=vxc_store_space
     -Wl,--wrap=vxc_replica_receive)
-vxc_test(consensus sites SOURCES cluster.c world.c LINK vxc_consensus)
+vxc_test(consensus sites SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_append)
 vxc_test(consensus space LINK vxc_consensus)
 vxc_test(consensus time SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_is_low)
 vxc_test(consensus state_stall SOURCES cluster.c world.c LINK vxc_consensus

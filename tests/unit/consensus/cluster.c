@@ -199,6 +199,13 @@ void crash(struct cluster *c, uint64_t id)
     }
 }
 
+void isolate(struct cluster *c, uint64_t id, bool cut)
+{
+    for (uint64_t other = 1; other <= c->count; other++) {
+        c->cut[id][other] = c->cut[other][id] = cut;
+    }
+}
+
 void wait_for(struct cluster *c, const struct write *write, int code)
 {
     for (int i = 0; i < TURNS_MAX && !write->done; i++) {

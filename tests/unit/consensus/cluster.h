@@ -29,6 +29,8 @@ void start_node(struct cluster *c, uint64_t id);
 uint64_t join_node(struct cluster *c);
 /* It goes on in a copy of its folder when it is started again; the others hear that it is gone. */
 void crash(struct cluster *c, uint64_t id);
+/* Cuts or restores all links of a node, in both directions. */
+void isolate(struct cluster *c, uint64_t id, bool cut);
 
 /* What one has for the other arrives; entries stay in the sender's memory meanwhile. */
 void carry(struct cluster *c, uint64_t from, uint64_t to);

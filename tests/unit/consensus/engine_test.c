@@ -6,6 +6,7 @@
 #include "consensus/engine.h"
 
 #include "base/check.h"
+#include "lib/failing_heap.h"
 
 #include <raft.h>
 #include <setjmp.h>
@@ -511,6 +512,31 @@ static void guard_g3_raises_the_term_before_a_timeout_that_elects(void **state)
     assert_int_equal(vxc_engine_term(node.engine), 4);
     assert_int_equal(node.voted_term, 4);
     assert_int_equal(node.voted_for, 1);
+    vxc_buffer_free(&alone);
+    node_end(&node);
+}
+
+static void guard_g3_ignores_a_transfer_to_a_sole_voter(void **state)
+{
+    struct node node;
+    struct vxc_buffer alone = {0};
+    struct vxc_engine_entry change = {.term = 3, .type = VXC_LOG_CHANGE};
+    const struct vxc_engine_message append = append_message(3, 1, 1, 2, &change, 1);
+    const struct vxc_engine_message transfer = {.type = VXC_ENGINE_TIMEOUT_NOW,
+                                                .peer = 2,
+                                                .term = 3,
+                                                .timeout_now = {.last_index = 2, .last_term = 3}};
+
+    (void)state;
+    node_begin(&node, 1, THREE, 3, 1, 1000, NULL);
+    encode_voters(ONE, 1, &alone);
+    change.payload = vxc_buffer_slice(&alone);
+    assert_int_equal(vxc_engine_receive(node.engine, 1001, &append), 0);
+    vxc_engine_persisted(node.engine, 1001, 2);
+    node_apply(&node, 1001);
+    assert_int_equal(vxc_engine_receive(node.engine, 1002, &transfer), 0);
+    assert_int_equal(vxc_engine_term(node.engine), 3); /* which node 2 leads */
+    assert_int_equal(vxc_engine_role(node.engine), VXC_ENGINE_FOLLOWER);
     vxc_buffer_free(&alone);
     node_end(&node);
 }
@@ -1328,6 +1354,120 @@ static void guard_g9_lets_the_newest_log_win_in_spite_of_an_old_term(void **stat
     node_end(&nodes[1]);
 }
 
+/* ---- tests: input checks ---- */
+
+static struct vxc_engine_message snapshot_message(uint64_t last_term,
+                                                  struct vxc_slice configuration)
+{
+    return (struct vxc_engine_message){.type = VXC_ENGINE_IMAGE,
+                                       .peer = 2,
+                                       .term = 5,
+                                       .image = {.index = 9,
+                                                 .term = last_term,
+                                                 .configuration_index = 1,
+                                                 .configuration = configuration}};
+}
+
+/* A pre-vote result carries a term that no member has entered. */
+static void late_pre_vote_result_does_not_raise_the_term(void **state)
+{
+    struct node node;
+    const struct vxc_engine_message result = {.type = VXC_ENGINE_VOTE_RESULT,
+                                              .peer = 2,
+                                              .term = 6,
+                                              .vote_result = {.granted = true, .pre_vote = true}};
+
+    (void)state;
+    node_begin(&node, 1, THREE, 3, 5, 1000, NULL);
+    assert_int_equal(vxc_engine_receive(node.engine, 1001, &result), 0);
+    assert_int_equal(vxc_engine_term(node.engine), 5);
+    node_end(&node);
+}
+
+static void second_snapshot_during_an_install_leaks_nothing(void **state)
+{
+    struct node node;
+    struct vxc_engine_message message;
+
+    (void)state;
+    failing_heap_install();
+    node_begin(&node, 1, THREE, 3, 5, 1000, NULL);
+    message = snapshot_message(4, node.log[1]->entry.payload);
+    assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
+    message.image.index++;
+    assert_int_equal(vxc_engine_receive(node.engine, 1002, &message), 0);
+    node_end(&node);
+    assert_int_equal(failing_heap_balance(), 0);
+    failing_heap_uninstall();
+}
+
+static void assert_rejected(struct node *node, struct vxc_engine_message message)
+{
+    assert_int_equal(vxc_engine_receive(node->engine, 1001, &message), VXC_EPROTO);
+    assert_int_equal(node->order_size, 0); /* nothing was stored or sent */
+}
+
+static void impossible_terms_are_rejected(void **state)
+{
+    struct node node;
+    const struct vxc_engine_entry decreasing[] = {{3, VXC_LOG_COMMAND, text("two")},
+                                                  {2, VXC_LOG_COMMAND, text("three")}};
+
+    (void)state;
+    node_begin(&node, 1, THREE, 3, 5, 1000, NULL);
+    assert_rejected(&node, vote_request(2, 0, 1, false));
+    assert_rejected(&node, append_message(5, 2, 0, 1, NULL, 0));
+    assert_rejected(&node, append_message(5, 2, 6, 1, NULL, 0));
+    assert_rejected(&node, append_message(5, 1, 1, 1, decreasing, 2));
+    assert_rejected(&node, snapshot_message(0, node.log[1]->entry.payload));
+    assert_rejected(&node, snapshot_message(6, node.log[1]->entry.payload));
+    node_end(&node);
+}
+
+/* A configuration with trailing bytes, which libraft would accept. */
+static void encode_malformed(struct vxc_buffer *out)
+{
+    encode_voters(THREE, 3, out);
+    assert_int_equal(vxc_buffer_append(out, "trailing", 8), 0);
+}
+
+static void malformed_configuration_is_rejected(void **state)
+{
+    struct node node;
+    struct vxc_buffer malformed = {0};
+    struct vxc_engine_entry change = {.term = 5, .type = VXC_LOG_CHANGE};
+
+    (void)state;
+    encode_malformed(&malformed);
+    change.payload = vxc_buffer_slice(&malformed);
+    node_begin(&node, 1, ONE, 1, 1, 1000, NULL);
+    assert_int_equal(node_submit(&node, 1000, VXC_LOG_COMMAND, text("no-op")), 0);
+    assert_int_equal(node_submit(&node, 1000, VXC_LOG_CHANGE, change.payload), VXC_ECORRUPT);
+    assert_rejected(&node, append_message(5, 2, 2, 2, &change, 1));
+    assert_rejected(&node, snapshot_message(4, change.payload));
+    vxc_buffer_free(&malformed);
+    node_end(&node);
+}
+
+static void malformed_configuration_fails_the_start(void **state)
+{
+    struct node node = {.first = 1, .voted_term = 1};
+    struct vxc_engine_entry change = {.term = 1, .type = VXC_LOG_CHANGE};
+
+    (void)state;
+    encode_malformed(&node.base_configuration);
+    change.payload = vxc_buffer_slice(&node.base_configuration);
+    node_create(&node, 1, NULL);
+    log_append(&node, &change);
+    assert_int_equal(node_start(&node, 1000), VXC_ECORRUPT);
+
+    node.first = 2; /* the entry is now in the state instead of the log */
+    node.base = (struct vxc_log_base){
+        .index = 1, .term = 1, .configuration_index = 1, .configuration = change.payload};
+    assert_int_equal(node_start(&node, 1000), VXC_ECORRUPT);
+    node_end(&node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1337,6 +1477,7 @@ int main(void)
         cmocka_unit_test(guard_g3_raises_the_term_at_every_start),
         cmocka_unit_test(bare_engine_keeps_the_term_when_it_elects_itself),
         cmocka_unit_test(guard_g3_raises_the_term_before_a_timeout_that_elects),
+        cmocka_unit_test(guard_g3_ignores_a_transfer_to_a_sole_voter),
         cmocka_unit_test(submitted_entry_commits_when_durable_and_not_before),
         cmocka_unit_test(follower_refuses_a_submit_and_keeps_its_log),
         cmocka_unit_test(restart_from_a_state_above_the_first_entry),
@@ -1367,6 +1508,11 @@ int main(void)
         cmocka_unit_test(messages_that_no_engine_sends_are_refused),
         cmocka_unit_test(second_leader_of_a_term_is_not_believed),
         cmocka_unit_test(time_that_goes_back_does_not_reach_the_engine),
+        cmocka_unit_test(late_pre_vote_result_does_not_raise_the_term),
+        cmocka_unit_test(second_snapshot_during_an_install_leaks_nothing),
+        cmocka_unit_test(impossible_terms_are_rejected),
+        cmocka_unit_test(malformed_configuration_is_rejected),
+        cmocka_unit_test(malformed_configuration_fails_the_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

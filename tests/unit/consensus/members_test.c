@@ -142,6 +142,49 @@ static void nothing_is_changed_that_no_majority_could_decide(void **state)
     cluster_destroy(&c);
 }
 
+static void await_member_count(struct cluster *c, uint64_t id, uint32_t count, bool equal)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+
+    for (int i = 0; (vxc_replica_members(c->worlds[id].replica, members) == count) != equal; i++) {
+        assert_true(i < TURNS_MAX);
+        cluster_turn(c);
+    }
+}
+
+/* A follower receives five changes at once, and the next primary truncates the last. If it went
+ * back to the three founders, two of them could elect a second primary. */
+static void guard_g11_rolls_back_only_the_truncated_change(void **state)
+{
+    struct cluster c;
+    uint64_t id, follower;
+
+    (void)state;
+    cluster_create_of(&c, 3);
+    id = primary(&c);
+    follower = another(&c, id);
+    settle(&c);
+    isolate(&c, follower, true);
+    put(&c, id, "a", "1"); /* the first missing entry is resent alone */
+    for (uint64_t added = 4; added <= 5; added++) {
+        change(&c, vxc_replica_add_standby, join_node(&c));
+        change(&c, vxc_replica_promote, added);
+    }
+    isolate(&c, id, true);
+    assert_int_equal(vxc_replica_add_standby(c.worlds[id].replica, 6, NULL, NULL), 0);
+    c.cut[id][follower] = c.cut[follower][id] = false;
+    await_member_count(&c, follower, 6, true);
+
+    crash(&c, id);
+    put(&c, primary(&c), "b", "2");
+    isolate(&c, follower, false);
+    await_member_count(&c, follower, 6, false);
+    assert_int_equal(voters(&c, follower), 5);
+    settle(&c);
+    has(&c, follower, "b", "2");
+    cluster_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +192,7 @@ int main(void)
         cmocka_unit_test(the_new_one_may_come_before_the_lost_one_goes),
         cmocka_unit_test(who_was_promoted_votes_before_it_knows),
         cmocka_unit_test(nothing_is_changed_that_no_majority_could_decide),
+        cmocka_unit_test(guard_g11_rolls_back_only_the_truncated_change),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,25 @@
 
 enum { TURN_MS = 5, SECOND = 1000 / TURN_MS };
 
+/* This log has no space for a configuration entry. The program is linked with --wrap. */
+static const struct vxc_log *full_log;
+static int refused_appends;
+
+int __real_vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t type,
+                          struct vxc_slice payload);
+int __wrap_vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t type,
+                          struct vxc_slice payload);
+
+int __wrap_vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t type,
+                          struct vxc_slice payload)
+{
+    if (log == full_log && type == VXC_LOG_CHANGE) {
+        refused_appends++;
+        return VXC_ENOSPC;
+    }
+    return __real_vxc_log_append(log, index, term, type, payload);
+}
+
 static void commit(struct cluster *c, struct vxc_command command)
 {
     struct write write = {.proposal = {.data = &write}};
@@ -41,13 +60,6 @@ static void create(struct cluster *c, const char *sites)
     }
     settle(c); /* catching up takes more turns on a busy machine */
     turns(c, SECOND);
-}
-
-static void isolate(struct cluster *c, uint64_t id, bool cut)
-{
-    for (uint64_t other = 1; other <= c->count; other++) {
-        c->cut[id][other] = c->cut[other][id] = cut;
-    }
 }
 
 static struct vxc_replica_status status_of(struct cluster *c, uint64_t id)
@@ -286,6 +298,124 @@ static void rival_epochs_exchange_nothing(void **state)
     cluster_destroy(&c);
 }
 
+/* A coordinator with an outdated configuration can ask a sole voter of its own site. That node
+ * would elect itself, and lead the new epoch without the failover command. */
+static void a_sole_voter_does_not_promise(void **state)
+{
+    struct vxc_peer_message message = {.type = VXC_PEER_SURVEY,
+                                       .peer = 2,
+                                       .survey = {.promise_term = vxc_epoch_first_term(2, 0) + 1}};
+    struct cluster c;
+
+    (void)state;
+    create(&c, "aa");
+    assert_int_equal(vxc_replica_receive(c.worlds[1].replica, &message), 0);
+    assert_int_equal(vxc_replica_epoch(c.worlds[1].replica), 1);
+    while (message.type != VXC_PEER_SURVEY_RESULT) {
+        assert_true(vxc_replica_next(c.worlds[1].replica, 2, c.frame_bytes, &message));
+    }
+    assert_false(message.survey_result.flags & VXC_SURVEY_PROMISED);
+    assert_true(message.survey_result.flags & VXC_SURVEY_CANNOT_STORE);
+    cluster_destroy(&c);
+}
+
+static void a_sole_voter_is_fenced_by_a_newer_epoch(void **state)
+{
+    const struct vxc_peer_message heartbeat = {
+        .type = VXC_PEER_ENGINE,
+        .peer = 2,
+        .engine = {.type = VXC_ENGINE_APPEND, .peer = 2, .term = vxc_epoch_first_term(2, 0) + 2}};
+    struct cluster c;
+
+    (void)state;
+    create(&c, "aa");
+    assert_int_equal(vxc_replica_receive(c.worlds[1].replica, &heartbeat), VXC_EFOREIGN);
+    assert_int_equal(vxc_term_epoch(status_of(&c, 1).term), 1);
+    cluster_destroy(&c);
+}
+
+static void a_full_disk_keeps_the_first_entry_of_an_epoch(void **state)
+{
+    struct cluster c;
+    uint64_t last_index;
+
+    (void)state;
+    create(&c, "ab");
+    crash(&c, 1);
+    last_index = status_of(&c, 2).last_index;
+    full_log = c.worlds[2].log;
+    assert_int_equal(vxc_replica_failover(c.worlds[2].replica, "b", 0, NULL), 0);
+    for (int i = 0; refused_appends < 2; i++) { /* the coordinator repeats its order */
+        assert_true(i < TURNS_MAX);
+        cluster_turn(&c);
+    }
+    full_log = NULL;
+    assert_int_equal(status_of(&c, 2).last_index, last_index + 1);
+    assert_int_equal(await_failover(&c, 2, 0), 0);
+    assert_int_equal(c.worlds[2].failover.index, last_index);
+    put(&c, 2, "k", "v");
+    cluster_destroy(&c);
+}
+
+static void never_finish_install(void *data, uint64_t peer, const struct vxc_log_base *base)
+{
+    (void)data;
+    (void)peer;
+    (void)base;
+}
+
+/* The snapshot of epoch 2 would overwrite the writes that node 3 acknowledges in epoch 3. */
+static void a_diverged_member_abandons_its_snapshot_when_it_promises(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abc");
+    c.worlds[3].on_install = never_finish_install;
+    isolate(&c, 2, true);
+    put(&c, 1, "k", "epoch 1");
+    turns(&c, SECOND);
+    has(&c, 3, "k", "epoch 1");
+    crash(&c, 1);
+    isolate(&c, 2, false);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    for (int i = 0; !vxc_replica_has_diverged(c.worlds[3].replica); i++) {
+        assert_true(i < TURNS_MAX);
+        cluster_turn(&c);
+    }
+    assert_true(vxc_replica_awaits_image(c.worlds[3].replica));
+
+    crash(&c, 2);
+    assert_int_equal(fail_over(&c, 3, "c", 0), 0);
+    assert_int_equal(c.worlds[3].failover.epoch, 3);
+    put(&c, 3, "k", "epoch 3");
+    assert_false(vxc_replica_awaits_image(c.worlds[3].replica));
+    cluster_destroy(&c);
+}
+
+static void the_lag_of_an_older_epoch_is_discarded(void **state)
+{
+    struct vxc_slice value;
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abc");
+    isolate(&c, 2, true);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    put(&c, 2, "k", "v");
+    turns(&c, SECOND);
+    assert_in_range(vxc_replica_lag_ms(c.worlds[3].replica), 1, 100); /* confirmed by node 1 */
+
+    c.cut[2][3] = false; /* in one direction, so that node 3 cannot catch up */
+    for (int i = 0; status_of(&c, 3).primary_id != 2; i++) {
+        assert_true(i < TURNS_MAX);
+        cluster_turn(&c);
+    }
+    assert_false(world_get(&c.worlds[3], "k", &value));
+    assert_int_equal(vxc_replica_lag_ms(c.worlds[3].replica), UINT64_MAX);
+    cluster_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -298,6 +428,11 @@ int main(void)
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
         cmocka_unit_test(a_failover_that_completed_unseen_refuses_the_next),
         cmocka_unit_test(rival_epochs_exchange_nothing),
+        cmocka_unit_test(a_sole_voter_does_not_promise),
+        cmocka_unit_test(a_sole_voter_is_fenced_by_a_newer_epoch),
+        cmocka_unit_test(a_full_disk_keeps_the_first_entry_of_an_epoch),
+        cmocka_unit_test(a_diverged_member_abandons_its_snapshot_when_it_promises),
+        cmocka_unit_test(the_lag_of_an_older_epoch_is_discarded),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
