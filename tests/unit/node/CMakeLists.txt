@@ -14,6 +14,7 @@ foreach(story config discover options driving connection call snapshot backup mo
 endforeach()
 # Not under TSan, which does not support a fork in a process with threads.
 vxc_test(node embedded_host NO_TSAN SOURCES embedded_fixture.c LINK vxc_node vxc_tls Threads::Threads)
+vxc_test(node reopen SOURCES embedded_fixture.c LINK vxc_node Threads::Threads -Wl,--wrap=vxc_vote_store)
 vxc_test(node restore_cluster SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 vxc_test(node backup_directory SOURCES backup_fixture.c LINK vxc_node)
 vxc_test(node backup_retention SOURCES backup_fixture.c LINK vxc_node)
