@@ -1,9 +1,10 @@
-/* Planted bugs: proof that the simulator sees what it is there to see (tests/sim/planted.txt).
+/* Planted bugs: proof that the simulator (tests/sim/planted.txt) and the regression tests
+ * (tests/planted/regressions.txt) detect what they are meant to.
  *
  *     if (!VXC_PLANTED(vote_not_flushed) && fdatasync(fd) != 0) …
  *
- * The condition is a constant 0, which the compiler removes, in every program except
- * vxc-sim-planted. There an environment variable selects the bug (tests/sim/planted.c).
+ * The condition is a constant 0, which the compiler removes, in every program except the test
+ * programs named *-planted. There an environment variable selects the bug (tests/sim/planted.c).
  */
 #ifndef VXC_BASE_PLANTED_H
 #define VXC_BASE_PLANTED_H

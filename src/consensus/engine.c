@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/planted.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -260,7 +261,8 @@ static int load_entries(const struct vxc_engine_start *start, struct raft_entry 
             continue;
         }
         struct vxc_configuration configuration;
-        if (vxc_configuration_decode(entry.payload, &configuration) != 0) {
+        if (vxc_configuration_decode(entry.payload, &configuration) != 0 &&
+            !VXC_PLANTED(input_log_configuration)) {
             return vxc_error_set(err, VXC_ECORRUPT,
                                  "Raft log entry %" PRIu64 " is not a valid configuration", index);
         }
@@ -307,7 +309,8 @@ static int check_start(const struct vxc_engine_start *start, uint64_t count,
         vxc_check(start->base->index > 0);
         vxc_check(start->first_index <= start->base->index + 1);
         vxc_check(count == 0 || start->last_index >= start->base->index);
-        if (vxc_configuration_decode(start->base->configuration, newest) != 0) {
+        if (vxc_configuration_decode(start->base->configuration, newest) != 0 &&
+            !VXC_PLANTED(input_state_configuration)) {
             return vxc_error_set(err, VXC_ECORRUPT,
                                  "the Raft configuration in the state (index %" PRIu64
                                  ") is corrupt",
@@ -351,7 +354,8 @@ int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
             return rv;
         }
     }
-    if (vxc_configuration_sole_voter(&newest, engine->options.node_id)) {
+    if (vxc_configuration_sole_voter(&newest, engine->options.node_id) &&
+        !VXC_PLANTED(g3_start_keeps_term)) {
         rv = raise_term(engine, &term, &voted_for);
         if (rv != 0) {
             free_entries(entries, count);
@@ -402,11 +406,13 @@ int vxc_engine_submit(struct vxc_engine *engine, uint64_t now_ms,
     if (entry->type == VXC_LOG_CHANGE) {
         struct vxc_configuration configuration;
 
-        if (vxc_configuration_decode(entry->payload, &configuration) != 0) {
+        if (vxc_configuration_decode(entry->payload, &configuration) != 0 &&
+            !VXC_PLANTED(input_proposed_configuration)) {
             return VXC_ECORRUPT;
         }
         /* G4: a change before an own entry is applied may build on one that will be rolled back. */
-        if (vxc_engine_can_submit(engine) && engine->confirmed_term != vxc_engine_term(engine)) {
+        if (vxc_engine_can_submit(engine) && engine->confirmed_term != vxc_engine_term(engine) &&
+            !VXC_PLANTED(g4_early_change)) {
             return VXC_EBUSY;
         }
     }
@@ -555,14 +561,15 @@ void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms)
      * stands for election; one that believes that it has no vote never does, and would believe in
      * it for ever. */
     if (raft->state == RAFT_FOLLOWER && !vxc_engine_is_voter(engine) && !engine->installing &&
-        now_ms >= raft_timeout(raft)) {
+        now_ms >= raft_timeout(raft) && !VXC_PLANTED(g8_leader_not_forgotten)) {
         forget_leader(raft);
     }
 
     /* G3, the other door: a follower that became the only voter elects itself at its timeout.
      * Raising the term is what an election proper would do; the engine forgets it. */
     if (vxc_engine_would_elect_itself(engine) && !engine->installing &&
-        now_ms >= raft_timeout(raft) && raft->last_stored == raft_last_index(raft)) {
+        now_ms >= raft_timeout(raft) && raft->last_stored == raft_last_index(raft) &&
+        !VXC_PLANTED(g3_timeout_keeps_term)) {
         uint64_t term = raft->current_term;
         uint64_t voted_for;
 
@@ -604,7 +611,8 @@ static bool is_other_voter(const struct vxc_engine *engine, uint64_t id)
  * know of the transfer when the follower has all of the log. */
 int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
 {
-    if (!vxc_engine_can_submit(engine) || !is_other_voter(engine, id) ||
+    if (VXC_PLANTED(g7_early_transfer) || !vxc_engine_can_submit(engine) ||
+        !is_other_voter(engine, id) ||
         (vxc_engine_match_index(engine, id) == vxc_engine_last_index(engine) &&
          vxc_engine_commit_index(engine) == vxc_engine_last_index(engine))) {
         return hand_over(engine, now_ms, id);
@@ -739,7 +747,7 @@ bool vxc_engine_installing(const struct vxc_engine *engine)
 bool vxc_engine_can_submit(const struct vxc_engine *engine)
 {
     return engine->raft.state == RAFT_LEADER && raft_transferee(&engine->raft) == 0 &&
-           engine->heir_id == 0;
+           (engine->heir_id == 0 || VXC_PLANTED(g7_proposals_not_held));
 }
 
 int vxc_engine_next(const struct vxc_engine *engine, struct vxc_engine_next *next)

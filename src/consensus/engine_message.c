@@ -89,7 +89,8 @@ static bool append_is_sane(const struct vxc_engine_message *message)
 {
     uint64_t term = message->append.prev_term;
 
-    if ((message->append.prev_index == 0) != (message->append.prev_term == 0) ||
+    if (((message->append.prev_index == 0) != (message->append.prev_term == 0) &&
+         !VXC_PLANTED(input_zero_previous_term)) ||
         (message->append.count > 0 && message->append.entries == NULL)) {
         return false;
     }
@@ -97,15 +98,16 @@ static bool append_is_sane(const struct vxc_engine_message *message)
         const struct vxc_engine_entry *entry = &message->append.entries[i];
         struct vxc_configuration configuration;
 
-        if (entry->term == 0 || entry->term < term || entry->term > message->term ||
-            entry->type < VXC_LOG_COMMAND || entry->type > VXC_LOG_CHANGE ||
-            (entry->type == VXC_LOG_CHANGE &&
+        if (entry->term == 0 || (entry->term < term && !VXC_PLANTED(input_decreasing_terms)) ||
+            entry->term > message->term || entry->type < VXC_LOG_COMMAND ||
+            entry->type > VXC_LOG_CHANGE ||
+            (entry->type == VXC_LOG_CHANGE && !VXC_PLANTED(input_append_configuration) &&
              vxc_configuration_decode(entry->payload, &configuration) != 0)) {
             return false;
         }
         term = entry->term;
     }
-    return term <= message->term;
+    return term <= message->term || VXC_PLANTED(input_future_term);
 }
 
 /* Hands `count` entries behind (prev_index, prev_term) to the engine. */
@@ -166,13 +168,14 @@ static void receive_append(struct vxc_engine *engine, uint64_t now_ms,
     uint32_t total = message->append.count;
     uint32_t done = 0;
 
-    if (message->term < vxc_engine_term(engine)) {
+    if (message->term < vxc_engine_term(engine) && !VXC_PLANTED(g2_stale_append)) {
         answer_stale_append(engine, message);
         return;
     }
     /* G5: entries below our compaction are committed and ours already, yet the engine refuses an
      * append that begins there, and the leader would walk back one index per round trip. */
-    if (!engine->installing && prev_index < trail->snapshot.index && prev_index <= trail->offset) {
+    if (!engine->installing && prev_index < trail->snapshot.index && prev_index <= trail->offset &&
+        !VXC_PLANTED(g5_append_below_compaction)) {
         uint64_t known = trail->snapshot.index - prev_index;
 
         done = known < total ? (uint32_t)known : total;
@@ -186,7 +189,7 @@ static void receive_append(struct vxc_engine *engine, uint64_t now_ms,
         uint32_t count = total - done;
 
         for (uint32_t i = 1; i < count; i++) {
-            if (entries[i].type == VXC_LOG_CHANGE) {
+            if (entries[i].type == VXC_LOG_CHANGE && !VXC_PLANTED(g1_batch_not_split)) {
                 count = i;
             }
         }
@@ -210,7 +213,7 @@ static void receive_append_result(struct vxc_engine *engine, uint64_t now_ms,
     if (message->append_result.rejected > 0 && engine->raft.state == RAFT_LEADER &&
         message->term == vxc_engine_term(engine) &&
         raft_match_index(&engine->raft, message->peer, &match) == 0 &&
-        message->append_result.rejected <= match) {
+        message->append_result.rejected <= match && !VXC_PLANTED(g6_overtaken_rejection)) {
         return;
     }
     out.append_entries_result.version = APPEND_RESULT_VERSION;
@@ -251,7 +254,7 @@ void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_
         repeated.append_result.last_index = vxc_engine_match_index(engine, member->id);
         if (member->role == RAFT_STANDBY && engine->responses[i].id == member->id &&
             now_ms < engine->responses[i].heard_ms + engine->options.election_timeout_ms &&
-            repeated.append_result.last_index != 0) {
+            repeated.append_result.last_index != 0 && !VXC_PLANTED(g10_standby_paused)) {
             receive_append_result(engine, now_ms, &repeated);
         }
     }
@@ -291,7 +294,8 @@ static void receive_vote(struct vxc_engine *engine, uint64_t now_ms,
         .id = engine->options.node_id, .address = engine->address, .role = RAFT_VOTER};
     struct raft_message out = {.type = RAFT_REQUEST_VOTE};
 
-    if (message->vote.pre_vote && message->term < vxc_engine_term(engine)) {
+    if (message->vote.pre_vote && message->term < vxc_engine_term(engine) &&
+        !VXC_PLANTED(g9_stale_pre_vote)) {
         answer_stale_pre_vote(engine, message);
         return;
     }
@@ -316,7 +320,7 @@ static void receive_vote_result(struct vxc_engine *engine, uint64_t now_ms,
 {
     struct raft_message out = {.type = RAFT_REQUEST_VOTE_RESULT};
 
-    if (engine->raft.state != RAFT_CANDIDATE) {
+    if (engine->raft.state != RAFT_CANDIDATE && !VXC_PLANTED(input_late_vote_result)) {
         return; /* the engine would read the candidate's arm of a union that is not one */
     }
     out.request_vote_result.version = REQUEST_VOTE_VERSION;
@@ -335,13 +339,15 @@ static int receive_image(struct vxc_engine *engine, uint64_t now_ms,
     struct vxc_configuration configuration;
 
     if (message->image.index == 0 || message->image.term == 0 ||
-        message->image.term > message->term ||
+        (message->image.term > message->term && !VXC_PLANTED(input_snapshot_term)) ||
         message->image.configuration_index > message->image.index ||
-        vxc_configuration_decode(message->image.configuration, &configuration) != 0) {
+        (vxc_configuration_decode(message->image.configuration, &configuration) != 0 &&
+         !VXC_PLANTED(input_snapshot_configuration))) {
         return VXC_EPROTO;
     }
     /* G2 again for a stale term; while installing the engine would ignore and leak a second one. */
-    if (message->term < vxc_engine_term(engine) || engine->installing) {
+    if ((message->term < vxc_engine_term(engine) && !VXC_PLANTED(g2_stale_snapshot)) ||
+        (engine->installing && !VXC_PLANTED(input_second_snapshot))) {
         return 0;
     }
     out.install_snapshot.term = message->term;
@@ -361,7 +367,7 @@ static void receive_timeout_now(struct vxc_engine *engine, uint64_t now_ms,
 {
     struct raft_message out = {.type = RAFT_TIMEOUT_NOW};
 
-    if (vxc_engine_would_elect_itself(engine)) {
+    if (vxc_engine_would_elect_itself(engine) && !VXC_PLANTED(g3_transfer_keeps_term)) {
         return; /* G3: its own timeout will do, with the term raised */
     }
     out.timeout_now.term = message->term;
@@ -376,8 +382,9 @@ int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
     bool from_leader = message->type == VXC_ENGINE_APPEND || message->type == VXC_ENGINE_IMAGE;
 
     /* Two leaders of one term cannot be, so nobody may tell us that there are. */
-    if (message->peer == 0 || message->peer == engine->options.node_id || message->term == 0 ||
-        (from_leader && engine->raft.state == RAFT_LEADER &&
+    if (message->peer == 0 || message->peer == engine->options.node_id ||
+        (message->term == 0 && !VXC_PLANTED(input_zero_term)) ||
+        (from_leader && !VXC_PLANTED(input_second_leader) && engine->raft.state == RAFT_LEADER &&
          message->term == vxc_engine_term(engine))) {
         return VXC_EPROTO;
     }

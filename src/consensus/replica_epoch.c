@@ -109,14 +109,15 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
         /* A voter of another site may hold the only copies of acknowledged writes. */
         if (vxc_engine_is_voter(replica->engine) &&
             (!vxc_replica_share_site(replica, replica->options.node_id, m->peer) ||
-             vxc_replica_is_sole_voter(replica))) {
+             (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_follows)))) {
             return VXC_EFOREIGN;
         }
     }
     if (!from_primary) {
         return 0;
     }
-    if (vxc_term_epoch(m->term) > vxc_term_epoch(replica->lag.term)) {
+    if (vxc_term_epoch(m->term) > vxc_term_epoch(replica->lag.term) &&
+        !VXC_PLANTED(lag_across_epochs)) {
         /* The old primary may have confirmed the lag after the new one acknowledged writes. */
         replica->lag.bound.known = false;
         replica->lag.count = 0;

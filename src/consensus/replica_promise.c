@@ -3,6 +3,7 @@
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
+#include "base/planted.h"
 
 #include <inttypes.h>
 
@@ -78,13 +79,17 @@ static void promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t 
 {
     const uint64_t ours = replica->vote.term;
 
-    if (term <= ours || !can_store(replica) || vxc_replica_is_sole_voter(replica) ||
+    if (term <= ours || !can_store(replica) ||
+        (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_promise)) ||
         (vxc_term_epoch(term) == vxc_term_epoch(ours) && !vxc_terms_share_epoch(term, ours)) ||
         !sync_log(replica->options.log)) {
         return;
     }
     if (vxc_replica_store_vote(replica, term, coordinator) == 0) {
-        replica->diverged = false; /* a snapshot of an older epoch must not replace the new log */
+        /* A snapshot of an older epoch must not replace the new log. */
+        if (!VXC_PLANTED(diverged_founder)) {
+            replica->diverged = false;
+        }
         vxc_logger_event(replica->options.logger, VXC_LOGGED_FAILOVER_PROMISED,
                          "epoch=%" PRIu64 " coordinator=%" PRIu64 " last_index=%" PRIu64,
                          vxc_term_epoch(term), coordinator,
@@ -113,7 +118,8 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
     if (result.term == survey->promise_term && replica->vote.voted_for == coordinator) {
         result.flags |= VXC_SURVEY_PROMISED;
     }
-    if (!can_store(replica) || vxc_replica_is_sole_voter(replica)) {
+    if (!can_store(replica) ||
+        (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_counted))) {
         result.flags |= VXC_SURVEY_CANNOT_STORE;
     }
     if (vxc_replica_configured_epoch(replica) == vxc_term_epoch(result.last_term)) {
@@ -238,6 +244,9 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
     if (rv != 0) {
         /* What was appended is written when there is space, and the coordinator repeats its order
          * for the rest. A truncation would block the loop until then. */
+        if (VXC_PLANTED(failover_full_disk)) {
+            (void)vxc_log_truncate(log, last_index + 1, NULL);
+        }
         vxc_replica_refuse_for_a_while(replica, vxc_is_lack(rv) ? rv : VXC_ENOSPC);
     }
     vxc_replica_restart_engine(replica);

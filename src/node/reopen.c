@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/order.h"
+#include "base/planted.h"
 #include "node/health.h"
 #include "node/node_internal.h"
 #include "storage/image/install.h"
@@ -324,7 +325,8 @@ static void go_on_with_install(struct vxc_node *n)
         repair_while_running(n);
         return;
     }
-    if (n->replica != NULL && !vxc_replica_awaits_image(n->replica)) {
+    if (n->replica != NULL && !vxc_replica_awaits_image(n->replica) &&
+        !VXC_PLANTED(obsolete_image)) {
         n->install.asked = n->install.is_fetching = false;
         n->install.again_ms = 0;
         if (vxc_fetch_state(n->fetch) != VXC_FETCH_NONE) {

@@ -29,6 +29,7 @@ function(vxc_add_test NAME)
     if(NOT T_TIER IN_LIST tiers)
         message(FATAL_ERROR "test ${NAME}: unknown tier '${T_TIER}'; see tools/test --help")
     endif()
+    vxc_reject_pinned_seed(${NAME} "${T_COMMAND};${T_ENV}")
     vxc_register_test(${NAME} ${T_TIER} "${T_PRESET}")
     set(T_IN_MEMORY OFF)
     foreach(preset ${T_SANITIZE})
@@ -38,6 +39,18 @@ function(vxc_add_test NAME)
         list(APPEND T_ENV ${T_SOAK})
         set(T_TIMEOUT 3600)
         vxc_register_test(soak.${NAME} soak "${T_PRESET}")
+    endif()
+endfunction()
+
+# A change to the simulator's schedule can make a single seed miss its bug, and it would still pass.
+function(vxc_reject_pinned_seed NAME WORDS)
+    if(NOT WORDS MATCHES "vxc-sim|run_seeds")
+        return()
+    endif()
+    if(WORDS MATCHES "--seed[;= ]|run_seeds;[0-9]+;1;" OR
+            (WORDS MATCHES "([0-9]+)[.][.]([0-9]+)" AND CMAKE_MATCH_1 EQUAL CMAKE_MATCH_2))
+        message(FATAL_ERROR "test ${NAME}: a pinned simulator seed needs its planted bug; "
+            "add it to tests/planted/regressions.txt instead")
     endif()
 endfunction()
 

@@ -17,32 +17,12 @@ target_link_libraries(vxc-sim PRIVATE simulator)
 set_target_properties(vxc-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 vxc_add_test(sim.short COST 20 SLOTS 2 COMMAND nice tests/sim/run_seeds 1 150)
-# Regression: a power cut in the turn that first applies an entry and commits it to LMDB.
-vxc_add_test(sim.interrupted_turn COMMAND <bin>/vxc-sim --seed 794272642 --seconds 60)
-# Regression: the turn that first applies an entry also trims it from the log.
-vxc_add_test(sim.trimmed_in_turn COMMAND <bin>/vxc-sim --seed 380873677 --seconds 60)
-# Regression: a follower whose engine restarts during a fetch catches up, and drops the old image.
-vxc_add_test(sim.obsolete_image COMMAND <bin>/vxc-sim --seed 194 --workload access)
-# Regression: no node is lost permanently while the disks of all voters hang.
-vxc_add_test(sim.all_disks_hung COMMAND <bin>/vxc-sim --seed 430014539 --seconds 60)
 vxc_add_test(sim.access COST 15 COMMAND nice tests/sim/run_seeds 1 100 --workload access --coverage --jobs 1)
 vxc_add_test(sim.discovery COST 6 COMMAND nice tests/sim/run_seeds 1 400 --workload discovery --jobs 1)
 # Six sweeps of 64 seeds: --expect 3, 1 and 2, each with a restart before and after a failover.
 vxc_add_test(sim.discovery_sweep COST 4
     COMMAND nice <bin>/vxc-sim --seeds 0..383 --workload discovery-sweep --jobs 1)
 vxc_add_test(sim.sites COST 10 COMMAND nice tests/sim/run_seeds 1 27 --workload sites --seconds 20 --jobs 1)
-# Regression: a diverged standby starts a newer epoch while it waits for a snapshot.
-vxc_add_test(sim.diverged_founder COMMAND <bin>/vxc-sim --seed 3201 --workload sites --seconds 15)
-# Regression: the old primary confirms a standby's lag after the new epoch has started.
-vxc_add_test(sim.lag_across_epochs COMMAND <bin>/vxc-sim --seed 78 --workload sites)
-# Regression: a full disk while the first entries of an epoch are written must not block the node.
-vxc_add_test(sim.failover_full_disk COMMAND <bin>/vxc-sim --seed 5013 --workload sites --seconds 15)
-# Regression: the last of several consecutive membership changes is truncated (guard G11).
-vxc_add_test(sim.configuration_rollback COMMAND <bin>/vxc-sim --seed 5854 --workload sites --seconds 15)
-# Regression: a sole voter is asked to promise a newer epoch.
-vxc_add_test(sim.sole_voter_promise COMMAND <bin>/vxc-sim --seed 6216 --workload sites --seconds 15)
-# Regression: a member with an empty log has promised, so another one must repeat the failover.
-vxc_add_test(sim.empty_member_promise COMMAND <bin>/vxc-sim --seed 20012 --workload sites --seconds 20)
 vxc_add_test(extended.sim_sites TIER extended COST 40
     COMMAND nice tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20 --jobs 1)
 vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3 TIMEOUT 3600
@@ -67,20 +47,8 @@ foreach(line IN LISTS bugs)
     vxc_add_test(planted.${bug} TIER extended COMMAND nice tests/sim/find_planted ${bug})
 endforeach()
 
-# The simulator with planted bugs. Only the files that use VXC_PLANTED() are compiled again, and their
-# objects replace those in the archives. A new bug changes planted.txt, which repeats this search.
-if(NOT VXC_SANITIZE AND NOT VXC_COVERAGE)
-    add_executable(vxc-sim-planted planted.c)
-    file(GLOB_RECURSE sources ${PROJECT_SOURCE_DIR}/src/*.c ${PROJECT_SOURCE_DIR}/storage/*.c)
-    foreach(source IN LISTS sources)
-        file(STRINGS ${source} planted REGEX "VXC_PLANTED[(]" LIMIT_COUNT 1)
-        if(planted)
-            target_sources(vxc-sim-planted PRIVATE ${source})
-        endif()
-    endforeach()
-    target_compile_definitions(vxc-sim-planted PRIVATE VXC_PLANTED_BUILD)
-    target_link_libraries(vxc-sim-planted PRIVATE simulator)
-    # Editors and clang-tidy must see these files as the product compiles them.
-    set_target_properties(vxc-sim-planted PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}
-        EXPORT_COMPILE_COMMANDS OFF)
+if(TARGET planted_code)
+    add_executable(vxc-sim-planted)
+    target_link_libraries(vxc-sim-planted PRIVATE planted_code simulator)
+    set_target_properties(vxc-sim-planted PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endif()
