@@ -243,7 +243,7 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
     rv = append_epoch(replica, &failover, &next);
     if (rv != 0) {
         /* What was appended is written when there is space, and the coordinator repeats its order
-         * for the rest. A truncation would block the loop until then. */
+         * for the rest. */
         if (VXC_PLANTED(failover_full_disk)) {
             (void)vxc_log_truncate(log, last_index + 1, NULL);
         }
