@@ -15,7 +15,9 @@ void vxc_core_send_hello(struct vxc_core *core)
                                          .features = FEATURE_MEMBERS | FEATURE_PARKING,
                                          .client_name = vxc_buffer_slice(&core->client_name),
                                          .max_staleness_ms = core->max_staleness_ms};
-    if (!core->probing) {
+    if (core->probing) {
+        hello.hello.features |= FEATURE_PROBE;
+    } else {
         hello.hello.namespace_name = vxc_buffer_slice(&core->namespace_name);
         hello.hello.token = vxc_buffer_slice(&core->token);
     }

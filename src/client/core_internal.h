@@ -16,8 +16,9 @@
 #define BUSY_RETRY_MS_MAX 250u
 #define SECRET_SIZE_MAX   64u
 #define ADDRESS_SIZE_MAX  300u
-#define FEATURE_MEMBERS   4u /* in hello: send changes of the member list as events */
-#define FEATURE_PARKING   8u /* in hello: see vxc_core_must_park() */
+#define FEATURE_MEMBERS   4u  /* in hello: send changes of the member list as events */
+#define FEATURE_PARKING   8u  /* in hello: see vxc_core_must_park() */
+#define FEATURE_PROBE     16u /* in hello: it only checks the cluster id */
 
 enum pending_state {
     PENDING_WAITING, /* to be written when READY and not before retry_ms */

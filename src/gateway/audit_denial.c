@@ -233,14 +233,16 @@ void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *m,
 }
 
 /* Before a client discloses its token to a learned address, it checks the cluster id with an
- * anonymous hello. It then leaves a follower, and sends another hello to the primary. */
+ * anonymous hello. Clients before 0.3.0 do not mark it as a probe, but they then either leave
+ * a follower or send another hello to the primary. */
 void vxc_audit_hello(struct vxc_caller *caller, const struct vxc_message *m)
 {
     const bool is_anonymous =
         m->hello.token.size == 0 && m->hello.namespace_name.size == 0 && !caller->is_refused;
 
-    caller->may_be_probe =
-        caller->refusal != NULL && is_anonymous && vxc_gateway_serves(caller->gateway) == 0;
+    caller->may_be_probe = caller->refusal != NULL && is_anonymous &&
+                           (m->hello.features & VXC_FEATURE_PROBE) == 0 &&
+                           vxc_gateway_serves(caller->gateway) == 0;
     if (caller->refusal != NULL && !is_anonymous) {
         vxc_audit_denied(caller, m, vxc_slice(NULL, 0));
     }

@@ -25,8 +25,9 @@ enum {
     VXC_FEATURE_RESUME_LIMIT = 2, /* the client keeps its session if a resume fails with ELIMIT */
     VXC_FEATURE_MEMBERS = 4,      /* changes of the member list are sent as events */
     VXC_FEATURE_PARKING = 8, /* the client keeps an abandoned connection open until it resumes */
-    VXC_FEATURES =
-        VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS | VXC_FEATURE_PARKING,
+    VXC_FEATURE_PROBE = 16,  /* this anonymous hello only checks the cluster id */
+    VXC_FEATURES = VXC_FEATURE_DELTAS | VXC_FEATURE_RESUME_LIMIT | VXC_FEATURE_MEMBERS |
+                   VXC_FEATURE_PARKING | VXC_FEATURE_PROBE,
 };
 
 /* A message with all fields zero, absent, empty. */

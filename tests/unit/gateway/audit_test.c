@@ -223,6 +223,34 @@ static void deny(struct world *w, const char *user, unsigned host, unsigned port
     vxc_gateway_audit_http(w->gateway, &(struct vxc_http_denial){user, address, path, ""});
 }
 
+/* Sends a hello without a token, and disconnects. */
+static void greet_anonymously(struct world *w, uint64_t features)
+{
+    struct vxc_message m = message_of(VXC_KIND_HELLO);
+    struct client c;
+
+    m.hello = (struct vxc_msg_hello){.version_min = 1, .version_max = 1, .features = features};
+    client_open(w, &c);
+    client_expect(&c, client_send(&c, &m), VXC_KIND_HELLO_REPLY, &m);
+    assert_true(m.hello_reply.refusal.size > 0);
+    client_close(&c);
+}
+
+static void a_check_of_the_cluster_id_is_not_a_denial(void **state)
+{
+    enum { PROBE = 16 };
+    struct world *w = *state;
+
+    w->certificate = "stranger.example";
+    greet_anonymously(w, PROBE);
+    world_follow(w, 2);
+    greet_anonymously(w, 0);
+    assert_int_equal(logged("result=EDENIED"), 0);
+    world_lead(w);
+    greet_anonymously(w, 0);
+    assert_int_equal(logged("what=hello name=- result=EDENIED"), 1);
+}
+
 static void a_noisy_client_hides_no_other_and_its_count_is_logged(void **state)
 {
     struct world *w = *state;
@@ -268,6 +296,7 @@ static void counters_are_bounded_and_no_client_can_take_them_all(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_check_of_the_cluster_id_is_not_a_denial),
         TEST(a_change_is_logged_with_the_address_of_a_client_that_has_left),
         TEST(requests_that_never_reach_the_log_are_logged),
         TEST(unknown_outcomes_are_logged),
