@@ -129,7 +129,7 @@ static void who_waits_without_a_connection_is_told_when_it_is_of_no_use(void **s
     peer_deinit(&p);
 }
 
-static void a_session_is_pinged_three_times_in_its_lease(void **state)
+static void a_session_is_pinged_eight_times_in_its_lease(void **state)
 {
     struct session_done done;
     struct vxc_frame frame;
@@ -139,8 +139,8 @@ static void a_session_is_pinged_three_times_in_its_lease(void **state)
     (void)state;
     peer_init(&p);
     open_session(&p, &done);
-    assert_int_equal(vxc_core_due_ms(p.core), p.now_ms + 3000);
-    p.now_ms += 3000;
+    assert_int_equal(vxc_core_due_ms(p.core), p.now_ms + 1125);
+    p.now_ms += 1125;
     assert_int_equal(vxc_core_tick(p.core, p.now_ms, NULL), 0);
     assert_true(peer_next(&p, &frame, &m));
     assert_int_equal(frame.kind, VXC_KIND_PING);
@@ -744,9 +744,9 @@ static void an_old_answer_does_not_make_the_lease_any_longer(void **state)
     assert_true(peer_next(&p, &frame, &m));
     assert_int_equal(frame.kind, VXC_KIND_PING);
     m = (struct vxc_message){.kind = VXC_KIND_PONG};
-    p.now_ms += 400; /* in good time: counts from here */
+    p.now_ms += 400;
     assert_int_equal(peer_send(&p, &m, VXC_FRAME_RESPONSE | VXC_FRAME_PONG, frame.request_id), 0);
-    assert_int_equal(vxc_core_heard_ms(p.core), p.now_ms);
+    assert_int_equal(vxc_core_heard_ms(p.core), p.now_ms - 400);
     p.now_ms += 3000;
     assert_int_equal(vxc_core_tick(p.core, p.now_ms, NULL), 0);
     assert_true(peer_next(&p, &frame, &m));
@@ -756,7 +756,7 @@ static void an_old_answer_does_not_make_the_lease_any_longer(void **state)
     event.event_data.type = VXC_NOTICE_CLEAR;
     assert_int_equal(peer_send(&p, &event, VXC_FRAME_EVENT, 0), 0);
     assert_int_equal(peer_send(&p, &m, VXC_FRAME_RESPONSE | VXC_FRAME_PONG, frame.request_id), 0);
-    assert_int_equal(vxc_core_heard_ms(p.core), p.now_ms - 60000 + 900);
+    assert_int_equal(vxc_core_heard_ms(p.core), p.now_ms - 60000);
     (void)vxc_core_tick(p.core, p.now_ms, NULL);
     (void)vxc_core_tick(p.core, p.now_ms, NULL);
     assert_int_equal(peer_notices(&p, VXC_NOTICE_SESSION_DOUBTFUL), 1);
@@ -839,7 +839,7 @@ int main(void)
         cmocka_unit_test(the_end_of_a_session_makes_what_was_sent_unknown),
         cmocka_unit_test(a_refused_session_is_told_to_who_wanted_it),
         cmocka_unit_test(who_waits_without_a_connection_is_told_when_it_is_of_no_use),
-        cmocka_unit_test(a_session_is_pinged_three_times_in_its_lease),
+        cmocka_unit_test(a_session_is_pinged_eight_times_in_its_lease),
         cmocka_unit_test(an_acquire_is_answered_by_the_grant),
         cmocka_unit_test(a_queued_acquire_reattaches_after_a_break),
         cmocka_unit_test(an_acquire_whose_deadline_is_over_gives_its_place_up),

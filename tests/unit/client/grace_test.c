@@ -5,7 +5,9 @@
 
 #include "lib/daemon.h"
 #include "lib/environment.h"
+#include "lib/packet_loss.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -299,9 +301,62 @@ static void a_closing_that_is_seen_late_counts_from_its_time(void **state)
     vxc_client_free(client);
 }
 
+static struct vxc_client *holder_with_grace(const char *lock, uint32_t grace_ms, int *notice)
+{
+    struct vxc_client_options options = vxc_client_options();
+    struct vxc_client *client = NULL;
+
+    options.endpoints = server.endpoint;
+    options.timeout_ms = TEST_HANG_MS;
+    options.ping_interval_ms = 500;
+    options.data = notice;
+    options.on_notice = on_notice;
+    assert_int_equal(vxc_client_create(&options, &client), 0);
+    vxc_client_close_grace(client, grace_ms);
+    assert_int_equal(vxc_client_session_open(client, LEASE_MS, vxc_text("grace")), 0);
+    assert_true(acquire(client, lock, 0));
+    return client;
+}
+
+static void a_silent_connection_stays_open_until_the_session_is_resumed(void **state)
+{
+    int notice = 0;
+    struct vxc_client *client = holder_with_grace("parked", 1, &notice);
+    const int fd = vxc_client_fd(client);
+
+    (void)state;
+    assert_true(drop_incoming_packets(fd));
+    while (vxc_client_fd(client) == fd) {
+        assert_true(vxc_client_wait(client, 10) >= 0);
+    }
+    outlast_a_grace();
+    assert_int_equal(waiting(client, "parked"), 0);
+    assert_true(vxc_lock_is_held(client, "parked"));
+    assert_int_equal(fcntl(fd, F_GETFD), -1);
+    assert_int_equal(vxc_client_session_close(client), 0);
+    vxc_client_free(client);
+}
+
+static void a_lock_is_not_held_after_a_close_that_the_driver_has_not_seen(void **state)
+{
+    int notice = 0;
+    struct vxc_client *paused = holder_with_grace("unseen", 100, &notice);
+    struct vxc_client *next = client_with_session();
+
+    (void)state;
+    assert_int_equal(shutdown(vxc_client_fd(paused), SHUT_RDWR), 0);
+    assert_true(acquire(next, "unseen", TEST_HANG_MS));
+    assert_false(vxc_lock_is_held(paused, "unseen"));
+    assert_int_equal(vxc_client_session_close(next), 0);
+    vxc_client_free(next);
+    vxc_client_free(paused);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_silent_connection_stays_open_until_the_session_is_resumed),
+        cmocka_unit_test(a_lock_is_not_held_after_a_close_that_the_driver_has_not_seen),
         cmocka_unit_test(the_lock_of_a_killed_holder_is_free_soon),
         cmocka_unit_test(a_killed_waiter_does_not_keep_the_lock),
         cmocka_unit_test(a_client_that_is_freed_leaves_the_queue),

@@ -2,6 +2,7 @@
 #include "net/listener.h"
 
 #include <arpa/inet.h>
+#include <netinet/tcp.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,6 +15,7 @@
 #include <cmocka.h>
 
 #include "lib/failing_heap.h"
+#include "lib/packet_loss.h"
 
 struct server {
     struct vxc_loop *loop;
@@ -606,9 +608,49 @@ static void a_port_in_use_is_told_by_name(void **state)
     vxc_loop_free(loop);
 }
 
+static int unreachable_fd;
+
+/* The server's response is never acknowledged, and its TCP times out. */
+static void *become_unreachable(void *unused)
+{
+    enum { DESCRIPTORS_MAX = 64 };
+    const unsigned timeout_ms = 100;
+    struct vxc_buffer out = {0};
+
+    unreachable_fd = dial();
+    add_frame(&out, 0, 0);
+    send_all(unreachable_fd, out.data, out.size, out.size);
+    read_replies(unreachable_fd, 1);
+    for (int fd = 0; fd < DESCRIPTORS_MAX; fd++) {
+        struct sockaddr_in own = {0};
+        socklen_t size = sizeof own;
+
+        if (getsockname(fd, (struct sockaddr *)&own, &size) == 0 && own.sin_family == AF_INET &&
+            ntohs(own.sin_port) == client_port) {
+            assert_int_equal(
+                setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms), 0);
+        }
+    }
+    assert_true(drop_incoming_packets(unreachable_fd));
+    send_all(unreachable_fd, out.data, out.size, out.size);
+    vxc_buffer_free(&out);
+    return unused;
+}
+
+static void a_tcp_timeout_is_not_a_close_by_the_peer(void **state)
+{
+    struct server s = {.client = become_unreachable};
+
+    (void)state;
+    serve(&s, 1);
+    assert_int_equal(s.close_code, VXC_ETIMEOUT);
+    assert_int_equal(close(unreachable_fd), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_tcp_timeout_is_not_a_close_by_the_peer),
         cmocka_unit_test(frames_that_arrive_byte_by_byte_are_whole),
         cmocka_unit_test(a_burst_keeps_its_order),
         cmocka_unit_test(pausing_and_resuming_loses_and_swaps_nothing),
