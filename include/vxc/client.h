@@ -445,8 +445,8 @@ enum vxc_notice_type {
     /* name token: the lock was lost with its session. Sent for each lock that this client acquired,
      * before SESSION_EXPIRED. */
     VXC_NOTICE_LOCK_LOST = 52,
-    /* id: the session. It may have expired, and other sessions may hold its locks: the server has
-     * not responded for 90% of the lease, or the client has been disconnected for 90% of the grace
+    /* id: the session. It may have expired, and other sessions may hold its locks: the lease has
+     * not been renewed for 90% of its length, or a connection has been closed for 90% of the grace
      * period (vxc_client_close_grace()). A later reply or CONNECTED confirms that the session is
      * alive; SESSION_EXPIRED confirms that it is not. */
     VXC_NOTICE_SESSION_DOUBTFUL = 53,
@@ -528,7 +528,8 @@ void vxc_client_heed_refusals(struct vxc_client *client);
 /* Sets the grace period: how long the session survives after its connection is closed without a
  * reconnect, as when the process is killed. Its locks are then released. The default is 3000 ms. 0,
  * or a value above the session timeout, means the whole timeout. Use 0 behind a proxy or tunnel
- * that may be down for longer. May be called at any time from any thread. */
+ * that may be down for longer, or may close only the server's side of a connection. May be called
+ * at any time from any thread. */
 void vxc_client_close_grace(struct vxc_client *client, uint32_t grace_ms);
 
 /* Stops the client's threads, fails all requests in flight with VXC_ECANCELED (their callbacks run
@@ -642,7 +643,8 @@ int vxc_lock(struct vxc_client *client, const char *lock, int64_t wait_ms, uint6
 int vxc_unlock(struct vxc_client *client, const char *lock);
 /* Returns true if this client acquired the lock and certainly still holds it. The check uses the
  * client's clock and no network I/O, so it returns false as soon as the session may have expired.
- * Safe in any thread or callback. Call it periodically during long work. */
+ * It returns true again if the session is then confirmed, but never after VXC_NOTICE_LOCK_LOST or
+ * once a release has been submitted. Safe in any thread or callback. Call it periodically during long work. */
 bool vxc_lock_is_held(struct vxc_client *client, const char *lock);
 
 /* ---- background thread ---- */
