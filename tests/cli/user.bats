@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Users: their rights, their tokens, the audit.
 load helper
+load relay
 
 # has USER COLUMN VALUE
 has() {
@@ -194,22 +195,10 @@ authenticates() {
     authenticates ida.token
 }
 
-# through_relay MODE [COMMAND]: sets $relay to a relay to the node; see user_relay.py.
-through_relay() {
-    [ -z "${relay_pid-}" ] || kill "$relay_pid" 2>/dev/null || true
-    exec 5< <(exec python3 -I -S "$BATS_TEST_DIRNAME/user_relay.py" "$VERTX_CLUSTER_ENDPOINTS" "$@" 3>&-)
-    relay_pid=$!
-    read -r relay <&5
-}
-
-teardown() {
-    [ -z "${relay_pid-}" ] || kill "$relay_pid"
-}
-
 @test "a token is kept when the outcome is unknown" {
     vxc user add jan --token-out jan.token
     through_relay drop-reply
-    exits 124 vxc -q -e "$relay" user set jan --token-out jan.token --revoke
+    exits 124 vxc -q -e "${relay:?}" user set jan --token-out jan.token --revoke
     says 'the new token is kept in jan.token.part'
     authenticates jan.token.part
     exits 4 vxc user set jan --token-out jan.token

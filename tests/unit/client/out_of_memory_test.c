@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/crc.h"
+#include "client/payload.h"
 #include "lib/failing_heap.h"
 #include "wire/frame.h"
 #include "wire/message.h"
@@ -217,10 +218,26 @@ static void a_request_is_refused_or_answered_once(void **state)
     failing_heap_sweep(&story);
 }
 
+static void a_write_whose_result_cannot_be_copied_has_an_unknown_outcome(void **state)
+{
+    const struct vxc_reply result = {.message = "", .value = vxc_text("previous")};
+    struct vxc_reply put, get;
+
+    (void)state;
+    failing_heap_install();
+    failing_heap_arm(1, true);
+    vxc_reply_copy_result(&put, &result, VXC_CALL_MAP_PUT);
+    vxc_reply_copy_result(&get, &result, VXC_CALL_MAP_GET);
+    failing_heap_uninstall();
+    assert_int_equal(put.code, VXC_EUNKNOWN);
+    assert_int_equal(get.code, VXC_ENOMEM);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_request_is_refused_or_answered_once, failing_heap_give_up),
+        cmocka_unit_test(a_write_whose_result_cannot_be_copied_has_an_unknown_outcome),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,16 @@
-"""user_relay.py HOST:PORT MODE [COMMAND…]: relays one client to a node, and interferes with its first user_set.
+"""relay.py HOST:PORT MODE [COMMAND…]: relays one client to a node, and interferes with its first user_set.
 
 Prints its own endpoint. drop-reply: the request is applied, and the connection breaks before the reply.
 run-first: COMMAND runs before the request is passed on.
+run-before-resume: the same for its first session_resume. The client does not learn the node's own address.
 """
 import asyncio
 import struct
 import sys
 
 HEADER = struct.Struct("<IIBBHI")
-USER_SET = 283
+SESSION_RESUME, MEMBER_LIST, USER_SET = 122, 270, 283
+TARGET = SESSION_RESUME if sys.argv[2] == "run-before-resume" else USER_SET
 
 
 async def read_frame(reader: asyncio.StreamReader) -> tuple[int, int, bytes]:
@@ -25,9 +27,11 @@ async def relay(client_reader: asyncio.StreamReader, client_writer: asyncio.Stre
     async def requests() -> None:
         while True:
             kind, request_id, frame = await read_frame(client_reader)
-            if kind == USER_SET and not first:
+            if kind == MEMBER_LIST and TARGET == SESSION_RESUME:
+                continue
+            if kind == TARGET and not first:
                 first.append(request_id)
-                if sys.argv[2] == "run-first":
+                if sys.argv[2] != "drop-reply":
                     await (await asyncio.create_subprocess_exec(*sys.argv[3:])).wait()
             node_writer.write(frame)
 
