@@ -39,6 +39,10 @@ public abstract class Call {
         return false;
     }
 
+    Message request() {
+        return Message.decode(kind.number, payload);
+    }
+
     /** Returns the number of bytes that the call holds while it is in flight. */
     public int size() {
         return payload.length;

@@ -4,7 +4,6 @@ import io.bop.vxc.Limits;
 import io.bop.vxc.ServerInfo;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
-import io.bop.vxc.core.Pending.State;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
@@ -27,15 +26,8 @@ import java.util.Set;
  *       └────── disconnected ─┴─────────────────────────────────────────────────────┘
  * </pre>
  *
- * <p>Calls are kept in one list in submission order, which is also the order of their sequence numbers. In READY they
- * are sent as they arrive. After a disconnect, the calls that can be retried wait for the next READY and are resent in
- * order. The floor in each sequenced request is one less than the oldest unanswered sequence number. The client leaves
- * a server that is not the primary and follows its redirect, if any. Requests that such a server rejected were not
- * executed and are retried elsewhere, whether or not they are sequenced.
- *
- * <p>A queued acquire stays in the list, and holds back the floor, until its outcome arrives. After a disconnect it is
- * resent, which reattaches it to its place in the queue. If the caller gives up, the acquire is canceled on the server,
- * which also releases a late grant.
+ * <p>This class owns the phase and dispatches frames. {@link RequestQueue} owns the calls, {@link Session} the session
+ * with its lease and locks, {@link PrimarySearch} what is known about the server, and {@link Patience} the pings.
  */
 public final class Core {
     /** The remedy for a client that has never reached a server. */
@@ -48,48 +40,49 @@ public final class Core {
 
     private final Handshake handshake;
     private final CoreListener listener;
-    private final Random random;
-    final Patience patience;
-    final Denial denial;
-    private final Events events;
-    private final Refusals refusals = new Refusals(this);
-
-    Phase phase = Phase.DOWN;
-    Session session = new Session();
-    final PendingList pending = new PendingList();
     private final Input in = new Input();
     private final Output out = new Output();
-    private long nextDueMs = Long.MAX_VALUE; // no deadline or retry of a call is earlier
-    private int nextRequestId;
-    private int handshakeId; // of the hello or session request under way
-    private int resumeId; // of a resume that was pipelined behind the hello; 0 = none
-    private int membersId; // of the last question for members, 0 = answered …
-    private long membersEnd; // … and its end within all that this connection sends
+    private final PrimarySearch search = new PrimarySearch();
+    private final RequestQueue requests;
+    private final Session session;
+    private final Patience patience;
+    private final Denial denial;
+    private final Events events;
+    private final Refusals refusals;
 
-    private ServerInfo server = ServerInfo.UNKNOWN;
-    private String primaryAddress = "";
-    private String trouble = ""; // why the last connection or attempt ended, until one serves
-    private boolean refused; // … and that only its user can mend: the silence of others is no news
-    private boolean accepted; // an endpoint has accepted a TCP connection
-    private String unreachablePrimary = "";
-    private boolean searching; // the last server was not the primary
-    private long graceMsMin; // the server is to wait so long for a closed connection, if it does not for the lease
-    boolean leaving; // this one is not: nothing more is asked, what was is answered …
-    private long leaveMs; // … until then at the latest
-    private boolean renewing; // it is left only in order to present new credentials
-    private long epoch; // the highest seen in the cluster
-    private boolean lacksMembers; // no member list has been received
-    private boolean spansSites; // the members are in more than one site
-    boolean readsLocally; // a node has rejected a stale read, which it also does once when its epoch changes
-    private long settledMs; // when the connection became ready, or a call last needed the primary
+    private Phase phase = Phase.DOWN;
+    private int handshakeId; // of the outstanding hello or session request
+    private int resumeId; // of a resume that was pipelined behind the hello; 0 = none
+    private int membersId; // of the outstanding request for the member list; 0 = none
+    private long membersEnd; // the offset in the connection's output at which that request ends
+    private long membersDueMs; // when a ready connection repeats it
 
     public Core(String clientName, byte[] namespace, long pingIntervalMs, Random random, CoreListener listener) {
         this.handshake = new Handshake(clientName, namespace);
         this.listener = listener;
-        this.random = random;
-        this.patience = new Patience(this, pingIntervalMs);
-        this.events = new Events(this, listener);
+        this.requests = new RequestQueue(out, search, random, new Outcomes());
+        this.session = new Session(requests, listener, this::submit);
+        this.patience = new Patience(out, requests, session, search, pingIntervalMs);
         this.denial = new Denial(random);
+        this.events = new Events(requests, session, listener);
+        this.refusals = new Refusals(requests, session, search);
+    }
+
+    private final class Outcomes implements RequestQueue.Observer {
+        @Override
+        public void succeeded(Pending p, Message reply) {
+            session.callSucceeded(p, reply);
+        }
+
+        @Override
+        public void failed(Pending p) {
+            session.callFailed(p);
+        }
+
+        @Override
+        public void acquireAbandoned(Pending p, long nowMs) {
+            session.cancelAcquire(p, nowMs);
+        }
     }
 
     // ---- the connection ----
@@ -102,13 +95,12 @@ public final class Core {
     /** Limits stale reads, starting with the next connection. 0 means no limit. */
     public void setMaxStalenessMs(long limitMs) {
         handshake.maxStalenessMs = limitMs;
+        search.setMaxStalenessMs(limitMs);
     }
 
     /** Passes on what the router knows about the cluster. */
     public void setCluster(long highestEpoch, boolean knowsMembers, boolean inSeveralSites) {
-        epoch = highestEpoch;
-        lacksMembers = !knowsMembers;
-        spansSites = inSeveralSites;
+        search.setCluster(highestEpoch, knowsMembers, inSeveralSites);
     }
 
     public void setClusterCheck(ClusterCheck check) {
@@ -117,7 +109,7 @@ public final class Core {
 
     /** Replaces "no primary" in failures; see {@link Router#unreachablePrimary}. */
     public void setUnreachablePrimary(String description) {
-        unreachablePrimary = description;
+        search.setUnreachablePrimary(description);
     }
 
     public void connected(long nowMs) {
@@ -150,64 +142,45 @@ public final class Core {
         resumeId = 0;
         in.clear();
         out.clear();
-        leaving = false;
-        renewing = false;
-        primaryAddress = "";
+        search.connected();
+        session.clearMark();
+        membersDueMs = Long.MAX_VALUE;
         phase = Phase.HELLO;
         patience.connected(nowMs);
         handshake.begin(token);
     }
 
     private void sendHello() {
-        handshakeId = nextId();
-        write(handshake.request(), Frame.REQUEST, handshakeId);
+        handshakeId = out.request(handshake.request());
     }
 
     /** Fails the calls that cannot be retried, with an unknown outcome, and keeps the others. */
     public void disconnected(String reason, long nowMs) {
-        patience.disconnected(nowMs);
+        session.disconnected(nowMs);
         refusals.disconnected();
-        if (!refused) {
-            trouble = reason;
-        }
+        search.disconnected(reason);
         if (phase == Phase.DOWN) {
             return;
         }
-        boolean news = phase == Phase.READY || !searching; // a step of the search is none
+        boolean report = phase == Phase.READY || !search.isSearching(); // not each step of a search
         phase = Phase.DOWN;
-        for (Pending p = pending.first(), next; p != null; p = next) {
-            next = p.next;
-            if (p.state == State.WAITING) {
-                continue;
-            }
-            // A frame whose last byte never left cannot have been carried out.
-            p.everSent = p.everSent || p.endOffset <= out.sentBytes();
-            if (p.repeatable || !p.everSent) {
-                pending.move(p, State.WAITING);
-                p.retryMs = 0;
-            } else {
-                fail(p, VxcException.unknown(VxcError.EUNKNOWN, "the connection was lost before the response"
-                        + " arrived (" + reason
-                        + "); the request may have taken effect"));
-            }
-        }
+        requests.disconnected(reason);
         out.clear();
-        if (news) {
+        if (report) {
             listener.disconnected(reason);
         }
     }
 
     /** Records that the client and the server are incompatible. Call it before {@link #disconnected}. */
     public void refused(String reason) {
-        trouble = reason;
-        refused = true;
+        search.incompatible(reason);
     }
 
     // ---- denied access ----
 
     /** Returns whether the primary itself has denied this client. Valid until {@link #disconnected}. */
     public boolean isDeniedByPrimary() {
-        return refusals.byPrimary;
+        return refusals.isByPrimary();
     }
 
     /**
@@ -222,8 +195,8 @@ public final class Core {
             listener.denied(reason);
         }
         failDenied(nowMs);
-        if (session.isOpen() && denial.hasLasted(session.leaseMs, nowMs)) {
-            loseSession("the session expired while access was denied: " + reason.text());
+        if (session.isOpen() && denial.hasLasted(session.leaseMs(), nowMs)) {
+            session.lose("the session expired while access was denied: " + reason.text());
         }
         return delayMs;
     }
@@ -235,16 +208,15 @@ public final class Core {
 
     /** Whether a caller waits for a call or for a session. */
     public boolean hasCallers() {
-        Pending p = pending.first();
-        while (p != null && p.call.isInternal()) {
-            p = p.next;
-        }
-        return p != null || session.wish != null;
+        return requests.hasCallers() || session.isOpening();
     }
 
     /** Fails what was submitted while {@link #isDenied}. */
     public void failDenied(long nowMs) {
-        refusals.failWaiting(denial.reason(), nowMs);
+        requests.failDenied(denial.reason(), nowMs);
+        if (session.isOpening()) {
+            session.refuse(denial.reason());
+        }
     }
 
     /** Whether a request was denied on this connection since the last call. */
@@ -259,22 +231,20 @@ public final class Core {
     public void credentialsRenewed(long nowMs) {
         denial.suspend();
         if (mayWrite()) {
-            renewing = true;
-            leaving = true;
-            leaveMs = nowMs + Limits.RENEW_MS;
+            search.leaveToRenewCredentials(nowMs);
         }
     }
 
     /** Returns whether the connection is being closed because of {@link #credentialsRenewed}. */
     public boolean isRenewing() {
-        return phase == Phase.READY && renewing;
+        return phase == Phase.READY && search.isRenewing();
     }
 
     // ---- bytes and time ----
 
     /** Records that an endpoint has accepted a TCP connection, so errors no longer suggest starting a server. */
     public void accepted() {
-        accepted = true;
+        search.accepted();
     }
 
     /** Sets whether other servers are available. If so, an unresponsive connection is dropped much sooner. */
@@ -302,9 +272,9 @@ public final class Core {
 
     /** A call whose reply is large fails, because a retry would exhaust memory again. Others are retried as usual. */
     private VxcException outOfMemory(int requestId, int frameSize, OutOfMemoryError cause) {
-        Pending p = pending.ofRequest(requestId);
+        Pending p = requests.ofRequest(requestId);
         if (p != null && frameSize >= Limits.READ_SIZE) {
-            fail(p, p.outOfMemory("receive the reply", true, cause));
+            requests.fail(p, p.outOfMemory("receive the reply", true, cause));
         }
         return VxcException.failed(VxcError.ENOMEM, "out of memory while receiving a message: " + cause);
     }
@@ -336,6 +306,7 @@ public final class Core {
 
     public void sent(long size, long nowMs) {
         out.sent(size);
+        session.sent(out.sentBytes(), nowMs);
         patience.sent(out.sentBytes(), nowMs);
     }
 
@@ -346,33 +317,31 @@ public final class Core {
      *     for {@link #received}
      */
     public void tick(long nowMs) {
-        if (nextDueMs <= nowMs) {
-            serve(nowMs);
+        requests.tick(isReady(), nowMs);
+        if (session.openingDeadlineMs() <= nowMs) {
+            giveUpSession(nowMs);
         }
-        if (session.wish != null && session.wishDeadlineMs <= nowMs) {
-            giveUpSession();
-        }
-        if (patience.isSessionDoubtful(nowMs) || isFailedOver() && !session.doubtful) {
-            session.doubtful = true;
-            listener.sessionDoubtful(session.id);
-        }
-        if (session.doubtful && !session.locks.isEmpty()) { // one may have been granted by what came late
-            giveUpLocks(nowMs);
-        }
+        session.checkLease(search.epoch(), this::doubtReason, nowMs);
         if (phase == Phase.DOWN) {
             return;
         }
-        if (leaving && (nowMs >= leaveMs || mayLeave())) {
-            throw left();
+        if (search.isLeaving() && (nowMs >= search.leaveMs() || requests.survivesDisconnect())) {
+            throw search.leaveReason();
         }
-        patience.check(nowMs);
+        if (isReady() && membersDueMs <= nowMs) {
+            askMembers(nowMs);
+        }
+        patience.check(phase, nowMs);
     }
 
     /** Returns when {@link #tick} is next due, or {@code Long.MAX_VALUE} if it is not. */
     public long dueMs() {
-        patience.publish();
-        long dueMs = Math.min(nextDueMs, session.wish == null ? Long.MAX_VALUE : session.wishDeadlineMs);
-        return Math.min(dueMs, patience.dueMs(leaving ? leaveMs : Long.MAX_VALUE));
+        session.publish();
+        long dueMs = Math.min(requests.dueMs(), Math.min(session.openingDeadlineMs(), session.doubtMs()));
+        if (isReady()) {
+            dueMs = Math.min(dueMs, Math.min(search.leaveMs(), membersDueMs));
+        }
+        return isDown() ? dueMs : Math.min(dueMs, patience.dueMs(phase));
     }
 
     // ---- work ----
@@ -380,101 +349,55 @@ public final class Core {
     public void submit(Call call, long nowMs) {
         boolean read = Operations.isRead(call.kind);
         boolean writes = !read && !Operations.isOfMembers(call.kind);
-        if (writes && (session.lost || session.closing)) {
-            call.failed(isDenied() ? denial.reason() : VxcException.failed(VxcError.ESESSION,
-                    session.lost ? "the session was lost: open a new session" : "the session is being closed"));
+        VxcException rejection = writes ? session.writeRejection() : null;
+        if (rejection != null) {
+            call.failed(isDenied() ? denial.reason() : rejection);
             return;
         }
-        boolean sequenced = writes && call.kind != Kind.SESSION_CLOSE && session.sequences();
-        long deadlineMs = call.timeoutMs == Call.FOREVER ? Long.MAX_VALUE : nowMs + call.timeoutMs;
-        Pending p = new Pending(call, sequenced ? session.nextSequence++ : 0, deadlineMs);
-        call.sequence(p.sequence);
-        pending.add(p);
-        noteDue(deadlineMs);
+        Pending p = requests.add(call, writes ? session.admitWrite(call) : 0, nowMs);
         if (!p.anyNode) {
-            settledMs = nowMs;
-        }
-        if (call.kind == Kind.SESSION_CLOSE) {
-            session.closing = true; // not sequenced: the record of what was answered goes with the session
+            search.primaryNeeded(nowMs);
         }
         // After a failover, a standby closes the connection, which would leave the outcome of a write unknown.
-        boolean greetAgain = handshake.provisional || spansSites && !server.isPrimary();
+        boolean greetAgain = handshake.provisional || search.spansSites() && !server().isPrimary();
         if (mayWrite() && greetAgain && !p.anyNode) {
-            startLeaving(nowMs);
+            search.leave(nowMs);
         } else if (mayWrite()) {
-            write(p, nowMs);
+            requests.send(p, nowMs);
         }
+    }
+
+    /** To a server that is being left nothing is written any more. */
+    private boolean mayWrite() {
+        return phase == Phase.READY && !search.isLeaving();
     }
 
     /** Cancels a call. An unsent request is dropped, and an acquire leaves the queue or releases its lock. */
     public void cancel(Call call, long nowMs) {
-        Pending p = pending.of(call);
-        if (p == null) {
-            return;
-        }
-        if (p.state == State.WAITING && !p.everSent) {
-            fail(p, VxcException.failed(VxcError.ECANCELED, "canceled before the request was sent"));
-        } else if (p.kind == Kind.LOCK_ACQUIRE) {
-            cancelAcquire(p, nowMs);
-        }
-    }
-
-    /** The grant of a sequenced acquire is no longer wanted, whether it has come or may come yet. */
-    void cancelAcquire(Pending p, long nowMs) {
-        if (p.sequence == 0 || session.lost || session.closing) {
-            return; // its session's end gives it back
-        }
-        byte[] lock = Message.decode(p.kind.number, p.call.payload).bytes("lock");
-        submit(givingBack(new Message(Kind.LOCK_CANCEL, lock, p.sequence)), nowMs);
-    }
-
-    /** Its outcome is nobody's concern. */
-    private static Call givingBack(Message request) {
-        return new Call(request, Call.FOREVER, false) {
-            @Override
-            boolean isInternal() {
-                return true;
-            }
-
-            @Override
-            protected void done(Message reply) {
-                // the server has given it back
-            }
-
-            @Override
-            protected void failed(VxcException failure) {
-                // the session's end has given it back
-            }
-        };
+        requests.cancel(call, nowMs);
     }
 
     /** Fails all calls and any session that is being opened. */
     public void failAll(VxcError error, String text) {
         out.clear(); // the client may be ending for lack of memory
-        for (Pending p = pending.first(), next; p != null; p = next) {
-            next = p.next;
-            boolean unknown = !p.read && (p.everSent || p.state != State.WAITING);
-            fail(p, unknown ? VxcException.unknown(error, text) : VxcException.failed(error, text));
-        }
-        endWish(VxcException.failed(error, text));
+        requests.failAll(error, text);
+        session.completeOpening(VxcException.failed(error, text));
     }
 
     // ---- the session ----
 
     /** Opens or resumes a session by the request's deadline. Fails with EEXISTS if there already is one. */
     public void openSession(SessionWish wish, long nowMs) {
-        if (session.wanted) {
+        if (session.isWanted()) {
             wish.failed(VxcException.failed(VxcError.EEXISTS, "the client already has a session"));
             return;
         }
-        session = Session.wanted(wish, nowMs);
-        session.waitAtLeast(graceMsMin);
-        patience.sessionBegins();
-        if (phase == Phase.READY && !leaving) {
-            if (server.isPrimary()) {
+        session.open(wish, nowMs);
+        if (mayWrite()) {
+            if (server().isPrimary()) {
                 beginSession(nowMs);
             } else {
-                startLeaving(nowMs);
+                search.leave(nowMs);
             }
         }
     }
@@ -487,12 +410,10 @@ public final class Core {
 
     /** Returns the request id. */
     private int askSession(long nowMs) {
-        int id = nextId();
-        patience.sessionAsked();
-        write(session.request(), Frame.REQUEST, id);
-        for (Pending p = pending.first(), next; mayPipeline() && p != null && p.sequence != 0; p = next) {
-            next = p.next;
-            write(p, nowMs);
+        session.clearMark();
+        int id = out.request(session.request());
+        if (mayPipeline()) {
+            requests.sendPipelined(nowMs);
         }
         return id;
     }
@@ -502,22 +423,7 @@ public final class Core {
      * distant site would otherwise dominate the pause of a switchover.
      */
     private boolean mayPipeline() {
-        return spansSites && session.isOpen() && session.epoch == epoch;
-    }
-
-    /** The resume was refused, so the server has rejected the writes behind it too. */
-    private void withdrawPipelined() {
-        for (Pending p = pending.first(); p != null; p = p.next) {
-            if (p.sequence != 0 && p.state == State.SENT) {
-                pending.move(p, State.WAITING);
-                p.retryMs = 0;
-            }
-        }
-    }
-
-    /** Whether a site failover has ended the session. It is still resumed, to get the reason from the server. */
-    private boolean isFailedOver() {
-        return session.isOpen() && session.epoch != 0 && session.epoch < epoch;
+        return search.spansSites() && session.isOpen() && session.epoch() == search.epoch();
     }
 
     /**
@@ -525,247 +431,41 @@ public final class Core {
      * passed. The server waits at least {@code graceMs} after the connection closes.
      */
     public void doubtAhead(long aheadMs, long graceMs) {
-        patience.setAhead(aheadMs);
-        graceMsMin = graceMs;
-        session.waitAtLeast(graceMs);
+        session.doubtAhead(aheadMs, graceMs);
         tellGrace();
     }
 
     /** To an open session it is told on its own connection; the reply says nothing new. */
     private void tellGrace() {
         if (mayWrite() && session.hasNewGrace()) {
-            write(session.request(), Frame.REQUEST, nextId());
-        }
-    }
-
-    /** The session was in doubt, and lives. */
-    void confirmSession() {
-        session.doubtful = false;
-        listener.sessionConfirmed(session.id);
-    }
-
-    /** Others may have them soon. Should the session live on all the same, they are given back. */
-    private void giveUpLocks(long nowMs) {
-        for (Locks.Held lock : session.locks.takeAll()) {
-            giveUp(lock, nowMs);
+            out.request(session.request());
         }
     }
 
     /** Gives up a lock whose holder has determined by its clock that the session may have expired. */
     public void giveUpLock(long token, long nowMs) {
-        Locks.Held lock = session.locks.take(token);
-        if (lock != null) {
-            giveUp(lock, nowMs);
-        }
+        session.giveUpLock(token, doubtReason(), nowMs);
     }
 
-    private void giveUp(Locks.Held lock, long nowMs) {
-        listener.lockLost(lock.name, lock.token, isFailedOver() ? "a site failover has started epoch " + epoch
+    private String doubtReason() {
+        return session.isFailedOver(search.epoch()) ? "a site failover has started epoch " + search.epoch()
                 : "the session may have expired: " + (isDenied()
-                ? "access is denied: " + denial.reason().text() : "the cluster has not responded for too long"));
-        submit(givingBack(new Message(Kind.LOCK_RELEASE, lock.name, lock.token)), nowMs);
+                ? "access is denied: " + denial.reason().text() : "the cluster has not responded for too long");
     }
 
-    /** failure null: it is open. */
-    private void endWish(VxcException failure) {
-        SessionWish wish = session.wish;
-        session.wish = null;
-        if (wish == null) {
-            return;
-        }
-        if (failure == null) {
-            wish.opened(session.id);
-        } else {
-            wish.failed(failure);
-        }
-    }
-
-    private void giveUpSession() {
-        VxcException failure = searching ? noPrimary()
-                : VxcException.failed(phase == Phase.DOWN ? VxcError.ECLOSED : VxcError.ETIMEOUT,
-                        "timed out waiting for a session" + (trouble.isEmpty() ? ": the server is not responding"
-                                : because() + (accepted || phase != Phase.DOWN ? "" : "; " + NO_SERVER)));
-        refuseSession(failure);
+    private void giveUpSession(long nowMs) {
+        session.refuse(search.noSession(!isDown()));
         if (phase == Phase.SESSION) {
-            phase = Phase.READY; // a late answer is one to nobody
-            nextDueMs = 0; // what waited for the session goes at the next tick
+            phase = Phase.READY; // a late response is ignored
+            requests.schedule(nowMs); // for the reads that waited behind the session request
         }
-    }
-
-    /** There will be none: what was to be sent under it is not sent. */
-    void refuseSession(VxcException failure) {
-        for (Pending p = pending.first(), next; p != null; p = next) {
-            next = p.next;
-            if (p.sequence != 0) {
-                fail(p, failure);
-            }
-        }
-        endWish(failure);
-        session = new Session();
-    }
-
-    /** The server does not know the session any more. What was sent under it may have taken effect. */
-    void loseSession(String text) {
-        long id = session.id;
-        boolean closing = session.closing;
-        session.wanted = false;
-        session.lost = true;
-        session.id = 0;
-        endWish(VxcException.failed(VxcError.ESESSION, text));
-        for (Pending p = pending.first(), next; p != null; p = next) {
-            next = p.next;
-            if (p.sequence != 0) {
-                boolean unknown = p.everSent || p.state != State.WAITING;
-                fail(p, unknown
-                        ? VxcException.unknown(VxcError.EUNKNOWN, "the session was lost before the response arrived ("
-                                + text + "); the request may have taken effect")
-                        : VxcException.failed(VxcError.ESESSION, text));
-            }
-        }
-        if (closing) {
-            endClosing();
-            return;
-        }
-        for (Locks.Held lock : session.locks.takeAll()) {
-            listener.lockLost(lock.name, lock.token, text);
-        }
-        listener.sessionLost(id, text);
-    }
-
-    /** The session is gone, at our own wish. */
-    void endClosing() {
-        session = new Session();
-        for (Pending p = pending.first(), next; p != null; p = next) {
-            next = p.next;
-            if (p.kind == Kind.SESSION_CLOSE) {
-                finish(p, new Message(Kind.DONE_REPLY, 0L));
-            }
-        }
-    }
-
-    // ---- calls ----
-
-    /** Takes the call off the list first: its end may bring others. */
-    void finish(Pending p, Message reply) {
-        pending.remove(p);
-        session.noteLock(p, reply);
-        p.call.done(reply);
-    }
-
-    void fail(Pending p, VxcException failure) {
-        if (p.kind == Kind.SESSION_CLOSE) {
-            session.closing = false;
-        }
-        pending.remove(p);
-        p.call.failed(failure);
-    }
-
-    private void noteDue(long dueMs) {
-        nextDueMs = Math.min(nextDueMs, dueMs);
-    }
-
-    /** To a server that is being left nothing is written any more. */
-    private boolean mayWrite() {
-        return phase == Phase.READY && !leaving;
-    }
-
-    /** Returns where it ends within all that this connection sends. */
-    private long write(Message message, int flags, int requestId) {
-        return out.add(Frame.encode(flags, message.kind.number, requestId, message.encode()));
-    }
-
-    private void write(Pending p, long nowMs) {
-        int id = nextId();
-        // A release without sites would ignore the limit, so it gets a linearizable read.
-        boolean staleAllowed = handshake.maxStalenessMs == 0 || server.epoch() != 0;
-        try {
-            p.endOffset = out.add(Frame.encode(p.flags(staleAllowed), p.kind.number, id, p.sequence,
-                    pending.floor(session.nextSequence - 1), p.call.payload));
-        } catch (VxcException tooBig) {
-            fail(p, tooBig);
-            return;
-        } catch (OutOfMemoryError e) {
-            fail(p, p.outOfMemory("send the request", p.everSent, e));
-            return;
-        }
-        if (!pending.hasSent()) {
-            patience.asked(nowMs);
-        }
-        pending.sent(p, id);
-    }
-
-    private void writeWaiting(long nowMs) {
-        for (Pending p = pending.first(), next; p != null && mayWrite() && pending.hasWaiting(); p = next) {
-            next = p.next;
-            if (p.state == State.WAITING && p.retryMs <= nowMs) {
-                write(p, nowMs);
-            }
-        }
-    }
-
-    /** Ends the overdue, writes what waited long enough, and finds the next moment of either. */
-    private void serve(long nowMs) {
-        for (Pending p = pending.first(), next; p != null; p = next) {
-            next = p.next;
-            if (p.deadlineMs <= nowMs) {
-                failOverdue(p, nowMs);
-            }
-        }
-        writeWaiting(nowMs);
-        nextDueMs = Long.MAX_VALUE;
-        for (Pending p = pending.first(); p != null; p = p.next) {
-            noteDue(p.deadlineMs);
-            if (p.state == State.WAITING && p.retryMs > nowMs) {
-                noteDue(p.retryMs);
-            }
-        }
-    }
-
-    private void failOverdue(Pending p, long nowMs) {
-        boolean unasked = p.state == State.WAITING && !p.everSent;
-        if (p.kind == Kind.LOCK_ACQUIRE && !unasked) {
-            cancelAcquire(p, nowMs);
-        }
-        if ((unasked || p.read && p.state == State.WAITING) && searching) {
-            fail(p, p.call.stale && handshake.maxStalenessMs != 0 ? tooStale() : noPrimary());
-        } else if (unasked && p.busyCount > 0) {
-            fail(p, VxcException.failed(VxcError.EBUSY, "the server is busy: try again later"));
-        } else if (unasked || p.read) {
-            fail(p, VxcException.failed(VxcError.ETIMEOUT, "timed out waiting for a response" + because()));
-        } else {
-            fail(p, VxcException.unknown(VxcError.ETIMEOUT, "timed out waiting for a response; the request may still"
-                    + " take effect" + because()));
-        }
-    }
-
-    private VxcException noPrimary() {
-        return VxcException.failed(VxcError.ENOTPRIMARY,
-                unreachablePrimary.isEmpty() ? "the cluster currently has no primary" + because() : unreachablePrimary);
-    }
-
-    private VxcException tooStale() {
-        return VxcException.failed(VxcError.ENOTPRIMARY, "no node is known to be within the staleness limit of "
-                + handshake.maxStalenessMs + " ms, and " + noPrimary().text());
-    }
-
-    private String because() {
-        String cause = unreachablePrimary.isEmpty() ? trouble : unreachablePrimary;
-        return cause.isEmpty() ? "" : ": " + cause;
-    }
-
-    void askAgainLater(Pending p, long nowMs) {
-        int delayMs = Math.min(Limits.BUSY_RETRY_MS_MIN << Math.min(p.busyCount, 6), Limits.BUSY_RETRY_MS_MAX);
-        p.busyCount++;
-        pending.move(p, State.WAITING);
-        p.retryMs = nowMs + delayMs / 2 + random.nextInt(delayMs / 2 + 1);
-        noteDue(p.retryMs);
     }
 
     // ---- what arrives ----
 
     private void take(Frame frame, long nowMs) {
         if (frame.has(Frame.PONG) || frame.kind == Kind.PONG.number) {
-            patience.pong(nowMs);
+            patience.pong(phase, nowMs);
             return;
         }
         boolean event = frame.has(Frame.EVENT);
@@ -787,19 +487,23 @@ public final class Core {
         } else if (frame.requestId == handshakeId && phase == Phase.SESSION) {
             takeSession(m, nowMs);
         } else if (frame.requestId == membersId && membersId != 0) {
-            patience.answered(membersEnd, false, nowMs);
+            session.answered(membersEnd, false, nowMs);
             membersId = 0;
-            refusals.ofMembers(m, membersEnd, handshake.authenticated, nowMs);
+            refusals.ofMembers(m, membersEnd, handshake.authenticated);
+            denial.end();
+            if (refusals.endDeniedSession(phase == Phase.SESSION)) {
+                becomeReady(nowMs);
+            }
             handshake.authenticated = true;
             takeMembers(m);
             if (phase == Phase.HELLO) { // the list was all that this node could offer
-                throw redirected(primaryAddress);
+                throw search.redirected(primaryAddress());
             }
         } else {
             takeReply(frame, m, nowMs);
             // One refusal is enough, but what cannot be asked again gets its own answer first.
-            if (leaving && mayLeave()) {
-                throw left();
+            if (search.isLeaving() && requests.survivesDisconnect()) {
+                throw search.leaveReason();
             }
         }
     }
@@ -808,57 +512,54 @@ public final class Core {
         ServerInfo node = handshake.accept(m);
         if (node == null) {
             sendHello();
-            if (m.truth("primary") && m.number("epoch") == epoch && mayPipeline()) {
+            if (m.truth("primary") && m.number("epoch") == search.epoch() && mayPipeline()) {
                 resumeId = askSession(nowMs);
             }
             return;
         }
-        server = node;
-        epoch = Math.max(epoch, server.epoch());
-        primaryAddress = server.isPrimary() ? "" : m.text("primary_address");
+        search.greeted(node, m.text("primary_address"));
         if (m.bytes("refusal").length > 0) {
             throw refusals.notAdmitted(VxcError.EDENIED, Replies.refusal(m));
         }
-        if (!server.isPrimary() && needsPrimary()) {
-            if (!searching || !lacksMembers) {
-                throw redirected(primaryAddress);
+        if (!server().isPrimary() && needsPrimary()) {
+            if (!search.needsMembers()) {
+                throw search.redirected(primaryAddress());
             }
-            askMembers(); // there may never be a primary among the known addresses again
-        } else if (session.wanted) {
+            askMembers(nowMs); // there may never be a primary among the known addresses again
+        } else if (session.isWanted()) {
             beginSession(nowMs);
         } else {
             becomeReady(nowMs);
         }
     }
 
-    void becomeReady(long nowMs) {
+    private void becomeReady(long nowMs) {
         phase = Phase.READY;
-        settledMs = nowMs;
-        trouble = "";
-        unreachablePrimary = "";
-        refused = false;
-        searching = searching && !server.isPrimary();
-        patience.ready(server.nodeId(), nowMs);
+        search.ready(nowMs);
+        patience.ready(server().nodeId());
+        session.answered(Long.MAX_VALUE, true, nowMs);
         tellGrace();
         denial.suspend();
         if (isAuthenticated()) {
-            writeWaiting(nowMs);
-            askMembers();
+            sendWaiting(nowMs);
+            askMembers(nowMs);
         } else {
-            askMembers(); // first, so that a follower that denies it fails no call
-            writeWaiting(nowMs);
+            askMembers(nowMs); // first, so that a follower that denies it fails no call
+            sendWaiting(nowMs);
         }
-        listener.connected(server, session.id);
+        listener.connected(server(), session.id());
     }
 
-    void askMembers() {
-        membersId = nextId();
-        membersEnd = write(new Message(Kind.MEMBER_LIST), Frame.REQUEST, membersId);
+    private void sendWaiting(long nowMs) {
+        if (mayWrite()) {
+            requests.sendWaiting(nowMs);
+        }
     }
 
-    /** Returns where it ends within all that this connection sends. */
-    long ping() {
-        return out.add(Frame.encode(Frame.REQUEST | Frame.PING, Kind.PING.number, nextId(), new byte[0]));
+    private void askMembers(long nowMs) {
+        membersId = out.request(new Message(Kind.MEMBER_LIST));
+        membersEnd = out.endOffset();
+        membersDueMs = nowMs + Limits.MEMBERS_MS;
     }
 
     private void takeMembers(Message m) {
@@ -878,36 +579,30 @@ public final class Core {
     private void takeSession(Message m, long nowMs) {
         VxcError error = Replies.error(m);
         if (error != null) {
-            withdrawPipelined();
-            refusals.ofSession(error, m, nowMs);
+            requests.retryRejected(p -> p.sequence != 0); // they were pipelined behind the resume
+            if (refusals.ofSession(error, m)) {
+                becomeReady(nowMs);
+            } else {
+                askMembers(nowMs);
+            }
             return;
         }
-        if (m.kind != Kind.SESSION_REPLY || m.number("session") == 0
-                || m.bytes("secret").length > Limits.SECRET_SIZE_MAX) {
-            throw VxcException.failed(VxcError.EPROTO, "the server responded to a session request with " + m.kind
-                    + (m.kind == Kind.SESSION_REPLY ? " that has no session id or an oversized secret" : ""));
-        }
-        session.granted(m);
-        session.epoch = Math.max(server.epoch(), 1);
+        session.granted(m, server().epoch());
         denial.end();
-        server = server.as(true); // nobody else gives sessions
-        if (m.truth("resync")) {
-            listener.resync(m.number("index"));
-        }
+        search.confirmPrimary();
         becomeReady(nowMs);
-        endWish(null);
+        session.completeOpening(null);
     }
 
     private void takeReply(Frame frame, Message m, long nowMs) {
-        Pending p = pending.ofRequest(frame.requestId);
+        Pending p = requests.ofRequest(frame.requestId);
         if (p == null) {
             return; // its caller gave up waiting
         }
         VxcError error = Replies.error(m);
-        patience.answered(p.endOffset, error != VxcError.ENOTPRIMARY && !p.anyNode && !leaving, nowMs);
+        session.answered(p.endOffset, error != VxcError.ENOTPRIMARY && !p.anyNode && !search.isLeaving(), nowMs);
         if (error != null && p.sequence != 0 && phase != Phase.READY) { // it overtook the resume, which decides
-            p.everSent |= error == VxcError.EUNKNOWN;
-            askAgainLater(p, nowMs);
+            requests.retryWithBackoff(p, error == VxcError.EUNKNOWN, nowMs);
             return;
         }
         if (error != null) {
@@ -919,13 +614,11 @@ public final class Core {
         }
         session.seen(p, m.number("index"));
         if (isQueued(p, frame, m)) {
-            if (p.state == State.SENT) {
-                pending.move(p, State.QUEUED);
-            }
+            requests.markQueued(p);
         } else {
-            finish(p, m);
+            requests.finish(p, m);
             if (p.kind == Kind.SESSION_CLOSE) {
-                endClosing();
+                session.closed();
             }
         }
     }
@@ -936,32 +629,16 @@ public final class Core {
                 && (m.number("queue_position") != 0 || frame.has(Frame.MORE));
     }
 
-    static Message notAcquired(long index) {
-        return new Message(Kind.LOCK_REPLY, index, false, 0L, 0L);
-    }
-
     // ---- the primary ----
 
     /** Whether the session or a call requires the primary. */
     public boolean needsPrimary() {
-        for (Pending p = pending.first(); p != null; p = p.next) {
-            if (!p.anyNode) {
-                return true;
-            }
-        }
-        return session.wanted;
-    }
-
-    /** The server has refused the session because it is not the primary. Returns what ends the connection. */
-    VxcException redirected(String primary) {
-        primaryAddress = primary;
-        searching = true;
-        return notPrimary();
+        return session.isWanted() || requests.needsPrimary();
     }
 
     /** Records that a node cannot serve the client, which the core has not seen itself. */
     public void searchContinues() {
-        searching = true;
+        search.continueSearch();
     }
 
     /**
@@ -970,53 +647,12 @@ public final class Core {
      * @param afterMs how long it must have been connected without needing the primary
      */
     public boolean takeReturnToLocal(long nowMs, long afterMs) {
-        boolean due = (readsLocally || handshake.maxStalenessMs != 0) && mayWrite() && nowMs - settledMs >= afterMs
-                && !session.wanted && pending.first() != null && pending.first().call.stale && !needsPrimary();
-        searching = searching && !due;
+        boolean due = search.prefersLocal(nowMs, afterMs) && mayWrite() && requests.startsWithStaleRead()
+                && !needsPrimary();
+        if (due) {
+            search.returnToLocal();
+        }
         return due;
-    }
-
-    /** The same as {@link #redirected} for a call: other replies may still be due. */
-    void leaveFor(String primary, long nowMs) {
-        primaryAddress = primary;
-        startLeaving(nowMs);
-    }
-
-    private void startLeaving(long nowMs) {
-        searching = true;
-        server = server.as(false);
-        renewing = false;
-        if (!leaving) {
-            leaving = true;
-            leaveMs = nowMs + Limits.LEAVE_MS;
-        }
-    }
-
-    /** May the server be left now? All but a write without sequence is asked again anyway. */
-    private boolean mayLeave() {
-        for (Pending p = pending.first(); p != null; p = p.next) {
-            if (p.state == State.SENT && !p.repeatable && p.endOffset <= out.sentBytes()) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private VxcException left() {
-        return renewing ? VxcException.failed(VxcError.ECLOSED, "reconnecting with renewed credentials") : notPrimary();
-    }
-
-    private VxcException notPrimary() {
-        return VxcException.failed(VxcError.ENOTPRIMARY, "node " + Long.toUnsignedString(server.nodeId())
-                + " is not the primary" + (primaryAddress.isEmpty() ? "" : "; it redirects to " + primaryAddress));
-    }
-
-    private int nextId() {
-        nextRequestId++;
-        if (nextRequestId == 0) { // 0 marks events
-            nextRequestId = 1;
-        }
-        return nextRequestId;
     }
 
     // ---- inspection ----
@@ -1046,48 +682,48 @@ public final class Core {
 
     /** Returns whether the client is leaving this server because it is not the primary. */
     public boolean isLeaving() {
-        return phase == Phase.READY && leaving && !renewing;
+        return phase == Phase.READY && search.isLeaving() && !search.isRenewing();
     }
 
     /** Returns whether the client is searching for the primary because none of the servers tried last was it. */
     public boolean isSearching() {
-        return searching;
+        return search.isSearching();
     }
 
     /** Returns the primary's address as reported by the server, or "" if it is this server or is unknown. */
     public String primaryAddress() {
-        return primaryAddress;
+        return search.primaryAddress();
     }
 
     public ServerInfo server() {
-        return server;
+        return search.server();
     }
 
     /** Returns the id of the open session, or 0 if there is none. */
     public long sessionId() {
-        return session.id;
+        return session.id();
     }
 
     /** Whether a session is open or being opened. */
     public boolean hasSession() {
-        return session.wanted;
+        return session.isWanted();
     }
 
     public byte[] sessionSecret() {
-        return session.secret.clone();
+        return session.secret();
     }
 
     /** Returns the sequence number of the next sequenced request. */
     public long nextSequence() {
-        return session.nextSequence;
+        return session.nextSequence();
     }
 
     public long leaseMs() {
-        return session.leaseMs;
+        return session.leaseMs();
     }
 
     /** Returns whether the session may have expired, so that others may own what it owned. Thread-safe. */
     public boolean mayBeOver(long nowMs) {
-        return patience.mayBeOver(nowMs);
+        return session.mayBeOver(nowMs);
     }
 }

@@ -12,11 +12,13 @@ final class Events {
     private static final int SESSION_EXPIRED = 50;
     private static final int SESSION_CLOSED = 51;
 
-    private final Core core;
+    private final RequestQueue requests;
+    private final Session session;
     private final CoreListener listener;
 
-    Events(Core core, CoreListener listener) {
-        this.core = core;
+    Events(RequestQueue requests, Session session, CoreListener listener) {
+        this.requests = requests;
+        this.session = session;
         this.listener = listener;
     }
 
@@ -30,7 +32,7 @@ final class Events {
             case EVENT_MEMBERS_DELTA:
             case EVENT_REGISTRATIONS:
             case EVENT_REGISTRATIONS_DELTA:
-                if (core.session.isNew(m)) {
+                if (session.isNew(m)) {
                     listener.event(m);
                 }
                 break;
@@ -45,32 +47,32 @@ final class Events {
     }
 
     private void takeLockOutcome(Message m) {
-        Pending p = core.pending.ofSequence(m.number("acquire_sequence"));
+        Pending p = requests.ofSequence(m.number("acquire_sequence"));
         if (p == null || p.kind != Kind.LOCK_ACQUIRE) {
             return; // repeated, or its caller gave up
         }
         switch ((int) m.number("type")) {
             case LOCK_GRANTED:
-                core.finish(p, new Message(Kind.LOCK_REPLY, m.number("index"), true, m.number("token"), 0L));
+                requests.finish(p, new Message(Kind.LOCK_REPLY, m.number("index"), true, m.number("token"), 0L));
                 break;
             case LOCK_TIMED_OUT:
-                core.finish(p, Core.notAcquired(m.number("index")));
+                requests.finish(p, Replies.notAcquired(m.number("index")));
                 break;
             default:
-                core.fail(p, VxcException.failed(VxcError.ECANCELED, "the lock request was canceled"));
+                requests.fail(p, VxcException.failed(VxcError.ECANCELED, "the lock request was canceled"));
                 break;
         }
     }
 
     private void takeSessionEnd(Message m) {
-        if (m.number("session") != core.session.id) {
+        if (m.number("session") != session.id()) {
             return;
         }
         long type = m.number("type");
         if (type == SESSION_EXPIRED) {
-            core.loseSession("the session has expired");
-        } else if (type == SESSION_CLOSED && !core.session.closing) {
-            core.loseSession("the session was closed by another connection");
+            session.lose("the session has expired");
+        } else if (type == SESSION_CLOSED && !session.isClosing()) {
+            session.lose("the session was closed by another connection");
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.bop.vxc.core;
 
+import io.bop.vxc.wire.Frame;
+import io.bop.vxc.wire.Message;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
@@ -14,6 +16,27 @@ final class Output {
     private ByteBuffer spare; // a chunk that was sent, to be used again
     private long addedBytes;
     private long sentBytes;
+    private int requestId; // the latest
+
+    int nextRequestId() {
+        requestId++;
+        if (requestId == 0) { // 0 marks events
+            requestId = 1;
+        }
+        return requestId;
+    }
+
+    /** Adds an unsequenced request and returns its id. */
+    int request(Message message) {
+        int id = nextRequestId();
+        add(Frame.encode(Frame.REQUEST, message.kind.number, id, message.encode()));
+        return id;
+    }
+
+    /** Returns the offset in this connection's output at which the latest frame ends. */
+    long endOffset() {
+        return addedBytes;
+    }
 
     /** Returns where the frame ends within all that this connection sends. */
     long add(ByteBuffer frame) {

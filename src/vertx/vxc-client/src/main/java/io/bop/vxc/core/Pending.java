@@ -45,6 +45,11 @@ final class Pending {
         this.repeatable = read || sequence != 0 || kind == Kind.SESSION_CLOSE;
     }
 
+    /** Whether the current attempt or an earlier one may have been executed, or may still be. */
+    boolean mayHaveExecuted() {
+        return everSent || state != State.WAITING;
+    }
+
     VxcException outOfMemory(String step, boolean sent, OutOfMemoryError cause) {
         String text = "out of memory: cannot " + step + " (" + cause + "); request less data at a time, or raise -Xmx";
         return sent && !read ? VxcException.unknown(VxcError.ENOMEM, text) : VxcException.failed(VxcError.ENOMEM, text);

@@ -88,19 +88,11 @@ final class PendingList {
         return bySequence.get(sequence);
     }
 
-    Pending of(Call call) {
-        Pending p = first;
-        while (p != null && p.call != call) {
-            p = p.next;
-        }
-        return p;
-    }
-
-    /** The floor to send: one less than the oldest sequence without answer, {@code otherwise} when there is none. */
-    long floor(long otherwise) {
+    /** The floor to send: one less than the oldest sequence without answer, or 0 if there is none. */
+    long floor() {
         while (!unanswered.isEmpty() && unanswered.peek().ended) {
             unanswered.poll();
         }
-        return unanswered.isEmpty() ? otherwise : unanswered.peek().sequence - 1;
+        return unanswered.isEmpty() ? 0 : unanswered.peek().sequence - 1;
     }
 }

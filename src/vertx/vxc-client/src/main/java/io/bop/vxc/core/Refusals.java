@@ -2,7 +2,6 @@ package io.bop.vxc.core;
 
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
-import io.bop.vxc.core.Pending.State;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 
@@ -14,19 +13,27 @@ import io.bop.vxc.wire.Message;
  * recognized by the member list, which every authenticated client may read.
  */
 final class Refusals {
-    private final Core core;
+    private final RequestQueue requests;
+    private final Session session;
+    private final PrimarySearch search;
     private String sessionDenial; // of a session request whose cause the member list will reveal; else null
     private boolean anyDenied; // since takeDenied
-    boolean byPrimary; // the primary has ended this connection by refusing the client
+    private boolean byPrimary; // the primary has ended this connection by refusing the client
 
-    Refusals(Core core) {
-        this.core = core;
+    Refusals(RequestQueue requests, Session session, PrimarySearch search) {
+        this.requests = requests;
+        this.session = session;
+        this.search = search;
     }
 
     void disconnected() {
         sessionDenial = null;
         anyDenied = false;
         byPrimary = false;
+    }
+
+    boolean isByPrimary() {
+        return byPrimary;
     }
 
     /** Whether a request was denied since the last call. */
@@ -38,7 +45,7 @@ final class Refusals {
 
     /** Returns what ends a connection whose authentication has failed, or that is over its user's limit. */
     VxcException notAdmitted(VxcError error, String reason) {
-        byPrimary = core.server().isPrimary();
+        byPrimary = search.server().isPrimary();
         return VxcException.failed(error, reason);
     }
 
@@ -49,32 +56,37 @@ final class Refusals {
      * @param authenticated whether the hello reply confirmed the authentication
      * @throws VxcException the connection must be dropped
      */
-    void ofMembers(Message m, long endOffset, boolean authenticated, long nowMs) {
+    void ofMembers(Message m, long endOffset, boolean authenticated) {
         if (Replies.error(m) == VxcError.EDENIED) {
-            for (Pending p = core.pending.first(); p != null; p = p.next) {
-                if (p.state == State.SENT && p.endOffset > endOffset) { // denied as well, so not carried out
-                    core.pending.move(p, State.WAITING);
-                    p.retryMs = 0;
-                }
-            }
+            requests.retryRejected(p -> p.endOffset > endOffset); // denied as well
             throw authenticated ? VxcException.failed(VxcError.ECLOSED, "the user was modified, so the client must"
                     + " authenticate again")
                     : notAdmitted(VxcError.EDENIED, Replies.text(m));
         }
-        core.denial.end();
-        if (sessionDenial != null && core.phase == Core.Phase.SESSION) {
-            anyDenied = true;
-            endSession(VxcError.EDENIED, sessionDenial, nowMs);
-        }
-        sessionDenial = null;
     }
 
-    void ofSession(VxcError error, Message m, long nowMs) {
+    /** The member list was permitted, so a denied session lacks a permission. Returns whether one has ended. */
+    boolean endDeniedSession(boolean awaited) {
+        boolean ends = sessionDenial != null && awaited;
+        if (ends) {
+            anyDenied = true;
+            endSession(VxcError.EDENIED, sessionDenial);
+        }
+        sessionDenial = null;
+        return ends;
+    }
+
+    /**
+     * Returns true if the session has ended, and false if the member list must reveal why it was denied.
+     *
+     * @throws VxcException the connection must be dropped
+     */
+    boolean ofSession(VxcError error, Message m) {
         String text = Replies.text(m);
         if (error == VxcError.ENOTPRIMARY) {
-            throw core.redirected(Replies.primary(m));
+            throw search.redirected(Replies.primary(m));
         }
-        if (error == VxcError.ELIMIT && core.session.isOpen()) { // the connection limit: the session is alive
+        if (error == VxcError.ELIMIT && session.isOpen()) { // the connection limit: the session is alive
             throw notAdmitted(VxcError.ELIMIT, text);
         }
         if (isForAWhile(error)) {
@@ -82,19 +94,18 @@ final class Refusals {
         }
         if (error == VxcError.EDENIED) {
             sessionDenial = text;
-            core.askMembers();
-        } else {
-            endSession(error, text, nowMs);
+            return false;
         }
+        endSession(error, text);
+        return true;
     }
 
-    private void endSession(VxcError error, String text, long nowMs) {
-        if (core.session.isOpen() && core.session.wish == null) {
-            core.loseSession(text);
+    private void endSession(VxcError error, String text) {
+        if (session.isOpen() && !session.isOpening()) {
+            session.lose(text);
         } else {
-            core.refuseSession(VxcException.failed(error, text));
+            session.refuse(VxcException.failed(error, text));
         }
-        core.becomeReady(nowMs);
     }
 
     /** Does the refusal say nothing about the session itself? It is asked for again then. */
@@ -106,7 +117,7 @@ final class Refusals {
                 return true;
             case ENOSPC: // the lease goes on
             case ENOMEM:
-                return core.session.isOpen();
+                return session.isOpen();
             default:
                 return false;
         }
@@ -117,7 +128,7 @@ final class Refusals {
         switch (error) {
             case ETIMEOUT:
                 if (p.kind == Kind.LOCK_ACQUIRE) { // asked again after the wait was over: as by event
-                    core.finish(p, Core.notAcquired(m.number("index")));
+                    requests.finish(p, Replies.notAcquired(m.number("index")));
                 } else {
                     failKnown(p, error, text);
                 }
@@ -126,29 +137,26 @@ final class Refusals {
                 if (Operations.isOfMembers(p.kind)) {
                     failKnown(p, error, text);
                 } else {
-                    core.askAgainLater(p, nowMs);
+                    requests.retryWithBackoff(p, false, nowMs);
                 }
                 break;
             case EUNKNOWN: // whoever is the primary next knows whether the sequence has been carried out
-                if (p.sequence != 0 && core.session.isOpen()) {
-                    p.everSent = true;
-                    core.askAgainLater(p, nowMs);
+                if (p.sequence != 0 && session.isOpen()) {
+                    requests.retryWithBackoff(p, true, nowMs);
                 } else {
-                    core.fail(p, p.read ? VxcException.failed(error, text) : VxcException.unknown(error, text));
+                    requests.fail(p, p.read ? VxcException.failed(error, text) : VxcException.unknown(error, text));
                 }
                 break;
             case ENOTPRIMARY: // refused, hence not carried out: it is asked again at the primary
-                core.pending.move(p, State.WAITING);
-                p.retryMs = 0;
-                core.readsLocally |= p.read && p.call.stale;
-                core.leaveFor(Replies.primary(m), nowMs);
+                requests.retry(p);
+                search.callRedirected(Replies.primary(m), p.read && p.call.stale, nowMs);
                 break;
             case ESESSION:
                 takeSessionGone(p, text);
                 break;
             case EDENIED: // the right may have been there when it was sent first
                 anyDenied = true;
-                core.fail(p, p.everSent && !p.read ? VxcException.deniedOnRetry(text)
+                requests.fail(p, p.everSent && !p.read ? VxcException.deniedOnRetry(text)
                         : VxcException.failed(error, text));
                 break;
             default:
@@ -159,36 +167,17 @@ final class Refusals {
 
     private void takeSessionGone(Pending p, String text) {
         if (p.kind == Kind.SESSION_CLOSE) {
-            core.endClosing();
-        } else if (p.sequence != 0 && core.session.isOpen()) {
-            core.fail(p, p.everSent ? VxcException.unknown(VxcError.EUNKNOWN, text)
+            session.closed();
+        } else if (p.sequence != 0 && session.isOpen()) {
+            requests.fail(p, p.everSent ? VxcException.unknown(VxcError.EUNKNOWN, text)
                     : VxcException.failed(VxcError.ESESSION, text));
-            core.loseSession(text);
+            session.lose(text);
         } else {
             failKnown(p, VxcError.ESESSION, text);
         }
     }
 
     private void failKnown(Pending p, VxcError error, String text) {
-        core.fail(p, VxcException.failed(error, text));
-    }
-
-    /** Fails the calls that wait for a connection, and a session that is being opened. */
-    void failWaiting(VxcException reason, long nowMs) {
-        for (Pending p = core.pending.first(), next; p != null; p = next) {
-            next = p.next;
-            if (p.call.isInternal()) {
-                continue;
-            }
-            boolean unknown = p.everSent && !p.read;
-            if (unknown && p.kind == Kind.LOCK_ACQUIRE && p.sequence != 0) {
-                core.cancelAcquire(p, nowMs); // a grant is released when the session is resumed, or ends with it
-                unknown = false;
-            }
-            core.fail(p, unknown ? VxcException.deniedOnRetry(reason.text()) : reason);
-        }
-        if (core.session.wish != null) {
-            core.refuseSession(reason);
-        }
+        requests.fail(p, VxcException.failed(error, text));
     }
 }

@@ -58,4 +58,8 @@ final class Replies {
         boolean introduced = start == 0 || text.startsWith(" at ", start - " at ".length());
         return introduced && Endpoint.parseOne(word) != null ? word : "";
     }
+
+    static Message notAcquired(long index) {
+        return new Message(Kind.LOCK_REPLY, index, false, 0L, 0L);
+    }
 }

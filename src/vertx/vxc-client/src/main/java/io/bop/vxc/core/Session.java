@@ -1,138 +1,359 @@
 package io.bop.vxc.core;
 
+import io.bop.vxc.Limits;
+import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
 
-/** The session of a client: wanted, open, lost; and up to where its events have come. */
+/**
+ * The client's session: its identity, sequence numbers, lease, locks and position in the event stream. One instance
+ * serves all successive sessions of a client.
+ */
 final class Session {
-    boolean wanted; // to be opened or resumed when connected
-    boolean lost; // the server does not know it any more
-    boolean closing; // at our own wish: its end is no loss
-    boolean doubtful; // told that its lease may be over
-    long id; // 0 = not open yet
-    long epoch; // in which it was last opened or resumed; 0 = not yet
-    byte[] secret = new byte[0];
-    long leaseMs;
-    long closeGraceMs; // the server ends it so long after the connection was closed; 0 = only when its lease is over
-    private long askedGraceMs; // what the server was asked for last
-    byte[] name = new byte[0];
-    long nextSequence = 1;
-    SessionWish wish; // not answered yet
-    long wishDeadlineMs = Long.MAX_VALUE;
-    final Locks locks = new Locks();
-    private long seenIndex; // replies prove that all events up to it came
-    private long eventIndex; // of the newest watch event, …
-    private long eventOrdinal; // … its place within the index, …
-    private long eventWatch; // … and which of the watches it was for
+    private final RequestQueue requests;
+    private final CoreListener listener;
+    private final ObjLongConsumer<Call> submit;
+    private final Lease lease = new Lease();
+    private final Locks locks = new Locks();
+    private EventCursor cursor = new EventCursor();
 
-    static Session wanted(SessionWish wish, long nowMs) {
-        Session session = new Session();
-        session.wanted = true;
-        session.id = wish.session;
-        session.secret = wish.secret;
-        session.leaseMs = wish.leaseMs;
-        session.closeGraceMs = wish.closeGraceMs;
-        session.name = wish.name;
-        session.nextSequence = wish.firstSequence;
-        session.wish = wish;
-        session.wishDeadlineMs = nowMs + wish.timeoutMs;
-        return session;
+    private boolean wanted; // to be opened or resumed when connected
+    private boolean lost; // the server no longer has it
+    private boolean closing; // by the application, so its end is not a loss
+    private boolean doubtful; // reported as possibly expired
+    private long id; // 0 = not open
+    private long epoch; // in which it was last opened or resumed; 0 = not yet
+    private byte[] secret = new byte[0];
+    private byte[] name = new byte[0];
+    private long leaseMs;
+    private long graceMs; // how long it outlives a closed connection; 0 = for its lease
+    private long graceMsMin; // also for later sessions
+    private long requestedGraceMs; // in the latest request
+    private long nextSequence = 1;
+    private SessionWish wish; // unanswered, or null
+    private long wishDeadlineMs;
+    private volatile long publishedDoubtMs = Long.MAX_VALUE; // for other threads
+
+    /** @param submit submits a call at the given time */
+    Session(RequestQueue requests, CoreListener listener, ObjLongConsumer<Call> submit) {
+        this.requests = requests;
+        this.listener = listener;
+        this.submit = submit;
+    }
+
+    // ---- opening ----
+
+    void open(SessionWish request, long nowMs) {
+        reset();
+        wanted = true;
+        id = request.session;
+        secret = request.secret;
+        name = request.name;
+        leaseMs = request.leaseMs;
+        setGraceMs(request.closeGraceMs);
+        nextSequence = request.firstSequence;
+        wish = request;
+        wishDeadlineMs = nowMs + request.timeoutMs;
+        publish();
+    }
+
+    private void reset() {
+        wanted = false;
+        lost = false;
+        closing = false;
+        doubtful = false;
+        id = 0;
+        epoch = 0;
+        wish = null;
+        cursor = new EventCursor();
+        locks.takeAll();
+        lease.reset();
+    }
+
+    /** Returns the request that opens or resumes the session. On its own connection, it updates the grace period. */
+    Message request() {
+        requestedGraceMs = graceMs;
+        return id == 0
+                ? new Message(Kind.SESSION_OPEN, leaseMs, name, graceMs)
+                : new Message(Kind.SESSION_RESUME, id, secret, cursor.resumeIndex(), graceMs);
+    }
+
+    /** @throws VxcException EPROTO: the reply is invalid */
+    void granted(Message reply, long serverEpoch) {
+        if (reply.kind != Kind.SESSION_REPLY || reply.number("session") == 0
+                || reply.bytes("secret").length > Limits.SECRET_SIZE_MAX) {
+            throw VxcException.failed(VxcError.EPROTO, "the server responded to a session request with " + reply.kind
+                    + (reply.kind == Kind.SESSION_REPLY ? " that has no session id or an oversized secret" : ""));
+        }
+        cursor.granted(reply, id == 0);
+        id = reply.number("session");
+        epoch = Math.max(serverEpoch, 1);
+        leaseMs = reply.number("timeout_ms");
+        if (reply.bytes("secret").length > 0) {
+            secret = reply.bytes("secret");
+        }
+        if (reply.truth("resync")) {
+            listener.resync(reply.number("index"));
+        }
+    }
+
+    /** Answers the application's request for the session, if any. {@code failure} is null if it is open. */
+    void completeOpening(VxcException failure) {
+        SessionWish request = wish;
+        wish = null;
+        if (request != null && failure == null) {
+            request.opened(id);
+        } else if (request != null) {
+            request.failed(failure);
+        }
+    }
+
+    // ---- ending ----
+
+    /** The session cannot be opened, so the writes that wait for it fail. */
+    void refuse(VxcException failure) {
+        requests.failSequenced(p -> failure);
+        completeOpening(failure);
+        reset();
+    }
+
+    /** The server no longer has the session. Writes that were sent in it may have taken effect. */
+    void lose(String text) {
+        long lostId = id;
+        wanted = false;
+        lost = true;
+        id = 0;
+        completeOpening(VxcException.failed(VxcError.ESESSION, text));
+        requests.failSequenced(p -> p.mayHaveExecuted()
+                ? VxcException.unknown(VxcError.EUNKNOWN, "the session was lost before the response arrived (" + text
+                        + "); the request may have taken effect")
+                : VxcException.failed(VxcError.ESESSION, text));
+        if (closing) {
+            closed();
+            return;
+        }
+        for (Locks.Held lock : locks.takeAll()) {
+            listener.lockLost(lock.name, lock.token, text);
+        }
+        listener.sessionLost(lostId, text);
+    }
+
+    /** The session has ended at the application's request. */
+    void closed() {
+        reset();
+        requests.finishAll(Kind.SESSION_CLOSE, new Message(Kind.DONE_REPLY, 0L));
+    }
+
+    // ---- calls ----
+
+    /** Returns why writes fail immediately, or {@code null} if they do not. */
+    VxcException writeRejection() {
+        return !lost && !closing ? null : VxcException.failed(VxcError.ESESSION,
+                lost ? "the session was lost: open a new session" : "the session is being closed");
+    }
+
+    /** Returns the sequence number of a new write, or 0 if it has none. */
+    long admitWrite(Call call) {
+        if (call.kind == Kind.SESSION_CLOSE) {
+            closing = true;
+            return 0; // the server's record of responses ends with the session
+        }
+        return wanted ? nextSequence++ : 0;
+    }
+
+    void callSucceeded(Pending p, Message reply) {
+        if (p.kind == Kind.LOCK_ACQUIRE && reply.truth("acquired") && p.sequence != 0 && isOpen()) {
+            locks.granted(p.call.request().bytes("lock"), reply.number("token"), p.sequence);
+        } else if (p.kind == Kind.LOCK_RELEASE) {
+            Message request = p.call.request();
+            locks.released(request.bytes("lock"), request.number("token"));
+        } else if (p.kind == Kind.LOCK_CANCEL) {
+            locks.canceled(p.call.request().number("acquire_sequence"));
+        }
+    }
+
+    void callFailed(Pending p) {
+        if (p.kind == Kind.SESSION_CLOSE) {
+            closing = false;
+        }
+    }
+
+    void seen(Pending p, long index) {
+        cursor.seen(p, index);
+    }
+
+    boolean isNew(Message event) {
+        return cursor.isNew(event);
+    }
+
+    // ---- locks ----
+
+    /** Cancels an acquire on the server, which also releases a grant. */
+    void cancelAcquire(Pending p, long nowMs) {
+        if (p.sequence != 0 && !lost && !closing) { // otherwise the end of the session releases it
+            submit.accept(new Cleanup(Kind.LOCK_CANCEL, p.call.request().bytes("lock"), p.sequence), nowMs);
+        }
+    }
+
+    void giveUpLock(long token, String reason, long nowMs) {
+        Locks.Held lock = locks.take(token);
+        if (lock != null) {
+            giveUp(lock, reason, nowMs);
+        }
+    }
+
+    /** Reports the lock as lost, and releases it in case the session is alive. */
+    private void giveUp(Locks.Held lock, String reason, long nowMs) {
+        listener.lockLost(lock.name, lock.token, reason);
+        submit.accept(new Cleanup(Kind.LOCK_RELEASE, lock.name, lock.token), nowMs);
+    }
+
+    /** Frees a lock that the application does not consider held. Nobody waits for the outcome. */
+    private static final class Cleanup extends Call {
+        Cleanup(Kind kind, byte[] lock, long tokenOrSequence) {
+            super(new Message(kind, lock, tokenOrSequence), FOREVER, false);
+        }
+
+        @Override
+        boolean isInternal() {
+            return true;
+        }
+
+        @Override
+        protected void done(Message reply) {
+            // The server has released the lock.
+        }
+
+        @Override
+        protected void failed(VxcException failure) {
+            // The end of the session releases the lock.
+        }
+    }
+
+    // ---- the lease ----
+
+    void doubtAhead(long aheadMs, long minimumGraceMs) {
+        lease.setAheadMs(aheadMs);
+        graceMsMin = minimumGraceMs;
+        setGraceMs(graceMs);
+    }
+
+    private void setGraceMs(long ms) {
+        graceMs = ms == 0 ? 0 : Math.max(ms, graceMsMin);
+    }
+
+    /** Whether the server has yet to be sent the current grace period. */
+    boolean hasNewGrace() {
+        return isOpen() && graceMs != requestedGraceMs;
+    }
+
+    void clearMark() {
+        lease.clearMark();
+    }
+
+    void sent(long sentBytes, long nowMs) {
+        lease.sent(sentBytes, nowMs);
+    }
+
+    /** The request that ended at this offset of the connection's output was answered. */
+    void answered(long endOffset, boolean renews, long nowMs) {
+        if (!lease.answered(endOffset, renews && isOpen(), leaseMs, nowMs)) {
+            return;
+        }
+        if (doubtful && nowMs < lease.endMs(leaseMs, graceMs, false)) {
+            doubtful = false;
+            listener.sessionConfirmed(id);
+        }
+        publish();
+    }
+
+    void disconnected(long nowMs) {
+        if (isOpen()) {
+            lease.disconnected(nowMs);
+        }
+        publish();
+    }
+
+    /** Reports the session as doubtful and its locks as lost, if it may have expired. */
+    void checkLease(long clusterEpoch, Supplier<String> reason, long nowMs) {
+        if (nowMs >= doubtMs() || isFailedOver(clusterEpoch) && !doubtful) {
+            doubtful = true;
+            listener.sessionDoubtful(id);
+        }
+        if (doubtful && !locks.isEmpty()) { // a late response may have granted one
+            for (Locks.Held lock : locks.takeAll()) {
+                giveUp(lock, reason.get(), nowMs);
+            }
+        }
+    }
+
+    /** Whether a site failover has ended the session. It is still resumed, to get the reason from the server. */
+    boolean isFailedOver(long clusterEpoch) {
+        return isOpen() && epoch != 0 && epoch < clusterEpoch;
+    }
+
+    /** Returns when the session becomes doubtful, or {@code Long.MAX_VALUE} if it already is or is not open. */
+    long doubtMs() {
+        return isOpen() && !doubtful ? lease.endMs(leaseMs, graceMs, !locks.isEmpty()) : Long.MAX_VALUE;
+    }
+
+    /** Updates {@link #mayBeOver}. It must follow every change before the I/O thread sleeps. */
+    void publish() {
+        publishedDoubtMs = doubtful ? Long.MIN_VALUE : doubtMs();
+    }
+
+    /** Thread-safe, and correct even if the I/O thread has not run for a while. */
+    boolean mayBeOver(long nowMs) {
+        return nowMs >= publishedDoubtMs;
+    }
+
+    /** Returns the longest interval between pings that keeps the session certain. */
+    long pingIntervalMs() {
+        return isOpen() ? Math.min(leaseMs / 3, 2 * lease.safeMs(leaseMs) / 5) : Long.MAX_VALUE;
+    }
+
+    // ---- inspection ----
+
+    boolean isWanted() {
+        return wanted;
     }
 
     boolean isOpen() {
         return id != 0;
     }
 
-    /** Are writes to be sequenced? From the wish on: they wait for its answer. */
-    boolean sequences() {
-        return wanted && !lost && !closing;
+    boolean isOpening() {
+        return wish != null;
     }
 
-    /** The server does not know yet how long it is to wait. */
-    boolean hasNewGrace() {
-        return isOpen() && closeGraceMs != askedGraceMs;
+    boolean isClosing() {
+        return closing;
     }
 
-    /** A longer grace than the one that was asked for; the whole lease stays that. */
-    void waitAtLeast(long graceMs) {
-        closeGraceMs = closeGraceMs == 0 ? 0 : Math.max(closeGraceMs, graceMs);
+    long openingDeadlineMs() {
+        return wish == null ? Long.MAX_VALUE : wishDeadlineMs;
     }
 
-    /** What asks the server for it; of an open one on its own connection: to wait for as long as is wanted now. */
-    Message request() {
-        askedGraceMs = closeGraceMs;
-        return id == 0
-                ? new Message(Kind.SESSION_OPEN, leaseMs, name, closeGraceMs)
-                : new Message(Kind.SESSION_RESUME, id, secret, resumeIndex(), closeGraceMs);
+    long id() {
+        return id;
     }
 
-    /** The server gave it. */
-    void granted(Message reply) {
-        if (id == 0) {
-            seenIndex = reply.number("index");
-        }
-        id = reply.number("session");
-        leaseMs = reply.number("timeout_ms");
-        if (reply.bytes("secret").length > 0) {
-            secret = reply.bytes("secret");
-        }
-        if (reply.truth("resync")) {
-            // What is read again now has all up to here in it: none of that is to come a second time.
-            eventIndex = reply.number("index");
-            eventOrdinal = eventWatch = -1; // unsigned: the largest
-            seenIndex = Math.max(seenIndex, eventIndex);
-        }
+    long epoch() {
+        return epoch;
     }
 
-    // ---- events ----
-
-    /**
-     * Which events the server is to repeat: those of the newest index too, for some of them may have been on their
-     * way; those that came are passed over then.
-     */
-    private long resumeIndex() {
-        return eventIndex <= seenIndex ? seenIndex : eventIndex - 1;
+    byte[] secret() {
+        return secret.clone();
     }
 
-    /**
-     * A reply proves that all events before it came. A write shares its index with others of the same entry, whose
-     * events may be behind its reply; a read is answered between entries.
-     */
-    void seen(Pending p, long index) {
-        seenIndex = Math.max(seenIndex, p.sequence != 0 && index > 0 ? index - 1 : index);
+    long nextSequence() {
+        return nextSequence;
     }
 
-    /** False when a resumed session repeats what has come already. */
-    boolean isNew(Message event) {
-        long index = event.number("index");
-        long ordinal = event.number("ordinal");
-        long watch = event.number("watch");
-        boolean later = index != eventIndex ? index > eventIndex
-                : ordinal != eventOrdinal ? Long.compareUnsigned(ordinal, eventOrdinal) > 0
-                : Long.compareUnsigned(watch, eventWatch) > 0;
-        if (later) {
-            eventIndex = index;
-            eventOrdinal = ordinal;
-            eventWatch = watch;
-        }
-        return later;
-    }
-
-    // ---- locks ----
-
-    /** Notes which locks are held, from what an acquire, a release or a cancel was answered. */
-    void noteLock(Pending p, Message reply) {
-        if (p.kind == Kind.LOCK_ACQUIRE && reply.truth("acquired") && p.sequence != 0 && isOpen()) {
-            locks.granted(request(p).bytes("lock"), reply.number("token"), p.sequence);
-        } else if (p.kind == Kind.LOCK_RELEASE) {
-            Message request = request(p);
-            locks.released(request.bytes("lock"), request.number("token"));
-        } else if (p.kind == Kind.LOCK_CANCEL) {
-            locks.canceled(request(p).number("acquire_sequence"));
-        }
-    }
-
-    private static Message request(Pending p) {
-        return Message.decode(p.kind.number, p.call.payload);
+    long leaseMs() {
+        return leaseMs;
     }
 }

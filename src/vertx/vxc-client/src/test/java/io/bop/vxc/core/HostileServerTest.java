@@ -105,7 +105,7 @@ class HostileServerTest {
                 calls.add(random.nextBoolean() ? peer.add("c") : peer.acquire("l", random.nextInt(3) - 1));
                 break;
             case 1:
-                if (peer.core.phase == Core.Phase.DOWN) {
+                if (peer.core.isDown()) {
                     peer.connect();
                     if (random.nextInt(4) > 0) {
                         peer.answerHello(true, "");
@@ -117,12 +117,12 @@ class HostileServerTest {
                 break;
             case 3:
             case 4:
-                if (peer.core.phase != Core.Phase.DOWN && !peer.asked.isEmpty()) {
+                if (!peer.core.isDown() && !peer.asked.isEmpty()) {
                     peer.receive(answer(peer.asked.poll(), random));
                 }
                 break;
             default:
-                if (peer.core.phase != Core.Phase.DOWN) {
+                if (!peer.core.isDown()) {
                     peer.receive(something(random));
                 }
                 break;

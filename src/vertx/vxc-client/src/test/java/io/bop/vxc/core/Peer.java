@@ -134,7 +134,7 @@ final class Peer implements CoreListener {
     void ready() {
         connect();
         answerHello(true, "");
-        if (core.session.wanted) {
+        if (core.hasSession()) {
             answerSession();
         }
         send();
