@@ -79,6 +79,14 @@ public final class Limits {
      * names, or has responded by the next attempt.
      */
     public static final int RESOLVE_MS_SILENT = 100;
+    /** Milliseconds after which a lookup has left the JVM's cache: its default of 30 s, and a second for the lookup. */
+    public static final int JVM_ADDRESS_CACHE_MS = 31_000;
+    /** Minimum milliseconds between uncached lookups of a name, which bounds the name server's load in an outage. */
+    public static final int RESOLVE_REFRESH_MS_MIN = 250;
+    /** Letters of a host name whose case is varied to avoid the JVM's cache. Its entries double with each letter. */
+    public static final int RESOLVE_LETTERS_MAX = 10;
+    /** Maximum number of host names whose lookups are tracked, enough for 32 clusters. The least recent is dropped. */
+    public static final int HOST_NAMES_MAX = 1024;
     /**
      * Timeout for the response to the hello if there are other endpoints, in milliseconds. It doubles after each
      * failure, to allow for high-latency links.

@@ -10,7 +10,8 @@ public interface Resolver {
     CompletionStage<InetAddress[]> resolve(String host);
 
     /**
-     * Numbers at once, names on a thread of their own; one at a time per name, however many clients ask. Thread-safe.
+     * Returns the default resolver. It runs one lookup per name at a time, on a separate thread, and notices a changed
+     * address before the JVM's cache expires. Thread-safe.
      */
     static Resolver system() {
         return SystemResolver.INSTANCE;

@@ -1,6 +1,8 @@
 package io.bop.vxc.net;
 
+import io.bop.vxc.Limits;
 import java.net.InetAddress;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -11,6 +13,7 @@ final class SystemResolver implements Resolver {
     static final SystemResolver INSTANCE = new SystemResolver();
 
     private final Map<String, CompletableFuture<InetAddress[]>> underWay = new ConcurrentHashMap<>();
+    private final Map<String, HostName> names = new LinkedHashMap<>(16, 0.75f, true); // guarded by this
 
     private SystemResolver() {
     }
@@ -18,9 +21,7 @@ final class SystemResolver implements Resolver {
     @Override
     public CompletionStage<InetAddress[]> resolve(String host) {
         if (host.indexOf(':') >= 0 || host.chars().allMatch(c -> c == '.' || c >= '0' && c <= '9')) {
-            CompletableFuture<InetAddress[]> found = new CompletableFuture<>();
-            Resolver.lookUp(host, found);
-            return found;
+            return lookUp(host);
         }
         try {
             return underWay.computeIfAbsent(host, this::start);
@@ -35,13 +36,27 @@ final class SystemResolver implements Resolver {
         CompletableFuture<InetAddress[]> found = new CompletableFuture<>();
         Thread thread = new Thread(() -> {
             try {
-                Resolver.lookUp(host, found);
+                nameOf(host).resolve(Loop.nowMs(), found);
             } finally {
                 underWay.remove(host);
             }
         }, "vxc-resolver");
         thread.setDaemon(true);
         thread.start();
+        return found;
+    }
+
+    private synchronized HostName nameOf(String host) {
+        HostName name = names.computeIfAbsent(host, key -> new HostName(key, SystemResolver::lookUp));
+        if (names.size() > Limits.HOST_NAMES_MAX) {
+            names.remove(names.keySet().iterator().next());
+        }
+        return name;
+    }
+
+    private static CompletableFuture<InetAddress[]> lookUp(String host) {
+        CompletableFuture<InetAddress[]> found = new CompletableFuture<>();
+        Resolver.lookUp(host, found);
         return found;
     }
 }

@@ -2,6 +2,7 @@ package io.bop.vxc.vertx.config;
 
 import io.bop.vxc.Limits;
 import io.bop.vxc.core.Endpoint;
+import io.bop.vxc.net.Resolver;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -9,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 
 /** The addresses that follow from the settings of a cluster member. Immutable. */
@@ -85,12 +87,12 @@ final class MemberAddresses {
         List<InetAddress> found = new ArrayList<>();
         for (Endpoint endpoint : list == null ? new ArrayList<Endpoint>() : parse(list, config.port())) {
             try {
-                for (InetAddress address : InetAddress.getAllByName(endpoint.host)) {
+                for (InetAddress address : Resolver.system().resolve(endpoint.host).toCompletableFuture().join()) {
                     if (!address.isLoopbackAddress()) {
                         found.add(address);
                     }
                 }
-            } catch (IOException e) {
+            } catch (CompletionException e) {
                 // A member that is down may have no name.
             }
         }

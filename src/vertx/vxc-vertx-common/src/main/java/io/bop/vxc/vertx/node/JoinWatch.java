@@ -2,8 +2,10 @@ package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.core.Core;
 import io.bop.vxc.core.Endpoint;
+import io.bop.vxc.net.Resolver;
 import io.bop.vxc.vertx.config.VxcConfig;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.LinkedHashMap;
@@ -77,12 +79,13 @@ final class JoinWatch {
     }
 
     private String look(Endpoint endpoint) {
-        InetSocketAddress address = new InetSocketAddress(endpoint.host, endpoint.port);
-        if (address.isUnresolved()) {
+        InetAddress[] found = Resolver.system().resolve(endpoint.host).exceptionally(failure -> null)
+                .toCompletableFuture().join();
+        if (found == null) {
             return "cannot resolve the host name";
         }
         try (Socket socket = new Socket()) {
-            socket.connect(address, LOOK_MS);
+            socket.connect(new InetSocketAddress(found[0], endpoint.port), LOOK_MS);
             reached = true;
             return "accepts connections, but has not opened a session; check for a primary with \"vxc -e " + endpoint
                     + " status\"";
