@@ -96,6 +96,7 @@ public final class ClusterNode {
     private long sessionId; // in which it did
     private long epoch; // of that session
     private boolean doubtful; // the session may be over
+    private String lossReason; // why it was lost during the join, or null
     private boolean away; // it was, and all is not as before yet
     private final Backoff rejoinBackoff = new Backoff();
     private volatile String obstacle; // why it cannot come back yet; null: nothing is known against it
@@ -134,9 +135,14 @@ public final class ClusterNode {
         }
         CompletableFuture<Void> joined = new CompletableFuture<>();
         Runnable release = Threads.holdJvm("join");
-        Stages.whenDone(Stages.of(this::enterFirst), (done, failure) -> {
+        Stages.unwrapped(Stages.of(this::enterFirst)).whenCompleteAsync((done, failure) -> {
             if (failure == null && state.compareAndSet(State.JOINING, State.ACTIVE)) {
                 log.info("node " + id + " has joined the cluster at " + endpoints);
+                if (lossReason != null) { // after the node had entered, so no step of the join has noticed
+                    sessionLost(lossReason);
+                } else if (doubtful) {
+                    cutOff();
+                }
                 joined.complete(null); // in here Vert.x starts the threads that hold the JVM from now on
                 release.run();
                 return;
@@ -145,7 +151,7 @@ public final class ClusterNode {
                 joined.completeExceptionally(failure == null ? hasLeft() : failure);
                 release.run();
             });
-        });
+        }, dispatcher);
         return joined;
     }
 
@@ -214,12 +220,32 @@ public final class ClusterNode {
             long restMs = timeMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
             if (failure != null && Stages.isSessionOver(failure) && restMs > 0 && state.get() == State.JOINING) {
                 Stages.into(result, enterWithin(restMs));
+            } else if (Stages.isUnavailable(failure) && !opened.isCompletedExceptionally() && restMs > 0
+                    && state.get() == State.JOINING) { // the step may still take effect, so its session is replaced
+                Stages.into(result, closeSessionBy(begunNs + TimeUnit.MILLISECONDS.toNanos(timeMs))
+                        .thenCompose(this::enterWithin));
             } else if (opened.isCompletedExceptionally() && awaitsOtherMembers(failure)) {
                 log.warn("still joining the cluster; joinTimeoutMs does not apply, because the other members may need"
                         + " this application's vxcd for a quorum: " + failure.getMessage());
                 Stages.into(result, enterWithin(Math.max(config.joinTimeoutMs(), MEMBER_JOIN_MS_MIN)));
             } else {
                 Stages.complete(result, done, failure);
+            }
+        });
+        return result;
+    }
+
+    /** Returns the milliseconds that remain until the deadline once the client has no session. */
+    private CompletionStage<Long> closeSessionBy(long deadlineNs) {
+        CompletableFuture<Long> result = new CompletableFuture<>();
+        Stages.whenDone(client.closeSession(), (done, failure) -> {
+            long restMs = Math.max(TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime()), 0);
+            if (failure == null || Stages.isSessionLost(failure)) {
+                result.complete(restMs);
+            } else if (Stages.is(failure, VxcError.ETIMEOUT, VxcError.ENOTPRIMARY, VxcError.EBUSY) && restMs > 0) {
+                Stages.into(result, closeSessionBy(deadlineNs));
+            } else {
+                result.completeExceptionally(failure);
             }
         });
         return result;
@@ -254,6 +280,7 @@ public final class ClusterNode {
 
     private CompletionStage<Void> enter(long session) {
         VxcClient to = client;
+        lossReason = null;
         doubtful = false; // about the previous session, which a failed rejoin may have closed without a verdict
         // HA entries are obsolete in a restored cluster, but not when its nodes have merely lost their sessions.
         // Restoring a snapshot twice repeats the cluster id, but session ids never decrease within one history.
@@ -338,7 +365,8 @@ public final class ClusterNode {
         doubtful = false;
         registrations.sessionEnded();
         if (now == State.LEFT || now == State.JOINING) {
-            return; // who joins tries again
+            lossReason = reason;
+            return;
         }
         away = true;
         cutOff();
@@ -446,9 +474,25 @@ public final class ClusterNode {
         return info;
     }
 
+    /** Publishes the info. This is a step of starting Vert.x, so it is retried for as long as a join. */
     public CompletionStage<Void> setInfo(NodeInfo info) {
         this.info = info;
-        return call(() -> sessions.repeated(() -> client.nodes().setInfo(NodeInfos.encode(info))));
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        publishInfo(System.nanoTime(), result);
+        return result;
+    }
+
+    private void publishInfo(long begunNs, CompletableFuture<Void> result) {
+        Stages.whenDone(call(() -> client.nodes().setInfo(NodeInfos.encode(info))), (done, failure) -> {
+            // ENOTFOUND: the node has a new session, but has not rejoined in it yet.
+            boolean temporary = Stages.isUnavailable(failure) || Stages.is(failure, VxcError.ENOTFOUND);
+            if (temporary && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs) < config.joinTimeoutMs()) {
+                Threads.after(Backoff.jittered(Backoff.DELAY_MS_MIN),
+                        () -> dispatcher.execute(() -> publishInfo(begunNs, result)));
+            } else {
+                Stages.complete(result, done, failure);
+            }
+        });
     }
 
     public CompletionStage<NodeInfo> infoOf(String nodeId) {

@@ -43,7 +43,7 @@ final class Sessions {
         long session = current();
         Stages.whenDone(Stages.of(call), (done, failure) -> {
             if (failure != null && ended.test(failure) && active.getAsBoolean()) {
-                behind(session, () -> Stages.into(result, Stages.of(call)));
+                behind(session, () -> Stages.into(result, isOver() ? Stages.of(call) : again(call, ended)));
             } else {
                 Stages.complete(result, done, failure);
             }
@@ -53,6 +53,10 @@ final class Sessions {
 
     private synchronized long current() {
         return count;
+    }
+
+    private synchronized boolean isOver() {
+        return over;
     }
 
     /** When a session behind this one was asked for, be it now: a call is refused before its session's end is told. */

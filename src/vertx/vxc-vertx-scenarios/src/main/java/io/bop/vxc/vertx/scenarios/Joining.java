@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.VxcClient;
+import io.bop.vxc.VxcError;
 import io.bop.vxc.testing.Authority;
 import io.bop.vxc.testing.Measure;
 import io.bop.vxc.testing.Proxy;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
+import io.bop.vxc.wire.Kind;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -17,7 +20,12 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.ext.healthchecks.Status;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.Deque;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import org.junit.jupiter.api.Test;
 
 /** Joining, being there, and leaving, as an application sees it. */
@@ -52,6 +60,46 @@ public abstract class Joining extends Scenario {
         of(first.close());
         assertFalse(manager.isActive());
         joined(manager); // it is free again
+    }
+
+    /** The session expires at the step, at its retry, and at the next attempt to join. */
+    @Test
+    void theStartSurvivesSessionLossAtEveryStep() {
+        Vxcd server = hidden();
+        Relay relay = closing(new Relay(server));
+        VxcClient operator = client(server.endpoint());
+        Kind[] steps = {Kind.WATCH_ADD, Kind.NODE_JOIN, Kind.NODE_SET_INFO, Kind.MAP_PUT, Kind.REGISTRATION_ADD};
+        for (Kind step : steps) {
+            Deque<Kind> losses = new ConcurrentLinkedDeque<>(Arrays.asList(step, step, Kind.NODE_JOIN));
+            relay.refusal = request -> {
+                if (request.kind == losses.peek()) {
+                    Wait.of(operator.cluster().sessions())
+                            .forEach(each -> Wait.of(operator.cluster().expireSession(each.session())));
+                    losses.poll();
+                }
+                return null;
+            };
+            try (Node node = of(Node.joining(config(server.namedEndpoint()), new VertxOptions().setHAEnabled(true)))) {
+                node.consume("address");
+                Wait.until("the node is complete after losses at " + step, () -> losses.isEmpty()
+                        && Wait.of(operator.nodes().get(node.id())) != null
+                        && Wait.of(operator.registrations().get("address")).size() == 1
+                        && node.manager.getNodes().contains(node.id()) && node.haEntries().containsKey(node.id()));
+            }
+        }
+    }
+
+    /** A pause that expires the session usually exceeds the call timeout too. */
+    @Test
+    void theStartSurvivesATimeoutAtEveryStep() {
+        Vxcd server = hidden();
+        Relay relay = closing(new Relay(server));
+        Set<Kind> steps = ConcurrentHashMap.newKeySet();
+        Collections.addAll(steps, Kind.WATCH_ADD, Kind.SESSION_CLOSE, Kind.NODE_JOIN, Kind.NODE_SET_INFO);
+        relay.refusal = request -> steps.remove(request.kind) ? VxcError.ETIMEOUT : null;
+        Node node = join(config(server.namedEndpoint()));
+        assertEquals(Collections.emptySet(), steps);
+        assertEquals(node.manager.getNodeInfo(), Wait.of(node.manager.node().infoOf(node.id())));
     }
 
     /** As tools do that look for properties; Quarkus copies the managers of the class path when it builds. */
