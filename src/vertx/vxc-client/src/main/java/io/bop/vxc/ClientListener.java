@@ -27,7 +27,7 @@ public interface ClientListener {
     }
 
     /**
-     * Called when the cluster has not responded for 90% of the session timeout, so the session may expire soon, or
+     * Called when the lease has not been renewed for 90% of the session timeout, so the session may expire soon, or
      * when the client learns of a site failover. Its locks count as lost from now on, and {@link #lockLost} is called
      * for each. Either {@link #sessionConfirmed} or {@link #sessionLost} follows.
      */

@@ -10,7 +10,7 @@ public final class HeldLock {
     private final long token;
     private final CompletableFuture<String> lost = new CompletableFuture<>();
     private final AtomicReference<CompletionStage<Boolean>> release = new AtomicReference<>();
-    private volatile boolean over; // lost, and told so in a moment
+    private volatile boolean over; // never reset
 
     HeldLock(VxcLock lock, long token) {
         this.lock = lock;
@@ -36,10 +36,10 @@ public final class HeldLock {
      * the lock was held can still finish after it is lost; only the fencing token protects against that.
      */
     public boolean isHeld() {
-        if (release.get() != null || over || lost.isDone()) {
+        if (over || lost.isDone()) {
             return false;
         }
-        if (!lock.client.mayBeOver()) {
+        if (lock.client.holds(token)) {
             return true;
         }
         over = true;
@@ -54,9 +54,11 @@ public final class HeldLock {
 
     /**
      * Releases the lock to the next waiter. The result is true if the lock was still held. Calling this again returns
-     * the same stage without a new request, unless that stage failed.
+     * the same stage without a new request, unless that stage failed. After a failure, the lock still counts as
+     * released, and the client keeps trying to release it in the background.
      */
     public CompletionStage<Boolean> release() {
+        disable();
         CompletionStage<Boolean> before = release.get();
         if (before != null) {
             return before;
@@ -81,12 +83,12 @@ public final class HeldLock {
         if (failure instanceof VxcException && ((VxcException) failure).error() == VxcError.ESESSION) {
             lose(failure.getMessage()); // it went with its session
         } else {
-            release.set(null); // it may be held still
+            lock.client.discard(this);
+            release.set(null);
         }
     }
 
-    /** It is told in its turn. */
-    void markLost() {
+    void disable() {
         over = true;
     }
 

@@ -35,6 +35,14 @@ public final class Limits {
     public static final int SESSION_TIMEOUT_MS_MIN = 100;
     public static final int SESSION_TIMEOUT_MS_MAX = 3_600_000;
     public static final int SECRET_SIZE_MAX = 64;
+    /** Renewals per session timeout. One interval, an outage of half the timeout and a reconnect fit into 90% of it. */
+    public static final int RENEWALS_PER_LEASE = 8;
+    /** While a lease runs, a step of connecting takes at most a renewal interval, or this many milliseconds if more. */
+    public static final int ATTEMPT_CAP_MS_MIN = 1000;
+    /** Maximum number of parked connections: twice as many as a silent server causes within a session timeout. */
+    public static final int PARKED_MAX = 8;
+    /** Checks for a closed socket per grace period. A close counts from the previous check, which costs this share. */
+    public static final int CHECKS_PER_GRACE = 10;
 
     // ---- where to connect ----
 

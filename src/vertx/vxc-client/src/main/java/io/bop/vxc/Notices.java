@@ -46,7 +46,6 @@ final class Notices implements CoreListener {
 
     @Override
     public void lockLost(byte[] name, long token, String reason) {
-        client.markLost(token);
         client.dispatch(() -> client.lockLost(token, reason));
         client.tell(listener -> listener.lockLost(Arguments.text(name), token, reason));
     }

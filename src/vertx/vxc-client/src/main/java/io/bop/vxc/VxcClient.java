@@ -259,6 +259,7 @@ public final class VxcClient implements AutoCloseable {
 
     /** Closes the session. Its locks, registrations, watches and node entry are removed when the stage completes. */
     public CompletionStage<Void> closeSession() {
+        heldLocks.values().forEach(HeldLock::disable);
         return submit(new ClientCall<>(this, new Message(Kind.SESSION_CLOSE), mode, reply -> {
             sessionEnded("the session was closed");
             return null;
@@ -313,6 +314,7 @@ public final class VxcClient implements AutoCloseable {
         if (!closing.compareAndSet(false, true)) {
             return ended;
         }
+        heldLocks.values().forEach(HeldLock::disable);
         execute(nowMs -> {
             if (core.sessionId() == 0) {
                 loop.stop();
@@ -436,9 +438,8 @@ public final class VxcClient implements AutoCloseable {
         heldLocks.remove(token);
     }
 
-    /** May the session be over by now, by the clock alone? */
-    boolean mayBeOver() {
-        return core.mayBeOver(Loop.nowMs());
+    boolean holds(long token) {
+        return connection.holds(token, Loop.nowMs());
     }
 
     /** Its holder was told that it is lost. */
@@ -446,12 +447,10 @@ public final class VxcClient implements AutoCloseable {
         execute(nowMs -> core.giveUpLock(lock.token(), nowMs), () -> { });
     }
 
-    /** At once, whatever the executor has to do before it tells why. */
-    void markLost(long token) {
-        HeldLock lock = heldLocks.get(token);
-        if (lock != null) {
-            lock.markLost();
-        }
+    /** Releases the lock in the background, for as long as that takes. */
+    void discard(HeldLock lock) {
+        letGo(lock.token());
+        execute(nowMs -> core.discardLock(lock.token(), nowMs), () -> { });
     }
 
     /** On the executor. */

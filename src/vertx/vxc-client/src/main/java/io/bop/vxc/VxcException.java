@@ -15,28 +15,36 @@ public final class VxcException extends RuntimeException {
     private final VxcError error;
     private final boolean unknown;
     private final boolean denied;
+    private final boolean retryRefused;
 
-    private VxcException(VxcError error, String message, boolean unknown, boolean denied) {
+    private VxcException(VxcError error, String message, boolean unknown, boolean denied, boolean retryRefused) {
         super(error + ": " + message, null, false, false);
         this.error = error;
         this.unknown = unknown;
         this.denied = denied;
+        this.retryRefused = retryRefused;
     }
 
     /** Creates an exception for an operation that has not taken effect. */
     public static VxcException failed(VxcError error, String message) {
-        return new VxcException(error, message, false, error == VxcError.EDENIED);
+        return new VxcException(error, message, false, error == VxcError.EDENIED, false);
     }
 
     /** Creates an exception for an operation that may have taken effect. */
     public static VxcException unknown(VxcError error, String message) {
-        return new VxcException(error, message, true, false);
+        return new VxcException(error, message, true, false, false);
     }
 
     /** Creates an EUNKNOWN exception for a write whose retry was denied; the first attempt may have taken effect. */
     public static VxcException deniedOnRetry(String reason) {
         return new VxcException(VxcError.EUNKNOWN, "the retry was denied (" + reason
-                + "); the first attempt may have taken effect", true, true);
+                + "); the first attempt may have taken effect", true, true, true);
+    }
+
+    /** Creates an EUNKNOWN exception for a write whose retry was refused, for example for lack of space. */
+    public static VxcException refusedOnRetry(VxcError refusal, String reason) {
+        return new VxcException(VxcError.EUNKNOWN, "the retry was refused (" + refusal + ": " + reason
+                + "); the first attempt may have taken effect", true, false, true);
     }
 
     public VxcError error() {
@@ -61,5 +69,10 @@ public final class VxcException extends RuntimeException {
     /** Whether access was denied: true for EDENIED, and for the EUNKNOWN of a write whose retry was denied. */
     public boolean isDenied() {
         return denied;
+    }
+
+    /** Whether the outcome is unknown because a retry was refused or denied, and not because the session was lost. */
+    public boolean isRetryRefused() {
+        return retryRefused;
     }
 }

@@ -68,7 +68,7 @@ public final class VxcLock extends Handle<VxcLock> {
 
         @Override
         void unwanted(Optional<HeldLock> lock) {
-            lock.ifPresent(HeldLock::release);
+            lock.ifPresent(client::discard);
         }
     }
 

@@ -53,15 +53,17 @@ public final class Core {
     private Phase phase = Phase.DOWN;
     private int handshakeId; // of the outstanding hello or session request
     private int resumeId; // of a resume that was pipelined behind the hello; 0 = none
+    private Output.Receipt sessionRequest; // of the outstanding open or resume, or null
+    private int graceId; // of the latest request that changes the grace period; 0 = none
     private int membersId; // of the outstanding request for the member list; 0 = none
-    private long membersEnd; // the offset in the connection's output at which that request ends
+    private Output.Receipt membersRequest;
     private long membersDueMs; // when a ready connection repeats it
 
     public Core(String clientName, byte[] namespace, long pingIntervalMs, Random random, CoreListener listener) {
         this.handshake = new Handshake(clientName, namespace);
         this.listener = listener;
         this.requests = new RequestQueue(out, search, random, new Outcomes());
-        this.session = new Session(requests, listener, this::submit);
+        this.session = new Session(requests, listener);
         this.patience = new Patience(out, requests, session, search, pingIntervalMs);
         this.denial = new Denial(random);
         this.events = new Events(requests, session, listener);
@@ -70,8 +72,8 @@ public final class Core {
 
     private final class Outcomes implements RequestQueue.Observer {
         @Override
-        public void succeeded(Pending p, Message reply) {
-            session.callSucceeded(p, reply);
+        public void succeeded(Pending p) {
+            session.callSucceeded(p);
         }
 
         @Override
@@ -80,8 +82,8 @@ public final class Core {
         }
 
         @Override
-        public void acquireAbandoned(Pending p, long nowMs) {
-            session.cancelAcquire(p, nowMs);
+        public void acquireAbandoned(Pending p) {
+            session.cancelAcquire(p);
         }
     }
 
@@ -143,7 +145,6 @@ public final class Core {
         in.clear();
         out.clear();
         search.connected();
-        session.clearMark();
         membersDueMs = Long.MAX_VALUE;
         phase = Phase.HELLO;
         patience.connected(nowMs);
@@ -156,7 +157,7 @@ public final class Core {
 
     /** Fails the calls that cannot be retried, with an unknown outcome, and keeps the others. */
     public void disconnected(String reason, long nowMs) {
-        session.disconnected(nowMs);
+        sessionRequest = null;
         refusals.disconnected();
         search.disconnected(reason);
         if (phase == Phase.DOWN) {
@@ -174,6 +175,31 @@ public final class Core {
     /** Records that the client and the server are incompatible. Call it before {@link #disconnected}. */
     public void refused(String reason) {
         search.incompatible(reason);
+    }
+
+    // ---- the grace period ----
+
+    /**
+     * Returns whether closing the connection could start the session's grace period. If so, the driver must keep it
+     * open when it gives it up, or call {@link #closed}. Valid until {@link #disconnected}.
+     */
+    public boolean mustPark() {
+        return session.hasGrace() && (isReady() || sessionRequest != null);
+    }
+
+    /** Returns false once parked connections can be closed without affecting the session. */
+    public boolean keepsParked() {
+        return session.hasGrace() && !isReady();
+    }
+
+    /** Records that a connection that had to be parked was closed, not before this time. */
+    public void closed(long atMs) {
+        session.connectionClosed(atMs);
+    }
+
+    /** Returns how long after such a close the application may rely on the session, or 0 if a close does not matter. */
+    public long safeGraceMs() {
+        return session.safeGraceMs();
     }
 
     // ---- denied access ----
@@ -213,7 +239,8 @@ public final class Core {
 
     /** Fails what was submitted while {@link #isDenied}. */
     public void failDenied(long nowMs) {
-        requests.failDenied(denial.reason(), nowMs);
+        requests.failDenied(denial.reason());
+        submitCleanups(nowMs);
         if (session.isOpening()) {
             session.refuse(denial.reason());
         }
@@ -286,6 +313,7 @@ public final class Core {
      *     search for the primary
      */
     public void received(long nowMs) {
+        session.checkLease(search.epoch(), this::doubtReason, nowMs); // a late renewal must not hide a doubt
         patience.heard(nowMs);
         ByteBuffer bytes = in.beginReading();
         Frame frame;
@@ -293,6 +321,7 @@ public final class Core {
             take(frame, nowMs);
         }
         in.endReading();
+        submitCleanups(nowMs);
     }
 
     public boolean hasOutput() {
@@ -304,10 +333,10 @@ public final class Core {
         return out.parts();
     }
 
+    /** @param nowMs a time before the bytes were written, because the lease may count from it */
     public void sent(long size, long nowMs) {
-        out.sent(size);
-        session.sent(out.sentBytes(), nowMs);
-        patience.sent(out.sentBytes(), nowMs);
+        out.sent(size, nowMs);
+        patience.sent(nowMs);
     }
 
     /**
@@ -322,6 +351,7 @@ public final class Core {
             giveUpSession(nowMs);
         }
         session.checkLease(search.epoch(), this::doubtReason, nowMs);
+        submitCleanups(nowMs);
         if (phase == Phase.DOWN) {
             return;
         }
@@ -374,12 +404,14 @@ public final class Core {
 
     /** Cancels a call. An unsent request is dropped, and an acquire leaves the queue or releases its lock. */
     public void cancel(Call call, long nowMs) {
-        requests.cancel(call, nowMs);
+        requests.cancel(call);
+        submitCleanups(nowMs);
     }
 
     /** Fails all calls and any session that is being opened. */
     public void failAll(VxcError error, String text) {
         out.clear(); // the client may be ending for lack of memory
+        session.disableLocks();
         requests.failAll(error, text);
         session.completeOpening(VxcException.failed(error, text));
     }
@@ -410,8 +442,8 @@ public final class Core {
 
     /** Returns the request id. */
     private int askSession(long nowMs) {
-        session.clearMark();
         int id = out.request(session.request());
+        sessionRequest = out.receipt();
         if (mayPipeline()) {
             requests.sendPipelined(nowMs);
         }
@@ -435,16 +467,29 @@ public final class Core {
         tellGrace();
     }
 
-    /** To an open session it is told on its own connection; the reply says nothing new. */
+    /** Sends a changed grace period, as a resume on the current connection. */
     private void tellGrace() {
         if (mayWrite() && session.hasNewGrace()) {
-            out.request(session.request());
+            graceId = out.request(session.request());
         }
     }
 
     /** Gives up a lock whose holder has determined by its clock that the session may have expired. */
     public void giveUpLock(long token, long nowMs) {
-        session.giveUpLock(token, doubtReason(), nowMs);
+        session.giveUpLock(token, doubtReason());
+        submitCleanups(nowMs);
+    }
+
+    /** Releases a lock that the application no longer uses. It is retried until it succeeds or the session ends. */
+    public void discardLock(long token, long nowMs) {
+        session.discardLock(token);
+        submitCleanups(nowMs);
+    }
+
+    private void submitCleanups(long nowMs) {
+        for (Call call; (call = session.takeCleanup()) != null; ) {
+            submit(call, nowMs);
+        }
     }
 
     private String doubtReason() {
@@ -464,7 +509,7 @@ public final class Core {
     // ---- what arrives ----
 
     private void take(Frame frame, long nowMs) {
-        if (frame.has(Frame.PONG) || frame.kind == Kind.PONG.number) {
+        if (frame.kind == Kind.PONG.number) {
             patience.pong(phase, nowMs);
             return;
         }
@@ -481,15 +526,16 @@ public final class Core {
         if (event && m.kind == Kind.PAGE_REPLY) {
             takeMembers(m);
         } else if (event) {
-            events.take(m);
+            events.take(m, nowMs);
         } else if (frame.requestId == handshakeId && phase == Phase.HELLO) {
             takeHello(m, nowMs);
-        } else if (frame.requestId == handshakeId && phase == Phase.SESSION) {
+        } else if (frame.requestId == handshakeId && phase == Phase.SESSION && sessionRequest != null) {
             takeSession(m, nowMs);
+        } else if (frame.requestId == graceId && graceId != 0 && m.kind == Kind.SESSION_REPLY) {
+            session.graceAcknowledged();
         } else if (frame.requestId == membersId && membersId != 0) {
-            session.answered(membersEnd, false, nowMs);
             membersId = 0;
-            refusals.ofMembers(m, membersEnd, handshake.authenticated);
+            refusals.ofMembers(m, membersRequest, handshake.authenticated);
             denial.end();
             if (refusals.endDeniedSession(phase == Phase.SESSION)) {
                 becomeReady(nowMs);
@@ -537,7 +583,6 @@ public final class Core {
         phase = Phase.READY;
         search.ready(nowMs);
         patience.ready(server().nodeId());
-        session.answered(Long.MAX_VALUE, true, nowMs);
         tellGrace();
         denial.suspend();
         if (isAuthenticated()) {
@@ -558,7 +603,7 @@ public final class Core {
 
     private void askMembers(long nowMs) {
         membersId = out.request(new Message(Kind.MEMBER_LIST));
-        membersEnd = out.endOffset();
+        membersRequest = out.receipt();
         membersDueMs = nowMs + Limits.MEMBERS_MS;
     }
 
@@ -579,6 +624,7 @@ public final class Core {
     private void takeSession(Message m, long nowMs) {
         VxcError error = Replies.error(m);
         if (error != null) {
+            sessionRequest = null;
             requests.retryRejected(p -> p.sequence != 0); // they were pipelined behind the resume
             if (refusals.ofSession(error, m)) {
                 becomeReady(nowMs);
@@ -588,6 +634,8 @@ public final class Core {
             return;
         }
         session.granted(m, server().epoch());
+        session.renew(sessionRequest, nowMs);
+        sessionRequest = null;
         denial.end();
         search.confirmPrimary();
         becomeReady(nowMs);
@@ -596,11 +644,13 @@ public final class Core {
 
     private void takeReply(Frame frame, Message m, long nowMs) {
         Pending p = requests.ofRequest(frame.requestId);
-        if (p == null) {
-            return; // its caller gave up waiting
+        if (p == null) { // a ping, or a call that has timed out
+            if (m.kind == Kind.LEADER_REDIRECT && isReady() && session.isOpen()) {
+                search.callRedirected(Replies.primary(m), false, nowMs);
+            }
+            return;
         }
         VxcError error = Replies.error(m);
-        session.answered(p.endOffset, error != VxcError.ENOTPRIMARY && !p.anyNode && !search.isLeaving(), nowMs);
         if (error != null && p.sequence != 0 && phase != Phase.READY) { // it overtook the resume, which decides
             requests.retryWithBackoff(p, error == VxcError.EUNKNOWN, nowMs);
             return;
@@ -612,9 +662,14 @@ public final class Core {
         if (m.kind != p.kind.reply()) {
             throw VxcException.failed(VxcError.EPROTO, p.kind + " got an unexpected response: " + m.kind);
         }
+        if (p.renewsLease() && mayWrite()) {
+            session.renew(p.receipt, nowMs);
+        }
         session.seen(p, m.number("index"));
         if (isQueued(p, frame, m)) {
             requests.markQueued(p);
+        } else if (p.kind == Kind.LOCK_ACQUIRE && m.truth("acquired")) {
+            session.deliverGrant(p, m, nowMs);
         } else {
             requests.finish(p, m);
             if (p.kind == Kind.SESSION_CLOSE) {
@@ -725,5 +780,16 @@ public final class Core {
     /** Returns whether the session may have expired, so that others may own what it owned. Thread-safe. */
     public boolean mayBeOver(long nowMs) {
         return session.mayBeOver(nowMs);
+    }
+
+    /** Returns whether the application may rely on the lock with this fencing token. Thread-safe. */
+    public boolean holds(long token, long nowMs) {
+        return session.holds(token, nowMs);
+    }
+
+    /** Returns the longest timeout for a step of connecting, so that one attempt cannot use up a running lease. */
+    public long attemptCapMs() {
+        return session.isOpen() && !session.isDoubtful()
+                ? Math.max(session.leaseMs() / Limits.RENEWALS_PER_LEASE, Limits.ATTEMPT_CAP_MS_MIN) : Long.MAX_VALUE;
     }
 }

@@ -22,10 +22,10 @@ final class Events {
         this.listener = listener;
     }
 
-    void take(Message m) {
+    void take(Message m, long nowMs) {
         switch (m.kind) {
             case EVENT_LOCK:
-                takeLockOutcome(m);
+                takeLockOutcome(m, nowMs);
                 break;
             case EVENT_DATA:
             case EVENT_MEMBERS:
@@ -46,14 +46,15 @@ final class Events {
         }
     }
 
-    private void takeLockOutcome(Message m) {
+    private void takeLockOutcome(Message m, long nowMs) {
         Pending p = requests.ofSequence(m.number("acquire_sequence"));
         if (p == null || p.kind != Kind.LOCK_ACQUIRE) {
             return; // repeated, or its caller gave up
         }
         switch ((int) m.number("type")) {
             case LOCK_GRANTED:
-                requests.finish(p, new Message(Kind.LOCK_REPLY, m.number("index"), true, m.number("token"), 0L));
+                session.deliverGrant(p, new Message(Kind.LOCK_REPLY, m.number("index"), true, m.number("token"), 0L),
+                        nowMs);
                 break;
             case LOCK_TIMED_OUT:
                 requests.finish(p, Replies.notAcquired(m.number("index")));

@@ -18,6 +18,7 @@ final class Handshake {
     private static final long FEATURE_DELTA_EVENTS = 1;
     private static final long FEATURE_RESUME_LIMIT = 2; // a resume over the connection limit fails with ELIMIT
     private static final long FEATURE_TOPOLOGY = 4; // the node sends the member list as an event when it changes
+    private static final long FEATURE_PARKING = 8; // the client keeps a connection open until its session has another
     private static final byte[] NONE = new byte[0];
 
     private final byte[] clientName;
@@ -51,8 +52,8 @@ final class Handshake {
 
     Message request() {
         return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION,
-                FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | (deltaEvents ? FEATURE_DELTA_EVENTS : 0), clientName,
-                anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs);
+                FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | FEATURE_PARKING | (deltaEvents ? FEATURE_DELTA_EVENTS : 0),
+                clientName, anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs);
     }
 
     /**

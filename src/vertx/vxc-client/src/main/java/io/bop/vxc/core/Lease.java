@@ -1,68 +1,70 @@
 package io.bop.vxc.core;
 
-/** Computes until when the server cannot have expired a session, by the client's clock alone. */
+/**
+ * Computes until when the server cannot have expired a session, by the client's clock alone (docs/leases.md).
+ *
+ * <p>The server counts the session timeout from when it received a request, so the client counts from when it sent one
+ * that a primary with a quorum has answered. A tenth of each timeout is the margin for clock drift.
+ */
 final class Lease {
-    private static final long NEVER = -1;
+    private static final long NEVER = Long.MAX_VALUE;
 
     private long aheadMs; // the minimum warning before a possible expiry
+    private long graceMs; // as acknowledged by the server; 0 = none
     private long renewedMs = NEVER;
-    private long closedMs = NEVER; // since when the session has had no connection
-    private long markEnd; // an offset in the connection's output that is unanswered; 0 = none
-    private long markMs; // when it was sent
+    private long closedMs = NEVER; // when the server may have started the grace period
 
     void setAheadMs(long ms) {
         aheadMs = ms;
     }
 
+    void setGraceMs(long ms) {
+        graceMs = ms;
+    }
+
     void reset() {
+        graceMs = 0;
         renewedMs = NEVER;
         closedMs = NEVER;
     }
 
-    void clearMark() {
-        markEnd = 0;
+    void renew(long sentMs) {
+        renewedMs = renewedMs == NEVER ? sentMs : Math.max(renewedMs, sentMs);
     }
 
-    void sent(long sentBytes, long nowMs) {
-        if (markEnd == 0) {
-            markEnd = sentBytes;
-            markMs = nowMs;
-        }
+    long renewedMs() {
+        return renewedMs;
     }
 
-    /** Returns whether the lease was extended: from the response, but at most a tenth of it after the request. */
-    boolean answered(long endOffset, boolean renews, long leaseMs, long nowMs) {
-        if (markEnd == 0 || endOffset < markEnd) {
-            return false;
-        }
-        markEnd = 0;
-        long fromMs = Math.min(nowMs, markMs + leaseMs / 10);
-        if (!renews || renewedMs != NEVER && fromMs <= renewedMs) {
-            return false;
-        }
-        renewedMs = fromMs;
+    void closed(long atMs) {
+        closedMs = Math.min(closedMs, atMs);
+    }
+
+    void resumed() {
         closedMs = NEVER;
-        return true;
-    }
-
-    void disconnected(long nowMs) {
-        if (closedMs == NEVER) {
-            closedMs = nowMs;
-        }
     }
 
     /** Returns the part of a server-side timeout on which the client relies. */
-    long safeMs(long timeoutMs) {
+    private long safeMs(long timeoutMs) {
         return timeoutMs - Math.max(timeoutMs / 10, Math.min(aheadMs, timeoutMs / 2));
     }
 
-    /** Returns when the session becomes doubtful. The grace period counts only if something exclusive is at stake. */
-    long endMs(long leaseMs, long graceMs, boolean holdsLocks) {
+    /**
+     * Returns how long the session is certain after a close, or 0 if a close makes no difference. A close often means
+     * that the primary has died, and its successor grants a full lease. So the grace period counts only for a client
+     * that has something exclusive: locks, or work for which it wants an advance warning.
+     */
+    long safeGraceMs(boolean withLocks) {
+        return aheadMs != 0 || withLocks ? safeMs(graceMs) : 0;
+    }
+
+    /** Returns when the session becomes doubtful. */
+    long endMs(long leaseMs, boolean withLocks) {
         if (renewedMs == NEVER) {
-            return Long.MAX_VALUE;
+            return NEVER;
         }
         long endMs = renewedMs + safeMs(leaseMs);
-        boolean inGrace = closedMs != NEVER && graceMs != 0 && (aheadMs != 0 || holdsLocks);
-        return inGrace ? Math.min(endMs, closedMs + safeMs(graceMs)) : endMs;
+        long afterCloseMs = safeGraceMs(withLocks);
+        return closedMs == NEVER || afterCloseMs == 0 ? endMs : Math.min(endMs, closedMs + afterCloseMs);
     }
 }

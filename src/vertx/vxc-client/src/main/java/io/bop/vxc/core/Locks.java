@@ -1,8 +1,16 @@
 package io.bop.vxc.core;
 
+import io.bop.vxc.wire.Kind;
+import io.bop.vxc.wire.Message;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** The locks that the session holds, as far as this client acquired them. */
 final class Locks {
@@ -19,22 +27,43 @@ final class Locks {
     }
 
     private final Map<Long, Held> byToken = new LinkedHashMap<>();
+    private final Set<Long> usable = ConcurrentHashMap.newKeySet(); // the tokens that no submitted call can release
 
-    void granted(byte[] name, long token, long sequence) {
-        byToken.put(token, new Held(name, token, sequence));
-    }
-
-    /** Released by its token, or 0: whatever is held under that name. */
-    void released(byte[] name, long token) {
-        if (token != 0) {
-            byToken.remove(token);
-        } else {
-            byToken.values().removeIf(held -> Arrays.equals(held.name, name));
+    void granted(Held lock, boolean isUsable) {
+        byToken.put(lock.token, lock);
+        if (isUsable) {
+            usable.add(lock.token);
         }
     }
 
-    void canceled(long sequence) {
-        byToken.values().removeIf(held -> held.sequence == sequence);
+    /** Thread-safe. Once false for a granted lock, it stays false. */
+    boolean isUsable(long token) {
+        return usable.contains(token);
+    }
+
+    void disable(long token) {
+        usable.remove(token);
+    }
+
+    void disableAll() {
+        usable.clear();
+    }
+
+    /** Returns the tokens of the locks that a call releases explicitly. */
+    List<Long> releasedBy(Call call) {
+        if (call.kind != Kind.LOCK_RELEASE && call.kind != Kind.LOCK_CANCEL) {
+            return Collections.emptyList();
+        }
+        Message request = call.request();
+        if (call.kind == Kind.LOCK_CANCEL) {
+            return tokens(held -> held.sequence == request.number("acquire_sequence"));
+        }
+        return request.number("token") != 0 ? Collections.singletonList(request.number("token"))
+                : tokens(held -> Arrays.equals(held.name, request.bytes("lock")));
+    }
+
+    private List<Long> tokens(Predicate<Held> filter) {
+        return byToken.values().stream().filter(filter).map(held -> held.token).collect(Collectors.toList());
     }
 
     boolean isEmpty() {
@@ -43,12 +72,14 @@ final class Locks {
 
     /** Takes it off; {@code null} when it is not held under this token. */
     Held take(long token) {
+        disable(token);
         return byToken.remove(token);
     }
 
     /** Takes all off. */
     Held[] takeAll() {
         Held[] all = byToken.values().toArray(new Held[0]);
+        disableAll();
         byToken.clear();
         return all;
     }

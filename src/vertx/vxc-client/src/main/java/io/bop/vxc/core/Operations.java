@@ -23,4 +23,19 @@ public final class Operations {
     static boolean isOfMembers(Kind kind) {
         return kind.number >= MEMBER_ADD.number && kind.number <= MEMBER_TRANSFER.number;
     }
+
+    /** Whether a node may serve the request without confirming that it is the primary. */
+    static boolean needsNoQuorum(Kind kind) {
+        switch (kind) {
+            case MEMBER_LIST:
+            case SNAPSHOT_BEGIN:
+            case SNAPSHOT_GET:
+            case SNAPSHOT_READ:
+            case SNAPSHOT_END:
+            case SITE_FAILOVER:
+                return true;
+            default:
+                return false;
+        }
+    }
 }

@@ -11,6 +11,29 @@ final class Output {
     private static final int SMALL_SIZE_MAX = 8 << 10;
     private static final int PARTS_MAX = 16;
 
+    /** Records when the last byte of a frame was handed to the socket. */
+    static final class Receipt {
+        private final long endOffset;
+        private long sentMs = Long.MIN_VALUE;
+
+        private Receipt(long endOffset) {
+            this.endOffset = endOffset;
+        }
+
+        boolean isSent() {
+            return sentMs != Long.MIN_VALUE;
+        }
+
+        long sentMs() {
+            return sentMs;
+        }
+
+        boolean isAfter(Receipt other) {
+            return endOffset > other.endOffset;
+        }
+    }
+
+    private final ArrayDeque<Receipt> unsent = new ArrayDeque<>();
     private final ArrayDeque<ByteBuffer> parts = new ArrayDeque<>();
     private ByteBuffer chunk; // the last part, with room behind its limit; null when the last one is no chunk
     private ByteBuffer spare; // a chunk that was sent, to be used again
@@ -33,13 +56,14 @@ final class Output {
         return id;
     }
 
-    /** Returns the offset in this connection's output at which the latest frame ends. */
-    long endOffset() {
-        return addedBytes;
+    /** Returns a receipt for the frame that has just been added. */
+    Receipt receipt() {
+        Receipt receipt = new Receipt(addedBytes);
+        unsent.add(receipt);
+        return receipt;
     }
 
-    /** Returns where the frame ends within all that this connection sends. */
-    long add(ByteBuffer frame) {
+    void add(ByteBuffer frame) {
         int size = frame.remaining();
         if (size > SMALL_SIZE_MAX) {
             parts.add(frame);
@@ -48,7 +72,6 @@ final class Output {
             addSmall(frame, size);
         }
         addedBytes += size;
-        return addedBytes;
     }
 
     private void addSmall(ByteBuffer frame, int size) {
@@ -80,8 +103,11 @@ final class Output {
         return some;
     }
 
-    void sent(long size) {
+    void sent(long size, long nowMs) {
         sentBytes += size;
+        while (!unsent.isEmpty() && unsent.peek().endOffset <= sentBytes) {
+            unsent.poll().sentMs = nowMs;
+        }
         while (!parts.isEmpty() && !parts.peek().hasRemaining()) {
             ByteBuffer done = parts.poll();
             if (done == chunk) {
@@ -91,13 +117,9 @@ final class Output {
         }
     }
 
-    /** Of this connection. */
-    long sentBytes() {
-        return sentBytes;
-    }
-
     void clear() {
         parts.clear();
+        unsent.clear();
         chunk = null;
         addedBytes = 0;
         sentBytes = 0;

@@ -27,9 +27,8 @@ final class Patience {
     private long helloMs = NEVER; // patience with the hello; NEVER = as the one above says
     private long sentMs; // when something was last sent, …
     private long heardMs; // … and received
-    private boolean pingOpen; // a ping is unanswered …
-    private long pingEnd; // … its end within all that this connection sends …
-    private long pingMs; // … and when that was sent; NEVER = not yet
+    private Output.Receipt ping; // of the unanswered ping, or null
+    private long pingedMs = Long.MIN_VALUE; // when the latest ping on this connection was queued
     private long silentNode; // was left for its silence, and how often in a row
     private int silentCount;
 
@@ -52,7 +51,8 @@ final class Patience {
     }
 
     void connected(long nowMs) {
-        pingOpen = false;
+        ping = null;
+        pingedMs = Long.MIN_VALUE;
         sentMs = nowMs;
         heardMs = nowMs;
     }
@@ -67,18 +67,15 @@ final class Patience {
         heardMs = nowMs;
     }
 
-    void sent(long sentBytes, long nowMs) {
-        if (pingOpen && pingMs == NEVER && pingEnd <= sentBytes) {
-            pingMs = nowMs;
-        }
+    void sent(long nowMs) {
         sentMs = nowMs;
     }
 
     void pong(Phase phase, long nowMs) {
-        if (pingOpen && phase == Phase.READY) {
-            session.answered(pingEnd, !search.isLeaving(), nowMs);
+        if (ping != null && phase == Phase.READY && !search.isLeaving()) {
+            session.renew(ping, nowMs);
         }
-        pingOpen = false;
+        ping = null;
     }
 
     // ---- what is due ----
@@ -91,42 +88,44 @@ final class Patience {
         if (phase != Phase.READY) {
             return;
         }
-        if (!pingOpen && pingDueMs() <= nowMs) {
-            pingOpen = true;
-            pingMs = NEVER;
-            pingEnd = out.add(
-                    Frame.encode(Frame.REQUEST | Frame.PING, Kind.PING.number, out.nextRequestId(), new byte[0]));
+        if (ping == null && pingDueMs() <= nowMs) {
+            out.add(Frame.encode(Frame.REQUEST | Frame.PING, Kind.PING.number, out.nextRequestId(), new byte[0]));
+            ping = out.receipt();
+            pingedMs = nowMs;
             sentMs = nowMs;
         }
     }
 
     /** Returns when {@link #check} is next due on an open connection. */
     long dueMs(Phase phase) {
-        return phase == Phase.READY && !pingOpen ? pingDueMs() : silentMs(phase);
+        return phase == Phase.READY && ping == null ? pingDueMs() : silentMs(phase);
     }
 
     /** Since when the server has been silent although a ping is outstanding; {@code Long.MAX_VALUE} if none is. */
     long unansweredSinceMs() {
-        return pingOpen ? Math.max(heardMs, pingMs != NEVER ? pingMs : sentMs) : Long.MAX_VALUE;
+        return ping != null ? Math.max(heardMs, ping.isSent() ? ping.sentMs() : sentMs) : Long.MAX_VALUE;
     }
 
     // ---- how long ----
 
-    /** A session needs life signs well within its lease. */
-    private long pingInterval() {
-        return Math.max(Math.min(session.pingIntervalMs(), pingIntervalMs), 1);
-    }
-
     /** When the next ping is due, if none is open. */
     private long pingDueMs() {
-        long idleMs = sentMs + pingInterval();
+        long idleMs = sentMs + Math.max(pingIntervalMs, 1);
+        if (session.isOpen()) { // other traffic does not necessarily renew the lease
+            long intervalMs = Math.max(session.leaseMs() / Limits.RENEWALS_PER_LEASE, 1);
+            idleMs = Math.min(idleMs, Math.max(session.renewedMs(), pingedMs) + intervalMs);
+        }
         return others && requests.hasOutstanding()
                 ? Math.min(Math.max(requests.outstandingSinceMs(), heardMs) + Limits.ASK_MS, idleMs) : idleMs;
     }
 
     /** How long a server may be silent that has to say something. */
     private long patienceMs(Phase phase) {
-        long aloneMs = Math.min(3 * pingInterval(), Limits.SILENCE_MS_ALONE);
+        long aloneMs = Math.min(3 * Math.max(pingIntervalMs, 1), Limits.SILENCE_MS_ALONE);
+        if (session.isOpen()) { // after packet loss, a new connection is faster than TCP's retransmission backoff
+            long silenceMs = phase == Phase.HELLO ? aloneMs : Math.max(session.leaseMs() / 2, Limits.SILENCE_MS);
+            aloneMs = Math.min(aloneMs, Math.min(session.leaseMs(), silenceMs));
+        }
         if (phase == Phase.HELLO && helloMs != NEVER) {
             return Math.min(helloMs, aloneMs);
         }
@@ -143,10 +142,10 @@ final class Patience {
     }
 
     private long silentMs(Phase phase) {
-        if (phase == Phase.READY && !pingOpen) {
+        if (phase == Phase.READY && ping == null) {
             return Long.MAX_VALUE; // nothing to say
         }
-        long sinceMs = pingOpen && pingMs != NEVER ? pingMs : sentMs;
+        long sinceMs = ping != null && ping.isSent() ? ping.sentMs() : sentMs;
         return Math.max(heardMs, sinceMs) + patienceMs(phase);
     }
 

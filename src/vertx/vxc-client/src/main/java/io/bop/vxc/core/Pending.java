@@ -28,10 +28,11 @@ final class Pending {
     Pending next;
     State state = State.WAITING;
     boolean everSent; // on any connection: then it may have taken effect
+    boolean abandoned; // an acquire that is being canceled on the server
     boolean ended;
     int busyCount; // answers "busy" so far
     int requestId; // on this connection, while SENT or QUEUED
-    long endOffset; // of its frame within all that this connection sends
+    Output.Receipt receipt; // of the latest attempt
     long retryMs;
 
     Pending(Call call, long sequence, long deadlineMs) {
@@ -48,6 +49,11 @@ final class Pending {
     /** Whether the current attempt or an earlier one may have been executed, or may still be. */
     boolean mayHaveExecuted() {
         return everSent || state != State.WAITING;
+    }
+
+    /** Whether a successful response proves that a primary with a quorum has received the request. */
+    boolean renewsLease() {
+        return !anyNode && !Operations.needsNoQuorum(kind);
     }
 
     VxcException outOfMemory(String step, boolean sent, OutOfMemoryError cause) {

@@ -4,6 +4,8 @@ import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
+import java.util.EnumSet;
+import java.util.Set;
 
 /**
  * What an error reply means for a call, the session and the connection.
@@ -13,6 +15,11 @@ import io.bop.vxc.wire.Message;
  * recognized by the member list, which every authenticated client may read.
  */
 final class Refusals {
+    /** The state machine or deterministic validation produces these errors, so they hold for all attempts of a call. */
+    private static final Set<VxcError> DEFINITE = EnumSet.of(VxcError.EINVAL, VxcError.ENOTFOUND, VxcError.EEXISTS,
+            VxcError.ECONFLICT, VxcError.ETIMEOUT, VxcError.ECANCELED, VxcError.ETOOBIG, VxcError.EPROTO,
+            VxcError.ELIMIT, VxcError.ENOTHELD);
+
     private final RequestQueue requests;
     private final Session session;
     private final PrimarySearch search;
@@ -52,13 +59,13 @@ final class Refusals {
     /**
      * The member list was answered.
      *
-     * @param endOffset where its request ended within all that this connection sends
+     * @param request the receipt of its request
      * @param authenticated whether the hello reply confirmed the authentication
      * @throws VxcException the connection must be dropped
      */
-    void ofMembers(Message m, long endOffset, boolean authenticated) {
+    void ofMembers(Message m, Output.Receipt request, boolean authenticated) {
         if (Replies.error(m) == VxcError.EDENIED) {
-            requests.retryRejected(p -> p.endOffset > endOffset); // denied as well
+            requests.retryRejected(p -> p.receipt.isAfter(request)); // denied as well
             throw authenticated ? VxcException.failed(VxcError.ECLOSED, "the user was modified, so the client must"
                     + " authenticate again")
                     : notAdmitted(VxcError.EDENIED, Replies.text(m));
@@ -130,12 +137,12 @@ final class Refusals {
                 if (p.kind == Kind.LOCK_ACQUIRE) { // asked again after the wait was over: as by event
                     requests.finish(p, Replies.notAcquired(m.number("index")));
                 } else {
-                    failKnown(p, error, text);
+                    fail(p, error, text);
                 }
                 break;
             case EBUSY: // what it means to a change of the membership is for its caller to read
                 if (Operations.isOfMembers(p.kind)) {
-                    failKnown(p, error, text);
+                    fail(p, error, text);
                 } else {
                     requests.retryWithBackoff(p, false, nowMs);
                 }
@@ -151,6 +158,14 @@ final class Refusals {
                 requests.retry(p);
                 search.callRedirected(Replies.primary(m), p.read && p.call.stale, nowMs);
                 break;
+            case ENOSPC:
+            case ENOMEM:
+                if (p.call.isInternal()) { // nobody else would release the lock
+                    requests.retryWithBackoff(p, false, nowMs);
+                } else {
+                    fail(p, error, text);
+                }
+                break;
             case ESESSION:
                 takeSessionGone(p, text);
                 break;
@@ -160,7 +175,7 @@ final class Refusals {
                         : VxcException.failed(error, text));
                 break;
             default:
-                failKnown(p, error, text);
+                fail(p, error, text);
                 break;
         }
     }
@@ -169,15 +184,17 @@ final class Refusals {
         if (p.kind == Kind.SESSION_CLOSE) {
             session.closed();
         } else if (p.sequence != 0 && session.isOpen()) {
+            session.disableLocks(); // before the caller learns of the loss
             requests.fail(p, p.everSent ? VxcException.unknown(VxcError.EUNKNOWN, text)
                     : VxcException.failed(VxcError.ESESSION, text));
             session.lose(text);
         } else {
-            failKnown(p, VxcError.ESESSION, text);
+            fail(p, VxcError.ESESSION, text);
         }
     }
 
-    private void failKnown(Pending p, VxcError error, String text) {
-        requests.fail(p, VxcException.failed(error, text));
+    private void fail(Pending p, VxcError error, String text) {
+        requests.fail(p, p.read || !p.everSent || DEFINITE.contains(error) ? VxcException.failed(error, text)
+                : VxcException.refusedOnRetry(error, text));
     }
 }

@@ -26,12 +26,12 @@ import java.util.function.Predicate;
 final class RequestQueue {
     /** Learns how calls end, before their callers do. */
     interface Observer {
-        void succeeded(Pending p, Message reply);
+        void succeeded(Pending p);
 
         void failed(Pending p);
 
         /** The caller no longer waits for an acquire that the server may have granted, or may still grant. */
-        void acquireAbandoned(Pending p, long nowMs);
+        void acquireAbandoned(Pending p);
     }
 
     private final Output out;
@@ -64,7 +64,7 @@ final class RequestQueue {
     void send(Pending p, long nowMs) {
         int id = out.nextRequestId();
         try {
-            p.endOffset = out.add(Frame.encode(p.flags(search.allowsStaleReads()), p.kind.number, id, p.sequence,
+            out.add(Frame.encode(p.flags(search.allowsStaleReads()), p.kind.number, id, p.sequence,
                     pending.floor(), p.call.payload));
         } catch (VxcException tooBig) {
             fail(p, tooBig);
@@ -76,6 +76,7 @@ final class RequestQueue {
         if (!pending.hasSent()) {
             outstandingSinceMs = nowMs;
         }
+        p.receipt = out.receipt();
         pending.sent(p, id);
     }
 
@@ -99,6 +100,7 @@ final class RequestQueue {
     /** The acquire waits for its lock, and its outcome will be an event. */
     void markQueued(Pending p) {
         if (p.state == State.SENT) {
+            p.everSent = true;
             pending.move(p, State.QUEUED);
         }
     }
@@ -109,6 +111,13 @@ final class RequestQueue {
     void retry(Pending p) {
         pending.move(p, State.WAITING);
         p.retryMs = 0;
+    }
+
+    /** Resends an acquire whose grant cannot be trusted. The response repeats the grant and renews the lease. */
+    void confirmGrant(Pending p, long nowMs) {
+        p.everSent = true;
+        retry(p);
+        schedule(nowMs);
     }
 
     /** Retries the unanswered requests that the server is known to reject. */
@@ -129,7 +138,7 @@ final class RequestQueue {
     /** Fails the calls that cannot be retried, with an unknown outcome, and keeps the others. */
     void disconnected(String reason) {
         forEach(p -> p.state != State.WAITING, p -> {
-            p.everSent |= p.endOffset <= out.sentBytes(); // an incomplete frame cannot have been executed
+            p.everSent |= p.receipt.isSent(); // an incomplete frame cannot have been executed
             if (p.repeatable || !p.everSent) {
                 retry(p);
             } else {
@@ -155,7 +164,7 @@ final class RequestQueue {
         if (nowMs < dueMs) {
             return;
         }
-        forEach(p -> p.deadlineMs <= nowMs, p -> failOverdue(p, nowMs));
+        forEach(p -> p.deadlineMs <= nowMs, this::failOverdue);
         if (maySend && !search.isLeaving()) {
             sendWaiting(nowMs);
         }
@@ -168,11 +177,8 @@ final class RequestQueue {
         }
     }
 
-    private void failOverdue(Pending p, long nowMs) {
+    private void failOverdue(Pending p) {
         boolean unsent = !p.mayHaveExecuted();
-        if (p.kind == Kind.LOCK_ACQUIRE && !unsent) {
-            observer.acquireAbandoned(p, nowMs);
-        }
         if ((unsent || p.read && p.state == State.WAITING) && search.isSearching()) {
             fail(p, search.noServer(p.call.stale));
         } else if (unsent && p.busyCount > 0) {
@@ -189,12 +195,15 @@ final class RequestQueue {
 
     void finish(Pending p, Message reply) {
         pending.remove(p);
-        observer.succeeded(p, reply);
+        observer.succeeded(p);
         p.call.done(reply);
     }
 
     void fail(Pending p, VxcException failure) {
         pending.remove(p);
+        if (p.everSent || failure.isUnknown()) {
+            abandon(p);
+        }
         observer.failed(p);
         p.call.failed(failure);
     }
@@ -213,26 +222,30 @@ final class RequestQueue {
     }
 
     /** Fails the application's calls because the cluster denies the client a connection. */
-    void failDenied(VxcException reason, long nowMs) {
+    void failDenied(VxcException reason) {
         forEach(p -> !p.call.isInternal(), p -> {
-            boolean unknown = p.everSent && !p.read;
-            if (unknown && p.kind == Kind.LOCK_ACQUIRE && p.sequence != 0) {
-                observer.acquireAbandoned(p, nowMs); // a grant is released when the session is resumed, or ends with it
-                unknown = false;
-            }
+            // An acquire has no lasting effect: it is canceled when the session is resumed, or ends with it.
+            boolean unknown = p.everSent && !p.read && p.kind != Kind.LOCK_ACQUIRE;
             fail(p, unknown ? VxcException.deniedOnRetry(reason.text()) : reason);
         });
     }
 
-    void cancel(Call call, long nowMs) {
+    void cancel(Call call) {
         Pending p = find(candidate -> candidate.call == call);
         if (p == null) {
             return;
         }
         if (!p.mayHaveExecuted()) {
             fail(p, VxcException.failed(VxcError.ECANCELED, "canceled before the request was sent"));
-        } else if (p.kind == Kind.LOCK_ACQUIRE) {
-            observer.acquireAbandoned(p, nowMs);
+        } else {
+            abandon(p);
+        }
+    }
+
+    private void abandon(Pending p) {
+        if (p.kind == Kind.LOCK_ACQUIRE && p.sequence != 0 && !p.abandoned) {
+            p.abandoned = true;
+            observer.acquireAbandoned(p);
         }
     }
 
@@ -272,7 +285,7 @@ final class RequestQueue {
 
     /** Whether closing the connection now would leave no outcome unknown. */
     boolean survivesDisconnect() {
-        return find(p -> p.state == State.SENT && !p.repeatable && p.endOffset <= out.sentBytes()) == null;
+        return find(p -> p.state == State.SENT && !p.repeatable && p.receipt.isSent()) == null;
     }
 
     private Pending find(Predicate<Pending> filter) {
@@ -283,7 +296,7 @@ final class RequestQueue {
         return p;
     }
 
-    /** The action may complete its call and submit others. */
+    /** The action may complete its call. */
     private void forEach(Predicate<Pending> filter, Consumer<Pending> action) {
         for (Pending p = pending.first(), next; p != null; p = next) {
             next = p.next;

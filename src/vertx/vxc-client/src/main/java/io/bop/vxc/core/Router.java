@@ -60,6 +60,7 @@ public final class Router implements ClusterCheck {
     private String outdated = ""; // describes a node in a lower epoch, until one serves
     private boolean knowsMembers;
     private boolean spansSites;
+    private long attemptCapMs = Long.MAX_VALUE;
     private Place at;
     private long searchBeganMs = NEVER;
     private boolean denied; // by a place, since one last admitted the client …
@@ -137,6 +138,11 @@ public final class Router implements ClusterCheck {
         return at.turn;
     }
 
+    /** Caps the timeouts for resolving, connecting and, if there are other endpoints, the hello. */
+    public void setAttemptCapMs(long ms) {
+        attemptCapMs = ms;
+    }
+
     /** Returns the connect timeout in milliseconds. It is shorter unless this is the endpoint's last address. */
     public long connectMs(boolean isLast) {
         return patienceMs(Limits.CONNECT_MS, !isLast || hasOthers());
@@ -159,8 +165,8 @@ public final class Router implements ClusterCheck {
     }
 
     private long patienceMs(long limitMs, boolean others) {
-        return others ? Math.min(limitMs << Math.min(at.failures, 4), Limits.CONNECT_MS_ALONE)
-                : Limits.CONNECT_MS_ALONE;
+        long maxMs = Math.min(Limits.CONNECT_MS_ALONE, attemptCapMs);
+        return others ? Math.min(limitMs << Math.min(at.failures, 4), maxMs) : maxMs;
     }
 
     public boolean hasOthers() {

@@ -5,7 +5,8 @@ import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
-import java.util.function.ObjLongConsumer;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.function.Supplier;
 
 /**
@@ -15,9 +16,9 @@ import java.util.function.Supplier;
 final class Session {
     private final RequestQueue requests;
     private final CoreListener listener;
-    private final ObjLongConsumer<Call> submit;
     private final Lease lease = new Lease();
     private final Locks locks = new Locks();
+    private final Deque<Call> cleanups = new ArrayDeque<>(); // not submitted yet
     private EventCursor cursor = new EventCursor();
 
     private boolean wanted; // to be opened or resumed when connected
@@ -33,15 +34,15 @@ final class Session {
     private long graceMsMin; // also for later sessions
     private long requestedGraceMs; // in the latest request
     private long nextSequence = 1;
+    private long closeSequence; // acquires below it precede a request to close the session
+    private boolean usesLocks; // an acquire has been submitted
     private SessionWish wish; // unanswered, or null
     private long wishDeadlineMs;
     private volatile long publishedDoubtMs = Long.MAX_VALUE; // for other threads
 
-    /** @param submit submits a call at the given time */
-    Session(RequestQueue requests, CoreListener listener, ObjLongConsumer<Call> submit) {
+    Session(RequestQueue requests, CoreListener listener) {
         this.requests = requests;
         this.listener = listener;
-        this.submit = submit;
     }
 
     // ---- opening ----
@@ -67,7 +68,10 @@ final class Session {
         doubtful = false;
         id = 0;
         epoch = 0;
+        closeSequence = 0;
+        usesLocks = false;
         wish = null;
+        cleanups.clear();
         cursor = new EventCursor();
         locks.takeAll();
         lease.reset();
@@ -95,6 +99,8 @@ final class Session {
         if (reply.bytes("secret").length > 0) {
             secret = reply.bytes("secret");
         }
+        lease.resumed();
+        graceAcknowledged();
         if (reply.truth("resync")) {
             listener.resync(reply.number("index"));
         }
@@ -124,6 +130,7 @@ final class Session {
     void lose(String text) {
         long lostId = id;
         wanted = false;
+        locks.disableAll();
         lost = true;
         id = 0;
         completeOpening(VxcException.failed(VxcError.ESESSION, text));
@@ -159,20 +166,17 @@ final class Session {
     long admitWrite(Call call) {
         if (call.kind == Kind.SESSION_CLOSE) {
             closing = true;
+            closeSequence = nextSequence;
+            locks.disableAll();
             return 0; // the server's record of responses ends with the session
         }
+        usesLocks |= call.kind == Kind.LOCK_ACQUIRE;
+        locks.releasedBy(call).forEach(locks::disable);
         return wanted ? nextSequence++ : 0;
     }
 
-    void callSucceeded(Pending p, Message reply) {
-        if (p.kind == Kind.LOCK_ACQUIRE && reply.truth("acquired") && p.sequence != 0 && isOpen()) {
-            locks.granted(p.call.request().bytes("lock"), reply.number("token"), p.sequence);
-        } else if (p.kind == Kind.LOCK_RELEASE) {
-            Message request = p.call.request();
-            locks.released(request.bytes("lock"), request.number("token"));
-        } else if (p.kind == Kind.LOCK_CANCEL) {
-            locks.canceled(p.call.request().number("acquire_sequence"));
-        }
+    void callSucceeded(Pending p) {
+        locks.releasedBy(p.call).forEach(locks::take);
     }
 
     void callFailed(Pending p) {
@@ -191,24 +195,58 @@ final class Session {
 
     // ---- locks ----
 
+    /** Completes an acquire, unless the session may have expired since the lock was granted. */
+    void deliverGrant(Pending p, Message reply, long nowMs) {
+        if (p.sequence != 0 && isOpen()) {
+            if (doubtful || nowMs >= lease.endMs(leaseMs, true)) {
+                requests.confirmGrant(p, nowMs);
+                return;
+            }
+            locks.granted(new Locks.Held(p.call.request().bytes("lock"), reply.number("token"), p.sequence),
+                    !p.abandoned && p.sequence >= closeSequence);
+            publish();
+        }
+        requests.finish(p, reply);
+    }
+
+    /** Thread-safe. The order matters: a doubt is withdrawn only after its locks have been disabled. */
+    boolean holds(long token, long nowMs) {
+        return !mayBeOver(nowMs) && locks.isUsable(token);
+    }
+
+    void disableLocks() {
+        locks.disableAll();
+    }
+
     /** Cancels an acquire on the server, which also releases a grant. */
-    void cancelAcquire(Pending p, long nowMs) {
-        if (p.sequence != 0 && !lost && !closing) { // otherwise the end of the session releases it
-            submit.accept(new Cleanup(Kind.LOCK_CANCEL, p.call.request().bytes("lock"), p.sequence), nowMs);
+    void cancelAcquire(Pending p) {
+        cleanups.add(new Cleanup(Kind.LOCK_CANCEL, p.call.request().bytes("lock"), p.sequence));
+    }
+
+    /** Releases a lock in the background, without reporting it as lost. */
+    void discardLock(long token) {
+        Locks.Held lock = locks.take(token);
+        if (lock != null) {
+            cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock.name, token));
         }
     }
 
-    void giveUpLock(long token, String reason, long nowMs) {
+    /** Returns the next release or cancel to submit, or {@code null}. During a close they wait, in case it fails. */
+    Call takeCleanup() {
+        return isOpen() && !closing ? cleanups.poll() : null;
+    }
+
+    void giveUpLock(long token, String reason) {
         Locks.Held lock = locks.take(token);
         if (lock != null) {
-            giveUp(lock, reason, nowMs);
+            giveUp(lock, reason);
         }
     }
 
     /** Reports the lock as lost, and releases it in case the session is alive. */
-    private void giveUp(Locks.Held lock, String reason, long nowMs) {
+    private void giveUp(Locks.Held lock, String reason) {
         listener.lockLost(lock.name, lock.token, reason);
-        submit.accept(new Cleanup(Kind.LOCK_RELEASE, lock.name, lock.token), nowMs);
+        cleanups.add(new Cleanup(Kind.LOCK_RELEASE, lock.name, lock.token));
     }
 
     /** Frees a lock that the application does not consider held. Nobody waits for the outcome. */
@@ -250,30 +288,26 @@ final class Session {
         return isOpen() && graceMs != requestedGraceMs;
     }
 
-    void clearMark() {
-        lease.clearMark();
+    void graceAcknowledged() {
+        lease.setGraceMs(requestedGraceMs);
     }
 
-    void sent(long sentBytes, long nowMs) {
-        lease.sent(sentBytes, nowMs);
-    }
-
-    /** The request that ended at this offset of the connection's output was answered. */
-    void answered(long endOffset, boolean renews, long nowMs) {
-        if (!lease.answered(endOffset, renews && isOpen(), leaseMs, nowMs)) {
+    /** A primary with a quorum has answered this request. Call {@link #checkLease} first. */
+    void renew(Output.Receipt request, long nowMs) {
+        if (!isOpen()) {
             return;
         }
-        if (doubtful && nowMs < lease.endMs(leaseMs, graceMs, false)) {
+        lease.renew(request.sentMs());
+        if (doubtful && nowMs < lease.endMs(leaseMs, false)) {
             doubtful = false;
             listener.sessionConfirmed(id);
         }
         publish();
     }
 
-    void disconnected(long nowMs) {
-        if (isOpen()) {
-            lease.disconnected(nowMs);
-        }
+    /** A connection that may be bound to the session was closed, not before this time. */
+    void connectionClosed(long atMs) {
+        lease.closed(atMs);
         publish();
     }
 
@@ -281,11 +315,10 @@ final class Session {
     void checkLease(long clusterEpoch, Supplier<String> reason, long nowMs) {
         if (nowMs >= doubtMs() || isFailedOver(clusterEpoch) && !doubtful) {
             doubtful = true;
+            publish();
             listener.sessionDoubtful(id);
-        }
-        if (doubtful && !locks.isEmpty()) { // a late response may have granted one
             for (Locks.Held lock : locks.takeAll()) {
-                giveUp(lock, reason.get(), nowMs);
+                giveUp(lock, reason.get());
             }
         }
     }
@@ -297,7 +330,7 @@ final class Session {
 
     /** Returns when the session becomes doubtful, or {@code Long.MAX_VALUE} if it already is or is not open. */
     long doubtMs() {
-        return isOpen() && !doubtful ? lease.endMs(leaseMs, graceMs, !locks.isEmpty()) : Long.MAX_VALUE;
+        return isOpen() && !doubtful ? lease.endMs(leaseMs, !locks.isEmpty()) : Long.MAX_VALUE;
     }
 
     /** Updates {@link #mayBeOver}. It must follow every change before the I/O thread sleeps. */
@@ -308,11 +341,6 @@ final class Session {
     /** Thread-safe, and correct even if the I/O thread has not run for a while. */
     boolean mayBeOver(long nowMs) {
         return nowMs >= publishedDoubtMs;
-    }
-
-    /** Returns the longest interval between pings that keeps the session certain. */
-    long pingIntervalMs() {
-        return isOpen() ? Math.min(leaseMs / 3, 2 * lease.safeMs(leaseMs) / 5) : Long.MAX_VALUE;
     }
 
     // ---- inspection ----
@@ -355,5 +383,21 @@ final class Session {
 
     long leaseMs() {
         return leaseMs;
+    }
+
+    boolean isDoubtful() {
+        return doubtful;
+    }
+
+    boolean hasGrace() {
+        return isOpen() && graceMs != 0;
+    }
+
+    long safeGraceMs() {
+        return isOpen() ? lease.safeGraceMs(usesLocks) : 0;
+    }
+
+    long renewedMs() {
+        return lease.renewedMs();
     }
 }

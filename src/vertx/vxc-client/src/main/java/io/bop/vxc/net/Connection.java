@@ -29,6 +29,7 @@ public final class Connection {
     private final Resolver resolver;
     private final Executor executor; // of the thread that drives
     private final Probes probes;
+    private final ParkedLinks parked;
 
     private Link link; // null while there is none
     private boolean resolving;
@@ -59,6 +60,7 @@ public final class Connection {
         this.resolver = resolver;
         this.executor = executor;
         probes = new Probes(core, router, transport, resolver, executor);
+        parked = new ParkedLinks(core);
         core.setClusterCheck(router);
         updateCore();
     }
@@ -93,7 +95,7 @@ public final class Connection {
         if (connecting) {
             finishConnect(nowMs);
         }
-        if (isOpen() && (readable || link.hasInput())) {
+        if (isOpen() && (readable || link.hasInput() || parked.isCloseCritical())) {
             read(nowMs);
         }
         if (core.takeDeniedRequest() && areCredentialsRenewed()) {
@@ -107,6 +109,7 @@ public final class Connection {
         if (isOpen()) {
             write(nowMs);
         }
+        parked.check(nowMs);
     }
 
     /** Returns when {@link #turn} is next due, or {@code Long.MAX_VALUE} if it is not. */
@@ -116,12 +119,14 @@ public final class Connection {
         }
         long nextMs = isOpen() ? core.dueMs() : Math.min(core.dueMs(), dueMs);
         nextMs = Math.min(nextMs, isProbing() ? Math.min(probes.dueMs(), probeUntilMs) : probeStartMs());
+        nextMs = Math.min(nextMs, parked.dueMs());
         return core.isDenied() ? Math.min(nextMs, pollMs) : nextMs;
     }
 
-    /** Passes the link of each probe, with the selection operations to wait for. */
-    public void forEachProbe(ObjIntConsumer<Link> action) {
+    /** Passes the link of each probe and each parked link, with the selection operations to wait for. */
+    public void forEachOtherLink(ObjIntConsumer<Link> action) {
         probes.forEachLink(action);
+        parked.forEachLink(action);
     }
 
     /** Returns the link to wait on, or {@code null} while there is no connection. */
@@ -139,6 +144,7 @@ public final class Connection {
     }
 
     private void updateCore() {
+        router.setAttemptCapMs(core.attemptCapMs());
         core.setOthers(router.hasOthers());
         core.setCluster(router.epoch(), router.knowsMembers(), router.spansSites());
     }
@@ -462,7 +468,7 @@ public final class Connection {
             if (core.isReady() && core.isAuthenticated() && !core.isSearching()) {
                 router.found();
             }
-            if (got < room) {
+            if (got < room && !parked.isCloseCritical()) {
                 return;
             }
         }
@@ -493,7 +499,10 @@ public final class Connection {
     private void drop(VxcError why, String text, String primary, long nowMs) {
         String reason = router.place() + ": " + text;
         VxcError ended = core.isLeaving() ? VxcError.ENOTPRIMARY : why; // however it ended, it had said so
-        if (isDenial(why)) {
+        boolean slotFreed = why == VxcError.ELIMIT && parked.closeAll(); // they count against the connection limit
+        if (slotFreed) {
+            ended = VxcError.EBUSY;
+        } else if (isDenial(why)) {
             denial = VxcException.failed(why, reason);
             ended = VxcError.EDENIED;
         }
@@ -501,7 +510,7 @@ public final class Connection {
         boolean unreachable = why == VxcError.ETIMEOUT && connecting && !greeting;
         closeLink(why == VxcError.ETIMEOUT);
         endAttempt();
-        if (core.isDeniedByPrimary()) {
+        if (core.isDeniedByPrimary() && !slotFreed) {
             router.deniedByPrimary();
         } else if (!core.isRenewing()) {
             router.ended(nowMs, ended, text, primary);
@@ -531,8 +540,11 @@ public final class Connection {
 
     /** Closes the connection permanently. */
     public void close() {
+        close(link, false);
+        link = null;
         endAttempt();
         probes.stop();
+        parked.closeAll();
     }
 
     private void endAttempt() {
@@ -547,7 +559,11 @@ public final class Connection {
         Link open = link;
         link = null;
         connecting = false;
-        close(open, silent);
+        if (open != null && core.mustPark()) {
+            parked.add(open);
+        } else {
+            close(open, silent);
+        }
     }
 
     /** @param open may be {@code null} */
@@ -586,5 +602,10 @@ public final class Connection {
     /** Returns the local address of the most recent connection, or {@code null} before the first. Thread-safe. */
     public SocketAddress localAddress() {
         return localAddress;
+    }
+
+    /** Returns whether the application may rely on the lock with this fencing token. Thread-safe. */
+    public boolean holds(long token, long nowMs) {
+        return !parked.isCheckOverdue(nowMs) && core.holds(token, nowMs);
     }
 }

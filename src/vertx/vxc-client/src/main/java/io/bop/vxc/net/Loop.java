@@ -140,11 +140,11 @@ public final class Loop {
     }
 
     private void register() throws IOException {
-        connection.forEachProbe((probe, interest) -> {
+        connection.forEachOtherLink((other, interest) -> {
             try {
-                probe.channel().register(selector, interest);
+                other.channel().register(selector, interest);
             } catch (ClosedChannelException e) {
-                // the probe fails at its next read or timeout
+                // the link fails at its next read or timeout
             }
         });
         Link link = connection.link();

@@ -40,6 +40,7 @@ final class Probes {
         private ByteBuffer[] output = {};
         private boolean waiting; // for the reply to a hello
         private int failures;
+        private long tlsDueMs; // the timeout of the current attempt once it has reached the TLS handshake
         private long dueMs; // the next attempt or hello, or the timeout of the current one
 
         private Target(Endpoint endpoint) {
@@ -57,6 +58,8 @@ final class Probes {
                 }
                 if (probe != null) {
                     exchange(nowMs);
+                } else if (link != null && link.isGreeting()) {
+                    dueMs = tlsDueMs;
                 }
                 if (link != null && nowMs >= dueMs) {
                     throw VxcException.failed(VxcError.ETIMEOUT, "the server is not responding");
@@ -84,7 +87,9 @@ final class Probes {
                 throw new IOException("cannot resolve the host name " + endpoint.host);
             }
             revision = credentials.revision();
-            dueMs = nowMs + Math.min((long) Limits.PROBE_TIMEOUT_MS << Math.min(failures, 4), Limits.GREET_MS_MAX);
+            long timeoutMs = Math.min((long) Limits.PROBE_TIMEOUT_MS << Math.min(failures, 4), Limits.GREET_MS_MAX);
+            tlsDueMs = nowMs + timeoutMs;
+            dueMs = nowMs + Math.min(timeoutMs, core.attemptCapMs());
             link = transport.open(new InetSocketAddress(found[failures % found.length], endpoint.port), endpoint.host);
         }
 
@@ -92,7 +97,7 @@ final class Probes {
             if (!waiting && nowMs >= dueMs) {
                 output = new ByteBuffer[] {probe.request()};
                 waiting = true;
-                dueMs = nowMs + Limits.CONNECT_MS_ALONE;
+                dueMs = nowMs + Math.min(Limits.CONNECT_MS_ALONE, core.attemptCapMs());
             }
             if (hasOutput()) {
                 link.write(output);

@@ -314,7 +314,7 @@ class CoreTest {
     @Test
     void deltaEventsAreNegotiatedAndDeliveredOnce() {
         peer.connect();
-        assertEquals(6, peer.asked.element().message.number("features"));
+        assertEquals(14, peer.asked.element().message.number("features"));
         peer.answerHello(true, "");
         assertFalse(peer.core.server().supportsDeltaEvents());
         peer.disconnect();
@@ -323,7 +323,7 @@ class CoreTest {
         peer.wantSession(0);
         peer.connect();
         Asked hello = peer.take(Kind.HELLO);
-        assertEquals(7, hello.message.number("features"));
+        assertEquals(15, hello.message.number("features"));
         peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
                 Peer.NONE, Peer.NONE, 1L, 1L, Peer.NONE);
         peer.answerSession();

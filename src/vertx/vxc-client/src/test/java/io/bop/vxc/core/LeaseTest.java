@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.Limits;
+import io.bop.vxc.VxcError;
 import io.bop.vxc.core.Peer.Asked;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
@@ -61,24 +63,29 @@ class LeaseTest {
     @Test
     void aLateAnswerOnTheSameConnectionConfirmsTheSession() {
         begin(0);
-        silence(8100);
-        assertEquals(Collections.singletonList("doubtful 42"), peer.told);
+        silence(1125);
+        peer.nowMs += 6975;
         pong(peer.take(Kind.PING));
         assertEquals(Arrays.asList("doubtful 42", "confirmed 42"), peer.told);
-        assertFalse(peer.core.mayBeOver(peer.nowMs));
+        assertFalse(peer.core.mayBeOver(peer.nowMs + 1124));
+        assertTrue(peer.core.mayBeOver(peer.nowMs + 1125), "the lease counts from the ping");
     }
 
     @Test
-    void aLockThatIsGrantedByWhatComesLateIsLostAtOnce() {
+    void aLateGrantIsConfirmedBeforeItIsDelivered() {
         begin(0);
-        peer.acquire("l", -1);
+        Peer.Noted acquire = peer.acquire("l", -1);
         peer.send();
         peer.reply(peer.take(Kind.LOCK_ACQUIRE), Kind.LOCK_REPLY, 20L, false, 0L, 1L);
         peer.nowMs += 60_000; // the process was paused
         peer.tick(0);
         peer.event(Kind.EVENT_LOCK, 21L, 0L, 1L, 40L, Peer.bytes("l"), TOKEN);
         peer.tick(0);
-        assertEquals(Arrays.asList("doubtful 42", "lock l " + TOKEN), peer.told);
+        assertFalse(acquire.isOver());
+        assertEquals(1, peer.asked.getLast().frame.sequence);
+        peer.reply(peer.asked.getLast(), Kind.LOCK_REPLY, 21L, true, TOKEN, 0L);
+        assertEquals("done", acquire.outcome());
+        assertEquals(Arrays.asList("doubtful 42", "confirmed 42"), peer.told);
     }
 
     @Test
@@ -120,7 +127,8 @@ class LeaseTest {
         begin(500);
         peer.core.doubtAhead(1500, 4000);
         peer.send();
-        assertEquals(4000, peer.take(Kind.SESSION_RESUME).message.number("close_grace_ms"));
+        assertEquals(4000, peer.asked.peek().message.number("close_grace_ms"));
+        peer.answerSession();
         peer.disconnect();
         silence(2499);
         assertEquals(Collections.singletonList("disconnected"), peer.told);
@@ -142,5 +150,41 @@ class LeaseTest {
         assertEquals(Collections.emptyList(), peer.told);
         silence(1);
         assertEquals(Collections.singletonList("doubtful 42"), peer.told);
+    }
+
+    @Test
+    void aLongerGracePeriodCountsOnlyOnceTheServerHasIt() {
+        begin(500);
+        peer.core.doubtAhead(100, 4000);
+        peer.disconnect();
+        silence(400);
+        assertEquals(Arrays.asList("disconnected", "doubtful 42"), peer.told);
+    }
+
+    @Test
+    void aRefusedRetryOfAnAcquireIsUnknownAndCanceledUntilThatSucceeds() {
+        begin(0);
+        Peer.Noted acquire = peer.acquire("l", 0);
+        peer.send();
+        peer.disconnect();
+        peer.ready();
+        peer.error(peer.take(Kind.LOCK_ACQUIRE), VxcError.ENOSPC.code, "");
+        assertEquals("EUNKNOWN unknown", acquire.outcome());
+        assertTrue(acquire.failure.isRetryRefused());
+        peer.error(peer.take(Kind.LOCK_CANCEL), VxcError.ENOSPC.code, "");
+        silence(Limits.BUSY_RETRY_MS_MIN);
+        assertEquals(1, peer.take(Kind.LOCK_CANCEL).message.number("acquire_sequence"));
+    }
+
+    @Test
+    void anAcquireThatFailsDuringAFailingCloseIsCanceled() {
+        begin(0);
+        peer.call(100, false, Kind.LOCK_ACQUIRE, Peer.bytes("l"), 0L);
+        peer.call(Kind.SESSION_CLOSE);
+        peer.send();
+        silence(100);
+        peer.take(Kind.LOCK_ACQUIRE);
+        peer.error(peer.take(Kind.SESSION_CLOSE), VxcError.ENOMEM.code, "");
+        peer.take(Kind.LOCK_CANCEL);
     }
 }

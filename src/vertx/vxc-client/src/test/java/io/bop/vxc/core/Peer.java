@@ -73,6 +73,8 @@ final class Peer implements CoreListener {
     final List<String> told = new ArrayList<>();
     final Deque<Asked> asked = new ArrayDeque<>();
     List<String> members = Collections.emptyList();
+    boolean recordsMemberLists; // in asked
+    long leaseMs = 9000;
     long nowMs = 1000;
     String sessionOutcome = "";
 
@@ -109,7 +111,7 @@ final class Peer implements CoreListener {
     }
 
     void wantSession(long id, long closeGraceMs) {
-        core.openSession(new SessionWish(id, bytes("secret"), 1, 9000, bytes("name"), 5000, closeGraceMs) {
+        core.openSession(new SessionWish(id, bytes("secret"), 1, leaseMs, bytes("name"), 5000, closeGraceMs) {
             @Override
             public void opened(long session) {
                 sessionOutcome += "opened";
@@ -141,6 +143,9 @@ final class Peer implements CoreListener {
     }
 
     void disconnect() {
+        if (core.mustPark()) {
+            core.closed(nowMs);
+        }
         core.disconnected("broken", nowMs);
         asked.clear();
     }
@@ -166,7 +171,7 @@ final class Peer implements CoreListener {
         }
         all.flip();
         for (Frame frame; (frame = Frame.decode(all)) != null; ) {
-            if (frame.kind != Kind.MEMBER_LIST.number) {
+            if (recordsMemberLists || frame.kind != Kind.MEMBER_LIST.number) {
                 asked.add(new Asked(frame));
             }
         }
@@ -228,7 +233,7 @@ final class Peer implements CoreListener {
         Asked session = asked.poll();
         assertNotNull(session, "a session was asked for");
         boolean resumed = session.kind() == Kind.SESSION_RESUME;
-        reply(session, Kind.SESSION_REPLY, 10L, 42L, bytes("secret"), 9000L, resumed, false);
+        reply(session, Kind.SESSION_REPLY, 10L, 42L, bytes("secret"), leaseMs, resumed, false);
     }
 
     void number(Asked to, long index, long number) {

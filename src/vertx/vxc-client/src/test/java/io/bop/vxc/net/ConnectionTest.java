@@ -13,6 +13,7 @@ import io.bop.vxc.core.Core;
 import io.bop.vxc.core.CoreListener;
 import io.bop.vxc.core.Endpoint;
 import io.bop.vxc.core.Router;
+import io.bop.vxc.core.SessionWish;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
@@ -37,15 +38,21 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Core, router and connection together, over a network and a clock of the test's own: three members, one primary. */
 class ConnectionTest implements CoreListener {
+    private static final long LEASE_MS = 10_000;
+    private static final long GRACE_MS = 500;
+    private static final long TOKEN = 77;
+
     /** A member of a cluster: counts, once per sequence. */
     private final class Node {
         final int port;
         boolean up = true;
         boolean silent; // takes everything, says nothing
+        int connectionLimit = Integer.MAX_VALUE; // for a resume
         boolean denies; // every hello
         boolean refuses; // authentication, in the hello reply …
         boolean released; // … or, as version 0.1 does, in the reply to each later request
@@ -80,6 +87,12 @@ class ConnectionTest implements CoreListener {
             } else if (!leads) {
                 send.accept(reply(frame, Kind.ERROR_REPLY, -12L, 0L,
                         bytes("not the primary" + (primary == null ? "" : "; it is at 10.0.0.1:" + primary.port))));
+            } else if (m.kind == Kind.SESSION_RESUME && attempts.size() - closed > connectionLimit) {
+                send.accept(reply(frame, Kind.ERROR_REPLY, (long) VxcError.ELIMIT.code, 0L, bytes("")));
+            } else if (m.kind == Kind.SESSION_OPEN || m.kind == Kind.SESSION_RESUME) {
+                send.accept(reply(frame, Kind.SESSION_REPLY, 1L, 42L, bytes("secret"), LEASE_MS, false, false));
+            } else if (m.kind == Kind.LOCK_ACQUIRE) {
+                send.accept(reply(frame, Kind.LOCK_REPLY, 1L, true, TOKEN, 0L));
             } else if (m.kind == Kind.COUNTER_ADD) {
                 send.accept(reply(frame, Kind.NUMBER_REPLY, ++counter, counter, true));
             }
@@ -97,6 +110,7 @@ class ConnectionTest implements CoreListener {
     /** The client's end of a connection to a node. */
     private final class FakeLink implements Link {
         private final Node node;
+        private boolean open = true;
         private final ByteBuffer toNode = ByteBuffer.allocate(1 << 16);
         private final ByteBuffer toClient = ByteBuffer.allocate(1 << 16);
 
@@ -172,6 +186,7 @@ class ConnectionTest implements CoreListener {
 
         @Override
         public void close() {
+            open = false;
             closed++;
         }
     }
@@ -524,6 +539,96 @@ class ConnectionTest implements CoreListener {
         until(add::isOver, 1500);
         assertEquals(1L, add.outcome);
         assertEquals(1, asked.stream().filter("slow.example"::equals).count());
+    }
+
+    // ---- leases ----
+
+    /** Returns the connection on which a session with a grace period has acquired a lock. */
+    private FakeLink lock() {
+        core.openSession(new SessionWish(0, bytes(""), 1, LEASE_MS, bytes(""), 5000, GRACE_MS) {
+            @Override
+            public void opened(long session) {
+                told.add("opened");
+            }
+
+            @Override
+            public void failed(VxcException failure) {
+                throw new AssertionError(failure);
+            }
+        }, nowMs);
+        core.submit(new Call(new Message(Kind.LOCK_ACQUIRE, bytes("l"), 0L), 5000, false) {
+            @Override
+            protected void done(Message reply) {
+                told.add("granted");
+            }
+
+            @Override
+            protected void failed(VxcException failure) {
+                throw new AssertionError(failure);
+            }
+        }, nowMs);
+        until(() -> told.contains("granted"), 1000);
+        return (FakeLink) connection.link();
+    }
+
+    private void advance(long ms) {
+        long endMs = nowMs + ms;
+        until(() -> nowMs >= endMs, ms);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 0", "1, 1240", "3, 0", "3, 600", "3, 1240"})
+    void aLockOutlastsPacketLossOfHalfTheSessionTimeout(int members, long afterMs) {
+        cluster("10.0.0.1:1", Arrays.copyOf(new int[] {1, 2, 3}, members));
+        FakeLink first = lock();
+        advance(afterMs);
+        silent.add(InetAddress.getLoopbackAddress());
+        primary.silent = true;
+        advance(LEASE_MS / 2);
+        assertTrue(first.open, "a close would start the grace period");
+        silent.clear();
+        primary.silent = false;
+        advance(LEASE_MS);
+        assertFalse(told.contains("doubtful"), told::toString);
+        assertEquals(1, attempts.size() - closed, "open connections");
+    }
+
+    @Test
+    void theCloseOfAParkedConnectionStartsTheGracePeriod() {
+        cluster("10.0.0.1:1", 1, 2, 3);
+        FakeLink first = lock();
+        primary.silent = true;
+        until(() -> connection.link() != first, LEASE_MS);
+        advance(GRACE_MS);
+        assertFalse(told.contains("lock"));
+        primary.up = false;
+        until(() -> told.contains("lock"), 9 * GRACE_MS / 10);
+    }
+
+    @Test
+    void aCloseDuringAProcessPauseCountsFromItsStart() {
+        cluster("10.0.0.1:1", 1);
+        lock();
+        assertTrue(connection.holds(TOKEN, nowMs));
+        primary.up = false;
+        nowMs += GRACE_MS;
+        assertFalse(connection.holds(TOKEN, nowMs), "before the I/O thread runs");
+        connection.turn(nowMs, false);
+        assertFalse(connection.holds(TOKEN, nowMs));
+        until(() -> told.contains("lock"), 0);
+    }
+
+    @Test
+    void aParkedConnectionYieldsToTheConnectionLimit() {
+        cluster("10.0.0.1:1", 1);
+        FakeLink first = lock();
+        primary.connectionLimit = 1;
+        core.credentialsRenewed(nowMs);
+        Add add = new Add(5000);
+        until(add::isOver, GRACE_MS);
+        assertEquals(1L, add.outcome);
+        assertFalse(first.open);
+        assertFalse(told.contains("lock"));
     }
 
     // ---- what is told ----

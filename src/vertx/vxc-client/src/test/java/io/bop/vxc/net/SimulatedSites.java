@@ -305,7 +305,7 @@ final class SimulatedSites {
 
         private void turn() {
             boolean readable = connection.link() != null && ((Wire) connection.link()).isSelected();
-            connection.forEachProbe((link, interest) -> woken |= ((Wire) link).isSelected());
+            connection.forEachOtherLink((link, interest) -> woken |= ((Wire) link).isSelected());
             if (woken || readable || !tasks.isEmpty() || nowMs >= connection.dueMs()) {
                 woken = false;
                 while (!tasks.isEmpty()) {

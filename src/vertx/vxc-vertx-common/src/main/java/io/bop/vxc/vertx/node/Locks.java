@@ -106,25 +106,25 @@ final class Locks {
 
     /** Until it is done: a lock that nobody gives back would be held for as long as this program runs. */
     void release(HeldLock lock) {
-        release(lock, new Backoff());
+        if (lock.isHeld()) {
+            release(lock, new Backoff());
+        }
     }
 
     private void release(HeldLock lock, Backoff backoff) {
-        if (lock.isHeld()) {
-            Stages.whenDone(lock.release(), (held, failure) -> {
-                if (failure == null) {
-                    released(lock);
-                } else if (!Stages.isSessionOver(failure) && !isClosed(failure)) {
-                    log.warn("lock " + lock.name() + " has not been released yet: " + failure.getMessage());
-                    calls.dispatchAfter(backoff.after(failure), () -> release(lock, backoff));
-                }
-            });
-        }
+        Stages.whenDone(lock.release(), (held, failure) -> {
+            if (failure == null || Stages.isSessionLost(failure) || isClosed(failure)) {
+                released(lock);
+            } else {
+                log.warn("lock " + lock.name() + " has not been released yet: " + failure.getMessage());
+                calls.dispatchAfter(backoff.after(failure), () -> release(lock, backoff));
+            }
+        });
     }
 
     /** Its client is closed: the session has ended. */
     private static boolean isClosed(Throwable failure) {
-        return failure instanceof VxcException && ((VxcException) failure).error() == VxcError.ECANCELED;
+        return Stages.is(failure, VxcError.ECANCELED, VxcError.EIO);
     }
 
     private synchronized void released(HeldLock lock) {

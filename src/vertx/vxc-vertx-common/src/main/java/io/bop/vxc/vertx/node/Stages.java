@@ -70,7 +70,7 @@ public final class Stages {
 
     /** Did it end with its session, whether it took effect or not? The client asks again for all that it can ask. */
     static boolean isSessionOver(Throwable failure) {
-        return is(failure, VxcError.ESESSION, VxcError.EUNKNOWN) && !isDenied(failure);
+        return is(failure, VxcError.ESESSION, VxcError.EUNKNOWN) && !((VxcException) failure).isRetryRefused();
     }
 
     static boolean isDenied(Throwable failure) {
