@@ -135,7 +135,6 @@ abstract class Renewal {
         Path renewed = users.revoke("shop");
         of(denied);
         assertDenied(client, "shop: ");
-        assertEquals(VxcError.EDENIED, failure(client.closeSession()).error());
         notices.clear();
         Users.install(renewed, token);
         Wait.until("it resumes without a call", () -> notices.contains("connected " + session));
@@ -143,6 +142,21 @@ abstract class Renewal {
         of(watcher.event);
         assertTrue(lock.isHeld());
         assertTrue(of(lock.release()));
+    }
+
+    @Test
+    void aDeniedCloseKeepsTheSessionAndReleasesItsLocks() {
+        start(1);
+        VxcClient client = client();
+        of(client.openSession(Wait.NEVER_MS));
+        HeldLock lock = of(client.lock("l").acquire(0)).get();
+        Path renewed = users.revoke("shop");
+        of(denied);
+        assertEquals(VxcError.EDENIED, failure(client.closeSession()).error());
+        assertFalse(lock.isHeld());
+        of(lock.lost());
+        Users.install(renewed, token);
+        assertTrue(of(client.lock("l").acquire(VxcLock.FOREVER)).isPresent());
     }
 
     @Test

@@ -182,6 +182,7 @@ final class Session {
     void callFailed(Pending p) {
         if (p.kind == Kind.SESSION_CLOSE) {
             closing = false;
+            giveUpLocks("the lock was given up by an attempt to close the session");
         }
     }
 
@@ -239,6 +240,12 @@ final class Session {
     void giveUpLock(long token, String reason) {
         Locks.Held lock = locks.take(token);
         if (lock != null) {
+            giveUp(lock, reason);
+        }
+    }
+
+    private void giveUpLocks(String reason) {
+        for (Locks.Held lock : locks.takeAll()) {
             giveUp(lock, reason);
         }
     }
@@ -317,9 +324,7 @@ final class Session {
             doubtful = true;
             publish();
             listener.sessionDoubtful(id);
-            for (Locks.Held lock : locks.takeAll()) {
-                giveUp(lock, reason.get());
-            }
+            giveUpLocks(reason.get());
         }
     }
 
