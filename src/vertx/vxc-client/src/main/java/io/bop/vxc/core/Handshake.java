@@ -19,6 +19,7 @@ final class Handshake {
     private static final long FEATURE_RESUME_LIMIT = 2; // a resume over the connection limit fails with ELIMIT
     private static final long FEATURE_TOPOLOGY = 4; // the node sends the member list as an event when it changes
     private static final long FEATURE_PARKING = 8; // the client keeps a connection open until its session has another
+    private static final long FEATURE_PROBE = 16; // the hello only checks the cluster id, so it is not audited
     private static final byte[] NONE = new byte[0];
 
     private final byte[] clientName;
@@ -51,9 +52,10 @@ final class Handshake {
     }
 
     Message request() {
-        return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION,
-                FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | FEATURE_PARKING | (deltaEvents ? FEATURE_DELTA_EVENTS : 0),
-                clientName, anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs);
+        long features = FEATURE_RESUME_LIMIT | FEATURE_TOPOLOGY | FEATURE_PARKING
+                | (deltaEvents ? FEATURE_DELTA_EVENTS : 0) | (anonymous ? FEATURE_PROBE : 0);
+        return new Message(Kind.HELLO, (long) Frame.VERSION, (long) Frame.VERSION, features, clientName,
+                anonymous ? NONE : namespace, anonymous ? NONE : token, maxStalenessMs);
     }
 
     /**

@@ -338,6 +338,17 @@ class CoreTest {
     }
 
     @Test
+    void onlyTheAnonymousHelloIsMarkedAsAProbe() {
+        Router router = new Router(Endpoint.parse("given:1"), false, new Random(1));
+        router.refused(peer.nowMs, "learned:1");
+        peer.core.setClusterCheck(router);
+        peer.connect();
+        assertEquals(16, peer.asked.element().message.number("features") & 16);
+        peer.answerHello(true, "");
+        assertEquals(0, peer.take(Kind.HELLO).message.number("features") & 16);
+    }
+
+    @Test
     void canceledBeforeItWasSentItNeverIs() {
         Noted call = peer.add("c");
         peer.core.cancel(call, peer.nowMs);
