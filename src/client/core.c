@@ -272,11 +272,11 @@ void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms)
 /* Puts a request that is complete into the list. */
 static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_ms)
 {
+    vxc_core_note_release(core, p);
     TAILQ_INSERT_TAIL(&core->pending, p, link);
     core->pending_count++;
     core->waiting_count++;
     vxc_core_note_due(core, p->deadline_ms);
-    vxc_core_note_release(core, p);
     if (may_write(core) && write_frame(core, p, now_ms) != 0) { /* out of memory */
         retry_write_later(core, p, now_ms);
     }

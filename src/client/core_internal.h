@@ -47,7 +47,6 @@ struct pending {
     bool too_stale;       /* … that a node has rejected because of the staleness limit */
     bool ever_sent;       /* on any connection: then it may have taken effect */
     bool internal;        /* the core's own: nobody waits for it */
-    bool has_marked_lock; /* a release whose lock was held when it was submitted */
     uint8_t flags;        /* of its frame */
     uint8_t busy_count;   /* answers "busy" so far */
     uint32_t request_id;  /* on this connection, while SENT or QUEUED */
@@ -55,6 +54,8 @@ struct pending {
     uint64_t end_offset;  /* of its frame within all that this connection sends */
     uint64_t retry_ms;    /* WAITING: not before */
     uint64_t deadline_ms; /* UINT64_MAX = none */
+    /* Of a release or cancel: the acquire whose lock it releases; 0 = not known at submission. */
+    uint64_t released_sequence;
     void *data;
     vxc_reply_cb on_reply;
     struct held_lock *lock; /* of an acquire; owned until it is granted */

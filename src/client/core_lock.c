@@ -79,35 +79,12 @@ static bool releases(const struct vxc_message *m, const struct held_lock *lock)
            has_name(lock, m->lock_release.lock);
 }
 
-/* The held lock that this request releases, or NULL. If the session is also the next waiter, its
- * new grant arrives before the response, so a lock that is already being released has priority. */
-static struct held_lock *find_released(const struct vxc_core *core, const struct pending *p)
+static bool is_exact(const struct vxc_message *m)
 {
-    struct held_lock *lock;
-    struct vxc_message m;
-
-    if (!decode_release(p, &m)) {
-        return NULL;
-    }
-    TAILQ_FOREACH(lock, &core->session.locks, link)
-    {
-        if (releases(&m, lock) && (lock->releasing || !p->has_marked_lock)) {
-            break;
-        }
-    }
-    return lock;
+    return m->kind == VXC_KIND_LOCK_CANCEL || m->lock_release.token != 0;
 }
 
-void vxc_core_note_release(struct vxc_core *core, struct pending *p)
-{
-    struct held_lock *lock = find_released(core, p);
-
-    if (lock != NULL) {
-        lock->releasing = p->has_marked_lock = true;
-    }
-}
-
-/* Was its release submitted before its grant arrived? */
+/* Was a release submitted before the grant arrived? */
 static bool has_early_release(const struct vxc_core *core, const struct held_lock *lock)
 {
     const struct pending *p;
@@ -115,11 +92,71 @@ static bool has_early_release(const struct vxc_core *core, const struct held_loc
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
-        if (p->sequence > lock->sequence && decode_release(p, &m) && releases(&m, lock)) {
+        if (p->released_sequence == 0 && decode_release(p, &m) && releases(&m, lock)) {
             return true;
         }
     }
     return false;
+}
+
+void vxc_core_note_release(struct vxc_core *core, struct pending *p)
+{
+    struct held_lock *lock;
+    struct vxc_message m;
+
+    if (!decode_release(p, &m)) {
+        return;
+    }
+    TAILQ_FOREACH(lock, &core->session.locks, link)
+    {
+        if (releases(&m, lock) && !lock->releasing &&
+            (is_exact(&m) || !has_early_release(core, lock))) {
+            lock->releasing = true;
+            p->released_sequence = lock->sequence;
+            return;
+        }
+    }
+}
+
+/* Marks the held locks that a completed release may have affected, and returns the oldest, or NULL.
+ * If its lock was not known at submission, a release without a token can have hit any grant. */
+static struct held_lock *mark_held(struct vxc_core *core, const struct pending *p,
+                                   const struct vxc_message *m)
+{
+    struct held_lock *lock, *oldest = NULL;
+
+    TAILQ_FOREACH(lock, &core->session.locks, link)
+    {
+        if (lock->sequence == p->released_sequence) {
+            return lock;
+        }
+        if (p->released_sequence == 0 && releases(m, lock)) {
+            lock->releasing = true;
+            oldest = lock;
+        }
+    }
+    return oldest;
+}
+
+/* The same for grants that have not been delivered. The retry of an acquire returns the stored
+ * grant, even if the lock has been released since. */
+static void mark_pending(struct vxc_core *core, const struct pending *p,
+                         const struct vxc_message *m, const struct vxc_reply *reply)
+{
+    struct pending *acquire;
+
+    if (p->released_sequence != 0 || (reply->code == 0 && !reply->found)) {
+        return;
+    }
+    TAILQ_FOREACH(acquire, &core->pending, link)
+    {
+        const bool may_precede = acquire->sequence < p->sequence || p->busy_count > 0;
+        const bool still_waits = reply->code == 0 && acquire->state == PENDING_QUEUED;
+
+        if (acquire->lock != NULL && may_precede && !still_waits && releases(m, acquire->lock)) {
+            acquire->lock->releasing = true;
+        }
+    }
 }
 
 /* ---- the list ---- */
@@ -132,12 +169,15 @@ static void forget_lock(struct vxc_core *core, struct held_lock *lock)
 
 void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
 {
-    struct held_lock *released = find_released(core, p);
+    struct vxc_message m;
 
-    if (released != NULL && reply->code == 0) {
-        forget_lock(core, released);
-    } else if (released != NULL) {
-        released->releasing = true;
+    if (decode_release(p, &m)) {
+        struct held_lock *released = mark_held(core, p, &m);
+
+        mark_pending(core, p, &m, reply);
+        if (released != NULL && reply->code == 0) {
+            forget_lock(core, released);
+        }
     } else if (p->lock != NULL && reply->code == 0 && reply->found && core->session.id != 0) {
         p->lock->token = reply->token;
         TAILQ_INSERT_HEAD(&core->session.locks, p->lock, link);
@@ -181,9 +221,8 @@ bool vxc_core_holds(const struct vxc_core *core, struct vxc_slice name, uint64_t
     }
     TAILQ_FOREACH(lock, &core->session.locks, link)
     {
-        if (has_name(lock, name)) {
-            return VXC_PLANTED(lease_held_until_released) ||
-                   !(lock->releasing || has_early_release(core, lock));
+        if (has_name(lock, name) && (!lock->releasing || VXC_PLANTED(lease_held_until_released))) {
+            return !has_early_release(core, lock);
         }
     }
     return false;

@@ -128,6 +128,71 @@ static void a_lock_is_held_for_as_long_as_its_session_surely_lives(void **state)
     peer_deinit(&p);
 }
 
+/* Returns its request id. A release has no token. */
+static uint32_t send_call(struct peer *p, int operation, struct outcome *outcome)
+{
+    struct vxc_frame frame;
+    struct vxc_message m;
+
+    assert_int_equal(peer_submit(p, operation, UINT64_MAX, outcome), 0);
+    assert_true(peer_next(p, &frame, &m));
+    return frame.request_id;
+}
+
+static void grant(struct peer *p, uint32_t request_id, uint64_t token)
+{
+    const struct vxc_message m = {.kind = VXC_KIND_LOCK_REPLY,
+                                  .lock_reply = {.acquired = true, .token = token}};
+
+    assert_int_equal(peer_reply(p, &m, request_id), 0);
+}
+
+static void confirm_release(struct peer *p, uint32_t request_id)
+{
+    const struct vxc_message m = {.kind = VXC_KIND_TRUTH_REPLY, .truth_reply = {.truth = true}};
+
+    assert_int_equal(peer_reply(p, &m, request_id), 0);
+}
+
+static void a_grant_that_arrives_after_its_release_is_not_held(void **state)
+{
+    struct session_done done;
+    struct outcome acquired, released;
+    struct peer p;
+
+    (void)state;
+    peer_init(&p);
+    open_session(&p, &done);
+    const uint32_t acquire = send_call(&p, VXC_CALL_LOCK_ACQUIRE, &acquired);
+    confirm_release(&p, send_call(&p, VXC_CALL_LOCK_RELEASE, &released));
+    grant(&p, acquire, 7);
+    assert_false(holds(&p));
+    grant(&p, send_call(&p, VXC_CALL_LOCK_ACQUIRE, &acquired), 8);
+    assert_true(holds(&p));
+    peer_deinit(&p);
+}
+
+static void a_second_release_applies_to_the_next_grant(void **state)
+{
+    struct session_done done;
+    struct outcome acquired, released[2];
+    struct peer p;
+
+    (void)state;
+    peer_init(&p);
+    open_session(&p, &done);
+    grant(&p, send_call(&p, VXC_CALL_LOCK_ACQUIRE, &acquired), 7);
+    const uint32_t first = send_call(&p, VXC_CALL_LOCK_RELEASE, &released[0]);
+    const uint32_t acquire = send_call(&p, VXC_CALL_LOCK_ACQUIRE, &acquired);
+    const uint32_t second = send_call(&p, VXC_CALL_LOCK_RELEASE, &released[1]);
+    confirm_release(&p, first);
+    grant(&p, acquire, 8);
+    assert_false(holds(&p));
+    confirm_release(&p, second);
+    assert_false(holds(&p));
+    peer_deinit(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +200,8 @@ int main(void)
         cmocka_unit_test(the_grace_counts_from_the_first_closing),
         cmocka_unit_test(a_session_without_grace_keeps_its_lease),
         cmocka_unit_test(a_lock_is_held_for_as_long_as_its_session_surely_lives),
+        cmocka_unit_test(a_grant_that_arrives_after_its_release_is_not_held),
+        cmocka_unit_test(a_second_release_applies_to_the_next_grant),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
