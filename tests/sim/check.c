@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/site.h"
+#include "beliefs.h"
 #include "client/core_internal.h"
 #include "deltas.h"
 #include "lag.h"
@@ -526,6 +527,7 @@ void check_end(struct world *world)
     const uint64_t expected = history_digest(witness_current(world->witness));
 
     for (unsigned i = 0; i < world->client_count; i++) {
+        beliefs_check_errors(&world->clients_of[i]);
         if (!has_all_events(world, i)) {
             size_t count;
 

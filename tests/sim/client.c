@@ -1,5 +1,6 @@
 #include "client.h"
 
+#include "beliefs.h"
 #include "check.h"
 #include "conn.h"
 #include "load.h"
@@ -19,9 +20,19 @@ enum {
     PING_MS = 1000,
 };
 
+static uint64_t ns_per_ms(const struct client *client)
+{
+    return SIM_S / (unsigned)(1000 + client->drift_per_mille);
+}
+
 uint64_t client_now_ms(const struct client *client)
 {
-    return client->world->now_ns / SIM_MS;
+    return client->world->now_ns / ns_per_ms(client);
+}
+
+uint64_t client_world_ns(const struct client *client, uint64_t clock_ms)
+{
+    return clock_ms * ns_per_ms(client);
 }
 
 uint64_t client_latency_ns(struct world *world)
@@ -31,11 +42,55 @@ uint64_t client_latency_ns(struct world *world)
     return us * SIM_US * (sim_chance(&world->network, 10) ? 100 : 1);
 }
 
+/* ---- parked connections ---- */
+
+static struct vxc_conn *unpark(struct client *client, unsigned at)
+{
+    struct vxc_conn *conn = client->parked[at];
+
+    client->parked_count--;
+    for (; at < client->parked_count; at++) {
+        client->parked[at] = client->parked[at + 1];
+    }
+    return conn;
+}
+
+static void park(struct client *client, struct vxc_conn *conn)
+{
+    if (client->parked_count == VXC_CLIENT_PARKED_MAX) {
+        conn_abort(unpark(client, 0));
+        vxc_core_on_closed(client->core, client_now_ms(client));
+    }
+    client->world->counts.parked++;
+    sim_trace(client->world, SIM_TRACE_PARK, client->number, conn_node(conn)->id, 0, 0);
+    client->parked[client->parked_count++] = conn;
+}
+
+static void close_needless_parked(struct client *client)
+{
+    while (client->parked_count > 0 && !vxc_core_keeps_parked(client->core)) {
+        conn_abort(unpark(client, 0));
+    }
+}
+
+static void give_up(struct client *client, struct vxc_conn *conn, int why)
+{
+    if (!vxc_core_must_park(client->core)) {
+        conn_leave(conn);
+    } else if (vxc_core_may_park(client->core, why)) {
+        park(client, conn);
+    } else {
+        conn_leave(conn);
+        vxc_core_on_closed(client->core, client_now_ms(client));
+    }
+}
+
 /* ---- where it connects ---- */
 
 static void plan_tick(struct client *client, uint64_t at_ns);
 
 static void on_answer(struct world *world, void *subject, uint64_t number);
+static void on_connect_timeout(struct world *world, void *subject, uint64_t number);
 
 static void begin_connect(struct world *world, void *subject, uint64_t number)
 {
@@ -47,12 +102,23 @@ static void begin_connect(struct world *world, void *subject, uint64_t number)
     /* endpoints are called node-<id> */
     client->endpoint = strtoull(vxc_router_place(&client->router)->host + 5, NULL, 10);
     client->connecting = true;
-    sim_after(world, client_latency_ns(world), on_answer, client, client->attempt);
+
+    const uint64_t answer_ns =
+        tcp_transmit_ns(client, &world->nodes[client->endpoint], world->now_ns, TCP_SYN_RTO_MS) +
+        client_latency_ns(world);
+    const uint64_t timeout_ns = client_world_ns(
+        client, client_now_ms(client) + vxc_router_connect_ms(&client->router, true));
+
+    if (answer_ns <= timeout_ns) {
+        sim_at(world, answer_ns, on_answer, client, client->attempt);
+    } else {
+        sim_at(world, timeout_ns, on_connect_timeout, client, client->attempt);
+    }
 }
 
 static void plan_connect(struct client *client)
 {
-    const uint64_t due_ns = vxc_router_due_ms(&client->router) * SIM_MS;
+    const uint64_t due_ns = client_world_ns(client, vxc_router_due_ms(&client->router));
 
     vxc_core_set_others(client->core, vxc_router_has_others(&client->router));
     client->connecting = false;
@@ -66,7 +132,7 @@ static void disconnect(struct client *client, int code, const char *why)
 
     client->conn = NULL;
     if (conn != NULL) {
-        conn_leave(conn);
+        give_up(client, conn, code);
     }
     sim_trace(client->world, SIM_TRACE_DISCONNECT, client->number, (uint64_t)-code, 0, 0);
     vxc_router_ended(&client->router, client_now_ms(client),
@@ -74,6 +140,17 @@ static void disconnect(struct client *client, int code, const char *why)
                      vxc_core_primary_address(client->core));
     vxc_core_on_disconnected(client->core, why);
     plan_connect(client);
+}
+
+static void on_connect_timeout(struct world *world, void *subject, uint64_t number)
+{
+    struct client *client = subject;
+
+    if (number == client->attempt) {
+        world->counts.connect_timeouts++;
+        disconnect(client, VXC_ETIMEOUT, "connection attempt timed out");
+        client_turn(client);
+    }
 }
 
 static void on_answer(struct world *world, void *subject, uint64_t number)
@@ -92,16 +169,58 @@ static void on_answer(struct world *world, void *subject, uint64_t number)
     client->connecting = false;
     sim_trace(world, SIM_TRACE_CONNECT, client->number, node->id, 0, 0);
     client->conn = conn_open(client, node);
+    if (world->leases != NULL) {
+        vxc_core_set_hello_ms(client->core, vxc_router_hello_ms(&client->router, true));
+    }
     vxc_core_on_connected(client->core, client_now_ms(client));
     client_turn(client);
 }
 
-void client_disconnected(struct client *client, struct vxc_conn *conn)
+static void start_grace(struct client *client, uint64_t closed_ms)
 {
+    client->peer_closes++;
+    vxc_core_on_closed(client->core, closed_ms);
+}
+
+static void read_close(struct client *client, const struct vxc_conn *conn, uint64_t closed_ms)
+{
+    for (unsigned i = 0; i < client->parked_count; i++) {
+        if (client->parked[i] == conn) {
+            client->world->counts.parked_closes++;
+            (void)unpark(client, i); /* closed already */
+            start_grace(client, closed_ms);
+            client_turn(client);
+            return;
+        }
+    }
     if (client->conn == conn) {
+        if (vxc_core_must_park(client->core)) {
+            start_grace(client, closed_ms);
+        }
         client->conn = NULL;
         disconnect(client, VXC_ECLOSED, "the connection broke");
         client_turn(client);
+    }
+}
+
+static void on_resumed_close(struct world *world, void *subject, uint64_t closed_ms)
+{
+    struct client *client = conn_client(subject);
+
+    world->counts.paused_closes++;
+    client->unread_closes--;
+    read_close(client, subject, closed_ms);
+}
+
+void client_disconnected(struct client *client, struct vxc_conn *conn)
+{
+    /* When a close is noticed matters only with a grace period. */
+    if (client->grace_ms != 0 && client->world->now_ns < client->stopped_until_ns) {
+        client->unread_closes++;
+        sim_at(client->world, client->stopped_until_ns, on_resumed_close, conn,
+               client_now_ms(client));
+    } else {
+        read_close(client, conn, client_now_ms(client));
     }
 }
 
@@ -177,6 +296,8 @@ void client_turn(struct client *client)
 {
     uint64_t due_ms;
 
+    beliefs_check_locks(client);
+    close_needless_parked(client);
     load_after_turn(client);
     if (client->world->now_ns < client->stopped_until_ns) {
         plan_tick(client, client->stopped_until_ns);
@@ -185,7 +306,7 @@ void client_turn(struct client *client)
     send_output(client);
     due_ms = vxc_core_due_ms(client->core);
     if (due_ms != UINT64_MAX) {
-        const uint64_t at_ns = due_ms * SIM_MS;
+        const uint64_t at_ns = client_world_ns(client, due_ms);
 
         plan_tick(client,
                   at_ns > client->world->now_ns ? at_ns : client->world->now_ns + 100 * SIM_US);
@@ -291,12 +412,14 @@ static void read_locally(struct client *client, char *endpoints, size_t size)
     }
 }
 
-static void begin(struct world *world, unsigned number)
+static void create_core(struct client *client)
 {
-    struct client *client = &world->clients_of[number];
+    struct world *world = client->world;
+    const unsigned number = client->number;
     struct vxc_core_options options = {
         .client_name = "simulated",
-        .ping_interval_ms = PING_MS,
+        .ping_interval_ms = world->leases != NULL ? VXC_PING_INTERVAL_MS_DEFAULT : PING_MS,
+        .close_grace_ms = client->grace_ms,
         .random_seed = (uint32_t)sim_draw(&world->clients, UINT32_MAX) + 1,
         .data = client,
         .on_notice = on_notice,
@@ -306,9 +429,6 @@ static void begin(struct world *world, unsigned number)
     char endpoints[SIM_NODES_MAX * 10] = "";
     struct vxc_error err = {0};
 
-    client->world = world;
-    client->number = number;
-    client->tick_at_ns = UINT64_MAX;
     for (unsigned i = 0; i < world->options.nodes; i++) { /* each begins with another one */
         const size_t size = strlen(endpoints);
 
@@ -333,6 +453,32 @@ static void begin(struct world *world, unsigned number)
         sim_broken("out of memory");
     }
     vxc_core_set_max_staleness(client->core, client->max_staleness_ms);
+}
+
+void client_restart(struct client *client)
+{
+    while (client->parked_count > 0) {
+        conn_leave(unpark(client, 0));
+    }
+    if (client->conn != NULL) {
+        conn_leave(client->conn);
+        client->conn = NULL;
+    }
+    vxc_core_free(client->core);
+    load_end_session(client);
+    create_core(client);
+    plan_connect(client);
+}
+
+static void begin(struct world *world, unsigned number)
+{
+    struct client *client = &world->clients_of[number];
+
+    client->world = world;
+    client->number = number;
+    client->tick_at_ns = UINT64_MAX;
+    client->beliefs = beliefs_create();
+    create_core(client);
     load_begin(client);
     plan_connect(client);
 }

@@ -6,7 +6,9 @@
 #include "client/router.h"
 #include "conn.h"
 #include "sim.h"
+#include "tcp.h"
 
+struct beliefs;
 struct load;
 
 struct client {
@@ -17,6 +19,19 @@ struct client {
     bool reads_locally;        /* it has no session, and sends only stale reads */
     uint32_t max_staleness_ms; /* 0 = no limit */
     uint64_t epoch;            /* the highest in which a request has succeeded */
+    struct beliefs *beliefs;
+
+    /* Set only by the leases workload. */
+    uint32_t timeout_ms, grace_ms;
+    int drift_per_mille; /* of its clock */
+    struct node *host;   /* whose machine it runs on; NULL = its own */
+    struct outage outage;
+    uint64_t delayed_until_ns; /* the network holds some of its segments until then */
+
+    struct vxc_conn *parked[VXC_CLIENT_PARKED_MAX]; /* oldest first */
+    unsigned parked_count;
+    unsigned peer_closes;   /* by the other side, that started the grace clock */
+    unsigned unread_closes; /* that happened during the current pause */
 
     struct vxc_conn *conn; /* NULL: none */
     bool connecting;       /* the answer to the latest attempt is on its way */
@@ -38,6 +53,8 @@ bool clients_are_running(const struct world *world);
 /* Carries out what a change of the core wants: sends, plans the next look at the clock. */
 void client_turn(struct client *client);
 uint64_t client_now_ms(const struct client *client);
+/* The simulated time at which its clock shows `clock_ms`. */
+uint64_t client_world_ns(const struct client *client, uint64_t clock_ms);
 
 /* ---- from the network ---- */
 
@@ -49,5 +66,7 @@ uint64_t client_latency_ns(struct world *world);
 /* ---- faults ---- */
 
 void client_pause(struct client *client, uint64_t duration_ns);
+/* Kills the process, whose sockets the kernel closes, and starts a new one. */
+void client_restart(struct client *client);
 
 #endif

@@ -1,11 +1,16 @@
 #include "conn.h"
 
+#include "base/order.h"
 #include "base/site.h"
+#include "base/socket_error.h"
 #include "deltas.h"
 #include "world.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { RESET_LAG_MS_MAX = 20 }; /* behind a delayed segment */
 
 /* Never freed: events may speak of it. */
 struct vxc_conn {
@@ -19,8 +24,11 @@ struct vxc_conn {
     struct vxc_conn_hooks hooks;
     void *user;
 
-    bool left;   /* the client is gone */
-    bool closed; /* the node's end is */
+    bool left;     /* the client is gone */
+    bool closed;   /* the node's end is */
+    bool vanished; /* the node's end was closed without a packet */
+    bool aborted;  /* the client's end answers packets with a reset */
+    bool blackholed;
     bool opened;
     bool paused;
     bool awaits_room;
@@ -33,6 +41,7 @@ struct vxc_conn {
     size_t frame_at;     /* in `in`, of the frame that was handed out last */
     uint64_t to_node_ns; /* nothing that is sent later arrives earlier */
     uint64_t to_client_ns;
+    unsigned idle_s; /* since a packet reached the node */
 };
 
 struct parcel {
@@ -74,23 +83,44 @@ static struct parcel *pack(struct vxc_conn *conn, const struct vxc_slice *parts,
     return parcel;
 }
 
-static uint64_t arrival(struct world *world, uint64_t *latest_ns)
+/* UINT64_MAX = never. A segment behind a delayed one is retransmitted with it. */
+static uint64_t arrival(const struct vxc_conn *conn, uint64_t *latest_ns)
 {
-    uint64_t at_ns = world->now_ns + client_latency_ns(world);
+    struct world *world = conn->node->world;
+    uint64_t at_ns = world->now_ns;
 
+    if (conn->blackholed) {
+        return UINT64_MAX;
+    }
+    if (*latest_ns <= at_ns) {
+        at_ns = tcp_transmit_ns(conn->client, conn->node, at_ns, TCP_DATA_RTO_MS);
+    }
+    at_ns += client_latency_ns(world);
     at_ns = at_ns > *latest_ns ? at_ns : *latest_ns + 1;
     return *latest_ns = at_ns;
 }
 
+static bool drops_packet(const struct vxc_conn *conn)
+{
+    return conn->blackholed || tcp_drops(conn->client, conn->node, conn->node->world->now_ns);
+}
+
 /* ---- the client's side ---- */
+
+static void on_broken(struct world *world, void *subject, uint64_t number);
+static void on_keepalive(struct world *world, void *subject, uint64_t number);
 
 static void on_arrived(struct world *world, void *subject, uint64_t number)
 {
     struct parcel *parcel = subject;
     struct vxc_conn *conn = parcel->conn;
 
-    (void)world, (void)number;
-    if (!conn->closed && conn->node->up && conn->node->life == conn->life) {
+    (void)number;
+    if (conn->vanished) {
+        sim_at(world, arrival(conn, &conn->to_client_ns), on_broken, conn, 0);
+    } else if (!conn->closed && conn->node->up && conn->node->life == conn->life) {
+        conn->idle_s = 0;
+        world->counts.late_segments += conn->client != NULL && conn->client->conn != conn;
         if (vxc_buffer_append(&conn->in, parcel->bytes, parcel->size) != 0) {
             sim_broken("out of memory");
         }
@@ -117,6 +147,9 @@ struct vxc_conn *conn_open(struct client *client, struct node *node)
                                           .on_close = vxc_gateway_on_close};
     conn->next = node->conns;
     node->conns = conn;
+    if (node->world->leases != NULL) { /* the others lose no packets */
+        sim_after(node->world, SIM_S, on_keepalive, conn, 0);
+    }
     return conn;
 }
 
@@ -132,18 +165,57 @@ void conn_send(struct vxc_conn *conn, const struct vxc_slice *parts, size_t coun
 {
     struct world *world = conn->node->world;
 
-    sim_at(world, arrival(world, &conn->to_node_ns), on_arrived, pack(conn, parts, count), 0);
+    conn->to_node_ns = vxc_max_u64(conn->to_node_ns, tcp_held_until_ns(conn->client));
+    sim_at(world, arrival(conn, &conn->to_node_ns), on_arrived, pack(conn, parts, count), 0);
 }
 
-static void on_left(struct world *world, void *subject, uint64_t number)
+/* The node's socket fails with this errno value; 0 = end of file. */
+static void on_left(struct world *world, void *subject, uint64_t error)
 {
     struct vxc_conn *conn = subject;
 
-    (void)world, (void)number;
-    if (!conn->closed && conn->node->up && conn->node->life == conn->life) {
+    (void)world;
+    if (!conn->closed && !conn->vanished && conn->node->up && conn->node->life == conn->life) {
         conn->cut = true;
-        conn->cut_code = VXC_ECLOSED;
+        conn->cut_code = vxc_socket_error_code((int)error);
         node_wake(conn->node, NODE_WAKE_FRAMES);
+    }
+}
+
+static void on_keepalive(struct world *world, void *subject, uint64_t number)
+{
+    struct vxc_conn *conn = subject;
+
+    (void)number;
+    if (conn->closed || conn->cut) {
+        return;
+    }
+    conn->idle_s++;
+    if (conn->idle_s == TCP_KEEPALIVE_IDLE_S + TCP_KEEPALIVE_PROBES) {
+        world->counts.keepalive_timeouts++;
+        on_left(world, conn, ETIMEDOUT);
+        conn->vanished = true;
+    } else if (conn->idle_s >= TCP_KEEPALIVE_IDLE_S && !drops_packet(conn)) {
+        conn->idle_s = 0;
+        if (conn->aborted) {
+            on_left(world, conn, ECONNRESET);
+        }
+    }
+    sim_after(world, SIM_S, on_keepalive, conn, 0);
+}
+
+void conn_abort(struct vxc_conn *conn)
+{
+    struct world *world = conn->node->world;
+
+    conn->left = conn->aborted = true;
+    if (drops_packet(conn)) {
+        world->counts.half_open++;
+    } else if (sim_chance(&world->network, 500)) { /* delayed segments were still in the socket */
+        sim_after(world, client_latency_ns(world), on_left, conn, ECONNRESET);
+    } else { /* they were in the network, and arrive first */
+        conn->to_node_ns += sim_draw(&world->network, RESET_LAG_MS_MAX) * SIM_MS;
+        sim_at(world, arrival(conn, &conn->to_node_ns), on_left, conn, ECONNRESET);
     }
 }
 
@@ -152,7 +224,7 @@ void conn_leave(struct vxc_conn *conn)
     struct world *world = conn->node->world;
 
     conn->left = true;
-    sim_at(world, arrival(world, &conn->to_node_ns), on_left, conn, 0);
+    sim_at(world, arrival(conn, &conn->to_node_ns), on_left, conn, 0);
 }
 
 static void on_broken(struct world *world, void *subject, uint64_t number)
@@ -201,6 +273,11 @@ const struct vxc_certificate_shown *conn_certificate(const struct vxc_conn *conn
     return conn->peer.certificate;
 }
 
+struct client *conn_client(const struct vxc_conn *conn)
+{
+    return conn->client;
+}
+
 struct node *conn_node(const struct vxc_conn *conn)
 {
     return conn->node;
@@ -238,7 +315,9 @@ static void close_conn(struct vxc_conn *conn, int code, const char *reason)
     if (conn->opened) {
         conn->hooks.on_close(conn->hooks.data, conn, code, reason);
     }
-    sim_at(world, arrival(world, &conn->to_client_ns), on_broken, conn, 0);
+    if (!conn->vanished) {
+        sim_at(world, arrival(conn, &conn->to_client_ns), on_broken, conn, 0);
+    }
 }
 
 /* Hands out what is whole, until the owner has enough. */
@@ -303,7 +382,9 @@ static void flush(struct vxc_conn *conn)
             struct parcel *parcel = pack(conn, &bytes, 1);
 
             parcel->progress = progress_of(conn->node);
-            sim_at(world, arrival(world, &conn->to_client_ns), on_reply, parcel, 0);
+            sim_at(world, arrival(conn, &conn->to_client_ns), on_reply, parcel, 0);
+        } else if (conn->aborted) {
+            sim_at(world, arrival(conn, &conn->to_client_ns), on_left, conn, ECONNRESET);
         }
         vxc_buffer_clear(&conn->out);
     }
@@ -338,10 +419,37 @@ void conns_flush(struct node *node)
 void conns_break(struct node *node)
 {
     for (struct vxc_conn *conn = node->conns; conn != NULL; conn = conn->next) {
+        uint64_t unordered_ns = 0;
+
         conn->closed = true;
-        sim_after(node->world, client_latency_ns(node->world), on_broken, conn, 0);
+        sim_at(node->world, arrival(conn, &unordered_ns), on_broken, conn, 0);
     }
     node->conns = NULL;
+}
+
+void conns_vanish(struct node *node)
+{
+    for (struct vxc_conn *conn = node->conns; conn != NULL; conn = conn->next) {
+        node->world->counts.half_open++;
+        conn->closed = conn->vanished = true;
+    }
+    node->conns = NULL;
+}
+
+void conns_reset(struct node *node)
+{
+    for (struct vxc_conn *conn = node->conns; conn != NULL; conn = conn->next) {
+        node->world->counts.resets++;
+        sim_after(node->world, 0, on_broken, conn, 0);
+        sim_after(node->world, 0, on_left, conn, ECONNRESET);
+    }
+}
+
+void conns_blackhole(struct node *node)
+{
+    for (struct vxc_conn *conn = node->conns; conn != NULL; conn = conn->next) {
+        conn->blackholed = conn->client->host != node;
+    }
 }
 
 bool conns_break_one(struct node *node, uint64_t choice)

@@ -33,11 +33,14 @@ struct vxc_conn *conn_open_raw(struct node *node, const struct conn_peer *peer);
 void conn_send(struct vxc_conn *conn, const struct vxc_slice *parts, size_t count);
 /* The client has left it. */
 void conn_leave(struct vxc_conn *conn);
+/* The same with a reset, which is not retransmitted. */
+void conn_abort(struct vxc_conn *conn);
 /* Both ends hear that it is broken, sooner or later. */
 void conn_break(struct vxc_conn *conn);
 /* The client reads slowly: for this time the node sees a socket without space. */
 void conn_stall(struct vxc_conn *conn, uint64_t duration_ns);
 struct node *conn_node(const struct vxc_conn *conn);
+struct client *conn_client(const struct vxc_conn *conn);
 const struct vxc_certificate_shown *conn_certificate(const struct vxc_conn *conn); /* or NULL */
 
 /* ---- within the node's turn ---- */
@@ -47,5 +50,14 @@ void conns_flush(struct node *node);   /* what was gathered leaves */
 void conns_break(struct node *node);   /* the node is no more */
 /* Breaks one of them, chosen by `choice`; false when there is none. */
 bool conns_break_one(struct node *node, uint64_t choice);
+
+/* ---- faults of all connections of a node ---- */
+
+/* Both ends see a reset at the same time. */
+void conns_reset(struct node *node);
+/* Those from other machines lose every packet from now on. */
+void conns_blackhole(struct node *node);
+/* Before a power cut: the clients are not notified until they send something. */
+void conns_vanish(struct node *node);
 
 #endif

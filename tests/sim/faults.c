@@ -159,6 +159,11 @@ static void cut_all(struct world *world, uint64_t id, bool to_it, bool from_it,
     }
 }
 
+void faults_isolate(struct world *world, struct node *node, uint64_t duration_ns)
+{
+    cut_all(world, node->id, true, true, duration_ns);
+}
+
 /* Each pair across a line through the cluster; one of the sides may still have the primary. */
 static void split(struct world *world, uint64_t duration_ns)
 {
@@ -177,7 +182,7 @@ static void on_flap(struct world *world, void *subject, uint64_t number)
 {
     struct node *node = subject;
 
-    cut_all(world, node->id, true, true, sim_between(&world->faults, 20, 200) * SIM_MS);
+    faults_isolate(world, node, sim_between(&world->faults, 20, 200) * SIM_MS);
     if (number > 0 && !world->healed) {
         sim_after(world, sim_between(&world->faults, 50, 500) * SIM_MS, on_flap, node, number - 1);
     }
@@ -242,7 +247,7 @@ static void strike(struct world *world, enum fault fault, struct node *node)
         peers_break(world, node->id, sim_between(s, 1, world->options.nodes));
         break;
     case FAULT_ISOLATE:
-        cut_all(world, node->id, true, true, partition_ns(world));
+        faults_isolate(world, node, partition_ns(world));
         scatter_clients(world, node);
         break;
     case FAULT_ONE_WAY:

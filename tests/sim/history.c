@@ -278,6 +278,21 @@ bool history_has_session(struct history *h, uint64_t session)
     return vxc_fsm_session(h->fsm, session, &view) == 0;
 }
 
+uint64_t history_lock_token(struct history *h, uint64_t session, const char *name)
+{
+    struct vxc_command query = {
+        .op = VXC_OP_LOCK_HELD, .session = session, .name = vxc_slice_of_string(name)};
+    struct vxc_session_view view;
+    struct vxc_result result;
+
+    if (vxc_fsm_session(h->fsm, session, &view) != 0) {
+        return 0;
+    }
+    query.namespace_id = view.namespace_id;
+    vxc_fsm_query(h->fsm, &query, &result);
+    return result.found ? result.token : 0;
+}
+
 /* ---- results ---- */
 
 static void ask_model(struct history *h, const struct vxc_command *c, const struct vxc_result *real)

@@ -1,6 +1,8 @@
 #include "load.h"
 
+#include "beliefs.h"
 #include "check.h"
+#include "leases/leases.h"
 #include "world.h"
 
 #include <inttypes.h>
@@ -12,6 +14,7 @@ enum {
     REQUEST_MS = 27, /* between requests of one client, on average */
     BUSY_MS = 200,   /* between bursts of a client that asks often and little, on average … */
     LAZY_MS = 1000,  /* … and of one that collects what it has to ask: an entry holds more then */
+    IDLE_MS = 5000,  /* in the leases workload, for a client that mostly pings */
     BUSY_PER_MILLE = 250,
     PENDING_MAX = 96,
     DEADLINE_MS = 6000,
@@ -26,7 +29,8 @@ struct load {
     bool stopped;
     bool wants_session; /* none is open or on its way */
     uint64_t session;
-    bool watches; /* asked for in this session */
+    bool watches;        /* asked for in this session */
+    bool wants_own_lock; /* it neither holds nor awaits it */
     char node_name[16];
     unsigned sessions;
     struct held {
@@ -48,6 +52,12 @@ static struct stream *chance(const struct client *client)
     return &client->world->load;
 }
 
+/* The leases workload sends few requests, keeps its sessions, and leaves canceling to the core. */
+static bool tests_leases(const struct client *client)
+{
+    return client->world->leases != NULL;
+}
+
 /* ---- sessions ---- */
 
 static void on_session(void *data, int code, const char *text)
@@ -62,7 +72,9 @@ static void on_session(void *data, int code, const char *text)
     }
     load->session = vxc_core_session(client->core, NULL);
     load->watches = false;
+    load->wants_own_lock = tests_leases(client);
     sim_trace(client->world, SIM_TRACE_SESSION, client->number, load->session, 0, 0);
+    beliefs_on_session(client);
     check_session_open(client->world, client->number, load->session);
 }
 
@@ -70,6 +82,8 @@ static void want_session(struct client *client)
 {
     static const uint32_t timeouts[] = {3000, 6000, 20000};
     struct load *load = client->load;
+    const uint32_t timeout_ms =
+        tests_leases(client) ? client->timeout_ms : timeouts[sim_draw(chance(client), 3)];
     char name[32];
 
     load->wants_session = false;
@@ -78,14 +92,26 @@ static void want_session(struct client *client)
     memset(load->acquires, 0, sizeof load->acquires);
     load->cancel_count = 0;
     vxc_core_forget_session(client->core);
+    beliefs_begin_session(client);
     load->sessions++;
     (void)snprintf(name, sizeof name, "c%u", client->number);
     (void)snprintf(load->node_name, sizeof load->node_name, "n%u", client->number);
-    if (vxc_core_want_session(client->core, 0, vxc_slice(NULL, 0), 1,
-                              timeouts[sim_draw(chance(client), 3)], vxc_slice_of_string(name),
-                              client, on_session) != 0) {
+    if (vxc_core_want_session(client->core, 0, vxc_slice(NULL, 0), 1, timeout_ms,
+                              vxc_slice_of_string(name), client, on_session) != 0) {
         load->wants_session = true;
     }
+}
+
+void load_end_session(struct client *client)
+{
+    struct load *load = client->load;
+
+    if (load->session != 0) {
+        client->world->counts.sessions_lost++;
+        check_session_lost(client->world, client->number, load->session);
+    }
+    load->wants_session = true;
+    load->session = 0;
 }
 
 void load_on_notice(struct client *client, const struct vxc_notice *notice)
@@ -97,20 +123,21 @@ void load_on_notice(struct client *client, const struct vxc_notice *notice)
     switch (notice->type) {
     case VXC_NOTICE_SESSION_EXPIRED:
     case VXC_NOTICE_SESSION_CLOSED:
-        if (load->session != 0) {
-            client->world->counts.sessions_lost++;
-            check_session_lost(client->world, client->number, load->session);
-        }
-        load->wants_session = true;
-        load->session = 0;
+        load_end_session(client);
         break;
     case VXC_NOTICE_RESYNC:
         client->world->counts.resyncs++;
         check_resync(client->world, client->number);
         break;
     case VXC_NOTICE_LOCK_LOST:
-    case VXC_NOTICE_LOCK_QUEUED:
+        beliefs_on_lock_lost(client, notice->token);
+        break;
     case VXC_NOTICE_SESSION_DOUBTFUL:
+        if (tests_leases(client)) {
+            leases_on_doubt(client);
+        }
+        break;
+    case VXC_NOTICE_LOCK_QUEUED:
     case VXC_NOTICE_CONNECTED:
     case VXC_NOTICE_DISCONNECTED:
         break;
@@ -123,9 +150,14 @@ void load_on_notice(struct client *client, const struct vxc_notice *notice)
 
 /* ---- replies ---- */
 
+static bool is_own_lock(const struct op *op)
+{
+    return op->kind == VXC_CALL_LOCK_ACQUIRE && strcmp(op->name, op->client->load->node_name) == 0;
+}
+
 static void note_lock(struct load *load, const struct op *op, const struct vxc_reply *reply)
 {
-    if (op->kind == VXC_CALL_LOCK_ACQUIRE && reply->found) {
+    if (op->kind == VXC_CALL_LOCK_ACQUIRE && reply->found && !is_own_lock(op)) {
         for (unsigned i = 0; i < TOKENS; i++) {
             if (load->held[i].token == 0) {
                 (void)snprintf(load->held[i].name, sizeof load->held[i].name, "%s", op->name);
@@ -172,7 +204,9 @@ static void on_reply(void *data, const struct vxc_reply *reply)
         world->counts.refused++;
         break;
     }
+    load->wants_own_lock |= is_own_lock(op) && !reply->found;
     check_reply(world, op, reply);
+    beliefs_on_reply(op, reply);
     op->next = load->free_ops;
     load->free_ops = op;
 }
@@ -387,6 +421,8 @@ static void ask(struct client *client)
     if (only_reads(client)) {
         make_read(s, &r, &w);
         read = true;
+    } else if (tests_leases(client) && what < 30) {
+        make_lock(client, &r, &w);
     } else if (what < 52) {
         read = make_map(s, &r, &w);
     } else if (what < 74) {
@@ -422,6 +458,17 @@ static void cancel(struct client *client)
     }
 }
 
+/* A lock that it never releases exposes every early expiry of its session. */
+static void acquire_own_lock(struct client *client)
+{
+    struct vxc_request r = vxc_request(VXC_CALL_LOCK_ACQUIRE);
+
+    client->load->wants_own_lock = false;
+    r.name = vxc_text(client->load->node_name);
+    r.number = -1;
+    submit(client, &r, false, false);
+}
+
 static void watch(struct client *client)
 {
     static const struct {
@@ -455,6 +502,7 @@ static void on_burst(struct world *world, void *subject, uint64_t number)
 {
     struct client *client = subject;
     struct load *load = client->load;
+    const uint64_t burst_max = tests_leases(client) ? 2 : 2 * load->burst_ms / REQUEST_MS;
 
     (void)number;
     if (load->stopped) {
@@ -468,14 +516,18 @@ static void on_burst(struct world *world, void *subject, uint64_t number)
     if (load->session != 0 && !load->watches) {
         watch(client);
     }
-    if (load->session != 0) {
+    if (load->session != 0 && load->wants_own_lock) {
+        acquire_own_lock(client);
+    }
+    if (load->session != 0 && !tests_leases(client)) {
         cancel(client);
     }
-    for (uint64_t n = sim_between(chance(client), 1, 2 * load->burst_ms / REQUEST_MS);
+    for (uint64_t n = sim_between(chance(client), 1, burst_max);
          n > 0 && load->pending < PENDING_MAX; n--) {
         ask(client);
     }
-    if (load->session != 0 && load->pending == 0 && sim_chance(chance(client), 20)) {
+    if (load->session != 0 && load->pending == 0 && !tests_leases(client) &&
+        sim_chance(chance(client), 20)) {
         /* leaves without a word; requests under way would go on in the next session */
         vxc_core_forget_session(client->core);
         load->wants_session = true;
@@ -493,6 +545,9 @@ void load_begin(struct client *client)
     client->load->wants_session = !client->reads_locally;
     client->load->burst_ms =
         client->reads_locally || sim_chance(chance(client), BUSY_PER_MILLE) ? BUSY_MS : LAZY_MS;
+    if (tests_leases(client) && sim_chance(chance(client), 300)) {
+        client->load->burst_ms = IDLE_MS;
+    }
     sim_after(client->world, sim_draw(chance(client), client->load->burst_ms) * SIM_MS, on_burst,
               client, 0);
 }

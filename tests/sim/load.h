@@ -6,13 +6,15 @@
 #include "epochs.h"
 #include "node.h"
 
+enum { OP_NAME_SIZE = 8 };
+
 /* One request, from its submission to its answer. */
 struct op {
     struct client *client;
     struct op *next; /* free ones */
     int kind;        /* enum vxc_operation */
     unsigned flags;  /* of the request */
-    char name[8];
+    char name[OP_NAME_SIZE];
     char key[8];
     struct moment begun;
     struct floors floors; /* what was acknowledged to anybody when it began */
@@ -23,6 +25,8 @@ struct op {
 
 void load_begin(struct client *client);
 void load_stop(struct client *client);
+/* The session is gone, or the process that had it. */
+void load_end_session(struct client *client);
 void load_after_turn(struct client *client);
 void load_on_notice(struct client *client, const struct vxc_notice *notice);
 /* A write that must succeed soon, of client's. */

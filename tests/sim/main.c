@@ -2,6 +2,7 @@
 #include "sim.h"
 
 #include "access/kinds.h"
+#include "leases/leases.h"
 #include "sites/sites.h"
 
 #include <dirent.h>
@@ -43,9 +44,9 @@ static const char usage[] =
     "  --workload W     data: consistency (default); access: a model of access control;\n"
     "                   discovery: cluster formation; discovery-sweep: a crash at each step of "
     "it;\n"
-    "                   sites: switchovers and failovers\n"
+    "                   sites: switchovers and failovers; leases: session expiry\n"
     "  --coverage       access: fails unless each request kind was permitted and denied;\n"
-    "                   sites: fails unless each scenario occurred\n"
+    "                   sites, leases: fails unless each scenario occurred\n"
     "  --trace          prints every event\n"
     "Stdout is the same in each run of a seed; what depends on the machine goes to stderr.\n"
     "Status: 0 clean, 1 a violation was found, 2 usage, 3 the simulator itself failed.\n";
@@ -119,7 +120,7 @@ static enum sim_workload workload(const char *name)
             return w;
         }
     }
-    fail_usage("--workload must be data, access, discovery, discovery-sweep or sites");
+    fail_usage("--workload must be data, access, discovery, discovery-sweep, sites or leases");
 }
 
 static unsigned processors(void)
@@ -139,8 +140,9 @@ static void check_options(const struct all *all, bool has_seconds, bool has_node
     if (has_nodes && chosen == SIM_WORKLOAD_SITES) {
         fail_usage("--nodes does not apply to sites, where the seed chooses the layout");
     }
-    if (all->needs_coverage && chosen != SIM_WORKLOAD_ACCESS && chosen != SIM_WORKLOAD_SITES) {
-        fail_usage("--coverage requires --workload access or sites");
+    if (all->needs_coverage && chosen != SIM_WORKLOAD_ACCESS && chosen != SIM_WORKLOAD_SITES &&
+        chosen != SIM_WORKLOAD_LEASES) {
+        fail_usage("--coverage requires --workload access, sites or leases");
     }
 }
 
@@ -431,6 +433,18 @@ static void print_sum(const struct all *all)
     }
 }
 
+static bool is_covered(const struct all *all)
+{
+    switch (all->options.workload) {
+    case SIM_WORKLOAD_SITES:
+        return sites_are_covered(&all->sum);
+    case SIM_WORKLOAD_LEASES:
+        return leases_are_covered(&all->sum);
+    default:
+        return kinds_are_covered(&all->sum);
+    }
+}
+
 int main(int argc, char **argv)
 {
     static struct all all; /* large */
@@ -449,9 +463,7 @@ int main(int argc, char **argv)
     status = run_all(&all);
     remove_tree(all.folder);
     print_sum(&all);
-    if (status == 0 && all.needs_coverage &&
-        !(all.options.workload == SIM_WORKLOAD_SITES ? sites_are_covered(&all.sum)
-                                                     : kinds_are_covered(&all.sum))) {
+    if (status == 0 && all.needs_coverage && !is_covered(&all)) {
         status = STATUS_VIOLATION;
     }
     took = seconds_since(&all.begun);

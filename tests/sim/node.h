@@ -8,6 +8,7 @@
 #include "gateway/gateway.h"
 #include "net/conn.h"
 #include "sim.h"
+#include "tcp.h"
 
 #include <setjmp.h>
 
@@ -47,6 +48,7 @@ struct node {
     char folder[256];
     struct stream chance; /* of its own: ids, jitter, latencies */
     struct disk disk;
+    struct outage outage;
     bool born;    /* it had a life */
     bool member;  /* somebody looks after it: of the initial cluster, or to be added */
     bool joins;   /* it began empty, to be added */

@@ -11,6 +11,7 @@
  *   fatal.c    base/check.h: the end of a node's process is the end of one life of that node
  *   node.c     lives of a node: start, turns, crash
  *   conn.c     net/conn.h between clients and nodes, in memory
+ *   tcp.c      packet loss and retransmission on those connections
  *   peers.c    connections between nodes: delay, loss, partitions
  *   client.c   clients on the real core: endpoints, reconnects
  *   load.c     what they ask, and what they note about it
@@ -24,9 +25,11 @@
  *   lag.c      what must hold of a reported replication lag
  *   queues.c   who waits for which lock, as the log orders it
  *   check.c    what must hold of every reply, read and event
+ *   beliefs.c  what must hold of the locks and errors that clients report
  *   access/    a second workload, with a model of access control (access/access.h)
  *   discovery/ a third one: empty nodes that find each other (discovery/discovery.h)
  *   sites/     a fourth one: switchovers and failovers between sites (sites/sites.h)
+ *   leases/    a fifth one: sessions under faults of known duration (leases/leases.h)
  *   main.c     options, seeds, what is printed
  *
  * One event runs at a time, to its end; nothing here reads a real clock, a socket or an address of
@@ -67,6 +70,7 @@ enum sim_workload {
     SIM_WORKLOAD_DISCOVERY,
     SIM_WORKLOAD_DISCOVERY_SWEEP,
     SIM_WORKLOAD_SITES,
+    SIM_WORKLOAD_LEASES,
     SIM_WORKLOADS,
 };
 extern const char *const sim_workload_names[SIM_WORKLOADS];
@@ -203,11 +207,34 @@ struct sim_counts {
     X(slow_clock_lags, "slow_clock_lags")                                                          \
     X(fast_clock_lags, "fast_clock_lags")                                                          \
     X(limited_reads, "limited_reads")
+#define SIM_LEASES_COUNTS(X)                                                                       \
+    X(disk_stalls, "disk_stalls")                                                                  \
+    X(stalled_and_full, "stalled_and_full")                                                        \
+    X(retransmissions, "retransmissions")                                                          \
+    X(connect_timeouts, "connect_timeouts")                                                        \
+    X(resets, "resets")                                                                            \
+    X(half_open, "half_open")                                                                      \
+    X(keepalive_timeouts, "keepalive_timeouts")                                                    \
+    X(late_segments, "late_segments")                                                              \
+    X(address_changes, "address_changes")                                                          \
+    X(online_resumes, "online_resumes")                                                            \
+    X(offline_resumes, "offline_resumes")                                                          \
+    X(slow_clients, "slow_clients")                                                                \
+    X(client_kills, "client_kills")                                                                \
+    X(parked, "parked")                                                                            \
+    X(parked_closes, "parked_closes")                                                              \
+    X(paused_closes, "paused_closes")                                                              \
+    X(doubts, "doubts")                                                                            \
+    X(survivals, "survivals")                                                                      \
+    X(lost_locks, "lost_locks")                                                                    \
+    X(definite_errors, "definite_errors")                                                          \
+    X(failed_acquires, "failed_acquires")
 #define X(field, name) uint64_t field;
     SIM_COUNTS(X)
     SIM_ACCESS_COUNTS(X)
     SIM_DISCOVERY_COUNTS(X)
     SIM_SITES_COUNTS(X)
+    SIM_LEASES_COUNTS(X)
 #undef X
     struct sim_coverage coverage;
 };
@@ -249,7 +276,9 @@ enum sim_trace {
     X(FAILOVER, "failover node site flags")                                                        \
     X(RESPONSE, "response node code steps-or-epoch index")                                         \
     X(PROMISE, "promise node term coordinator")                                                    \
-    X(FENCE, "fence node by")
+    X(FENCE, "fence node by")                                                                      \
+    X(PARK, "park client node")                                                                    \
+    X(KILL, "kill client session")
 #define X(name, text) SIM_TRACE_##name,
     SIM_TRACES(X)
 #undef X
@@ -272,6 +301,8 @@ int sim_run(const struct sim_options *options, const char *folder, struct sim_co
 /* ---- world.c: what was counted, of one seed or of many ---- */
 
 void sim_counts_add(struct sim_counts *sum, const struct sim_counts *counts);
+/* For --coverage: prints a violation if the count is 0. */
+bool sim_has_occurred(uint64_t count, const char *name);
 /* The end of a line: " simulated_s=… operations=…" and so on. */
 void sim_counts_print(const struct sim_counts *counts, enum sim_workload workload);
 

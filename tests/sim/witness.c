@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/site.h"
+#include "beliefs.h"
 #include "members.h"
 #include "world.h"
 
@@ -204,6 +205,9 @@ static void replay(struct witness *w, const struct node *node, struct entry *ent
     }
     history_append(entry->history, entry);
     sim_trace(world, SIM_TRACE_APPLY, node->id, entry->index, entry->term, witness_hash(bytes));
+    for (unsigned i = 0; i < world->client_count; i++) {
+        beliefs_check_locks(&world->clients_of[i]);
+    }
 }
 
 static void apply(struct witness *w, struct node *node, struct entry *entry)

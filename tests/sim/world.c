@@ -6,6 +6,7 @@
 #include "discovery/discovery.h"
 #include "faults.h"
 #include "heap.h"
+#include "leases/leases.h"
 #include "sites/sites.h"
 #include "users.h"
 #include "witness.h"
@@ -20,8 +21,8 @@ struct world *sim_world;
 
 enum { QUIET_MS = 30000, RESTLESS_PER_MILLE = 400, EPILOGUE_PER_MILLE = 150 };
 
-const char *const sim_workload_names[SIM_WORKLOADS] = {"data", "access", "discovery",
-                                                       "discovery-sweep", "sites"};
+const char *const sim_workload_names[SIM_WORKLOADS] = {
+    "data", "access", "discovery", "discovery-sweep", "sites", "leases"};
 
 bool sim_is_discovery(enum sim_workload workload)
 {
@@ -212,11 +213,20 @@ void sim_counts_add(struct sim_counts *sum, const struct sim_counts *counts)
     SIM_ACCESS_COUNTS(X)
     SIM_DISCOVERY_COUNTS(X)
     SIM_SITES_COUNTS(X)
+    SIM_LEASES_COUNTS(X)
 #undef X
     for (size_t i = 0; i < SIM_KINDS_MAX + SIM_WATCH_KINDS_MAX; i++) {
         sum->coverage.served[i] += counts->coverage.served[i];
         sum->coverage.denied[i] += counts->coverage.denied[i];
     }
+}
+
+bool sim_has_occurred(uint64_t count, const char *name)
+{
+    if (count == 0) {
+        printf("VIOLATION: coverage: no seed had any %s\n", name);
+    }
+    return count != 0;
 }
 
 void sim_counts_print(const struct sim_counts *counts, enum sim_workload workload)
@@ -237,6 +247,9 @@ void sim_counts_print(const struct sim_counts *counts, enum sim_workload workloa
     }
     if (workload == SIM_WORKLOAD_SITES) {
         SIM_SITES_COUNTS(X)
+    }
+    if (workload == SIM_WORKLOAD_LEASES) {
+        SIM_LEASES_COUNTS(X)
     }
 #undef X
 }
@@ -274,6 +287,9 @@ static void begin(struct world *world, const struct sim_options *options, const 
         sites_create(world);
     }
     peers_begin(world);
+    if (options->workload == SIM_WORKLOAD_LEASES) {
+        leases_create(world);
+    }
 }
 
 static void begin_cluster(struct world *world)
@@ -293,6 +309,9 @@ static void begin_cluster(struct world *world)
     }
     if (world->sites != NULL) {
         sites_form(world);
+    }
+    if (world->leases != NULL) {
+        return; /* it injects its own faults */
     }
     faults_begin(world);
     if (world->access == NULL) {
@@ -330,7 +349,8 @@ static void end_data_workload(struct world *world)
     }
     clients_stop(world);
     await_quiet(world);
-    if (world->sites == NULL && sim_chance(&world->commits, EPILOGUE_PER_MILLE)) {
+    if (world->options.workload == SIM_WORKLOAD_DATA &&
+        sim_chance(&world->commits, EPILOGUE_PER_MILLE)) {
         run_epilogue(world);
     }
 }
@@ -340,12 +360,16 @@ static void run_cluster(struct world *world)
     begin_cluster(world);
     if (world->sites != NULL) {
         sites_operate(world);
+    } else if (world->leases != NULL) {
+        leases_operate(world);
     } else {
         run_until(world, world->calm_ns);
     }
     world->healed = true;
     sim_trace(world, SIM_TRACE_HEAL, 0, 0, 0, 0);
-    faults_heal(world);
+    if (world->leases == NULL) {
+        faults_heal(world);
+    }
     if (world->sites != NULL) {
         sites_recover(world);
     }

@@ -22,6 +22,7 @@ struct check;
 struct access_state;
 struct discovery;
 struct sites;
+struct leases;
 
 struct world {
     struct sim_options options;
@@ -58,6 +59,7 @@ struct world {
     struct access_state *access; /* NULL in other workloads */
     struct discovery *discovery; /* likewise */
     struct sites *sites;         /* likewise */
+    struct leases *leases;       /* likewise */
 };
 
 extern struct world *sim_world; /* of this process: for what C functions of others call back into */

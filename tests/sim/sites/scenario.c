@@ -247,11 +247,7 @@ bool sites_are_covered(const struct sim_counts *counts)
 {
     bool is_covered = true;
 
-#define X(field, name)                                                                             \
-    if (counts->field == 0) {                                                                      \
-        printf("VIOLATION: coverage: no seed had any %s\n", name);                                 \
-        is_covered = false;                                                                        \
-    }
+#define X(field, name) is_covered = sim_has_occurred(counts->field, name) && is_covered;
     SIM_SITES_COUNTS(X)
 #undef X
     return is_covered;
