@@ -48,6 +48,7 @@ foreach(folder cli fuzz integration java bench planted sim lint)
 endforeach()
 
 vxc_add_test(runner COMMAND bats --tap tests/runner/runner.bats)
+vxc_add_test(soak.model TIER soak COST 15 COMMAND tests/model/run)
 vxc_add_build(coverage)
 vxc_add_test(coverage TIER coverage PRESET coverage SINGLE_CASE TIMEOUT 3600 COMMAND tests/runner/coverage)
 

@@ -42,7 +42,7 @@ packages_packaging="git g++ make prometheus chromium debhelper lintian mandoc mm
 ! grep -qsx VERSION_CODENAME=bookworm /etc/os-release || packages_packaging="$packages_packaging gcc-11"
 # Third-party Node.js packages include npm and conflict with Debian's.
 command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"
-packages_soak="clang clang-tidy libclang-rt-dev e2fsprogs $packages_compatibility"
+packages_soak="clang clang-tidy libclang-rt-dev e2fsprogs spin $packages_compatibility"
 packages_limits="$packages_extended $packages_system $packages_compatibility $packages_packaging"
 
 # The Python linters, which install_linters puts into build/lint: Debian has old ones or none.
