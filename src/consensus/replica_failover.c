@@ -166,6 +166,10 @@ static struct tally count_answers(const struct vxc_replica *replica, uint64_t no
         if (vxc_replica_share_site(replica, a->id, self) && follows_newer_epoch(replica, r)) {
             t.rival = a->id;
         }
+        /* The primary of a newer epoch has reached this node since it last polled itself. */
+        if (a->id == self && vxc_term_epoch(replica->vote.term) > vxc_term_epoch(r->term)) {
+            t.rival = self;
+        }
         if (vxc_replica_share_site(replica, a->id, self) &&
             (f->phase == VXC_FAILOVER_SURVEY ? (r->flags & VXC_SURVEY_CANNOT_STORE) == 0
                                              : (r->flags & VXC_SURVEY_PROMISED) != 0)) {

@@ -277,6 +277,32 @@ static void a_failover_that_completed_unseen_refuses_the_next(void **state)
     cluster_destroy(&c);
 }
 
+/* Node 4 hears the new primary after it has polled itself, and before the others respond. */
+static void a_coordinator_that_learns_of_a_newer_epoch_gives_up(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abbb");
+    crash(&c, 1);
+    isolate(&c, 4, true);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    assert_int_equal(
+        vxc_replica_failover(c.worlds[4].replica, "b", VXC_FAILOVER_IGNORE_ACTIVE, NULL), 0);
+    turns(&c, SECOND); /* the survey continues, because it has no majority */
+    c.cut[4][2] = c.cut[4][3] = false;
+    for (const uint64_t polls = c.carried[VXC_PEER_SURVEY]; c.carried[VXC_PEER_SURVEY] == polls;) {
+        cluster_turn(&c);
+    }
+    isolate(&c, 4, false);
+    for (int i = 0; i < SECOND / 5; i++) {
+        world_turn(&c.worlds[primary(&c)], TURN_MS);
+        carry(&c, primary(&c), 4);
+    }
+    assert_int_equal(await_failover(&c, 4, 0), VXC_ELOCKED);
+    cluster_destroy(&c);
+}
+
 static void rival_epochs_exchange_nothing(void **state)
 {
     struct cluster c;
@@ -427,6 +453,7 @@ int main(void)
         cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
         cmocka_unit_test(a_failover_that_completed_unseen_refuses_the_next),
+        cmocka_unit_test(a_coordinator_that_learns_of_a_newer_epoch_gives_up),
         cmocka_unit_test(rival_epochs_exchange_nothing),
         cmocka_unit_test(a_sole_voter_does_not_promise),
         cmocka_unit_test(a_sole_voter_is_fenced_by_a_newer_epoch),
