@@ -2,6 +2,7 @@
 #include "base/endpoint.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "cluster/secret.h"
 #include "node/address_wait.h"
 #include "node/config.h"
@@ -427,18 +428,22 @@ int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, stru
     return vxc_fsm_bootstrapped(n->fsm) ? vxc_node_bind_vote(n, err) : 0;
 }
 
-/* Clients never take the descriptors that log, state and members need. A process that has very few
- * has to do with what accept() says. */
-static void bound_connections(struct vxc_node *n)
+/* Connections never take the descriptors that the log, the state and the peers need. Under a very
+ * low limit, the reserve and the guests' share of it shrink together. */
+static void bound_connections(struct vxc_node *n, uint32_t *guests_max)
 {
-    const uint64_t few = 2 * VXC_DESCRIPTORS_RESERVED;
     struct rlimit limit;
+    uint64_t reserved;
 
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur < few ||
-        n->options.connections_max <= limit.rlim_cur - VXC_DESCRIPTORS_RESERVED) {
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
         return;
     }
-    n->options.connections_max = limit.rlim_cur - VXC_DESCRIPTORS_RESERVED;
+    reserved = vxc_min_u64(VXC_DESCRIPTORS_RESERVED, limit.rlim_cur / 4 * 3);
+    *guests_max = (uint32_t)(VXC_CONN_GUESTS_MAX * reserved / VXC_DESCRIPTORS_RESERVED);
+    if (n->options.connections_max <= limit.rlim_cur - reserved) {
+        return;
+    }
+    n->options.connections_max = limit.rlim_cur - reserved;
     vxc_logger_event(&n->logger, VXC_LOGGED_CONNECTIONS_BOUNDED,
                      "connections_max=%" PRIu64 " descriptors=%" PRIu64
                      " why=\"the open file limit is too low\"",
@@ -457,7 +462,7 @@ int vxc_node_listen(struct vxc_node *n, const struct vxc_conn_hooks *hooks, stru
     };
     int rv;
 
-    bound_connections(n);
+    bound_connections(n, &options.guests_max);
     options.connections_max = (uint32_t)n->options.connections_max;
     rv = vxc_listener_open(n->loop, &options, &n->listener, err);
     rv = rv != 0 ? rv : vxc_node_secure_listener(n, err);

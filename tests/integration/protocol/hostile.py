@@ -1,5 +1,6 @@
 """Checks with hostile and broken clients; run by hostile.sh. One ok / not ok line per check."""
 import contextlib
+import json
 import os
 import random
 import select
@@ -758,6 +759,8 @@ def a_node_short_of_descriptors_goes_on():
     poor = Node("poor", descriptors=100)
     good = poor.connect("")
     sockets = [poor.connect() for _ in range(300)]
+    until(lambda: json.loads(good.ask("status").value)["connections_refused_total"] >= 200)
+    assert len(os.listdir(f"/proc/{poor.process.pid}/fd")) <= 90, "descriptors remain for files"
     for i in range(200):  # the log and LMDB go on
         assert good.ask("map_put", map="m", key=str(i), value=b"x" * 500000).kind_name == "value_reply"
     for s in sockets:
