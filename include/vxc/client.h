@@ -644,7 +644,8 @@ int vxc_unlock(struct vxc_client *client, const char *lock);
 /* Returns true if this client acquired the lock and certainly still holds it. The check uses the
  * client's clock and no network I/O, so it returns false as soon as the session may have expired.
  * It returns true again if the session is then confirmed, but never after VXC_NOTICE_LOCK_LOST or
- * once a release has been submitted. Safe in any thread or callback. Call it periodically during long work. */
+ * once a release has been submitted. Safe in any thread or callback. Call it periodically during
+ * long work. */
 bool vxc_lock_is_held(struct vxc_client *client, const char *lock);
 
 /* ---- background thread ---- */

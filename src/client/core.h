@@ -77,7 +77,7 @@ bool vxc_core_must_park(const struct vxc_core *core);
 bool vxc_core_may_park(const struct vxc_core *core, int why);
 /* False: the driver closes all parked connections, which no longer affects the session. */
 bool vxc_core_keeps_parked(const struct vxc_core *core);
-/* How often the driver checks whether a parked connection was closed. */
+/* How often the driver checks whether a parked connection, or a lock holder's, was closed. */
 uint64_t vxc_core_park_check_ms(const struct vxc_core *core);
 /* A connection that had to be parked was closed, by either side, at closed_ms or later. */
 void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms);
@@ -182,6 +182,7 @@ void vxc_core_give_up_acquires(struct vxc_core *core);
 /* Does the server still have to confirm the last change of the grace? */
 bool vxc_core_is_telling_grace(const struct vxc_core *core);
 uint64_t vxc_core_session(const struct vxc_core *core, struct vxc_slice *secret);
+bool vxc_core_has_locks(const struct vxc_core *core);
 /* Does the session hold this lock, and surely live? */
 bool vxc_core_holds(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms);
 /* Has the session ended without being asked to, and was no other one asked for? */

@@ -212,6 +212,11 @@ void vxc_core_lose_locks(struct vxc_core *core, const char *text)
     }
 }
 
+bool vxc_core_has_locks(const struct vxc_core *core)
+{
+    return !TAILQ_EMPTY(&core->session.locks);
+}
+
 bool vxc_core_holds(const struct vxc_core *core, struct vxc_slice name, uint64_t now_ms)
 {
     const struct held_lock *lock;

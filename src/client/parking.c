@@ -91,9 +91,16 @@ void vxc_parking_turn(struct vxc_client *client)
 
 uint64_t vxc_parking_due_ms(const struct vxc_client *client)
 {
-    return client->parking.count == 0
-               ? UINT64_MAX
-               : client->parking.checked_ms + vxc_core_park_check_ms(client->core);
+    const uint64_t interval_ms = vxc_core_park_check_ms(client->core);
+
+    if (client->parking.count > 0) {
+        return client->parking.checked_ms + interval_ms;
+    }
+    /* A reset has no timestamp. Without these checks it would count from the start of the driver's
+     * last sleep, and could put a lock in doubt immediately. */
+    return vxc_core_must_park(client->core) && vxc_core_has_locks(client->core)
+               ? client->looked_ms + interval_ms
+               : UINT64_MAX;
 }
 
 void vxc_parking_check(struct vxc_client *client)

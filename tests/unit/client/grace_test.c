@@ -352,9 +352,22 @@ static void a_lock_is_not_held_after_a_close_that_the_driver_has_not_seen(void *
     vxc_client_free(paused);
 }
 
+/* A reset counts from the last check, so the interval is lost from the grace period. */
+static void a_holder_checks_its_connection_twenty_times_per_grace_period(void **state)
+{
+    struct vxc_client *client = client_with_session();
+
+    (void)state;
+    assert_true(acquire(client, "checked", 0));
+    assert_in_range(vxc_client_timeout_ms(client), 0, 3000 / 20);
+    assert_int_equal(vxc_client_session_close(client), 0);
+    vxc_client_free(client);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_holder_checks_its_connection_twenty_times_per_grace_period),
         cmocka_unit_test(a_silent_connection_stays_open_until_the_session_is_resumed),
         cmocka_unit_test(a_lock_is_not_held_after_a_close_that_the_driver_has_not_seen),
         cmocka_unit_test(the_lock_of_a_killed_holder_is_free_soon),
