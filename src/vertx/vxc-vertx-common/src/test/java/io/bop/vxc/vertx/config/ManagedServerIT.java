@@ -231,7 +231,8 @@ class ManagedServerIT {
         assertNotNull(readLine(jvm));
         assertEnds(jvm);
         assertEquals(0, jvm.exitValue());
-        // had it not stopped, the directory would be another process's
+        // The node stops asynchronously, and until then a new owner would adopt it.
+        Wait.until("the node has exited", () -> !new NodeFiles(folder.resolve("data")).isRunning());
         assertTrue(acquire(config()).isOwn());
         assertTrue(Files.exists(folder.resolve("data.log")));
     }
