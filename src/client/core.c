@@ -45,7 +45,7 @@ void vxc_core_free(struct vxc_core *core)
     vxc_core_release(core);
     while ((p = TAILQ_FIRST(&core->pending)) != NULL) {
         vxc_core_fail(core, p, VXC_ECANCELED,
-                      p->read || (p->state == PENDING_WAITING && !p->ever_sent)
+                      p->read || !vxc_core_may_have_executed(p)
                           ? "the client was closed"
                           : "the client was closed; the write may still take effect");
     }

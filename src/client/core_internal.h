@@ -70,6 +70,12 @@ struct pending {
 
 TAILQ_HEAD(pending_list, pending);
 
+/* Is an attempt in flight, or is the outcome of an earlier one unknown? */
+static inline bool vxc_core_may_have_executed(const struct pending *p)
+{
+    return p->state != PENDING_WAITING || p->ever_sent;
+}
+
 /* Bytes of a caller's that stand in the output, to be sent from where they lie. */
 struct loan {
     TAILQ_ENTRY(loan) link;

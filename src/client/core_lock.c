@@ -40,7 +40,7 @@ int vxc_core_prepare_lock(struct pending *p, const struct vxc_request *request)
 static void cancel_acquire(struct vxc_core *core, struct pending *p)
 {
     if (p->cancel != NULL && core->session.id != 0 && !core->session.closing &&
-        (p->state != PENDING_WAITING || p->ever_sent)) {
+        vxc_core_may_have_executed(p)) {
         vxc_core_add_internal(core, p->cancel);
         p->cancel = NULL;
     }

@@ -201,7 +201,7 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
         if (p->sequence == 0) {
             continue;
         }
-        if (p->ever_sent || p->state != PENDING_WAITING) {
+        if (vxc_core_may_have_executed(p)) {
             vxc_core_fail(core, p, unknown.code, unknown.text);
         } else {
             vxc_core_fail(core, p, VXC_ESESSION, text);

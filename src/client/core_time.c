@@ -165,7 +165,7 @@ static void fail_overdue(struct vxc_core *core, struct pending *p)
     } else if (unasked && (core->searching || is_explained)) {
         vxc_core_fail(core, p, VXC_ENOTPRIMARY,
                       is_explained ? cause : "the cluster has no primary");
-    } else if (p->state == PENDING_WAITING && p->busy_count > 0 && !p->ever_sent) {
+    } else if (p->busy_count > 0 && !vxc_core_may_have_executed(p)) {
         vxc_core_fail(core, p, VXC_EBUSY, "the server is busy; retry later");
     } else {
         (void)vxc_error_set(&failure, VXC_ETIMEOUT, "timed out waiting for a response%s%s%s",
