@@ -4,4 +4,4 @@ vxc_layer(state
         store_holes.c store_lock.c store_meta.c store_pace.c store_read.c store_renew.c store_room.c store_space.c
         store_spill.c store_watch.c store_writer.c table.c table_batch.c table_index.c table_row.c
         table_scan.c verify.c verify_pages.c
-    LINK vxc_disk vxc_base PkgConfig::CRYPTO PkgConfig::LMDB PkgConfig::XXHASH Threads::Threads)
+    LINK vxc_disk vxc_base PkgConfig::CRYPTO vxc_lmdb PkgConfig::XXHASH Threads::Threads)

@@ -3,7 +3,7 @@ add_executable(table_bench table_bench.c)
 target_link_libraries(table_bench PRIVATE vxc_state)
 # Speaks to the libraries themselves: it is the yardstick for what is built upon them.
 add_executable(copy_bench copy_bench.c)
-target_link_libraries(copy_bench PRIVATE PkgConfig::LMDB PkgConfig::LZ4 Threads::Threads)
+target_link_libraries(copy_bench PRIVATE vxc_lmdb PkgConfig::LZ4 Threads::Threads)
 # A client while nodes end.
 add_executable(write_probe write_probe.c)
 target_link_libraries(write_probe PRIVATE vxc_client)

@@ -6,7 +6,8 @@
 # shellcheck source=platforms.sh
 . "${root:?the top of the checkout}/tools/lib/platforms.sh"
 
-# The C programs and the tools that read their data. CMake obtains libraft (tools/packaging/libraft).
+# The C programs and the tools that read their data. CMake obtains libraft, and LMDB if the packaged one is too old
+# (tools/packaging/dependency.cmake).
 packages_build='gcc libc6-dev cmake ninja-build ca-certificates
     liblmdb-dev lmdb-utils libuv1-dev zlib1g-dev liblz4-dev libssl-dev liburing-dev libdeflate-dev
     libxxhash-dev libjansson-dev uthash-dev libevent-dev libedit-dev'

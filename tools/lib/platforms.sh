@@ -11,7 +11,6 @@ build   program:ninja             ninja-build         ninja       ninja
 build   program:pkg-config        pkgconf-pkg-config  pkgconf     pkgconf-pkg-config
 build   program:awk               gawk                gawk        gawk
 build   program:mdb_dump          lmdb                lmdb        lmdb
-build   module:lmdb               lmdb-devel          lmdb        lmdb-devel
 build   module:libuv              libuv-devel         libuv       libuv-devel
 build   module:zlib               zlib-devel          zlib        zlib-devel
 build   module:liblz4             lz4-devel           lz4         liblz4-devel

@@ -7,7 +7,7 @@
 : "${root:?the top of the checkout}"
 static_architectures='x86_64 aarch64'
 # libc-bin and ncurses-base have data files that vxc embeds. Debian 13's libcrypto needs zstd.
-static_packages='libc6-dev libc-bin ncurses-base libssl-dev libzstd-dev liblmdb-dev libuv1-dev liburing-dev
+static_packages='libc6-dev libc-bin ncurses-base libssl-dev libzstd-dev libuv1-dev liburing-dev
     zlib1g-dev liblz4-dev libdeflate-dev libxxhash-dev libjansson-dev uthash-dev libevent-dev libedit-dev'
 
 # build_static OUT: writes OUT/static/ARCH and, with the debug symbols, OUT/debug/ARCH.
@@ -60,7 +60,8 @@ static_compile() {
         launcher=$(command -v ccache) || true
         quietly "$directory/configure.log" cmake -S "$root" -B "$directory/cmake" -G Ninja \
             --toolchain "$toolchain" -DCMAKE_SYSROOT="$directory/sysroot" \
-            -DVXC_STATIC_TRIPLET="$triplet" -DVXC_STATIC_GCC="$gcc_major" -DVXC_STATIC=ON -DVXC_SYSTEM_RAFT=OFF \
+            -DVXC_STATIC_TRIPLET="$triplet" -DVXC_STATIC_GCC="$gcc_major" -DVXC_STATIC=ON \
+            -DVXC_SYSTEM_LMDB=OFF -DVXC_SYSTEM_RAFT=OFF \
             -DCMAKE_BUILD_TYPE=Release -DVXC_TESTS=OFF -DVXC_INSTALL=OFF -DCMAKE_C_COMPILER_LAUNCHER="$launcher" ||
             die 1 "configuring the static build failed"
         cp "$toolchain" "$directory/cmake/toolchain.used"

@@ -44,11 +44,12 @@ for a in x86_64 aarch64; do
         equal "$a: the debug symbols belong to $program" "$(readelf -n "$static/$a/$program" | grep 'Build ID')" \
             "$(readelf -n "$debug/$a/$program.debug" 2>/dev/null | grep 'Build ID')"
     done
-    for package in libc6-dev libssl-dev liblmdb-dev libevent-dev libedit-dev uthash-dev; do
+    for package in libc6-dev libssl-dev libevent-dev libedit-dev uthash-dev; do
         read -r _ _ source version < <(grep "^$package " "$top/build/static/$a/sysroot/.packages")
         check "$a: the notices have $source $version" grep -qxF "$source $version ($package)" "$notices"
     done
-    for text in 'apt-get source glibc=' 'libraft     0.22.1' 'Version 2.1, February 1999' 'OpenLDAP Public License'; do
+    for text in 'apt-get source glibc=' 'libraft     0.22.1' 'LMDB        0.9.31' \
+        'Version 2.1, February 1999' 'OpenLDAP Public License'; do
         check "$a: the notices contain '$text'" grep -qF "$text" "$notices"
     done
 done

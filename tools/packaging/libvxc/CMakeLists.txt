@@ -2,7 +2,7 @@
 # installation.
 #
 # All layers of a library become one object file in which only the functions of the public headers are
-# global: nothing else of ours, and nothing of libraft (whose names have no common prefix), can meet a
+# global: nothing else of ours, and nothing of libraft or of an LMDB compiled here, can clash with a
 # name of the program that links it. The shared and the static library are made of that object.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
@@ -114,11 +114,22 @@ if(VXC_NODE)
         COMMAND ${CMAKE_OBJCOPY} --redefine-sym stderr=vxc_engine_stderr
             --redefine-sym __progname=vxc_engine_progname $<TARGET_FILE:vxc_raft> ${engine}
         DEPENDS $<TARGET_FILE:vxc_raft> VERBATIM)
+    get_target_property(system_lmdb vxc_lmdb IMPORTED)
+    set(lmdb_layer vxc_lmdb)
+    set(lmdb_module "")
+    if(system_lmdb)
+        set(lmdb_layer "")
+        set(lmdb_module lmdb)
+    endif()
     vxc_library(vxc vxc libvxc_shared libvxc_static
         LAYERS vxc_engine_data vxc_node vxc_gateway vxc_cluster vxc_client vxc_net vxc_consensus
-            vxc_fsm vxc_image vxc_state vxc_log vxc_disk vxc_tls vxc_wire vxc_base
+            vxc_fsm vxc_image vxc_state vxc_log vxc_disk vxc_tls vxc_wire vxc_base ${lmdb_layer}
         ARCHIVES ${engine}
-        NEEDS LMDB UV DEFLATE XXHASH SSL CRYPTO LZ4 ZLIB URING)
+        NEEDS UV DEFLATE XXHASH SSL CRYPTO LZ4 ZLIB URING)
+    if(system_lmdb)
+        target_link_libraries(libvxc_shared PRIVATE vxc_lmdb)
+        target_link_libraries(libvxc_static INTERFACE $<INSTALL_INTERFACE:lmdb> $<BUILD_INTERFACE:vxc_lmdb>)
+    endif()
     list(APPEND libraries libvxc_shared libvxc_static)
 endif()
 
@@ -131,7 +142,7 @@ install(TARGETS ${libraries} EXPORT vxc-targets)
 install(FILES ${PROJECT_SOURCE_DIR}/include/vxc.h TYPE INCLUDE)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/vxc TYPE INCLUDE)
 
-# libraft is linked statically, and its licence requires a notice and the licence texts.
+# The licences of libraft and LMDB require a notice and the licence texts.
 set(doc_dir ${CMAKE_INSTALL_DATADIR}/doc/vertx-cluster)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE-APACHE ${PROJECT_SOURCE_DIR}/LICENSE-MIT ../NOTICE
     DESTINATION ${doc_dir})
@@ -152,7 +163,7 @@ vxc_pkgconfig(vxc-client "client library for the vertx-cluster coordination serv
     libdeflate libssl libcrypto)
 if(VXC_NODE)
     vxc_pkgconfig(vxc "client and embeddable node for the vertx-cluster coordination service"
-        lmdb libuv libdeflate libxxhash libssl libcrypto liblz4 zlib liburing)
+        ${lmdb_module} libuv libdeflate libxxhash libssl libcrypto liblz4 zlib liburing)
 endif()
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/vxc)
