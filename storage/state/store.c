@@ -14,8 +14,8 @@
 #include "base/memory.h"
 #include "base/order.h"
 #include "storage/disk/disk.h"
+#include "storage/state/lmdb/pages.h"
 #include "storage/state/verify.h"
-#include "storage/state/verify_pages.h"
 
 /* The thread sanitizer leaves too little address space for the usual map. */
 #if defined(__SANITIZE_THREAD__)

@@ -80,7 +80,7 @@ int vxc_store_open(const char *path, const struct vxc_store_options *options,
 void vxc_store_close(struct vxc_store *store); /* waits for a running commit; NULL is fine */
 
 /* The state in folder `path` is to be closed soon: from now on nobody waits for room to note in the
- * lock file who reads (store_room.c). Any thread; harmless when it is not open. */
+ * lock file who reads (lmdb/lock_guard.c). Any thread; harmless when it is not open. */
 void vxc_store_wait_no_more(const char *path);
 
 /* Meta of the last commit (zeros when there was none). */

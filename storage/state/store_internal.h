@@ -94,7 +94,7 @@ struct vxc_store {
     struct vxc_store_options options;
     char *path;
     MDB_env *env;
-    int env_pid; /* the process id by which LMDB knows us; see store_env.c */
+    int env_pid; /* the process id by which LMDB knows us; see lmdb/env.c */
     MDB_dbi dbis[VXC_DB_COUNT];
     bool db_known[VXC_DB_COUNT]; /* false only for a read-only state without that database */
 
@@ -144,7 +144,7 @@ struct vxc_store {
 /* Translates an LMDB code into err, with the path and what was being done. */
 int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc, const char *doing);
 
-/* ---- LMDB's environment (store_env.c) ---- */
+/* ---- LMDB's environment (lmdb/env.c) ---- */
 
 /* Opens it in the folder `path`, with a map of at most so many bytes; *pid is for the end. Returns
  * LMDB codes. */
@@ -152,14 +152,14 @@ int vxc_store_env_open(const char *path, unsigned flags, uint64_t map_size, MDB_
                        int *pid);
 void vxc_store_env_close(MDB_env *env, int pid);
 
-/* ---- the lock file (store_lock.c) ---- */
+/* ---- the lock file (lmdb/lock.c) ---- */
 
 /* For a writer: makes sure that mdb_env_open() can open and lock the lock file in the directory
  * `path`. *fd must stay open until the environment is closed, because closing it releases LMDB's
  * locks. Returns 0 or an errno value. */
 int vxc_store_claim_lock(const char *path, int *fd);
 
-/* ---- a full disk under the lock file (store_room.c) ---- */
+/* ---- a full disk under the lock file (lmdb/lock_guard.c) ---- */
 
 /* For the folder of an open environment; none of them fails. */
 void vxc_store_guard_lock(const char *path);

@@ -152,7 +152,7 @@ static void measure_free_pages(struct vxc_store *store, uint64_t oldest)
 }
 
 /* Beginning a read writes to the lock file, and blocks where that needs a new block and there is
- * none (store_room.c). A commit that has just succeeded shows that it does not. */
+ * none (lmdb/lock_guard.c). A commit that has just succeeded shows that it does not. */
 static bool can_read(const struct vxc_store *store, const struct vxc_store_space *space,
                      bool committed)
 {

@@ -15,8 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "storage/state/lmdb/pages.h"
 #include "storage/state/store_internal.h"
-#include "storage/state/verify_pages.h"
 
 /* ---- in the child: the sums ---- */
 

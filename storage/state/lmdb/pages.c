@@ -1,4 +1,4 @@
-#include "storage/state/verify_pages.h"
+#include "storage/state/lmdb/pages.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -7,8 +7,8 @@
  * (verify.c), for a disk that fails answers with a signal. The format is that of liblmdb 0.9 on a
  * 64-bit little-endian machine; docs/format.md says where its fields are.
  */
-#ifndef VXC_STORAGE_STATE_VERIFY_PAGES_H
-#define VXC_STORAGE_STATE_VERIFY_PAGES_H
+#ifndef VXC_STORAGE_STATE_LMDB_PAGES_H
+#define VXC_STORAGE_STATE_LMDB_PAGES_H
 
 #include "base/bytes.h"
 #include "base/error.h"
