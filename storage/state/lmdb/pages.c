@@ -37,13 +37,19 @@ enum {
     NODE_BIG = 0x01,
     NODE_TREE = 0x02,
     TREE_INTEGER_KEYS = 0x08,
-    DEPTH_MAX = 32, /* LMDB's own limit of a cursor's stack */
+    ENV_NO_SUBDIR = 0x4000, /* stored with the flags of tree free by the tools' option -n */
+    DEPTH_MAX = 32,         /* LMDB's own limit of a cursor's stack */
     PAGE_SIZE_MIN = 512,
     PAGE_SIZE_MAX = 65536
 };
 
 #define LMDB_MAGIC   0xBEEFC0DEu
 #define LMDB_VERSION 1u
+
+uint64_t vxc_pages_for_value(uint64_t page_size, uint64_t size)
+{
+    return (PAGE_HEAD_SIZE + size + page_size - 1) / page_size;
+}
 
 /* ---- meta pages ---- */
 
@@ -73,7 +79,7 @@ static int check_meta(const uint8_t *page, uint64_t number, uint64_t page_size, 
     }
     if (vxc_load_u64(page) != number || vxc_load_u16(page + 10) != PAGE_META ||
         vxc_load_u32(page + META_TREES_AT) != page_size ||
-        vxc_load_u16(page + META_TREES_AT + 4) != TREE_INTEGER_KEYS ||
+        (vxc_load_u16(page + META_TREES_AT + 4) & ~(unsigned)ENV_NO_SUBDIR) != TREE_INTEGER_KEYS ||
         vxc_load_u16(page + META_TREES_AT + TREE_SIZE + 4) != 0 ||
         (txnid != 0 && (txnid & 1) != number)) {
         return vxc_error_set(err, VXC_ECORRUPT, "%s: offset %" PRIu64 ": corrupt LMDB meta page",
@@ -279,7 +285,8 @@ static uint64_t node_value_size_here(const uint8_t *node)
 }
 
 /* Bounds of all nodes of a branch or leaf page. */
-static int check_nodes(struct walk *w, const uint8_t *page, uint64_t number, bool leaf)
+static int check_nodes(struct walk *w, enum tree_kind kind, const uint8_t *page, uint64_t number,
+                       bool leaf)
 {
     unsigned lower = vxc_load_u16(page + 12);
     unsigned upper = vxc_load_u16(page + 14);
@@ -289,7 +296,8 @@ static int check_nodes(struct walk *w, const uint8_t *page, uint64_t number, boo
         return damaged(w, number, "invalid free space offsets in the page");
     }
     count = node_count(page);
-    if (count == 0 || (!leaf && count < 2)) {
+    /* LMDB tolerates a branch with one child only in the free tree (ITS#8336). */
+    if (count == 0 || (!leaf && count < 2 && kind != KIND_FREE)) {
         return damaged(w, number, "too few B-tree nodes in the page");
     }
     for (unsigned i = 0; i < count; i++) {
@@ -329,7 +337,7 @@ static int open_page(struct walk *w, const struct tree_walk *t, uint64_t number,
     if ((vxc_load_u16(*page + 10) & ~(unsigned)PAGE_DIRTY) != expected) {
         return damaged(w, number, "wrong page type");
     }
-    return check_nodes(w, *page, number, expected == PAGE_LEAF);
+    return check_nodes(w, t->kind, *page, number, expected == PAGE_LEAF);
 }
 
 /* Keys of the free tree are transaction ids in the machine's byte order. */
@@ -352,29 +360,31 @@ static int read_value(struct walk *w, const uint8_t *node, uint64_t number, stru
     const uint8_t *here = key.data + key.size;
     uint64_t first;
     uint64_t count;
-    int rv;
 
     if ((vxc_load_u16(node + 4) & NODE_BIG) == 0) {
         *value = vxc_slice(here, size);
         return 0;
     }
     first = vxc_load_u64(here);
-    count = (PAGE_HEAD_SIZE - 1 + size) / w->meta->page_size + 1;
-    rv = mark_pages(w, first, count, number);
-    if (rv != 0) {
-        return rv;
+    if (first < META_PAGES || first > w->meta->last_page) {
+        return damaged(w, number, "reference to a page outside the file");
     }
-    if (first + count > w->pages) {
-        return damaged(w, first, "the file ends inside an overflow page run");
+    if (first >= w->pages) {
+        return damaged(w, first, "the file ends before this page");
     }
     const uint8_t *page = page_at(w, first);
+    /* A value that shrinks in the transaction that wrote it keeps all its pages. */
+    count = vxc_load_u32(page + 12);
     if (vxc_load_u64(page) != first ||
         (vxc_load_u16(page + 10) & ~(unsigned)PAGE_DIRTY) != PAGE_OVERFLOW ||
-        vxc_load_u32(page + 12) != count) {
+        count < vxc_pages_for_value(w->meta->page_size, size)) {
         return damaged(w, first, "corrupt overflow page header");
     }
+    if (count > w->pages - first) {
+        return damaged(w, first, "the file ends inside an overflow page run");
+    }
     *value = vxc_slice(page + PAGE_HEAD_SIZE, size);
-    return 0;
+    return mark_pages(w, first, count, number);
 }
 
 static int walk_tree(struct walk *w, struct tree_walk *t, uint64_t from);
@@ -615,7 +625,8 @@ int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta, 
     int rv;
 
     w.pages = meta->file_size / meta->page_size;
-    if (meta->last_page / 2 > w.pages) { /* a short tail is fine, see vxc_pages_complete */
+    /* Only free pages may be missing, and each takes 8 bytes of the free list. */
+    if (meta->last_page > w.pages + meta->file_size / 8) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "%s: the file has only %" PRIu64
                              " bytes, but its meta page refers to page %" PRIu64,

@@ -35,6 +35,9 @@ struct vxc_pages_meta {
     struct vxc_pages_tree main; /* named databases */
 };
 
+/* The consecutive pages that a value of `size` bytes needs outside of a leaf. */
+uint64_t vxc_pages_for_value(uint64_t page_size, uint64_t size);
+
 /* Reads and checks the meta pages of `fd` (path is for messages). VXC_ECORRUPT with the offset,
  * VXC_EFOREIGN for a file that is no LMDB file at all, VXC_EVERSION, VXC_EIO. */
 int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,

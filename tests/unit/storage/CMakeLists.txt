@@ -11,6 +11,7 @@ vxc_test(storage log_rotation LINK vxc_log -Wl,--wrap=renameat)
 vxc_test(storage log_format LINK vxc_log)
 vxc_test(storage vote LINK vxc_log)
 vxc_test(storage row SOAK LINK vxc_state)
+vxc_test(storage lmdb_pages SOAK VXC_LMDB_WORKLOADS=3000 NO_TSAN LINK vxc_state PkgConfig::LMDB)
 vxc_test(storage store LINK vxc_state)
 vxc_test(storage store_idle LINK vxc_state vxc_lmdb -Wl,--wrap=mdb_reader_check)
 vxc_test(storage store_pace LINK vxc_state
