@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-enum { META_PAGES = 2 }; /* at the beginning of every LMDB file */
-
 /* ---- what the state is ---- */
 
 static int read_row(MDB_txn *txn, MDB_dbi dbi, const char *name, struct vxc_slice *body,
@@ -51,20 +49,13 @@ static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_image_info *info, str
     return 0;
 }
 
-static uint64_t bytes_of(const MDB_stat *stat)
-{
-    return (uint64_t)(stat->ms_branch_pages + stat->ms_leaf_pages + stat->ms_overflow_pages) *
-           stat->ms_psize;
-}
-
 /* Rows and bytes of all databases. A compact copy has the same pages under other numbers. */
 static int count_databases(struct vxc_image_source *s, MDB_txn *txn, struct vxc_image_info *info,
                            struct vxc_error *err)
 {
     MDB_stat stat;
 
-    (void)mdb_env_stat(s->store->env, &stat); /* cannot fail on an open environment */
-    s->size = (uint64_t)META_PAGES * stat.ms_psize + bytes_of(&stat);
+    s->size = vxc_lmdb_overhead_bytes(txn);
     for (int db = 0; db < VXC_DB_COUNT; db++) {
         int rc;
 
@@ -76,7 +67,7 @@ static int count_databases(struct vxc_image_source *s, MDB_txn *txn, struct vxc_
             return vxc_store_fail(s->store, err, rc, vxc_database_name((enum vxc_database)db));
         }
         info->databases[db].rows = stat.ms_entries;
-        info->databases[db].bytes = bytes_of(&stat);
+        info->databases[db].bytes = vxc_lmdb_database_bytes(&stat);
         s->size += info->databases[db].bytes;
     }
     return 0;

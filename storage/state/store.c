@@ -345,6 +345,7 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
+    store->page_size = vxc_lmdb_page_size(store->env);
     store->digest = store->writer.sums.total;
     store->writer.applied_index = store->meta.applied_index;
     store->writer.garbage_left = has_garbage(store);
@@ -452,55 +453,21 @@ uint64_t vxc_store_size(struct vxc_store *store)
     return bytes;
 }
 
-struct reader_search {
-    long own_pid;
-    struct vxc_store_reader oldest;
-};
-
-/* A line of mdb_reader_list: pid, thread, transaction (or "-" for none). */
-static int on_reader_line(const char *line, void *data)
+uint64_t vxc_store_page_size(const struct vxc_store *store)
 {
-    struct reader_search *search = data;
-    struct vxc_store_reader *oldest = &search->oldest;
-    char *at;
-    char *end;
-    long pid = strtol(line, &at, 10);
-    unsigned long txnid;
-
-    (void)strtoul(at, &at, 16); /* the thread */
-    txnid = strtoul(at, &end, 10);
-    if (pid > 0 && end != at && pid != search->own_pid &&
-        (oldest->pid == 0 || txnid < oldest->txnid)) {
-        oldest->pid = (int)pid;
-        oldest->txnid = txnid;
-    }
-    return 0;
+    return store->page_size;
 }
 
-/* Pages freed by transactions that the reader does not see yet cannot be used again: they stand in
- * LMDB's own free tree (dbi 0) under the transaction that freed them. */
+/* The pages freed from transaction `txnid` on. */
 static uint64_t pinned_pages(struct vxc_store *store, uint64_t txnid)
 {
     bool was_reading = store->reading;
     uint64_t pages = 0;
-    size_t from = (size_t)txnid;
-    MDB_cursor *cursor;
-    MDB_val k = {sizeof from, &from};
-    MDB_val v;
-    int rc;
 
-    if (vxc_store_begin_read(store, NULL) != 0 ||
-        mdb_cursor_open(store->reader, VXC_STORE_FREE_DBI, &cursor) != 0) {
+    if (vxc_store_begin_read(store, NULL) != 0) {
         return 0;
     }
-    rc = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE);
-    while (rc == 0) {
-        if (v.mv_size >= 8) {
-            pages += vxc_load_u64(v.mv_data);
-        }
-        rc = mdb_cursor_get(cursor, &k, &v, MDB_NEXT);
-    }
-    mdb_cursor_close(cursor);
+    (void)vxc_lmdb_count_free(store->reader, txnid, &pages); /* only a statistic */
     if (!was_reading) {
         vxc_store_end_reads(store); /* or this read would pin pages itself */
     }
@@ -509,10 +476,10 @@ static uint64_t pinned_pages(struct vxc_store *store, uint64_t txnid)
 
 struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store)
 {
-    struct reader_search search = {.own_pid = store->env_pid};
+    const struct vxc_lmdb_readers readers = vxc_lmdb_readers(store->env, store->env_pid);
 
-    (void)mdb_reader_list(store->env, on_reader_line, &search); /* fails with the callback only */
-    return search.oldest;
+    return (struct vxc_store_reader){.pid = readers.other_pid,
+                                     .txnid = readers.other_pid != 0 ? readers.other_txnid : 0};
 }
 
 void vxc_store_condition(struct vxc_store *store, struct vxc_store_condition *condition)
@@ -527,18 +494,16 @@ void vxc_store_condition(struct vxc_store *store, struct vxc_store_condition *co
 void vxc_store_stats(struct vxc_store *store, struct vxc_store_stats *stats)
 {
     const struct vxc_store_reader oldest = vxc_store_oldest_reader(store);
-    MDB_stat page;
 
     (void)pthread_mutex_lock(&store->mutex);
     *stats = store->stats;
     (void)pthread_mutex_unlock(&store->mutex);
-    (void)mdb_env_stat(store->env, &page); /* cannot fail on an open environment */
     stats->file_bytes = vxc_store_file_bytes(store);
     stats->free_bytes = stats->file_bytes - vxc_min_u64(stats->live_bytes, stats->file_bytes);
     stats->pinned_by_pid = 0;
     stats->pinned_bytes = 0;
     if (oldest.pid != 0) {
-        stats->pinned_bytes = pinned_pages(store, oldest.txnid + 1) * page.ms_psize;
+        stats->pinned_bytes = pinned_pages(store, oldest.txnid + 1) * store->page_size;
         stats->pinned_by_pid = stats->pinned_bytes != 0 ? oldest.pid : 0;
     }
 }

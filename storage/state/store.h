@@ -177,15 +177,19 @@ void vxc_store_stats(struct vxc_store *store, struct vxc_store_stats *stats);
 /* live_bytes alone. */
 uint64_t vxc_store_size(struct vxc_store *store);
 
+/* Bytes in an LMDB page of this state: 4 to 32 KiB, fixed when its file was first created. */
+uint64_t vxc_store_page_size(const struct vxc_store *store);
+
 /* Disk space, in bytes. */
 struct vxc_store_space {
+    uint64_t page_size;    /* of LMDB */
     uint64_t disk_free;    /* of the file system */
     uint64_t preallocated; /* behind the last page that was ever used */
     uint64_t reserve;      /* what deletes need at this size of the state */
     uint64_t live;         /* in pages that are in use */
     /* Both 0 while the file system has VXC_DISK_PLENTY_BYTES free: */
     uint64_t reusable;   /* in free pages that no reader pins */
-    uint64_t contiguous; /* in a run of those, at least */
+    uint64_t contiguous; /* in the longest run of those */
 };
 /* False for a store without a reserve, and on a file system that does not report its size. */
 bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space);

@@ -72,7 +72,7 @@ static int spill_if_due(struct commit *c)
 {
     const uint64_t pages = c->pages - c->pages_spilled;
 
-    if (pages < vxc_store_spill_interval(c->pages)) {
+    if (pages < vxc_store_spill_interval(c->store, c->pages)) {
         return 0;
     }
     c->pages_spilled = c->pages;
@@ -87,7 +87,7 @@ static int put_row(struct commit *c, const struct vxc_store_change *change, unsi
     MDB_val v = {VXC_ROW_CHECKSUM_SIZE + change->value.size, NULL};
     const int rc = mdb_cursor_put(c->cursor, &k, &v, flags | MDB_RESERVE);
 
-    c->pages += 1 + v.mv_size / VXC_LOG_BLOCK_SIZE;
+    c->pages += 1 + v.mv_size / c->store->page_size;
     if (rc == 0) {
         *value = v.mv_data;
         vxc_store_u64(*value, change->checksum);
@@ -457,14 +457,12 @@ static int name_of_failure(int rc)
  * the two such pages it is the one that this commit replaces. */
 static int find_space_to_commit(const struct commit *c)
 {
-    MDB_stat stat;
     mdb_filehandle_t fd;
     uint8_t byte;
-    int rc = mdb_env_stat(c->store->env, &stat);
+    int rc = mdb_env_get_fd(c->store->env, &fd);
 
-    rc = rc != 0 ? rc : mdb_env_get_fd(c->store->env, &fd);
     if (rc == 0) {
-        const off_t at = (off_t)(mdb_txn_id(c->txn) & 1) * stat.ms_psize;
+        const off_t at = (off_t)vxc_lmdb_meta_offset(c->txn);
 
         rc = pread(fd, &byte, 1, at) == 1 && pwrite(fd, &byte, 1, at) == 1 ? 0 : errno;
     }

@@ -34,7 +34,6 @@
 
 enum {
     STEP_SIZE = 1024 * 1024, /* bytes written at a time */
-    META_PAGES = 2,          /* at the beginning of every LMDB file */
     PATIENCE_MS = 1000,      /* that a commit waits for a copy */
     SWAP_MS = 2000,          /* that the storage thread waits for the loop thread … */
     SWAP_ASK_MS = 10,        /* … and asks it again */
@@ -57,24 +56,14 @@ static void step(const char *name)
 
 /* ---- how much is free ---- */
 
-static uint64_t bytes_of(const MDB_stat *stat)
-{
-    return (uint64_t)(stat->ms_branch_pages + stat->ms_leaf_pages + stat->ms_overflow_pages) *
-           stat->ms_psize;
-}
-
 uint64_t vxc_store_measure(const struct vxc_store *store, MDB_txn *txn)
 {
-    enum { NAMES = 1 }; /* LMDB's own database, in which the others have their names */
-    uint64_t bytes = 0;
+    uint64_t bytes = vxc_lmdb_overhead_bytes(txn);
     MDB_stat stat;
 
-    if (mdb_stat(txn, NAMES, &stat) == 0) {
-        bytes = bytes_of(&stat) + (uint64_t)META_PAGES * stat.ms_psize;
-    }
     for (int db = 0; db < VXC_DB_COUNT; db++) {
         if (store->db_known[db] && mdb_stat(txn, store->dbis[db], &stat) == 0) {
-            bytes += bytes_of(&stat);
+            bytes += vxc_lmdb_database_bytes(&stat);
         }
     }
     return bytes;
@@ -82,12 +71,7 @@ uint64_t vxc_store_measure(const struct vxc_store *store, MDB_txn *txn)
 
 uint64_t vxc_store_file_bytes(const struct vxc_store *store)
 {
-    MDB_envinfo info;
-    MDB_stat page;
-
-    (void)mdb_env_info(store->env, &info); /* neither can fail on an open environment */
-    (void)mdb_env_stat(store->env, &page);
-    return (uint64_t)(info.me_last_pgno + 1) * page.ms_psize;
+    return vxc_lmdb_file_pages(store->env) * store->page_size;
 }
 
 static bool has_much_free(const struct vxc_store *store)

@@ -18,27 +18,13 @@ static void write_database(MDB_txn *txn, MDB_dbi dbi, const char *name, FILE *ou
     }
 }
 
-/* Each row of the list of free pages begins with their number. */
 static void write_free_pages(MDB_txn *txn, FILE *out)
 {
-    enum { FREE_LIST = 0 }; /* its number in every environment */
-    MDB_val key, value;
-    MDB_cursor *cursor;
-    uint64_t pages = 0;
+    uint64_t pages;
 
-    if (mdb_cursor_open(txn, FREE_LIST, &cursor) != 0) {
-        return;
+    if (vxc_lmdb_count_free(txn, 0, &pages) == 0) {
+        (void)fprintf(out, "free_pages=%" PRIu64 "\n", pages);
     }
-    while (mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0) {
-        size_t count = 0;
-
-        if (value.mv_size >= sizeof count) {
-            memcpy(&count, value.mv_data, sizeof count);
-        }
-        pages += count;
-    }
-    mdb_cursor_close(cursor);
-    (void)fprintf(out, "free_pages=%" PRIu64 "\n", pages);
 }
 
 static int on_reader(const char *line, void *data)

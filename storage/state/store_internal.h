@@ -8,6 +8,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "storage/state/lmdb/readers.h"
+#include "storage/state/lmdb/usage.h"
 #include "storage/state/store.h"
 
 /* Rows of the store itself in `meta`; all other rows there belong to src/fsm. */
@@ -23,8 +25,6 @@ enum {
     VXC_STORE_COMMIT_SIZE = 8 + 8 + 4 + 8 * 4, /* see vxc_store_meta_encode */
     VXC_STORE_GARBAGE_KEY_SIZE = 1 + 8 + 8,    /* database, object id, generation */
 };
-
-enum { VXC_STORE_FREE_DBI = 0 }; /* LMDB's own database of free pages */
 
 /* The two sums that a commit moves: `total` is replicated and compared between nodes, `local`
  * covers what differs between them (meta and garbage, less the row that holds the sums). */
@@ -94,7 +94,8 @@ struct vxc_store {
     struct vxc_store_options options;
     char *path;
     MDB_env *env;
-    int env_pid; /* the process id by which LMDB knows us; see lmdb/env.c */
+    int env_pid;        /* the process id by which LMDB knows us; see lmdb/env.c */
+    uint64_t page_size; /* bytes */
     MDB_dbi dbis[VXC_DB_COUNT];
     bool db_known[VXC_DB_COUNT]; /* false only for a read-only state without that database */
 
@@ -267,7 +268,7 @@ int vxc_store_commit_birth(struct vxc_store *store);
 /* ---- early writes of a large transaction (store_spill.c) ---- */
 
 /* Pages between two spills of a transaction that has modified about `pages`. */
-uint64_t vxc_store_spill_interval(uint64_t pages);
+uint64_t vxc_store_spill_interval(const struct vxc_store *store, uint64_t pages);
 /* Writes the transaction's modified pages, about `pages`, to the disk in small steps and releases
  * their buffers. Invalidates values that were read from it. Returns LMDB codes. */
 int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages);

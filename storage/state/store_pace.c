@@ -53,7 +53,7 @@ int vxc_store_write_out(struct vxc_store *store, int fd, uint64_t pages)
         return errno;
     }
     size = (uint64_t)file.st_size;
-    slice = vxc_max_u64(vxc_disk_round_up(size / slices), SLICE_PAGES * VXC_LOG_BLOCK_SIZE);
+    slice = vxc_max_u64(vxc_disk_round_up(size / slices), SLICE_PAGES * store->page_size);
     for (uint64_t at = 0; at < size; at += slice) {
         const uint64_t next_us = vxc_clock_now_us() + SLICE_US;
 

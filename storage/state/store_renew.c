@@ -12,14 +12,12 @@
 #include "base/clock.h"
 #include "base/order.h"
 
-#include <stdlib.h>
-
-#define PAGE_SIZE_USUAL 4096u /* bytes; a guess at how much is kept need not be better */
-
 void vxc_store_note_pages(struct vxc_store *store, uint64_t pages)
 {
     struct vxc_store_writer *writer = &store->writer;
-    const uint64_t bytes = vxc_min_u64(pages, vxc_store_spill_interval(pages)) * PAGE_SIZE_USUAL;
+    const uint64_t bytes =
+        pages == 0 ? 0
+                   : vxc_min_u64(pages, vxc_store_spill_interval(store, pages)) * store->page_size;
 
     if (bytes > writer->kept_bytes) {
         writer->kept_bytes = bytes;
@@ -42,31 +40,10 @@ bool vxc_store_wants_renewal(const struct vxc_store *store)
 
 /* ---- on the loop thread ---- */
 
-struct copy_search {
-    long own_pid;
-    bool found;
-};
-
-/* A line of mdb_reader_list: process, thread, transaction or "-". */
-static int on_reader_line(const char *line, void *data)
-{
-    struct copy_search *search = data;
-    char *at;
-    const long pid = strtol(line, &at, 10);
-
-    (void)strtoul(at, &at, 16); /* the thread */
-    at += strspn(at, " ");
-    search->found = search->found || (pid == search->own_pid && *at >= '0' && *at <= '9');
-    return 0;
-}
-
 /* Another thread copies the state: an image for a peer or for a client. */
 static bool is_copied(const struct vxc_store *store)
 {
-    struct copy_search search = {.own_pid = store->env_pid};
-
-    (void)mdb_reader_list(store->env, on_reader_line, &search); /* fails with the callback only */
-    return search.found;
+    return vxc_lmdb_readers(store->env, store->env_pid).own_txnid != VXC_LMDB_NO_TXN;
 }
 
 void vxc_store_renew(struct vxc_store *store)

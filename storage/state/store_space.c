@@ -12,7 +12,6 @@
 #include "storage/disk/disk.h"
 
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 
 enum {
@@ -66,21 +65,12 @@ uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated)
 
 /* ---- free pages ---- */
 
-/* A line of mdb_reader_list: process, thread, transaction or "-". */
-static int on_reader_line(const char *line, void *data)
+/* The transaction id of the oldest reader in any process. */
+static uint64_t oldest_read(const struct vxc_store *store)
 {
-    uint64_t *oldest = data;
-    char *at;
-    char *end;
-    uint64_t txnid;
+    const struct vxc_lmdb_readers readers = vxc_lmdb_readers(store->env, store->env_pid);
 
-    (void)strtol(line, &at, 10);
-    (void)strtoul(at, &at, 16);
-    txnid = strtoull(at, &end, 10);
-    if (end != at) {
-        *oldest = vxc_min_u64(*oldest, txnid);
-    }
-    return 0;
+    return vxc_min_u64(readers.own_txnid, readers.other_txnid);
 }
 
 /* While a reader pins the free pages, every commit extends the file. Once the reader has ended,
@@ -90,7 +80,6 @@ bool vxc_store_awaits_reader(struct vxc_store *store)
 {
     const uint64_t used = vxc_store_file_bytes(store);
     const uint64_t half = store->options.reserve_bytes / 2;
-    uint64_t oldest = UINT64_MAX;
     struct vxc_capacity disk;
     MDB_envinfo info;
     uint64_t left;
@@ -101,8 +90,8 @@ bool vxc_store_awaits_reader(struct vxc_store *store)
     if (left < half && used > store->writer.file_bytes) {
         disk = vxc_capacity_of(store->path);
         (void)mdb_env_info(store->env, &info); /* cannot fail on an open environment */
-        (void)mdb_reader_list(store->env, on_reader_line, &oldest); /* nor can this */
-        if (disk.total != 0 && left + disk.free < half && oldest < info.me_last_txnid - 1) {
+        if (disk.total != 0 && left + disk.free < half &&
+            oldest_read(store) < info.me_last_txnid - 1) {
             return true;
         }
     }
@@ -110,45 +99,31 @@ bool vxc_store_awaits_reader(struct vxc_store *store)
     return false;
 }
 
-/* A record of the free list is a count and that many page numbers in descending order. */
-static uint64_t longest_run(MDB_val record)
-{
-    const uint8_t *words = record.mv_data;
-    const uint64_t count = vxc_min_u64(vxc_load_u64(words), record.mv_size / 8 - 1);
-    uint64_t longest = 0;
-    uint64_t run = 0;
-
-    for (uint64_t i = 1; i <= count; i++) {
-        run = i > 1 && vxc_load_u64(words + 8 * i) + 1 == vxc_load_u64(words + 8 * (i - 1))
-                  ? run + 1
-                  : 1;
-        longest = vxc_max_u64(longest, run);
-    }
-    return longest;
-}
-
 /* Pages freed after the state that the oldest reader sees are pinned. Those of the last commit are
  * not counted as pinned: the next commit makes them reusable. */
-static void measure_free_pages(struct vxc_store *store, uint64_t oldest)
+static bool measure_free_pages(struct vxc_store *store, uint64_t oldest)
 {
     struct vxc_store_free_pages *pages = &store->free_pages;
-    MDB_cursor *cursor;
-    MDB_stat stat;
-    MDB_val key;
-    MDB_val record;
+    const bool was_reading = store->reading;
+    struct vxc_lmdb_free_set set;
+    struct vxc_lmdb_run run = {0};
+    const bool measured = vxc_store_begin_read(store, NULL) == 0 &&
+                          vxc_lmdb_free_set_read(store->reader, oldest, &set) == 0;
 
-    *pages = (struct vxc_store_free_pages){
-        .txnid = mdb_txn_id(store->reader), .oldest = oldest, .seen_txnid = pages->seen_txnid};
-    if (mdb_env_stat(store->env, &stat) != 0 ||
-        mdb_cursor_open(store->reader, VXC_STORE_FREE_DBI, &cursor) != 0) {
-        return;
+    if (measured) {
+        pages->txnid = mdb_txn_id(store->reader);
+        pages->oldest = oldest;
+        pages->reusable = set.count * store->page_size;
+        pages->contiguous = 0;
+        while (vxc_lmdb_free_set_next(&set, &run)) {
+            pages->contiguous = vxc_max_u64(pages->contiguous, run.count * store->page_size);
+        }
+        vxc_lmdb_free_set_deinit(&set);
     }
-    while (mdb_cursor_get(cursor, &key, &record, MDB_NEXT) == 0 && key.mv_size == 8 &&
-           record.mv_size >= 8 && vxc_load_u64(key.mv_data) <= oldest) {
-        pages->reusable += vxc_load_u64(record.mv_data) * stat.ms_psize;
-        pages->contiguous = vxc_max_u64(pages->contiguous, longest_run(record) * stat.ms_psize);
+    if (!was_reading) {
+        vxc_store_end_reads(store);
     }
-    mdb_cursor_close(cursor);
+    return measured;
 }
 
 /* Beginning a read writes to the lock file, and blocks where that needs a new block and there is
@@ -163,7 +138,6 @@ static bool can_read(const struct vxc_store *store, const struct vxc_store_space
 static void count_free_pages(struct vxc_store *store, struct vxc_store_space *space)
 {
     const struct vxc_store_free_pages *pages = &store->free_pages;
-    const bool was_reading = store->reading;
     MDB_envinfo info;
     uint64_t oldest;
     bool committed;
@@ -174,18 +148,14 @@ static void count_free_pages(struct vxc_store *store, struct vxc_store_space *sp
     if (space->disk_free >= VXC_DISK_PLENTY_BYTES + space->reserve) {
         return;
     }
-    (void)mdb_reader_list(store->env, on_reader_line, &oldest); /* fails with the callback only */
+    oldest = vxc_min_u64(oldest, oldest_read(store));
     if (pages->txnid != info.me_last_txnid || pages->oldest != oldest) {
-        if (!can_read(store, space, committed) || vxc_store_begin_read(store, NULL) != 0) {
+        if (!can_read(store, space, committed) || !measure_free_pages(store, oldest)) {
             const uint64_t file = vxc_store_file_bytes(store);
 
             space->reusable =
                 oldest < info.me_last_txnid ? 0 : file - vxc_min_u64(file, space->live);
             return;
-        }
-        measure_free_pages(store, oldest);
-        if (!was_reading) {
-            vxc_store_end_reads(store);
         }
     }
     space->reusable = pages->reusable;
@@ -206,7 +176,8 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
     }
     (void)pthread_mutex_lock(&store->mutex);
     allocated = store->allocated_bytes;
-    *space = (struct vxc_store_space){.disk_free = disk.free, .live = store->stats.live_bytes};
+    *space = (struct vxc_store_space){
+        .page_size = store->page_size, .disk_free = disk.free, .live = store->stats.live_bytes};
     (void)pthread_mutex_unlock(&store->mutex);
     space->preallocated = allocated - vxc_min_u64(allocated, vxc_store_file_bytes(store));
     space->reserve = store->options.reserve_bytes + space->live / FREE_LIST_DIVISOR;

@@ -58,11 +58,11 @@ void vxc_store_spill_end(MDB_txn *txn)
     }
 }
 
-uint64_t vxc_store_spill_interval(uint64_t pages)
+uint64_t vxc_store_spill_interval(const struct vxc_store *store, uint64_t pages)
 {
     return vxc_min_u64(
-        vxc_max_u64(pages / INTERVAL_DIVISOR, VXC_COMMIT_PAGES_BYTES_MIN / VXC_LOG_BLOCK_SIZE),
-        VXC_COMMIT_PAGES_BYTES_MAX / VXC_LOG_BLOCK_SIZE);
+        vxc_max_u64(pages / INTERVAL_DIVISOR, VXC_COMMIT_PAGES_BYTES_MIN / store->page_size),
+        VXC_COMMIT_PAGES_BYTES_MAX / store->page_size);
 }
 
 int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages)

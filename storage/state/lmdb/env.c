@@ -78,21 +78,9 @@ static int create(void *data)
     return 0;
 }
 
-/* A slot of the reader table; sets *data to 0 when it is of that process. */
-static int on_slot(const char *line, void *data)
-{
-    long *pid = data;
-
-    *pid = strtol(line, NULL, 10) == *pid ? 0 : *pid;
-    return 0;
-}
-
 static bool has_slots(MDB_env *env, pid_t pid)
 {
-    long left = pid;
-
-    (void)mdb_reader_list(env, on_slot, &left); /* fails with the callback only */
-    return left == 0;
+    return vxc_lmdb_readers(env, pid).own_slots != 0;
 }
 
 static int close_here(void *data)

@@ -27,7 +27,7 @@ enum {
     META_LAST_AT = META_TREES_AT + 2 * TREE_SIZE,
     META_TXNID_AT = META_LAST_AT + 8,
     META_SIZE = META_TXNID_AT + 8,
-    META_PAGES = 2,
+    META_PAGES = VXC_PAGES_META_COUNT,
     META_TRIES_MAX = 8, /* a live file may be committed to between the reads of its meta pages */
     PAGE_BRANCH = 0x01,
     PAGE_LEAF = 0x02,
@@ -45,6 +45,16 @@ enum {
 
 #define LMDB_MAGIC   0xBEEFC0DEu
 #define LMDB_VERSION 1u
+
+/* A count, that many page numbers, and possibly unused space. */
+bool vxc_pages_list_decode(struct vxc_slice record, struct vxc_pages_list *list)
+{
+    if (record.size < 8 || record.size % 8 != 0 || vxc_load_u64(record.data) >= record.size / 8) {
+        return false;
+    }
+    *list = (struct vxc_pages_list){vxc_load_u64(record.data), record.data + 8};
+    return true;
+}
 
 uint64_t vxc_pages_for_value(uint64_t page_size, uint64_t size)
 {
@@ -389,21 +399,16 @@ static int read_value(struct walk *w, const uint8_t *node, uint64_t number, stru
 
 static int walk_tree(struct walk *w, struct tree_walk *t, uint64_t from);
 
-/* A record of the free tree: a count, then page numbers in falling order. */
 static int visit_free(struct walk *w, struct vxc_slice key, struct vxc_slice value, uint64_t number)
 {
-    uint64_t count;
+    struct vxc_pages_list list;
     uint64_t previous = UINT64_MAX;
 
-    if (value.size < 8 || value.size % 8 != 0 || vxc_load_u64(key.data) > w->meta->txnid) {
+    if (!vxc_pages_list_decode(value, &list) || vxc_load_u64(key.data) > w->meta->txnid) {
         return damaged(w, number, "corrupt free page list");
     }
-    count = vxc_load_u64(value.data);
-    if (count > value.size / 8 - 1) {
-        return damaged(w, number, "corrupt free page list");
-    }
-    for (uint64_t i = 1; i <= count; i++) {
-        uint64_t page = vxc_load_u64(value.data + 8 * i);
+    for (uint64_t i = 0; i < list.count; i++) {
+        uint64_t page = vxc_pages_list_at(&list, i);
         int rv;
 
         if (page >= previous) {

@@ -16,6 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum { VXC_PAGES_META_COUNT = 2 }; /* at the start of the file; commits alternate between them */
+
 /* One B+tree as its parent describes it. */
 struct vxc_pages_tree {
     uint16_t flags;
@@ -34,6 +36,20 @@ struct vxc_pages_meta {
     struct vxc_pages_tree free; /* freed pages by transaction */
     struct vxc_pages_tree main; /* named databases */
 };
+
+/* A record of the free list: page numbers in descending order. */
+struct vxc_pages_list {
+    uint64_t count;
+    const uint8_t *numbers; /* borrowed from the record */
+};
+
+/* False if the record is malformed. */
+bool vxc_pages_list_decode(struct vxc_slice record, struct vxc_pages_list *list);
+
+static inline uint64_t vxc_pages_list_at(const struct vxc_pages_list *list, uint64_t index)
+{
+    return vxc_load_u64(list->numbers + 8 * index);
+}
 
 /* The consecutive pages that a value of `size` bytes needs outside of a leaf. */
 uint64_t vxc_pages_for_value(uint64_t page_size, uint64_t size);
