@@ -362,7 +362,8 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    store->allocated_bytes = vxc_store_top_up(store, 0);
+    vxc_store_regain_reserve(store);
+    store->allocated_bytes = vxc_store_top_up(store, store->allocated_bytes);
     return vxc_store_writer_start(store, err);
 }
 

@@ -74,12 +74,18 @@ uint64_t vxc_store_file_bytes(const struct vxc_store *store)
     return vxc_lmdb_file_pages(store->env) * store->page_size;
 }
 
+/* On a small disk, fewer free pages are worth a copy: the Raft log cannot use them. */
 static bool has_much_free(const struct vxc_store *store)
 {
-    const uint64_t file = vxc_store_file_bytes(store);
     const uint64_t live = store->writer.live_bytes;
+    const uint64_t unused = vxc_max_u64(vxc_store_file_bytes(store), live) - live;
+    const uint64_t reserve = store->options.reserve_bytes;
 
-    return file > live && file - live >= FREE_BYTES_MIN && file - live >= live;
+    if (unused < live) {
+        return false;
+    }
+    return unused >= FREE_BYTES_MIN || (reserve != 0 && unused >= reserve && live <= reserve / 2 &&
+                                        vxc_capacity_of(store->path).free < FREE_BYTES_MIN);
 }
 
 /* The old file would stay on the disk for as long as somebody reads it, beside the new one, and
@@ -96,6 +102,22 @@ static bool has_room(const struct vxc_store *store)
 
     return disk.free >= store->writer.live_bytes + vxc_capacity_segment_bytes(disk) +
                             store->options.reserve_bytes;
+}
+
+/* Otherwise a small copy can use the space of the reserve. If another program takes that space
+ * first, deletes still have the free pages of the old file. */
+static bool fits_reserve(const struct vxc_store *store)
+{
+    const uint64_t size = store->writer.live_bytes + STEP_SIZE;
+
+    return has_much_free(store) && size <= store->options.reserve_bytes &&
+           size <= vxc_store_reserve_on_disk(store) + vxc_capacity_of(store->path).free;
+}
+
+/* vxc_store_regain_reserve() must follow. */
+static bool find_space(struct vxc_store *store)
+{
+    return has_room(store) || (fits_reserve(store) && vxc_store_lend_reserve(store));
 }
 
 /* ---- the copy ---- */
@@ -245,7 +267,7 @@ int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err)
     struct vxc_error ignored = {0};
     int rv;
 
-    if (!has_much_free(store) || is_read(store) || !has_room(store) ||
+    if (!has_much_free(store) || is_read(store) || !find_space(store) ||
         make_copy(store, tell_progress, &ignored) != 0) {
         return 0; /* it stays as large as it is */
     }
@@ -282,7 +304,8 @@ bool vxc_store_wants_compaction(struct vxc_store *store, bool idle)
         writer->free_since_ms = now_ms;
     }
     return !store->stats.no_space && now_ms >= writer->compact_from_ms &&
-           (idle || now_ms - writer->free_since_ms >= BUSY_MS);
+           (idle || now_ms - writer->free_since_ms >= BUSY_MS) &&
+           (has_room(store) || fits_reserve(store));
 }
 
 /* A commit or a flush may wait for a moment, the loop thread and the end may not. */
@@ -343,11 +366,12 @@ void vxc_store_compact(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
     writer->waits_since_ms = vxc_clock_now_ms();
     read = is_read(store);
-    done = !read && has_room(store) && make_copy(store, nobody_waits, &err) == 0;
+    done = !read && find_space(store) && make_copy(store, nobody_waits, &err) == 0;
     old = done ? hold_old_file(store) : -1;
     (void)pthread_mutex_lock(&store->mutex);
     store->reclaiming = false;
     done = done && await_swap(store);
+    store->reclaiming = true;
     (void)pthread_mutex_unlock(&store->mutex);
     if (done) {
         flush_folder(store);
@@ -362,8 +386,10 @@ void vxc_store_compact(struct vxc_store *store)
     if (old >= 0) {
         (void)close(old); /* nothing was written through it */
     }
+    vxc_store_regain_reserve(store);
     writer->compact_from_ms = vxc_clock_now_ms() + writer->compact_pause_ms;
     (void)pthread_mutex_lock(&store->mutex);
+    store->reclaiming = false;
     store->stats.compactions_total += done;
 }
 

@@ -107,12 +107,14 @@ struct vxc_store {
     struct vxc_buffer configuration;
     uint64_t digest;
     struct vxc_store_free_pages free_pages;
+    struct vxc_store_space last_space;
 
     /* loop thread: written without the mutex, so kept apart from the flags under it, which the
      * compiler may read in one wide load together with their neighbours */
     bool thread_started;
     pthread_t thread;
 
+    atomic_bool reserve_lent; /* to a compaction */
     struct vxc_store_writer writer;
     struct vxc_store_watch watch;
     atomic_uint_least64_t paced_until_us; /* monotonic; 0 = the commit is not paced */
@@ -193,6 +195,12 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 /* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
  * allocated_bytes. Storage thread, or before there is one. */
 uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated);
+/* Bytes that are allocated behind the last page. */
+uint64_t vxc_store_reserve_on_disk(const struct vxc_store *store);
+/* Releases them for a compaction, and allocates the reserve again, if it was lent, for the file that
+ * is then in use. Same thread, without the mutex. */
+bool vxc_store_lend_reserve(struct vxc_store *store);
+void vxc_store_regain_reserve(struct vxc_store *store);
 /* Whether commits have to wait for a long reader, so that they leave half of the reserve. Storage
  * thread, without the mutex. */
 bool vxc_store_awaits_reader(struct vxc_store *store);

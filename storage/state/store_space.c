@@ -13,6 +13,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum {
     ALLOCATE_STEP = VXC_MIB, /* bytes; also what the reserve may lack before it is topped up */
@@ -37,7 +38,8 @@ static uint64_t unclaimed_bytes(const struct vxc_store *store)
     return disk.free - vxc_min_u64(disk.free, claimed);
 }
 
-uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated)
+/* With `ignores_claims`, it also takes the space that the log and the margins claim. */
+static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool ignores_claims)
 {
     const uint64_t used = vxc_store_file_bytes(store);
     const uint64_t goal = used + store->options.reserve_bytes;
@@ -52,7 +54,7 @@ uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated)
     /* A failed commit leaves pages behind the last one in use, and an earlier run its reserve. */
     allocated = vxc_max_u64(vxc_max_u64(allocated, used), (uint64_t)st.st_size);
     limit = vxc_max_u64(allocated, (uint64_t)st.st_blocks * S_BLKSIZE);
-    limit = vxc_min_u64(goal, limit + unclaimed_bytes(store));
+    limit = ignores_claims ? goal : vxc_min_u64(goal, limit + unclaimed_bytes(store));
     if (allocated + ALLOCATE_STEP <= limit && allocate(fd, allocated, limit)) {
         return limit;
     }
@@ -61,6 +63,44 @@ uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated)
         allocated += ALLOCATE_STEP;
     }
     return allocated;
+}
+
+uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated)
+{
+    return top_up(store, allocated, false);
+}
+
+uint64_t vxc_store_reserve_on_disk(const struct vxc_store *store)
+{
+    const uint64_t used = vxc_store_file_bytes(store);
+    struct stat st;
+    int fd;
+
+    if (mdb_env_get_fd(store->env, &fd) != 0 || fstat(fd, &st) != 0) {
+        return 0;
+    }
+    return vxc_max_u64((uint64_t)st.st_blocks * S_BLKSIZE, used) - used;
+}
+
+bool vxc_store_lend_reserve(struct vxc_store *store)
+{
+    int fd;
+
+    atomic_store(&store->reserve_lent, true);
+    return mdb_env_get_fd(store->env, &fd) == 0 &&
+           ftruncate(fd, (off_t)vxc_store_file_bytes(store)) == 0;
+}
+
+void vxc_store_regain_reserve(struct vxc_store *store)
+{
+    if (atomic_load(&store->reserve_lent)) {
+        const uint64_t allocated = top_up(store, 0, true);
+
+        (void)pthread_mutex_lock(&store->mutex);
+        store->allocated_bytes = allocated;
+        (void)pthread_mutex_unlock(&store->mutex);
+        atomic_store(&store->reserve_lent, false);
+    }
 }
 
 /* ---- free pages ---- */
@@ -170,6 +210,11 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
     if (store->options.reserve_bytes == 0) {
         return false;
     }
+    /* The compaction is brief and ends with more space, so no write should be rejected for it. */
+    if (atomic_load(&store->reserve_lent) && store->last_space.page_size != 0) {
+        *space = store->last_space;
+        return true;
+    }
     disk = vxc_capacity_of(store->path);
     if (disk.total == 0) {
         return false;
@@ -182,5 +227,6 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
     space->preallocated = allocated - vxc_min_u64(allocated, vxc_store_file_bytes(store));
     space->reserve = store->options.reserve_bytes + space->live / FREE_LIST_DIVISOR;
     count_free_pages(store, space);
+    store->last_space = *space;
     return true;
 }
