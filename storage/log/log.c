@@ -615,10 +615,10 @@ int vxc_log_set_base(struct vxc_log *log, const struct vxc_log_base *base, uint6
         return base_error(log, rv, err);
     }
     if (drop > 0) {
+        log_read_reset(log);
         log_segment_drop(log, drop);
         log->first_index = log->segments[0]->first_index;
         vxc_log_index_drop(&log->index, log->first_index, log->segments[0]->number);
-        log_read_reset(log);
         log_segment_upkeep(log);
     }
     return 0;
@@ -651,8 +651,8 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
         log_unit_pop(log);
     }
     log->units_begin = log->units_durable = log->units_issued = log->units_flushed = log->units_end;
-    log_segment_drop(log, log->segment_count);
     log_read_reset(log);
+    log_segment_drop(log, log->segment_count);
     vxc_log_index_deinit(&log->index);
     log->first_index = base->index + 1;
     log->last_index = log->durable_index = log->released_index = log->issued_index = base->index;

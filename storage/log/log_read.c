@@ -18,13 +18,6 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-void log_read_reset(struct vxc_log *log)
-{
-    log->reader.at_unit = false;
-    log->reader.window_size = 0;
-    log_prefetch_reset(log);
-}
-
 void log_read_written(struct vxc_log *log, uint64_t segment, uint64_t offset)
 {
     struct log_reader *r = &log->reader;
@@ -42,6 +35,12 @@ static void close_segment(struct log_reader *r)
     }
     r->at_unit = false;
     r->window_size = 0;
+}
+
+void log_read_reset(struct vxc_log *log)
+{
+    close_segment(&log->reader); /* or a removed segment would keep its disk space */
+    log_prefetch_reset(log);
 }
 
 void log_read_deinit(struct vxc_log *log)

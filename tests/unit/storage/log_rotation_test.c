@@ -1,5 +1,6 @@
-/* Recovery of a log that was trimmed while its next segment was still being activated. */
+/* Trimming a log while its segments are being activated or read. */
 #include "log_fixture.h"
+#include "storage/log/log_internal.h"
 
 #include <errno.h>
 #include <stdatomic.h>
@@ -52,10 +53,36 @@ static void a_log_without_segments_survives_restarts(void **state)
     folder_remove(path);
 }
 
+/* An open descriptor would keep the disk space of the removed file in use. */
+static void a_dropped_segment_does_not_stay_open(void **state)
+{
+    const struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
+    const struct vxc_log_base base = {.index = DURABLE_ENTRIES, .term = 1};
+    char path[PATH_SIZE];
+    struct vxc_log *log;
+
+    (void)state;
+    folder_make(path);
+    log = log_open_ok(path, &options);
+    for (int i = 0; i < DURABLE_ENTRIES; i++) {
+        entry_append(log, 1, ENTRY_BYTES);
+        vxc_log_sync(log);
+    }
+    vxc_log_release(log, DURABLE_ENTRIES);
+    entries_are_right(log, 1, 1);
+    assert_true(log->reader.fd >= 0);
+    assert_int_equal(vxc_log_set_base(log, &base, 0, NULL), 0);
+    assert_true(log->reader.fd < 0);
+    entries_are_right(log, DURABLE_ENTRIES, DURABLE_ENTRIES);
+    vxc_log_close(log);
+    folder_remove(path);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_log_without_segments_survives_restarts),
+        cmocka_unit_test(a_dropped_segment_does_not_stay_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
