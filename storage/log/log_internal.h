@@ -240,8 +240,6 @@ void log_spare_deinit(struct vxc_log *log); /* also removes the dropped segments
 uint64_t log_waiting_us(const struct vxc_log *log, uint64_t now_us);
 /* The longest flush of the last VXC_LOG_RECENT_MS, what waits included. */
 uint64_t log_recent_us(const struct vxc_log *log, uint64_t now_us);
-/* Blocks until all that is issued is durable. */
-void log_drain(struct vxc_log *log);
 /* Blocks until no write and no job is under way, whatever became of them. */
 void log_settle(struct vxc_log *log);
 /* Writes a marker unit when the durable sequence it would carry is news. */

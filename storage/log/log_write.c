@@ -368,12 +368,18 @@ static void wait_for_progress(struct vxc_log *log)
     (void)vxc_log_poll(log);
 }
 
-void log_drain(struct vxc_log *log)
+/* Waits for the issued units and issues no others. False if one of them found no space. */
+static bool drain(struct vxc_log *log)
 {
+    const uint64_t units_flushed = log->units_flushed;
+
+    log->units_flushed = log->units_issued;
     (void)vxc_log_poll(log);
-    while (log->units_durable < log->units_issued) {
+    while (log->units_durable < log->units_issued && !log->no_blocks) {
         wait_for_progress(log);
     }
+    log->units_flushed = units_flushed;
+    return log->units_durable == log->units_issued;
 }
 
 void log_settle(struct vxc_log *log)
@@ -514,12 +520,11 @@ int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err)
         truncate_waiting(log, index, prev_term, prev_chain);
         return 0;
     }
-    if (log_segment_is_full(log, VXC_LOG_UNIT_HEADER_SIZE)) {
+    if (log_segment_is_full(log, VXC_LOG_UNIT_HEADER_SIZE) || !drain(log)) {
         return vxc_error_set(err, VXC_ENOSPC, "%s: not enough disk space to truncate the Raft log",
                              log->path);
     }
     log_unit_forget_waiting(log);
-    log_drain(log);
     forget_entries(log, index, prev_term, prev_chain);
     log->issued_index = index - 1;
     rv = log_unit_begin(log, VXC_LOG_UNIT_TRUNCATE, 0, &unit);

@@ -849,9 +849,39 @@ static void a_full_disk_refuses_and_recovers(void **state)
     assert_int_equal(WEXITSTATUS(status), 0);
 }
 
+static void truncation_does_not_wait_for_a_write_without_space(void **state)
+{
+    struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
+    char path[PATH_SIZE];
+    uint64_t seed = 1;
+    struct sim *sim = sim_create(&seed);
+    struct vxc_log *log;
+
+    (void)state;
+    folder_make_fast(path);
+    assert_int_equal(vxc_log_open_on(path, &options, &sim->device, &log, NULL), 0);
+    entry_append(log, 1, 10);
+    vxc_log_sync(log);
+    entry_append(log, 1, 10);
+    assert_int_equal(vxc_log_flush(log), 0);
+    entry_append(log, 1, 10);
+    sim->fail_errno = ENOSPC;
+    assert_int_equal(vxc_log_truncate(log, 2, NULL), VXC_ENOSPC);
+    sim->fail_errno = 0;
+    while (vxc_log_durable_index(log) < 3) {
+        (void)usleep(1000);
+        vxc_log_sync(log);
+    }
+    entries_are_right(log, 1, 3);
+    assert_int_equal(vxc_log_truncate(log, 2, NULL), 0);
+    vxc_log_close(log);
+    folder_remove(path);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(truncation_does_not_wait_for_a_write_without_space),
         cmocka_unit_test(damage_is_reported_or_harmless),
         cmocka_unit_test(every_block_of_a_closed_log_matters),
         cmocka_unit_test(corruption_is_reported_with_its_file_offset),
