@@ -167,6 +167,9 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         core->searching = core->searching && (core->leaving || !p->stale); /* this node will do */
     }
     if (is_to_be_repeated(p, &reply)) {
+        if (reply.code == VXC_EBUSY) {
+            (void)snprintf(core->busy_text, sizeof core->busy_text, "%s", reply.message);
+        }
         ask_again_later(core, p, now_ms);
     } else if (is_known_elsewhere(core, p, &reply)) {
         p->ever_sent = true;

@@ -152,7 +152,8 @@ struct vxc_core {
     uint64_t reported_epoch; /* by the server; 0 = a release without sites */
     bool has_report;         /* see vxc_core_take_report() */
     char primary_address[ADDRESS_SIZE_MAX];
-    char trouble[VXC_ERROR_TEXT_MAX]; /* why the last attempt at a connection that serves ended */
+    char busy_text[VXC_ERROR_TEXT_MAX]; /* the reason in the latest "busy" response */
+    char trouble[VXC_ERROR_TEXT_MAX];   /* why the last attempt at a connection that serves ended */
 
     struct pending_list pending;
     size_t pending_count;

@@ -166,7 +166,9 @@ static void fail_overdue(struct vxc_core *core, struct pending *p)
         vxc_core_fail(core, p, VXC_ENOTPRIMARY,
                       is_explained ? cause : "the cluster has no primary");
     } else if (p->busy_count > 0 && !vxc_core_may_have_executed(p)) {
-        vxc_core_fail(core, p, VXC_EBUSY, "the server is busy; retry later");
+        vxc_core_fail(core, p, VXC_EBUSY,
+                      core->busy_text[0] != '\0' ? core->busy_text
+                                                 : "the server is busy; retry later");
     } else {
         (void)vxc_error_set(&failure, VXC_ETIMEOUT, "timed out waiting for a response%s%s%s",
                             unasked || p->read ? "" : "; the write may still take effect",

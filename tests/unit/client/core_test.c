@@ -168,6 +168,7 @@ static void a_busy_server_is_asked_again_later_until_the_deadline(void **state)
     }
     assert_true(asked > 5);
     assert_int_equal(put.code, VXC_EBUSY);
+    assert_string_equal(put.message, "because of the test");
     peer_deinit(&p);
 }
 

@@ -31,6 +31,7 @@ final class Pending {
     boolean abandoned; // an acquire that is being canceled on the server
     boolean ended;
     int busyCount; // answers "busy" so far
+    String busyText = "the server is busy; retry later"; // the reason in the latest of them
     int requestId; // on this connection, while SENT or QUEUED
     Output.Receipt receipt; // of the latest attempt
     long retryMs;

@@ -144,6 +144,7 @@ final class Refusals {
                 if (Operations.isOfMembers(p.kind)) {
                     fail(p, error, text);
                 } else {
+                    p.busyText = text;
                     requests.retryWithBackoff(p, false, nowMs);
                 }
                 break;

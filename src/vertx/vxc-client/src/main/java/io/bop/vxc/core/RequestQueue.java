@@ -182,7 +182,7 @@ final class RequestQueue {
         if ((unsent || p.read && p.state == State.WAITING) && search.isSearching()) {
             fail(p, search.noServer(p.call.stale));
         } else if (unsent && p.busyCount > 0) {
-            fail(p, VxcException.failed(VxcError.EBUSY, "the server is busy: try again later"));
+            fail(p, VxcException.failed(VxcError.EBUSY, p.busyText));
         } else if (unsent || p.read) {
             fail(p, VxcException.failed(VxcError.ETIMEOUT, "timed out waiting for a response" + search.because()));
         } else {

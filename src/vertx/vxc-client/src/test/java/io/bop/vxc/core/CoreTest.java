@@ -208,12 +208,13 @@ class CoreTest {
         while (!call.isOver()) {
             peer.send();
             if (!peer.asked.isEmpty()) {
-                peer.error(peer.take(Kind.COUNTER_ADD), VxcError.EBUSY.code, "busy");
+                peer.error(peer.take(Kind.COUNTER_ADD), VxcError.EBUSY.code, "busy: too many connections");
                 times++;
             }
             peer.tick(Math.max(1, peer.core.dueMs() - peer.nowMs));
         }
         assertEquals("EBUSY", call.outcome());
+        assertTrue(call.failure.getMessage().contains("too many connections"), call.failure.getMessage());
         assertTrue(times > 15 && times < 60, times + " times in 5 s");
     }
 
