@@ -23,6 +23,16 @@ enum {
 
 /* ---- the reserve ---- */
 
+/* A commit takes whole entries, and each operation of an entry can copy a page. Only with pages
+ * larger than 4 KiB does that exceed the configured reserve. */
+static uint64_t reserve_bytes(const struct vxc_store *store, uint64_t live)
+{
+    const uint64_t entry_pages = VXC_ENTRY_OPS_TARGET + VXC_REAP_ROWS_PER_ENTRY;
+
+    return vxc_max_u64(store->options.reserve_bytes,
+                       vxc_min_u64(live, entry_pages * store->page_size));
+}
+
 static bool allocate(int fd, uint64_t from, uint64_t to)
 {
     return fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)from, (off_t)(to - from)) == 0;
@@ -42,7 +52,8 @@ static uint64_t unclaimed_bytes(const struct vxc_store *store)
 static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool ignores_claims)
 {
     const uint64_t used = vxc_store_file_bytes(store);
-    const uint64_t goal = used + store->options.reserve_bytes;
+    const uint64_t goal = used + reserve_bytes(store, store->writer.live_bytes);
+    uint64_t on_disk;
     uint64_t limit;
     struct stat st;
     int fd;
@@ -53,8 +64,10 @@ static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool i
     }
     /* A failed commit leaves pages behind the last one in use, and an earlier run its reserve. */
     allocated = vxc_max_u64(vxc_max_u64(allocated, used), (uint64_t)st.st_size);
-    limit = vxc_max_u64(allocated, (uint64_t)st.st_blocks * S_BLKSIZE);
-    limit = ignores_claims ? goal : vxc_min_u64(goal, limit + unclaimed_bytes(store));
+    on_disk = vxc_max_u64(allocated, (uint64_t)st.st_blocks * S_BLKSIZE);
+    limit = ignores_claims ? goal : vxc_min_u64(goal, on_disk + unclaimed_bytes(store));
+    /* That reserve may have been for a larger state. */
+    limit = vxc_max_u64(limit, vxc_min_u64(on_disk, used + reserve_bytes(store, UINT64_MAX)));
     if (allocated + ALLOCATE_STEP <= limit && allocate(fd, allocated, limit)) {
         return limit;
     }
@@ -225,7 +238,7 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
         .page_size = store->page_size, .disk_free = disk.free, .live = store->stats.live_bytes};
     (void)pthread_mutex_unlock(&store->mutex);
     space->preallocated = allocated - vxc_min_u64(allocated, vxc_store_file_bytes(store));
-    space->reserve = store->options.reserve_bytes + space->live / FREE_LIST_DIVISOR;
+    space->reserve = reserve_bytes(store, space->live) + space->live / FREE_LIST_DIVISOR;
     count_free_pages(store, space);
     store->last_space = *space;
     return true;
