@@ -128,8 +128,8 @@
 #define VXC_LOG_SEGMENT_SIZE (64u * VXC_MIB) /* bytes; preallocated and recycled */
 /* bytes of a segment on a small disk: the largest entry still fits */
 #define VXC_LOG_SEGMENT_SIZE_MIN (20u * VXC_MIB)
-/* bytes of the last segment that are kept for removals and releases: some thousand of them */
-#define VXC_LOG_RESERVE      (256u * VXC_KIB)
+/* bytes of the last segment that are kept for removals: 192 entries of them, and 64 elections */
+#define VXC_LOG_RESERVE      (1u * VXC_MIB)
 #define VXC_LOG_INFLIGHT_MAX 4u /* write units in flight: 2–4 give 2.4x the flushes */
 /* bytes submitted but not yet applied; then busy */
 #define VXC_LOG_UNCOMMITTED_MAX (64u * VXC_MIB)

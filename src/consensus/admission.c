@@ -1,78 +1,127 @@
 #include "consensus/admission.h"
 
-static bool only_removes(uint16_t op)
+#include "base/planted.h"
+
+/* The part of the log's reserve that only Raft's own entries may use. A restarted node needs one
+ * before it can serve, and a new primary before it can commit and truncate. */
+enum { ELECTION_RESERVE_DIVISOR = 4 };
+
+#define REMEDY "delete data, free disk space or enlarge the disk"
+
+const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT] = {
+    [VXC_WAIT_LOG_TRUNCATION] =
+        {VXC_EBUSY, "log_truncation",
+         "busy: the disk is nearly full, and the Raft log is being truncated; retry later"},
+    [VXC_WAIT_STATE_COMMIT] =
+        {VXC_EBUSY, "state_commit",
+         "busy: the disk is nearly full, and earlier writes must be committed first; retry later"},
+    [VXC_WAIT_RECLAIM] =
+        {VXC_EBUSY, "reclaim",
+         "busy: a disk is full, but earlier writes may still free space; retry later"},
+    [VXC_WAIT_QUOTA] =
+        {VXC_EBUSY, "quota",
+         "busy: the state is near its quota, and earlier writes are in flight; retry later"},
+    [VXC_WAIT_COMMIT_BACKLOG] =
+        {VXC_EBUSY, "commit_backlog",
+         "busy: too many changes are waiting to be written to the state file; retry later"},
+    [VXC_REJECT_LOG_FULL] =
+        {VXC_ENOSPC, "log_full",
+         "no space: the disk of the primary is full, and its Raft log cannot be truncated; "
+         "free disk space, enlarge the disk or stop long-running readers of the state"},
+    [VXC_REJECT_DISK_FULL] = {VXC_ENOSPC, "disk_full",
+                              "no space: the disk of the primary is full; " REMEDY},
+    [VXC_REJECT_QUORUM_DISK_FULL] =
+        {VXC_ENOSPC, "quorum_disk_full",
+         "no space: the disks of too many members are full (see vxc status); " REMEDY "s"},
+    [VXC_REJECT_QUOTA] =
+        {VXC_ENOSPC, "quota",
+         "no space: the write would exceed the state quota; delete data or raise --state-quota"},
+    [VXC_REJECT_MEMORY] =
+        {VXC_ENOMEM, "memory",
+         "out of memory: the primary cannot extend its Raft log; give it more memory"},
+    [VXC_REJECT_QUORUM_MEMORY] =
+        {VXC_ENOMEM, "quorum_memory",
+         "out of memory: too many members cannot extend their Raft logs; give them more memory"},
+};
+
+enum vxc_admission vxc_admission_decide_entry(const struct vxc_admission_facts *facts,
+                                              enum vxc_write_class write_class,
+                                              uint64_t entry_bytes)
 {
-    switch (op) {
-    case VXC_OP_MEMBER_FORGET:
-    case VXC_OP_FAILOVER:
-    case VXC_OP_USER_SET: /* revokes tokens, grants and certificates; administrators only */
-    case VXC_OP_USER_REMOVE:
-    case VXC_OP_LIMIT_SET: /* stops the tenant that has filled the disk; operators only */
-    case VXC_OP_SESSION_CLOSE:
-    case VXC_OP_SESSION_EXPIRE:
-    case VXC_OP_MAP_REMOVE:
-    case VXC_OP_MAP_REMOVE_IF:
-    case VXC_OP_MAP_CLEAR:
-    case VXC_OP_MAP_DESTROY:
-    case VXC_OP_SET_REMOVE:
-    case VXC_OP_SET_CLEAR:
-    case VXC_OP_SET_DESTROY:
-    case VXC_OP_MULTIMAP_REMOVE:
-    case VXC_OP_MULTIMAP_REMOVE_KEY:
-    case VXC_OP_MULTIMAP_CLEAR:
-    case VXC_OP_MULTIMAP_DESTROY:
-    case VXC_OP_COUNTER_DESTROY:
-    case VXC_OP_LOCK_CANCEL:
-    case VXC_OP_LOCK_RELEASE:
-    case VXC_OP_LOCK_DESTROY:
-    case VXC_OP_NODE_LEAVE:
-    case VXC_OP_REGISTRATION_REMOVE:
-    case VXC_OP_WATCH_REMOVE:
-        return true;
-    default:
-        return false;
+    const bool removes = write_class == VXC_WRITE_REMOVAL;
+    const uint64_t reserve = facts->log.reserve / (removes ? ELECTION_RESERVE_DIVISOR : 1);
+    const int error = removes && facts->log_takes_removals ? 0 : facts->log_error;
+
+    if (error == VXC_ENOMEM) {
+        return VXC_REJECT_MEMORY;
     }
+    if (error == 0 && entry_bytes + reserve <= facts->log.available) {
+        return VXC_ACCEPT;
+    }
+    return facts->truncation_frees_log && !VXC_PLANTED(space_full_log_rejects)
+               ? VXC_WAIT_LOG_TRUNCATION
+               : VXC_REJECT_LOG_FULL;
 }
 
-static bool list_grows(struct vxc_slice list)
+static enum vxc_admission decide_growth(const struct vxc_admission_facts *facts,
+                                        const struct vxc_admission_request *request)
 {
-    struct vxc_command command;
-    struct vxc_slice item;
-    struct vxc_slice rest;
-    uint32_t count;
+    const enum vxc_space_verdict disk =
+        facts->disk == NULL ? VXC_SPACE_FITS
+                            : vxc_space_judge(facts->disk, &facts->backlog, request->state_bytes);
 
-    if (vxc_list_read_head(list, &count, &rest) != 0) {
-        return true;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        if (vxc_list_next(&rest, &item) != 0 || vxc_command_decode(item, &command) != 0 ||
-            !(only_removes(command.op) || vxc_op_is_query(command.op))) {
-            return true;
+    if (disk == VXC_SPACE_FULL || facts->quorum == VXC_SHORTAGE_HEADROOM) {
+        if (facts->reclaim_pending && !VXC_PLANTED(space_deletes_not_awaited)) {
+            return VXC_WAIT_RECLAIM;
         }
+        return disk == VXC_SPACE_FULL ? VXC_REJECT_DISK_FULL : VXC_REJECT_QUORUM_DISK_FULL;
     }
-    return false;
+    if (disk == VXC_SPACE_WAIT) {
+        return VXC_WAIT_STATE_COMMIT;
+    }
+    if (request->quota_bytes != 0 &&
+        facts->quota_in_flight + request->quota_bytes > facts->quota_left) {
+        return facts->quota_in_flight != 0 ? VXC_WAIT_QUOTA : VXC_REJECT_QUOTA;
+    }
+    return VXC_ACCEPT;
 }
 
-bool vxc_command_grows(const struct vxc_command *command)
+enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
+                                        const struct vxc_admission_request *request)
 {
-    if (command->op == VXC_OP_TRANSACTION && command->value.size + command->expect.size > 0) {
-        return list_grows(command->value) || list_grows(command->expect);
+    const enum vxc_write_class write_class = request->write_class;
+    enum vxc_admission decision;
+
+    /* These come first, because every wait needs a quorum and a commit. */
+    if (facts->commit_failed &&
+        (write_class == VXC_WRITE_GROWTH || write_class == VXC_WRITE_CHECKPOINT)) {
+        return VXC_REJECT_DISK_FULL;
     }
-    return !only_removes(command->op);
+    if (facts->quorum > VXC_SHORTAGE_HEADROOM) {
+        return facts->quorum == VXC_SHORTAGE_MEMORY ? VXC_REJECT_QUORUM_MEMORY
+                                                    : VXC_REJECT_QUORUM_DISK_FULL;
+    }
+    decision = vxc_admission_decide_entry(facts, write_class, request->entry_bytes);
+    if (decision == VXC_ACCEPT && write_class == VXC_WRITE_GROWTH) {
+        decision = decide_growth(facts, request);
+    }
+    if (decision == VXC_ACCEPT && write_class != VXC_WRITE_REMOVAL && facts->backlog_full) {
+        return facts->commit_failed ? VXC_REJECT_DISK_FULL : VXC_WAIT_COMMIT_BACKLOG;
+    }
+    return decision;
 }
 
-bool vxc_command_is_housekeeping(const struct vxc_command *command)
+enum vxc_shortage vxc_admission_quorum(const enum vxc_shortage *reports, uint32_t reachable,
+                                       uint32_t voters)
 {
-    switch (command->op) {
-    case VXC_OP_BOOTSTRAP:
-    case VXC_OP_CHECKPOINT:
-    case VXC_OP_MEMBER_SET:
-    case VXC_OP_SITE_SET:
-    case VXC_OP_SESSION_OPEN:
-        return true;
-    case VXC_OP_NAMESPACE_ENSURE:
-        return command->name.size == 0; /* orders a session's resume in the log */
-    default:
-        return false;
+    enum vxc_shortage shortage = VXC_SHORTAGE_NONE;
+
+    for (uint32_t count = 0;; shortage++) {
+        for (uint32_t i = 0; i < reachable; i++) {
+            count += reports[i] == shortage;
+        }
+        if (count > voters / 2 || count == reachable) {
+            return shortage;
+        }
     }
 }

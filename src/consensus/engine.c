@@ -469,8 +469,12 @@ void vxc_engine_trimmed(struct vxc_engine *engine, uint64_t now_ms, const struct
     uint64_t trailing = base->index + 1 - first_index;
 
     vxc_check(first_index <= base->index + 1);
-    if (engine->installing || base->index <= engine->raft.trail.snapshot.index) {
-        return; /* the engine must not be told the same index twice */
+    if (engine->installing) {
+        return;
+    }
+    if (base->index <= engine->raft.trail.snapshot.index) {
+        vxc_engine_dropped(engine, first_index); /* libraft accepts each snapshot index only once */
+        return;
     }
     event.snapshot.metadata.index = base->index;
     event.snapshot.metadata.term = base->term;

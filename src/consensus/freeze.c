@@ -57,6 +57,7 @@ int vxc_freeze_init(struct vxc_freeze *freeze, struct vxc_table *table, struct v
         .store = store,
         .fsm = fsm,
         .budget = budget,
+        .page_size = vxc_store_page_size(store),
         .disk_commit_bytes = UINT64_MAX,
         .idle_ms = idle_ms != 0 ? idle_ms : VXC_FREEZE_IDLE_MS,
         .sync_log_bytes = sync_log_bytes != 0 ? sync_log_bytes : VXC_SYNC_LOG_BYTES,
@@ -200,7 +201,7 @@ void vxc_freeze_collect(struct vxc_freeze *freeze)
  * state, the larger is a commit. */
 static uint64_t commit_rows(const struct vxc_freeze *freeze)
 {
-    const uint64_t rows = freeze->state_bytes / VXC_LOG_BLOCK_SIZE * VXC_FREEZE_ROWS_PER_PAGE;
+    const uint64_t rows = freeze->state_bytes / freeze->page_size * VXC_FREEZE_ROWS_PER_PAGE;
 
     return vxc_max_u64(rows, VXC_FREEZE_ROWS);
 }
@@ -210,7 +211,7 @@ static uint64_t commit_rows(const struct vxc_freeze *freeze)
  * half empty. */
 static bool fills_commit(const struct vxc_freeze *freeze, const struct vxc_table_stats *stats)
 {
-    const uint64_t changed = vxc_min_u64(stats->dirty_rows * VXC_LOG_BLOCK_SIZE,
+    const uint64_t changed = vxc_min_u64(stats->dirty_rows * freeze->page_size,
                                          freeze->state_bytes + 2 * stats->frozen_bytes);
     const uint64_t memory = vxc_min_u64(changed, VXC_COMMIT_PAGES_BYTES_MAX) +
                             3 * stats->dirty_bytes + stats->dirty_rows * SORT_BYTES_PER_ROW;

@@ -60,6 +60,7 @@ struct vxc_freeze {
     const struct vxc_budget *budget;
     uint64_t idle_ms;        /* VXC_FREEZE_IDLE_MS, if nobody wanted another */
     uint64_t sync_log_bytes; /* VXC_SYNC_LOG_BYTES, likewise */
+    uint64_t page_size;      /* bytes; of the state file */
 
     /* set by replica_space.c */
     uint64_t disk_commit_bytes; /* of pages that one commit has disk space for */

@@ -7,11 +7,11 @@
 #include "consensus/recovery.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 enum {
-    SPACE_RETRY_MS = 100, /* after the log had no space, proposals are let in again */
     SEGMENT_RETRY_MS = 2, /* between looks at a segment that is being made */
-    BASE_RETRY_MS = 1000, /* after the base record had none */
+    BASE_RETRY_MS = 1000, /* after the base record found no space */
     VOTE_RETRY_MS = 1000, /* after a vote had none: each try begins the engine anew */
     RELEASE_MS = 50,      /* between checks for retained log that can be dropped */
     TURN_MS_MAX = 500,    /* cluster time counts gaps in full only below a second */
@@ -26,29 +26,6 @@ _Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *d
         vxc_fatal("%s: %s", doing, err->text);
     }
     vxc_fatal_damage("%s: %s", doing, err->text);
-}
-
-void vxc_replica_refuse_for_a_while(struct vxc_replica *replica, int lack)
-{
-    replica->lack = lack;
-    replica->lacks_total++;
-    replica->no_space_until_ms = vxc_replica_now_ms(replica) + SPACE_RETRY_MS;
-    if (replica->leader != 0 && replica->leader != replica->options.node_id) {
-        vxc_replica_tell_lack(replica, replica->leader, lack);
-    }
-}
-
-/* The moment is over. What is in the log's memory still may have no room on the disk. */
-static void look_for_room(struct vxc_replica *replica)
-{
-    const struct vxc_log *log = replica->options.log;
-    struct vxc_log_stats stats;
-
-    vxc_log_stats(log, &stats);
-    replica->no_space_until_ms = 0;
-    if (stats.no_space && vxc_log_durable_index(log) < vxc_log_last_index(log)) {
-        vxc_replica_refuse_for_a_while(replica, stats.lack);
-    }
 }
 
 /* ---- what the engine wants done ---- */
@@ -69,7 +46,7 @@ int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for)
     } else {
         replica->vote_retry_ms = vxc_replica_now_ms(replica) + VOTE_RETRY_MS;
         replica->restart_engine = true;
-        vxc_replica_refuse_for_a_while(replica, rv);
+        vxc_replica_back_off(replica, rv);
     }
     return rv;
 }
@@ -100,7 +77,7 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
 
         if (vxc_is_lack(rv)) {
             replica->restart_engine = true;
-            vxc_replica_refuse_for_a_while(replica, rv);
+            vxc_replica_back_off(replica, rv);
             return;
         }
         if (rv != 0) {
@@ -121,7 +98,7 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
 
         if (vxc_is_lack(rv)) {
             replica->restart_engine = true;
-            vxc_replica_refuse_for_a_while(replica, rv);
+            vxc_replica_back_off(replica, rv);
             return;
         }
         if (rv != 0) {
@@ -255,7 +232,7 @@ static void flush_log(struct vxc_replica *replica)
     vxc_freeze_logged(&replica->freeze, bytes - bytes % VXC_LOG_BLOCK_SIZE);
     if (vxc_log_flush(log) == VXC_ENOSPC) {
         /* What is in the log's memory stays there and is written when there is room. */
-        vxc_replica_refuse_for_a_while(replica, VXC_ENOSPC);
+        vxc_replica_back_off(replica, VXC_ENOSPC);
     }
 }
 
@@ -270,7 +247,7 @@ uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica)
 /* The trailing log for a new base. A nearly full disk keeps none. */
 static uint64_t trailing_bytes(const struct vxc_replica *replica, uint64_t base_index)
 {
-    if (replica->space.tight && replica->options.trailing_bytes == 0) {
+    if (replica->space.tight) {
         return 0;
     }
     return vxc_max_u64(vxc_replica_trailing_bytes(replica),
@@ -284,15 +261,14 @@ static bool set_base(struct vxc_replica *replica, const struct vxc_log_base *bas
     struct vxc_error err = {0};
     const int rv = vxc_log_set_base(replica->options.log, base, trailing_bytes, &err);
 
-    if (vxc_is_lack(rv)) {
-        replica->base_retry_ms = time_ms + BASE_RETRY_MS;
-    } else if (rv != 0) {
+    replica->base_retry_ms = rv == 0 ? 0 : time_ms + BASE_RETRY_MS;
+    if (rv != 0 && !vxc_is_lack(rv)) {
         vxc_fatal("cannot compact the Raft log up to entry %" PRIu64 ": %s", base->index, err.text);
     }
     return rv == 0;
 }
 
-/* Retained log is dropped as soon as it is not needed or the disk is, even if the base stays. */
+/* Trailing log is dropped as soon as it is not needed or the disk is, even if the base stays. */
 static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
 {
     const struct vxc_log *log = replica->options.log;
@@ -304,8 +280,10 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
         return;
     }
     replica->remote.release_ms = time_ms + RELEASE_MS;
-    keep = vxc_max_u64(vxc_replica_trailing_bytes(replica),
-                       vxc_replica_retention_bytes(replica, base.index));
+    keep = trailing_bytes(replica, base.index);
+    if (keep == 0 && vxc_replica_follower_needs(replica, base.index)) {
+        keep = vxc_replica_trailing_bytes(replica);
+    }
     if (vxc_log_exceeds_trailing(log, keep) && set_base(replica, &base, keep, time_ms)) {
         vxc_engine_dropped(replica->engine, vxc_log_first_index(log));
     }
@@ -321,10 +299,10 @@ static void trim(struct vxc_replica *replica, uint64_t time_ms)
     if (synced->index <= vxc_log_base(log)->index || time_ms < replica->base_retry_ms) {
         return;
     }
-    /* The engine hears of each index once, and it began with the state of its start: a log that is
-     * trimmed to that would be shorter than it believes, and whoever needs what is gone would be
-     * sent nothing at all, neither entries nor an image. */
-    if (synced->index <= vxc_engine_base_index(replica->engine)) {
+    /* After a start, the log is kept until a later entry is synced, so that other members can catch
+     * up from it. A full log may be unable to store that entry. */
+    if (synced->index <= vxc_engine_base_index(replica->engine) &&
+        (!vxc_log_space(log).can_recycle || VXC_PLANTED(space_restarted_engine_keeps_log))) {
         return;
     }
     /* Not only the entries stay while they are held, but the base as well: the engine anchors its
@@ -368,15 +346,10 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     if (vxc_log_durable_index(log) < vxc_log_last_index(log)) {
         (void)vxc_log_poll(log);
     }
-    if (replica->no_space_until_ms != 0 && time_ms >= replica->no_space_until_ms) {
-        look_for_room(replica);
-    }
-    if (time_ms >= replica->growth_until_ms) {
-        replica->growth_until_ms = 0;
-    }
     vxc_replica_watch_disk(replica, time_ms);
     vxc_replica_watch_state(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_watch_space(replica, time_ms));
+    vxc_replica_update_admission(replica, time_ms);
     vxc_replica_keep_checkpoints(replica, time_ms);
     vxc_replica_submit_proposed(replica); /* the disk works while what it had before is applied */
     flush_log(replica);
@@ -413,12 +386,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
 
     timeout_ms = vxc_engine_timeout_ms(replica->engine);
     wait_ms = vxc_min_u64(wait_ms, timeout_ms > time_ms ? timeout_ms - time_ms : 0);
-    if (replica->no_space_until_ms != 0) {
-        wait_ms = vxc_min_u64(wait_ms, replica->no_space_until_ms - time_ms);
-    }
-    if (replica->growth_until_ms != 0) {
-        wait_ms = vxc_min_u64(wait_ms, replica->growth_until_ms - time_ms);
-    }
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_admission_wait_ms(replica, time_ms));
     if (replica->awaits_segment) {
         wait_ms = vxc_min_u64(wait_ms, SEGMENT_RETRY_MS);
     }
@@ -591,6 +559,11 @@ bool vxc_replica_is_ready(const struct vxc_replica *replica)
     return replica->ready;
 }
 
+bool vxc_replica_is_committing(const struct vxc_replica *replica)
+{
+    return vxc_freeze_awaits_disk(&replica->freeze);
+}
+
 int vxc_replica_admission_percent(const struct vxc_replica *replica)
 {
     if (!vxc_replica_is_primary(replica)) {
@@ -646,11 +619,11 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .state_stalled_ms = replica->state.watch.hangs ? replica->state.watch.waiting_ms : 0,
         .headroom_bytes =
             replica->space.known ? vxc_space_headroom(&replica->space.disk) : UINT64_MAX,
-        .quota_refusals_total = replica->space.quota_refusals_total,
         .last_term = vxc_replica_last_term(replica),
         .failover_incomplete = vxc_replica_is_between_epochs(replica) && replica->leader == 0 &&
                                replica->vote.voted_for != 0 && !replica->diverged,
-        .no_space = replica->no_space_until_ms != 0 || replica->growth_until_ms != 0 ||
-                    store.no_space || vxc_replica_disk_is_full(replica),
+        .no_space = replica->admission.log_error != 0 || store.no_space ||
+                    vxc_replica_disk_is_full(replica),
     };
+    memcpy(status->admissions_total, replica->admission.totals, sizeof status->admissions_total);
 }

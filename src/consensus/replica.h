@@ -29,6 +29,7 @@
 #include "base/error.h"
 #include "base/latency.h"
 #include "base/logger.h"
+#include "consensus/admission.h"
 #include "consensus/configuration.h"
 #include "consensus/peer.h"
 #include "consensus/proposal.h"
@@ -250,13 +251,19 @@ bool vxc_replica_is_primary(const struct vxc_replica *replica);
 /* primary, no-op applied, bootstrapped */
 bool vxc_replica_is_ready(const struct vxc_replica *replica);
 
+/* Whether a commit or a sync of the state is running, and is not waiting for disk space. */
+bool vxc_replica_is_committing(const struct vxc_replica *replica);
+
 /* 0..100: how much of the usual reading from sockets is advised; below 100 while a commit runs and
  * the dirty rows are over half their bound, 0 when a bound is reached. */
 int vxc_replica_admission_percent(const struct vxc_replica *replica);
 
-/* Near a full disk or the quota: whether a write of this size fits is known only when earlier ones
- * are stored. Until then propose() would answer VXC_EBUSY. */
-bool vxc_replica_write_must_wait(struct vxc_replica *replica, uint64_t size);
+/* Whether admission delays such a write, for which propose() would return VXC_EBUSY. Call it in
+ * every turn while the write is held: that hastens the work that it waits for. */
+bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_class write_class,
+                                 uint64_t size);
+/* Whether writes wait for a truncation, which vxc_replica_hold_log() prevents. */
+bool vxc_replica_awaits_truncation(const struct vxc_replica *replica);
 
 /* Estimated cluster time now, for leases and status: last stamp plus the monotonic time since. */
 uint64_t vxc_replica_time_ms(const struct vxc_replica *replica);
@@ -277,7 +284,7 @@ struct vxc_replica_status {
     uint64_t lacks_total;       /* votes, entries and images that found no room */
     uint64_t state_stalled_ms;  /* how long the state file has hung; 0 = it does not */
     uint64_t headroom_bytes;    /* by which the state can grow on the disk; UINT64_MAX = unknown */
-    uint64_t quota_refusals_total;
+    uint64_t admissions_total[VXC_ADMISSION_COUNT]; /* stalls, and rejected writes */
     uint64_t last_term;
     bool failover_incomplete; /* it has promised an epoch that has not started */
     bool no_space;

@@ -86,8 +86,8 @@ void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
         .durable_index = vxc_log_durable_index(log),
         .commit_index = vxc_engine_commit_index(replica->engine),
         /* what waits for room is not on its way */
-        .is_waiting =
-            vxc_log_durable_index(log) < vxc_log_last_index(log) && replica->no_space_until_ms == 0,
+        .is_waiting = vxc_log_durable_index(log) < vxc_log_last_index(log) &&
+                      !vxc_replica_log_is_blocked(replica),
     };
     const bool hung = replica->disk.hangs;
 

@@ -5,7 +5,8 @@
  *   replica_apply.c    committed entries become state
  *   replica_peers.c    messages to and from the other members
  *   replica_time.c     cluster time
- *   replica_space.c    admission by disk space and by the state quota
+ *   replica_admission.c  input and results of the admission decision
+ *   replica_space.c    disk space measurements, and followers without space
  *   replica_remote.c   replication to standbys in other sites
  *   replica_retention.c  the log that is kept for them
  *   replica_disk.c     a disk that hangs
@@ -86,10 +87,8 @@ struct vxc_replica_peer {
     uint64_t heard_ms; /* loop clock; meaningless until heard */
     bool heard;
     uint64_t stored_index, stored_ms; /* last when it had stored more, or all there was */
-    /* what its log had run out of at its last report; 0 = nothing */
-    int lack;
-    uint64_t lack_ms;                /* loop clock */
-    uint64_t full_ms;                /* when it last reported a disk without headroom; 0 = never */
+    uint64_t current_ms;              /* when it last had every committed entry */
+    uint64_t shortage_until_ms[VXC_SHORTAGE_LOG + 1]; /* when its last report of each expires */
     uint64_t live_peak;              /* bytes: the largest size of our state since it fell behind */
     bool image_wanted;               /* the engine asked for one; the owner has yet to be told */
     struct vxc_buffer image_offered; /* configuration of the image that the outbox announces */
@@ -113,16 +112,35 @@ struct vxc_replica_space {
     bool ample;            /* writes need not be checked one by one */
     bool tight;            /* the log keeps no trailing part */
     bool trims_early;      /* … and has a segment to drop: commit and sync now */
-    bool write_waits;      /* for a commit */
-    bool majority_full;    /* primary: too few voters have headroom */
+    bool has_garbage;      /* rows of cleared objects are being deleted */
+    uint64_t live_peak;    /* bytes: the largest size of the state since … */
+    uint64_t shrunk_ms;    /* … it last shrank noticeably; 0 = never */
     uint64_t refused_size; /* of the last refused write, until it would fit */
     uint64_t reported_ms;  /* follower: when it last reported a full disk */
     uint64_t declined_index,
-        declined_ms;          /* follower: the entry it does not store, and since when */
-    uint64_t quota_in_flight; /* bytes that proposed commands may add, at most */
-    uint64_t quota_refusals_total;
+        declined_ms;        /* follower: the entry it does not store, and since when */
     uint64_t retention_max; /* bytes that the disk can spare for remote standbys */
     uint64_t recycle_max;   /* and for dropped segments that wait to be recycled */
+};
+
+struct vxc_reclaim_wait {
+    uint64_t index; /* of the entry whose commit writes wait for; 0 = none waits */
+    uint64_t deadline_ms;
+    uint64_t paused_until_ms;
+};
+
+/* The state behind struct vxc_admission_facts, and the results of the decisions. */
+struct vxc_replica_admission {
+    int log_error;
+    bool log_takes_removals;
+    bool log_could_recycle; /* when the error occurred */
+    uint64_t log_retry_ms;  /* when it expires */
+    enum vxc_shortage quorum;
+    uint64_t reports_until_ms; /* when the last report of any peer expires */
+    struct vxc_reclaim_wait reclaim;
+    uint64_t quota_in_flight;
+    uint32_t stalls, previous_stalls; /* bit sets of the waits in this turn and the one before */
+    uint64_t totals[VXC_ADMISSION_COUNT];
 };
 
 struct vxc_replica_remote {
@@ -166,17 +184,14 @@ struct vxc_replica {
     /* the log */
     uint64_t flushed[VXC_LOG_INFLIGHT_MAX]; /* last index at each of the last flushes */
     uint64_t flushes;
-    uint64_t durable_index;     /* as the engine was told */
-    uint64_t unflushed_bytes;   /* appended since the last flush */
-    uint64_t no_space_until_ms; /* 0 = the log has space */
-    uint64_t growth_until_ms;   /* what grows is refused until then; 0 = it is taken */
-    bool awaits_segment;        /* the open entry does, of the log */
-    bool open_grows;            /* it has a command that needs room */
-    int lack;                   /* of what it has none: VXC_ENOSPC or VXC_ENOMEM */
-    int image_lack;             /* the same for an image that is wanted; 0 = nothing */
-    uint64_t image_lack_ms;     /* when the primary was told of it last */
-    uint64_t lacks_total;       /* of all three: votes, entries, images */
-    bool peers_lack;            /* some have said so of their logs not long ago */
+    uint64_t durable_index;   /* as the engine was told */
+    uint64_t unflushed_bytes; /* appended since the last flush */
+    bool awaits_segment;      /* the open entry does, of the log */
+    bool open_grows;          /* it has a command that is not a removal */
+    int image_lack;           /* why a wanted image cannot be stored: VXC_ENOSPC, VXC_ENOMEM, 0 */
+    uint64_t image_lack_ms;   /* when the primary was told of it last */
+    uint64_t lacks_total;     /* of all three: votes, entries, images */
+    struct vxc_replica_admission admission;
     struct vxc_replica_space space;
     struct vxc_replica_remote remote;
     struct vxc_disk_watch disk;
@@ -184,7 +199,7 @@ struct vxc_replica {
     uint64_t give_up_ms;
     /* who leads a term that cannot be stored while the disk hangs; 0 = nobody */
     uint64_t later_leader;
-    uint64_t base_retry_ms;
+    uint64_t base_retry_ms; /* of a base record that found no space; 0 = the last one was stored */
     uint64_t vote_retry_ms; /* until then no vote is tried to be stored; 0 = the last one was */
     bool restart_engine;    /* the disk could not take what the engine believes to be there */
 
@@ -243,10 +258,6 @@ static inline uint64_t vxc_replica_now_ns(const struct vxc_replica *replica)
 /* Ends the process for an entry or a row that cannot be read. None may be passed over, whether it
  * is damaged, or memory or the disk have failed; the latter say nothing about the data. */
 _Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *doing);
-
-/* Refuses proposals for a while, because the log lacks space or memory. The primary is told, if
- * that is another node. */
-void vxc_replica_refuse_for_a_while(struct vxc_replica *replica, int lack);
 
 /* Hook of the engine. After a call from elsewhere, the engine must be restarted. */
 int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for);
@@ -393,13 +404,46 @@ void vxc_replica_watch_state(struct vxc_replica *replica, uint64_t time_ms);
 /* At the engine's timeout. True: this node leaves the election to the others. */
 bool vxc_replica_abstains(struct vxc_replica *replica, uint64_t time_ms);
 
+/* ---- replica_admission.c ---- */
+
+/* Once per turn, after vxc_replica_watch_space(). */
+void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms);
+/* ms until that is due again. */
+uint64_t vxc_replica_admission_wait_ms(const struct vxc_replica *replica, uint64_t now_ms);
+/* Decides on a command and records the result. */
+enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct vxc_command *command,
+                                     enum vxc_write_class *write_class);
+/* Whether the log has space for an entry. Records a wait, but not a rejection. */
+enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
+                                           enum vxc_write_class write_class, uint64_t size);
+/* Suspends appends briefly after VXC_ENOSPC or VXC_ENOMEM. A follower reports the error. */
+void vxc_replica_back_off(struct vxc_replica *replica, int error);
+/* Reports that error to the primary, unless a truncation is about to resolve it. */
+void vxc_replica_report_log_error(struct vxc_replica *replica, uint64_t primary);
+void vxc_replica_on_shortage(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                             enum vxc_shortage shortage);
+/* The most severe of the peer's reports that have not expired. */
+enum vxc_shortage vxc_replica_peer_shortage(const struct vxc_replica_peer *peer, uint64_t now_ms);
+
+static inline bool vxc_replica_log_is_blocked(const struct vxc_replica *replica)
+{
+    return replica->admission.log_error != 0 && !replica->admission.log_takes_removals;
+}
+
+/* Whether a write is waiting for this reason. */
+static inline bool vxc_replica_is_stalled(const struct vxc_replica *replica,
+                                          enum vxc_admission wait)
+{
+    return ((replica->admission.stalls | replica->admission.previous_stalls) & 1u << wait) != 0;
+}
+
 /* ---- replica_space.c ---- */
 
 /* Measures the disk and acts on it; returns ms until it wants to be called again. */
 uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms);
-/* For a command that grows the state: 0, VXC_EBUSY, or VXC_ENOSPC with a static *text. */
-int vxc_replica_admit(struct vxc_replica *replica, const struct vxc_command *command,
-                      const char **text);
+/* The current measurement and backlog; NULL if the disk is unknown or has ample space. */
+const struct vxc_space *vxc_replica_scarce_disk(struct vxc_replica *replica,
+                                                struct vxc_space_backlog *backlog);
 /* Whether the open entry changes as many pages as one commit has disk space for. */
 bool vxc_replica_entry_fills_commit(const struct vxc_replica *replica);
 /* Shortens an append to the entries that this follower has disk space for. */

@@ -413,9 +413,9 @@ static int take_engine_message(struct vxc_replica *replica, const struct vxc_pee
         return VXC_EPROTO;
     }
     if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0 &&
-        replica->no_space_until_ms != 0) {
+        vxc_replica_log_is_blocked(replica)) {
         engine.append.count = 0; /* there is no room: it still is a heartbeat, and comes again */
-        vxc_replica_tell_lack(replica, message->peer, replica->lack);
+        vxc_replica_report_log_error(replica, message->peer);
     }
     if (engine.type == VXC_ENGINE_APPEND &&
         vxc_log_memory_bytes(replica->options.log) > 2 * replica->options.budget->inflight) {
@@ -508,14 +508,14 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
         return 0;
     case VXC_PEER_LACK:
         if (peer != NULL) {
-            peer->lack = message->lack.code;
-            peer->lack_ms = vxc_replica_now_ms(replica);
-            replica->peers_lack = true;
+            vxc_replica_on_shortage(replica, peer,
+                                    message->lack.code == VXC_ENOMEM ? VXC_SHORTAGE_MEMORY
+                                                                     : VXC_SHORTAGE_LOG);
         }
         return 0;
     case VXC_PEER_DISK_FULL:
         if (peer != NULL) {
-            peer->full_ms = peer->heard_ms;
+            vxc_replica_on_shortage(replica, peer, VXC_SHORTAGE_HEADROOM);
         }
         return 0;
     default:

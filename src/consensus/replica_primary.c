@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/planted.h"
-#include "consensus/admission.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -27,7 +26,7 @@ static int submit_entry(struct vxc_replica *replica, const struct vxc_engine_nex
     int rv = vxc_log_append(replica->options.log, next->index, next->term, type, payload);
 
     if (vxc_is_lack(rv)) {
-        vxc_replica_refuse_for_a_while(replica, rv);
+        vxc_replica_back_off(replica, rv);
         return rv;
     }
     if (rv != 0) {
@@ -56,127 +55,69 @@ static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next
     return rv;
 }
 
-/* The same for what was proposed. Where it finds no room something smaller still may, such as what
- * makes room: only what grows is refused for a while. */
-static int submit_proposals(struct vxc_replica *replica, const struct vxc_engine_next *next)
+/* The same for what was proposed. The log may have run out of space since that was accepted. */
+static enum vxc_admission submit_proposals(struct vxc_replica *replica,
+                                           const struct vxc_engine_next *next)
 {
-    int rv = VXC_ENOSPC;
+    const enum vxc_write_class write_class =
+        replica->open_grows ? VXC_WRITE_GROWTH : VXC_WRITE_REMOVAL;
+    const uint64_t size = replica->proposals.open.size;
+    enum vxc_admission decision = vxc_replica_admit_entry(replica, write_class, size);
 
-    if (replica->open_grows && vxc_log_is_low(replica->options.log, replica->proposals.open.size)) {
-        vxc_replica_refuse_for_a_while(replica, rv);
-    } else {
-        rv = submit_open(replica, next);
+    if (decision == VXC_ACCEPT && submit_open(replica, next) != 0) {
+        decision = vxc_replica_admit_entry(replica, write_class, size); /* now with the error */
+        replica->admission.log_takes_removals = true;
     }
-    if (rv != 0) {
-        replica->growth_until_ms = replica->no_space_until_ms;
-        replica->no_space_until_ms = 0;
-    } else {
-        replica->open_grows = false;
-    }
-    return rv;
+    return decision;
 }
 
 /* May the open entry be submitted now, and as which entry of the log? */
 static bool can_submit(const struct vxc_replica *replica, struct vxc_engine_next *next)
 {
-    return replica->no_space_until_ms == 0 && vxc_proposals_have_room(&replica->proposals) &&
+    return !vxc_replica_log_is_blocked(replica) && vxc_proposals_have_room(&replica->proposals) &&
            vxc_engine_next(replica->engine, next) == 0;
 }
 
-/* The resource that so many voters lack (VXC_ENOSPC or VXC_ENOMEM) that no majority could take an
- * entry; 0 when there is none. */
-static int lack_of_majority(struct vxc_replica *replica)
+static bool needs_new_entry(const struct vxc_replica *replica, const struct vxc_command *command)
 {
-    struct vxc_configuration newest;
-    uint32_t voters = 0, full = 0;
-    uint64_t now_ms;
-    int lack = 0;
-
-    if (!replica->peers_lack) {
-        return 0; /* asked for every proposal */
-    }
-    now_ms = vxc_replica_now_ms(replica);
-    replica->peers_lack = false;
-    vxc_engine_configuration(replica->engine, &newest);
-    for (uint32_t i = 0; i < newest.count; i++) {
-        const struct vxc_replica_peer *peer = vxc_replica_peer(replica, newest.members[i].id);
-
-        if (newest.members[i].role != VXC_MEMBER_VOTER) {
-            continue;
-        }
-        voters++;
-        if (peer != NULL && peer->lack != 0 && now_ms - peer->lack_ms < VXC_PEER_LACK_MS) {
-            lack = peer->lack;
-            full++;
-            replica->peers_lack = true;
-        }
-    }
-    return voters - full > voters / 2 ? 0 : lack;
+    return replica->proposals.open_count > 0 &&
+           (vxc_proposals_overflow(&replica->proposals, command) ||
+            vxc_replica_entry_fills_commit(replica) ||
+            vxc_fsm_is_long(replica->options.fsm, command));
 }
 
-static int propose(struct vxc_replica *replica, const struct vxc_command *command, bool grows,
-                   struct vxc_proposal *proposal)
+int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *command,
+                        struct vxc_proposal *proposal)
 {
     struct vxc_engine_next next;
-    const char *ignored;
-    int lack = replica->stopping ? VXC_ENOTPRIMARY : vxc_engine_next(replica->engine, &next);
+    enum vxc_write_class write_class;
+    enum vxc_admission decision;
+    const int rv = replica->stopping ? VXC_ENOTPRIMARY : vxc_engine_next(replica->engine, &next);
 
     if (proposal != NULL) {
         proposal->refusal = NULL;
     }
-    if (lack != 0) {
-        return vxc_replica_successor(replica) != 0 ? VXC_ENOTPRIMARY : lack;
+    if (rv != 0) {
+        return vxc_replica_successor(replica) != 0 ? VXC_ENOTPRIMARY : rv;
     }
     if (!replica->ready) {
         return VXC_EBUSY;
     }
-    if (replica->no_space_until_ms != 0) {
-        return replica->lack;
-    }
-    if (grows) {
-        if (replica->growth_until_ms != 0) {
-            return replica->lack;
-        }
-        if (vxc_log_is_low(replica->options.log,
-                           replica->proposals.open.size + command->value.size)) {
-            return VXC_ENOSPC;
-        }
-    }
-    lack = lack_of_majority(replica);
-    if (lack != 0) {
-        return lack;
-    }
-    if (grows) {
-        lack =
-            vxc_replica_admit(replica, command, proposal != NULL ? &proposal->refusal : &ignored);
-        if (lack != 0 || vxc_freeze_is_full(&replica->freeze)) {
-            return lack != 0 ? lack : VXC_EBUSY;
-        }
-    }
-    if ((vxc_proposals_overflow(&replica->proposals, command) ||
-         vxc_replica_entry_fills_commit(replica) ||
-         (replica->proposals.open_count > 0 && vxc_fsm_is_long(replica->options.fsm, command))) &&
+    decision = vxc_replica_admit(replica, command, &write_class);
+    if (decision == VXC_ACCEPT && needs_new_entry(replica, command) &&
         vxc_proposals_have_room(&replica->proposals)) {
-        int rv = submit_proposals(replica, &next);
-        if (rv != 0) {
-            return rv;
+        decision = submit_proposals(replica, &next);
+        replica->admission.totals[decision] += vxc_is_lack(vxc_admissions[decision].code);
+    }
+    if (decision != VXC_ACCEPT) {
+        if (proposal != NULL) {
+            proposal->refusal = vxc_admissions[decision].text;
         }
+        return vxc_admissions[decision].code;
     }
-    lack = vxc_proposals_add(&replica->proposals, command, proposal);
-    replica->open_grows = replica->open_grows || (lack == 0 && grows);
-    return lack;
-}
-
-/* The retry of a write that was applied adds nothing to the state. */
-int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *command,
-                        struct vxc_proposal *proposal)
-{
-    int rv = propose(replica, command, vxc_command_grows(command), proposal);
-
-    if (vxc_is_lack(rv) && vxc_fsm_is_retry(replica->options.fsm, command)) {
-        rv = propose(replica, command, false, proposal);
-    }
-    return rv;
+    replica->open_grows = write_class != VXC_WRITE_REMOVAL ||
+                          (replica->open_grows && replica->proposals.open_count > 0);
+    return vxc_proposals_add(&replica->proposals, command, proposal);
 }
 
 /* Is something in flight in every slot that the log has? Then the open entry goes on collecting. */
@@ -187,10 +128,26 @@ static bool slots_are_busy(const struct vxc_replica *replica)
                vxc_log_durable_index(replica->options.log);
 }
 
+struct rejection {
+    struct vxc_replica *replica;
+    enum vxc_admission decision;
+};
+
+static void reject_proposal(void *data, struct vxc_proposal *proposal, int code)
+{
+    const struct rejection *rejection = data;
+    struct vxc_replica *replica = rejection->replica;
+    const struct vxc_result result = {.code = code,
+                                      .text = vxc_admissions[rejection->decision].text};
+
+    replica->admission.totals[rejection->decision]++;
+    replica->options.on_result(replica->options.data, proposal, &result);
+}
+
 void vxc_replica_submit_proposed(struct vxc_replica *replica)
 {
     struct vxc_engine_next next;
-    int rv;
+    enum vxc_admission decision;
 
     if (replica->proposals.open_count == 0 || !can_submit(replica, &next)) {
         return;
@@ -203,11 +160,10 @@ void vxc_replica_submit_proposed(struct vxc_replica *replica)
     if (replica->awaits_segment) {
         return;
     }
-    rv = submit_proposals(replica, &next);
-    if (rv != 0) {
-        /* They never left: an answer now is better than a wait for somebody to clean up. */
-        replica->open_grows = false;
-        vxc_proposals_fail_open(&replica->proposals, rv, replica, vxc_replica_fail_proposal);
+    decision = submit_proposals(replica, &next);
+    if (decision != VXC_ACCEPT && !vxc_admission_waits(decision)) {
+        vxc_proposals_fail_open(&replica->proposals, vxc_admissions[decision].code,
+                                &(struct rejection){replica, decision}, reject_proposal);
     }
 }
 
@@ -216,7 +172,8 @@ void vxc_replica_submit_tick(struct vxc_replica *replica)
     struct vxc_engine_next next;
 
     if (replica->proposals.open_count == 0 && vxc_proposals_in_flight(&replica->proposals) == 0 &&
-        can_submit(replica, &next)) {
+        can_submit(replica, &next) &&
+        vxc_replica_admit_entry(replica, VXC_WRITE_REMOVAL, 0) == VXC_ACCEPT) {
         (void)submit_open(replica, &next); /* without space it is tried again */
     }
 }
@@ -504,7 +461,8 @@ uint64_t vxc_replica_submit_probe(struct vxc_replica *replica)
     const struct vxc_command command = {.op = VXC_OP_CHECKPOINT};
     struct vxc_engine_next next;
     struct vxc_buffer entry = {0};
-    int rv = replica->no_space_until_ms != 0 ? VXC_ENOSPC : vxc_engine_next(replica->engine, &next);
+    int rv =
+        vxc_replica_log_is_blocked(replica) ? VXC_ENOSPC : vxc_engine_next(replica->engine, &next);
 
     rv = rv != 0 ? rv : vxc_entry_begin(&entry);
     rv = rv != 0 ? rv : vxc_entry_add(&entry, &command);

@@ -47,7 +47,7 @@ uint32_t vxc_replica_site_members(const struct vxc_replica *replica, uint64_t of
 
 static bool can_store(const struct vxc_replica *replica)
 {
-    return !replica->disk.hangs && replica->no_space_until_ms == 0 &&
+    return !replica->disk.hangs && !vxc_replica_log_is_blocked(replica) &&
            vxc_replica_now_ms(replica) >= replica->vote_retry_ms;
 }
 
@@ -247,7 +247,7 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
         if (VXC_PLANTED(failover_full_disk)) {
             (void)vxc_log_truncate(log, last_index + 1, NULL);
         }
-        vxc_replica_refuse_for_a_while(replica, vxc_is_lack(rv) ? rv : VXC_ENOSPC);
+        vxc_replica_back_off(replica, vxc_is_lack(rv) ? rv : VXC_ENOSPC);
     }
     vxc_replica_restart_engine(replica);
     if (rv == 0) {

@@ -141,7 +141,7 @@ void vxc_replica_shorten_append(const struct vxc_replica *replica,
         return;
     }
     append->append.commit_index = vxc_engine_commit_index(replica->engine); /* it has waited */
-    if ((peer->lack != 0 && vxc_replica_now_ms(replica) - peer->lack_ms < VXC_PEER_LACK_MS) ||
+    if (vxc_replica_peer_shortage(peer, vxc_replica_now_ms(replica)) > VXC_SHORTAGE_HEADROOM ||
         prev > vxc_max_u64(last_sent, vxc_engine_match_index(replica->engine, peer->id))) {
         append->append.count = 0;
     } else if (last_sent > prev) {

@@ -1,8 +1,4 @@
-/* Admission by disk space and by the state quota.
- *
- * The primary refuses a command that grows the state when it would exceed the quota, when its own
- * disk has no headroom, or when no majority of the voters has any. Apply knows nothing of this, so
- * members of every release and every configuration reach the same state.
+/* Disk space measurements, and followers without space.
  *
  * A follower without headroom reports that to the primary. If the others have enough, it stops
  * storing entries that grow the state before it would be unable to commit them. It continues when
@@ -10,21 +6,11 @@
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
-#include "consensus/admission.h"
 
 enum {
     MEASURE_MS = 50,      /* between measurements while nothing is committed */
     QUORUM_WAIT_MS = 500, /* for the other voters to commit an entry that a full follower refuses */
-    COMMAND_OVERHEAD = 64, /* bytes of quota beyond the size of a request, at most */
 };
-
-#define TEXT_DISK_FULL                                                                             \
-    "no space: the disk of the primary is full; delete data, free disk space or enlarge the disk"
-#define TEXT_MAJORITY_FULL                                                                         \
-    "no space: the disks of too many members are full (see vxc status); delete data, free disk "   \
-    "space or enlarge the disks"
-#define TEXT_QUOTA                                                                                 \
-    "no space: the write would exceed the state quota; delete data or raise --state-quota"
 
 /* ---- measuring ---- */
 
@@ -50,10 +36,27 @@ static bool has_ample_space(const struct vxc_replica *replica)
 {
     struct vxc_space_backlog backlog = backlog_of(replica);
 
-    backlog.rows += replica->space.disk.state.live / VXC_LOG_BLOCK_SIZE;
+    backlog.rows += replica->space.disk.state.live / replica->freeze.page_size;
     backlog.row_bytes += VXC_DIRTY_BYTES_MAX;
     backlog.entry_bytes += VXC_LOG_UNCOMMITTED_MAX;
     return vxc_space_judge(&replica->space.disk, &backlog, VXC_ENTRY_SIZE_MAX) == VXC_SPACE_FITS;
+}
+
+/* Deletes that may turn into free space shortly, here or on a follower. */
+static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_space *s = &replica->space;
+    struct vxc_store_stats store = {0};
+
+    if (!s->ample || replica->admission.quorum != VXC_SHORTAGE_NONE) {
+        vxc_store_stats(replica->options.store, &store);
+    }
+    s->has_garbage = store.garbage_left && store.pinned_by_pid == 0;
+    s->live_peak = vxc_max_u64(s->live_peak, s->disk.state.live);
+    if (s->live_peak - s->disk.state.live >= VXC_DISK_HYSTERESIS_BYTES) {
+        s->live_peak = s->disk.state.live;
+        s->shrunk_ms = store.pinned_by_pid == 0 ? now_ms : 0;
+    }
 }
 
 static void measure(struct vxc_replica *replica, uint64_t now_ms)
@@ -66,13 +69,14 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->measured_ms = now_ms;
     s->measured_index = replica->freeze.committed.index;
     s->known = vxc_store_space(replica->options.store, &s->disk.state);
+    vxc_log_stats(log, &stats);
     if (!s->known) {
-        s->tight = s->trims_early = false;
+        s->tight = stats.no_space;
+        s->trims_early = s->tight && stats.segments > 1;
         s->recycle_max = VXC_LOG_RECYCLE_BYTES_MAX;
         replica->freeze.disk_commit_bytes = UINT64_MAX;
         return;
     }
-    vxc_log_stats(log, &stats);
     s->disk.segment = stats.segment_size;
     s->disk.log = stats.bytes_on_disk;
     s->disk.log_dropped = stats.bytes_dropped;
@@ -82,25 +86,42 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->disk.log -= retained;
     s->disk.log_dropped += retained;
     s->disk.log_can_shrink = replica->held_index == UINT64_MAX && !replica->freeze.no_space &&
-                             vxc_log_base(log)->index < replica->applied_index;
+                             replica->base_retry_ms == 0 && stats.segments > 1;
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
     s->recycle_max = vxc_space_recycle_max(&s->disk);
     s->trims_early = s->tight && stats.segments > 1;
     s->ample = has_ample_space(replica);
     replica->freeze.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
+    s->refused_size = vxc_replica_disk_is_full(replica) ? s->refused_size : 0;
+    track_shrinkage(replica, now_ms);
 }
 
-static enum vxc_space_verdict judge(const struct vxc_replica *replica, uint64_t size)
+const struct vxc_space *vxc_replica_scarce_disk(struct vxc_replica *replica,
+                                                struct vxc_space_backlog *backlog)
 {
-    struct vxc_space_backlog backlog;
-    enum vxc_space_verdict verdict;
+    const struct vxc_replica_space *s = &replica->space;
 
-    if (!replica->space.known || replica->space.ample) {
-        return VXC_SPACE_FITS;
+    if (s->measured_index != replica->freeze.committed.index) {
+        measure(replica, vxc_replica_now_ms(replica)); /* the backlog has moved into the file */
     }
-    backlog = backlog_of(replica);
-    verdict = vxc_space_judge(&replica->space.disk, &backlog, size);
-    return verdict == VXC_SPACE_WAIT && replica->freeze.no_space ? VXC_SPACE_FULL : verdict;
+    if (!s->known || s->ample) {
+        return NULL;
+    }
+    *backlog = backlog_of(replica);
+    return &s->disk;
+}
+
+/* Whether a write of this size would be rejected once all pending work is done. */
+static bool is_full_for(const struct vxc_replica *replica, uint64_t size)
+{
+    const struct vxc_admission_facts facts = {
+        .disk = replica->space.known ? &replica->space.disk : NULL,
+        .commit_failed = replica->freeze.no_space,
+    };
+    const struct vxc_admission_request request = {.write_class = VXC_WRITE_GROWTH,
+                                                  .state_bytes = size};
+
+    return vxc_admission_decide(&facts, &request) == VXC_REJECT_DISK_FULL;
 }
 
 bool vxc_replica_is_low_on_space(const struct vxc_replica *replica)
@@ -110,48 +131,17 @@ bool vxc_replica_is_low_on_space(const struct vxc_replica *replica)
 
 bool vxc_replica_disk_is_full(const struct vxc_replica *replica)
 {
-    return judge(replica, replica->space.refused_size) == VXC_SPACE_FULL;
+    return is_full_for(replica, replica->space.refused_size);
 }
 
 /* ---- the other members ---- */
-
-static bool is_full(const struct vxc_replica_peer *peer, uint64_t now_ms)
-{
-    return peer->full_ms != 0 && now_ms - peer->full_ms < VXC_PEER_LACK_MS;
-}
-
-/* Whether a majority of the voters is up and has headroom, as far as any has reported none. */
-static bool majority_has_headroom(const struct vxc_replica *replica, uint64_t now_ms)
-{
-    struct vxc_configuration newest;
-    uint32_t full = 0;
-    uint32_t able = 0;
-
-    for (uint32_t i = 0; i < replica->peers_count; i++) {
-        full += is_full(replica->peers[i], now_ms) &&
-                !vxc_replica_is_remote_standby(replica, replica->peers[i]->id);
-    }
-    if (full == 0) {
-        return true;
-    }
-    vxc_engine_configuration(replica->engine, &newest);
-    for (uint32_t i = 0; i < newest.count; i++) {
-        const struct vxc_replica_peer *peer = vxc_replica_peer(replica, newest.members[i].id);
-
-        able += newest.members[i].role == VXC_MEMBER_VOTER &&
-                (newest.members[i].id == replica->options.node_id ||
-                 (peer != NULL && !is_full(peer, now_ms) &&
-                  now_ms - peer->heard_ms <= replica->options.election_timeout_ms));
-    }
-    return able > vxc_configuration_voters(&newest) / 2;
-}
 
 static void report_to_primary(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_space *s = &replica->space;
 
     if (replica->leader != 0 && now_ms - s->reported_ms >= VXC_PEER_LACK_MS / 4 &&
-        judge(replica, 0) == VXC_SPACE_FULL) {
+        is_full_for(replica, 0)) {
         s->reported_ms = now_ms;
         vxc_replica_push(replica, replica->leader,
                          (struct vxc_peer_message){.type = VXC_PEER_DISK_FULL,
@@ -171,10 +161,20 @@ static void offer_smaller_state(struct vxc_replica *replica, uint64_t now_ms)
         peer->live_peak = vxc_max_u64(peer->live_peak, live);
         if (peer->stored_index >= replica->freeze.committed.index) {
             peer->live_peak = live;
-        } else if (peer->lack == VXC_ENOSPC && now_ms - peer->lack_ms < VXC_PEER_LACK_MS &&
+        } else if (vxc_replica_peer_shortage(peer, now_ms) == VXC_SHORTAGE_LOG &&
                    live < peer->live_peak / 2) {
             peer->live_peak = live;
             peer->image_wanted = true;
+        }
+    }
+}
+
+/* A follower that paused together with the quorum has not fallen behind. */
+static void note_current_followers(struct vxc_replica *replica, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < replica->peers_count; i++) {
+        if (replica->peers[i]->stored_index >= vxc_engine_commit_index(replica->engine)) {
+            replica->peers[i]->current_ms = now_ms;
         }
     }
 }
@@ -186,20 +186,17 @@ uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms)
     if (now_ms - s->measured_ms >= MEASURE_MS ||
         s->measured_index != replica->freeze.committed.index) {
         measure(replica, now_ms);
-        s->refused_size = vxc_replica_disk_is_full(replica) ? s->refused_size : 0;
         if (replica->role == VXC_ENGINE_LEADER) {
-            s->majority_full = !majority_has_headroom(replica, now_ms);
+            note_current_followers(replica, now_ms);
             offer_smaller_state(replica, now_ms);
         } else {
-            s->majority_full = false;
             report_to_primary(replica, now_ms);
         }
     }
     replica->freeze.syncs_always = s->trims_early;
-    if (s->trims_early || s->write_waits) {
+    if (s->trims_early) {
         vxc_freeze_want(&replica->freeze, replica->applied_index);
     }
-    s->write_waits = false;
     return s->tight ? VXC_PEER_LACK_MS / 4 : UINT64_MAX;
 }
 
@@ -212,7 +209,8 @@ bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t inde
 
         if (peer->stored_index < index && peer->heard &&
             !vxc_replica_is_remote_standby(replica, peer->id) &&
-            now_ms - peer->stored_ms < replica->options.election_timeout_ms) {
+            now_ms - vxc_max_u64(peer->stored_ms, peer->current_ms) <
+                replica->options.election_timeout_ms) {
             return true;
         }
     }
@@ -221,93 +219,10 @@ bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t inde
 
 /* ---- the primary ---- */
 
-static uint64_t size_of(const struct vxc_command *command)
-{
-    return command->name.size + command->key.size + command->value.size +
-           (command->op == VXC_OP_TRANSACTION ? command->expect.size : 0);
-}
-
-/* Bytes of quota that the proposed commands may add when they are applied. */
-static uint64_t quota_in_flight(struct vxc_replica *replica)
-{
-    replica->space.quota_in_flight =
-        vxc_min_u64(replica->space.quota_in_flight, vxc_proposals_bytes(&replica->proposals));
-    return replica->space.quota_in_flight;
-}
-
-static bool fits_quota(const struct vxc_replica *replica, uint64_t growth)
-{
-    return replica->options.quota_bytes == 0 ||
-           vxc_fsm_quota_used(replica->options.fsm) + growth <= replica->options.quota_bytes;
-}
-
-/* Near the quota the exact growth counts, so that a value can still be replaced. */
-static int admit_by_quota(struct vxc_replica *replica, const struct vxc_command *command)
-{
-    const uint64_t in_flight = quota_in_flight(replica);
-    uint64_t growth = size_of(command) + COMMAND_OVERHEAD;
-
-    if (!fits_quota(replica, in_flight + growth)) {
-        growth = vxc_fsm_quota_growth(replica->options.fsm, command);
-        if (growth != 0 && !fits_quota(replica, in_flight + growth)) {
-            return fits_quota(replica, growth) ? VXC_EBUSY : VXC_ENOSPC;
-        }
-    }
-    replica->space.quota_in_flight += growth;
-    return 0;
-}
-
-int vxc_replica_admit(struct vxc_replica *replica, const struct vxc_command *command,
-                      const char **text)
-{
-    const uint64_t size = size_of(command);
-    int rv;
-
-    if (vxc_command_is_housekeeping(command)) {
-        /* A checkpoint would wait for the commit that has no space. */
-        return replica->freeze.no_space && command->op == VXC_OP_CHECKPOINT ? VXC_ENOSPC : 0;
-    }
-    switch (replica->freeze.no_space ? VXC_SPACE_FULL : judge(replica, size)) {
-    case VXC_SPACE_FULL:
-        replica->space.refused_size = size;
-        replica->lacks_total++;
-        *text = TEXT_DISK_FULL;
-        return VXC_ENOSPC;
-    case VXC_SPACE_WAIT:
-        replica->space.write_waits = true;
-        return VXC_EBUSY;
-    case VXC_SPACE_FITS:
-        break;
-    }
-    if (replica->space.majority_full) {
-        *text = TEXT_MAJORITY_FULL;
-        return VXC_ENOSPC;
-    }
-    rv = admit_by_quota(replica, command);
-    if (rv == VXC_ENOSPC) {
-        replica->space.quota_refusals_total++;
-        *text = TEXT_QUOTA;
-    }
-    return rv;
-}
-
-bool vxc_replica_write_must_wait(struct vxc_replica *replica, uint64_t size)
-{
-    const uint64_t in_flight = quota_in_flight(replica);
-
-    if (!replica->ready) {
-        return false;
-    }
-    if (judge(replica, size) == VXC_SPACE_WAIT) {
-        replica->space.write_waits = true;
-        return true;
-    }
-    return in_flight != 0 && !fits_quota(replica, in_flight + size + COMMAND_OVERHEAD);
-}
-
 bool vxc_replica_entry_fills_commit(const struct vxc_replica *replica)
 {
-    return replica->proposals.open_ops * VXC_LOG_BLOCK_SIZE >= replica->freeze.disk_commit_bytes;
+    return replica->proposals.open_ops * replica->freeze.page_size >=
+           replica->freeze.disk_commit_bytes;
 }
 
 /* ---- a follower ---- */
@@ -323,8 +238,8 @@ static bool entry_grows(const struct vxc_engine_entry *entry)
         return false;
     }
     for (uint32_t i = 0; i < head.count && vxc_entry_next(&rest, &bytes) == 0; i++) {
-        if (vxc_command_decode(bytes, &command) == 0 && vxc_command_grows(&command) &&
-            !vxc_command_is_housekeeping(&command)) {
+        if (vxc_command_decode(bytes, &command) == 0 &&
+            vxc_write_class_of(&command) == VXC_WRITE_GROWTH) {
             return true;
         }
     }
@@ -374,11 +289,12 @@ void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_mes
         if (now_ms - s->declined_ms >= QUORUM_WAIT_MS) {
             return; /* the majority needs this node, and every delete waits behind the entry */
         }
-    } else if (now_ms - s->declined_ms >= QUORUM_WAIT_MS) {
+    } else if (now_ms - s->declined_ms >= QUORUM_WAIT_MS &&
+               is_full_for(replica, message->append.entries[count].payload.size)) {
         s->refused_size = message->append.entries[count].payload.size;
         replica->lacks_total++;
         vxc_replica_tell_lack(replica, message->peer, VXC_ENOSPC);
     }
-    s->write_waits = true;
+    vxc_freeze_want(&replica->freeze, replica->applied_index);
     message->append.count = count;
 }

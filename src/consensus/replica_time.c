@@ -86,7 +86,8 @@ uint64_t vxc_replica_tick(struct vxc_replica *replica)
         return UINT64_MAX;
     }
     /* The log's reserve is kept for removals and expiry. */
-    if (!vxc_log_is_low(replica->options.log, 0) && !VXC_PLANTED(idle_time_not_logged)) {
+    if (vxc_replica_admit_entry(replica, VXC_WRITE_HOUSEKEEPING, 0) == VXC_ACCEPT &&
+        !VXC_PLANTED(idle_time_not_logged)) {
         due_ms = vxc_min_u64(due_ms, next_tick_ms(replica));
     }
     estimate_ms = vxc_stamp_estimate(&replica->stamp, vxc_replica_now_ns(replica));

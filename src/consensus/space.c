@@ -4,7 +4,6 @@
 #include "base/order.h"
 
 enum {
-    PAGE = VXC_LOG_BLOCK_SIZE,
     /* The segment that awaits a commit, the current one and the spare. */
     LOG_SEGMENTS = 3,
     /* Pages may be half empty. */
@@ -60,14 +59,14 @@ static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending
     const uint64_t consecutive = vxc_max_u64(extension(space, 0) + extra, space->state.contiguous);
 
     return available(space, margin) + extra >= space->state.reserve + pending + size &&
-           (size <= PAGE / 2 ||
+           (size <= space->state.page_size / 2 ||
             consecutive >= pending + size + space->state.reserve / OVERDRAFT_DIVISOR);
 }
 
 enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size)
 {
-    const uint64_t copies = vxc_min_u64(backlog->rows * PAGE, space->state.live);
+    const uint64_t copies = vxc_min_u64(backlog->rows * space->state.page_size, space->state.live);
     const uint64_t pending =
         minus(copies + growth_of(backlog), space->state.reserve / OVERDRAFT_DIVISOR);
     const uint64_t log_excess =
@@ -120,5 +119,8 @@ uint64_t vxc_space_recycle_max(const struct vxc_space *space)
 
 bool vxc_space_is_tight(const struct vxc_space *space)
 {
-    return vxc_space_headroom(space) < LOG_SEGMENTS * space->segment;
+    const uint64_t usual = LOG_SEGMENTS * space->segment;
+
+    /* A long log may have taken the space that a large value needs at the end of the state file. */
+    return (space->log > usual ? log_headroom(space) : vxc_space_headroom(space)) < usual;
 }

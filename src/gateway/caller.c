@@ -280,22 +280,36 @@ static bool look_early(struct vxc_pending *r)
     return true;
 }
 
-bool vxc_write_must_wait(const struct vxc_gateway *g, uint64_t size)
+bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write_class,
+                         uint64_t size)
 {
-    return (g->options.replica != NULL && vxc_replica_prepares_successor(g->options.replica)) ||
-           (g->options.write_must_wait != NULL &&
-            g->options.write_must_wait(g->options.data, size));
+    return g->options.replica != NULL &&
+           (vxc_replica_prepares_successor(g->options.replica) ||
+            vxc_replica_write_must_wait(g->options.replica, write_class, size));
 }
 
-bool vxc_caller_admit_write(struct vxc_caller *caller, uint16_t kind, uint64_t size)
+/* A request that has no command of its own, or an invalid one, counts as growth. */
+static enum vxc_write_class class_of(struct vxc_gateway *g, const struct vxc_message *m)
+{
+    struct vxc_command command;
+    const char *ignored;
+
+    return m->kind >= VXC_KIND_ERROR_REPLY && vxc_route(m, &g->scratch, &command, &ignored) == 0
+               ? vxc_write_class_of(&command)
+               : VXC_WRITE_GROWTH;
+}
+
+bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message *m, uint64_t size)
 {
     struct vxc_gateway *g = caller->gateway;
+    const enum vxc_write_class write_class = class_of(g, m);
+    uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
 
     if (vxc_user_change_holds(caller, NULL) ||
-        (vxc_is_user_change(kind) && vxc_user_change_must_wait(g))) {
+        (vxc_is_user_change(m->kind) && vxc_user_change_must_wait(g))) {
         await(caller);
-    } else if (vxc_write_must_wait(g, size)) {
-        g->rounds.held_write_size = vxc_max_u64(g->rounds.held_write_size, size + 1);
+    } else if (vxc_write_must_wait(g, write_class, size)) {
+        *held_size = vxc_max_u64(*held_size, size + 1);
         await(caller);
     } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
                                     : look_early(caller->head)) {
@@ -561,7 +575,7 @@ void vxc_pending_propose(struct vxc_pending *r, const struct vxc_command *comman
         vxc_pending_proposed(r);
     } else {
         vxc_pending_refuse(r, rv,
-                           rv == VXC_EBUSY
+                           rv == VXC_EBUSY && r->proposal.refusal == NULL
                                ? "busy: too many requests are waiting to be committed; retry later"
                                : r->proposal.refusal);
     }
@@ -572,7 +586,7 @@ bool vxc_pending_continue(struct vxc_pending *r, const struct vxc_command *comma
     int rv = vxc_replica_propose(r->caller->gateway->options.replica, command, &r->proposal);
 
     if (rv != 0) {
-        vxc_reply_error(r->caller, r->kind, r->request_id, rv, NULL);
+        vxc_reply_error(r->caller, r->kind, r->request_id, rv, r->proposal.refusal);
     }
     return rv == 0;
 }
@@ -607,7 +621,7 @@ void vxc_pending_returned(struct vxc_pending *r, const struct vxc_result *result
         /* the next primary knows the answer: the client asks there again, under this sequence */
         vxc_caller_leave(caller);
     } else if (is_refused) {
-        vxc_pending_refuse(r, result->code, NULL);
+        vxc_pending_refuse(r, result->code, result->text);
     } else if (caller->conn != NULL || vxc_membership_is_change(r->kind)) {
         caller->early = front ? NULL : &early;
         caller->outbound.reply_merges =

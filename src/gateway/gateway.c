@@ -432,7 +432,7 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
     } else if (vxc_pending_begins(kind)) {
         on_beginning(caller, frame, &m);
-    } else if (!vxc_caller_admit_write(caller, kind, frame->payload.size)) {
+    } else if (!vxc_caller_admit_write(caller, &m, frame->payload.size)) {
         g->stats.requests_total--; /* it is counted when it arrives again */
     } else if (kind < VXC_KIND_ERROR_REPLY) {
         vxc_legacy_request(caller, frame, &m);

@@ -101,8 +101,6 @@ struct vxc_gateway_options {
     uint8_t (*version_of)(void *data, uint64_t node_id);
     /* The site that a member claims, which may not be recorded yet. NULL: the recorded one. */
     const char *(*site_of)(void *data, uint64_t node_id);
-    /* Must a write of this size wait until earlier ones are stored? NULL: never. */
-    bool (*write_must_wait)(void *data, uint64_t size);
 };
 
 int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gateway **gateway);

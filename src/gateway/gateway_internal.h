@@ -228,7 +228,7 @@ struct vxc_gateway {
         uint64_t work;      /* of the large reads in this turn */
         bool yielded;       /* a read waits for the next turn */
         /* of the largest write that vxc_write_must_wait() holds, plus 1; 0 = none waits */
-        uint64_t held_write_size;
+        uint64_t held_write_sizes[VXC_WRITE_CLASSES];
     } rounds;
 
     struct vxc_pending *change;   /* the one change of the members under way, if any */
@@ -322,7 +322,8 @@ void vxc_caller_update_pause(struct vxc_caller *caller);
 void vxc_caller_block(struct vxc_caller *caller);
 /* Precedes the handling of a write's frame. False: the frame was put back, and arrives again after
  * the requests in front of it are answered. */
-bool vxc_caller_admit_write(struct vxc_caller *caller, uint16_t kind, uint64_t size);
+bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message *message,
+                            uint64_t size);
 /* Reads nothing more from the connection, and closes it once all its replies are sent. */
 void vxc_caller_leave(struct vxc_caller *caller);
 /* The same for another reason than that this node is no longer the primary. `reason` is static. */
@@ -458,7 +459,8 @@ int vxc_rounds_ask(struct vxc_gateway *gateway, uint64_t *round);
 /* Refuses all reads that wait for this round or an earlier one. */
 void vxc_rounds_refuse(struct vxc_gateway *gateway, uint64_t round, int code);
 /* True while earlier writes must be stored first, or the primary role is about to move away. */
-bool vxc_write_must_wait(const struct vxc_gateway *g, uint64_t size);
+bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write_class,
+                         uint64_t size);
 /* Resumes the reads that yielded, and the writes that need not wait any longer. */
 void vxc_rounds_end_turn(struct vxc_gateway *g);
 

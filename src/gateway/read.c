@@ -252,12 +252,14 @@ static void run_waiting(struct vxc_gateway *g)
 
 void vxc_rounds_end_turn(struct vxc_gateway *g)
 {
-    const uint64_t held = g->rounds.held_write_size;
-
     g->rounds.work = 0;
-    if (held != 0 && !vxc_write_must_wait(g, held)) {
-        g->rounds.held_write_size = 0;
-        g->rounds.yielded = true;
+    for (enum vxc_write_class write_class = 0; write_class < VXC_WRITE_CLASSES; write_class++) {
+        uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
+
+        if (*held_size != 0 && !vxc_write_must_wait(g, write_class, *held_size - 1)) {
+            *held_size = 0;
+            g->rounds.yielded = true;
+        }
     }
     if (g->rounds.yielded) {
         g->rounds.yielded = false;

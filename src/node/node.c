@@ -22,7 +22,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-enum { START_FULL_MS = 1000 }; /* a full disk is believed to be full after so long */
+enum {
+    START_POLL_MS = 10,
+    START_FULL_MS = 2000, /* of waiting on a full disk without progress; covers several retries */
+};
 
 const char *vxc_node_address_of(void *data, uint64_t node_id)
 {
@@ -110,34 +113,35 @@ int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node
     return 0;
 }
 
-/* Replays the log and writes the entries that begin a life, which a full disk may have no room
- * for. */
+/* Replays the log and writes the first entries of the term. On a full disk, those may fit only
+ * after the replayed entries are committed and truncated, however long that takes. */
 static int get_ready(struct vxc_node *n, struct vxc_error *err)
 {
-    uint64_t full_since_ms = 0;
+    uint64_t stalled_ms = 0;
 
     while (!vxc_replica_is_ready(n->replica)) {
-        const uint64_t now_ms = vxc_clock_ms(n->clock);
-        struct vxc_log_stats stats = {0};
+        const uint64_t wait_ms = vxc_replica_turn(n->replica);
+        const uint64_t durable_index = vxc_log_durable_index(n->log);
+        struct pollfd committed = {.fd = vxc_store_fd(n->store), .events = POLLIN};
+        struct vxc_log_stats log;
 
-        /* its waits are for the log, which is waited for here */
-        (void)vxc_replica_turn(n->replica);
         vxc_log_sync(n->log);
-        vxc_replica_on_log(n->replica);
-        vxc_replica_on_store(n->replica); /* harmless when nothing is done */
-        vxc_log_stats(n->log, &stats);
-        if (!stats.no_space) {
-            full_since_ms = 0;
-            continue;
+        if (wait_ms != 0 && vxc_log_durable_index(n->log) == durable_index &&
+            !vxc_replica_is_ready(n->replica)) {
+            (void)poll(&committed, 1, START_POLL_MS);
+            stalled_ms += START_POLL_MS;
         }
-        full_since_ms = full_since_ms == 0 ? now_ms : full_since_ms;
-        if (now_ms - full_since_ms >= START_FULL_MS) {
-            return vxc_error_set(err, stats.lack,
+        vxc_log_stats(n->log, &log);
+        if (!log.no_space || vxc_replica_is_committing(n->replica)) {
+            stalled_ms = 0;
+        } else if (stalled_ms >= START_FULL_MS) {
+            return vxc_error_set(err, log.lack,
                                  "%s/log: %s while writing the first entries at startup; free disk "
                                  "space and restart the node",
-                                 n->options.data, vxc_strerror(stats.lack));
+                                 n->options.data, vxc_strerror(log.lack));
         }
-        (void)poll(NULL, 0, 10);
+        vxc_replica_on_log(n->replica);
+        vxc_replica_on_store(n->replica); /* harmless when nothing is done */
     }
     return 0;
 }
@@ -314,13 +318,6 @@ static bool members_speak(void *data, uint8_t version)
     return n->cluster != NULL && vxc_cluster_version(n->cluster) >= version;
 }
 
-static bool write_must_wait(void *data, uint64_t size)
-{
-    const struct vxc_node *n = data;
-
-    return n->replica != NULL && vxc_replica_write_must_wait(n->replica, size);
-}
-
 static bool certificate_of(void *data, struct vxc_conn *conn, struct vxc_certificate_shown *shown)
 {
     const struct vxc_certificate_shown *given = vxc_conn_shown(conn);
@@ -362,7 +359,6 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
         .members_speak = members_speak,
         .version_of = version_of,
         .site_of = vxc_node_site_of,
-        .write_must_wait = write_must_wait,
         .certificate_of = certificate_of,
         .admin_name = n->options.admin_name,
         .slow_request_ms = n->options.slow_request_ms,

@@ -328,6 +328,18 @@ static void put_corruption(struct writer *w, const struct vxc_corruption *c)
     close_object(w);
 }
 
+static void put_decisions(struct writer *w, const char *name,
+                          const struct vxc_replica_status *status, bool waits)
+{
+    open_object(w, name);
+    for (enum vxc_admission decision = VXC_ACCEPT + 1; decision < VXC_ADMISSION_COUNT; decision++) {
+        if (vxc_admission_waits(decision) == waits) {
+            number(w, vxc_admissions[decision].reason, status->admissions_total[decision]);
+        }
+    }
+    close_object(w);
+}
+
 /* How far writes are from being refused. */
 static void put_admission(struct writer *w, struct vxc_node *n)
 {
@@ -339,7 +351,9 @@ static void put_admission(struct writer *w, struct vxc_node *n)
     if (status.headroom_bytes != UINT64_MAX) {
         number(w, "disk_headroom_bytes", status.headroom_bytes);
     }
-    number(w, "quota_refusals_total", status.quota_refusals_total);
+    number(w, "quota_refusals_total", status.admissions_total[VXC_REJECT_QUOTA]);
+    put_decisions(w, "write_stalls_total", &status, true);
+    put_decisions(w, "write_rejections_total", &status, false);
 }
 
 static void put_checkpoint(struct writer *w, struct vxc_node *n)

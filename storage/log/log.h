@@ -153,9 +153,13 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
 /* Would an entry of this size have to wait for a segment that is being made? There may be no room
  * for that one, and then all that was appended is stuck: better append it later. */
 bool vxc_log_awaits_segment(struct vxc_log *log, size_t size);
-/* Is there no further segment, and would such an entry take of the rest what is kept for entries
- * that make room? */
-bool vxc_log_is_low(const struct vxc_log *log, size_t size);
+
+struct vxc_log_space {
+    uint64_t available; /* bytes for new entries; UINT64_MAX unless the log has run out of space */
+    uint64_t reserve;   /* bytes of those to keep for entries that free space */
+    bool can_recycle;   /* only a spare is missing, and an older segment can become one */
+};
+struct vxc_log_space vxc_log_space(const struct vxc_log *log);
 
 struct vxc_log_stats {
     uint64_t bytes_in_memory; /* payloads not yet released, with their units */

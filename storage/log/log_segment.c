@@ -250,9 +250,20 @@ static uint64_t reserve(const struct vxc_log *log)
     return vxc_min_u64(VXC_LOG_RESERVE, log->segment_size / 16);
 }
 
-bool vxc_log_is_low(const struct vxc_log *log, size_t size)
+struct vxc_log_space vxc_log_space(const struct vxc_log *log)
 {
-    return log_segment_is_full(log, size + reserve(log));
+    struct vxc_log_space space = {.available = UINT64_MAX, .reserve = reserve(log)};
+    struct outlook o;
+
+    if (!log_segment_no_space(log)) {
+        return space;
+    }
+    o = look_ahead(log, 0);
+    space.available = log->no_blocks ? 0 : o.room - vxc_min_u64(o.room, o.waiting);
+    space.can_recycle = log->lack == VXC_ENOSPC && !log->no_blocks && !log->no_name &&
+                        (log->segment_count > 1 || log->stats.bytes_dropped > 0 ||
+                         (log->spare.state == SPARE_PREPARING && log->prepare.source != NULL));
+    return space;
 }
 
 bool vxc_log_awaits_segment(struct vxc_log *log, size_t size)

@@ -261,6 +261,21 @@ static void put_bounds(struct vxc_buffer *out, struct vxc_slice status)
     }
 }
 
+/* One counter for each member of the status object with this name. */
+static void put_reasons(struct vxc_buffer *out, struct vxc_slice status, const char *name,
+                        const char *help)
+{
+    struct vxc_slice counts = vxc_json_member(status, name);
+    struct vxc_slice reason;
+    struct vxc_slice count;
+
+    vxc_metrics_head(out, name, "counter", help);
+    while (vxc_json_next(&counts, &reason, &count)) {
+        vxc_metrics_put(out, "vxc_%s{reason=\"%.*s\"} %" PRId64 "\n", name, (int)reason.size,
+                        (const char *)reason.data, vxc_json_integer(count));
+    }
+}
+
 /* ---- how long things took ---- */
 
 static void put_latency(struct vxc_buffer *out, struct vxc_slice latency, const char *member,
@@ -332,6 +347,9 @@ static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *
     put_voters(out, status);
     vxc_metrics_put_sites(out, status);
     put_bounds(out, status);
+    put_reasons(out, status, "write_stalls_total", "Times that the primary began to delay writes.");
+    put_reasons(out, status, "write_rejections_total",
+                "Writes rejected for lack of disk space, quota or memory.");
     vxc_metrics_put_limits(out, status);
     put_latencies(out, vxc_json_member(status, "latency"));
 }

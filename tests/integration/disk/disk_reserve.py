@@ -3,10 +3,12 @@ import contextlib
 import errno
 import itertools
 import os
+import pathlib
 import random
 import re
 import subprocess
 import sys
+import threading
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import daemon  # noqa: E402
@@ -18,6 +20,8 @@ DISK_MIB = int(os.environ.get("DISK_RESERVE_MIB") or 108)  # about 16 MiB remain
 RANDOM = random.Random(announce_seed())
 ERROR_REPLY = wire.KINDS["error_reply"]
 BATCH_BYTES = 1 << 20
+VALUE_SIZE_MAX = (16 << 20) - (128 << 10)
+STALL = pathlib.Path(WORK, "stall.flush")  # commits block while it exists
 
 
 def check(function):
@@ -37,14 +41,15 @@ def disk(name, mib=DISK_MIB):
 
 
 @contextlib.contextmanager
-def single(name):
-    with disk(name):
-        node = Node(name)
+def single(name, mib=DISK_MIB):
+    with disk(name, mib):
+        node = Node(name, environment={"LD_PRELOAD": "stall_state.so", "STALL_STATE": str(STALL.with_suffix(""))})
         try:
             yield node
             assert node.alive()
         finally:
             node.kill()
+            STALL.unlink(missing_ok=True)
         node.forget()  # after a failure its log is printed
 
 
@@ -172,7 +177,10 @@ def large_values_are_accepted_again_after_each_kind_of_delete():
 @check
 def expiry_frees_a_full_disk():
     with single("expiry") as node:
-        until(lambda: put_batch(node, 1_000_000, ttl_ms=3000)[1], what="the disk does not fill")
+        remove(node, fill(node, 1_000_000)[-12:])
+        ttl_ms = 3000
+        while not any(put_batch(node, 1_000_000, ttl_ms)[1] for _ in range(16)):
+            ttl_ms *= 2  # values expired before the disk was full
         take_all_space(node)
         await_writes(node, 1_000_000)
 
@@ -248,6 +256,69 @@ def a_restart_commits_the_deletes_that_piled_up_behind_a_reader():
         node.stop()
         node.start()
         await_commit(node)
+
+
+def fill_log(node):
+    """With removals that change nothing, until even the smallest one is rejected."""
+    for size in (1_000_000, 50_000, 1):
+        absent = {"map": "m", "key": "absent", "expected": bytes(size)}
+        error = until(lambda absent=absent: send(node, "map_remove_if", [absent])[0], what="the log does not fill")
+    assert b"Raft log cannot be truncated" in error.message, error
+
+
+@check
+def a_node_with_a_full_log_restarts_however_long_the_replay_takes():
+    with single("replay") as node:
+        keys = fill(node, 400)
+        await_commit(node)
+        with subprocess.Popen(["mdb_dump", "-s", "maps", node.data + "/state"], stdout=subprocess.PIPE) as dump:
+            assert dump.stdout is not None and dump.stdout.read(100)
+            take_all_space(node)
+            remove(node, keys[:len(keys) // 2])
+            fill_log(node)
+            assert node.status()["write_rejections_total"]["log_full"] == 3
+            node.kill()
+            node.start()  # although no commit is possible
+            node.kill()
+            dump.kill()
+        STALL.touch()
+        threading.Timer(3, STALL.unlink, [True]).start()  # longer than a start waits without progress
+        node.start()
+        await_commit(node)
+        remove(node, keys[len(keys) // 2:])
+        await_writes(node, 400)
+
+
+@check
+def an_emptied_node_accepts_the_largest_value_at_once():
+    with single("emptied", DISK_MIB + 20) as node:
+        remove(node, fill(node, 20_000)[::2])
+        keys = []
+        for _ in range(3):  # until the file cannot grow any more
+            await_commit(node)
+            keys += fill(node, 100_000)
+        remove(node, keys)
+        assert node.status()["write_rejections_total"]["disk_full"] > 0
+        ask(node, "map_destroy", map="m")
+        ask(node, "map_put", map="m", key="k", value=bytes(VALUE_SIZE_MAX))
+        await_commit(node)
+
+
+@check
+def overwrites_wait_for_a_slow_commit_on_a_disk_that_was_full():
+    with single("overwrites", DISK_MIB + 20) as node:
+        keys = fill(node, 100_000)
+        remove(node, keys[:len(keys) // 2])
+        await_writes(node, 100_000)
+        stalls = node.status()["write_stalls_total"]["log_truncation"]
+
+        def resume_commits():
+            until(lambda: node.status()["write_stalls_total"]["log_truncation"] > stalls)
+            STALL.unlink()
+        STALL.touch()
+        threading.Thread(target=resume_commits, daemon=True).start()
+        while STALL.exists():
+            ask(node, "map_put", map="m", key="k", value=bytes(500_000))
 
 
 @check

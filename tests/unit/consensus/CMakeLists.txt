@@ -5,6 +5,7 @@ vxc_test(consensus disk_hang SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_durable_index)
 vxc_test(consensus engine SOURCES ${FAILING_HEAP} LINK vxc_consensus)
 vxc_test(consensus far SOURCES cluster.c world.c LINK vxc_consensus)
+vxc_test(consensus admission LINK vxc_consensus)
 vxc_test(consensus flow LINK vxc_consensus)
 vxc_test(consensus members SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus outbox LINK vxc_consensus)
@@ -15,7 +16,7 @@ vxc_test(consensus resend SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_replica_receive)
 vxc_test(consensus sites SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_append)
 vxc_test(consensus space LINK vxc_consensus)
-vxc_test(consensus time SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_is_low)
+vxc_test(consensus time SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_space)
 vxc_test(consensus state_stall SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_store_collect)
 vxc_test(consensus replica COST 20 SOAK VXC_CRASH_ROUNDS=200 SOURCES world.c

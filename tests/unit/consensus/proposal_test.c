@@ -1,7 +1,7 @@
 /* Open entry, bounds, first in first out; and cluster time, which stamps the entries. */
-#include "consensus/admission.h"
 #include "consensus/proposal.h"
 #include "consensus/stamp.h"
+#include "consensus/write_class.h"
 
 #include "base/error.h"
 
@@ -300,10 +300,12 @@ static void only_what_makes_room_is_taken_without_space(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof shrinking / sizeof shrinking[0]; i++) {
-        assert_false(vxc_command_grows(&(struct vxc_command){.op = shrinking[i]}));
+        assert_int_equal(vxc_write_class_of(&(struct vxc_command){.op = shrinking[i]}),
+                         VXC_WRITE_REMOVAL);
     }
     for (size_t i = 0; i < sizeof growing / sizeof growing[0]; i++) {
-        assert_true(vxc_command_grows(&(struct vxc_command){.op = growing[i]}));
+        assert_int_not_equal(vxc_write_class_of(&(struct vxc_command){.op = growing[i]}),
+                             VXC_WRITE_REMOVAL);
     }
 }
 

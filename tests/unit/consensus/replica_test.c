@@ -663,10 +663,11 @@ static void the_retry_of_an_applied_write_is_not_refused_for_space(void **state)
         .op = VXC_OP_COUNTER_ADD, .session = write.token, .sequence = 1, .name = text("c"), .a = 5};
     assert_int_equal(vxc_replica_propose(world.replica, &command, NULL), 0);
     world_quiet(&world);
-    world.replica->space.majority_full = true;
+    world.replica->options.quota_bytes = 1;
     write = (struct write){.proposal = {.data = &write}};
     assert_int_equal(vxc_replica_propose(world.replica, &command, &write.proposal), 0);
     command.sequence = 2;
+    command.name = text("new");
     assert_int_equal(vxc_replica_propose(world.replica, &command, NULL), VXC_ENOSPC);
     world_wait(&world, &write);
     assert_int_equal(write.code, 0);

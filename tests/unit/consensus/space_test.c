@@ -24,7 +24,8 @@ static struct vxc_space with_headroom(uint64_t bytes)
                                VXC_DISK_HYSTERESIS_BYTES + bytes,
                   .preallocated = VXC_STATE_RESERVE_MIN,
                   .reserve = VXC_STATE_RESERVE_MIN,
-                  .live = 100 * MIB},
+                  .live = 100 * MIB,
+                  .page_size = 4096},
         .segment = segment,
         .log = 2 * segment,
     };

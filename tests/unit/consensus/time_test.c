@@ -15,11 +15,14 @@ enum {
 
 static bool log_is_low;
 
-__typeof__(vxc_log_is_low) __real_vxc_log_is_low, __wrap_vxc_log_is_low;
+__typeof__(vxc_log_space) __real_vxc_log_space, __wrap_vxc_log_space;
 
-bool __wrap_vxc_log_is_low(const struct vxc_log *log, size_t size)
+struct vxc_log_space __wrap_vxc_log_space(const struct vxc_log *log)
 {
-    return log_is_low || __real_vxc_log_is_low(log, size);
+    struct vxc_log_space space = __real_vxc_log_space(log);
+
+    space.available = log_is_low ? space.reserve - 1 : space.available;
+    return space;
 }
 
 /* A cluster whose only entry has a TTL. */

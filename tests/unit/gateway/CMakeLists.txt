@@ -2,7 +2,7 @@ vxc_test(gateway route LINK vxc_gateway)
 # The gateway over a real state machine and a replica that the test plays.
 set(PUPPET)
 foreach(function propose read is_primary is_ready status members add_standby promote remove transfer
-        checkpoint ask_commit prepares_successor successor epoch lag_ms)
+        checkpoint ask_commit prepares_successor successor epoch lag_ms write_must_wait)
     list(APPEND PUPPET -Wl,--wrap=vxc_replica_${function})
 endforeach()
 vxc_test(gateway gateway SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c

@@ -29,6 +29,7 @@ int __wrap_vxc_replica_transfer(struct vxc_replica *r, uint64_t id, struct vxc_e
 int __wrap_vxc_replica_checkpoint(struct vxc_replica *r, struct vxc_proposal *proposal);
 uint64_t __wrap_vxc_replica_ask_commit(struct vxc_replica *r);
 bool __wrap_vxc_replica_prepares_successor(const struct vxc_replica *r);
+__typeof__(vxc_replica_write_must_wait) __wrap_vxc_replica_write_must_wait;
 uint64_t __wrap_vxc_replica_successor(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r);
@@ -64,6 +65,13 @@ int __wrap_vxc_replica_read(struct vxc_replica *r, uint64_t *round)
     }
     *round = r->round;
     return 0;
+}
+
+bool __wrap_vxc_replica_write_must_wait(struct vxc_replica *r, enum vxc_write_class write_class,
+                                        uint64_t size)
+{
+    (void)size;
+    return r->growth_waits && write_class == VXC_WRITE_GROWTH;
 }
 
 bool __wrap_vxc_replica_is_primary(const struct vxc_replica *r)

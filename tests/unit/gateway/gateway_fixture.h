@@ -19,6 +19,7 @@ enum { PUPPET_PROPOSALS_MAX = 64 };
 struct vxc_replica {
     bool primary, ready;
     bool prepares_successor;
+    bool growth_waits;
     uint64_t term, primary_id, successor;
     uint64_t round; /* 0 = alone: reads need none */
     uint64_t lag_ms;

@@ -255,9 +255,36 @@ static void a_retry_is_not_refused_while_the_original_can_commit(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
+static void a_delayed_write_costs_no_session_and_delays_no_other_delete(void **state)
+{
+    struct world *w = *state;
+    struct vxc_message put = message_of(VXC_KIND_MAP_PUT);
+    struct vxc_message clear = message_of(VXC_KIND_MAP_CLEAR);
+    struct client writer, deleter;
+
+    (void)open_session(w, &writer, PARKING);
+    greet(w, &deleter, 0);
+    put.map_put.map = put.map_put.key = clear.map_clear.map = vxc_slice_of_string("m");
+    w->replica.growth_waits = true;
+    (void)client_send(&writer, &put);
+    pass(w, 2 * TIMEOUT_MS);
+    assert_int_equal(w->replica.proposal_count, 0); /* neither the write nor an expiry */
+    (void)client_send(&deleter, &clear);
+    assert_int_equal(w->replica.proposal_count, 1);
+    w->replica.growth_waits = false;
+    pass(w, 100);
+    world_commit(w);
+    assert_true(client_next(&writer, &put));
+    assert_int_not_equal(put.kind, VXC_KIND_ERROR_REPLY);
+    client_close(&writer);
+    client_close(&deleter);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_delayed_write_costs_no_session_and_delays_no_other_delete,
+                                        world_setup, world_teardown),
         TEST(a_pong_needs_a_quorum_only_in_a_session),
         TEST(a_deposed_primary_only_redirects),
         TEST(nothing_is_answered_while_the_expiry_is_in_flight),

@@ -1,0 +1,127 @@
+/* The admission decision for each class of write. */
+#include "consensus/admission.h"
+
+#include "base/limits.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+enum { SIZE = 100 };
+
+static const struct vxc_admission_facts healthy = {
+    .log = {.available = UINT64_MAX, .reserve = VXC_LOG_RESERVE}, .quota_left = UINT64_MAX};
+
+static const struct vxc_space full_disk = {
+    .state = {.reserve = VXC_STATE_RESERVE_MIN, .page_size = 4096},
+    .segment = VXC_LOG_SEGMENT_SIZE_MIN};
+
+static enum vxc_admission decide(const struct vxc_admission_facts *facts,
+                                 enum vxc_write_class write_class)
+{
+    return vxc_admission_decide(facts,
+                                &(struct vxc_admission_request){write_class, SIZE, SIZE, SIZE});
+}
+
+static void each_class_leaves_its_part_of_the_log_reserve(void **state)
+{
+    struct vxc_admission_facts facts = healthy;
+
+    (void)state;
+    facts.log.available = VXC_LOG_RESERVE + SIZE;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_ACCEPT);
+    facts.log.available--;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_LOG_FULL);
+    facts.log.available = 64 * VXC_LOG_BLOCK_SIZE + SIZE;
+    assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_ACCEPT);
+    facts.log.available--;
+    assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_REJECT_LOG_FULL);
+}
+
+static void every_class_waits_for_a_truncation(void **state)
+{
+    struct vxc_admission_facts facts = healthy;
+
+    (void)state;
+    facts.log.available = 0;
+    facts.truncation_frees_log = true;
+    for (enum vxc_write_class write_class = 0; write_class < VXC_WRITE_CLASSES; write_class++) {
+        assert_int_equal(decide(&facts, write_class), VXC_WAIT_LOG_TRUNCATION);
+    }
+    facts.log_error = VXC_ENOMEM;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_MEMORY);
+}
+
+static void a_full_disk_stops_only_growth(void **state)
+{
+    struct vxc_admission_facts facts = healthy;
+
+    (void)state;
+    facts.disk = &full_disk;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_DISK_FULL);
+    facts.reclaim_pending = true;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_WAIT_RECLAIM);
+    assert_int_equal(decide(&facts, VXC_WRITE_HOUSEKEEPING), VXC_ACCEPT);
+    assert_int_equal(decide(&facts, VXC_WRITE_CHECKPOINT), VXC_ACCEPT);
+    assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_ACCEPT);
+}
+
+static void nothing_waits_for_a_commit_that_has_no_space(void **state)
+{
+    struct vxc_admission_facts facts = healthy;
+
+    (void)state;
+    facts.backlog_full = facts.reclaim_pending = true;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_WAIT_COMMIT_BACKLOG);
+    facts.commit_failed = true;
+    for (enum vxc_write_class write_class = 0; write_class < VXC_WRITE_CLASSES; write_class++) {
+        assert_int_equal(decide(&facts, write_class),
+                         write_class == VXC_WRITE_REMOVAL ? VXC_ACCEPT : VXC_REJECT_DISK_FULL);
+    }
+}
+
+static void the_quota_rejects_only_when_nothing_is_in_flight(void **state)
+{
+    struct vxc_admission_facts facts = healthy;
+
+    (void)state;
+    facts.quota_left = SIZE;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_ACCEPT);
+    facts.quota_left--;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_QUOTA);
+    facts.quota_in_flight = 1;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_WAIT_QUOTA);
+}
+
+static void the_least_affected_majority_decides(void **state)
+{
+    const enum vxc_shortage reports[] = {VXC_SHORTAGE_NONE, VXC_SHORTAGE_LOG, VXC_SHORTAGE_HEADROOM,
+                                         VXC_SHORTAGE_NONE, VXC_SHORTAGE_NONE};
+    struct vxc_admission_facts facts = healthy;
+
+    (void)state;
+    assert_int_equal(vxc_admission_quorum(reports, 5, 5), VXC_SHORTAGE_NONE);
+    assert_int_equal(vxc_admission_quorum(reports, 1, 3),
+                     VXC_SHORTAGE_NONE); /* not a space problem */
+    facts.quorum = vxc_admission_quorum(reports, 3, 3);
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_QUORUM_DISK_FULL);
+    assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_ACCEPT);
+    facts.quorum = vxc_admission_quorum(reports, 2, 3);
+    assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_REJECT_QUORUM_DISK_FULL);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_class_leaves_its_part_of_the_log_reserve),
+        cmocka_unit_test(every_class_waits_for_a_truncation),
+        cmocka_unit_test(a_full_disk_stops_only_growth),
+        cmocka_unit_test(nothing_waits_for_a_commit_that_has_no_space),
+        cmocka_unit_test(the_quota_rejects_only_when_nothing_is_in_flight),
+        cmocka_unit_test(the_least_affected_majority_decides),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
