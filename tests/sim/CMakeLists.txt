@@ -3,7 +3,7 @@
 add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
     deltas.c peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
     cluster_time.c commits.c history.c epochs.c lag.c beliefs.c tcp.c
-    leases/faults.c leases/scenario.c
+    leases/faults.c leases/scenario.c space/scenario.c space/writer.c
     access/callers.c access/kinds.c access/ledger.c access/policy.c access/request.c access/verdict.c
     discovery/host.c discovery/ledger.c discovery/operator.c discovery/scenario.c
     sites/disaster.c sites/failover.c sites/layout.c sites/request.c sites/scenario.c sites/switchover.c
@@ -37,6 +37,11 @@ vxc_add_test(sim.leases COST 10 COMMAND nice tests/sim/run_seeds 1 60 ${leases} 
 vxc_add_test(sim.leases_one_node COST 5 COMMAND nice tests/sim/run_seeds 1 60 ${leases} --nodes 1 --jobs 1)
 vxc_add_test(soak.sim_leases TIER soak COST 300 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 3000 ${leases})
+vxc_add_test(sim.space_one_node COST 5
+    COMMAND nice tests/sim/run_seeds 1 10 --workload space --coverage --nodes 1 --jobs 1)
+vxc_add_test(extended.sim_space TIER extended COST 15 COMMAND nice tests/sim/run_seeds 1 8 --workload space --jobs 1)
+vxc_add_test(soak.sim_space TIER soak COST 100 SLOTS 3 TIMEOUT 3600
+    COMMAND nice tests/sim/run_seeds 100001 100 --workload space --coverage)
 vxc_add_test(extended.sim_access TIER extended COST 20
     COMMAND nice tests/sim/run_seeds 100001 50 --workload access --coverage --seconds 30 --jobs 1)
 vxc_add_test(soak.sim_access TIER soak COST 600 SLOTS 3 TIMEOUT 3600

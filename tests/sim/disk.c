@@ -1,5 +1,6 @@
 #include "disk.h"
 
+#include "base/order.h"
 #include "files.h"
 #include "heap.h"
 #include "world.h"
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -154,11 +156,39 @@ void disk_write_durable(int fd, uint64_t offset, const void *data, size_t size)
     file_write(file, offset, data, size);
 }
 
+uint64_t disk_free_bytes(const struct disk *disk)
+{
+    return disk->size - vxc_min_u64(disk->size, disk->used + disk->foreign);
+}
+
 /* ---- in front of libc ---- */
+
+/* An unlimited disk reports no size. */
+int statvfs(const char *path, struct statvfs *fs)
+{
+    (void)path;
+    *fs = (struct statvfs){.f_bsize = FILE_BLOCK, .f_frsize = FILE_BLOCK};
+    if (current() != NULL) {
+        fs->f_blocks = current()->size / FILE_BLOCK;
+        fs->f_bavail = fs->f_bfree = disk_free_bytes(current()) / FILE_BLOCK;
+    }
+    return 0;
+}
+
+long __sysconf(int name); /* glibc's own */
+
+/* LMDB gives a new file the page size that this reports. */
+long sysconf(int name)
+{
+    return name == _SC_PAGESIZE && current() != NULL && current()->page_size != 0
+               ? (long)current()->page_size
+               : __sysconf(name);
+}
 
 static bool no_space(struct disk *disk, const struct file *file, uint64_t end)
 {
-    if (disk->full && (disk->copies || end > file->size)) {
+    if ((disk->full && (disk->copies || end > file->size)) ||
+        (disk->size != 0 && end > file->allocated + disk_free_bytes(disk))) {
         disk->full_hits++;
         errno = ENOSPC;
         return true;
@@ -167,7 +197,7 @@ static bool no_space(struct disk *disk, const struct file *file, uint64_t end)
 }
 
 /* One step towards a crash; false when there is no space up to `end`. */
-static bool may_write(const struct file *file, uint64_t end)
+static bool may_write(struct file *file, uint64_t end)
 {
     struct disk *disk = current();
 
@@ -175,7 +205,11 @@ static bool may_write(const struct file *file, uint64_t end)
         return true;
     }
     disk_step(disk);
-    return !no_space(disk, file, end);
+    if (no_space(disk, file, end)) {
+        return false;
+    }
+    file_allocate(file, end);
+    return true;
 }
 
 static void put(struct file *file, uint64_t offset, const void *data, size_t size)
@@ -258,14 +292,14 @@ int fallocate(int fd, int mode, off_t offset, off_t size)
     if (file == NULL) {
         return (int)syscall(SYS_fallocate, fd, mode, offset, size);
     }
-    if (mode != 0) {
+    if (mode != 0 && mode != FALLOC_FL_KEEP_SIZE) {
         errno = EOPNOTSUPP;
         return -1;
     }
     if (!may_write(file, end)) {
         return -1;
     }
-    if (end > file->size) {
+    if (mode == 0 && end > file->size) {
         file_set_size(file, end);
     }
     return 0;

@@ -21,7 +21,14 @@ struct disk {
     bool full;            /* what grows finds no space */
     bool copies;          /* nor does what is overwritten: it is written elsewhere (btrfs, ZFS) */
     uint64_t full_hits;
+    uint64_t size;      /* bytes; 0 = unlimited */
+    uint32_t page_size; /* of the kernel; 0 = the real one */
+    uint64_t used;      /* by the node's files */
+    uint64_t foreign;   /* by another program */
 };
+
+/* Of a disk with a size. */
+uint64_t disk_free_bytes(const struct disk *disk);
 
 /* After the last life's end: what is not flushed is decided upon. */
 void disk_cut_power(struct disk *disk);

@@ -145,6 +145,22 @@ void file_read(const struct file *file, uint64_t offset, void *bytes, uint64_t s
     memset((uint8_t *)bytes + there, 0, size - there);
 }
 
+static void set_allocation(struct file *file, uint64_t end)
+{
+    if (file->disk != NULL) {
+        file->disk->used -= file->allocated;
+        file->allocated = blocks_of(end) * FILE_BLOCK;
+        file->disk->used += file->allocated;
+    }
+}
+
+void file_allocate(struct file *file, uint64_t end)
+{
+    if (end > file->allocated) {
+        set_allocation(file, end);
+    }
+}
+
 static void drop_bytes(struct file *file)
 {
     free_bytes(file->bytes, file->room);
@@ -155,6 +171,9 @@ static void drop_bytes(struct file *file)
 
 void file_set_size(struct file *file, uint64_t size)
 {
+    if (size <= file->size) {
+        set_allocation(file, size);
+    }
     if (size == 0 && !file->mapped) {
         drop_bytes(file); /* as a new file: what follows may be large, and never be written to */
     }
@@ -220,6 +239,9 @@ static struct file *file_of_inode(uint64_t inode)
 /* What is mapped stays: a life that crashed may have left its mapping behind. */
 static void let_go(struct file *file)
 {
+    if (file->opens == 0 && !file->named) {
+        set_allocation(file, 0);
+    }
     if (file->opens == 0 && !file->named && !file->mapped && !file->touched) {
         drop_bytes(file);
         free(file);
@@ -296,6 +318,10 @@ static int opened(int fd, int flags)
     if ((flags & O_DIRECTORY) == 0 && syscall(SYS_fstat, fd, &st) == 0 && S_ISREG(st.st_mode)) {
         d->file = file_of_inode(st.st_ino);
         d->file->opens++;
+        if (d->file->disk == NULL && node_current != NULL) {
+            d->file->disk = &node_current->disk;
+            file_allocate(d->file, d->file->size);
+        }
         if ((flags & O_TRUNC) != 0) {
             file_set_size(d->file, 0);
         }
@@ -503,6 +529,7 @@ static int with_size(int rc, struct stat *st)
 
     if (file != NULL) {
         st->st_size = (off_t)file->size;
+        st->st_blocks = (blkcnt_t)(file->allocated / S_BLKSIZE);
     }
     return rc;
 }
@@ -529,6 +556,7 @@ int fstat(int fd, struct stat *st)
 
     if (file != NULL) {
         st->st_size = (off_t)file->size;
+        st->st_blocks = (blkcnt_t)(file->allocated / S_BLKSIZE);
     }
     return rc;
 }

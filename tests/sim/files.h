@@ -31,6 +31,8 @@ struct file {
     struct disk_undo *newest;
     struct file *next_touched;
     bool touched;
+    struct disk *disk;  /* of the first node that opened it; NULL = none */
+    uint64_t allocated; /* bytes of that disk; may exceed the size */
 };
 
 /* NULL: none of ours. */
@@ -47,6 +49,8 @@ bool file_is_hole(const struct file *file, uint64_t offset);
 /* Makes one of a block, by number. */
 void file_clear(struct file *file, uint64_t block);
 void file_set_size(struct file *file, uint64_t size);
+/* Extends the allocation to `end`, whether or not the disk has that much space. */
+void file_allocate(struct file *file, uint64_t end);
 
 /* The name goes, or is about to mean another file. */
 void files_unname(int folder, const char *name);

@@ -150,7 +150,7 @@ static void plan(struct node *node, const struct image *image)
     install.base.configuration = vxc_slice(image->configuration, image->base.configuration.size);
     memcpy(install.cluster_id, image->cluster_id, sizeof install.cluster_id);
     rv = vxc_install_plan(node->folder, &install, NULL, &err);
-    if (rv != 0 && !(rv == VXC_ENOSPC && node->disk.full)) {
+    if (rv != 0 && !(rv == VXC_ENOSPC && (node->disk.full || node->disk.foreign != 0))) {
         sim_violation(node->world, "node %" PRIu64 " cannot plan to install an image: %s", node->id,
                       err.text);
     }

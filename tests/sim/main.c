@@ -4,6 +4,7 @@
 #include "access/kinds.h"
 #include "leases/leases.h"
 #include "sites/sites.h"
+#include "space/space.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -44,9 +45,10 @@ static const char usage[] =
     "  --workload W     data: consistency (default); access: a model of access control;\n"
     "                   discovery: cluster formation; discovery-sweep: a crash at each step of "
     "it;\n"
-    "                   sites: switchovers and failovers; leases: session expiry\n"
+    "                   sites: switchovers and failovers; leases: session expiry;\n"
+    "                   space: full disks\n"
     "  --coverage       access: fails unless each request kind was permitted and denied;\n"
-    "                   sites, leases: fails unless each scenario occurred\n"
+    "                   sites, leases, space: fails unless each scenario occurred\n"
     "  --trace          prints every event\n"
     "Stdout is the same in each run of a seed; what depends on the machine goes to stderr.\n"
     "Status: 0 clean, 1 a violation was found, 2 usage, 3 the simulator itself failed.\n";
@@ -120,7 +122,8 @@ static enum sim_workload workload(const char *name)
             return w;
         }
     }
-    fail_usage("--workload must be data, access, discovery, discovery-sweep, sites or leases");
+    fail_usage(
+        "--workload must be data, access, discovery, discovery-sweep, sites, leases or space");
 }
 
 static unsigned processors(void)
@@ -140,9 +143,11 @@ static void check_options(const struct all *all, bool has_seconds, bool has_node
     if (has_nodes && chosen == SIM_WORKLOAD_SITES) {
         fail_usage("--nodes does not apply to sites, where the seed chooses the layout");
     }
-    if (all->needs_coverage && chosen != SIM_WORKLOAD_ACCESS && chosen != SIM_WORKLOAD_SITES &&
-        chosen != SIM_WORKLOAD_LEASES) {
-        fail_usage("--coverage requires --workload access, sites or leases");
+    if (has_seconds && chosen == SIM_WORKLOAD_SPACE) {
+        fail_usage("--seconds does not apply to space, which fills and empties its disks once");
+    }
+    if (all->needs_coverage && (chosen == SIM_WORKLOAD_DATA || sim_is_discovery(chosen))) {
+        fail_usage("--coverage requires --workload access, sites, leases or space");
     }
 }
 
@@ -438,6 +443,8 @@ static bool is_covered(const struct all *all)
     switch (all->options.workload) {
     case SIM_WORKLOAD_SITES:
         return sites_are_covered(&all->sum);
+    case SIM_WORKLOAD_SPACE:
+        return space_is_covered(&all->sum);
     case SIM_WORKLOAD_LEASES:
         return leases_are_covered(&all->sum);
     default:

@@ -16,6 +16,8 @@
 #include "lag.h"
 #include "members.h"
 #include "sites/sites.h"
+#include "space/space.h"
+#include "storage/disk/capacity.h"
 #include "storage/image/install.h"
 #include "witness.h"
 #include "world.h"
@@ -163,7 +165,8 @@ static void on_result(void *data, struct vxc_proposal *proposal, const struct vx
 {
     struct node *node = data;
 
-    if (members_on_result(node, proposal, result) || discovery_on_result(node, proposal, result)) {
+    if (members_on_result(node, proposal, result) || discovery_on_result(node, proposal, result) ||
+        space_on_result(node->world, proposal, result)) {
         return;
     }
     vxc_gateway_on_result(node->gateway, proposal, result);
@@ -305,7 +308,7 @@ static void on_turn(struct world *world, void *subject, uint64_t number)
     if (world->witness != NULL) {
         witness_look(world, node);
         lag_check_node(node);
-    } else {
+    } else if (world->discovery != NULL) {
         discovery_on_turn(node);
     }
     if (world->sites != NULL) {
@@ -441,6 +444,10 @@ static int open_storage(struct node *node, struct vxc_vote *vote, struct vxc_err
     char path[300];
     int rv;
 
+    if (node->disk.size != 0) {
+        log_options.segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(node->folder));
+        store_options.reserve_bytes = vxc_capacity_reserve_bytes(vxc_capacity_of(node->folder));
+    }
     (void)snprintf(path, sizeof path, "%s/state", node->folder);
     rv = vxc_store_open(path, &store_options, &node->store, err);
     if (rv == 0) {
@@ -492,7 +499,7 @@ static const struct vxc_budget *budget_of(const struct node *node)
 
     tight = vxc_budget_usual;
     tight.inflight = 24 * VXC_KIB;
-    return (node->world->seed / 7 + node->id) % 4 == 0 ? &tight : NULL;
+    return node->disk.size == 0 && (node->world->seed / 7 + node->id) % 4 == 0 ? &tight : NULL;
 }
 
 static void give_status(void *data, struct vxc_buffer *out)

@@ -30,6 +30,7 @@
  *   discovery/ a third one: empty nodes that find each other (discovery/discovery.h)
  *   sites/     a fourth one: switchovers and failovers between sites (sites/sites.h)
  *   leases/    a fifth one: sessions under faults of known duration (leases/leases.h)
+ *   space/     a sixth one: admission on disks of a fixed size (space/space.h)
  *   main.c     options, seeds, what is printed
  *
  * One event runs at a time, to its end; nothing here reads a real clock, a socket or an address of
@@ -71,6 +72,7 @@ enum sim_workload {
     SIM_WORKLOAD_DISCOVERY_SWEEP,
     SIM_WORKLOAD_SITES,
     SIM_WORKLOAD_LEASES,
+    SIM_WORKLOAD_SPACE,
     SIM_WORKLOADS,
 };
 extern const char *const sim_workload_names[SIM_WORKLOADS];
@@ -229,12 +231,21 @@ struct sim_counts {
     X(lost_locks, "lost_locks")                                                                    \
     X(definite_errors, "definite_errors")                                                          \
     X(failed_acquires, "failed_acquires")
+#define SIM_SPACE_COUNTS(X)                                                                        \
+    X(space_rejections, "rejections")                                                              \
+    X(truncation_waits, "truncation_waits")                                                        \
+    X(commit_waits, "commit_waits")                                                                \
+    X(reclaim_waits, "reclaim_waits")                                                              \
+    X(full_restarts, "full_restarts")                                                              \
+    X(foreign_fills, "foreign_fills")                                                              \
+    X(large_pages, "large_pages")
 #define X(field, name) uint64_t field;
     SIM_COUNTS(X)
     SIM_ACCESS_COUNTS(X)
     SIM_DISCOVERY_COUNTS(X)
     SIM_SITES_COUNTS(X)
     SIM_LEASES_COUNTS(X)
+    SIM_SPACE_COUNTS(X)
 #undef X
     struct sim_coverage coverage;
 };

@@ -8,6 +8,7 @@
 #include "heap.h"
 #include "leases/leases.h"
 #include "sites/sites.h"
+#include "space/space.h"
 #include "users.h"
 #include "witness.h"
 
@@ -22,7 +23,7 @@ struct world *sim_world;
 enum { QUIET_MS = 30000, RESTLESS_PER_MILLE = 400, EPILOGUE_PER_MILLE = 150 };
 
 const char *const sim_workload_names[SIM_WORKLOADS] = {
-    "data", "access", "discovery", "discovery-sweep", "sites", "leases"};
+    "data", "access", "discovery", "discovery-sweep", "sites", "leases", "space"};
 
 bool sim_is_discovery(enum sim_workload workload)
 {
@@ -173,7 +174,7 @@ _Noreturn void sim_violation(struct world *world, const char *format, ...)
     va_end(args);
     printf("\nseed %" PRIu64 ": to see it again: vxc-sim --seed %" PRIu64 " --workload %s",
            world->options.seed, world->options.seed, sim_workload_names[world->options.workload]);
-    if (world->discovery == NULL) {
+    if (world->discovery == NULL && world->space == NULL) {
         printf(" --seconds %u", world->options.seconds);
     }
     if (world->discovery == NULL && world->sites == NULL) {
@@ -214,6 +215,7 @@ void sim_counts_add(struct sim_counts *sum, const struct sim_counts *counts)
     SIM_DISCOVERY_COUNTS(X)
     SIM_SITES_COUNTS(X)
     SIM_LEASES_COUNTS(X)
+    SIM_SPACE_COUNTS(X)
 #undef X
     for (size_t i = 0; i < SIM_KINDS_MAX + SIM_WATCH_KINDS_MAX; i++) {
         sum->coverage.served[i] += counts->coverage.served[i];
@@ -239,6 +241,12 @@ void sim_counts_print(const struct sim_counts *counts, enum sim_workload workloa
         X(crashes, "crashes")
         X(elections, "elections")
         SIM_DISCOVERY_COUNTS(X)
+        return;
+    }
+    if (workload == SIM_WORKLOAD_SPACE) {
+        X(acknowledged, "acknowledged")
+        X(images, "images")
+        SIM_SPACE_COUNTS(X)
         return;
     }
     SIM_COUNTS(X)
@@ -390,6 +398,8 @@ int sim_run(const struct sim_options *options, const char *folder, struct sim_co
     begin(&world, options, folder);
     if (sim_is_discovery(options->workload)) {
         discovery_run(&world);
+    } else if (options->workload == SIM_WORKLOAD_SPACE) {
+        space_run(&world);
     } else {
         run_cluster(&world);
     }

@@ -23,6 +23,7 @@ struct access_state;
 struct discovery;
 struct sites;
 struct leases;
+struct space_run;
 
 struct world {
     struct sim_options options;
@@ -54,12 +55,13 @@ struct world {
     uint32_t next_conn;
     struct cluster_time time;
     struct epochs epochs;
-    struct witness *witness; /* NULL in the discovery workloads, which may have several histories */
+    struct witness *witness; /* NULL for discovery (several histories) and space (large values) */
     struct check *check;
     struct access_state *access; /* NULL in other workloads */
     struct discovery *discovery; /* likewise */
     struct sites *sites;         /* likewise */
     struct leases *leases;       /* likewise */
+    struct space_run *space;     /* likewise */
 };
 
 extern struct world *sim_world; /* of this process: for what C functions of others call back into */

@@ -1,0 +1,226 @@
+#include "space.h"
+
+#include "writer.h"
+
+#include <inttypes.h>
+
+enum {
+    DISK_MIB_MIN = 112, /* leaves about 20 MiB for data */
+    DISK_MIB_MAX = 160,
+    RECLAIM_MS = 20,                  /* as the storage thread's pause */
+    STALL_MS_MAX = 4000,              /* of a slow commit; a longer one could cause a failover */
+    SETTLE_MS = 2000,                 /* for commits, truncations and the next measurement */
+    HEADROOM_TOLERANCE = 2 * VXC_MIB, /* the free list, and one step of the preallocation */
+    OVERWRITE_SIZE = 100000,
+    OVERWRITTEN_KEYS = 20,
+    OVERWRITES = 900, /* more than the log has space for */
+};
+
+/* ---- the environment ---- */
+
+static void reclaim(struct node *node, void *data)
+{
+    (void)data;
+    if (!vxc_store_busy(node->store)) {
+        (void)vxc_store_reclaim(node->store); /* the rest follows in the next call */
+    }
+}
+
+/* The simulated store is synchronous, so it has no thread that deletes cleared objects. */
+static void on_reclaim(struct world *world, void *subject, uint64_t number)
+{
+    (void)node_run(subject, reclaim, NULL); /* it may be down */
+    sim_after(world, RECLAIM_MS * SIM_MS, on_reclaim, subject, number);
+}
+
+static void start_nodes(struct world *world)
+{
+    static const uint32_t page_sizes[] = {4096, 4096, 16384, 32768};
+    const uint32_t page_size = page_sizes[sim_draw(&world->disk, 4)];
+    const uint64_t size = sim_between(&world->disk, DISK_MIB_MIN, DISK_MIB_MAX) * VXC_MIB;
+
+    world->counts.large_pages += page_size > 4096;
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        struct node *node = &world->nodes[id];
+
+        node->disk.size = size;
+        node->disk.page_size = page_size;
+        node->sync_log_bytes = node->trailing_bytes = node->freeze_idle_ms = 0; /* the defaults */
+        node_boot(node);
+        on_reclaim(world, node, 0);
+    }
+}
+
+static void set_foreign_files(struct world *world, bool take_all)
+{
+    world->counts.foreign_fills += take_all;
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        struct disk *disk = &world->nodes[id].disk;
+
+        disk->foreign = take_all ? disk->foreign + disk_free_bytes(disk) : 0;
+    }
+}
+
+/* Slows the commits of the primary, of all followers, or of all nodes. */
+static void stall_commits(struct space_run *space)
+{
+    struct world *world = space->world;
+    const struct node *primary = writer_await_primary(space);
+    const uint64_t roles = sim_between(&world->faults, 1, 3);
+    const uint64_t until_ns = world->now_ns + sim_draw(&world->faults, STALL_MS_MAX) * SIM_MS;
+
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        if ((roles & (id == primary->id ? 1 : 2)) != 0) {
+            world->nodes[id].stalled_until_ns = until_ns;
+        }
+    }
+}
+
+static void maybe_restart(struct space_run *space, uint64_t expected_size)
+{
+    struct world *world = space->world;
+
+    writer_drain(space);
+    if (sim_chance(&world->faults, 500)) {
+        world->counts.full_restarts++;
+        for (uint64_t id = 1; id <= world->options.nodes; id++) {
+            node_crash(&world->nodes[id], sim_chance(&world->faults, 500) ? NODE_CUT : NODE_KILLED);
+            node_boot(&world->nodes[id]);
+        }
+    }
+    if (writer_map_size(space) != expected_size) {
+        sim_violation(world, "space: %s: the map has %" PRIu64 " entries instead of %" PRIu64,
+                      space->phase, writer_map_size(space), expected_size);
+    }
+}
+
+/* ---- the phases ---- */
+
+static void put_and_remove(struct space_run *space, size_t size)
+{
+    writer_send(space, VXC_OP_MAP_PUT, 0, size);
+    writer_await_commit(space);
+    writer_send(space, VXC_OP_MAP_REMOVE, 0, 0);
+    writer_await_commit(space);
+}
+
+/* Returns the number of keys. They are little-endian, which scatters them over the pages. */
+static uint64_t fill(struct space_run *space)
+{
+    static const size_t sizes[] = {900, 3000, 20000, 100000, 3000000};
+    struct world *world = space->world;
+    const size_t first = sizes[sim_draw(&world->load, 5)];
+    const size_t second = sizes[sim_draw(&world->load, 5)];
+    const uint64_t before = world->counts.acknowledged;
+
+    space->phase = "fill";
+    space->may_reject = true;
+    for (uint64_t key = 0; !space->was_rejected; key++) {
+        writer_send(space, VXC_OP_MAP_PUT, key, sim_chance(&world->load, 990) ? first : second);
+    }
+    writer_drain(space);
+    space->may_reject = false;
+    return world->counts.acknowledged - before;
+}
+
+/* This changes most pages and frees few. Returns the number of keys that remain. */
+static uint64_t remove_scattered(struct space_run *space, uint64_t keys)
+{
+    const uint64_t stride = 2 * sim_between(&space->world->load, 1, 20) + 1;
+    uint64_t left = keys;
+
+    space->phase = "scattered deletes";
+    for (uint64_t key = 0; key < keys; key += stride, left--) {
+        writer_send(space, VXC_OP_MAP_REMOVE, key, 0);
+    }
+    return left;
+}
+
+static void remove_all(struct space_run *space, uint64_t keys)
+{
+    space->phase = "deleting everything";
+    if (sim_chance(&space->world->load, 500)) {
+        writer_send(space, VXC_OP_MAP_CLEAR, 0, 0);
+    } else {
+        for (uint64_t key = 0; key < keys; key++) {
+            writer_send(space, VXC_OP_MAP_REMOVE, key, 0);
+        }
+    }
+    writer_drain(space);
+}
+
+static void overwrite(struct space_run *space)
+{
+    space->phase = "overwrites";
+    for (uint64_t i = 0; i < OVERWRITES; i++) {
+        writer_send(space, VXC_OP_MAP_PUT, i % OVERWRITTEN_KEYS, OVERWRITE_SIZE);
+        if (i == OVERWRITTEN_KEYS) {
+            writer_await_commit(space);
+            stall_commits(space);
+        }
+    }
+}
+
+static uint64_t headroom(struct space_run *space)
+{
+    struct vxc_replica_status status;
+
+    writer_await_commit(space);
+    sim_run_for(space->world, SETTLE_MS);
+    vxc_replica_status(writer_await_primary(space)->replica, &status);
+    return status.headroom_bytes;
+}
+
+/* A few live pages can split the free ones. A real node then compacts its file, which needs threads;
+ * without that, only the margin at the end of the file is certain to be contiguous. */
+static void check_emptied(struct space_run *space, uint64_t new_headroom)
+{
+    space->phase = "an emptied node";
+    if (headroom(space) + HEADROOM_TOLERANCE < new_headroom) {
+        writer_print_disks(space->world);
+        sim_violation(space->world,
+                      "space: an emptied node has %" PRIu64
+                      " bytes of headroom; a new one had %" PRIu64,
+                      headroom(space), new_headroom);
+    }
+    put_and_remove(space, VXC_VALUE_SIZE_MAX / 4);
+}
+
+void space_run(struct world *world)
+{
+    static struct space_run space;
+    uint64_t new_headroom;
+    uint64_t keys;
+
+    space = (struct space_run){.world = world, .phase = "the largest value on a new node"};
+    world->space = &space;
+    world->healed = true;
+    peers_heal(world);
+    start_nodes(world);
+    new_headroom = headroom(&space);
+    put_and_remove(&space, VXC_VALUE_SIZE_MAX);
+
+    keys = fill(&space);
+    maybe_restart(&space, keys);
+    writer_await_commit(&space);
+    set_foreign_files(world, sim_chance(&world->faults, 500));
+    maybe_restart(&space, remove_scattered(&space, keys));
+    writer_await_commit(&space);
+
+    remove_all(&space, keys);
+    overwrite(&space);
+    maybe_restart(&space, OVERWRITTEN_KEYS);
+    set_foreign_files(world, false);
+    remove_all(&space, OVERWRITTEN_KEYS);
+    check_emptied(&space, new_headroom);
+}
+
+bool space_is_covered(const struct sim_counts *counts)
+{
+    bool covered = true;
+
+#define X(field, name) covered = sim_has_occurred(counts->field, name) && covered;
+    SIM_SPACE_COUNTS(X)
+#undef X
+    return covered;
+}
