@@ -513,6 +513,7 @@ static int open_disk(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error
 
     atomic_store(&n->has_path, true);
     rv = rv != 0 ? rv : vxc_node_check_fence(n, err);
+    rv = rv != 0 ? rv : vxc_node_await_pending_writes(n, err);
     rv = rv != 0 ? rv : vxc_node_identify(n, err);
     if (rv != 0) {
         return rv;

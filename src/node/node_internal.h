@@ -226,6 +226,8 @@ int vxc_node_open_storage(struct vxc_node *node, bool verify, struct vxc_vote *v
 /* Opens log and vote, unless they are open. */
 int vxc_node_open_log(struct vxc_node *node, struct vxc_vote *vote, struct vxc_error *err);
 int vxc_node_open_snapshots(struct vxc_node *node, struct vxc_error *err);
+/* Waits for the log writes of a killed predecessor. VXC_ECANCELED after vxc_node_stop(). */
+int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err);
 
 /* ---- drive.c ---- */
 

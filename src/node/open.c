@@ -6,6 +6,7 @@
 #include "node/reopen.h"
 #include "storage/disk/capacity.h"
 #include "storage/image/image_folder.h"
+#include "storage/log/log_pending.h"
 #include "storage/state/verify.h"
 
 #include <inttypes.h>
@@ -75,6 +76,26 @@ static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
 }
 
 /* ---- log and vote ---- */
+
+static bool on_pending_write(void *data, const char *name, bool report)
+{
+    struct vxc_node *n = data;
+
+    if (report) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_LOG_WRITE_AWAITED,
+                         "file=\"%s/log/%s\" why=\"an earlier process can still write to it\"",
+                         n->identity.path, name);
+    }
+    return atomic_load(&n->stops_asked) == 0;
+}
+
+int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err)
+{
+    char path[1200];
+
+    vxc_identity_path(&n->identity, "log", path);
+    return vxc_log_await_pending(path, err, n, on_pending_write);
+}
 
 int vxc_node_open_log(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error *err)
 {

@@ -1,6 +1,7 @@
 #include "storage/disk/disk.h"
 
 #include "base/error.h"
+#include "base/fork.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/order.h"
@@ -31,10 +32,10 @@ enum {
 
 int vxc_disk_open_block(int folder, const char *name, int flags, int *fd)
 {
-    int got = openat(folder, name, flags | O_CLOEXEC | O_DIRECT, 0600);
+    int got = vxc_fork_safe_open(folder, name, flags | O_DIRECT);
 
     if (got < 0 && errno == EINVAL) {
-        got = openat(folder, name, flags | O_CLOEXEC, 0600); /* e.g. an old tmpfs: no O_DIRECT */
+        got = vxc_fork_safe_open(folder, name, flags); /* e.g. an old tmpfs: no O_DIRECT */
     }
     if (got < 0) {
         return vxc_error_from_errno(errno);

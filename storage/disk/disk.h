@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 /* Opens a file of blocks in the open folder, O_DIRECT where the file system allows it; `flags` as
- * of openat(2), created files have mode 0600. */
+ * of openat(2), created files have mode 0600. A forked child does not inherit the descriptor. */
 int vxc_disk_open_block(int folder, const char *name, int flags, int *fd);
 
 /* Reads exactly `size` bytes; VXC_EIO when the file ends before. */

@@ -18,7 +18,7 @@
 /* One write in flight; memory of the caller until collected. */
 struct vxc_log_write {
     void *owner;      /* for the caller */
-    int fd;           /* opened with the device's open_flags */
+    int fd;           /* from vxc_log_open_for_device(), with the device's open_flags */
     uint64_t offset;  /* aligned to VXC_LOG_BLOCK_SIZE, as are size and data */
     const void *data; /* borrowed until collected */
     size_t size;

@@ -20,6 +20,7 @@
 #include "base/order.h"
 #include "base/planted.h"
 #include "storage/disk/disk.h"
+#include "storage/log/log_pending.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -661,8 +662,7 @@ static int open_current(struct scan *s)
     if (segment == NULL) {
         return 0;
     }
-    rv = vxc_disk_open_block(log->folder, segment->name, O_RDWR | log->device->open_flags,
-                             &segment->fd);
+    rv = vxc_log_open_for_device(log->folder, segment->name, log->device->open_flags, &segment->fd);
     if (rv != 0) {
         segment->fd = -1;
         return io_error(s, segment->name, "open", rv);

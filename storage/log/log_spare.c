@@ -15,6 +15,7 @@
 #include "base/memory.h"
 #include "base/order.h"
 #include "storage/disk/disk.h"
+#include "storage/log/log_pending.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -112,8 +113,7 @@ static void prepare_run(struct vxc_log_job *job)
          renameat(p->folder, p->source->name, p->folder, LOG_SPARE_NAME) != 0)) {
         (void)unlinkat(p->folder, p->source->name, 0); /* otherwise the next open removes it */
     }
-    job->rv =
-        vxc_disk_open_block(p->folder, LOG_SPARE_NAME, O_RDWR | O_CREAT | p->open_flags, &made.fd);
+    job->rv = vxc_log_open_for_device(p->folder, LOG_SPARE_NAME, O_CREAT | p->open_flags, &made.fd);
     if (job->rv == 0) {
         job->rv = make(p, &made);
     }

@@ -1,7 +1,7 @@
 /* dump --data and site lost-writes: the state and the log of a stopped or a running node.
  *
  * The state is opened read-only, then the log; the log's durable tail is replayed in memory, so
- * that the rows are those that a restart would show. Nothing is written and no lock is taken.
+ * that the rows are those that a restart would show. Nothing is written and no lock is held.
  * Beside a running node all rows are of one moment: the reads stay within one transaction of LMDB.
  * Should the node drop log segments between the two openings, all is opened once more.
  */
@@ -19,6 +19,7 @@
 #include "storage/state/store.h"
 #include "storage/state/table.h"
 #include "storage/state/verify.h"
+#include "tools/vxc/pending_writes.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "wire/message.h"
@@ -72,7 +73,9 @@ static int find_folders(struct offline *o, const char *data)
 static int open_log(struct offline *o)
 {
     const struct vxc_log_options options = {.read_only = true};
-    return vxc_log_open(o->log_path, &options, &o->log, &o->err);
+    const int rv = vxc_await_pending_writes(o->data, NULL, &o->err);
+
+    return rv != 0 ? rv : vxc_log_open(o->log_path, &options, &o->log, &o->err);
 }
 
 /* A node that was killed before its first commit has all in its log: replayed over nothing. */

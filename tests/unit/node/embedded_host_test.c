@@ -2,6 +2,7 @@
 #include "embedded_fixture.h"
 
 #include "node/node_internal.h"
+#include "storage/log/log_pending.h"
 #include "storage/state/store_copy.h"
 #include "unit/tls/folder.h"
 #include "vxc/client.h"
@@ -87,6 +88,31 @@ static void await_connections(uint64_t count)
          test_check_hang(start_s)) {
         (void)poll(NULL, 0, 1);
     }
+}
+
+static void stop_when_waiting(void *data, enum vxc_log_level level, const char *line)
+{
+    (void)data;
+    (void)level;
+    if (strstr(line, "log_write_awaited") != NULL) {
+        vxc_node_stop(place.node);
+    }
+}
+
+static void the_wait_for_a_pending_write_can_be_canceled(void **state)
+{
+    int pending;
+
+    (void)state;
+    spawn(&place);
+    vxc_node_free(place.node);
+    assert_int_equal(chdir(place.data), 0);
+    assert_int_equal(vxc_log_open_for_device(AT_FDCWD, "log/spare", O_CREAT, &pending), 0);
+    place.options.log_level = VXC_LOG_WARN;
+    place.options.on_log = stop_when_waiting;
+    assert_int_equal(vxc_node_create(&place.options, &place.node, NULL), 0);
+    assert_int_equal(vxc_node_start(place.node, NULL), VXC_ECANCELED);
+    assert_int_equal(close(pending), 0);
 }
 
 /* ---- fork ---- */
@@ -325,6 +351,7 @@ int main(void)
         TEST(a_worker_does_not_hold_the_snapshot_pipe),
         TEST(the_exit_handlers_of_a_child_do_not_affect_the_parent),
         TEST(sigterm_for_a_worker_stops_only_the_worker),
+        TEST(the_wait_for_a_pending_write_can_be_canceled),
         TEST(relative_paths_of_a_node_survive_chdir),
         TEST(relative_paths_of_a_client_survive_chdir),
     };

@@ -18,6 +18,7 @@
 #include "storage/state/store.h"
 #include "storage/state/verify.h"
 #include "tools/vxc/cli.h"
+#include "tools/vxc/pending_writes.h"
 #include "tools/vxc/snapshot/snapshot.h"
 #include "tools/vxc/snapshot/snapshot_pipe.h"
 
@@ -134,6 +135,7 @@ static int open_data(struct work *w)
             "%s is not a vxcd data directory: it contains neither a state nor a Raft log", w->data);
     }
     rv = take_lock(w);
+    rv = rv != 0 ? rv : vxc_await_pending_writes(w->data, &w->bar, &w->err);
     rv = rv != 0 ? rv : read_node_id(w);
     if (rv == 0 && has(w, "install")) {
         rv = vxc_error_set(

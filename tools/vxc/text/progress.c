@@ -63,7 +63,7 @@ static void draw(struct vxc_progress_bar *bar, uint64_t done, uint64_t total)
     vxc_bar_draw(&bar->bar, steps[bar->step], part, text);
 }
 
-static bool is_canceled(struct vxc_progress_bar *bar)
+bool vxc_progress_is_canceled(struct vxc_progress_bar *bar)
 {
     struct signalfd_siginfo info;
 
@@ -87,7 +87,7 @@ static bool on_progress(void *data, enum vxc_image_step step, uint64_t done, uin
         bar->drawn_ns = now;
         draw(bar, done, total);
     }
-    return !is_canceled(bar);
+    return !vxc_progress_is_canceled(bar);
 }
 
 int vxc_progress_begin(struct vxc_cli *cli, struct vxc_progress_bar *bar)

@@ -35,6 +35,8 @@ struct vxc_progress_bar {
 /* Makes SIGINT, SIGTERM and SIGHUP cancel the work. Returns 0, or an exit status after a message.
  */
 int vxc_progress_begin(struct vxc_cli *cli, struct vxc_progress_bar *bar);
+/* Whether one of those signals has arrived. */
+bool vxc_progress_is_canceled(struct vxc_progress_bar *bar);
 /* Takes the bar from the line; messages may follow. */
 void vxc_progress_end(struct vxc_progress_bar *bar);
 /* After vxc_progress_end(), for a command that continues and has nothing left to clean up. */
