@@ -126,7 +126,7 @@ static void look_at_volume(const struct vxc_node *n, struct vxc_health_sight *s)
 {
     struct statvfs fs;
 
-    if (statvfs(n->options.data, &fs) == 0) {
+    if (statvfs(n->identity.path, &fs) == 0) {
         s->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
         s->volume_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
     }
@@ -238,7 +238,7 @@ static void look(void *data)
     if (find(n)->is_local) {
         look_at_volume(n, &sight);
     } else if (sight.no_space || vxc_health_full_ms(health, now_ms) > 0) {
-        sight.free_bytes = vxc_health_free_bytes(n->options.data);
+        sight.free_bytes = vxc_health_free_bytes(n->identity.path);
     }
     vxc_health_judge(health, &sight, now_ms);
 }
@@ -247,7 +247,7 @@ static void look(void *data)
 static bool judge_volume(const struct vxc_node *n)
 {
     char type[VXC_VOLUME_TYPE_SIZE];
-    const int folder = open(n->options.data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int folder = open(n->identity.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool is_local;
 
     if (folder < 0) {

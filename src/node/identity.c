@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/crc.h"
 #include "base/fork.h"
+#include "base/path.h"
 #include "storage/disk/disk.h"
 
 #include <errno.h>
@@ -315,6 +316,8 @@ int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vx
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
         return failed(err, "cannot create the data directory", path);
     }
+    /* A path that cannot be resolved is used as given. */
+    (void)vxc_path_resolve_links(path, identity->path, sizeof identity->path);
     rv = take_lock(identity, err);
     rv = rv != 0 ? rv : check_node_file(identity, err);
     if (rv != 0) {

@@ -23,7 +23,7 @@
 #include <stdint.h>
 
 struct vxc_identity {
-    char path[1024];
+    char path[1024]; /* without symbolic links; use this, not the option, to access files */
     uint64_t node_id;
     uint64_t incarnation; /* random, never 0; for ever the same for one directory */
     uint64_t life;        /* this is its life-th start; durable before open() returns */

@@ -497,7 +497,7 @@ static int listen_for_clients(struct vxc_node *n, struct vxc_error *err)
 static int finish_install(struct vxc_node *n, struct vxc_error *err)
 {
     bool installed = false;
-    int rv = vxc_install_finish(n->options.data, n->options.node_id, NULL, &installed, err);
+    int rv = vxc_install_finish(n->identity.path, n->options.node_id, NULL, &installed, err);
 
     if (installed) {
         vxc_logger_event(&n->logger, VXC_LOGGED_IMAGE_INSTALLED, "after=\"an unclean stop\"");

@@ -57,7 +57,7 @@ static void on_compact(void *data, const struct vxc_store_compaction *news)
 
 static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
 {
-    const struct vxc_capacity disk = vxc_capacity_of(n->options.data);
+    const struct vxc_capacity disk = vxc_capacity_of(n->identity.path);
     const struct vxc_store_options options = {.reserve_bytes = vxc_capacity_reserve_bytes(disk),
                                               .synchronous = n->options.apply_each,
                                               .compacts = verify, /* not while clients wait */
@@ -101,7 +101,7 @@ int vxc_node_open_log(struct vxc_node *n, struct vxc_vote *vote, struct vxc_erro
 {
     const struct vxc_log_options options = {
         .node_id = n->options.node_id,
-        .segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(n->options.data))};
+        .segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(n->identity.path))};
     char path[1200];
     int rv = 0;
 

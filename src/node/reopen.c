@@ -199,7 +199,7 @@ static void close_all(struct vxc_node *n)
 static int open_all(struct vxc_node *n, bool *installed, struct vxc_error *err)
 {
     struct vxc_vote vote = {0};
-    int rv = vxc_install_finish(n->options.data, n->options.node_id, NULL, installed, err);
+    int rv = vxc_install_finish(n->identity.path, n->options.node_id, NULL, installed, err);
 
     rv = rv != 0 ? rv : vxc_node_open_storage(n, false, &vote, err);
     rv = rv != 0 ? rv : vxc_node_start_replica(n, &vote, err);
@@ -252,7 +252,7 @@ static int plan(struct vxc_node *n, struct vxc_error *err)
         install.keep_log = vxc_install_keeps_log(n->log, &install.base);
     }
     memcpy(install.cluster_id, image->cluster_id, sizeof install.cluster_id);
-    return vxc_install_plan(n->options.data, &install, NULL, err);
+    return vxc_install_plan(n->identity.path, &install, NULL, err);
 }
 
 static void install(struct vxc_node *n)

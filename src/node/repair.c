@@ -96,7 +96,7 @@ static void remove_older(struct vxc_node *n, DIR *folder, unsigned long newest)
         unsigned long number = number_of(entry->d_name);
 
         if (number != 0 && number < newest &&
-            snprintf(path, sizeof path, "%.1200s/%.255s", n->options.data, entry->d_name) > 0) {
+            snprintf(path, sizeof path, "%.1200s/%.255s", n->identity.path, entry->d_name) > 0) {
             vxc_image_remove_folder(path);
         }
     }
@@ -104,7 +104,7 @@ static void remove_older(struct vxc_node *n, DIR *folder, unsigned long newest)
 
 static int put_aside(struct vxc_node *n, struct vxc_error *err)
 {
-    DIR *folder = opendir(n->options.data);
+    DIR *folder = opendir(n->identity.path);
     unsigned long number;
     int rv = 0;
 

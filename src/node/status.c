@@ -311,8 +311,8 @@ static void put_disk(struct writer *w, const struct vxc_node *n)
     vxc_log_stats(n->log, &log);
     vxc_health_describe(health, trouble, sizeof trouble);
     number(w, "no_space_ms", vxc_health_full_ms(health, now_ms));
-    number(w, "disk_free_bytes", vxc_health_free_bytes(n->options.data));
-    number(w, "disk_total_bytes", disk_total_bytes(n->options.data));
+    number(w, "disk_free_bytes", vxc_health_free_bytes(n->identity.path));
+    number(w, "disk_total_bytes", disk_total_bytes(n->identity.path));
     number(w, "flush_us_recent", log.flush_us_recent);
     number(w, "flush_slow_ms", vxc_health_slow_ms(health, now_ms));
     text(w, "trouble", trouble);

@@ -11,10 +11,12 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "base/path.h"
 #include "base/thread.h"
 #include "node/node_internal.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,6 +42,7 @@ struct vxc_backups {
     struct vxc_backup_report report;
     pthread_t worker;
     /* the worker's: */
+    char target[PATH_MAX]; /* where `path` last led */
     struct vxc_backup_dir folder;
     struct vxc_backup_view view;
     uint64_t retry_ms; /* not before */
@@ -142,10 +145,21 @@ static int make(struct vxc_backups *b, struct vxc_error *err)
     return prune(b, name, made.index, err);
 }
 
+/* A retargeted symbolic link takes effect between backups; a removed one keeps its last target. */
+static void follow_links(struct vxc_backups *b)
+{
+    vxc_backup_report_ask(&b->report);
+    if (vxc_path_resolve_links(b->path, b->target, sizeof b->target)) {
+        b->folder.path = b->target;
+    }
+    vxc_backup_report_answer(&b->report);
+}
+
 static int take_turn(struct vxc_backups *b, struct vxc_error *err)
 {
     int rv;
 
+    follow_links(b);
     vxc_backup_report_ask(&b->report);
     rv = vxc_backup_dir_take(&b->folder, err);
     vxc_backup_report_answer(&b->report);
@@ -211,6 +225,7 @@ static uint64_t turn(struct vxc_backups *b)
         return b->retry_ms - now_ms;
     }
     if (view->scanned_ms == 0 || now_ms - view->scanned_ms >= SCAN_MS) {
+        follow_links(b);
         rv = vxc_backup_view_scan(view, &err);
         settle(b, rv, VXC_BACKUP_TROUBLE_DIRECTORY, &err);
         if (rv == 0) {
@@ -268,6 +283,7 @@ static void *work(void *data)
     vxc_backup_report_ask(&b->report);
     (void)vxc_config_check_backup_directory(b->folder.path, b->data, &err);
     vxc_backup_report_answer(&b->report);
+    follow_links(b);
     (void)pthread_mutex_lock(&b->lock);
     b->first = err;
     b->has_looked = true;
@@ -299,7 +315,7 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
         return NULL;
     }
     b->path = vxc_strdup(options->backup);
-    b->data = vxc_strdup(options->data);
+    b->data = vxc_strdup(node->identity.path);
     b->policy = (struct vxc_backup_policy){.keep = options->backup_keep,
                                            .daily = options->backup_keep_daily,
                                            .weekly = options->backup_keep_weekly};
