@@ -67,6 +67,7 @@ uint64_t vxc_node_on_turn(void *data)
     wait_ms = vxc_gateway_turn(n->gateway);
     wait_ms = vxc_min_u64(wait_ms, turn_replica(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_endpoint(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_images(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_discovery_turn(n->discovery));
     wait_ms = vxc_min_u64(wait_ms, vxc_cluster_turn(n->cluster));

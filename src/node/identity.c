@@ -22,6 +22,7 @@
  * precedes. Format 1 had neither incarnation nor life. */
 enum { NODE_FORMAT = 2, NODE_FILE_SIZE = 40, NODE_FILE_SIZE_1 = 24 };
 enum { AT_FORMAT = 8, AT_NODE_ID = 12, AT_INCARNATION = 20, AT_LIFE = 28 };
+enum { SECTOR_SIZE = 512 }; /* bytes that every disk writes atomically */
 enum { LOCK_WAIT_MS = 1000, LOCK_RETRY_MS = 5 };
 static const char magic[8] = {'v', 'x', 'c', ' ', 'n', 'o', 'd', 'e'};
 
@@ -91,29 +92,54 @@ static bool overwrite(int fd, const void *bytes, size_t size)
     return vxc_disk_write(fd, 0, bytes, size) == 0 && ftruncate(fd, (off_t)size) == 0;
 }
 
-/* For the files that every start writes. On a full disk the file is overwritten in place, which is
- * atomic too because it fits one sector. */
+static bool overwrite_file(const char *path, const void *bytes, size_t size, bool durable)
+{
+    const int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    const bool written = fd >= 0 && overwrite(fd, bytes, size) && (!durable || fsync(fd) == 0);
+
+    return fd >= 0 && close(fd) == 0 && written;
+}
+
+/* For files that remain between starts. On a full disk the file is overwritten in place, which is
+ * atomic too if it fits one sector. */
 static int rewrite(const struct vxc_identity *identity, const char *name, const void *bytes,
                    size_t size, bool durable, struct vxc_error *err)
 {
     const int rv = write_whole(identity, name, bytes, size, durable, err);
     char path[1200];
-    bool written;
-    int fd;
 
-    if (rv != VXC_ENOSPC) {
-        return rv;
-    }
     vxc_identity_path(identity, name, path);
-    fd = open(path, O_WRONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return rv;
-    }
-    written = overwrite(fd, bytes, size) && (!durable || fsync(fd) == 0);
-    if (close(fd) != 0 || !written) {
+    if (rv != VXC_ENOSPC || size > SECTOR_SIZE || !overwrite_file(path, bytes, size, durable)) {
         return rv;
     }
     return durable ? vxc_identity_flush(identity, err) : 0;
+}
+
+/* The files "endpoint" and "clean" never exist together. They are one file that is renamed, so that
+ * no other program can take its block or inode. Returns whether the file existed. */
+static bool move_to_spare(const struct vxc_identity *identity, const char *name)
+{
+    char path[1200];
+    char spare[1200];
+
+    vxc_identity_path(identity, name, path);
+    vxc_identity_path(identity, "spare", spare);
+    return rename(path, spare) == 0 || unlink(path) == 0;
+}
+
+static int write_from_spare(const struct vxc_identity *identity, const char *name, const char *text,
+                            bool durable, struct vxc_error *err)
+{
+    char path[1200];
+    char spare[1200];
+
+    vxc_identity_path(identity, name, path);
+    vxc_identity_path(identity, "spare", spare);
+    if (overwrite_file(spare, text, strlen(text), durable) && rename(spare, path) == 0) {
+        return durable ? vxc_identity_flush(identity, err) : 0;
+    }
+    (void)unlink(spare); /* missing or unusable */
+    return rewrite(identity, name, text, strlen(text), durable, err);
 }
 
 /* The process that holds the lock, from the file's text; 0 when it cannot be read. */
@@ -298,14 +324,6 @@ static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
     return 0;
 }
 
-static void take_clean_mark(struct vxc_identity *identity)
-{
-    char path[1200];
-
-    vxc_identity_path(identity, "clean", path);
-    identity->clean = unlink(path) == 0;
-}
-
 int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vxc_error *err)
 {
     int rv;
@@ -341,7 +359,8 @@ int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct v
         rv = begin_life(identity, err);
     }
     if (rv == 0) {
-        take_clean_mark(identity);
+        vxc_identity_remove_endpoint(identity); /* left by a killed process */
+        identity->clean = move_to_spare(identity, "clean");
     } else {
         vxc_identity_close(identity, false);
     }
@@ -363,7 +382,7 @@ void vxc_identity_close(struct vxc_identity *identity, bool clean)
     }
     if (clean) {
         /* without it the state is walked */
-        (void)write_whole(identity, "clean", "clean\n", 6, true, NULL);
+        (void)write_from_spare(identity, "clean", "clean\n", true, NULL);
     }
     vxc_fork_safe_unlock(identity->lock_descriptor);
     identity->lock_descriptor = -1;
@@ -373,19 +392,14 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
                                 struct vxc_error *err)
 {
     char line[160];
-    int size = snprintf(line, sizeof line, "%s\n", endpoint);
-    /* it tells where a running node listens: a power cut leaves nothing to tell */
-    const int rv = rewrite(identity, "endpoint", line, (size_t)size, false, err);
 
-    return rv == VXC_ENOSPC ? 0 : rv; /* the node must start so that data can be deleted */
+    (void)snprintf(line, sizeof line, "%s\n", endpoint);
+    return write_from_spare(identity, "endpoint", line, false, err); /* obsolete after a crash */
 }
 
 void vxc_identity_remove_endpoint(const struct vxc_identity *identity)
 {
-    char path[1200];
-
-    vxc_identity_path(identity, "endpoint", path);
-    (void)unlink(path); /* absent is as good */
+    (void)move_to_spare(identity, "endpoint"); /* it need not exist */
 }
 
 void vxc_identity_read_line(const struct vxc_identity *identity, const char *name, char *line,
@@ -407,7 +421,7 @@ void vxc_identity_write_line(const struct vxc_identity *identity, const char *na
 
     if (vxc_buffer_append(&bytes, line, strlen(line)) == 0 &&
         vxc_buffer_append(&bytes, "\n", 1) == 0) {
-        (void)write_whole(identity, name, bytes.data, bytes.size, false, NULL);
+        (void)rewrite(identity, name, bytes.data, bytes.size, false, NULL);
     }
     vxc_buffer_free(&bytes);
 }

@@ -10,6 +10,7 @@
  *   DIR/discovery  the state of --discover, until the node has data (discover.h)
  *   DIR/fenced     a site failover has removed this node (site.h)
  *   DIR/clean      written by a clean stop, removed at start: tells people how the last run ended
+ *   DIR/spare      reserves the space of endpoint and clean while neither exists
  *   DIR/log/ DIR/vote/ DIR/state/   see docs/format.md
  */
 #ifndef VXC_NODE_IDENTITY_H
@@ -45,6 +46,7 @@ uint64_t vxc_identity_new_incarnation(void);
 /* Gives the lock back. clean = everything is settled and synced. */
 void vxc_identity_close(struct vxc_identity *identity, bool clean);
 
+/* VXC_ENOSPC only if no space was reserved, or if the file system needs space to overwrite. */
 int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char *endpoint,
                                 struct vxc_error *err);
 void vxc_identity_remove_endpoint(const struct vxc_identity *identity);

@@ -490,7 +490,7 @@ static int listen_for_clients(struct vxc_node *n, struct vxc_error *err)
         return rv;
     }
     vxc_identity_write_port(&n->identity, vxc_listener_port(n->listener));
-    return vxc_identity_write_endpoint(&n->identity, n->address, err);
+    return vxc_node_write_endpoint(n, err);
 }
 
 /* An install that a crash has interrupted is finished before anything is opened. */

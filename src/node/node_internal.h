@@ -77,6 +77,7 @@ struct vxc_node {
     struct vxc_snapshots *snapshots;
     struct vxc_gateway *gateway;
     struct vxc_listener *listener;
+    uint64_t endpoint_retry_ms;   /* when to write DIR/endpoint again; 0 = not needed */
     struct vxc_cluster_spec spec; /* --initial-cluster or --join; count 0 = neither */
     struct vxc_budget budget;     /* from the start on */
     struct {
@@ -265,5 +266,11 @@ void vxc_node_status(struct vxc_node *node, struct vxc_buffer *out);
 
 /* Part of each turn. Logs at most one warning per start. */
 void vxc_node_warn_of_access(struct vxc_node *n);
+
+/* ---- endpoint_file.c ---- */
+
+int vxc_node_write_endpoint(struct vxc_node *n, struct vxc_error *err);
+/* Returns the ms until it must be called again. */
+uint64_t vxc_node_turn_endpoint(struct vxc_node *n);
 
 #endif
