@@ -23,6 +23,7 @@ const struct vxc_budget vxc_budget_usual = {
     .deferred = VXC_NODE_DEFERRED_BYTES_MAX,
     .held = VXC_NODE_HELD_BYTES_MAX,
     .backlog = VXC_BACKLOG_BYTES_MAX,
+    .history = VXC_EVENT_HISTORY_BYTES_MAX,
 };
 
 struct vxc_budget vxc_budget_of(uint64_t memory)
@@ -40,5 +41,6 @@ struct vxc_budget vxc_budget_of(uint64_t memory)
         .deferred = part(all, 64, 4ull * VXC_MIB, VXC_NODE_DEFERRED_BYTES_MAX),
         .held = part(all, 8, 2ull * VXC_FRAME_SIZE_MAX, VXC_NODE_HELD_BYTES_MAX),
         .backlog = part(all, 16, VXC_BACKLOG_BYTES_MIN, VXC_BACKLOG_BYTES_MAX),
+        .history = part(all, 16, VXC_EVENT_HISTORY_BYTES_MIN, VXC_EVENT_HISTORY_BYTES_MAX),
     };
 }

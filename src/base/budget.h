@@ -15,6 +15,7 @@ struct vxc_budget {
     uint64_t deferred; /* of these, reads whose client must first take earlier replies */
     uint64_t held;     /* unfinished frames and unread replies of all connections */
     uint64_t backlog;  /* events that await delivery */
+    uint64_t history;  /* events kept for sessions that resume */
 };
 
 /* What limits.h allows: as on a machine with enough of it. */

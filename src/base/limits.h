@@ -241,10 +241,13 @@
 /* watches of single addresses, in addition to those: a Vert.x node has one per address it uses */
 #define VXC_SESSION_ADDRESS_WATCHES_MAX 131072u
 #define VXC_SESSION_REGISTRATIONS_MAX   1048576u
-#define VXC_LOCK_WAITERS_MAX            65536u          /* per lock */
-#define VXC_EVENT_HISTORY_BYTES         (64u * VXC_MIB) /* events kept for sessions that resume */
-#define VXC_REAP_ROWS_PER_ENTRY         1000u /* due rows reaped at the head of one entry */
-#define VXC_STAMP_STEP_MS_MAX           1000u /* most that one look at the clock counts */
+#define VXC_LOCK_WAITERS_MAX            65536u /* per lock */
+/* bytes of events kept for sessions that resume: from thousands of typical events to several of the
+ * largest size */
+#define VXC_EVENT_HISTORY_BYTES_MIN (4ull * VXC_MIB)
+#define VXC_EVENT_HISTORY_BYTES_MAX (64ull * VXC_MIB)
+#define VXC_REAP_ROWS_PER_ENTRY     1000u /* due rows reaped at the head of one entry */
+#define VXC_STAMP_STEP_MS_MAX       1000u /* most that one look at the clock counts */
 /* ms between the empty entries of an idle primary while a deadline is pending. The maximum is the
  * running time that a crash can forget; each entry costs a flush of the log and of the state. */
 #define VXC_TICK_MS_MAX 2000u

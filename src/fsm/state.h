@@ -178,12 +178,19 @@ void vxc_fsm_write_back(struct vxc_fsm *fsm);
 
 struct vxc_session; /* opaque outside session.c */
 
+/* What remains of the old events of a topic or session (history.c). Not part of the state. */
+struct vxc_history_marks {
+    uint64_t kept_index;    /* the events of this index are kept despite their age */
+    uint64_t expired_index; /* events up to this index may be missing */
+};
+
 /* What the watch modules keep per session. */
 struct vxc_session_watches {
     LIST_HEAD(, vxc_watch) list;
     uint32_t address_count;            /* watches of single addresses */
     uint32_t removals;                 /* of watches so far; wraps around */
     struct vxc_subscriber *subscriber; /* NULL while no connection receives its events */
+    struct vxc_history_marks history;  /* of the events to the session itself */
 };
 
 /* fills fsm->sessions from rows */

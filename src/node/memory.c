@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/machine.h"
 #include "base/order.h"
+#include "fsm/history.h"
 #include "node/node_internal.h"
 
 enum {
@@ -15,6 +16,11 @@ enum {
     GROW_PERCENT = 85,
     GROW_STEPS = 256,     /* measurements in which an empty cache regains its size */
     TRIM_PAUSE_TIMES = 4, /* its own duration, so that trimming takes a fifth of the time at most */
+};
+
+enum {
+    HISTORY_LOOK_MS = 1000,       /* between expiry checks; small against a session timeout */
+    HISTORY_TRIM_BYTES = VXC_MIB, /* a smaller history is not worth trimming the heap for */
 };
 
 void vxc_node_share_memory(struct vxc_node *n)
@@ -45,13 +51,13 @@ static void shrink_cache(struct vxc_node *n)
     n->memory.evicts = true;
 }
 
-uint64_t vxc_node_turn_memory(struct vxc_node *n)
+static uint64_t adjust_cache(struct vxc_node *n)
 {
     const uint64_t percent = n->budget.all / 100;
     uint64_t now_ms;
     uint64_t used;
 
-    if (!n->options.is_vxcd || n->table == NULL || n->replica == NULL) {
+    if (!n->options.is_vxcd) {
         return UINT64_MAX;
     }
     n->memory.evicts = n->memory.evicts && vxc_table_is_evicting(n->table);
@@ -73,4 +79,42 @@ uint64_t vxc_node_turn_memory(struct vxc_node *n)
     }
     vxc_table_limit_cache(n->table, n->memory.cache_bytes);
     return n->memory.evicts ? 0 : UINT64_MAX;
+}
+
+static uint64_t expire_history(struct vxc_node *n)
+{
+    const uint64_t bytes = vxc_history_bytes(n->fsm);
+    struct vxc_replica_status status;
+    uint64_t now_ms;
+
+    if (bytes == 0) {
+        return UINT64_MAX;
+    }
+    now_ms = vxc_clock_ms(n->clock);
+    if (now_ms < n->memory.history_due_ms) {
+        return n->memory.history_due_ms - now_ms;
+    }
+    n->memory.history_peak = vxc_max_u64(n->memory.history_peak, bytes);
+    vxc_replica_status(n->replica, &status);
+    if (vxc_history_expire(n->fsm, now_ms, status.primary_id == 0 ? 0 : status.term)) {
+        return 0;
+    }
+    /* A steady load frees half of the history in each period and reuses that memory. */
+    if (n->memory.history_peak >= HISTORY_TRIM_BYTES &&
+        vxc_history_bytes(n->fsm) < n->memory.history_peak / 4) {
+        n->memory.history_peak = 0;
+        trim(n, now_ms);
+    }
+    n->memory.history_due_ms = now_ms + HISTORY_LOOK_MS;
+    return HISTORY_LOOK_MS;
+}
+
+uint64_t vxc_node_turn_memory(struct vxc_node *n)
+{
+    if (n->table == NULL || n->replica == NULL) {
+        return UINT64_MAX;
+    }
+    const uint64_t wait_ms = expire_history(n);
+
+    return vxc_min_u64(wait_ms, adjust_cache(n));
 }

@@ -84,7 +84,9 @@ struct vxc_node {
         bool evicts;          /* the cache has yet to shrink to cache_bytes */
         uint64_t cache_bytes; /* its present limit, at most that of the budget */
         uint64_t looked_ms;
-        uint64_t trim_ms; /* no trim before */
+        uint64_t trim_ms;        /* no trim before */
+        uint64_t history_due_ms; /* of the next expiry check */
+        uint64_t history_peak;   /* bytes, since its memory was last returned */
     } memory;
     struct {
         bool enabled;

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "consensus/recovery.h"
+#include "fsm/history.h"
 #include "node/node_internal.h"
 #include "node/reopen.h"
 #include "storage/disk/capacity.h"
@@ -156,6 +157,9 @@ int vxc_node_open_storage(struct vxc_node *n, bool verify, struct vxc_vote *vote
     if (rv == 0) {
         preload(n);
         rv = vxc_fsm_create(n->table, &n->fsm, err);
+    }
+    if (rv == 0) {
+        vxc_history_set_limit(n->fsm, n->budget.history);
     }
     return rv;
 }

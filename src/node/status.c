@@ -533,7 +533,7 @@ static void put_bounds(struct writer *w, const struct vxc_node *n, const struct 
     bound(w, "dirty_rows", "bytes", budget->dirty, s->dirty_bytes + s->frozen_bytes);
     bound(w, "lmdb_buffers", "bytes", VXC_COMMIT_PAGES_BYTES_MAX, store.kept_bytes);
     bound(w, "unsynced_log", "bytes", budget->log, replica.unsynced_log_bytes);
-    bound(w, "event_history", "bytes", VXC_EVENT_HISTORY_BYTES, s->event_history_bytes);
+    bound(w, "event_history", "bytes", budget->history, s->event_history_bytes);
     bound(w, "quota", "bytes", n->options.state_quota_mib * VXC_MIB, s->quota_bytes);
     close_object(w);
 }

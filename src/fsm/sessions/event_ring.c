@@ -5,11 +5,15 @@
 #include "base/memory.h"
 #include "fsm/memory.h"
 
-enum { CAPACITY_FIRST = 256 };
+enum {
+    CAPACITY_FIRST = 256,
+    RECORD_OVERHEAD = 32, /* bytes: the allocator's header and padding, and up to two slots */
+};
 
 void vxc_event_ring_init(struct vxc_event_ring *ring, uint64_t complete_after)
 {
-    *ring = (struct vxc_event_ring){.complete_after = complete_after};
+    *ring = (struct vxc_event_ring){.complete_after = complete_after,
+                                    .bytes_max = VXC_EVENT_HISTORY_BYTES_MAX};
 }
 
 static struct vxc_event_record **slot(const struct vxc_event_ring *ring, size_t position)
@@ -26,9 +30,8 @@ void vxc_event_ring_deinit(struct vxc_event_ring *ring)
     *ring = (struct vxc_event_ring){0};
 }
 
-static void grow(struct vxc_event_ring *ring)
+static void resize(struct vxc_event_ring *ring, size_t capacity)
 {
-    size_t capacity = ring->capacity == 0 ? CAPACITY_FIRST : ring->capacity * 2;
     struct vxc_event_record **records = vxc_must_calloc(capacity, sizeof *records);
 
     for (size_t i = 0; i < ring->count; i++) {
@@ -45,7 +48,7 @@ static void drop_oldest(struct vxc_event_ring *ring)
     struct vxc_event_record *record = *slot(ring, 0);
 
     ring->complete_after = record->event.index;
-    ring->bytes -= record->size;
+    ring->bytes -= record->size + RECORD_OVERHEAD;
     ring->head = (ring->head + 1) & (ring->capacity - 1);
     ring->count--;
     vxc_event_record_release(record);
@@ -56,29 +59,60 @@ void vxc_event_ring_add(struct vxc_event_ring *ring, struct vxc_event_record *re
     vxc_check(ring->count == 0 ||
               (*slot(ring, ring->count - 1))->event.index <= record->event.index);
     if (ring->count == ring->capacity) {
-        grow(ring);
+        resize(ring, ring->capacity == 0 ? CAPACITY_FIRST : ring->capacity * 2);
     }
     ring->count++;
     *slot(ring, ring->count - 1) = vxc_event_record_retain(record);
-    ring->bytes += record->size;
-    while (ring->bytes > VXC_EVENT_HISTORY_BYTES) {
+    ring->bytes += record->size + RECORD_OVERHEAD;
+    while (ring->bytes > ring->bytes_max) {
         drop_oldest(ring);
     }
 }
 
-struct vxc_event_record *vxc_event_ring_find(const struct vxc_event_ring *ring,
-                                             struct vxc_event_place from)
+size_t vxc_event_ring_filter(struct vxc_event_ring *ring, size_t count, void *data,
+                             bool (*keep)(void *data, const struct vxc_event *event))
+{
+    size_t first_kept = count;
+
+    vxc_check(count <= ring->count);
+    for (size_t i = count; i > 0; i--) {
+        struct vxc_event_record *record = *slot(ring, i - 1);
+
+        if (keep(data, &record->event)) {
+            *slot(ring, --first_kept) = record;
+        } else {
+            ring->bytes -= record->size + RECORD_OVERHEAD;
+            vxc_event_record_release(record);
+        }
+    }
+    ring->head = (ring->head + first_kept) & (ring->capacity - 1);
+    ring->count -= first_kept;
+    while (ring->capacity > CAPACITY_FIRST && ring->count < ring->capacity / 4) {
+        resize(ring, ring->capacity / 2);
+    }
+    return count - first_kept;
+}
+
+size_t vxc_event_ring_count_before(const struct vxc_event_ring *ring, struct vxc_event_place place)
 {
     size_t low = 0;
     size_t high = ring->count;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (vxc_event_is_before(vxc_event_place_of(&(*slot(ring, middle))->event), from)) {
+        if (vxc_event_is_before(vxc_event_place_of(&(*slot(ring, middle))->event), place)) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    return low == ring->count ? NULL : vxc_event_record_retain(*slot(ring, low));
+    return low;
+}
+
+struct vxc_event_record *vxc_event_ring_find(const struct vxc_event_ring *ring,
+                                             struct vxc_event_place from)
+{
+    const size_t position = vxc_event_ring_count_before(ring, from);
+
+    return position == ring->count ? NULL : vxc_event_record_retain(*slot(ring, position));
 }

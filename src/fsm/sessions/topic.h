@@ -32,6 +32,7 @@ struct vxc_topic {
     LIST_HEAD(, vxc_topic) keys;     /* of an object */
     LIST_ENTRY(vxc_topic) of_object; /* of a key */
     struct vxc_chain chain;
+    struct vxc_history_marks history;
     uint8_t bytes[];
 };
 

@@ -26,11 +26,21 @@ struct vxc_feed {
     TAILQ_HEAD(, vxc_subscriber) ready;
 };
 
+/* The current expiry period of the ring (history.c). */
+struct vxc_history_period {
+    uint64_t term;
+    uint64_t index; /* events up to it expire at end_ms */
+    uint64_t end_ms;
+    size_t kept; /* events that the last step of the expiry kept */
+};
+
 struct vxc_watch_set {
     struct vxc_watch *by_id;
     struct vxc_topics topics;
     uint64_t name_bytes;
     struct vxc_event_ring ring;
+    struct vxc_history_period period;
+    size_t replays; /* in progress; no event expires meanwhile */
     struct vxc_event_rows rows;
     struct vxc_feed feed;
 };

@@ -73,9 +73,11 @@ static void need(struct vxc_replay *replay, bool is_ring, uint64_t namespace_id,
     source->needed_after = vxc_min_u64(source->needed_after, after);
 }
 
-static void add_watches(struct vxc_replay *replay, struct vxc_session *session, uint64_t last_index)
+/* False if an event that one of them needs has expired. */
+static bool add_watches(struct vxc_replay *replay, struct vxc_session *session, uint64_t last_index)
 {
     const size_t count = vxc_session_owned_count(replay->fsm, replay->session, VXC_OWNED_WATCH);
+    bool complete = true;
 
     replay->watches = vxc_must_calloc(count, sizeof *replay->watches);
     replay->recipients = vxc_must_calloc(count, sizeof *replay->recipients);
@@ -83,13 +85,15 @@ static void add_watches(struct vxc_replay *replay, struct vxc_session *session, 
          watch != NULL; watch = LIST_NEXT(watch, of_session)) {
         const bool is_ring = !vxc_watch_is_of_state(watch->topic->kind);
         const uint64_t before = watch->added.index == 0 ? 0 : watch->added.index - 1;
+        const uint64_t after = vxc_max_u64(before, last_index);
 
         vxc_check(replay->watch_count < count);
         replay->watches[replay->watch_count++] =
             (struct replay_watch){watch->topic->hash, watch->id};
-        need(replay, is_ring, is_ring ? 0 : watch->topic->namespace_id,
-             vxc_max_u64(before, last_index));
+        need(replay, is_ring, is_ring ? 0 : watch->topic->namespace_id, after);
+        complete = complete && watch->topic->history.expired_index <= after;
     }
+    return complete;
 }
 
 int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t id,
@@ -103,9 +107,11 @@ int vxc_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t
     replay->session = id;
     replay->removals = vxc_session_watches(session)->removals;
     replay->end = (struct vxc_event_place){fsm->applied_index + 1, fsm->ordinal};
-    add_watches(replay, session, last_index);
+    fsm->watches->replays++;
+    complete = add_watches(replay, session, last_index) && complete;
     if (vxc_session_notified_index(session) > last_index) {
         need(replay, true, 0, last_index);
+        complete = complete && vxc_session_watches(session)->history.expired_index <= last_index;
     }
     for (size_t i = 0; i < replay->source_count; i++) {
         struct source *source = &replay->sources[i];
@@ -133,6 +139,7 @@ void vxc_replay_free(struct vxc_replay *replay)
         vxc_event_record_release(replay->sources[i].next);
     }
     vxc_event_record_release(replay->record);
+    replay->fsm->watches->replays--;
     vxc_free(replay->sources);
     vxc_free(replay->watches);
     vxc_free(replay->recipients);

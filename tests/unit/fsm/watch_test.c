@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "fsm/history.h"
 #include "fsm/sessions/event_ring.h"
 
 static void put(struct harness *h, const char *map, const char *key, const char *value)
@@ -339,7 +340,7 @@ static void the_ring_is_bounded_by_bytes(void **state)
         record = vxc_event_record_create(&event);
         vxc_event_ring_add(&ring, record);
         vxc_event_record_release(record);
-        assert_true(ring.bytes <= VXC_EVENT_HISTORY_BYTES);
+        assert_true(ring.bytes <= VXC_EVENT_HISTORY_BYTES_MAX);
     }
     assert_true(ring.complete_after > 100);
     last = ring.complete_after;
@@ -351,6 +352,102 @@ static void the_ring_is_bounded_by_bytes(void **state)
     }
     assert_int_equal(last, 199);
     vxc_event_ring_deinit(&ring);
+}
+
+/* ---- the memory of the history ---- */
+
+/* Each value of `period` is later than the previous one by more than any expiry period. */
+static void expire(struct harness *h, uint64_t period, uint64_t term)
+{
+    while (vxc_history_expire(h->f.fsm, period * 3 * VXC_SESSION_TIMEOUT_MS_MAX, term)) {
+    }
+    harness_forget(h);
+}
+
+static void an_event_larger_than_the_history_is_delivered_but_not_replayed(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "c");
+
+    vxc_history_set_limit(h->f.fsm, 1);
+    (void)watch(h, session, VXC_WATCH_MAP, "m", NULL);
+    put(h, "m", "k", "v");
+    assert_int_equal(h->event_count, 1);
+    assert_int_equal(vxc_history_bytes(h->f.fsm), 0);
+    assert_int_equal(harness_replay(h, session, h->events[0].index - 1), VXC_ERESYNC);
+}
+
+static void old_events_expire_without_a_resync_for_idle_watchers(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t busy = open_session(h, "busy");
+    const uint64_t idle = open_session(h, "idle");
+
+    (void)watch(h, busy, VXC_WATCH_MAP, "m", NULL);
+    (void)watch(h, idle, VXC_WATCH_MAP, "m", "i");
+    put(h, "m", "i", "v");
+    const uint64_t first = h->f.index - 1;
+    const uint64_t event_bytes = vxc_history_bytes(h->f.fsm);
+    for (int i = 0; i < 5000; i++) { /* more than one step */
+        harness_forget(h);
+        put(h, "m", "k", "v");
+    }
+    const uint64_t last = h->f.index - 1;
+    expire(h, 1, 1);
+    put(h, "m", "k", "w");
+    expire(h, 2, 1);
+    assert_int_equal(vxc_history_bytes(h->f.fsm), 3 * event_bytes);
+    assert_int_equal(harness_replay(h, busy, last - 2), VXC_ERESYNC);
+    assert_int_equal(harness_replay(h, busy, last - 1), 0);
+    assert_int_equal(h->event_count, 2);
+    harness_forget(h);
+    assert_int_equal(harness_replay(h, idle, first - 1), 0);
+    assert_int_equal(h->event_count, 1);
+
+    (void)expire_session(h, busy);
+    (void)expire_session(h, idle);
+    expire(h, 2, 1);
+    assert_int_equal(vxc_history_bytes(h->f.fsm), 0);
+}
+
+static void events_expire_only_after_a_period_under_one_primary(void **state)
+{
+    static const uint64_t terms[] = {1, 0, 0, 1, 2};
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "c");
+    uint64_t period = 0;
+
+    (void)watch(h, session, VXC_WATCH_MAP, "m", NULL);
+    put(h, "m", "k", "v");
+    put(h, "m", "k", "w");
+    for (; period < sizeof terms / sizeof *terms; period++) {
+        expire(h, period, terms[period]);
+        expire(h, period, terms[period]);
+        assert_int_equal(harness_replay(h, session, 0), 0);
+        assert_int_equal(h->event_count, 2);
+    }
+    expire(h, period, 2);
+    assert_int_equal(harness_replay(h, session, 0), VXC_ERESYNC);
+}
+
+static void an_expired_grant_causes_a_resync(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t waiter = open_session(h, "c");
+
+    for (int i = 0; i < 2; i++) {
+        const uint64_t holder = open_session(h, "c");
+        const char *name = i == 0 ? "a" : "b";
+
+        (void)acquire(h, holder, name, 1, -1);
+        (void)acquire(h, waiter, name, 1, -1);
+        (void)expire_session(h, holder);
+    }
+    expire(h, 1, 1);
+    expire(h, 2, 1);
+    assert_int_equal(harness_replay(h, waiter, 0), VXC_ERESYNC);
+    assert_int_equal(harness_replay(h, waiter, h->f.index - 2), 0);
+    assert_int_equal(h->event_count, 1);
 }
 
 #define test(name) cmocka_unit_test_setup_teardown(name, harness_setup, harness_teardown)
@@ -371,6 +468,10 @@ int main(void)
         test(lost_data_events_are_told_never_skipped),
         test(a_grant_lost_by_a_restart_is_told),
         test(kept_rows_are_bounded_and_then_resynchronise),
+        test(an_event_larger_than_the_history_is_delivered_but_not_replayed),
+        test(old_events_expire_without_a_resync_for_idle_watchers),
+        test(events_expire_only_after_a_period_under_one_primary),
+        test(an_expired_grant_causes_a_resync),
         cmocka_unit_test(the_ring_is_bounded_by_bytes),
     };
 
