@@ -377,8 +377,8 @@ static void judge_image(struct vxc_supply *s)
         give_up(s, "no peer needs the snapshot");
     } else if (held > held_bytes_max(s)) {
         abandon(s, "too much Raft log has accumulated since the snapshot");
-    } else if (s->held && vxc_replica_awaits_truncation(s->replica)) {
-        abandon(s, "the disk is full, and writes need the Raft log to be truncated");
+    } else if (s->ready && s->info.applied_index < vxc_replica_base_index(s->replica)) {
+        abandon(s, "the Raft log was truncated past the snapshot, because the disk is full");
     } else if (s->ready && has_shrunk(s)) {
         give_up(s, "the state is now much smaller than the snapshot");
     } else if (vxc_replica_is_low_on_space(s->replica) && has_only_remote(s)) {

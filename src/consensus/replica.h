@@ -175,7 +175,7 @@ uint64_t vxc_replica_base_index(const struct vxc_replica *replica);
 void vxc_replica_offer_image(struct vxc_replica *replica, uint64_t peer,
                              const struct vxc_log_base *image);
 /* The log keeps all entries behind `index`, and its base stays at or below it, until it is held
- * anew or released (UINT64_MAX). */
+ * anew or released (UINT64_MAX), or until writes wait for a truncation on a full disk. */
 void vxc_replica_hold_log(struct vxc_replica *replica, uint64_t index);
 
 /* ---- members ---- */
@@ -262,8 +262,6 @@ int vxc_replica_admission_percent(const struct vxc_replica *replica);
  * every turn while the write is held: that hastens the work that it waits for. */
 bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_class write_class,
                                  uint64_t size);
-/* Whether writes wait for a truncation, which vxc_replica_hold_log() prevents. */
-bool vxc_replica_awaits_truncation(const struct vxc_replica *replica);
 
 /* Estimated cluster time now, for leases and status: last stamp plus the monotonic time since. */
 uint64_t vxc_replica_time_ms(const struct vxc_replica *replica);

@@ -290,11 +290,6 @@ enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
     return decision;
 }
 
-bool vxc_replica_awaits_truncation(const struct vxc_replica *replica)
-{
-    return vxc_replica_is_stalled(replica, VXC_WAIT_LOG_TRUNCATION);
-}
-
 void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_admission *a = &replica->admission;

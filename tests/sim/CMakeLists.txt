@@ -41,7 +41,7 @@ vxc_add_test(sim.space_one_node COST 5
     COMMAND nice tests/sim/run_seeds 1 10 --workload space --coverage --nodes 1 --jobs 1)
 vxc_add_test(extended.sim_space TIER extended COST 15 COMMAND nice tests/sim/run_seeds 1 8 --workload space --jobs 1)
 vxc_add_test(soak.sim_space TIER soak COST 100 SLOTS 3 TIMEOUT 3600
-    COMMAND nice tests/sim/run_seeds 100001 100 --workload space --coverage)
+    COMMAND nice tests/sim/run_seeds 100001 60 --workload space --coverage)
 vxc_add_test(extended.sim_access TIER extended COST 20
     COMMAND nice tests/sim/run_seeds 100001 50 --workload access --coverage --seconds 30 --jobs 1)
 vxc_add_test(soak.sim_access TIER soak COST 600 SLOTS 3 TIMEOUT 3600

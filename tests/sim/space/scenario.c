@@ -76,6 +76,14 @@ static void stall_commits(struct space_run *space)
     }
 }
 
+/* As a snapshot transfer does that never completes. */
+static void hold_log(struct space_run *space)
+{
+    struct vxc_replica *replica = writer_await_primary(space)->replica;
+
+    vxc_replica_hold_log(replica, vxc_replica_base_index(replica));
+}
+
 static void maybe_restart(struct space_run *space, uint64_t expected_size)
 {
     struct world *world = space->world;
@@ -204,6 +212,9 @@ void space_run(struct world *world)
     maybe_restart(&space, keys);
     writer_await_commit(&space);
     set_foreign_files(world, sim_chance(&world->faults, 500));
+    if (sim_chance(&world->faults, 300)) {
+        hold_log(&space);
+    }
     maybe_restart(&space, remove_scattered(&space, keys));
     writer_await_commit(&space);
 
@@ -211,6 +222,7 @@ void space_run(struct world *world)
     overwrite(&space);
     maybe_restart(&space, OVERWRITTEN_KEYS);
     set_foreign_files(world, false);
+    vxc_replica_hold_log(writer_await_primary(&space)->replica, UINT64_MAX);
     remove_all(&space, OVERWRITTEN_KEYS);
     check_emptied(&space, new_headroom);
 }
