@@ -77,7 +77,7 @@ static int describe(struct vxc_image_source *s, struct vxc_image_info *info, str
 {
     MDB_txn *txn;
     int rv;
-    int rc = mdb_txn_begin(s->store->env, NULL, MDB_RDONLY, &txn);
+    int rc = vxc_lmdb_begin(s->store->env, MDB_RDONLY, &txn);
 
     if (rc != 0) {
         return vxc_store_fail(s->store, err, rc, "read the state");

@@ -40,6 +40,8 @@ static int code_of(int rc)
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
         return VXC_ECORRUPT;
+    case VXC_LMDB_LOCK_INCOMPATIBLE:
+        return VXC_ELOCKED;
     case MDB_VERSION_MISMATCH:
         return VXC_EVERSION;
     default:
@@ -50,7 +52,7 @@ static int code_of(int rc)
 int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc, const char *doing)
 {
     return vxc_error_set(err, code_of(rc), "%s/data.mdb: %s: %s", store->path, doing,
-                         mdb_strerror(rc));
+                         vxc_lmdb_strerror(rc));
 }
 
 /* ---- environment and databases ---- */
@@ -59,16 +61,8 @@ static int open_env(struct vxc_store *store, const char *path, uint64_t map_size
                     struct vxc_error *err)
 {
     const unsigned flags = MDB_NOTLS | (store->options.read_only ? MDB_RDONLY : MDB_NOMETASYNC);
-    int rc = vxc_store_env_open(path, flags, map_size, &store->env, &store->env_pid);
+    int rc = vxc_lmdb_open(path, flags, map_size, &store->env, &store->env_pid);
 
-    if (rc == MDB_INVALID || rc == MDB_VERSION_MISMATCH) {
-        /* The meta pages were found good before, so it is the lock file, which LMDB would have made
-         * anew if nobody else held it. */
-        return vxc_error_set(err, VXC_ELOCKED,
-                             "%s/lock.mdb: the lock file is corrupt and another process is using "
-                             "the state; stop that process",
-                             path);
-    }
     if (rc != 0) {
         return vxc_store_fail(store, err, rc, "open");
     }
@@ -79,7 +73,7 @@ static int open_databases(struct vxc_store *store, struct vxc_error *err)
 {
     bool read_only = store->options.read_only;
     MDB_txn *txn;
-    int rc = mdb_txn_begin(store->env, NULL, read_only ? MDB_RDONLY : 0, &txn);
+    int rc = vxc_lmdb_begin(store->env, read_only ? MDB_RDONLY : 0, &txn);
 
     if (rc != 0) {
         return vxc_store_fail(store, err, rc, "begin a transaction");
@@ -113,7 +107,7 @@ void vxc_store_close_env(struct vxc_store *store)
         store->reading = false;
     }
     if (store->env != NULL) {
-        vxc_store_env_close(store->env, store->env_pid);
+        vxc_lmdb_close(store->env, store->env_pid);
         vxc_store_unguard_lock(store->path);
         store->env = NULL;
     }
@@ -331,6 +325,9 @@ int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err)
         set_close_on_exec(store->env);
         rv = open_databases(store, err);
     }
+    /* The reader keeps its slot, so later reads on the loop thread need no mutex. */
+    rv = rv != 0 ? rv : vxc_store_begin_read(store, err);
+    vxc_store_end_reads(store);
     return rv;
 }
 
@@ -481,6 +478,22 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store)
 
     return (struct vxc_store_reader){.pid = readers.other_pid,
                                      .txnid = readers.other_pid != 0 ? readers.other_txnid : 0};
+}
+
+int vxc_store_reader_process(const struct vxc_store *store, int pid)
+{
+    return vxc_lmdb_lock_find_process(store->path, pid);
+}
+
+int vxc_store_lock_holder(const struct vxc_store *store)
+{
+    const struct vxc_lmdb_lock *lock = vxc_lmdb_lock_of(store->env);
+    const int writer = vxc_lmdb_lock_holder(lock, VXC_LMDB_WRITER_MUTEX);
+
+    if (atomic_load(&store->writing)) {
+        return 0;
+    }
+    return writer != 0 ? writer : vxc_lmdb_lock_holder(lock, VXC_LMDB_READER_MUTEX);
 }
 
 void vxc_store_condition(struct vxc_store *store, struct vxc_store_condition *condition)

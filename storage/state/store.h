@@ -10,7 +10,8 @@
  * the loop (vxc_store_end_reads), so it never pins pages for long.
  *
  * A commit without space (ENOSPC or MAP_FULL) keeps its frozen rows and is tried again; `no_space`
- * in the stats says so meanwhile. Any other failure of a commit or flush ends the process.
+ * in the stats says so meanwhile. The storage thread also retries while another process holds
+ * lock.mdb (`locked_out`). Any other failure of a commit or flush ends the process.
  */
 #ifndef VXC_STORAGE_STATE_STORE_H
 #define VXC_STORAGE_STATE_STORE_H
@@ -74,7 +75,7 @@ struct vxc_store_change {
 unsigned vxc_store_lmdb_version(void);
 
 /* Creates the folder when absent. VXC_ECORRUPT (size against the meta page, unreadable pages),
- * VXC_ENOSPC, VXC_EREADONLY, VXC_EVERSION (a newer format), VXC_EIO. */
+ * VXC_ENOSPC, VXC_EREADONLY, VXC_EVERSION (a newer format), VXC_ELOCKED (lock.mdb), VXC_EIO. */
 int vxc_store_open(const char *path, const struct vxc_store_options *options,
                    struct vxc_store **store, struct vxc_error *err);
 void vxc_store_close(struct vxc_store *store); /* waits for a running commit; NULL is fine */
@@ -170,6 +171,7 @@ struct vxc_store_stats {
     int pinned_by_pid;          /* 0 = nobody */
     bool no_space;              /* the last try of a commit met ENOSPC or MAP_FULL */
     uint64_t lacks_total;       /* tries that did */
+    bool locked_out;            /* the last try found lock.mdb held by another process */
     uint64_t renewals_total;    /* times that memory of large commits was given back */
     bool garbage_left;          /* rows of cleared objects still wait for deletion */
 };
@@ -205,6 +207,8 @@ struct vxc_store_condition {
     } reader;
 };
 void vxc_store_condition(struct vxc_store *store, struct vxc_store_condition *condition);
+/* The other process whose mutex in lock.mdb can block a commit, by its thread id in its own PID namespace; 0 = none. */
+int vxc_store_lock_holder(const struct vxc_store *store);
 /* A reader says which process it is in its own container; this is the one that it is here, 0 = not
  * to be seen from here. */
 int vxc_store_reader_process(const struct vxc_store *store, int pid);

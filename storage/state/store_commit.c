@@ -490,6 +490,7 @@ static int finish(struct commit *c, int rc, uint64_t applied_index)
             writer->applied_index = applied_index;
         }
     }
+    atomic_store(&c->store->writing, false);
     vxc_store_note_pages(c->store, c->pages);
     (void)pthread_mutex_unlock(&c->store->gate);
     return rc;
@@ -504,7 +505,8 @@ static int begin(struct commit *c, struct vxc_store *store)
         .store = store, .sums = store->writer.sums, .garbage_left = store->writer.garbage_left};
     (void)pthread_mutex_lock(&store->gate);
     errno = 0; /* see name_of_failure */
-    rc = mdb_txn_begin(store->env, NULL, 0, &c->txn);
+    rc = vxc_lmdb_begin(store->env, 0, &c->txn);
+    atomic_store(&store->writing, rc == 0);
     if (rc != 0) {
         (void)pthread_mutex_unlock(&store->gate);
     }

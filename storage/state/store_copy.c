@@ -23,7 +23,10 @@ static void *run_copy(void *data)
     struct vxc_store_copy *copy = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-copy"); /* for people who look at threads */
-    copy->rc = mdb_env_copyfd2(copy->store->env, copy->to, MDB_CP_COMPACT);
+    copy->rc = vxc_lmdb_lock_await(vxc_lmdb_lock_of(copy->store->env), VXC_LMDB_READER_MUTEX);
+    if (copy->rc == 0) {
+        copy->rc = mdb_env_copyfd2(copy->store->env, copy->to, MDB_CP_COMPACT);
+    }
     (void)close(copy->to); /* the other end sees the end */
     return NULL;
 }

@@ -44,9 +44,9 @@ static void write_all(MDB_env *env, FILE *out)
         (void)fprintf(out, "page_size=%u last_page=%zu last_transaction=%zu readers_max=%u\n",
                       stat.ms_psize, info.me_last_pgno, info.me_last_txnid, info.me_maxreaders);
     }
-    rc = mdb_txn_begin(env, NULL, MDB_RDONLY, &txn);
+    rc = vxc_lmdb_begin(env, MDB_RDONLY, &txn);
     if (rc != 0) {
-        (void)fprintf(out, "cannot read the state file: %s\n", mdb_strerror(rc));
+        (void)fprintf(out, "cannot read the state file: %s\n", vxc_lmdb_strerror(rc));
         return;
     }
     write_free_pages(txn, out);
@@ -66,14 +66,14 @@ void vxc_store_write_figures(const char *path, FILE *out)
 {
     MDB_env *env;
     int pid;
-    const int rc = vxc_store_env_open(path, MDB_RDONLY, 0, &env, &pid);
+    const int rc = vxc_lmdb_open(path, MDB_RDONLY, 0, &env, &pid);
 
     (void)fprintf(out, "%s\n", mdb_version(NULL, NULL, NULL));
     if (rc != 0) {
-        (void)fprintf(out, "cannot open %s: %s\n", path, mdb_strerror(rc));
+        (void)fprintf(out, "cannot open %s: %s\n", path, vxc_lmdb_strerror(rc));
         return;
     }
     write_all(env, out);
     (void)fflush(out);
-    vxc_store_env_close(env, pid);
+    vxc_lmdb_close(env, pid);
 }

@@ -24,7 +24,7 @@ enum {
 static int read_free_pages(const struct vxc_store *store, struct vxc_lmdb_free_set *set)
 {
     MDB_txn *txn;
-    int rc = mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn);
+    int rc = vxc_lmdb_begin(store->env, MDB_RDONLY, &txn);
 
     if (rc == 0) {
         rc = vxc_lmdb_free_set_read(txn, UINT64_MAX, set);
@@ -92,7 +92,7 @@ void vxc_store_close_holes(struct vxc_store *store)
     uint64_t pause_ms;
     bool due;
 
-    if (store->stats.no_space || begun_ms < holes->from_ms) {
+    if (store->stats.no_space || store->stats.locked_out || begun_ms < holes->from_ms) {
         return;
     }
     (void)pthread_mutex_unlock(&store->mutex);

@@ -8,6 +8,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "storage/state/lmdb/env.h"
+#include "storage/state/lmdb/lock_guard.h"
 #include "storage/state/lmdb/readers.h"
 #include "storage/state/lmdb/usage.h"
 #include "storage/state/store.h"
@@ -114,6 +116,7 @@ struct vxc_store {
     bool thread_started;
     pthread_t thread;
 
+    atomic_bool writing;      /* this store holds LMDB's writer mutex */
     atomic_bool reserve_lent; /* to a compaction */
     struct vxc_store_writer writer;
     struct vxc_store_watch watch;
@@ -147,30 +150,7 @@ struct vxc_store {
 /* Translates an LMDB code into err, with the path and what was being done. */
 int vxc_store_fail(const struct vxc_store *store, struct vxc_error *err, int rc, const char *doing);
 
-/* ---- LMDB's environment (lmdb/env.c) ---- */
-
-/* Opens it in the folder `path`, with a map of at most so many bytes; *pid is for the end. Returns
- * LMDB codes. */
-int vxc_store_env_open(const char *path, unsigned flags, uint64_t map_size, MDB_env **env,
-                       int *pid);
-void vxc_store_env_close(MDB_env *env, int pid);
-
-/* ---- the lock file (lmdb/lock.c) ---- */
-
-/* For a writer: makes sure that mdb_env_open() can open and lock the lock file in the directory
- * `path`. *fd must stay open until the environment is closed, because closing it releases LMDB's
- * locks. Returns 0 or an errno value. */
-int vxc_store_claim_lock(const char *path, int *fd);
-
-/* ---- a full disk under the lock file (lmdb/lock_guard.c) ---- */
-
-/* For the folder of an open environment; none of them fails. */
-void vxc_store_guard_lock(const char *path);
-void vxc_store_unguard_lock(const char *path);
-/* On each thread that reads or writes. */
-void vxc_store_heed_guard(void);
-
-/* ---- the same with its databases (store.c) ---- */
+/* ---- LMDB's environment with its databases (store.c) ---- */
 
 /* Opens the environment of a state that is there, and its databases. */
 int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err);

@@ -28,7 +28,7 @@ int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err)
         return 0;
     }
     vxc_store_heed_guard();
-    rc = store->reader == NULL ? mdb_txn_begin(store->env, NULL, MDB_RDONLY, &store->reader)
+    rc = store->reader == NULL ? vxc_lmdb_begin(store->env, MDB_RDONLY, &store->reader)
                                : mdb_txn_renew(store->reader);
     if (rc != 0) {
         return vxc_store_fail(store, err, rc, "begin a read transaction");

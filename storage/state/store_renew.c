@@ -58,7 +58,9 @@ void vxc_store_renew(struct vxc_store *store)
         pthread_mutex_trylock(&store->gate) != 0) {
         return; /* the storage thread asks again */
     }
-    if (!is_copied(store)) {
+    /* Reopening would fail while another process holds the writer mutex. */
+    if (!is_copied(store) &&
+        vxc_lmdb_lock_holder(vxc_lmdb_lock_of(store->env), VXC_LMDB_WRITER_MUTEX) == 0) {
         news.before = vxc_store_file_bytes(store);
         vxc_store_close_env(store);
         if (swaps) {

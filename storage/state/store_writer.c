@@ -23,7 +23,7 @@ enum {
 static bool is_given_up(const struct vxc_store *store)
 {
     MDB_txn *txn;
-    int rc = mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn);
+    int rc = vxc_lmdb_begin(store->env, MDB_RDONLY, &txn);
 
     if (rc == 0) {
         mdb_txn_abort(txn);
@@ -37,6 +37,12 @@ static bool is_no_space(const struct vxc_store *store, int rc)
 {
     return (rc == MDB_MAP_FULL || rc == ENOSPC || rc == EDQUOT || rc == EFBIG) &&
            !is_given_up(store);
+}
+
+/* A synchronous store cannot wait for the other process, because its caller would hang. */
+static bool is_locked_out(const struct vxc_store *store, int rc)
+{
+    return rc == VXC_LMDB_LOCK_HELD && !store->options.synchronous;
 }
 
 static void signal_done(struct vxc_store *store)
@@ -66,11 +72,10 @@ static void free_job(struct vxc_store_job *job)
 static void clear_dead_readers(struct vxc_store *store)
 {
     const uint64_t now = vxc_clock_now_us();
-    int dead;
 
     if (now - store->writer.readers_checked_us >= READER_CHECK_MS * 1000ull) {
         store->writer.readers_checked_us = now;
-        (void)mdb_reader_check(store->env, &dead); /* best effort: it is tried again */
+        vxc_lmdb_clear_dead_readers(store->env);
     }
 }
 
@@ -93,13 +98,13 @@ static int try_commit(struct vxc_store *store)
     return vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_job(store, &store->job);
 }
 
-/* False without space. */
+/* False if it has to be tried again. */
 static bool reclaim(struct vxc_store *store)
 {
     const int rc = vxc_store_awaits_reader(store) ? ENOSPC : vxc_store_commit_reclaim(store);
 
-    if (rc != 0 && !is_no_space(store, rc)) {
-        vxc_fatal("%s/data.mdb: reclaim: %s", store->path, mdb_strerror(rc));
+    if (rc != 0 && !is_no_space(store, rc) && !is_locked_out(store, rc)) {
+        vxc_fatal("%s/data.mdb: reclaim: %s", store->path, vxc_lmdb_strerror(rc));
     }
     return rc == 0;
 }
@@ -117,7 +122,7 @@ static bool release_pages(struct vxc_store *store)
     return true;
 }
 
-/* False when there was no space and it has to be tried again. */
+/* False when it has to be tried again. */
 static bool run_commit(struct vxc_store *store)
 {
     const bool was_full = store->stats.no_space;
@@ -139,9 +144,9 @@ static bool run_commit(struct vxc_store *store)
         rc = try_commit(store);
         full = is_no_space(store, rc);
     }
-    if (rc != 0 && !full) {
+    if (rc != 0 && !full && !is_locked_out(store, rc)) {
         vxc_fatal("%s/data.mdb: commit of entry %llu: %s", store->path,
-                  (unsigned long long)store->job.meta.applied_index, mdb_strerror(rc));
+                  (unsigned long long)store->job.meta.applied_index, vxc_lmdb_strerror(rc));
     }
     took = vxc_clock_now_us() - begun - store->writer.paused_us;
     store->writer.pages_released = store->writer.pages_released && full;
@@ -149,8 +154,9 @@ static bool run_commit(struct vxc_store *store)
 
     top_up_reserve(store);
     store->stats.no_space = full;
-    if (full) {
-        store->stats.lacks_total++;
+    store->stats.locked_out = is_locked_out(store, rc);
+    if (rc != 0) {
+        store->stats.lacks_total += full;
         store->awaits_retry = true;
         return false;
     }
@@ -182,7 +188,7 @@ static void run_sync(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
     rc = mdb_env_sync(store->env, 1);
     if (rc != 0) {
-        vxc_fatal("%s/data.mdb: flush: %s", store->path, mdb_strerror(rc));
+        vxc_fatal("%s/data.mdb: flush: %s", store->path, vxc_lmdb_strerror(rc));
     }
     (void)pthread_mutex_lock(&store->mutex);
     store->stats.synced_index = covered;

@@ -10,9 +10,11 @@
  * the later one takes another id: the environment is created, and closed, on behalf of a process
  * that lives for just that long and shares all memory and descriptors with this one.
  */
-#include "storage/state/store_internal.h"
+#include "storage/state/lmdb/env.h"
 
+#include "base/limits.h"
 #include "base/memory.h"
+#include "storage/state/lmdb/readers.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -108,55 +110,61 @@ static bool close_env(MDB_env *env, int pid)
     return false; /* It stays open until this process ends: others see that it does not read. */
 }
 
-/* The context of a writer's environment is the descriptor of vxc_store_claim_lock(), plus 1. */
-static int claim_lock(MDB_env *env, const char *path)
+/* The lock file is the context of the environment. */
+static int claim_lock(MDB_env *env, const char *path, unsigned flags)
 {
-    int fd;
-    const int rc = vxc_store_claim_lock(path, &fd);
+    struct vxc_lmdb_lock *lock;
+    const int rc = vxc_lmdb_lock_open(path, (flags & MDB_RDONLY) != 0, &lock);
 
-    /* NOLINTNEXTLINE(performance-no-int-to-ptr): never dereferenced */
-    return rc != 0 ? rc : mdb_env_set_userctx(env, (void *)((intptr_t)fd + 1));
+    return rc != 0 ? rc : mdb_env_set_userctx(env, lock);
 }
 
-void vxc_store_env_close(MDB_env *env, int pid)
+void vxc_lmdb_close(MDB_env *env, int pid)
 {
-    const int claimed = (int)(intptr_t)mdb_env_get_userctx(env) - 1;
+    struct vxc_lmdb_lock *lock = mdb_env_get_userctx(env);
 
-    if (close_env(env, pid) && claimed >= 0) {
-        (void)close(claimed); /* nothing was written through it */
+    if (close_env(env, pid)) {
+        vxc_lmdb_lock_close(lock);
     }
 }
 
-/* ---- who reads ---- */
+/* ---- calls that take a mutex ---- */
 
-/* It holds a lock on the byte of its process id in the lock file. The file itself is not opened for
- * that: closing it would let go of our own locks. */
-int vxc_store_reader_process(const struct vxc_store *store, int pid)
+const struct vxc_lmdb_lock *vxc_lmdb_lock_of(MDB_env *env)
 {
-    char path[4200];
-    char line[256];
-    struct stat st;
-    int found = 0;
-    FILE *locks;
+    return mdb_env_get_userctx(env);
+}
 
-    (void)snprintf(path, sizeof path, "%s/lock.mdb", store->path);
-    locks = stat(path, &st) == 0 ? fopen("/proc/locks", "re") : NULL;
-    while (locks != NULL && found == 0 && fgets(line, sizeof line, locks) != NULL) {
-        uintmax_t inode;
-        long byte;
-        int holder;
+int vxc_lmdb_begin(MDB_env *env, unsigned flags, MDB_txn **txn)
+{
+    const enum vxc_lmdb_mutex mutex =
+        (flags & MDB_RDONLY) != 0 ? VXC_LMDB_READER_MUTEX : VXC_LMDB_WRITER_MUTEX;
+    const int rc = vxc_lmdb_lock_await(vxc_lmdb_lock_of(env), mutex);
 
-        /* "3: POSIX  ADVISORY  WRITE 4711 08:02:131 17 17" */
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
-        if (sscanf(line, "%*d: POSIX %*s %*s %d %*x:%*x:%ju %ld", &holder, &inode, &byte) == 3 &&
-            inode == st.st_ino && byte == pid) {
-            found = holder;
-        }
+    return rc != 0 ? rc : mdb_txn_begin(env, NULL, flags, txn);
+}
+
+void vxc_lmdb_clear_dead_readers(MDB_env *env)
+{
+    int dead;
+
+    if (vxc_lmdb_lock_holder(vxc_lmdb_lock_of(env), VXC_LMDB_READER_MUTEX) == 0) {
+        (void)mdb_reader_check(env, &dead); /* best effort: it is called regularly */
     }
-    if (locks != NULL) {
-        (void)fclose(locks); /* opened for reading */
+}
+
+const char *vxc_lmdb_strerror(int rc)
+{
+    switch (rc) {
+    case VXC_LMDB_LOCK_HELD:
+        return "another process holds a lock in lock.mdb; resume or stop it (fuser lists the "
+               "file's users)";
+    case VXC_LMDB_LOCK_INCOMPATIBLE:
+        return "lock.mdb is corrupt or in use by an incompatible program (built with musl, or LMDB "
+               "1.0); stop that program (fuser lists the file's users)";
+    default:
+        return mdb_strerror(rc);
     }
-    return found;
 }
 
 /* ---- open ---- */
@@ -186,14 +194,13 @@ static bool counts_further(MDB_env *env, MDB_txn *txn)
 static int take_id(MDB_env *env, pid_t pid)
 {
     MDB_txn *txn;
-    int dead;
     int rc;
 
     if (has_slots(env, pid)) {
         return EAGAIN; /* left by a process that had the same id, or of one that has it elsewhere */
     }
-    (void)mdb_reader_check(env, &dead); /* best effort: killed readers may fill the table */
-    rc = mdb_txn_begin(env, NULL, MDB_RDONLY, &txn);
+    vxc_lmdb_clear_dead_readers(env); /* they may fill the table */
+    rc = vxc_lmdb_begin(env, MDB_RDONLY, &txn);
     if (rc == 0) {
         rc = counts_further(env, txn) ? FOREIGN_LOCK : 0;
         mdb_txn_abort(txn);
@@ -218,11 +225,11 @@ static int open_once(const char *path, unsigned flags, uint64_t map_size, bool a
     }
     (void)mdb_env_set_maxdbs(c.env, VXC_LMDB_DATABASES_MAX); /* fails only once open */
     (void)mdb_env_set_mapsize(c.env, map_size);              /* the same */
-    rc = (flags & MDB_RDONLY) != 0 ? 0 : claim_lock(c.env, path);
+    rc = claim_lock(c.env, path, flags);
     rc = rc != 0 ? rc : mdb_env_open(c.env, path, flags, 0600);
     rc = rc != 0 ? rc : take_id(c.env, c.pid);
     if (rc != 0) {
-        vxc_store_env_close(c.env, c.pid);
+        vxc_lmdb_close(c.env, c.pid);
         return rc;
     }
     *env = c.env;
@@ -241,12 +248,16 @@ static void forget_lock(const char *path, bool reads)
     }
 }
 
-int vxc_store_env_open(const char *path, unsigned flags, uint64_t map_size, MDB_env **env, int *pid)
+int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env **env, int *pid)
 {
     const bool reads = (flags & MDB_RDONLY) != 0;
     bool as_another = false;
     int rc = EAGAIN;
 
+    errno = ENODATA; /* if the file is there, but empty */
+    if (reads && size_to_read(path) == 0) {
+        return errno; /* before a lock file is created for nothing */
+    }
     for (int i = 0; i < TRIES_MAX; i++) {
         const uint64_t size =
             reads ? size_to_read(path) + (rc == ENOMEM ? 0 : MAP_SIZE_SPARE) : map_size;

@@ -1,25 +1,123 @@
-/* Claiming lock.mdb before LMDB opens it, so that no other reader can keep a node from its state.
- *
- * Every LMDB program creates the file when it is absent. One that root runs leaves a file that the
- * node's account cannot open. And the first program to open the file locks it exclusively until it
- * has initialized it; if that program is suspended then, mdb_env_open() blocks for as long.
- *
- * The lock file holds nothing durable, and the directory is ours. So in both cases the file is
- * replaced. The other program keeps the old one: the node no longer preserves the pages that it
- * reads, and its dump may fail. */
-#include "storage/state/store_internal.h"
+#include "storage/state/lmdb/lock.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <linux/futex.h>
 #include <poll.h>
+#include <pthread.h>
+#include <stdint.h>
 #include <stdio.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include "base/memory.h"
 
 enum {
     REPLACE_TRIES_MAX = 32, /* another program may create the file again each time */
-    WAIT_MS_MAX = 200,      /* for it to initialize the file, which takes microseconds */
-    WAIT_STEP_MS = 2,
+    /* A running program holds a lock for microseconds. Clients wait while the node reopens its
+     * state, so it replaces the file sooner than it would report a failure. */
+    REPLACE_AFTER_MS = 200,
+    FAIL_AFTER_MS = 2000,
+    WAIT_STEP_MS = 10,
+    CACHE_LINE_SIZE = 64, /* bytes; as LMDB assumes on every machine */
 };
+
+#define LOCK_MAGIC  0xBEEFC0DEu
+#define LOCK_FORMAT 0x10001u /* version 1, with a file lock per process id */
+
+union mutex {
+    pthread_mutex_t posix;
+    uint32_t futex; /* in the kernel's format for robust futexes */
+    uint8_t bytes[sizeof(pthread_mutex_t)];
+};
+
+/* The start of the file; the reader table follows. */
+struct header {
+    uint32_t magic, format;
+    union mutex reader_mutex;
+    uint64_t txnid;
+    uint32_t reader_count;
+    _Alignas(CACHE_LINE_SIZE) union mutex writer_mutex;
+};
+
+struct vxc_lmdb_lock {
+    int fd;
+    struct header *header; /* mapped read-only */
+};
+
+/* ---- the mutexes ---- */
+
+int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex)
+{
+    const union mutex *m;
+
+    if (lock == NULL) {
+        return 0;
+    }
+    m = mutex == VXC_LMDB_READER_MUTEX ? &lock->header->reader_mutex : &lock->header->writer_mutex;
+    /* The kernel clears these bits when the holder dies. */
+    return (int)(__atomic_load_n(&m->futex, __ATOMIC_RELAXED) & FUTEX_TID_MASK);
+}
+
+/* Counts steps rather than time, so that a suspension of this process is no timeout. */
+static bool keep_waiting(int *left_ms)
+{
+    if (*left_ms <= 0) {
+        return false;
+    }
+    *left_ms -= WAIT_STEP_MS;
+    (void)poll(NULL, 0, WAIT_STEP_MS);
+    return true;
+}
+
+static int await_mutex(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex, int wait_ms)
+{
+    while (vxc_lmdb_lock_holder(lock, mutex) != 0) {
+        if (!keep_waiting(&wait_ms)) {
+            return VXC_LMDB_LOCK_HELD;
+        }
+    }
+    return 0;
+}
+
+int vxc_lmdb_lock_await(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex)
+{
+    return await_mutex(lock, mutex, FAIL_AFTER_MS);
+}
+
+/* Whether it is a robust, shared mutex of our C library. The bytes that initialization sets
+ * describe the type and never change. */
+static bool is_native(const union mutex *mutex)
+{
+    union mutex model = {.bytes = {0}};
+    pthread_mutexattr_t attributes;
+    bool same = true;
+
+    /* These cannot fail where LMDB's identical calls succeed. */
+    (void)pthread_mutexattr_init(&attributes);
+    (void)pthread_mutexattr_setpshared(&attributes, PTHREAD_PROCESS_SHARED);
+    (void)pthread_mutexattr_setrobust(&attributes, PTHREAD_MUTEX_ROBUST);
+    (void)pthread_mutex_init(&model.posix, &attributes);
+    for (size_t i = 0; i < sizeof model.bytes; i++) {
+        same = same && (model.bytes[i] == 0 || model.bytes[i] == mutex->bytes[i]);
+    }
+    (void)pthread_mutex_destroy(&model.posix);
+    (void)pthread_mutexattr_destroy(&attributes);
+    return same;
+}
+
+/* ---- the file ---- */
+
+static bool is_compatible(const struct vxc_lmdb_lock *lock)
+{
+    struct header header;
+
+    return pread(lock->fd, &header, sizeof header, 0) == sizeof header &&
+           header.magic == LOCK_MAGIC && header.format == LOCK_FORMAT &&
+           is_native(&header.reader_mutex) && is_native(&header.writer_mutex);
+}
 
 /* LMDB locks the first byte: exclusively to initialize the file, shared to use it. Locks belong to
  * the process, so its own calls succeed once we hold either. */
@@ -30,37 +128,118 @@ static bool lock_first_byte(int fd, short type)
     return fcntl(fd, F_SETLK, &lock) == 0 || (errno != EACCES && errno != EAGAIN);
 }
 
-static bool await_lock(int fd)
+static int claim(const struct vxc_lmdb_lock *lock, int wait_ms)
 {
-    for (int waited_ms = 0; waited_ms < WAIT_MS_MAX; waited_ms += WAIT_STEP_MS) {
-        if (lock_first_byte(fd, F_WRLCK) || lock_first_byte(fd, F_RDLCK)) {
-            return true;
+    do {
+        if (lock_first_byte(lock->fd, F_WRLCK)) {
+            return 0; /* no other user: LMDB initializes the file */
         }
-        (void)poll(NULL, 0, WAIT_STEP_MS);
-    }
-    return false;
+        if (lock_first_byte(lock->fd, F_RDLCK)) {
+            return is_compatible(lock) ? await_mutex(lock, VXC_LMDB_READER_MUTEX, wait_ms)
+                                       : VXC_LMDB_LOCK_INCOMPATIBLE;
+        }
+    } while (keep_waiting(&wait_ms));
+    return VXC_LMDB_LOCK_HELD;
 }
 
-int vxc_store_claim_lock(const char *path, int *fd)
+/* NULL with errno. */
+static struct vxc_lmdb_lock *map_file(const char *file)
 {
-    char file[4200];
+    struct vxc_lmdb_lock *lock = vxc_malloc(sizeof *lock);
+
+    if (lock == NULL) {
+        errno = ENOMEM;
+        return NULL;
+    }
+    lock->fd = open(file, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    lock->header = lock->fd < 0
+                       ? MAP_FAILED
+                       : mmap(NULL, sizeof *lock->header, PROT_READ, MAP_SHARED, lock->fd, 0);
+    if (lock->header == MAP_FAILED) {
+        const int errnum = errno;
+
+        vxc_lmdb_lock_close(lock);
+        errno = errnum;
+        return NULL;
+    }
+    return lock;
+}
+
+/* The file holds nothing durable, and the directory is the writer's. The other program keeps the
+ * old file: the pages that it reads are no longer preserved, and its dump may fail. But two write
+ * transactions at once would corrupt the state. EACCES means that a tool run by root created it. */
+static bool can_replace(const struct vxc_lmdb_lock *lock, int rc)
+{
+    if (lock == NULL) {
+        return rc == EACCES;
+    }
+    return !is_compatible(lock) || vxc_lmdb_lock_holder(lock, VXC_LMDB_WRITER_MUTEX) == 0;
+}
+
+int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **lock)
+{
+    char file[PATH_MAX + sizeof "/lock.mdb"];
+    bool replaces = true;
+    int rc = 0;
 
     (void)snprintf(file, sizeof file, "%s/lock.mdb", path);
-    for (int i = 0; i < REPLACE_TRIES_MAX; i++) {
-        *fd = open(file, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-        if (*fd < 0 && errno != EACCES) {
-            return errno;
+    for (int i = 0; i < REPLACE_TRIES_MAX && replaces; i++) {
+        struct vxc_lmdb_lock *found = map_file(file);
+
+        rc = found == NULL ? errno : claim(found, read_only ? FAIL_AFTER_MS : REPLACE_AFTER_MS);
+        if (rc == 0 || (rc == EROFS && read_only)) {
+            *lock = found;
+            return 0;
         }
-        if (*fd >= 0) {
-            if (await_lock(*fd)) {
-                return 0;
-            }
-            (void)close(*fd); /* nothing was written through it */
-            *fd = -1;
-        }
-        if (unlink(file) != 0 && errno != ENOENT) {
+        replaces = !read_only && can_replace(found, rc);
+        vxc_lmdb_lock_close(found);
+        if (replaces && unlink(file) != 0 && errno != ENOENT) {
             return errno;
         }
     }
-    return EACCES;
+    return rc;
+}
+
+void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
+{
+    if (lock == NULL) {
+        return;
+    }
+    if (lock->header != MAP_FAILED) {
+        (void)munmap(lock->header, sizeof *lock->header);
+    }
+    if (lock->fd >= 0) {
+        (void)close(lock->fd); /* nothing was written through it */
+    }
+    vxc_free(lock);
+}
+
+/* A reader holds a lock on the byte of its process id in the lock file. The file itself is not opened for
+ * that: closing it would let go of our own locks. */
+int vxc_lmdb_lock_find_process(const char *path, int pid)
+{
+    char file[PATH_MAX + sizeof "/lock.mdb"];
+    char line[256];
+    struct stat st;
+    int found = 0;
+    FILE *locks;
+
+    (void)snprintf(file, sizeof file, "%s/lock.mdb", path);
+    locks = stat(file, &st) == 0 ? fopen("/proc/locks", "re") : NULL;
+    while (locks != NULL && found == 0 && fgets(line, sizeof line, locks) != NULL) {
+        uintmax_t inode;
+        long byte;
+        int holder;
+
+        /* "3: POSIX  ADVISORY  WRITE 4711 08:02:131 17 17" */
+        /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
+        if (sscanf(line, "%*d: POSIX %*s %*s %d %*x:%*x:%ju %ld", &holder, &inode, &byte) == 3 &&
+            inode == st.st_ino && byte == pid) {
+            found = holder;
+        }
+    }
+    if (locks != NULL) {
+        (void)fclose(locks); /* opened for reading */
+    }
+    return found;
 }

@@ -12,13 +12,15 @@
  * The handler is there only where a state lies on such a file system, minds only addresses of lock
  * files, and hands on all else to whom was there before.
  */
-#include "storage/state/store_internal.h"
+#include "storage/state/lmdb/lock_guard.h"
 
 #include "storage/disk/disk.h"
+#include "storage/state/store.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -140,9 +142,9 @@ static bool find_mapping(const char *path, uintptr_t *begin, uintptr_t *end)
     while (maps != NULL && !found && fgets(line, sizeof line, maps) != NULL) {
         const char *at = strchr(line, '/');
 
-        found = at != NULL && strcmp(at, name) == 0 &&
+        found = at != NULL && strcmp(at, name) == 0 && strstr(line, " rw-s ") != NULL &&
                 /* NOLINTNEXTLINE(cert-err34-c): the kernel writes no number that does not fit */
-                sscanf(line, "%" SCNxPTR "-%" SCNxPTR " rw-s", begin, end) == 2;
+                sscanf(line, "%" SCNxPTR "-%" SCNxPTR, begin, end) == 2;
     }
     if (maps != NULL) {
         (void)fclose(maps); /* opened for reading */

@@ -1,0 +1,41 @@
+/* lock.mdb, which every program that opens the state shares.
+ *
+ * LMDB waits without a timeout for three things in it: the file lock of the program that
+ * initializes it, the mutex of the reader table, and the mutex of write transactions. A suspended
+ * program may hold any of them, and mutexes from another C library never appear free. So each is
+ * examined before the LMDB call that would wait for it.
+ *
+ * A program that takes a mutex between the two, and is suspended before it releases it, still
+ * blocks that call. vxc_lmdb_lock_holder() reports it then. */
+#ifndef VXC_STORAGE_STATE_LMDB_LOCK_H
+#define VXC_STORAGE_STATE_LMDB_LOCK_H
+
+#include <stdbool.h>
+
+/* Codes in addition to those of LMDB and errno. */
+enum {
+    VXC_LMDB_LOCK_HELD = -2,
+    VXC_LMDB_LOCK_INCOMPATIBLE = -3,
+};
+
+enum vxc_lmdb_mutex { VXC_LMDB_READER_MUTEX, VXC_LMDB_WRITER_MUTEX };
+
+struct vxc_lmdb_lock;
+
+/* Makes sure that mdb_env_open() can use the lock file in the directory `path` without blocking.
+ * A writer replaces a file that is unusable, unless another program may be writing. *lock is NULL
+ * on a read-only file system, where LMDB uses none; the other functions accept that. */
+int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **lock);
+/* Only after the environment is closed, because it releases LMDB's file locks. */
+void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock);
+
+/* While the environment is open, on any thread: the id of the thread that holds the mutex, in its
+ * own PID namespace; 0 = none. */
+int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex);
+/* Waits up to two seconds for it to be free. Returns 0 or VXC_LMDB_LOCK_HELD. */
+int vxc_lmdb_lock_await(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex);
+
+/* Translates a process id from the reader table to this PID namespace; 0 = not visible. */
+int vxc_lmdb_lock_find_process(const char *path, int pid);
+
+#endif
