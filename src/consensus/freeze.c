@@ -354,7 +354,7 @@ uint64_t vxc_freeze_turn(struct vxc_freeze *freeze, uint64_t now_ms)
 
 /* ---- waiting ---- */
 
-/* Waits until no commit runs; false when there is no space for it. */
+/* Waits until no commit runs; false when it lacks space or another process blocks it. */
 static bool await_commit(struct vxc_freeze *freeze)
 {
     struct vxc_store_stats stats;
@@ -370,7 +370,7 @@ static bool await_commit(struct vxc_freeze *freeze)
             break;
         }
         look_at_store(freeze, &stats);
-        if (stats.no_space) {
+        if (stats.no_space || stats.locked_out) {
             return false;
         }
     }

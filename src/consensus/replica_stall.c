@@ -23,7 +23,15 @@ void vxc_replica_begin_state_watch(struct vxc_replica *replica)
 
 static void log_news(const struct vxc_replica *replica, enum vxc_disk_news news)
 {
-    if (news == VXC_DISK_HANGS) {
+    const int holder = news == VXC_DISK_HANGS ? vxc_store_lock_holder(replica->options.store) : 0;
+
+    if (holder != 0) {
+        vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
+                         "since_ms=%" PRIu64 " committed_index=%" PRIu64
+                         " pid=%d; a commit is waiting for a process that holds state/lock.mdb; "
+                         "resume or stop that process",
+                         replica->state.watch.waiting_ms, replica->freeze.committed.index, holder);
+    } else if (news == VXC_DISK_HANGS) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
                          "since_ms=%" PRIu64 " committed_index=%" PRIu64
                          "; a commit to the state file is making no progress; check the disk",
