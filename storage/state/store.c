@@ -333,8 +333,9 @@ int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err)
 
 static int open_parts(struct vxc_store *store, struct vxc_error *err)
 {
-    int rv = find_or_create(store, err);
+    int rv = vxc_store_check_lmdb(err);
 
+    rv = rv != 0 ? rv : find_or_create(store, err);
     rv = rv != 0 ? rv : vxc_store_open_env(store, err);
     if (rv == 0) {
         rv = vxc_store_load_meta(store, &store->writer.sums, err);
@@ -422,14 +423,6 @@ void vxc_store_close(struct vxc_store *store)
 }
 
 /* ---- inspection ---- */
-
-unsigned vxc_store_lmdb_version(void)
-{
-    int major, minor, patch;
-
-    (void)mdb_version(&major, &minor, &patch); /* the text has a date as well */
-    return (unsigned)(major * 10000 + minor * 100 + patch);
-}
 
 const struct vxc_store_meta *vxc_store_meta(const struct vxc_store *store)
 {

@@ -71,8 +71,10 @@ struct vxc_store_change {
     bool deleted;
 };
 
-/* Of the LMDB that is linked: 924 is 0.9.24. Any thread. */
+/* Of the LMDB that is linked: 931 is 0.9.31. Any thread. */
 unsigned vxc_store_lmdb_version(void);
+/* VXC_EUNSUPPORTED unless the store works with that release. Opening a store checks this too. */
+int vxc_store_check_lmdb(struct vxc_error *err);
 
 /* Creates the folder when absent. VXC_ECORRUPT (size against the meta page, unreadable pages),
  * VXC_ENOSPC, VXC_EREADONLY, VXC_EVERSION (a newer format), VXC_ELOCKED (lock.mdb), VXC_EIO. */

@@ -474,7 +474,6 @@ static int finish(struct commit *c, int rc, uint64_t applied_index)
 {
     struct vxc_store_writer *writer = &c->store->writer;
 
-    vxc_store_spill_end(c->txn);
     rc = rc != 0 ? rc : find_space_to_commit(c);
     if (rc != 0) {
         rc = name_of_failure(rc);

@@ -66,9 +66,15 @@ void vxc_store_write_figures(const char *path, FILE *out)
 {
     MDB_env *env;
     int pid;
-    const int rc = vxc_lmdb_open(path, MDB_RDONLY, 0, &env, &pid);
+    struct vxc_error err;
+    int rc;
 
     (void)fprintf(out, "%s\n", mdb_version(NULL, NULL, NULL));
+    if (vxc_store_check_lmdb(&err) != 0) {
+        (void)fprintf(out, "%s\n", err.text);
+        return;
+    }
+    rc = vxc_lmdb_open(path, MDB_RDONLY, 0, &env, &pid);
     if (rc != 0) {
         (void)fprintf(out, "cannot open %s: %s\n", path, vxc_lmdb_strerror(rc));
         return;

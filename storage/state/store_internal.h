@@ -260,8 +260,6 @@ uint64_t vxc_store_spill_interval(const struct vxc_store *store, uint64_t pages)
 /* Writes the transaction's modified pages, about `pages`, to the disk in small steps and releases
  * their buffers. Invalidates values that were read from it. Returns LMDB codes. */
 int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages);
-/* After the last change of a write transaction, before it is committed or aborted. */
-void vxc_store_spill_end(MDB_txn *txn);
 
 /* ---- paced commits (store_pace.c) ---- */
 

@@ -12,8 +12,6 @@
 #include "base/check.h"
 #include "base/order.h"
 
-#include <stdlib.h>
-
 enum {
     /* bytes; more than LMDB's limit of 131,072 modified pages leaves to one put, which it counts
      * twice, at its largest page size of 32 KiB */
@@ -21,42 +19,6 @@ enum {
     /* LMDB sorts all spilled pages at each spill, so the interval grows with their number. */
     INTERVAL_DIVISOR = 32,
 };
-
-/* LMDB 0.9.24, the version of Debian 12 and Ubuntu 22.04, never frees a transaction's list of
- * spilled pages (ITS#9155), which is at least 1 MiB. This is the start of its private MDB_txn. */
-enum { LEAKING_VERSION = 924 };
-
-struct leaking_txn {
-    void *parent, *child;
-    size_t next_page, id;
-    MDB_env *env;
-    void *free_pages, *loose_pages;
-    int loose_count;
-    size_t *spilled; /* the second word of its allocation */
-};
-
-/* NULL for any other version or layout. */
-static struct leaking_txn *as_leaking(MDB_txn *txn)
-{
-    struct leaking_txn *view = (struct leaking_txn *)txn;
-
-    return vxc_store_lmdb_version() == LEAKING_VERSION && view->id == mdb_txn_id(txn) &&
-                   view->env == mdb_txn_env(txn)
-               ? view
-               : NULL;
-}
-
-/* Without the list, LMDB treats spilled pages as unmodified ones, and a commit changes none of
- * them. Clearing the field keeps this safe with a library that has the fix backported. */
-void vxc_store_spill_end(MDB_txn *txn)
-{
-    struct leaking_txn *view = as_leaking(txn);
-
-    if (view != NULL && view->spilled != NULL) {
-        free(view->spilled - 1);
-        view->spilled = NULL;
-    }
-}
 
 uint64_t vxc_store_spill_interval(const struct vxc_store *store, uint64_t pages)
 {
@@ -74,9 +36,6 @@ int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages)
     int fd;
     int rc;
 
-    if (vxc_store_lmdb_version() <= LEAKING_VERSION && as_leaking(txn) == NULL) {
-        return 0;
-    }
     rc = mdb_dbi_open(txn, NULL, 0, &databases);
     if (rc != 0) {
         return rc;
