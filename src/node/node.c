@@ -599,7 +599,8 @@ int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
     if (vxc_config_check_own_address(&n->options, &n->spec, err) != 0) {
         return VXC_EINVAL;
     }
-    rv = vxc_config_resolve_paths(&n->options, err);
+    rv = vxc_store_check_lmdb(err);
+    rv = rv != 0 ? rv : vxc_config_resolve_paths(&n->options, err);
     rv = rv != 0 ? rv : check_data_path(n, err);
     rv = rv != 0 || n->options.secret_file[0] == '\0'
              ? rv

@@ -319,8 +319,9 @@ const struct vxc_cli_command vxc_snapshot_commands[] = {
     {.name = "extract",
      .arguments = "FILE DIR",
      .help = "extract the LMDB file of a snapshot",
-     .details = "Writes DIR/data.mdb, which mdb_stat and mdb_dump can read. Exits 7 unless DIR is "
-                "absent or empty. A FILE of - is standard input.",
+     .details =
+         "Writes DIR/data.mdb, which mdb_stat and mdb_dump of LMDB 0.9 can read, but not those of "
+         "1.0. Exits 7 unless DIR is absent or empty. A FILE of - is standard input.",
      .example = "vxc snapshot extract backup.snap lmdb",
      .args_min = 2,
      .args_max = 2,
