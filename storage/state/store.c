@@ -66,6 +66,7 @@ static int open_env(struct vxc_store *store, const char *path, uint64_t map_size
     if (rc != 0) {
         return vxc_store_fail(store, err, rc, "open");
     }
+    store->page_size = vxc_lmdb_page_size(store->env);
     return 0;
 }
 
@@ -343,7 +344,6 @@ static int open_parts(struct vxc_store *store, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    store->page_size = vxc_lmdb_page_size(store->env);
     store->digest = store->writer.sums.total;
     store->writer.applied_index = store->meta.applied_index;
     store->writer.garbage_left = has_garbage(store);
@@ -388,6 +388,9 @@ int vxc_store_open(const char *path, const struct vxc_store_options *options,
     s->options = *options;
     if (s->options.map_size == 0) {
         s->options.map_size = MAP_SIZE_DEFAULT;
+    }
+    if (options->buffer_bytes_max == 0 || options->buffer_bytes_max > VXC_COMMIT_PAGES_BYTES_MAX) {
+        s->options.buffer_bytes_max = VXC_COMMIT_PAGES_BYTES_MAX;
     }
     rv = init_sync(s, err);
     if (rv != 0) {

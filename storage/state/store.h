@@ -38,8 +38,9 @@ struct vxc_store_compaction {
 struct vxc_store_options {
     uint64_t map_size;      /* bytes; 0 = VXC_LMDB_MAP_SIZE (64 GiB under the thread sanitizer) */
     uint64_t reserve_bytes; /* preallocated behind the file for deletes; 0 = none */
-    bool read_only;         /* offline tools */
-    bool synchronous;       /* commits run in the caller: tests, `--apply each`, the simulator */
+    uint64_t buffer_bytes_max; /* of modified pages; 0 = VXC_COMMIT_PAGES_BYTES_MAX */
+    bool read_only;            /* offline tools */
+    bool synchronous;          /* commits run in the caller: tests, `--apply each`, the simulator */
     bool compacts; /* opening makes a file smaller of which most is free, if that takes a while */
     /* Told meanwhile, and each time that a file has become smaller; loop thread. NULL: nobody. */
     void (*on_compact)(void *data, const struct vxc_store_compaction *news);

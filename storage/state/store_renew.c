@@ -16,8 +16,7 @@ void vxc_store_note_pages(struct vxc_store *store, uint64_t pages)
 {
     struct vxc_store_writer *writer = &store->writer;
     const uint64_t bytes =
-        pages == 0 ? 0
-                   : vxc_min_u64(pages, vxc_store_spill_interval(store, pages)) * store->page_size;
+        vxc_min_u64(pages, vxc_store_spill_interval(store, pages)) * store->page_size;
 
     if (bytes > writer->kept_bytes) {
         writer->kept_bytes = bytes;

@@ -4,6 +4,7 @@
 
 #include "storage/state/lmdb/pages.h"
 #include "storage/state/lmdb/readers.h"
+#include "storage/state/lmdb/spill.h"
 #include "storage/state/lmdb/usage.h"
 
 static struct {
@@ -180,6 +181,26 @@ static void a_commit_overwrites_the_predicted_meta_page(void **state)
     }
 }
 
+static void a_spill_writes_the_pages_and_keeps_the_transaction_usable(void **state)
+{
+    enum { ROWS = 100 };
+    MDB_txn *txn = begin_lmdb(f.env, 0);
+    struct stat file;
+    int fd;
+
+    (void)state;
+    for (size_t i = 0; i < ROWS; i++) {
+        put(txn, i, f.page_size / 2);
+    }
+    assert_lmdb(vxc_lmdb_spill(txn, "rows"));
+    assert_lmdb(mdb_env_get_fd(f.env, &fd));
+    assert_int_equal(fstat(fd, &file), 0);
+    assert_true(file.st_size > (off_t)ROWS * f.page_size);
+    assert_true(vxc_lmdb_file_pages(f.env) < ROWS);
+    put(txn, 0, 1);
+    assert_lmdb(mdb_txn_commit(txn));
+}
+
 static void expect_readers(unsigned slots, uint64_t oldest)
 {
     const struct vxc_lmdb_readers own = vxc_lmdb_readers(f.env, getpid());
@@ -237,6 +258,7 @@ int main(void)
         CASE(pages_freed_after_a_read_began_are_pinned),
         CASE(a_large_value_takes_the_predicted_pages),
         CASE(a_commit_overwrites_the_predicted_meta_page),
+        CASE(a_spill_writes_the_pages_and_keeps_the_transaction_usable),
         CASE(the_reader_table_shows_active_and_reset_transactions),
         CASE(a_page_with_short_and_long_values_can_be_split),
     };

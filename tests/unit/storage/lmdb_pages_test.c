@@ -3,6 +3,7 @@
 #include "lmdb_fixture.h"
 
 #include "storage/state/lmdb/pages.h"
+#include "storage/state/lmdb/spill.h"
 
 enum {
     WORKLOADS = 60, /* unless VXC_LMDB_WORKLOADS is set */
@@ -190,18 +191,6 @@ static void erase(struct workload *w, size_t db, uint64_t number)
     assert_lmdb(rc == MDB_NOTFOUND ? 0 : rc);
 }
 
-/* A real spill needs 131,072 modified pages. LMDB also spills before it rejects this put. */
-static void spill(struct workload *w)
-{
-    char name[] = "a";
-    MDB_val key = {1, name};
-    MDB_val value = {INT32_MAX, NULL};
-    MDB_dbi names;
-
-    assert_lmdb(mdb_dbi_open(w->txn, NULL, 0, &names));
-    assert_int_equal(mdb_put(w->txn, names, &key, &value, MDB_RESERVE), MDB_INCOMPATIBLE);
-}
-
 static size_t draw_size(struct workload *w)
 {
     switch (draw(w, 32)) {
@@ -254,7 +243,7 @@ static void operate(struct workload *w)
     } else if (kind < 6) {
         toggle_reader(w, &w->readers[draw(w, READERS)]);
     } else if (kind < 10) {
-        spill(w);
+        assert_lmdb(vxc_lmdb_spill(w->txn, "a"));
     } else if (kind < 11) {
         replace_with_copy(w, 0, draw(w, 4) != 0 ? MDB_CP_COMPACT : 0);
     } else if (kind < 12) {

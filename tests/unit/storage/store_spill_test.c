@@ -1,5 +1,5 @@
-/* Large commits write their pages early. This depends on LMDB's behavior (store_spill.c). */
-#include "state_model.h"
+/* Large commits write their pages early. This depends on LMDB's behavior (lmdb/spill.h). */
+#include "lmdb_fixture.h"
 
 #include <errno.h>
 #include <lmdb.h>
@@ -8,16 +8,16 @@ enum { ROWS = 50000, VALUE_SIZE = 200 };
 
 __typeof__(mdb_txn_commit) __real_mdb_txn_commit, __wrap_mdb_txn_commit;
 
-static char path[4200];
+static char path[PATH_SIZE];
 static bool commits_fail;
 static uint64_t bytes_before_commit;
 
 static uint64_t file_bytes(void)
 {
-    char file[4300];
+    char file[PATH_SIZE];
     struct stat status;
 
-    (void)snprintf(file, sizeof file, "%s/data.mdb", path);
+    join_path(file, path, "data.mdb");
     return stat(file, &status) == 0 ? (uint64_t)status.st_size : 0;
 }
 
@@ -99,10 +99,39 @@ static void most_pages_are_written_early_and_count_only_after_the_commit(void **
     remove_folder_of_test(directory);
 }
 
+static void page_buffers_stay_within_their_limit_at_each_page_size(void **state)
+{
+    const struct vxc_store_options options = {.buffer_bytes_max = VXC_MIB, .synchronous = true};
+    static const uint8_t value[32 * VXC_KIB];
+
+    (void)state;
+    for (size_t size = 0; size < PAGE_SIZES; size++) {
+        const uint32_t page_size = page_size_at(size);
+        const size_t rows = 9 * options.buffer_bytes_max / 2 / page_size; /* of one page each */
+        char *directory = make_folder();
+        struct vxc_store *store;
+
+        create_state(path, directory, page_size);
+        store = open_state(path, options);
+        for (size_t i = 0; i < rows; i++) {
+            vxc_store_be64(keys[i], i);
+            changes[i] = (struct vxc_store_change){.db = VXC_DB_COUNTERS,
+                                                   .key = vxc_slice(keys[i], sizeof keys[i]),
+                                                   .value = vxc_slice(value, page_size / 2)};
+        }
+        vxc_store_commit(store, changes, rows, &(struct vxc_store_meta){.applied_index = 1});
+        assert_true(vxc_store_collect(store));
+        assert_in_range(file_bytes() - bytes_before_commit, 0, options.buffer_bytes_max);
+        vxc_store_close(store);
+        remove_folder_of_test(directory);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(most_pages_are_written_early_and_count_only_after_the_commit),
+        cmocka_unit_test(page_buffers_stay_within_their_limit_at_each_page_size),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,25 @@
+#include "storage/state/lmdb/spill.h"
+
+#include <stdint.h>
+#include <string.h>
+
+#include "base/check.h"
+
+/* bytes; LMDB counts a put twice, so this exceeds its limit even with pages of 32 KiB */
+enum { OVERSIZED_PUT = INT32_MAX };
+
+/* LMDB spills first, and then rejects a put that would replace the record of a named database. */
+int vxc_lmdb_spill(MDB_txn *txn, const char *database)
+{
+    MDB_val key = {strlen(database), (void *)(uintptr_t)database};
+    MDB_val value = {OVERSIZED_PUT, NULL};
+    MDB_dbi names;
+    int rc = mdb_dbi_open(txn, NULL, 0, &names);
+
+    if (rc != 0) {
+        return rc;
+    }
+    rc = mdb_put(txn, names, &key, &value, MDB_RESERVE);
+    vxc_check(rc != 0); /* such a transaction must never commit */
+    return rc == MDB_INCOMPATIBLE ? 0 : rc;
+}
