@@ -60,6 +60,7 @@ static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
 {
     const struct vxc_capacity disk = vxc_capacity_of(n->identity.path);
     const struct vxc_store_options options = {.reserve_bytes = vxc_capacity_reserve_bytes(disk),
+                                              .buffer_bytes_max = n->budget.commit,
                                               .synchronous = n->options.apply_each,
                                               .compacts = verify, /* not while clients wait */
                                               .on_compact = on_compact,
