@@ -210,7 +210,8 @@ struct vxc_store_condition {
     } reader;
 };
 void vxc_store_condition(struct vxc_store *store, struct vxc_store_condition *condition);
-/* The other process whose mutex in lock.mdb can block a commit, by its thread id in its own PID namespace; 0 = none. */
+/* The other process whose mutex in lock.mdb can block a commit, by its thread id in its own PID
+ * namespace; 0 = none. */
 int vxc_store_lock_holder(const struct vxc_store *store);
 /* A reader says which process it is in its own container; this is the one that it is here, 0 = not
  * to be seen from here. */

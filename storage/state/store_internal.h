@@ -177,8 +177,8 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated);
 /* Bytes that are allocated behind the last page. */
 uint64_t vxc_store_reserve_on_disk(const struct vxc_store *store);
-/* Releases them for a compaction, and allocates the reserve again, if it was lent, for the file that
- * is then in use. Same thread, without the mutex. */
+/* Releases them for a compaction, and allocates the reserve again, if it was lent, for the file
+ * that is then in use. Same thread, without the mutex. */
 bool vxc_store_lend_reserve(struct vxc_store *store);
 void vxc_store_regain_reserve(struct vxc_store *store);
 /* Whether commits have to wait for a long reader, so that they leave half of the reserve. Storage

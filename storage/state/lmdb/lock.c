@@ -214,8 +214,8 @@ void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
     vxc_free(lock);
 }
 
-/* A reader holds a lock on the byte of its process id in the lock file. The file itself is not opened for
- * that: closing it would let go of our own locks. */
+/* A reader holds a lock on the byte of its process id in the lock file. The file itself is not
+ * opened for that: closing it would let go of our own locks. */
 int vxc_lmdb_lock_find_process(const char *path, int pid)
 {
     char file[PATH_MAX + sizeof "/lock.mdb"];
