@@ -34,6 +34,7 @@ cmake_dependent_option(VXC_TOOLS "build the programs vxcd and vxc" ${PROJECT_IS_
 cmake_dependent_option(VXC_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL} "VXC_TOOLS" OFF)
 option(VXC_INSTALL "install what is built" ${PROJECT_IS_TOP_LEVEL})
 option(VXC_STATIC "link vxcd and vxc statically; set by tools/package, which provides the sysroot" OFF)
+option(VXC_LTO "link-time optimization of a release build with gcc, as in the packages" OFF)
 option(VXC_FUZZ "build the libFuzzer targets (clang only)" OFF)
 option(VXC_COVERAGE "measure line and branch coverage" OFF)
 set(VXC_SANITIZE "" CACHE STRING "sanitizers, as in -fsanitize=: address,undefined or thread")
@@ -92,24 +93,31 @@ add_compile_options($<$<C_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_compile_options(-g -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
     add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack)
-    # A message passes many small functions of all layers: across them the programs are a quarter
-    # faster. Objects keep ordinary code beside, which all other programs are linked from: to optimize
-    # each of those anew would take minutes.
-    if(VXC_STATIC)
-        set(VXC_LTO -flto=auto) # only vxcd and vxc are linked
-    elseif(CMAKE_C_COMPILER_ID STREQUAL "GNU")
-        set(VXC_LTO -flto=auto -ffat-lto-objects)
-        set(VXC_LTO_OBJECT -flto=auto -flinker-output=nolto-rel)
-        add_link_options(-fno-lto)
+endif()
+set(product_options "")
+set(lto_program_options "")
+set(lto_library_options "")
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    # Inlining makes these warnings report false positives.
+    set(product_options -Wno-format-truncation -Wno-maybe-uninitialized)
+    # On x86, gcc copies and clears short buffers with string instructions that are slower than libc.
+    if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+        list(APPEND product_options -mstringop-strategy=libcall)
     endif()
-    if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
-        # At -O2, gcc inlines few of those functions, and on x86 it copies and clears short buffers
-        # with string instructions that are slower than libc. More inlining gives false warnings.
-        list(APPEND VXC_LTO --param=max-inline-insns-auto=80 --param=inline-unit-growth=100
-            -Wno-format-truncation -Wno-maybe-uninitialized)
-        if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-            list(APPEND VXC_LTO -mstringop-strategy=libcall)
+    # A message passes through many small functions of all layers. Inlining them makes the programs a quarter faster,
+    # and the build three times as long.
+    if(VXC_LTO)
+        list(APPEND product_options -flto=auto --param=max-inline-insns-auto=80 --param=inline-unit-growth=100)
+        # Only the plain -flto cancels -fno-lto, without which gcc does not load the linker plugin.
+        set(lto_program_options -flto ${product_options})
+        set(lto_library_options -flto=auto -flinker-output=nolto-rel)
+        if(NOT VXC_STATIC)
+            # All other programs are linked from ordinary code, because optimizing each would take minutes.
+            list(APPEND product_options -ffat-lto-objects)
+            add_link_options(-fno-lto)
         endif()
+    elseif(VXC_STATIC)
+        list(APPEND product_options -g1) # enough to resolve a stack trace
     endif()
 endif()
 if(VXC_SANITIZE)
@@ -138,7 +146,7 @@ function(vxc_layer NAME)
     target_include_directories(vxc_${NAME} PUBLIC ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}
         ${PROJECT_SOURCE_DIR}/include)
     target_link_libraries(vxc_${NAME} PUBLIC ${L_LINK})
-    target_compile_options(vxc_${NAME} PRIVATE ${VXC_LTO})
+    target_compile_options(vxc_${NAME} PRIVATE ${product_options})
 endfunction()
 
 # vxc_program(NAME SOURCES … LINK …): a program at the top of the build folder.
@@ -146,9 +154,8 @@ function(vxc_program NAME)
     cmake_parse_arguments(P "" "" "SOURCES;LINK" ${ARGN})
     add_executable(${NAME} ${P_SOURCES})
     target_link_libraries(${NAME} PRIVATE ${P_LINK})
-    target_compile_options(${NAME} PRIVATE ${VXC_LTO})
-    # Only the plain -flto cancels -fno-lto, without which gcc does not load the linker plugin.
-    target_link_options(${NAME} PRIVATE $<$<BOOL:${VXC_LTO}>:-flto> ${VXC_LTO})
+    target_compile_options(${NAME} PRIVATE ${product_options})
+    target_link_options(${NAME} PRIVATE ${lto_program_options})
     set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endfunction()
 

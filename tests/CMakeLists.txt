@@ -1,4 +1,6 @@
-set(VXC_LTO "") # only what users run is optimized across files
+# Only what users run is optimized across files.
+set(product_options "")
+set(lto_program_options "")
 
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 

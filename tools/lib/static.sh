@@ -61,7 +61,7 @@ static_compile() {
         quietly "$directory/configure.log" cmake -S "$root" -B "$directory/cmake" -G Ninja \
             --toolchain "$toolchain" -DCMAKE_SYSROOT="$directory/sysroot" \
             -DVXC_STATIC_TRIPLET="$triplet" -DVXC_STATIC_GCC="$gcc_major" -DVXC_STATIC=ON \
-            -DVXC_SYSTEM_LMDB=OFF -DVXC_SYSTEM_RAFT=OFF \
+            -DVXC_SYSTEM_LMDB=OFF -DVXC_SYSTEM_RAFT=OFF -DVXC_LTO=ON \
             -DCMAKE_BUILD_TYPE=Release -DVXC_TESTS=OFF -DVXC_INSTALL=OFF -DCMAKE_C_COMPILER_LAUNCHER="$launcher" ||
             die 1 "configuring the static build failed"
         cp "$toolchain" "$directory/cmake/toolchain.used"
