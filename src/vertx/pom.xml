@@ -35,6 +35,8 @@
     <vxc.bin>${vxc.root}/build/release</vxc.bin>
     <!-- Modules without Java code set this to "verify": their sources and Javadoc jars contain their README.md. -->
     <readme.jars.phase>none</readme.jars.phase>
+    <!-- "none" omits Javadoc; unlike maven.javadoc.skip, it does not download the plugin's dependencies. -->
+    <javadoc.phase>verify</javadoc.phase>
     <!-- set by -DskipITs: only the tests that need no vxcd -->
     <skipITs>false</skipITs>
     <!-- those of Vert.x that run against vxcd; -Dvxc.suites=**/suites/BopHATest.java: one of them -->
@@ -218,7 +220,7 @@
           </configuration>
           <executions>
             <execution>
-              <phase>verify</phase>
+              <phase>${javadoc.phase}</phase>
               <goals><goal>jar</goal></goals>
             </execution>
           </executions>
@@ -288,7 +290,7 @@
     <profile>
       <id>embedded</id>
       <activation>
-        <file><exists>${basedir}/../../build/packages/static/x86_64/vxcd</exists></file>
+        <file><exists>${basedir}/../../build/packages/static</exists></file>
         <property><name>!skipEmbedded</name></property>
       </activation>
       <modules>

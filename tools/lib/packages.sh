@@ -23,22 +23,21 @@ esac
 # The container image.
 packages_image='umoci skopeo jq'
 
-# The Java modules. tools/up vertx and the java tier also put the static programs into a jar.
-packages_maven='maven default-jdk-headless procps'
-packages_java="$packages_maven $packages_static"
+# The Java modules.
+packages_java='maven default-jdk-headless procps'
 
 # The test tiers. Each also gets the groups build and default.
 packages_default='libcmocka-dev bats jq python3 openssl'
-packages_lint="clang clang-format clang-tidy shellcheck python3-venv golang-go $packages_maven"
+packages_lint="clang clang-format clang-tidy shellcheck python3-venv golang-go $packages_java"
 packages_sanitizers=''
 packages_extended='golang-go curl strace less shellcheck zsh fish'
 packages_system="golang-go curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs g++ make mandoc systemd
-    strace qemu-user-static socat docker-compose python3-yaml $packages_java $packages_image"
+    strace socat docker-compose python3-yaml $packages_java $packages_image"
 # Earlier releases link libraries that the current source does not.
-packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_maven
+packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_java
     libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
-packages_packaging="git g++ make prometheus chromium debhelper lintian mandoc mmdebstrap mount systemd
-    systemd-container python3-venv python3-yaml $packages_extended $packages_java $packages_image"
+packages_packaging="git prometheus chromium debhelper lintian mmdebstrap
+    systemd-container python3-venv qemu-user-static $packages_extended $packages_system $packages_static"
 # Debian 13 has no gcc 11, so source_build.sh needs Debian 12.
 ! grep -qsx VERSION_CODENAME=bookworm /etc/os-release || packages_packaging="$packages_packaging gcc-11"
 # Third-party Node.js packages include npm and conflict with Debian's.
@@ -54,7 +53,7 @@ packages_coverage='gcovr'
 
 # The peers and tools of tests/bench/run. It builds etcd and obtains Valkey itself, because Debian's are too old.
 packages_bench="golang-go zookeeper default-jre-headless
-    libzookeeper-mt-dev libnghttp2-dev linux-perf util-linux python3 $packages_maven"
+    libzookeeper-mt-dev libnghttp2-dev linux-perf util-linux python3 $packages_java"
 
 # install_packages GROUP…: installs the missing packages of the groups. On a system without apt, it names them and
 # exits with status 2.

@@ -10,7 +10,16 @@ static_architectures='x86_64 aarch64'
 static_packages='libc6-dev libc-bin ncurses-base libssl-dev libzstd-dev libuv1-dev liburing-dev
     zlib1g-dev liblz4-dev libdeflate-dev libxxhash-dev libjansson-dev uthash-dev libevent-dev libedit-dev'
 
-# build_static OUT: writes OUT/static/ARCH and, with the debug symbols, OUT/debug/ARCH.
+# has_foreign_programs OUT: it holds the programs of another architecture than this machine's.
+has_foreign_programs() {
+    for architecture in $static_architectures; do
+        [ "$architecture" = "$(uname -m)" ] || [ ! -d "$1/static/$architecture" ] || return 0
+    done
+    return 1
+}
+
+# build_static OUT [QUICK]: writes OUT/static/ARCH and, with the debug symbols, OUT/debug/ARCH. If QUICK is not empty,
+# it builds only for this machine and without link-time optimization.
 build_static() (
     codename=$(debian_codename)
     [ -n "$codename" ] || die 2 "static programs are built from Debian's packages: build them on Debian 12 or 13," \
@@ -19,6 +28,8 @@ build_static() (
     # Tests and tools/up may ask for the programs at the same time.
     exec 9>"$root/build/static/lock"
     flock 9
+    lto=ON
+    [ -z "${2:-}" ] || lto=OFF static_architectures=$(uname -m)
     for architecture in $static_architectures; do
         step "building the static programs for $architecture"
         triplet=$architecture-linux-gnu directory=$root/build/static/$architecture
@@ -36,6 +47,7 @@ static_sysroot() {
     case $architecture in
     x86_64) debian_architecture=amd64 ;;
     aarch64) debian_architecture=arm64 ;;
+    *) die 2 "static programs are built only for x86_64 and aarch64, not for $architecture" ;;
     esac
     # shellcheck disable=SC2086 # a list of words
     sysroot "$directory/sysroot" "$codename" "$debian_architecture" "libgcc-$gcc_major-dev" $static_packages
@@ -55,13 +67,14 @@ static_sysroot() {
 static_compile() {
     # CMake reads most of a toolchain file only once, and caches what a failed configuration found.
     toolchain=$root/tools/packaging/static/toolchain.cmake
-    if ! cmp -s "$toolchain" "$directory/cmake/toolchain.used"; then
+    if ! cmp -s "$toolchain" "$directory/cmake/toolchain.used" ||
+        ! grep -qx "VXC_LTO:BOOL=$lto" "$directory/cmake/CMakeCache.txt"; then
         rm -rf "$directory/cmake"
         launcher=$(command -v ccache) || true
         quietly "$directory/configure.log" cmake -S "$root" -B "$directory/cmake" -G Ninja \
             --toolchain "$toolchain" -DCMAKE_SYSROOT="$directory/sysroot" \
             -DVXC_STATIC_TRIPLET="$triplet" -DVXC_STATIC_GCC="$gcc_major" -DVXC_STATIC=ON \
-            -DVXC_SYSTEM_LMDB=OFF -DVXC_SYSTEM_RAFT=OFF -DVXC_LTO=ON \
+            -DVXC_SYSTEM_LMDB=OFF -DVXC_SYSTEM_RAFT=OFF -DVXC_LTO="$lto" \
             -DCMAKE_BUILD_TYPE=Release -DVXC_TESTS=OFF -DVXC_INSTALL=OFF -DCMAKE_C_COMPILER_LAUNCHER="$launcher" ||
             die 1 "configuring the static build failed"
         cp "$toolchain" "$directory/cmake/toolchain.used"

@@ -8,10 +8,11 @@ demo_state=''   # temporary directory that replaces ~/.local/state
 
 build_java() {
     [ -n "$no_install" ] || install_packages java
-    "$root/tools/package" --no-install static || die 1 "the build of the static programs failed"
+    "$root/tools/package" --no-install --quick static || die 1 "the build of the static programs failed"
     step "installing the Java artifacts in the local Maven repository"
     started=$(now_ms)
-    quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" -DskipTests -DskipQuarkus install ||
+    quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" \
+        -Dmaven.test.skip -Djavadoc.phase=none -DskipQuarkus install ||
         die 1 "the build of the Java modules failed"
     say "installed in $(seconds_since "$started")"
 }

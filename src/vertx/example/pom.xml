@@ -98,7 +98,7 @@
     <profile>
       <id>embedded</id>
       <activation>
-        <file><exists>${basedir}/../../../build/packages/static/x86_64/vxcd</exists></file>
+        <file><exists>${basedir}/../../../build/packages/static</exists></file>
         <property><name>!skipEmbedded</name></property>
       </activation>
       <dependencies>

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Verifies the output of `tools/package static` and copies it into the jar. It runs no program, so it works on any
      operating system. -->
-<project default="all">
+<project default="all" xmlns:if="ant:if" xmlns:unless="ant:unless">
   <property name="static" location="${vxc.root}/build/packages/static"/>
   <property name="remedy" value="run tools/package static, or omit the embedded artifacts with -DskipEmbedded"/>
 
@@ -9,7 +9,7 @@
     <attribute name="arch"/>
     <sequential>
       <local name="sha256"/>
-      <fail message="${static}/@{arch} is missing or incomplete: ${remedy}">
+      <fail message="${static}/@{arch} is incomplete: ${remedy}">
         <condition>
           <resourcecount when="ne" count="4">
             <fileset dir="${static}/@{arch}" includes="vxcd SHA256SUMS THIRD-PARTY-NOTICES VERSION"
@@ -29,15 +29,21 @@
           <not><resourcecontains resource="${static}/@{arch}/SHA256SUMS" substring="${sha256}  vxcd"/></not>
         </condition>
       </fail>
-      <!-- Timestamps do not show whether an earlier copy is current. -->
-      <copy todir="${project.build.outputDirectory}/io/bop/vxc/node/@{arch}" overwrite="true">
+      <copy todir="${project.build.outputDirectory}/io/bop/vxc/node/@{arch}">
         <fileset dir="${static}/@{arch}" includes="vxcd SHA256SUMS THIRD-PARTY-NOTICES"/>
       </copy>
     </sequential>
   </macrodef>
 
   <target name="all">
-    <pack arch="x86_64"/>
-    <pack arch="aarch64"/>
+    <available property="has.x86_64" file="${static}/x86_64"/>
+    <available property="has.aarch64" file="${static}/aarch64"/>
+    <fail message="${static} has no programs: ${remedy}" unless="has.x86_64" unless:set="has.aarch64"/>
+    <!-- Timestamps do not show whether an earlier copy is current. -->
+    <delete dir="${project.build.outputDirectory}/io/bop/vxc/node"/>
+    <pack arch="x86_64" if:set="has.x86_64"/>
+    <pack arch="aarch64" if:set="has.aarch64"/>
+    <echo level="warning" message="vxc-node omits x86_64; tools/package static builds it" unless:set="has.x86_64"/>
+    <echo level="warning" message="vxc-node omits aarch64; tools/package static builds it" unless:set="has.aarch64"/>
   </target>
 </project>

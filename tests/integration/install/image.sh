@@ -1,5 +1,6 @@
 #!/bin/bash
-# The container image and the Compose file: what is built, and the commands of docs/containers.md.
+# image.sh [full]: the container image and the Compose file: what is built, and the commands of docs/containers.md.
+# With "full", the image has both architectures, and otherwise only this machine's.
 if [ "${IMAGE_INSIDE:-}" != yes ]; then
     IMAGE_INSIDE=yes exec unshare --net --mount "$0" "$@"
 fi
@@ -36,11 +37,17 @@ eventually() {
 
 # ---- the build ----
 
+pairs='amd64:x86_64 arm64:aarch64' platforms='linux/amd64 linux/arm64' foreign=''
+if [ "${1:-}" != full ]; then
+    pairs=$(dpkg --print-architecture):$(uname -m) platforms=linux/$(dpkg --print-architecture)
+    mkdir native && cp -r "$image_programs/$(uname -m)" native
+    image_programs=$work/native
+fi
 image_build
-equal 'the index has both architectures' 'linux/amd64 linux/arm64' \
+equal 'the index has each architecture' "$platforms" \
     "$(skopeo inspect --raw "oci:image/oci:$image_version" |
         jq -r '[.manifests[].platform | "\(.os)/\(.architecture)"] | join(" ")')"
-for pair in amd64:x86_64 arm64:aarch64; do
+for pair in $pairs; do
     architecture=${pair%:*} programs=$image_programs/${pair#*:}
     image_unpack "$architecture"
     size=$(skopeo inspect --raw "oci:unpacked-$architecture/oci:image" | jq '[.config, .layers[] | .size] | add')
@@ -78,19 +85,19 @@ check 'an invalid tag is rejected' fails 2 'not a valid image tag' build_copy 1+
 mkdir "$copy/full" && mount -t tmpfs -o size=1m tmpfs "$copy/full" && echo previous >"$copy/full/oci"
 check 'a full disk fails the build' fails 1 'No space left' build_copy "$image_version" full
 equal 'and leaves only the previous result' 'oci previous' "$(ls -A "$copy/full") $(cat "$copy/full/oci")"
-programs=$copy/static/x86_64
+programs=$copy/static/$(uname -m)
 # replace_vxc FILE: with a matching checksum.
 replace_vxc() {
     cp "$1" "$programs/vxc" && (cd "$programs" && sha256sum vxcd vxc >SHA256SUMS)
 }
 echo >>"$programs/vxc"
-check 'a changed program is rejected' fails 2 'x86_64/vxc does not match its checksum' build_copy "$image_version"
-replace_vxc "$copy/static/aarch64/vxc"
-check 'the wrong architecture is rejected' fails 2 'vxc is not a program for x86_64' build_copy "$image_version"
-if [ "$(uname -m)" = x86_64 ]; then
-    replace_vxc /bin/true
-    check 'a dynamic program is rejected' fails 2 'vxc is linked dynamically' build_copy "$image_version"
+check 'a changed program is rejected' fails 2 '/vxc does not match its checksum' build_copy "$image_version"
+if [ -n "$foreign" ]; then
+    replace_vxc "$copy/static/${foreign#*:}/vxc"
+    check 'the wrong architecture is rejected' fails 2 "is not a program for $(uname -m)" build_copy "$image_version"
 fi
+replace_vxc /bin/true
+check 'a dynamic program is rejected' fails 2 'vxc is linked dynamically' build_copy "$image_version"
 rm "$programs/THIRD-PARTY-NOTICES"
 check 'missing notices are rejected' fails 2 'THIRD-PARTY-NOTICES is missing' build_copy "$image_version"
 check 'failed builds keep the previous image' diff -r reference "$copy/out"
@@ -136,12 +143,14 @@ run_single_node
 equal 'a new container has the data of a killed one' hello "$(vxc -e 127.0.0.1:7400 map get greetings en)"
 check 'it exits with status 0 on SIGTERM' docker_remove vertx-cluster
 
-image_unpack "${foreign%:*}"
-qemu=(--volume "$(realpath "$(command -v "qemu-${foreign#*:}-static")"):/qemu:ro" --entrypoint /qemu)
-image_start foreign "${qemu[@]}" --volume "vertx-cluster:$data" -- /usr/bin/vxcd
-equal "the ${foreign%:*} image serves the same volume" hello \
-    "$(image_exec foreign /qemu /usr/bin/vxc --timeout "${hang_seconds}s" map get greetings en)"
-check 'and exits with status 0 on SIGTERM' image_stop foreign
+if [ -n "$foreign" ]; then
+    image_unpack "${foreign%:*}"
+    qemu=(--volume "$(realpath "$(command -v "qemu-${foreign#*:}-static")"):/qemu:ro" --entrypoint /qemu)
+    image_start foreign "${qemu[@]}" --volume "vertx-cluster:$data" -- /usr/bin/vxcd
+    equal "the ${foreign%:*} image serves the same volume" hello \
+        "$(image_exec foreign /qemu /usr/bin/vxc --timeout "${hang_seconds}s" map get greetings en)"
+    check 'and exits with status 0 on SIGTERM' image_stop foreign
+fi
 rm -r volumes
 image_unpack
 

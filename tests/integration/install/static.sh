@@ -32,7 +32,8 @@ fails_with() { # TEXT COMMAND…
 
 # ---- the files ----
 
-for a in x86_64 aarch64; do
+for a in "$static"/*; do
+    a=${a##*/}
     notices=$static/$a/THIRD-PARTY-NOTICES
     equal "$a: the checksums match" 'vxcd: OK vxc: OK THIRD-PARTY-NOTICES: OK' \
         "$(cd "$static/$a" && sha256sum -c SHA256SUMS | paste -sd' ')"
@@ -65,7 +66,9 @@ check 'an archive of a package without a notice fails the build' fails_with 'sou
 check 'so does an archive of the build machine' \
     fails_with 'from no package of the sysroot' notices_with "/usr/lib/$arch-linux-gnu/libz.a"
 
-check 'a repeated build needs no network' "$top/tools/package" --no-install --out again static
+# The directories of the architectures select the same kind of build as before.
+for a in "$static"/*; do mkdir -p "again/static/${a##*/}"; done
+check 'a repeated build needs no network' "$top/tools/package" --no-install --quick --out again static
 check 'and gives the same files' diff -r "$static" again/static
 rm -rf again
 check '--build is rejected for static programs' fails_with "only to 'debian'" "$top/tools/package" --build . static

@@ -67,12 +67,16 @@ final class BundledProgram {
      */
     String resourcesFor(String system, String processor) {
         String directory = RESOURCES + processor.replace("amd64", "x86_64").replace("arm64", "aarch64") + "/";
-        if (!system.equals("Linux") || loader.getResource(directory + "SHA256SUMS") == null) {
+        if (!system.equals("Linux") || !processor.matches("amd64|x86_64|arm64|aarch64")) {
             throw new IllegalStateException("the bundled vxcd does not run on " + system + " (" + processor
                     + "): it needs Linux on x86-64 or arm64. Build and load the container image (see"
                     + " docs/containers.md), and run\n    " + imageCommand(version())
                     + "\nThen start the application with -Dvxc.endpoints=127.0.0.1:7400, or set"
                     + " VERTX_CLUSTER_ENDPOINTS=127.0.0.1:7400");
+        }
+        if (loader.getResource(directory + "SHA256SUMS") == null) {
+            throw new IllegalStateException("this vxc-node artifact was built without vxcd for " + processor
+                    + ". To include both architectures, run tools/package static and then tools/up vertx");
         }
         return directory;
     }

@@ -108,7 +108,15 @@ class BundledProgramTest {
     }
 
     @Test
-    void thatCommandIsTheOneInTheManual() {
+    void anOmittedArchitectureGetsTheCommandThatBuildsIt() {
+        String other = System.getProperty("os.arch").equals("aarch64") ? "amd64" : "aarch64";
+        String message = assertThrows(IllegalStateException.class,
+                () -> bundled(PROGRAM).resourcesFor("Linux", other)).getMessage();
+        assertTrue(message.contains("without vxcd for " + other) && message.contains("tools/package static"), message);
+    }
+
+    @Test
+    void theImageCommandIsTheOneInTheManual() {
         String version = String.join("", Project.lines("src/vertx/pom.xml"))
                 .replaceFirst(".*?<revision>(.*?)</revision>.*", "$1");
         String command = BundledProgram.imageCommand(version);
