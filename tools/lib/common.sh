@@ -36,12 +36,34 @@ seconds_since() {
     printf '%d.%d s' $((elapsed_ms / 1000)) $((elapsed_ms % 1000 / 100))
 }
 
-# quietly LOG COMMAND…: its output goes to LOG and is shown only when it fails.
+progress_seconds=10 # between progress lines if stdout is not a terminal
+
+# show_progress LOG: prints the elapsed time and the last line of LOG, until it is killed or the script exits. It
+# prints nothing while LOG is empty, because sudo may be asking for a password.
+show_progress() {
+    elapsed=0
+    # sleep outlives this process, so it must not hold the script's pipes or its lock (descriptor 9).
+    while sleep 1 >/dev/null 2>&1 9>&- && kill -0 $$ 2>/dev/null; do
+        elapsed=$((elapsed + 1))
+        [ -s "$1" ] || continue
+        if [ -t 1 ]; then
+            printf '\r%4d s  %.70s\033[K\r' "$elapsed" "$(tail -n 1 "$1" | tr -cd ' -~')"
+        elif [ $((elapsed % progress_seconds)) -eq 0 ]; then
+            printf '%4d s  %.110s\n' "$elapsed" "$(tail -n 1 "$1" | tr -cd ' -~')"
+        fi
+    done
+}
+
+# quietly LOG COMMAND…: shows the command's progress. Its output goes to LOG and is shown only when it fails.
 quietly() {
-    quietly_log=$1
+    quietly_log=$1 quietly_status=0
     shift
-    "$@" >"$quietly_log" 2>&1 </dev/null && return 0
-    quietly_status=$?
+    show_progress "$quietly_log" &
+    quietly_progress=$!
+    "$@" >"$quietly_log" 2>&1 </dev/null || quietly_status=$?
+    { kill -9 "$quietly_progress" && wait "$quietly_progress"; } 2>/dev/null || true
+    [ ! -t 1 ] || printf '\033[K'
+    [ "$quietly_status" -ne 0 ] || return 0
     say "${red}failed (status $quietly_status): $*${plain}" >&2
     say "last lines of $quietly_log:" >&2
     tail -n 40 "$quietly_log" >&2
