@@ -13,18 +13,41 @@ vxc_add_build(asan)
 vxc_add_build(tsan vxcd vxc tsan_tests)
 add_custom_target(tsan_tests)
 
+# vxc_test_code(NAME LAYER LIBRARY…): compiles and links NAME as part of a unit test.
+function(vxc_test_code NAME LAYER)
+    target_include_directories(${NAME} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+    target_link_libraries(${NAME} PRIVATE ${ARGN} PkgConfig::CMOCKA)
+    # Optimizing a test takes longer than running it, unless it generates and compares much data.
+    if(NOT LAYER STREQUAL "storage" AND NOT NAME MATCHES "model")
+        target_compile_options(${NAME} PRIVATE -O0 -Wp,-U_FORTIFY_SOURCE
+            "$<$<C_COMPILER_ID:GNU>:-Wno-format-truncation;-Wno-format-overflow>")
+    endif()
+endfunction()
+
 # vxc_test(LAYER MODULE [option of vxc_add_test…] [NO_TSAN] [SYSTEM] [SOURCES …] LINK …): the cmocka program
 # tests/unit/<layer>/<module>_test.c as the test <layer>.<module>. It also runs under ASan, and under TSan
 # in the layers that have threads. SYSTEM: with --system the program runs its cases that need root.
+# Each of the SOURCES is compiled once for all tests.
 function(vxc_test LAYER MODULE)
     cmake_parse_arguments(U "NO_TSAN;SYSTEM" "" "LINK;SOURCES" ${ARGN})
     if(U_NO_TSAN AND VXC_SANITIZE STREQUAL "thread")
         return()
     endif()
     set(program ${LAYER}_${MODULE}_test)
-    add_executable(${program} ${MODULE}_test.c ${U_SOURCES})
-    target_include_directories(${program} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-    target_link_libraries(${program} PRIVATE ${U_LINK} PkgConfig::CMOCKA)
+    add_executable(${program} ${MODULE}_test.c)
+    vxc_test_code(${program} ${LAYER} ${U_LINK})
+    foreach(source ${U_SOURCES})
+        cmake_path(ABSOLUTE_PATH source NORMALIZE)
+        file(RELATIVE_PATH object ${PROJECT_SOURCE_DIR} ${source})
+        string(MAKE_C_IDENTIFIER ${object} object)
+        if(NOT TARGET ${object})
+            add_library(${object} OBJECT ${source})
+            vxc_test_code(${object} ${LAYER} ${U_LINK})
+            # The next test must not inherit this one's libraries and --wrap options.
+            set_property(TARGET ${object} PROPERTY INTERFACE_LINK_LIBRARIES "")
+        endif()
+        target_link_libraries(${program} PRIVATE ${object})
+    endforeach()
     set(sanitizers asan)
     if(NOT U_NO_TSAN AND LAYER MATCHES "^(storage|consensus|net|node|client)$")
         list(APPEND sanitizers tsan)
