@@ -50,8 +50,9 @@ def build(source: Path, target: Path) -> None:
     tree = target.with_suffix(".build")
     shutil.rmtree(tree, ignore_errors=True)
     archive, include = libraft(tree / "libraft")
-    # Later releases compile libraft themselves, and would download its source again.
-    downloads = ["-DVXC_RAFT_SOURCE=%s" % path for path in LIB.parent.parent.glob("build/downloads/raft_*.tar.gz")]
+    # Later releases compile these libraries themselves, and would download their source again.
+    downloads = ["-DVXC_%s_SOURCE=%s" % (name.upper(), path) for name in ("lmdb", "raft")
+                 for path in LIB.parent.parent.glob("build/downloads/%s_*.tar.gz" % name)]
     launcher = ["-DCMAKE_C_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
     # -w: a newer compiler must not trip the release's -Werror. The ceiling keeps the release from deriving its
     # version from the enclosing checkout.

@@ -44,6 +44,9 @@ apt_sources() {
 sources_before=$(apt_sources)
 passes './tools/up' './tools/up'
 check 'libraft was built from source' grep -q 'libraft: building from' "$system/srv/build/release-configure.log"
+lmdb=using
+[ "$suite" != bookworm ] || lmdb='building from'
+check 'LMDB was built from source only on Debian 12' grep -q "LMDB: $lmdb" "$system/srv/build/release-configure.log"
 passes 'cmake --install after ./tools/up' \
     'cmake --install build/release --prefix /tmp/prefix && /tmp/prefix/bin/vxcd --version'
 passes './tools/test' './tools/test'

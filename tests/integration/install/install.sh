@@ -20,7 +20,7 @@ export PKG_CONFIG_PATH
 for file in bin/vxcd bin/vxc include/vxc.h include/vxc/client.h include/vxc/error.h share/man/man8/vxcd.8 \
     share/man/man5/vxcd.conf.5 share/bash-completion/completions/vxc share/zsh/site-functions/_vxc \
     share/fish/vendor_completions.d/vxc.fish lib/sysusers.d/vertx-cluster.conf \
-    share/vertx-cluster/vxcd.conf.example share/doc/vertx-cluster/{NOTICE,licenses/{LGPL,GPL}-3.0.txt}; do
+    share/vertx-cluster/vxcd.conf.example share/doc/vertx-cluster/{NOTICE,licenses/{LGPL-3.0,GPL-3.0,OLDAP-2.8}.txt}; do
     check "installed: $file" test -f "$prefix/$file"
 done
 check 'the installed programs run' "$prefix/bin/vxcd" --version
@@ -142,6 +142,15 @@ works 'the shared program of the client alone works' "$work/client_shared"
 works 'the static program of the client alone works' "$work/client_static"
 check 'the shared program needs the library' needs_shared "$work/c_shared"
 check 'the static program does not' eval "! needs_shared '$work/c_static'"
+
+# A program that embeds a node may contain all of another LMDB.
+for library in libvxc.so libvxc.a; do
+    # shellcheck disable=SC2046,SC2086 # words
+    check "$library links beside the program's own LMDB" gcc $flags "$repository/docs/examples/node_map.c" \
+        -o "$work/own_lmdb" -rdynamic -Wl,--whole-archive -l:liblmdb.a -Wl,--no-whole-archive \
+        $(pkg-config --static --libs vxc | sed "s/-lvxc\b/-l:$library/")
+    check 'and its node runs' env LD_LIBRARY_PATH="$libdir" "$repository/docs/examples/run" "$work/own_lmdb"
+done
 
 mkdir "$work/user"
 cp "$program" "$work/user/program.c"

@@ -52,7 +52,7 @@ check 'there is no target of the node' test ! -e "$work/client/with_vxc"
 equal 'no library but the own one and those of checksums and TLS' 'libcrypto libdeflate libssl libvxc-client' \
     "$(ldd "$work/client/with_client" | grep -oE 'lib(vxc[a-z-]*|lmdb|uv|crypto|lz4|z|uring|xxhash|deflate|ssl)\b' |
         sort -u | xargs)"
-check 'libraft was not looked for' test -z "$(grep RAFT "$work/client/CMakeCache.txt")"
+check 'libraft and LMDB were not looked for' test -z "$(grep -E 'RAFT|LMDB' "$work/client/CMakeCache.txt")"
 
 cmake -S "$work/user" -B "$work/all" -DVXC_SYSTEM_RAFT=OFF "${options[@]}" >"$work/configure.log" 2>&1 ||
     not_ok 'with the node: configured' "$(tail -n 5 "$work/configure.log")"

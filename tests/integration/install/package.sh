@@ -14,8 +14,8 @@ quiet() { # COMMAND…: what it says is shown when it fails
 quiet "$repository/tools/package" --build "$VXC_BIN" --out "$packages" --no-install
 for name in vertx-cluster libvxc1 libvxc-dev vertx-cluster-doc; do
     check "there is a package $name" compgen -G "$packages/${name}_*.deb"
-    equal "$name carries libraft's notice and licence texts" 3 \
-        "$(dpkg-deb -c "$packages/${name}"_*.deb | grep -cE "/doc/$name/(NOTICE|licenses/L?GPL-3.0.txt)$")"
+    equal "$name carries the notice and licence texts" 4 \
+        "$(dpkg-deb -c "$packages/${name}"_*.deb | grep -cE "/doc/$name/(NOTICE|licenses/(L?GPL-3.0|OLDAP-2.8).txt)$")"
 done
 check 'and a tarball, whose programs run where it is unpacked' eval "
     tar -C '$work' -xzf '$packages'/*.tar.gz &&

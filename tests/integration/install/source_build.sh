@@ -9,7 +9,7 @@ fi
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
-unset VXC_RAFT_SOURCE
+unset VXC_LMDB_SOURCE VXC_RAFT_SOURCE
 
 # The directories above $work may be closed to an ordinary user.
 home=/var/local checkout=/var/local/checkout
