@@ -106,13 +106,15 @@ now_ms() {
     echo $((now / 1000))
 }
 
-# wait_until SECONDS COMMAND…: polls until the command succeeds.
+# wait_until SECONDS COMMAND…: polls until the command succeeds. Most commands start a process, so the pause grows
+# from 10 to 100 ms. It stays at 10 ms while the limits tier measures durations.
 wait_until() {
-    local deadline=$(($(now_ms) + $1 * 1000))
+    local deadline=$(($(now_ms) + $1 * 1000)) pause_ms=10
     shift
     until "$@"; do
         [ "$(now_ms)" -lt "$deadline" ] || return 1
-        nap 0.01
+        nap "0.$((pause_ms / 100))$((pause_ms / 10 % 10))"
+        [ -n "${VXC_MEASUREMENTS:-}" ] || [ "$pause_ms" -ge 100 ] || pause_ms=$((pause_ms + 5))
     done
 }
 
