@@ -75,10 +75,10 @@ vxc_script(protocol/hostile SOAK)
 vxc_script(protocol/tls)
 
 set(tier java)
-vxc_add_test(build.static FIXTURE SLOTS 2 LOCK compiler TIMEOUT 1800
+vxc_add_test(build.static FIXTURE COST 900 LOCK compiler TIMEOUT 1800
     COMMAND nice tools/package --no-install --quick static)
-# Alone, because it starts JVMs with the timeouts that users get.
-vxc_script(install/up SERIAL COST 1000 REQUIRES build.static VARIANT vertx ARGS vertx)
+# Alone, because it starts JVMs with the timeouts that users get, and rewrites jars that other tests read.
+vxc_script(install/up SERIAL REQUIRES build.static VARIANT vertx ARGS vertx)
 
 set(tier system)
 foreach(group crash disk install locks mixed network restart secret single sites tls wan)
@@ -118,7 +118,8 @@ vxc_script(node/process)
 vxc_script(protocol/tls_strangers)
 
 set(tier compatibility)
-vxc_add_test(build.releases FIXTURE SLOTS 2 LOCK compiler COMMAND nice python3 tests/cluster/old_build.py)
+vxc_add_test(build.releases FIXTURE COST 300 LOCK compiler TIMEOUT 2400
+    COMMAND nice python3 tests/cluster/old_build.py)
 vxc_script(cluster/cluster_upgrade REQUIRES build.releases COST 60 SOAK CLUSTER_SECONDS=6 CLUSTER_RATE=0)
 vxc_script(install/abi)
 vxc_script(install/released_programs)

@@ -1,7 +1,6 @@
-vxc_add_test(build.java FIXTURE COST 500 SLOTS 2 LOCK maven COMMAND tests/java/build)
-# `tools/up vertx` rewrites the jars, so it must not run beside the tests that read them. The embedded artifacts
-# are built if the static programs exist; the tests that need them require both fixtures.
-set_tests_properties(build.java PROPERTIES DEPENDS "integration.up.vertx;build.static")
+vxc_add_test(build.java FIXTURE COST 500 LOCK maven COMMAND tests/java/build)
+# The embedded artifacts are built if the static programs exist; the tests that need them require both fixtures.
+set_tests_properties(build.java PROPERTIES DEPENDS build.static)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS parts.txt)
 file(STRINGS parts.txt lines REGEX "^[a-z]")
@@ -14,6 +13,9 @@ foreach(line IN LISTS lines)
     set(fixtures build.java)
     if(part MATCHES "^(suites|discovery)")
         list(APPEND fixtures build.static)
+    endif()
+    if(module STREQUAL "vxc-vertx4" AND part MATCHES "^(faults|leases|convergence|sites|near-cache)$")
+        set(options TIER packaging) # both managers share this code, which the gate tests with Vert.x 5
     endif()
     if(module STREQUAL "example-quarkus")
         set(options TIER packaging LOCK maven)

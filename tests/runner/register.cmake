@@ -12,15 +12,16 @@
 #   SLOTS count       default 1; more for a test that keeps processors busy
 #   LOCK name…        tests that share a lock run one at a time
 #   SERIAL            runs alone
+#   BACKGROUND        only computes: such tests run one at a time, on the processor time that the others leave
 #   FIXTURE           prepares something for the tests that require it, and belongs to no tier
 #   SINGLE_CASE       reports by its exit status alone
-#   IN_MEMORY         TMPDIR is on tmpfs if possible; the variants below always use the disk
+#   IN_MEMORY         TMPDIR is on tmpfs if possible; the asan and soak variants always use the disk
 #   SANITIZE preset…  adds the variant <preset>.NAME to the sanitizers tier
 #   SOAK name=value…  adds the variant soak.NAME, with these variables and a random seed
 #
 # A test's labels are "tier:<tier>", its name and each prefix of the name that ends before a dot.
 function(vxc_add_test NAME)
-    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY" "TIER;PRESET;TIMEOUT;COST;SLOTS"
+    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;BACKGROUND" "TIER;PRESET;TIMEOUT;COST;SLOTS"
         "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK" TIER default TIMEOUT 900 COST 1 SLOTS 1 ${ARGN})
     if(T_UNPARSED_ARGUMENTS)
         message(FATAL_ERROR "test ${NAME}: unknown arguments: ${T_UNPARSED_ARGUMENTS}")
@@ -31,7 +32,6 @@ function(vxc_add_test NAME)
     endif()
     vxc_reject_pinned_seed(${NAME} "${T_COMMAND};${T_ENV}")
     vxc_register_test(${NAME} ${T_TIER} "${T_PRESET}")
-    set(T_IN_MEMORY OFF)
     foreach(preset ${T_SANITIZE})
         vxc_register_test(${preset}.${NAME} sanitizers ${preset})
     endforeach()
@@ -68,11 +68,22 @@ function(vxc_register_test NAME TIER PRESET)
         list(APPEND T_ENV "TSAN_OPTIONS=suppressions='${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp'")
     endif()
 
+    if(T_BACKGROUND)
+        list(PREPEND T_COMMAND nice -n 19)
+        list(APPEND T_LOCK background)
+        set(T_TIMEOUT 3600)
+    endif()
+
     set(options --bin ${bin} --timeout ${T_TIMEOUT} --log ${PROJECT_BINARY_DIR}/test-logs/${NAME}.log)
+    if(T_FIXTURE)
+        list(APPEND options --tier builds)
+    else()
+        list(APPEND options --tier ${TIER})
+    endif()
     if(T_SINGLE_CASE OR T_FIXTURE)
         list(APPEND options --single-case)
     endif()
-    if(T_IN_MEMORY)
+    if(T_IN_MEMORY AND NOT PRESET STREQUAL "asan" AND NOT TIER STREQUAL "soak")
         list(APPEND options --in-memory)
     endif()
     if(TIER STREQUAL "soak")
@@ -105,6 +116,6 @@ endfunction()
 
 # vxc_add_build(PRESET [TARGET…]): the fixture build.PRESET.
 function(vxc_add_build PRESET)
-    vxc_add_test(build.${PRESET} FIXTURE TIMEOUT 2400 COST 200 SLOTS 2 LOCK compiler
+    vxc_add_test(build.${PRESET} FIXTURE TIMEOUT 2400 COST 200 LOCK compiler
         COMMAND nice tests/runner/build ${PRESET} ${ARGN})
 endfunction()

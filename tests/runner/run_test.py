@@ -100,6 +100,7 @@ def main() -> int:
     parser.add_argument("--log", type=Path, required=True)
     parser.add_argument("--bin", required=True, help="the build directory under test")
     parser.add_argument("--timeout", type=int, required=True, help="seconds after which the test counts as hung")
+    parser.add_argument("--tier", default="default", help="where summarize.py counts the time")
     parser.add_argument("--single-case", action="store_true", help="the test may report by its exit status alone")
     parser.add_argument("--random-seed", action="store_true", help="choose VXC_TEST_SEED unless it is set")
     parser.add_argument("--in-memory", action="store_true", help="put TMPDIR on tmpfs if possible")
@@ -125,7 +126,7 @@ def main() -> int:
         failed = failed or 1
         print(*failure_detail(lines), f"{error or 'failed'}; full output: {options.log}", sep="\n")
     times = os.times()
-    print(f"CPU time: {times.children_user + times.children_system:.1f} s")
+    print(f"CPU time: {times.children_user + times.children_system:.1f} s ({options.tier})")
     print(f"{passed} passed, {failed} failed")
     return 1 if failed else 0
 

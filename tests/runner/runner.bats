@@ -89,3 +89,20 @@ END
     reports 1 '0 passed, 1 failed'
     [ "${lines[*]: -5:3}" = 'noisy: not ok b noisy: # expected 1 noisy: # at B:7' ]
 }
+
+@test "the summary adds up the time of each tier" {
+    cd "$BATS_TEST_TMPDIR"
+    printf 'add_test(%s printf "CPU time: %s s (lint)\\n1 passed, 0 failed")\n' a 2.0 b 5.0 >CTestTestfile.cmake
+    run ctest --output-junit junit.xml
+    run python3 "$BATS_TEST_DIRNAME/summarize.py" junit.xml
+    reports 0 '2 passed, 0 failed'
+    [[ ${lines[1]} =~ ^lint\ +2\ +7\ .*b\ \(5\ s\)$ ]]
+}
+
+@test "a long step shows its progress and keeps its exit status" {
+    cd "$BATS_TEST_TMPDIR"
+    run timeout 60 sh -ec '. "$0"; progress_seconds=1
+        quietly log sh -c "echo halfway; until grep -q halfway shown; do sleep 0.1; done; exit 7" >shown' \
+        "$BATS_TEST_DIRNAME/../../tools/lib/common.sh"
+    [ "$status" -eq 7 ]
+}

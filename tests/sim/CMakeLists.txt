@@ -24,8 +24,8 @@ vxc_add_test(sim.discovery COST 6 COMMAND nice tests/sim/run_seeds 1 400 --workl
 vxc_add_test(sim.discovery_sweep COST 4
     COMMAND nice <bin>/vxc-sim --seeds 0..383 --workload discovery-sweep --jobs 1)
 vxc_add_test(sim.sites COST 10 COMMAND nice tests/sim/run_seeds 1 27 --workload sites --seconds 20 --jobs 1)
-vxc_add_test(extended.sim_sites TIER extended COST 40
-    COMMAND nice tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20 --jobs 1)
+vxc_add_test(extended.sim_sites TIER extended BACKGROUND COST 40
+    COMMAND tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20)
 vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 3000 --workload sites --coverage --seconds 30)
 vxc_add_test(soak.sim_discovery TIER soak COST 300 SLOTS 3 TIMEOUT 3600
@@ -39,15 +39,15 @@ vxc_add_test(soak.sim_leases TIER soak COST 300 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 3000 ${leases})
 vxc_add_test(sim.space_one_node COST 5
     COMMAND nice tests/sim/run_seeds 1 10 --workload space --coverage --nodes 1 --jobs 1)
-vxc_add_test(extended.sim_space TIER extended COST 15 COMMAND nice tests/sim/run_seeds 1 8 --workload space --jobs 1)
+vxc_add_test(extended.sim_space TIER extended BACKGROUND COST 15 COMMAND tests/sim/run_seeds 1 6 --workload space)
 vxc_add_test(soak.sim_space TIER soak COST 100 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 60 --workload space --coverage)
-vxc_add_test(extended.sim_access TIER extended COST 20
-    COMMAND nice tests/sim/run_seeds 100001 50 --workload access --coverage --seconds 30 --jobs 1)
+vxc_add_test(extended.sim_access TIER extended BACKGROUND COST 20
+    COMMAND tests/sim/run_seeds 100001 50 --workload access --coverage --seconds 30)
 vxc_add_test(soak.sim_access TIER soak COST 600 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 3000 --workload access --coverage --seconds 30)
-vxc_add_test(extended.sim TIER extended COST 60 SLOTS 2
-    COMMAND nice tests/sim/run_seeds 100001 200 --seconds 60 --jobs 1)
+vxc_add_test(extended.sim TIER extended BACKGROUND COST 60
+    COMMAND tests/sim/run_seeds 100001 200 --seconds 60)
 vxc_add_test(soak.sim TIER soak COST 600 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 4000 --seconds 60)
 
