@@ -74,18 +74,23 @@ uint64_t vxc_store_file_bytes(const struct vxc_store *store)
     return vxc_lmdb_file_pages(store->env) * store->page_size;
 }
 
-/* On a small disk, fewer free pages are worth a copy: the Raft log cannot use them. */
+/* On a nearly full disk, fewer free pages are worth a copy, and a busy store does not postpone it.
+ * The Raft log cannot use them, and the few live pages may split them too much for a large value. */
+static bool is_emptied_on_full_disk(const struct vxc_store *store)
+{
+    const uint64_t live = store->writer.live_bytes;
+    const uint64_t reserve = store->options.reserve_bytes;
+
+    return reserve != 0 && live <= reserve / 2 && vxc_store_file_bytes(store) >= live + reserve &&
+           vxc_capacity_of(store->path).free < FREE_BYTES_MIN;
+}
+
 static bool has_much_free(const struct vxc_store *store)
 {
     const uint64_t live = store->writer.live_bytes;
-    const uint64_t unused = vxc_max_u64(vxc_store_file_bytes(store), live) - live;
-    const uint64_t reserve = store->options.reserve_bytes;
 
-    if (unused < live) {
-        return false;
-    }
-    return unused >= FREE_BYTES_MIN || (reserve != 0 && unused >= reserve && live <= reserve / 2 &&
-                                        vxc_capacity_of(store->path).free < FREE_BYTES_MIN);
+    return vxc_store_file_bytes(store) >= live + vxc_max_u64(live, FREE_BYTES_MIN) ||
+           is_emptied_on_full_disk(store);
 }
 
 /* The old file would stay on the disk for as long as somebody reads it, beside the new one, and
@@ -304,7 +309,7 @@ bool vxc_store_wants_compaction(struct vxc_store *store, bool idle)
         writer->free_since_ms = now_ms;
     }
     return !store->stats.no_space && now_ms >= writer->compact_from_ms &&
-           (idle || now_ms - writer->free_since_ms >= BUSY_MS) &&
+           (idle || now_ms - writer->free_since_ms >= BUSY_MS || is_emptied_on_full_disk(store)) &&
            (has_room(store) || fits_reserve(store));
 }
 
