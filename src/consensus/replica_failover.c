@@ -65,6 +65,20 @@ static void enter(struct vxc_replica *replica, enum vxc_failover_phase phase)
     replica->failover.due_ms = 0;
 }
 
+/* The member follows the primary of a completed failover. This node may know that epoch's term, but
+ * lacks its configuration, and so cannot tell which site is active. */
+static bool follows_newer_epoch(const struct vxc_replica *replica,
+                                const struct vxc_peer_survey_result *r)
+{
+    const uint64_t epoch = vxc_term_epoch(r->last_term);
+    const uint64_t promised = vxc_term_epoch(replica->vote.term);
+    const uint64_t known =
+        VXC_PLANTED(failover_knows_only_term) ? promised : vxc_replica_configured_epoch(replica);
+
+    return (r->flags & VXC_SURVEY_CONFIGURED) != 0 && r->silent_ms < window_ms(replica) &&
+           epoch >= promised && epoch > known;
+}
+
 void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
                                   const struct vxc_peer_survey_result *result)
 {
@@ -83,6 +97,10 @@ void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
         f->answer_count++;
     } else if (vxc_term_epoch(result->term) > vxc_term_epoch(f->answers[i].result.term)) {
         f->overtaken = true; /* matters only during the survey */
+    }
+    if (vxc_replica_share_site(replica, id, replica->options.node_id) &&
+        follows_newer_epoch(replica, result)) {
+        f->overtaken = true;
     }
     f->answers[i] = (struct vxc_survey_answer){.id = id, .sent_ms = sent_ms, .result = *result};
 }
@@ -134,14 +152,6 @@ static void count_participant(struct tally *t, const struct vxc_survey_answer *a
     }
 }
 
-/* A partition has hidden from this node a failover that is complete. */
-static bool follows_newer_epoch(const struct vxc_replica *replica,
-                                const struct vxc_peer_survey_result *r)
-{
-    return (r->flags & VXC_SURVEY_CONFIGURED) != 0 && r->silent_ms < window_ms(replica) &&
-           vxc_term_epoch(r->last_term) > vxc_term_epoch(replica->vote.term);
-}
-
 static struct tally count_answers(const struct vxc_replica *replica, uint64_t now_ms)
 {
     const struct vxc_replica_failover *f = &replica->failover;
@@ -163,9 +173,6 @@ static struct tally count_answers(const struct vxc_replica *replica, uint64_t no
         }
         t.silent_ms = vxc_min_u64(t.silent_ms, r->silent_ms);
         t.rival = r->coordinator != 0 && r->coordinator != self ? r->coordinator : t.rival;
-        if (vxc_replica_share_site(replica, a->id, self) && follows_newer_epoch(replica, r)) {
-            t.rival = a->id;
-        }
         /* The primary of a newer epoch has reached this node since it last polled itself. */
         if (a->id == self && vxc_term_epoch(replica->vote.term) > vxc_term_epoch(r->term)) {
             t.rival = self;

@@ -277,6 +277,30 @@ static void a_failover_that_completed_unseen_refuses_the_next(void **state)
     cluster_destroy(&c);
 }
 
+/* Member 4 gets heartbeats of the new primary, but none of its entries. */
+static void a_member_that_knows_only_the_new_term_repeats_no_failover(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abbb");
+    crash(&c, 1);
+    isolate(&c, 4, true);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    turns(&c, SECOND);
+    const uint64_t leader = primary(&c);
+    const uint64_t follower = leader == 2 ? 3 : 2;
+    c.cut[leader][4] = false;
+    turns(&c, SECOND);
+    c.cut[leader][4] = true;
+    assert_int_equal(vxc_term_epoch(status_of(&c, 4).term), 2);
+    assert_int_equal(vxc_term_epoch(status_of(&c, 4).last_term), 1);
+    c.cut[4][follower] = c.cut[follower][4] = false;
+    assert_int_equal(fail_over(&c, 4, "b", VXC_FAILOVER_IGNORE_ACTIVE), VXC_ELOCKED);
+    assert_int_equal(vxc_term_epoch(status_of(&c, follower).term), 2);
+    cluster_destroy(&c);
+}
+
 /* Node 4 hears the new primary after it has polled itself, and before the others respond. */
 static void a_coordinator_that_learns_of_a_newer_epoch_gives_up(void **state)
 {
@@ -453,6 +477,7 @@ int main(void)
         cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
         cmocka_unit_test(a_failover_that_completed_unseen_refuses_the_next),
+        cmocka_unit_test(a_member_that_knows_only_the_new_term_repeats_no_failover),
         cmocka_unit_test(a_coordinator_that_learns_of_a_newer_epoch_gives_up),
         cmocka_unit_test(rival_epochs_exchange_nothing),
         cmocka_unit_test(a_sole_voter_does_not_promise),
