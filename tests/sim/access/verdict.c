@@ -436,16 +436,27 @@ static bool is_replayed(const struct delivery *d, uint64_t session)
     return session != d->connection->session;
 }
 
+/* The unanswered resume of this session that has reached the node, or NULL. */
+static const struct request *pending_resume(const struct delivery *d, uint64_t session)
+{
+    for (const struct request *r = d->connection->head; r != NULL && r->has_arrived; r = r->next) {
+        if (r->kind->number == VXC_KIND_SESSION_RESUME && r->session == session) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
 /* The index from which the connection has had the session. */
 static uint64_t attached_index(const struct delivery *d, uint64_t session)
 {
+    const struct request *resume = pending_resume(d, session);
+
     if (!is_replayed(d, session)) {
         return d->connection->attached_index;
     }
-    for (const struct request *r = d->connection->head; r != NULL && r->has_arrived; r = r->next) {
-        if (r->kind->number == VXC_KIND_SESSION_RESUME && r->session == session) {
-            return r->arrived.applied;
-        }
+    if (resume != NULL) {
+        return resume->arrived.applied;
     }
     sim_violation(d->world, "access: caller %u got an %s of session %" PRIu64 ", which is not its",
                   d->connection->caller->number, d->name, session);
@@ -500,6 +511,7 @@ static void check_watch_event(struct delivery *d, const struct vxc_frame *frame,
     /* All events of watches begin with the same fields. */
     const struct holding *watch = ledger_watch(d->world, event->event_data.watch);
     struct needs needs;
+    const struct request *resume;
     uint64_t attached;
 
     d->serial = event->event_data.watch;
@@ -509,8 +521,11 @@ static void check_watch_event(struct delivery *d, const struct vxc_frame *frame,
     }
     needs = (struct needs){1, {watch->need}};
     attached = attached_index(d, watch->session);
+    resume = pending_resume(d, watch->session);
     if (is_replayed(d, watch->session)) {
         check_replay(d, needs, (struct window){attached, applied});
+    } else if (resume != NULL && !may(d, &needs)) { /* it resumes the session that it has */
+        check_replay(d, needs, (struct window){resume->arrived.applied, applied});
     } else {
         require(d, "event", needs);
     }
