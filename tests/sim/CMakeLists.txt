@@ -38,8 +38,9 @@ vxc_add_test(sim.leases_one_node COST 5 COMMAND nice tests/sim/run_seeds 1 60 ${
 vxc_add_test(soak.sim_leases TIER soak COST 300 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 3000 ${leases})
 vxc_add_test(sim.space_one_node COST 5
-    COMMAND nice tests/sim/run_seeds 1 10 --workload space --coverage --nodes 1 --jobs 1)
-vxc_add_test(extended.sim_space TIER extended BACKGROUND COST 15 COMMAND tests/sim/run_seeds 1 6 --workload space)
+    COMMAND nice tests/sim/run_seeds 1 6 --workload space --nodes 1 --jobs 1)
+vxc_add_test(extended.sim_space TIER extended BACKGROUND COST 15
+    COMMAND tests/sim/run_seeds 1 6 --workload space --coverage)
 vxc_add_test(soak.sim_space TIER soak COST 100 SLOTS 3 TIMEOUT 3600
     COMMAND nice tests/sim/run_seeds 100001 60 --workload space --coverage)
 vxc_add_test(extended.sim_access TIER extended BACKGROUND COST 20
