@@ -131,6 +131,11 @@ static int get_ready(struct vxc_node *n, struct vxc_error *err)
             (void)poll(&committed, 1, START_POLL_MS);
             stalled_ms += START_POLL_MS;
         }
+        if (atomic_load(&n->stops_asked) != 0 && vxc_store_lock_holder(n->store) != 0) {
+            return vxc_error_set(err, VXC_ECANCELED,
+                                 "%s/state: stopped while another process holds lock.mdb",
+                                 n->options.data);
+        }
         vxc_log_stats(n->log, &log);
         if (!log.no_space || vxc_replica_is_committing(n->replica)) {
             stalled_ms = 0;
