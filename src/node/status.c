@@ -10,6 +10,7 @@
 
 #include "base/json_string.h"
 #include "base/limits.h"
+#include "base/order.h"
 #include "node/config.h"
 #include "node/health.h"
 #include "tls/context.h"
@@ -531,7 +532,8 @@ static void put_bounds(struct writer *w, const struct vxc_node *n, const struct 
           s->log_memory_bytes);
     bound(w, "clean_rows", "bytes", budget->clean, s->clean_bytes);
     bound(w, "dirty_rows", "bytes", budget->dirty, s->dirty_bytes + s->frozen_bytes);
-    bound(w, "lmdb_buffers", "bytes", VXC_COMMIT_PAGES_BYTES_MAX, store.kept_bytes);
+    bound(w, "lmdb_buffers", "bytes", vxc_min_u64(n->budget.commit, VXC_COMMIT_PAGES_BYTES_MAX),
+          store.kept_bytes);
     bound(w, "unsynced_log", "bytes", budget->log, replica.unsynced_log_bytes);
     bound(w, "event_history", "bytes", budget->history, s->event_history_bytes);
     bound(w, "quota", "bytes", n->options.state_quota_mib * VXC_MIB, s->quota_bytes);
