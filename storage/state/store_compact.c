@@ -75,7 +75,7 @@ uint64_t vxc_store_file_bytes(const struct vxc_store *store)
 }
 
 /* On a nearly full disk, fewer free pages are worth a copy, and a busy store does not postpone it.
- * The Raft log cannot use them, and the few live pages may split them too much for a large value. */
+ * The Raft log cannot use them, and the few live pages may leave no run for a large value. */
 static bool is_emptied_on_full_disk(const struct vxc_store *store)
 {
     const uint64_t live = store->writer.live_bytes;

@@ -179,7 +179,7 @@ static uint64_t headroom(struct space_run *space)
     return status.headroom_bytes;
 }
 
-/* A few live pages can split the free ones. A real node then compacts its file, which needs threads;
+/* A few live pages can split the free ones. A real node then compacts, which needs threads;
  * without that, only the margin at the end of the file is certain to be contiguous. */
 static void check_emptied(struct space_run *space, uint64_t new_headroom)
 {
