@@ -12,7 +12,7 @@ build_java() {
     step "installing the Java artifacts in the local Maven repository"
     started=$(now_ms)
     quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" \
-        -Dmaven.test.skip -Djavadoc.phase=none -DskipQuarkus install ||
+        -DskipTests -Dmaven.test.skip -Djavadoc.phase=none -DskipQuarkus install ||
         die 1 "the build of the Java modules failed"
     say "installed in $(seconds_since "$started")"
 }
