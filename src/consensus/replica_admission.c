@@ -128,7 +128,7 @@ static uint64_t last_accepted_index(const struct vxc_replica *replica)
 
 static bool has_recently_shrunk(const struct vxc_replica *replica, uint64_t now_ms)
 {
-    return replica->space.has_garbage ||
+    return replica->space.shrinking ||
            (replica->space.shrunk_ms != 0 && now_ms - replica->space.shrunk_ms < RECLAIM_MS);
 }
 
@@ -142,7 +142,7 @@ static bool is_reclaim_pending(const struct vxc_replica *replica)
 }
 
 /* Writes wait for the commit of what preceded the first of them, then for as long as the deletion
- * of cleared objects advances, and RECLAIM_MS more at most. */
+ * of cleared objects advances or a compaction runs, and RECLAIM_MS more at most. */
 static void limit_reclaim_wait(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_reclaim_wait *wait = &replica->admission.reclaim;
@@ -153,7 +153,7 @@ static void limit_reclaim_wait(struct vxc_replica *replica, uint64_t now_ms)
     if (!replica->ready || !is_reclaim_pending(replica)) {
         wait->index = 0;
     } else if (replica->freeze.committed.index < wait->index ||
-               (replica->space.has_garbage && now_ms - replica->space.shrunk_ms < RECLAIM_MS)) {
+               (replica->space.shrinking && now_ms - replica->space.shrunk_ms < RECLAIM_MS)) {
         wait->deadline_ms = now_ms + RECLAIM_MS;
     } else if (now_ms >= wait->deadline_ms || !has_recently_shrunk(replica, now_ms)) {
         *wait = (struct vxc_reclaim_wait){.paused_until_ms = now_ms + RECLAIM_PAUSE_MS};

@@ -112,7 +112,7 @@ struct vxc_replica_space {
     bool ample;            /* writes need not be checked one by one */
     bool tight;            /* the log keeps no trailing part */
     bool trims_early;      /* … and has a segment to drop: commit and sync now */
-    bool has_garbage;      /* rows of cleared objects are being deleted */
+    bool shrinking;        /* rows of cleared objects are being deleted, or the file compacted */
     uint64_t live_peak;    /* bytes: the largest size of the state since … */
     uint64_t shrunk_ms;    /* … it last shrank noticeably; 0 = never */
     uint64_t refused_size; /* of the last refused write, until it would fit */

@@ -51,9 +51,11 @@ static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
     if (!s->ample || replica->admission.quorum != VXC_SHORTAGE_NONE) {
         vxc_store_stats(replica->options.store, &store);
     }
-    s->has_garbage = store.garbage_left && store.pinned_by_pid == 0;
+    s->shrinking =
+        (s->disk.state.has_garbage || s->disk.state.compacting) && store.pinned_by_pid == 0;
     s->live_peak = vxc_max_u64(s->live_peak, s->disk.state.live);
-    if (s->live_peak - s->disk.state.live >= VXC_DISK_HYSTERESIS_BYTES) {
+    if (s->disk.state.compacting ||
+        s->live_peak - s->disk.state.live >= VXC_DISK_HYSTERESIS_BYTES) {
         s->live_peak = s->disk.state.live;
         s->shrunk_ms = store.pinned_by_pid == 0 ? now_ms : 0;
     }

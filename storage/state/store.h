@@ -192,6 +192,8 @@ struct vxc_store_space {
     uint64_t preallocated; /* behind the last page that was ever used */
     uint64_t reserve;      /* what deletes need at this size of the state */
     uint64_t live;         /* in pages that are in use */
+    bool has_garbage;      /* rows of cleared objects are still part of `live` */
+    bool compacting;       /* the other figures may date from before the compaction */
     /* Both 0 while the file system has VXC_DISK_PLENTY_BYTES free: */
     uint64_t reusable;   /* in free pages that no reader pins */
     uint64_t contiguous; /* in the longest run of those */

@@ -367,6 +367,7 @@ void vxc_store_compact(struct vxc_store *store)
     bool read;
     bool done;
 
+    store->compacting = true;
     store->reclaiming = true; /* the environment is in use */
     (void)pthread_mutex_unlock(&store->mutex);
     writer->waits_since_ms = vxc_clock_now_ms();
@@ -395,6 +396,7 @@ void vxc_store_compact(struct vxc_store *store)
     writer->compact_from_ms = vxc_clock_now_ms() + writer->compact_pause_ms;
     (void)pthread_mutex_lock(&store->mutex);
     store->reclaiming = false;
+    store->compacting = false;
     store->stats.compactions_total += done;
 }
 

@@ -135,6 +135,7 @@ struct vxc_store {
     bool hurried;        /* clients wait for the pending commit */
     bool awaits_retry;   /* the pending commit has met no space, and no try is running */
     bool sync_pending;
+    bool compacting;
     bool reclaiming;  /* the storage thread deletes garbage outside of commits, or copies */
     unsigned waiters; /* threads that wait for a commit or a sync */
     enum vxc_store_swap swap;

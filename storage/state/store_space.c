@@ -226,6 +226,7 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
     /* The compaction is brief and ends with more space, so no write should be rejected for it. */
     if (atomic_load(&store->reserve_lent) && store->last_space.page_size != 0) {
         *space = store->last_space;
+        space->compacting = true;
         return true;
     }
     disk = vxc_capacity_of(store->path);
@@ -234,8 +235,11 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
     }
     (void)pthread_mutex_lock(&store->mutex);
     allocated = store->allocated_bytes;
-    *space = (struct vxc_store_space){
-        .page_size = store->page_size, .disk_free = disk.free, .live = store->stats.live_bytes};
+    *space = (struct vxc_store_space){.page_size = store->page_size,
+                                      .disk_free = disk.free,
+                                      .live = store->stats.live_bytes,
+                                      .has_garbage = store->stats.garbage_left,
+                                      .compacting = store->compacting};
     (void)pthread_mutex_unlock(&store->mutex);
     space->preallocated = allocated - vxc_min_u64(allocated, vxc_store_file_bytes(store));
     space->reserve = reserve_bytes(store, space->live) + space->live / FREE_LIST_DIVISOR;
