@@ -6,8 +6,6 @@
  * before it can serve, and a new primary before it can commit and truncate. */
 enum { ELECTION_RESERVE_DIVISOR = 4 };
 
-#define REMEDY "delete data, free disk space or enlarge the disk"
-
 const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT] = {
     [VXC_WAIT_LOG_TRUNCATION] =
         {VXC_EBUSY, "log_truncation",
@@ -28,11 +26,14 @@ const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT] = {
         {VXC_ENOSPC, "log_full",
          "no space: the disk of the primary is full, and its Raft log cannot be truncated; "
          "free disk space, enlarge the disk or stop long-running readers of the state"},
-    [VXC_REJECT_DISK_FULL] = {VXC_ENOSPC, "disk_full",
-                              "no space: the disk of the primary is full; " REMEDY},
+    [VXC_REJECT_DISK_FULL] =
+        {VXC_ENOSPC, "disk_full",
+         "no space: the disk of the primary is full, or too full for this write; "
+         "delete data, add disk space or stop long-running readers of the state"},
     [VXC_REJECT_QUORUM_DISK_FULL] =
         {VXC_ENOSPC, "quorum_disk_full",
-         "no space: the disks of too many members are full (see vxc status); " REMEDY "s"},
+         "no space: the disks of too many members are full (see vxc status); "
+         "delete data, free disk space or enlarge the disks"},
     [VXC_REJECT_QUOTA] =
         {VXC_ENOSPC, "quota",
          "no space: the write would exceed the state quota; delete data or raise --state-quota"},

@@ -226,8 +226,7 @@ static void record_rejection(struct vxc_replica *replica, enum vxc_admission dec
 {
     replica->admission.totals[decision]++;
     if (decision == VXC_REJECT_DISK_FULL) {
-        replica->space.refused_size = size;
-        replica->lacks_total++;
+        vxc_replica_record_refusal(replica, size);
     }
 }
 

@@ -116,6 +116,7 @@ struct vxc_replica_space {
     uint64_t live_peak;    /* bytes: the largest size of the state since … */
     uint64_t shrunk_ms;    /* … it last shrank noticeably; 0 = never */
     uint64_t refused_size; /* of the last refused write, until it would fit */
+    uint64_t refused_ms;   /* when that was */
     uint64_t reported_ms;  /* follower: when it last reported a full disk */
     uint64_t declined_index,
         declined_ms;        /* follower: the entry it does not store, and since when */
@@ -451,6 +452,8 @@ void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_mes
 /* Whether a follower that is making progress has not stored this entry yet. */
 bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t index);
 bool vxc_replica_disk_is_full(const struct vxc_replica *replica);
+/* A write or entry of this size did not fit on this node's disk. */
+void vxc_replica_record_refusal(struct vxc_replica *replica, uint64_t size);
 
 /* ---- replica_remote.c ---- */
 

@@ -10,6 +10,9 @@
 enum {
     MEASURE_MS = 50,      /* between measurements while nothing is committed */
     QUORUM_WAIT_MS = 500, /* for the other voters to commit an entry that a full follower refuses */
+    /* A rejected write above ORDINARY_WRITE_BYTES marks the disk as full only for this long. */
+    LARGE_REFUSAL_MS = 10 * 1000,
+    ORDINARY_WRITE_BYTES = VXC_MIB,
 };
 
 /* ---- measuring ---- */
@@ -94,6 +97,9 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->trims_early = s->tight && stats.segments > 1;
     s->ample = has_ample_space(replica);
     replica->freeze.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
+    if (now_ms >= s->refused_ms + LARGE_REFUSAL_MS) {
+        s->refused_size = vxc_min_u64(s->refused_size, ORDINARY_WRITE_BYTES);
+    }
     s->refused_size = vxc_replica_disk_is_full(replica) ? s->refused_size : 0;
     track_shrinkage(replica, now_ms);
 }
@@ -129,6 +135,13 @@ static bool is_full_for(const struct vxc_replica *replica, uint64_t size)
 bool vxc_replica_is_low_on_space(const struct vxc_replica *replica)
 {
     return replica->space.tight;
+}
+
+void vxc_replica_record_refusal(struct vxc_replica *replica, uint64_t size)
+{
+    replica->space.refused_size = size;
+    replica->space.refused_ms = vxc_replica_now_ms(replica);
+    replica->lacks_total++;
 }
 
 bool vxc_replica_disk_is_full(const struct vxc_replica *replica)
@@ -293,8 +306,7 @@ void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_mes
         }
     } else if (now_ms - s->declined_ms >= QUORUM_WAIT_MS &&
                is_full_for(replica, message->append.entries[count].payload.size)) {
-        s->refused_size = message->append.entries[count].payload.size;
-        replica->lacks_total++;
+        vxc_replica_record_refusal(replica, message->append.entries[count].payload.size);
         vxc_replica_tell_lack(replica, message->peer, VXC_ENOSPC);
     }
     vxc_freeze_want(&replica->freeze, replica->applied_index);

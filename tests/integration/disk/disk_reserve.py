@@ -305,6 +305,16 @@ def an_emptied_node_accepts_the_largest_value_at_once():
 
 
 @check
+def one_rejected_large_value_does_not_mark_the_disk_as_full_forever():
+    with single("oversized") as node:
+        while node.status()["disk_headroom_bytes"] > VALUE_SIZE_MAX // 2:
+            put_batch(node, 100_000)
+            await_commit(node)
+        assert b"too full for this write" in put_batch(node, VALUE_SIZE_MAX)[1][0].message
+        await_writes(node, 2000)
+
+
+@check
 def overwrites_wait_for_a_slow_commit_on_a_disk_that_was_full():
     with single("overwrites", DISK_MIB + 20) as node:
         keys = fill(node, 100_000)
