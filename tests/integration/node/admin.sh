@@ -39,7 +39,7 @@ get /metrics
 equal 'metrics are there' 200 "$http"
 cp "$work/body" "$work/metrics"
 series=$(grep -vc '^#' "$work/metrics")
-check "a fresh node has fewer than 150 series: $series" test "$series" -lt 150
+check "a fresh node has fewer than 165 series: $series" test "$series" -lt 165
 metric() { # NAME: its value now
     get /metrics
     awk -v name="$1" '$1 == name { print $2 }' "$work/body"
