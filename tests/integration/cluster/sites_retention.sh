@@ -9,6 +9,7 @@
 . "$repository/tests/lib/sites.sh"
 
 retention_mib=${VXC_RETENTION_MIB:-256}
+hang_seconds=$((hang_seconds * ((retention_mib + 255) / 256))) # a catch-up takes time in proportion to its size
 options=(--log-retention "${retention_mib}M" --election-timeout 2s)
 outage_mib=$((retention_mib - 56)) # more than a cluster keeps without retention, and less than the limit
 # Beyond the retained log: the segment of the compaction point, the current one, the spare, and one awaiting a sync.
