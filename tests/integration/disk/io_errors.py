@@ -219,7 +219,11 @@ def tell_node(name, plan, i, story, origin=None, once_ready=False):
     node, talk, status, text = None, None, None, ""
     try:
         node = Node.__new__(Node)
-        node.__init__(name, environment=failure.environment)
+        try:
+            node.__init__(name, environment=failure.environment)
+        except FileNotFoundError:  # without space for the endpoint file, the node logs its address
+            assert failure.no_space
+            node.endpoint = until(lambda: re.search(r"endpoint_delayed .* address=(\S+)", node.log_text()))[1]
         talk = Talk(node, failure, acknowledged)
         failure.begin()
         story(talk)
