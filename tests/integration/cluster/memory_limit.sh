@@ -7,9 +7,12 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 
 MEMORY_MIB=128
+times=${MEMORY_STATE_TIMES:-1}
+# Snapshots run at low priority, and the commits of a larger state stall a shared disk for longer.
+hang_seconds=$((hang_seconds * times))
 # An entry of 1,000 bytes takes a third of a page.
-keys=$((${MEMORY_STATE_TIMES:-1} * MEMORY_MIB * 256 * 3))
-options=(--election-timeout 5s)
+keys=$((times * MEMORY_MIB * 256 * 3))
+options=(--election-timeout "$((3 + 2 * times))s")
 limited=("${options[@]}" --memory "${MEMORY_MIB}M")
 
 # Prints the anonymous memory of the given processes in KiB, 50 times a second.
