@@ -26,6 +26,7 @@ struct promise {
     uint64_t term;
     unsigned site;
     bool has_started;
+    uint64_t kept_term; /* of the entry before the epoch; valid with has_started */
 };
 
 struct sites {

@@ -129,6 +129,14 @@ static void check_loss(struct world *world, const struct entry *lost,
     }
 }
 
+/* Rival epochs add their members independently, so one site name can denote two sets of nodes. */
+static bool is_same_site(const struct world *world, const struct promise *a,
+                         const struct promise *b)
+{
+    return a->site == b->site &&
+           (world->counts.rival_epochs == 0 || vxc_terms_share_epoch(a->kept_term, b->kept_term));
+}
+
 static void check_unique(struct world *world, struct promise *promise)
 {
     struct sites *sites = world->sites;
@@ -139,7 +147,7 @@ static void check_unique(struct world *world, struct promise *promise)
         if (!other->has_started || vxc_term_epoch(other->term) != vxc_term_epoch(promise->term)) {
             continue;
         }
-        if (other->site == promise->site && !sites->waived_majority[promise->site]) {
+        if (is_same_site(world, other, promise) && !sites->waived_majority[promise->site]) {
             sim_violation(world, "failover: site %s starts epoch %" PRIu64 " twice",
                           site_name(promise->site), vxc_term_epoch(promise->term));
         }
@@ -172,6 +180,7 @@ void sites_on_epoch(struct world *world, const struct entry *entry,
         sim_violation(world, "failover: entry %" PRIu64 " starts an epoch, but does not record it",
                       entry->index);
     }
+    promise->kept_term = kept->term;
     check_unique(world, promise);
     if (lost != NULL && lost->acknowledged.ns != 0) {
         world->counts.lossy_failovers++;
