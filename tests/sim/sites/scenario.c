@@ -101,7 +101,18 @@ void sites_operate(struct world *world)
 
 /* ---- recovery ---- */
 
-/* The node with the highest term. */
+/* Like vxc, avoid a coordinator that has promised but never received the log. */
+static bool is_newer(const struct node *a, const struct node *b)
+{
+    const bool has_sites = vxc_fsm_format(a->fsm) >= VXC_FORMAT_SITES;
+
+    if (vxc_terms_share_epoch(node_term(a), node_term(b)) &&
+        has_sites != (vxc_fsm_format(b->fsm) >= VXC_FORMAT_SITES)) {
+        return has_sites;
+    }
+    return node_term(a) > node_term(b);
+}
+
 static struct node *newest_node(struct world *world)
 {
     struct node *newest = NULL;
@@ -109,10 +120,7 @@ static struct node *newest_node(struct world *world)
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
         struct node *node = &world->nodes[id];
 
-        /* Like vxc, avoid a coordinator that has promised but never received the log. */
-        if (node->up && (newest == NULL || node_term(node) > node_term(newest) ||
-                         (node_term(node) == node_term(newest) &&
-                          vxc_fsm_format(newest->fsm) < VXC_FORMAT_SITES))) {
+        if (node->up && (newest == NULL || is_newer(node, newest))) {
             newest = node;
         }
     }
