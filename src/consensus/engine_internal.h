@@ -59,6 +59,13 @@ enum {
     FEATURE_CAPACITY = 1,
 };
 
+/* What a leader remembers of a member's responses. */
+struct vxc_engine_response {
+    uint64_t id;
+    uint64_t heard_ms;                      /* of the last one (G10) */
+    uint64_t conflict_term, conflict_index; /* the highest rejected entry since a success (G12) */
+};
+
 struct vxc_engine {
     struct vxc_engine_options options;
     char address[ADDRESS_SIZE];
@@ -70,10 +77,8 @@ struct vxc_engine {
     bool installing;
     struct raft_snapshot_metadata image; /* while installing */
     uint64_t heir_id; /* who is to be told to take over once it has all of the log; 0 = nobody */
-    uint64_t heir_until_ms; /* then that is given up */
-    struct {
-        uint64_t id, heard_ms;
-    } responses[VXC_CONFIGURATION_MEMBERS_MAX]; /* the last of each member, by its position (G10) */
+    uint64_t heir_until_ms;                                              /* then that is given up */
+    struct vxc_engine_response responses[VXC_CONFIGURATION_MEMBERS_MAX]; /* by position */
 };
 
 /* Feeds one event and carries its updates out, in the order of engine.h. Only a submit or a

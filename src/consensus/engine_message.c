@@ -2,11 +2,12 @@
  * G1 (a configuration is the first of its batch), G2 (stale terms are answered here), G3 (no
  * election by surprise), G5 (appends from below the compaction), G6 (overtaken refusals), G8 (votes
  * of a node that believes that it has none), G9 (a stale pre-vote is told the term), G10 (a standby
- * may be silent for longer than a heartbeat). */
+ * may be silent for longer than a heartbeat), G12 (long conflicting tails). */
 #include "consensus/engine_internal.h"
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "base/planted.h"
 
 #include <inttypes.h>
@@ -226,16 +227,49 @@ static void receive_append_result(struct vxc_engine *engine, uint64_t now_ms,
     vxc_engine_look_after_heir(engine, now_ms); /* G7 */
 }
 
-static void note_response(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer)
+/* G12: the engine steps back through a follower's conflicting entries one per round trip, which
+ * takes minutes for a long tail between sites. Returns a last index that makes each step longer.
+ * The follower ignores the entries that it is sent again. */
+static uint64_t skip_conflicts(const struct vxc_engine *engine,
+                               struct vxc_engine_response *response,
+                               const struct vxc_engine_message *message)
+{
+    const uint64_t rejected = message->append_result.rejected;
+    const uint64_t last_index = message->append_result.last_index;
+    /* A step below the log would cost a snapshot. */
+    const uint64_t lowest =
+        vxc_max_u64(vxc_engine_match_index(engine, message->peer), engine->raft.trail.offset + 1);
+
+    if (rejected == 0 || response->conflict_term != message->term) {
+        response->conflict_term = message->term;
+        response->conflict_index = 0;
+    }
+    if (rejected == 0 || last_index != rejected - 1 || last_index <= lowest ||
+        VXC_PLANTED(g12_single_steps)) {
+        return last_index;
+    }
+    response->conflict_index = vxc_max_u64(response->conflict_index, rejected);
+    return last_index - vxc_min_u64((response->conflict_index - rejected) / 2, last_index - lowest);
+}
+
+static void receive_response(struct vxc_engine *engine, uint64_t now_ms,
+                             struct vxc_engine_message message)
 {
     const struct raft_configuration *members = &engine->raft.configuration;
 
     for (unsigned i = 0; i < members->n; i++) {
-        if (members->servers[i].id == peer) {
-            engine->responses[i].id = peer;
-            engine->responses[i].heard_ms = now_ms;
+        struct vxc_engine_response *response = &engine->responses[i];
+
+        if (members->servers[i].id != message.peer) {
+            continue;
         }
+        if (response->id != message.peer) {
+            *response = (struct vxc_engine_response){.id = message.peer};
+        }
+        response->heard_ms = now_ms;
+        message.append_result.last_index = skip_conflicts(engine, response, &message);
     }
+    receive_append_result(engine, now_ms, &message);
 }
 
 /* G10: at each timeout, a leader takes a member for unreachable if it was silent since the last
@@ -396,8 +430,7 @@ int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
         receive_append(engine, now_ms, message);
         return 0;
     case VXC_ENGINE_APPEND_RESULT:
-        note_response(engine, now_ms, message->peer);
-        receive_append_result(engine, now_ms, message);
+        receive_response(engine, now_ms, *message);
         return 0;
     case VXC_ENGINE_VOTE:
         receive_vote(engine, now_ms, message);

@@ -120,6 +120,47 @@ static void what_was_lost_on_its_way_holds_nothing_up(void **state)
     cluster_destroy(&c);
 }
 
+static void guard_g12_passes_a_conflicting_tail_in_few_round_trips(void **state)
+{
+    const struct vxc_command command = {
+        .op = VXC_OP_MAP_PUT, .name = vxc_slice("m", 1), .key = vxc_slice("lost", 4)};
+    static struct write lost[WRITES / 2];
+    struct cluster c;
+    int rounds = 0;
+
+    (void)state;
+    cluster_create_of(&c, 3);
+    const uint64_t old = primary(&c);
+    settle(&c);
+    const uint64_t first = last_index(&c, old) + 1;
+    isolate(&c, old, true);
+    for (unsigned i = 0; i < WRITES / 2; i++) {
+        lost[i].proposal.data = &lost[i];
+        assert_int_equal(vxc_replica_propose(c.worlds[old].replica, &command, &lost[i].proposal),
+                         0);
+        for (int turn = 0; vxc_log_durable_index(c.worlds[old].log) < first + i; turn++) {
+            assert_true(turn < TURNS_MAX);
+            world_turn(&c.worlds[old], 0);
+        }
+    }
+    crash(&c, old);
+    const uint64_t next = primary(&c);
+    write_many(&c, next);
+    crash(&c, next); /* a new term probes from the end of the log */
+    start_node(&c, next);
+    const uint64_t id = primary(&c);
+
+    start_node(&c, old);
+    isolate(&c, old, false);
+    while (vxc_log_term(c.worlds[old].log, first) != vxc_log_term(c.worlds[id].log, first)) {
+        assert_true(++rounds < WRITES / 10);
+        cluster_turn(&c);
+    }
+    assert_true(rounds > 0);
+    settle(&c);
+    cluster_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +168,7 @@ int main(void)
         cmocka_unit_test(a_newcomer_gets_a_long_log_in_messages_that_all_releases_take),
         cmocka_unit_test(bytes_on_their_way_are_bounded_and_heartbeats_go_on),
         cmocka_unit_test(what_was_lost_on_its_way_holds_nothing_up),
+        cmocka_unit_test(guard_g12_passes_a_conflicting_tail_in_few_round_trips),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
