@@ -84,6 +84,8 @@ static int ask_twice(struct world *world, unsigned site, node_set others, uint32
     if (node == NULL) {
         return VXC_ECLOSED;
     }
+    const node_set first_node = node_bit(node);
+    const node_set first_members = members_of(node, false);
     request_failover(&first, node, flags);
     sim_run_for(world, draw_ms(world, 0, percent(world, 50) ? 3 : 1100));
     others &= nodes_up(world);
@@ -91,6 +93,9 @@ static int ask_twice(struct world *world, unsigned site, node_set others, uint32
     if (node == NULL) {
         return request_await(&first);
     }
+    /* A removed node that is not fenced yet and its replacement cannot reach each other. */
+    const bool are_peers =
+        (first_members & node_bit(node)) != 0 || (members_of(node, false) & first_node) != 0;
     request_failover(&second, node, flags);
     (void)request_await(&first);
     (void)request_await(&second);
@@ -98,7 +103,7 @@ static int ask_twice(struct world *world, unsigned site, node_set others, uint32
         return first.code;
     }
     world->counts.concurrent_failovers++;
-    if (first.code == 0 && second.code == 0 && first.info.epoch != second.info.epoch) {
+    if (are_peers && first.code == 0 && second.code == 0 && first.info.epoch != second.info.epoch) {
         sim_violation(world, "failover: two concurrent ones to site %s both succeed",
                       site_name(site));
     }
