@@ -147,6 +147,7 @@ final class HaFailover implements NodeListener {
             return false;
         }
         verticles.adopt(offer.verticles);
+        registry.follow(); // another node may have taken over or undeployed them while the copies had no identity
         if (registry.publishAndWait()) {
             registry.removeIfUnchanged((String) id, offer.stored);
         }

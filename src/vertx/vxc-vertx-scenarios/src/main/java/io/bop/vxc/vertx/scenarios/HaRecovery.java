@@ -90,6 +90,25 @@ public abstract class HaRecovery extends Scenario {
     }
 
     @Test
+    void anEntryThatWasWrittenDuringAFailoverAppliesToItsVerticles() {
+        Node away = joinHa(1, 1);
+        Node taker = joinHa(1, 0);
+        CompletableFuture<Void> slowStart = new CompletableFuture<>();
+        Worker.gate = slowStart;
+        isolate(away);
+        Wait.until("the failover begins", () -> Worker.STARTING.size() == 1);
+        Worker.gate = CompletableFuture.completedFuture(null);
+        heal(away);
+        Wait.until("its restart is listed", () -> Worker.on(away).stream().anyMatch(worker -> away.manager
+                .<String, String>getSyncMap("__vertx.haInfo").get(away.id()).contains(worker.deploymentID())));
+        of(away.vertx.undeploy(Worker.on(away).get(0).deploymentID()));
+        assertEquals(0, taker.haEntries().get(away.id()));
+        slowStart.complete(null);
+        Wait.until("the copy starts", Worker.STARTING::isEmpty);
+        assertWorkers(0, taker);
+    }
+
+    @Test
     void aRestartThatFailsIsRetried() {
         Node node = joinHa(1, 2);
         CompletableFuture<Void> failing = new CompletableFuture<>();
