@@ -299,12 +299,16 @@ final class HaVerticles {
     }
 
     /**
-     * The application has undeployed it first, or Vert.x has suspended it, and the two look the same. Retiring it is
-     * right for both: Vert.x redeploys a suspended one, which then has a new identity.
+     * The application has undeployed it first, or Vert.x has suspended it. Once it is no longer listed, the two look
+     * the same, and it is retired: Vert.x redeploys a suspended one, which then has a new identity.
      */
     private void vanished(Deployment deployment) {
         synchronized (this) {
-            retire(deployment);
+            if (deploymentIds(reported).contains(deployment.verticle.deploymentId)) {
+                deployment.state = State.SUSPENDED;
+            } else {
+                retire(deployment);
+            }
         }
         changed.run();
     }

@@ -1,16 +1,48 @@
 package io.bop.vxc.vertx.node;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.node.HaEntry.Verticle;
+import io.vertx.core.AbstractVerticle;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class HaVerticlesTest {
-    private static String entry(int deployment) {
+    private static String entry(Object deployment) {
         return "{\"verticles\":[{\"dep_id\":\"" + deployment + "\",\"verticle_name\":\"v\",\"options\":{}}]}";
+    }
+
+    @Test
+    void aSuspensionThatOvertakesTheStopKeepsTheIdentity() {
+        Vertx vertx = Vertx.vertx();
+        CompletableFuture<Promise<Void>> stopping = new CompletableFuture<>();
+        CompletableFuture<Void> changed = new CompletableFuture<>();
+        try {
+            String id = Wait.of(vertx.deployVerticle(new AbstractVerticle() {
+                @Override
+                public void stop(Promise<Void> stopped) {
+                    stopping.complete(stopped);
+                }
+            }).toCompletionStage());
+            HaVerticles verticles =
+                    new HaVerticles("self", vertx, null, () -> changed.complete(null), (delay, task) -> { });
+            verticles.report(entry(id));
+            vertx.undeploy(id); // without a report, like a suspension
+            Wait.of(stopping);
+            verticles.cutOff();
+            Wait.of(changed);
+            verticles.back();
+            verticles.report(entry("redeployed"));
+            assertEquals(id, verticles.entry().verticles.get(0).id);
+        } finally {
+            stopping.thenAccept(Promise::complete);
+            Wait.of(vertx.close().toCompletionStage());
+        }
     }
 
     @Test
