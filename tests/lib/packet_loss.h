@@ -2,17 +2,17 @@
 #ifndef VXC_TESTS_LIB_PACKET_LOSS_H
 #define VXC_TESTS_LIB_PACKET_LOSS_H
 
-#include <linux/filter.h>
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <sys/socket.h>
 
-/* Makes the kernel drop every packet that arrives for this socket. */
+/* Makes the kernel drop every packet that arrives for this IPv4 socket, by requiring a TTL above
+ * the default. A filter on a TCP socket needs privileges on newer kernels. */
 static inline bool drop_incoming_packets(int fd)
 {
-    struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-    const struct sock_fprog program = {.len = 1, .filter = &drop};
+    const int ttl = 255;
 
-    return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
+    return setsockopt(fd, IPPROTO_IP, IP_MINTTL, &ttl, sizeof ttl) == 0;
 }
 
 #endif
