@@ -224,6 +224,11 @@ static void check_calm_operations(struct world *world)
     const struct node *primary;
     unsigned site;
 
+    /* Rival epochs issue the same session ids, so a client of the discarded one looks settled until
+     * it notices that its node is gone. */
+    if (world->counts.rival_epochs != 0) {
+        sim_run_for(world, CATCH_UP_MS / 4);
+    }
     for (unsigned ms = 0; !is_settled(world); ms += 100) {
         if (ms >= CATCH_UP_MS) {
             sim_violation(world, "liveness: a member still lags %d ms after the recovery",
