@@ -2,7 +2,8 @@
  * G1 (a configuration is the first of its batch), G2 (stale terms are answered here), G3 (no
  * election by surprise), G5 (appends from below the compaction), G6 (overtaken refusals), G8 (votes
  * of a node that believes that it has none), G9 (a stale pre-vote is told the term), G10 (a standby
- * may be silent for longer than a heartbeat), G12 (long conflicting tails). */
+ * may be silent for longer than a heartbeat), G12 (long conflicting tails), G13 (the commit index
+ * never decreases). */
 #include "consensus/engine_internal.h"
 
 #include "base/check.h"
@@ -136,7 +137,11 @@ static void deliver_append(struct vxc_engine *engine, uint64_t now_ms,
     out.append_entries.term = message->term;
     out.append_entries.prev_log_index = prev_index;
     out.append_entries.prev_log_term = prev_term;
-    out.append_entries.leader_commit = message->append.commit_index;
+    /* G13: the engine would lower its commit index to the end of an append that it has already. */
+    out.append_entries.leader_commit =
+        VXC_PLANTED(g13_commit_decreases)
+            ? message->append.commit_index
+            : vxc_min_u64(message->append.commit_index, prev_index + count);
     out.append_entries.entries = received;
     out.append_entries.n_entries = count;
     receive(engine, now_ms, &out, message->peer, vxc_slice(NULL, 0));

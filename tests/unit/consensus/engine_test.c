@@ -1095,6 +1095,30 @@ static void guard_g6_ignores_a_refusal_that_a_success_has_overtaken(void **state
     end_three(nodes, &wire);
 }
 
+static void guard_g13_keeps_the_commit_index_when_old_entries_arrive(void **state)
+{
+    struct node nodes[3];
+    struct wire wire = {0};
+    struct vxc_engine_message old = {.type = VXC_ENGINE_APPEND, .peer = 1};
+    const uint64_t now = 2000;
+
+    (void)state;
+    begin_three(nodes, &wire);
+    elect(nodes, 3, &wire, now);
+    for (int i = 0; i < 5; i++) {
+        assert_int_equal(node_submit(&nodes[0], now, VXC_LOG_COMMAND, text("command")), 0);
+        wire_run(&wire, nodes, 3, now);
+    }
+    const uint64_t committed = vxc_engine_commit_index(nodes[1].engine);
+    assert_true(committed > 2);
+    old.term = old.append.prev_term = vxc_engine_term(nodes[0].engine);
+    old.append.prev_index = committed - 1;
+    old.append.commit_index = committed + 1;
+    assert_int_equal(vxc_engine_receive(nodes[1].engine, now, &old), 0);
+    assert_int_equal(vxc_engine_commit_index(nodes[1].engine), committed);
+    end_three(nodes, &wire);
+}
+
 static void guard_g7_hands_over_when_all_of_the_log_is_there(void **state)
 {
     struct node nodes[3];
@@ -1498,6 +1522,7 @@ int main(void)
         cmocka_unit_test(guard_g5_accepts_an_append_that_begins_below_the_compaction),
         cmocka_unit_test(guard_g5_takes_an_append_that_ends_below_the_compaction),
         cmocka_unit_test(guard_g6_ignores_a_refusal_that_a_success_has_overtaken),
+        cmocka_unit_test(guard_g13_keeps_the_commit_index_when_old_entries_arrive),
         cmocka_unit_test(guard_g7_hands_over_when_all_of_the_log_is_there),
         cmocka_unit_test(a_transfer_to_who_gets_no_entries_is_given_up),
         cmocka_unit_test(bare_engine_without_a_vote_of_its_own_gives_none),
