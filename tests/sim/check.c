@@ -197,6 +197,15 @@ static bool was_there(const struct op *op, const struct vxc_reply *reply)
     return is_version(at == 0 ? NULL : &versions[at - 1], op, reply);
 }
 
+uint64_t check_paused_index(struct world *world)
+{
+    const struct node *primary = node_primary(world);
+
+    return primary != NULL && vxc_fsm_is_paused(primary->fsm)
+               ? vxc_fsm_applied_index(primary->fsm) + 1
+               : 0;
+}
+
 static void check_read(struct world *world, const struct op *op, const struct vxc_reply *reply)
 {
     const bool stale = (op->flags & VXC_REQUEST_STALE) != 0;
@@ -205,7 +214,8 @@ static void check_read(struct world *world, const struct op *op, const struct vx
         sim_violation(world, "client %u read at index %" PRIu64 ", which nobody has applied",
                       op->client->number, reply->index);
     }
-    if (!stale && reply->index < floor_of(op)) {
+    /* A read within an entry sees its acknowledged commands, but names the last complete entry. */
+    if (!stale && reply->index + (op->paused_index == reply->index + 1) < floor_of(op)) {
         sim_violation(world,
                       "stale read: client %u saw the state of entry %" PRIu64 ", though %" PRIu64
                       " was acknowledged before it asked",

@@ -25,4 +25,7 @@ bool check_is_live(struct world *world); /* asks again when not yet; too late is
 bool check_is_quiet(struct world *world);
 void check_end(struct world *world);
 
+/* The entry that the primary has applied only in part; 0 = none. */
+uint64_t check_paused_index(struct world *world);
+
 #endif

@@ -255,6 +255,7 @@ static void submit(struct client *client, const struct vxc_request *request, boo
     op->session = load->session;
     op->begun = nodes_now(world);
     op->floors = world->epochs.floors;
+    op->paused_index = check_paused_index(world);
     keep_text(op->name, sizeof op->name, request->name);
     keep_text(op->key, sizeof op->key,
               request->operation >= VXC_CALL_SET_ADD && request->operation <= VXC_CALL_SET_CONTAINS

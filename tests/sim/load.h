@@ -17,8 +17,9 @@ struct op {
     char name[OP_NAME_SIZE];
     char key[8];
     struct moment begun;
-    struct floors floors; /* what was acknowledged to anybody when it began */
-    uint64_t session;     /* under which it was asked */
+    struct floors floors;  /* what was acknowledged to anybody when it began */
+    uint64_t paused_index; /* the entry that the primary had partly applied then; 0 = none */
+    uint64_t session;      /* under which it was asked */
     bool is_read;
     bool is_probe; /* asked by the check of liveness */
 };
