@@ -174,19 +174,27 @@ static struct node *complete_failover(struct world *world)
                   vxc_term_epoch(node_term(newest_node(world))));
 }
 
+/* A later failover does not fence a rival that does not count the primary as a member. */
+static bool is_rival(const struct node *node, const struct node *primary)
+{
+    if (!node->up || vxc_terms_share_epoch(node_term(node), node_term(primary))) {
+        return false;
+    }
+    return vxc_term_epoch(node_term(node)) == vxc_term_epoch(node_term(primary)) ||
+           (node->world->counts.rival_epochs != 0 &&
+            (members_of(node, false) & node_bit(primary)) == 0);
+}
+
 /* The operator shuts down the nodes that are not members, and those of a rival epoch. */
 static void keep_members(struct world *world, const struct node *primary)
 {
     const node_set members = members_of(primary, false);
-    const uint64_t term = node_term(primary);
 
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
         struct node *node = &world->nodes[id];
-        const bool is_rival = node->up && vxc_term_epoch(node_term(node)) == vxc_term_epoch(term) &&
-                              !vxc_terms_share_epoch(node_term(node), term);
 
         node->voted = (members & node_bit(node)) != 0;
-        if (node->born && (is_rival || !node->voted)) {
+        if (node->born && (is_rival(node, primary) || !node->voted)) {
             discard(node);
         }
     }
