@@ -241,16 +241,18 @@ static uint64_t skip_conflicts(const struct vxc_engine *engine,
 {
     const uint64_t rejected = message->append_result.rejected;
     const uint64_t last_index = message->append_result.last_index;
-    /* A step below the log would cost a snapshot. */
-    const uint64_t lowest =
-        vxc_max_u64(vxc_engine_match_index(engine, message->peer), engine->raft.trail.offset + 1);
 
     if (rejected == 0 || response->conflict_term != message->term) {
         response->conflict_term = message->term;
         response->conflict_index = 0;
     }
-    if (rejected == 0 || last_index != rejected - 1 || last_index <= lowest ||
-        VXC_PLANTED(g12_single_steps)) {
+    if (rejected == 0 || last_index != rejected - 1 || VXC_PLANTED(g12_single_steps)) {
+        return last_index;
+    }
+    /* A step below the log would cost a snapshot. */
+    const uint64_t lowest =
+        vxc_max_u64(vxc_engine_match_index(engine, message->peer), engine->raft.trail.offset + 1);
+    if (last_index <= lowest) {
         return last_index;
     }
     response->conflict_index = vxc_max_u64(response->conflict_index, rejected);
