@@ -1099,7 +1099,6 @@ static void guard_g13_keeps_the_commit_index_when_old_entries_arrive(void **stat
 {
     struct node nodes[3];
     struct wire wire = {0};
-    struct vxc_engine_message old = {.type = VXC_ENGINE_APPEND, .peer = 1};
     const uint64_t now = 2000;
 
     (void)state;
@@ -1111,9 +1110,10 @@ static void guard_g13_keeps_the_commit_index_when_old_entries_arrive(void **stat
     }
     const uint64_t committed = vxc_engine_commit_index(nodes[1].engine);
     assert_true(committed > 2);
-    old.term = old.append.prev_term = vxc_engine_term(nodes[0].engine);
-    old.append.prev_index = committed - 1;
-    old.append.commit_index = committed + 1;
+    const uint64_t term = vxc_engine_term(nodes[0].engine);
+    struct vxc_engine_message old =
+        append_message(term, committed - 1, term, committed + 1, NULL, 0);
+    old.peer = 1;
     assert_int_equal(vxc_engine_receive(nodes[1].engine, now, &old), 0);
     assert_int_equal(vxc_engine_commit_index(nodes[1].engine), committed);
     end_three(nodes, &wire);
