@@ -2,6 +2,7 @@
 
 #include "fsm/limit.h"
 #include "fsm/user.h"
+#include "witness.h"
 #include "world.h"
 
 enum { BETWEEN_MS = 200 }; /* two changes, on average */
@@ -60,6 +61,7 @@ static void on_change(struct world *world, void *subject, uint64_t number)
 
     (void)subject, (void)number;
     if (primary != NULL && node_run(primary, change, &world->users)) {
+        witness_look(world, primary); /* dates a closed entry before a pause can delay the turn */
         node_wake(primary, NODE_WAKE_TIME);
     }
     users_begin(world);
