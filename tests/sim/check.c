@@ -174,6 +174,13 @@ static bool is_version(const struct version *version, const struct op *op,
            version->value == witness_hash(vxc_slice(reply->value.data, reply->value.size));
 }
 
+/* Whether the read must observe `version` or a later one. */
+static bool was_acknowledged(const struct op *op, const struct version *version)
+{
+    return (op->flags & VXC_REQUEST_STALE) == 0 && version->index == floor_of(op) &&
+           version->position <= op->floors.position[epoch_of(op->client)];
+}
+
 /* A read is what stood there at the index that it names, or within the entry behind it, for it may
  * be answered between two commands of that entry. */
 static bool was_there(const struct op *op, const struct vxc_reply *reply)
@@ -192,6 +199,9 @@ static bool was_there(const struct op *op, const struct vxc_reply *reply)
     while (at > 0 && versions[at - 1].index == reply->index + 1) {
         if (is_version(&versions[--at], op, reply)) {
             return true;
+        }
+        if (was_acknowledged(op, &versions[at])) {
+            return false;
         }
     }
     return is_version(at == 0 ? NULL : &versions[at - 1], op, reply);
@@ -255,10 +265,33 @@ static void check_epoch(struct world *world, const struct op *op, uint64_t index
     }
 }
 
+/* How much of its entry a successful reply proves to be applied. */
+static uint32_t position_of(const struct op *op, const struct vxc_reply *reply)
+{
+    const struct outcome *outcome;
+
+    if (op->is_read) {
+        return UINT32_MAX;
+    }
+    outcome = history_outcome(history_of(op->client), op->session, reply->sequence);
+    return outcome->index == reply->index ? outcome->position : 0; /* 0: a later lock grant */
+}
+
+static void raise_floor(struct floors *floors, const struct op *op, const struct vxc_reply *reply)
+{
+    const unsigned epoch = epoch_of(op->client);
+    const uint32_t position = position_of(op, reply);
+
+    if (reply->index > floors->index[epoch] ||
+        (reply->index == floors->index[epoch] && position > floors->position[epoch])) {
+        floors->index[epoch] = reply->index;
+        floors->position[epoch] = position;
+    }
+}
+
 void check_reply(struct world *world, const struct op *op, const struct vxc_reply *reply)
 {
     struct check *check = world->check;
-    uint64_t *floor = &world->epochs.floors.index[epoch_of(op->client)];
 
     if (reply->code == 0) {
         check_epoch(world, op, reply->index);
@@ -270,8 +303,8 @@ void check_reply(struct world *world, const struct op *op, const struct vxc_repl
     } else if (!is_unknown(reply->code) || (reply->code == VXC_ECANCELED && reply->index != 0)) {
         check_write(world, op, reply);
     }
-    if (reply->code == 0 && reply->index > *floor && (op->flags & VXC_REQUEST_STALE) == 0) {
-        *floor = reply->index;
+    if (reply->code == 0 && (op->flags & VXC_REQUEST_STALE) == 0) {
+        raise_floor(&world->epochs.floors, op, reply);
     }
     if (reply->code == 0 && op->is_probe && reply->index > check->live_index) {
         check->live_index = reply->index;

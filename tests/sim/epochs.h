@@ -19,6 +19,7 @@ struct epoch {
  * answered in that epoch must see it. */
 struct floors {
     uint64_t index[EPOCHS_MAX];
+    uint32_t position[EPOCHS_MAX]; /* the last acknowledged command of that entry, from 1 */
 };
 
 struct epochs {

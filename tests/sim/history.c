@@ -97,7 +97,7 @@ static void note_acquire(struct history *h, const struct vxc_command *c,
     }
 }
 
-static void note_outcome(struct history *h, const struct vxc_command *c,
+static void note_outcome(struct history *h, uint32_t position, const struct vxc_command *c,
                          const struct vxc_result *result)
 {
     struct outcome *outcome;
@@ -126,6 +126,7 @@ static void note_outcome(struct history *h, const struct vxc_command *c,
         .session = c->session,
         .sequence = c->sequence,
         .index = h->applied,
+        .position = position,
         .op = c->op,
         .queued = c->op == VXC_OP_LOCK_ACQUIRE && result->code == 0 && !result->found &&
                   result->number > 0,
@@ -346,7 +347,7 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
     if (c->op == VXC_OP_SESSION_OPEN && result->code == 0) {
         (void)events_of(h, result->token);
     }
-    note_outcome(h, c, result);
+    note_outcome(h, position + 1, c, result);
     if (result->code == 0 && !result->replayed) {
         versions_note(h->versions, h->applied, position + 1, c, result);
     }

@@ -15,6 +15,7 @@ struct entry;
 struct outcome {
     uint64_t session, sequence; /* 0, 0: a free place */
     uint64_t index;
+    uint32_t position; /* command of the entry, from 1 */
     uint16_t op;
     bool queued; /* an acquire that waits: its outcome is yet to come */
     bool found;
