@@ -4,8 +4,12 @@
  *   PREFIX.flush   flushes of data.mdb block
  *   PREFIX.write   writes to it block
  *   PREFIX.slow    writes to it advance by 20 KiB a second
+ *
+ * PREFIX.start stops the process with SIGSTOP at the next flush of its vote, and is then deleted. A
+ * sole voter does that after it opens the state and before it replays the log.
  */
 #include <poll.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,13 +20,31 @@
 
 enum { POLL_MS = 50, SLOW_BYTES = 1024 };
 
-static bool is_state(int fd)
+static bool is_file(int fd, const char *name)
 {
     char link[64];
     char path[4096] = "";
 
     (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/data.mdb") != NULL;
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, name) != NULL;
+}
+
+static bool is_state(int fd)
+{
+    return is_file(fd, "/data.mdb");
+}
+
+static void stop_before_replay(int fd)
+{
+    const char *prefix = getenv("STALL_STATE");
+    char path[4096];
+
+    if (prefix != NULL && is_file(fd, "/vote")) {
+        (void)snprintf(path, sizeof path, "%s.start", prefix);
+        if (unlink(path) == 0) {
+            (void)raise(SIGSTOP);
+        }
+    }
 }
 
 /* Sleeps for a moment if the fault is present. */
@@ -44,6 +66,7 @@ static bool delays(int fd, const char *fault)
 
 int fdatasync(int fd)
 {
+    stop_before_replay(fd);
     while (delays(fd, "flush")) {
     }
     return (int)syscall(SYS_fdatasync, fd);

@@ -13,11 +13,13 @@ start_writer() {
     printf 'VERSION=3\nformat=bytevalue\ntype=btree\nHEADER=END\n 00\n %02000000d' 0 >&8
 }
 
-node_start "$work/data"
+node_start "$work/data" --memory 1G
 start_writer
 check 'the node accepts a write' vxc -q map put m k v
 check 'it logs the process that blocks the commit' \
     wait_until "$hang_seconds" grep -q "state_stalled.* pid=$writer; .*lock.mdb" "$node_log"
+check 'it accepts 16 MiB, which a smaller node replays in several commits' \
+    vxc bench --op map-put --no-fill --count 256 --value-size 65536 --pipeline 4
 check 'an offline dump works' vxc dump --data "$work/data"
 node_stop
 equal 'SIGTERM stops the node' 0 "$node_status"
@@ -25,6 +27,18 @@ equal 'SIGTERM stops the node' 0 "$node_status"
 node_try "$work/data"
 equal 'it does not start beside the writer' 1 "$node_status"
 check 'and says why' grep -q 'another process holds a lock in lock.mdb' "$node_log"
+
+kill -9 "$writer"
+touch "$work/fault.start"
+LD_PRELOAD=stall_state.so STALL_STATE=$work/fault start_embedded "$work/data" 64M >"$node_log" 2>&1 &
+node=$!
+wait_until "$hang_seconds" grep -q '^State:.*stopped' "/proc/$node/status" || give_up 'the node pauses before its replay'
+start_writer
+kill -CONT "$node"
+check 'a replay logs the process that blocks it' wait_until "$hang_seconds" grep -q "state_stalled.* pid=$writer;" "$node_log"
+kill -TERM "$node"
+check 'vxc_node_stop() interrupts the replay' wait_until "$hang_seconds" grep -q 'ECANCELED: .*holds lock.mdb' "$node_log"
+node_kill
 
 kill -9 "$writer"
 node_start "$work/data"
