@@ -2,7 +2,7 @@
  *
  *   survey   For two election timeouts it polls all members and stores nothing. Every refusal is
  *            decided here.
- *   promise  A majority of the site stores a term of the new epoch, as in an election.
+ *   promise  A majority of the new voters stores a term of the new epoch, as in an election.
  *   start    Among those, the member with the most recent log appends the failover command and the
  *            new configuration in that term (replica_promise.c). An ordinary election follows.
  *
@@ -114,8 +114,10 @@ static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; i < newest.count; i++) {
         const uint64_t id = newest.members[i].id;
+        /* A member that will not vote could write the first entries, but never be elected. */
         const bool promises =
-            f->phase == VXC_FAILOVER_PROMISE && vxc_replica_share_site(replica, id, self);
+            f->phase == VXC_FAILOVER_PROMISE && vxc_replica_share_site(replica, id, self) &&
+            (vxc_failover_has_voter(&f->order, id) || VXC_PLANTED(failover_standby_promises));
         const struct vxc_peer_survey survey = {.attempt = f->nonce + now_ms,
                                                .promise_term = promises ? f->order.term : 0,
                                                .dry_run = (f->flags & VXC_FAILOVER_DRY_RUN) != 0};

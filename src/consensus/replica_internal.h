@@ -318,6 +318,7 @@ void vxc_replica_plan_epoch(const struct vxc_replica *replica,
                             struct vxc_configuration *next);
 /* The members in the site of member `of`; returns their number. */
 uint32_t vxc_replica_site_members(const struct vxc_replica *replica, uint64_t of, uint32_t *ids);
+bool vxc_failover_has_voter(const struct vxc_peer_failover *order, uint64_t id);
 
 /* Bytes of log kept below the base for slow followers, without retention: one segment. */
 uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica);

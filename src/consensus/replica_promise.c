@@ -140,7 +140,7 @@ static bool site_has_voter(const struct vxc_replica *replica,
     return false;
 }
 
-static bool is_listed(const struct vxc_peer_failover *order, uint64_t id)
+bool vxc_failover_has_voter(const struct vxc_peer_failover *order, uint64_t id)
 {
     for (uint32_t i = 0; i < order->voter_count; i++) {
         if (order->voters[i] == id) {
@@ -165,7 +165,7 @@ void vxc_replica_plan_epoch(const struct vxc_replica *replica,
     next->count = 0;
     for (uint32_t i = 0; i < newest.count; i++) {
         const uint64_t id = newest.members[i].id;
-        const bool votes = is_listed(order, id);
+        const bool votes = vxc_failover_has_voter(order, id);
 
         if (!votes && !vxc_replica_share_site(replica, id, self) &&
             site_has_voter(replica, &newest, id)) {

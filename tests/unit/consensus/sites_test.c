@@ -107,6 +107,13 @@ static int fail_over(struct cluster *c, uint64_t id, const char *site, uint32_t 
     return rv != 0 ? rv : await_failover(c, id, before);
 }
 
+static void never_finish_install(void *data, uint64_t peer, const struct vxc_log_base *base)
+{
+    (void)data;
+    (void)peer;
+    (void)base;
+}
+
 static void the_lag_grows_without_contact_even_when_idle(void **state)
 {
     struct cluster c;
@@ -259,6 +266,44 @@ static void an_interrupted_failover_is_repeated_in_the_same_epoch(void **state)
     cluster_destroy(&c);
 }
 
+/* Member 4 has the most recent log, but returns only after members 2 and 3 were chosen to vote. */
+static void a_member_that_missed_the_survey_does_not_start_the_epoch(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abbbb");
+    c.cut[1][2] = c.cut[1][3] = true;
+    put(&c, 1, "k", "lost");
+    for (int i = 0; status_of(&c, 4).last_index < status_of(&c, 1).last_index; i++) {
+        assert_true(i < TURNS_MAX);
+        cluster_turn(&c);
+    }
+    crash(&c, 1);
+    crash(&c, 5);
+    isolate(&c, 4, true);
+    assert_int_equal(
+        vxc_replica_failover(c.worlds[2].replica, "b", VXC_FAILOVER_WITHOUT_MAJORITY, NULL), 0);
+    for (int i = 0; !status_of(&c, 2).failover_incomplete; i++) {
+        assert_true(i < TURNS_MAX);
+        carry(&c, 2, 3);
+        carry(&c, 2, 4);
+        carry(&c, 3, 2);
+        for (uint64_t id = 2; id <= 4; id++) {
+            world_turn(&c.worlds[id], TURN_MS);
+        }
+    }
+    isolate(&c, 4, false);
+    isolate(&c, 3, true);
+    turns(&c, SECOND / 5);
+    isolate(&c, 3, false);
+    c.worlds[4].on_install = never_finish_install;
+    assert_int_equal(await_failover(&c, 2, 0), 0);
+    assert_int_equal(c.worlds[2].failover.voters, 2);
+    put(&c, primary(&c), "k", "v");
+    cluster_destroy(&c);
+}
+
 /* Member 4 sees neither the other coordinator nor its promises. */
 static void a_failover_that_completed_unseen_refuses_the_next(void **state)
 {
@@ -407,13 +452,6 @@ static void a_full_disk_keeps_the_first_entry_of_an_epoch(void **state)
     cluster_destroy(&c);
 }
 
-static void never_finish_install(void *data, uint64_t peer, const struct vxc_log_base *base)
-{
-    (void)data;
-    (void)peer;
-    (void)base;
-}
-
 /* The snapshot of epoch 2 would overwrite the writes that node 3 acknowledges in epoch 3. */
 static void a_diverged_member_abandons_its_snapshot_when_it_promises(void **state)
 {
@@ -476,6 +514,7 @@ int main(void)
         cmocka_unit_test(the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch),
         cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
+        cmocka_unit_test(a_member_that_missed_the_survey_does_not_start_the_epoch),
         cmocka_unit_test(a_failover_that_completed_unseen_refuses_the_next),
         cmocka_unit_test(a_member_that_knows_only_the_new_term_repeats_no_failover),
         cmocka_unit_test(a_coordinator_that_learns_of_a_newer_epoch_gives_up),
