@@ -351,6 +351,13 @@ static void turn_promise(struct vxc_replica *replica, uint64_t now_ms)
     }
 }
 
+/* A coordinator that could not store its own promise may still follow the old primary. */
+static bool knows_new_primary(const struct vxc_replica *replica)
+{
+    return replica->leader != 0 &&
+           vxc_term_epoch(replica->vote.term) >= vxc_term_epoch(replica->failover.order.term);
+}
+
 static void turn_start(struct vxc_replica *replica, uint64_t now_ms)
 {
     const struct vxc_replica_failover *f = &replica->failover;
@@ -361,12 +368,16 @@ static void turn_start(struct vxc_replica *replica, uint64_t now_ms)
         replica->leader != 0 && replica->role != VXC_ENGINE_CANDIDATE &&
         (replica->role != VXC_ENGINE_LEADER || replica->ready)) {
         finish(replica, NULL, last);
-    } else if (vxc_term_epoch(replica->vote.term) != epoch) {
+    } else if (vxc_term_epoch(replica->vote.term) > epoch) {
         give_up(replica, "another failover has overtaken it");
-    } else if (now_ms - f->phase_ms >=
-               (replica->leader != 0 ? VXC_FAILOVER_APPLY_MS_MAX : 2 * window_ms(replica))) {
-        give_up(replica, replica->leader != 0 ? "this node is still applying the Raft log"
-                                              : "the site has not elected a primary");
+    } else if (knows_new_primary(replica)) {
+        if (now_ms - f->phase_ms >= VXC_FAILOVER_APPLY_MS_MAX) {
+            give_up(replica, "this node is still applying the Raft log");
+        }
+    } else if (now_ms - f->phase_ms >= 2 * window_ms(replica)) {
+        give_up(replica, vxc_term_epoch(replica->vote.term) < epoch
+                             ? "this node could not store the new term"
+                             : "the site has not elected a primary");
     }
 }
 
@@ -376,7 +387,7 @@ static void send_order(struct vxc_replica *replica)
 
     if (f->founder == replica->options.node_id) {
         vxc_replica_on_failover(replica, f->founder, &f->order);
-    } else if (replica->leader == 0) {
+    } else if (!knows_new_primary(replica)) {
         vxc_replica_push(
             replica, f->founder,
             (struct vxc_peer_message){.type = VXC_PEER_FAILOVER, .failover = f->order});

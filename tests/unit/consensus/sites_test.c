@@ -29,6 +29,19 @@ int __wrap_vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, ui
     return __real_vxc_log_append(log, index, term, type, payload);
 }
 
+/* This member has no space for its promise. */
+static const struct vxc_replica *full_member;
+
+int __real_vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for);
+int __wrap_vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for);
+
+int __wrap_vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for)
+{
+    return data == full_member && voted_for != 0
+               ? VXC_ENOSPC
+               : __real_vxc_replica_store_vote(data, term, voted_for);
+}
+
 static void commit(struct cluster *c, struct vxc_command command)
 {
     struct write write = {.proposal = {.data = &write}};
@@ -452,6 +465,23 @@ static void a_full_disk_keeps_the_first_entry_of_an_epoch(void **state)
     cluster_destroy(&c);
 }
 
+/* Member 2 keeps following the old primary, which the others have left for good. */
+static void a_coordinator_that_cannot_promise_completes_the_failover(void **state)
+{
+    struct cluster c;
+    int rv;
+
+    (void)state;
+    create(&c, "abbb");
+    full_member = c.worlds[2].replica;
+    rv = fail_over(&c, 2, "b", VXC_FAILOVER_IGNORE_ACTIVE);
+    full_member = NULL;
+    assert_int_equal(rv, 0);
+    crash(&c, 1);
+    put(&c, primary(&c), "k", "v");
+    cluster_destroy(&c);
+}
+
 /* The snapshot of epoch 2 would overwrite the writes that node 3 acknowledges in epoch 3. */
 static void a_diverged_member_abandons_its_snapshot_when_it_promises(void **state)
 {
@@ -522,6 +552,7 @@ int main(void)
         cmocka_unit_test(a_sole_voter_does_not_promise),
         cmocka_unit_test(a_sole_voter_is_fenced_by_a_newer_epoch),
         cmocka_unit_test(a_full_disk_keeps_the_first_entry_of_an_epoch),
+        cmocka_unit_test(a_coordinator_that_cannot_promise_completes_the_failover),
         cmocka_unit_test(a_diverged_member_abandons_its_snapshot_when_it_promises),
         cmocka_unit_test(the_lag_of_an_older_epoch_is_discarded),
     };
