@@ -621,8 +621,9 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .headroom_bytes =
             replica->space.known ? vxc_space_headroom(&replica->space.disk) : UINT64_MAX,
         .last_term = vxc_replica_last_term(replica),
-        .failover_incomplete = vxc_replica_is_between_epochs(replica) && replica->leader == 0 &&
-                               replica->vote.voted_for != 0 && !replica->diverged,
+        .failover_incomplete = vxc_replica_failover_is_incomplete(replica) &&
+                               replica->leader == 0 && replica->vote.voted_for != 0 &&
+                               !replica->diverged,
         .no_space = replica->admission.log_error != 0 || store.no_space ||
                     vxc_replica_disk_is_full(replica),
     };

@@ -284,7 +284,7 @@ struct vxc_replica_status {
     uint64_t headroom_bytes;    /* by which the state can grow on the disk; UINT64_MAX = unknown */
     uint64_t admissions_total[VXC_ADMISSION_COUNT]; /* stalls, and rejected writes */
     uint64_t last_term;
-    bool failover_incomplete; /* it has promised an epoch that has not started */
+    bool failover_incomplete; /* it has promised an epoch that has had no primary */
     bool no_space;
 };
 void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status);

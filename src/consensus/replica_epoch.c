@@ -33,6 +33,28 @@ bool vxc_replica_is_between_epochs(const struct vxc_replica *replica)
     return vxc_term_epoch(replica->vote.term) > vxc_replica_configured_epoch(replica);
 }
 
+/* A primary's first entry is never a configuration. */
+uint64_t vxc_replica_elected_epoch(const struct vxc_replica *replica)
+{
+    const struct vxc_log *log = replica->options.log;
+    const uint64_t configured = vxc_replica_configured_epoch(replica);
+    uint64_t index = vxc_log_last_index(log);
+
+    if (configured <= vxc_fsm_epoch(replica->options.fsm) ||
+        VXC_PLANTED(failover_active_unelected)) {
+        return configured;
+    }
+    while (index > replica->applied_index && vxc_log_type(log, index) == VXC_LOG_CHANGE) {
+        index--;
+    }
+    return vxc_term_epoch(vxc_log_term(log, index - 1)) < configured ? configured - 1 : configured;
+}
+
+bool vxc_replica_failover_is_incomplete(const struct vxc_replica *replica)
+{
+    return vxc_term_epoch(replica->vote.term) > vxc_replica_elected_epoch(replica);
+}
+
 uint64_t vxc_replica_epoch(const struct vxc_replica *replica)
 {
     return vxc_replica_is_primary(replica) ? vxc_term_epoch(replica->vote.term)

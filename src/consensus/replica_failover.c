@@ -66,14 +66,14 @@ static void enter(struct vxc_replica *replica, enum vxc_failover_phase phase)
 }
 
 /* The member follows the primary of a completed failover. This node may know that epoch's term, but
- * lacks its configuration, and so cannot tell which site is active. */
+ * lacks its entries, and so cannot tell which site is active. */
 static bool follows_newer_epoch(const struct vxc_replica *replica,
                                 const struct vxc_peer_survey_result *r)
 {
     const uint64_t epoch = vxc_term_epoch(r->last_term);
     const uint64_t promised = vxc_term_epoch(replica->vote.term);
     const uint64_t known =
-        VXC_PLANTED(failover_knows_only_term) ? promised : vxc_replica_configured_epoch(replica);
+        VXC_PLANTED(failover_knows_only_term) ? promised : vxc_replica_elected_epoch(replica);
 
     return (r->flags & VXC_SURVEY_CONFIGURED) != 0 && r->silent_ms < window_ms(replica) &&
            epoch >= promised && epoch > known;
@@ -201,8 +201,8 @@ static int check_not_active(const struct vxc_replica *replica, struct vxc_error 
 {
     struct vxc_configuration newest;
 
-    /* It has promised to a later attempt, and so cannot campaign with this configuration. */
-    if (vxc_replica_is_between_epochs(replica)) {
+    /* The configuration is outdated by a promise, or may never elect a primary. */
+    if (vxc_replica_failover_is_incomplete(replica)) {
         return 0;
     }
     vxc_engine_configuration(replica->engine, &newest);

@@ -285,6 +285,10 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
 uint64_t vxc_replica_configured_epoch(const struct vxc_replica *replica);
 /* The term is of a newer one. The node must not campaign, because it would ask the old voters. */
 bool vxc_replica_is_between_epochs(const struct vxc_replica *replica);
+/* The configured epoch, or the one before it while the log has no entry of its first primary. */
+uint64_t vxc_replica_elected_epoch(const struct vxc_replica *replica);
+/* The term is of a later epoch than that. */
+bool vxc_replica_failover_is_incomplete(const struct vxc_replica *replica);
 /* Such a node elects itself whenever its engine starts, so it must not take the term of a newer
  * epoch: it would lead that epoch without the failover command. */
 bool vxc_replica_is_sole_voter(const struct vxc_replica *replica);

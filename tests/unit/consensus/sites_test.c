@@ -279,6 +279,53 @@ static void an_interrupted_failover_is_repeated_in_the_same_epoch(void **state)
     cluster_destroy(&c);
 }
 
+/* Member 2 has written the new configuration, and the only other voter is lost before it votes. */
+static void a_failover_that_elected_no_primary_can_be_repeated(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abb");
+    put(&c, 1, "k", "old");
+    settle(&c);
+    crash(&c, 1);
+    assert_int_equal(vxc_replica_failover(c.worlds[2].replica, "b", 0, NULL), 0);
+    for (int i = 0; vxc_term_epoch(status_of(&c, 2).last_term) == 1; i++) {
+        assert_true(i < TURNS_MAX);
+        carry(&c, 2, 3);
+        carry(&c, 3, 2);
+        world_turn(&c.worlds[2], TURN_MS);
+        world_turn(&c.worlds[3], TURN_MS);
+    }
+    crash(&c, 3);
+    assert_int_equal(await_failover(&c, 2, 0), VXC_EUNKNOWN);
+    assert_int_equal(fail_over(&c, 2, "b", 0), VXC_ELIMIT);
+    crash(&c, 2);
+    start_node(&c, 2);
+    assert_true(status_of(&c, 2).failover_incomplete);
+    assert_int_equal(fail_over(&c, 2, "b", VXC_FAILOVER_WITHOUT_MAJORITY), 0);
+    assert_false(status_of(&c, 2).failover_incomplete);
+    has(&c, 2, "k", "old");
+    put(&c, 2, "k", "new");
+    cluster_destroy(&c);
+}
+
+static void a_completed_failover_is_not_repeated_without_a_quorum(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abb");
+    crash(&c, 1);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    crash(&c, 3);
+    crash(&c, 2);
+    start_node(&c, 2);
+    assert_false(status_of(&c, 2).failover_incomplete);
+    assert_int_equal(fail_over(&c, 2, "b", VXC_FAILOVER_WITHOUT_MAJORITY), VXC_EEXISTS);
+    cluster_destroy(&c);
+}
+
 /* Member 4 has the most recent log, but returns only after members 2 and 3 were chosen to vote. */
 static void a_member_that_missed_the_survey_does_not_start_the_epoch(void **state)
 {
@@ -544,6 +591,8 @@ int main(void)
         cmocka_unit_test(the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch),
         cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
+        cmocka_unit_test(a_failover_that_elected_no_primary_can_be_repeated),
+        cmocka_unit_test(a_completed_failover_is_not_repeated_without_a_quorum),
         cmocka_unit_test(a_member_that_missed_the_survey_does_not_start_the_epoch),
         cmocka_unit_test(a_failover_that_completed_unseen_refuses_the_next),
         cmocka_unit_test(a_member_that_knows_only_the_new_term_repeats_no_failover),
