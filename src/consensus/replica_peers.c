@@ -175,6 +175,19 @@ static bool is_current(const struct vxc_replica *replica, const struct vxc_engin
            (prev == 0 || vxc_log_term(log, prev) == append->append.prev_term);
 }
 
+/* A configuration with one voter must first be durable on that voter. If a crash left it only on
+ * the demoted one, that node would neither campaign nor vote for this node's shorter log. */
+static bool can_send(const struct vxc_replica *replica, uint64_t id, uint64_t index)
+{
+    const struct vxc_log *log = replica->options.log;
+
+    if (index > vxc_log_durable_index(log) && vxc_log_type(log, index) == VXC_LOG_CHANGE &&
+        vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sites_sole_voter_not_flushed)) {
+        return false;
+    }
+    return vxc_replica_can_read_for(replica, id, index);
+}
+
 /* Reads entries behind prev_index until bytes_max; how many. What was appended in this life and is
  * not applied yet is in memory and stays there; what is read back from disk lives only until the
  * next read, so it is copied. */
@@ -193,7 +206,7 @@ static uint32_t collect_entries(struct vxc_replica *replica,
         struct vxc_error err = {0};
         int rv;
 
-        if (count > 0 && !vxc_replica_can_read_for(replica, append->peer, index)) {
+        if (count > 0 && !can_send(replica, append->peer, index)) {
             break;
         }
         rv = vxc_log_get(replica->options.log, index, &entry, &err);
@@ -287,7 +300,7 @@ static bool take_first(struct vxc_replica *replica, struct vxc_replica_peer *pee
         *message = *first;
         vxc_outbox_pop(&peer->outbox);
     } else if (vxc_flow_is_open(&peer->flow, first->engine.term) &&
-               vxc_replica_can_read_for(replica, peer->id, first->engine.append.prev_index + 1)) {
+               can_send(replica, peer->id, first->engine.append.prev_index + 1)) {
         fill_append(replica, peer, bytes_max, message);
     } else if (!fill_heartbeat(replica, peer, message)) {
         return false;

@@ -294,12 +294,6 @@ static int submit_change(struct vxc_replica *replica, const struct vxc_configura
     if (rv == 0) {
         rv = submit_entry(replica, &place, VXC_LOG_CHANGE, vxc_buffer_slice(&payload));
     }
-    if (rv == 0 && vxc_configuration_voters(next) == 1 && !vxc_engine_is_alone(replica->engine) &&
-        !VXC_PLANTED(sites_sole_voter_not_flushed)) {
-        /* If a crash left this entry only on the demoted voter, that one would never campaign, and
-         * never vote for this node's shorter log. */
-        vxc_log_sync(replica->options.log);
-    }
     if (rv == 0) {
         replica->change.index = place.index;
         replica->change.term = place.term;

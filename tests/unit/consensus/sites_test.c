@@ -29,6 +29,26 @@ int __wrap_vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, ui
     return __real_vxc_log_append(log, index, term, type, payload);
 }
 
+/* This log accepts entries, but the disk has no space to write them. */
+static const struct vxc_log *unwritable_log;
+
+int __real_vxc_log_flush(struct vxc_log *log);
+int __wrap_vxc_log_flush(struct vxc_log *log);
+void __real_vxc_log_sync(struct vxc_log *log);
+void __wrap_vxc_log_sync(struct vxc_log *log);
+
+int __wrap_vxc_log_flush(struct vxc_log *log)
+{
+    return log == unwritable_log ? 0 : __real_vxc_log_flush(log);
+}
+
+void __wrap_vxc_log_sync(struct vxc_log *log)
+{
+    if (log != unwritable_log) {
+        __real_vxc_log_sync(log);
+    }
+}
+
 /* This member has no space for its promise. */
 static const struct vxc_replica *full_member;
 
@@ -178,23 +198,27 @@ static void a_switchover_is_refused_before_it_changes_anything(void **state)
     cluster_destroy(&c);
 }
 
-/* Without the flush, only the demoted node would have the last configuration. */
+/* If only the demoted node had the last configuration, neither node could be elected. */
 static void the_last_voter_survives_a_crash_in_the_last_step(void **state)
 {
     struct vxc_switchover_step step = {.remaining = 1};
     struct cluster c;
-    uint64_t last_index;
 
     (void)state;
     create(&c, "ab");
-    while (take_step(&c, "b", &step) != 0 || step.remaining > 0) {
+    do {
+        unwritable_log = NULL;
         cluster_turn(&c);
-    }
-    last_index = status_of(&c, 2).last_index;
-    assert_int_equal(status_of(&c, 2).durable_index, last_index);
-    carry(&c, 2, 1);
+        (void)primary(&c);
+        unwritable_log = c.worlds[2].log;
+    } while (take_step(&c, "b", &step) != 0 || step.remaining > 0);
+    turns(&c, SECOND / 5);
+    unwritable_log = NULL;
+    assert_true(status_of(&c, 2).durable_index < status_of(&c, 2).last_index);
+    assert_true(status_of(&c, 1).last_index < status_of(&c, 2).last_index);
     crash(&c, 2);
     start_node(&c, 2);
+    switch_over(&c, "b");
     assert_int_equal(primary(&c), 2);
     put(&c, 2, "k", "v");
     switch_over(&c, "a");
