@@ -2,7 +2,7 @@
  *
  * raft_step is a pure state machine: events go in, updates come out. This module is the only one
  * that sees raft.h. It gives every event a time that never goes back, carries the updates out
- * through the hooks below, and keeps the guards G1–G13 against bugs of that version (README.md).
+ * through the hooks below, and keeps the guards G1–G14 against bugs of that version (README.md).
  *
  * After each event the hooks run in the one order that is safe:
  *

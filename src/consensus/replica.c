@@ -87,7 +87,6 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
         /* G11: libraft rolls back to the last configuration that it saw committed, which can be
          * several changes old. A new engine takes the newest one in the log. */
         if (drops_configuration && !VXC_PLANTED(g11_configuration_rollback)) {
-            vxc_log_sync(log); /* the new engine counts every entry as stored */
             replica->restart_engine = true;
             return;
         }

@@ -145,6 +145,26 @@ void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_mes
     }
 }
 
+/* G14: a restarted engine counts the whole log as stored, although its end may be in flight or
+ * waiting for disk space. A later heartbeat reports the rest. */
+static struct vxc_engine_message limit_to_durable(const struct vxc_replica *replica,
+                                                  struct vxc_engine_message message)
+{
+    const uint64_t durable = vxc_log_durable_index(replica->options.log);
+
+    if (durable == vxc_log_last_index(replica->options.log) ||
+        VXC_PLANTED(g14_restart_stores_log) || VXC_PLANTED(reply_before_flush)) {
+        return message;
+    }
+    if (message.type == VXC_ENGINE_APPEND_RESULT && message.append_result.rejected == 0) {
+        message.append_result.last_index = vxc_min_u64(message.append_result.last_index, durable);
+    } else if (message.type == VXC_ENGINE_APPEND && message.append.commit_index > durable &&
+               vxc_replica_is_sole_voter(replica)) {
+        message.append.commit_index = durable;
+    }
+    return message;
+}
+
 void vxc_replica_send(void *data, const struct vxc_engine_message *message)
 {
     struct vxc_replica *replica = data;
@@ -160,7 +180,8 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message)
         return;
     }
     vxc_replica_push(replica, message->peer,
-                     (struct vxc_peer_message){.type = VXC_PEER_ENGINE, .engine = *message});
+                     (struct vxc_peer_message){.type = VXC_PEER_ENGINE,
+                                               .engine = limit_to_durable(replica, *message)});
 }
 
 /* Is this range still what the engine wants sent? The log may have been trimmed or cut since. */
@@ -343,6 +364,7 @@ bool vxc_replica_next(struct vxc_replica *replica, uint64_t id, size_t bytes_max
         }
         if (is_current(replica, &first->engine) && limit_retry(replica, peer, &first->engine)) {
             vxc_replica_shorten_append(replica, peer, &first->engine);
+            first->engine = limit_to_durable(replica, first->engine);
             return take_first(replica, peer, bytes_max, message);
         }
         vxc_outbox_pop(&peer->outbox); /* it is of no use any more */

@@ -1,5 +1,6 @@
+set(UNWRITABLE -Wl,--wrap=vxc_log_flush -Wl,--wrap=vxc_log_sync)
 vxc_test(consensus cluster SOURCES cluster.c world.c LINK vxc_consensus)
-vxc_test(consensus cluster_faults SOURCES cluster.c world.c LINK vxc_consensus
+vxc_test(consensus cluster_faults SOURCES cluster.c unwritable.c world.c LINK vxc_consensus ${UNWRITABLE}
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_truncate)
 vxc_test(consensus disk_hang SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_durable_index)
@@ -14,9 +15,8 @@ vxc_test(consensus remote SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wra
 vxc_test(consensus resend SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_memory_bytes -Wl,--wrap=vxc_store_space
     -Wl,--wrap=vxc_replica_receive)
-vxc_test(consensus sites SOURCES cluster.c world.c LINK vxc_consensus
-    -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_flush -Wl,--wrap=vxc_log_sync
-    -Wl,--wrap=vxc_replica_store_vote)
+vxc_test(consensus sites SOURCES cluster.c unwritable.c world.c LINK vxc_consensus ${UNWRITABLE}
+    -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_replica_store_vote)
 vxc_test(consensus space LINK vxc_consensus)
 vxc_test(consensus time SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_space)
 vxc_test(consensus state_stall SOURCES cluster.c world.c LINK vxc_consensus

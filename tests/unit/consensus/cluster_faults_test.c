@@ -1,6 +1,7 @@
 /* Disks without room, and restarts at bad moments: most of it what the simulator's seeds had found,
  * told by hand. */
 #include "cluster.h"
+#include "unwritable.h"
 
 #include "base/limits.h"
 
@@ -366,6 +367,33 @@ static void who_is_primary_no_more_is_not_ready_when_writes_are_given_up(void **
     cluster_destroy(&c);
 }
 
+/* The second entry does not fit, which restarts the follower's engine before the first is durable. */
+static void guard_g14_acknowledges_only_durable_entries(void **state)
+{
+    struct write first, second;
+    struct cluster c;
+
+    (void)state;
+    cluster_create_of(&c, 2);
+    const uint64_t id = primary(&c);
+    const uint64_t follower = another(&c, id);
+    settle(&c);
+    unwritable_log = c.worlds[follower].log;
+    write_alone(&c, id, "first", &first, 1);
+    turns(&c, 20);
+    assert_true(vxc_log_durable_index(unwritable_log) < vxc_log_last_index(unwritable_log));
+    full.log = unwritable_log;
+    full.appends = 1;
+    write_alone(&c, id, "second", &second, 1);
+    turns(&c, 60);
+    full.log = unwritable_log = NULL;
+    assert_int_equal(full.appends, 0);
+    assert_false(first.done);
+    wait_for(&c, &first, 0);
+    wait_for(&c, &second, 0);
+    cluster_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -375,6 +403,7 @@ int main(void)
         cmocka_unit_test(a_message_that_found_no_room_half_way_is_not_gone_on_with),
         cmocka_unit_test(what_could_not_be_cut_off_is_not_applied),
         cmocka_unit_test(a_restarted_primary_keeps_the_log_that_its_engine_believes_in),
+        cmocka_unit_test(guard_g14_acknowledges_only_durable_entries),
         cmocka_unit_test(who_is_primary_no_more_is_not_ready_when_writes_are_given_up),
     };
 

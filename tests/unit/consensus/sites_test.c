@@ -1,5 +1,6 @@
 /* Lag, switchover and failover at chosen moments; the simulator explores the rest. */
 #include "cluster.h"
+#include "unwritable.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -27,26 +28,6 @@ int __wrap_vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, ui
         return VXC_ENOSPC;
     }
     return __real_vxc_log_append(log, index, term, type, payload);
-}
-
-/* This log accepts entries, but the disk has no space to write them. */
-static const struct vxc_log *unwritable_log;
-
-int __real_vxc_log_flush(struct vxc_log *log);
-int __wrap_vxc_log_flush(struct vxc_log *log);
-void __real_vxc_log_sync(struct vxc_log *log);
-void __wrap_vxc_log_sync(struct vxc_log *log);
-
-int __wrap_vxc_log_flush(struct vxc_log *log)
-{
-    return log == unwritable_log ? 0 : __real_vxc_log_flush(log);
-}
-
-void __wrap_vxc_log_sync(struct vxc_log *log)
-{
-    if (log != unwritable_log) {
-        __real_vxc_log_sync(log);
-    }
 }
 
 /* This member has no space for its promise. */
@@ -536,6 +517,28 @@ static void a_full_disk_keeps_the_first_entry_of_an_epoch(void **state)
     cluster_destroy(&c);
 }
 
+/* Member 2 elects itself with the first entries of the epoch only in memory. */
+static void guard_g14_commits_only_what_a_sole_voter_has_stored(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abc");
+    crash(&c, 1);
+    turns(&c, SECOND);
+    unwritable_log = c.worlds[2].log;
+    assert_int_equal(vxc_replica_failover(c.worlds[2].replica, "b", 0, NULL), 0);
+    for (int i = 0; i < TURNS_MAX && vxc_term_epoch(status_of(&c, 3).last_term) == 1; i++) {
+        cluster_turn(&c);
+    }
+    turns(&c, SECOND / 5);
+    unwritable_log = NULL;
+    assert_true(status_of(&c, 3).last_index > status_of(&c, 2).durable_index);
+    assert_true(status_of(&c, 3).commit_index <= status_of(&c, 2).durable_index);
+    assert_int_equal(await_failover(&c, 2, 0), 0);
+    cluster_destroy(&c);
+}
+
 /* Member 2 keeps following the old primary, which the others have left for good. */
 static void a_coordinator_that_cannot_promise_completes_the_failover(void **state)
 {
@@ -625,6 +628,7 @@ int main(void)
         cmocka_unit_test(a_sole_voter_does_not_promise),
         cmocka_unit_test(a_sole_voter_is_fenced_by_a_newer_epoch),
         cmocka_unit_test(a_full_disk_keeps_the_first_entry_of_an_epoch),
+        cmocka_unit_test(guard_g14_commits_only_what_a_sole_voter_has_stored),
         cmocka_unit_test(a_coordinator_that_cannot_promise_completes_the_failover),
         cmocka_unit_test(a_diverged_member_abandons_its_snapshot_when_it_promises),
         cmocka_unit_test(the_lag_of_an_older_epoch_is_discarded),
