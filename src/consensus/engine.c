@@ -541,6 +541,11 @@ void vxc_engine_campaign(struct vxc_engine *engine, uint64_t now_ms)
     }
 }
 
+bool vxc_engine_is_past_pre_vote(const struct vxc_engine *engine)
+{
+    return vxc_engine_role(engine) == VXC_ENGINE_CANDIDATE && engine->requested_votes;
+}
+
 /* A follower stands for election only with all its entries durable; asked before, the engine would
  * begin its whole timeout anew. */
 static bool waits_for_disk(const struct vxc_engine *engine)

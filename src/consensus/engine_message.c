@@ -67,6 +67,10 @@ void vxc_engine_send(struct vxc_engine *engine, const struct raft_update *update
     }
     for (unsigned i = 0; i < update->messages.n; i++) {
         struct vxc_engine_message message = view_message(&update->messages.batch[i]);
+
+        if (message.type == VXC_ENGINE_VOTE) {
+            engine->requested_votes = !message.vote.pre_vote;
+        }
         engine->options.send(engine->options.data, &message);
     }
 }

@@ -210,6 +210,19 @@ static bool progress(struct vxc_replica *replica)
     return more;
 }
 
+static void time_out(struct vxc_replica *replica, uint64_t time_ms)
+{
+    /* G15: the candidate would raise the term at every timeout, even if it cannot win. That resets
+     * the timers of members that can, and deposes a primary. A new engine starts with a pre-vote. */
+    if (vxc_engine_is_past_pre_vote(replica->engine) && !VXC_PLANTED(g15_pre_vote_skipped)) {
+        vxc_replica_restart_engine(replica);
+        vxc_engine_campaign(replica->engine, time_ms);
+    }
+    if (!vxc_replica_abstains(replica, time_ms)) {
+        vxc_engine_timeout(replica->engine, time_ms);
+    }
+}
+
 /* Has more become durable than the engine knows? Not only poll() moves that: setting the base
  * drains the log too. */
 static bool has_news(const struct vxc_replica *replica)
@@ -357,9 +370,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         wait_ms = 0;
     }
     if (time_ms >= vxc_engine_timeout_ms(replica->engine)) {
-        if (!vxc_replica_abstains(replica, time_ms)) {
-            vxc_engine_timeout(replica->engine, time_ms);
-        }
+        time_out(replica, time_ms);
         wait_ms = progress(replica) ? 0 : wait_ms;
     }
     vxc_replica_submit_proposed(replica); /* what being applied brought about */

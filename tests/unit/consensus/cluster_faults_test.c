@@ -394,6 +394,33 @@ static void guard_g14_acknowledges_only_durable_entries(void **state)
     cluster_destroy(&c);
 }
 
+/* The target of a transfer is cut off just as it starts its election. */
+static void guard_g15_returns_to_the_pre_vote_after_a_lost_election(void **state)
+{
+    struct vxc_replica_status before, after;
+    struct cluster c;
+
+    (void)state;
+    cluster_create_of(&c, 3);
+    const uint64_t id = primary(&c);
+    const uint64_t target = another(&c, id);
+    settle(&c);
+    turns(&c, 40);
+    vxc_replica_status(c.worlds[target].replica, &before);
+    assert_int_equal(vxc_replica_transfer(c.worlds[id].replica, target, NULL), 0);
+    carry(&c, id, target);
+    cut_off(&c, target, true);
+    turns(&c, 600);
+    vxc_replica_status(c.worlds[target].replica, &after);
+    assert_string_equal(after.role, "candidate");
+    assert_int_equal(after.term, before.term + 1);
+
+    cut_off(&c, target, false);
+    crash(&c, id);
+    put(&c, primary(&c), "k", "v");
+    cluster_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +431,7 @@ int main(void)
         cmocka_unit_test(what_could_not_be_cut_off_is_not_applied),
         cmocka_unit_test(a_restarted_primary_keeps_the_log_that_its_engine_believes_in),
         cmocka_unit_test(guard_g14_acknowledges_only_durable_entries),
+        cmocka_unit_test(guard_g15_returns_to_the_pre_vote_after_a_lost_election),
         cmocka_unit_test(who_is_primary_no_more_is_not_ready_when_writes_are_given_up),
     };
 
