@@ -213,7 +213,7 @@ static bool progress(struct vxc_replica *replica)
 static void time_out(struct vxc_replica *replica, uint64_t time_ms)
 {
     /* G15: the candidate would raise the term at every timeout, even if it cannot win. That resets
-     * the timers of members that can, and deposes a primary. A new engine starts with a pre-vote. */
+     * the timers of members that can, and deposes a primary. A new engine uses the pre-vote. */
     if (vxc_engine_is_past_pre_vote(replica->engine) && !VXC_PLANTED(g15_pre_vote_skipped)) {
         vxc_replica_restart_engine(replica);
         vxc_engine_campaign(replica->engine, time_ms);

@@ -367,7 +367,7 @@ static void who_is_primary_no_more_is_not_ready_when_writes_are_given_up(void **
     cluster_destroy(&c);
 }
 
-/* The second entry does not fit, which restarts the follower's engine before the first is durable. */
+/* The second append fails, which restarts the follower's engine before the first is durable. */
 static void guard_g14_acknowledges_only_durable_entries(void **state)
 {
     struct write first, second;
