@@ -77,8 +77,13 @@ bool vxc_replica_has_diverged(const struct vxc_replica *replica)
 /* A compacted entry cannot be compared, and counts as different. */
 static bool contradicts(const struct vxc_replica *replica, uint64_t index, uint64_t term)
 {
-    return index != 0 && index <= vxc_engine_commit_index(replica->engine) &&
-           vxc_log_term(replica->options.log, index) != term;
+    /* The engine commits up to a snapshot before it is installed. */
+    const bool is_pending = vxc_engine_installing(replica->engine) &&
+                            index == replica->install.index && !VXC_PLANTED(installing_diverges);
+    const uint64_t ours =
+        is_pending ? replica->install.term : vxc_log_term(replica->options.log, index);
+
+    return index != 0 && index <= vxc_engine_commit_index(replica->engine) && ours != term;
 }
 
 /* Does the primary of a newer epoch lack an entry that is committed here? */

@@ -585,6 +585,48 @@ static void a_diverged_member_abandons_its_snapshot_when_it_promises(void **stat
     cluster_destroy(&c);
 }
 
+/* A diverged member does not respond, and a primary that needs it for its quorum steps down. */
+static void a_member_that_awaits_a_snapshot_has_not_diverged(void **state)
+{
+    const struct vxc_configuration voters = {
+        .count = 2,
+        .members = {{.id = 2, .role = VXC_MEMBER_VOTER}, {.id = 3, .role = VXC_MEMBER_VOTER}}};
+    const uint64_t term = vxc_epoch_first_term(2, 0) + 2;
+    struct vxc_peer_message offer = {.type = VXC_PEER_ENGINE, .peer = 2};
+    struct vxc_peer_message heartbeat = offer;
+    struct vxc_buffer configuration = {0};
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abb");
+    c.worlds[3].on_install = never_finish_install;
+    assert_int_equal(vxc_configuration_encode(&voters, &configuration), 0);
+    offer.engine =
+        (struct vxc_engine_message){.type = VXC_ENGINE_IMAGE,
+                                    .peer = 2,
+                                    .term = term,
+                                    .image = {.index = 1000,
+                                              .term = term,
+                                              .configuration_index = 900,
+                                              .configuration = vxc_buffer_slice(&configuration)}};
+    heartbeat.engine = (struct vxc_engine_message){
+        .type = VXC_ENGINE_APPEND,
+        .peer = 2,
+        .term = term,
+        .append = {.prev_index = 1000, .prev_term = term, .commit_index = 1000}};
+    assert_int_equal(vxc_replica_receive(c.worlds[3].replica, &offer), 0);
+    assert_int_equal(vxc_replica_receive(c.worlds[3].replica, &heartbeat), 0);
+    assert_int_equal(vxc_replica_receive(c.worlds[3].replica, &heartbeat), 0);
+    assert_true(vxc_replica_awaits_image(c.worlds[3].replica));
+    assert_false(vxc_replica_has_diverged(c.worlds[3].replica));
+
+    heartbeat.engine.term = heartbeat.engine.append.prev_term = vxc_epoch_first_term(3, 0) + 2;
+    assert_int_equal(vxc_replica_receive(c.worlds[3].replica, &heartbeat), 0);
+    assert_true(vxc_replica_has_diverged(c.worlds[3].replica));
+    vxc_buffer_free(&configuration);
+    cluster_destroy(&c);
+}
+
 static void the_lag_of_an_older_epoch_is_discarded(void **state)
 {
     struct vxc_slice value;
@@ -631,6 +673,7 @@ int main(void)
         cmocka_unit_test(guard_g14_commits_only_what_a_sole_voter_has_stored),
         cmocka_unit_test(a_coordinator_that_cannot_promise_completes_the_failover),
         cmocka_unit_test(a_diverged_member_abandons_its_snapshot_when_it_promises),
+        cmocka_unit_test(a_member_that_awaits_a_snapshot_has_not_diverged),
         cmocka_unit_test(the_lag_of_an_older_epoch_is_discarded),
     };
 
