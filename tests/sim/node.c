@@ -73,6 +73,7 @@ void node_set_rate(struct node *node, uint64_t per_mille)
     node->clock_ns = monotonic(node);
     node->clock_at_ns = node->world->now_ns;
     node->rate_per_mille = per_mille;
+    node->world->slowest_per_mille = vxc_min_u64(node->world->slowest_per_mille, per_mille);
 }
 
 uint64_t node_clock_ms(const struct node *node)

@@ -285,6 +285,7 @@ static void begin(struct world *world, const struct sim_options *options, const 
     world->commits = stream_of(seed, 8);
     world->restless = options->nodes > 1 && sim_chance(&world->members, RESTLESS_PER_MILLE);
     world->fault_spacing = 1;
+    world->slowest_per_mille = 1000;
     sim_world = world;
     sim_trace(world, SIM_TRACE_SEED, options->seed, options->seconds, options->nodes, 0);
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {

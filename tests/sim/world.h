@@ -33,8 +33,9 @@ struct world {
     uint64_t now_ns;
     uint64_t calm_ns; /* when faults end */
     bool healed;
-    bool restless;          /* members come and go all the time, and some are lost for good */
-    unsigned fault_spacing; /* faults are this many times rarer than usual */
+    bool restless;              /* members come and go all the time, and some are lost for good */
+    unsigned fault_spacing;     /* faults are this many times rarer than usual */
+    uint64_t slowest_per_mille; /* the lowest rate of any clock so far */
     uint64_t trace_hash;
     struct sim_counts counts;
 

@@ -239,7 +239,6 @@ void sites_create(struct world *world)
     sites->chance.state = sim_draw(&world->members, UINT64_MAX);
     sites->delay_ms = delays_ms[sim_draw(&sites->chance, 4)];
     sites->unfinished_switchover = sites->lost_site = sites->rescuing_site = NO_SITE;
-    sites->slowest_per_mille = 1000;
     world->fault_spacing = 1U << sim_draw(&sites->chance, 3);
     for (; sites->count < SITES_MAX && layout[sites->count] > 0; sites->count++) {
         for (unsigned i = 0; i < layout[sites->count]; i++) {

@@ -48,7 +48,6 @@ struct sites {
     unsigned
         unrefused[SIM_NODES_MAX + 1]; /* failovers asked of a node, less epochs promised to it */
     bool waived_majority[SITES_MAX];
-    uint64_t slowest_per_mille; /* of any clock so far */
 };
 
 /* ---- layout.c ---- */

@@ -2,7 +2,6 @@
 
 #include "../witness.h"
 #include "base/check.h"
-#include "base/order.h"
 
 #include <inttypes.h>
 
@@ -48,7 +47,6 @@ void sites_on_turn(struct node *node)
     struct sites *sites = node->world->sites;
     struct vxc_replica_status status;
 
-    sites->slowest_per_mille = vxc_min_u64(sites->slowest_per_mille, node->rate_per_mille);
     if (node_term(node) > sites->highest_term) {
         sites->highest_term = node_term(node);
         failover_on_term(node);
@@ -120,7 +118,7 @@ static void check_loss(struct world *world, const struct entry *lost,
     const uint64_t lost_ms = (SIM_WALL_US + lost->acknowledged.ns / SIM_US) / 1000;
 
     if (failover->lag_ms != UINT64_MAX &&
-        lost_ms + failover->lag_ms * 1000 / world->sites->slowest_per_mille + ROUNDING_MS <
+        lost_ms + failover->lag_ms * 1000 / world->slowest_per_mille + ROUNDING_MS <
             failover->unix_ms) {
         sim_violation(world,
                       "failover: it reports a lag of %" PRIu64 " ms, but loses entry %" PRIu64
