@@ -10,6 +10,7 @@ import json
 import os
 import re
 import signal
+import struct
 import subprocess
 from pathlib import Path
 
@@ -279,10 +280,22 @@ def serves_client_of(t, programs):
     t.check("a client of the other build is served", done.returncode == 0, done.stderr)
 
 
+def live_bytes(path):
+    """Of a log segment, only the header and its own units (docs/format.md). A recycled segment has old contents
+    after them, which release 0.1.0 erases when it opens the log."""
+    content = path.read_bytes()
+    if path.suffix != ".log":
+        return content
+    end = 4096
+    while content[end:end + 4] == b"VXCU" and content[end + 32:end + 40] == content[48:56]:
+        end += struct.unpack_from("<I", content, end + 8)[0]
+    return content[:end]
+
+
 def file_digests(node):
     """Leaves out the files that every start rewrites (docs/format.md, Identity)."""
     data = Path(node.disk.path, "data")
-    return {str(path.relative_to(data)): hashlib.sha256(path.read_bytes()).hexdigest()
+    return {str(path.relative_to(data)): hashlib.sha256(live_bytes(path)).hexdigest()
             for path in data.rglob("*") if path.is_file() and path.name not in ("node", "clean", "lock", "lock.mdb")}
 
 
