@@ -479,7 +479,8 @@ static void check_lock_event(struct delivery *d, const struct vxc_msg_event_lock
                       d->serial);
     }
     now = (struct window){attached_index(d, acquire->applied_session), applied};
-    needs = needs_of(is_replayed(d, acquire->applied_session) ? LEVEL_READ : LEVEL_WRITE,
+    /* A connection that has changed its user resumes the session that it had before. */
+    needs = needs_of(pending_resume(d, acquire->applied_session) != NULL ? LEVEL_READ : LEVEL_WRITE,
                      acquire->applied_space, acquire->objects[0]);
     /* That its own request has failed tells a user nothing about the lock. */
     is_own_failure =
