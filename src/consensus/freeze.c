@@ -268,13 +268,14 @@ static void start_sync(struct vxc_freeze *freeze)
     vxc_freeze_collect(freeze); /* a synchronous store is done already */
 }
 
-/* Starts a sync when it covers enough log that the last one does not. */
+/* Starts a sync when it covers enough log that the last one does not. It must not wait for a pause
+ * between commits: there may be none, and a commit without space needs the log truncated. */
 static void maybe_sync(struct vxc_freeze *freeze)
 {
     const uint64_t covered = freeze->logged_at[COMMITTED] - freeze->logged_at[SYNCED];
 
     if (freeze->syncing.index == 0 && (covered >= freeze->sync_log_bytes || freeze->syncs_always) &&
-        freeze->committed.index > freeze->synced.index && !vxc_table_freezing(freeze->table)) {
+        freeze->committed.index > freeze->synced.index) {
         start_sync(freeze);
     }
 }

@@ -300,7 +300,9 @@ static void *storage_thread(void *data)
     atomic_store(&store->watch.tid, gettid());
     (void)pthread_mutex_lock(&store->mutex);
     for (;;) {
-        if (store->commit_pending) {
+        if (store->sync_pending) { /* first, because it may free the space that a commit lacks */
+            run_sync(store);
+        } else if (store->commit_pending) {
             vxc_store_close_holes(store);
             if (run_commit(store)) {
                 if (vxc_store_wants_compaction(store, false)) {
@@ -314,8 +316,6 @@ static void *storage_thread(void *data)
                 continue;
             }
             (void)wait_for_work(store, RETRY_MS);
-        } else if (store->sync_pending) {
-            run_sync(store);
         } else if (store->closing) {
             break;
         } else {

@@ -354,10 +354,32 @@ static void pacing_ends_when_the_next_commit_is_large(void **state)
     finish(&c);
 }
 
+/* The commit may be waiting for the disk space that the log occupies. */
+static void the_log_is_truncated_while_a_commit_is_pending(void **state)
+{
+    struct cluster c;
+    uint64_t committed;
+
+    (void)state;
+    const uint64_t id = start_stalled(&c, 1, 0);
+    struct vxc_freeze *freeze = &c.worlds[id].replica->freeze;
+    stall(&c, id);
+    put(&c, id, "b", "2");
+    turns(&c, TURNS_S);
+    committed = freeze->committed.index;
+    assert_true(vxc_table_freezing(freeze->table));
+    assert_true(vxc_log_base(c.worlds[id].log)->index < committed);
+    freeze->sync_log_bytes = 1;
+    turns(&c, TURNS_S);
+    assert_int_equal(vxc_log_base(c.worlds[id].log)->index, committed);
+    finish(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(writes_do_not_wait_for_the_commit_of_a_checkpoint),
+        cmocka_unit_test(the_log_is_truncated_while_a_commit_is_pending),
         cmocka_unit_test(a_checkpoint_is_skipped_when_the_queue_is_full),
         cmocka_unit_test(queued_checkpoints_share_the_memory_of_one_commit),
         cmocka_unit_test(a_primary_whose_state_hangs_hands_over_to_a_healthy_follower),

@@ -214,6 +214,26 @@ static void a_blocked_commit_continues_when_the_holder_dies(void **state)
     assert_int_equal(vxc_store_meta(f.store)->applied_index, 1);
 }
 
+static void a_blocked_commit_does_not_prevent_a_sync(void **state)
+{
+    struct vxc_store_stats stats = {0};
+
+    (void)state;
+    kill_tool(block_a_commit());
+    vxc_store_wait(f.store);
+    assert_true(vxc_store_collect(f.store));
+
+    const pid_t next = start_tool(HOLDS_WRITER_MUTEX);
+    vxc_store_commit(f.store, NULL, 0, &(struct vxc_store_meta){.applied_index = 2});
+    vxc_store_sync(f.store);
+    for (int ms = 0; ms < 60000 && stats.synced_index == 0; ms++) {
+        (void)usleep(1000);
+        vxc_store_stats(f.store, &stats);
+    }
+    kill_tool(next);
+    assert_int_equal(stats.synced_index, 1);
+}
+
 static void a_blocked_commit_does_not_prevent_closing(void **state)
 {
     const pid_t tool = block_a_commit();
@@ -255,6 +275,7 @@ int main(int argc, char **argv)
         CASE(the_file_of_an_ordinary_reader_is_kept),
         CASE(the_file_of_another_writer_is_never_replaced),
         CASE(a_blocked_commit_continues_when_the_holder_dies),
+        CASE(a_blocked_commit_does_not_prevent_a_sync),
         CASE(a_blocked_commit_does_not_prevent_closing),
         CASE(a_held_reader_mutex_fails_only_copies),
     };
