@@ -96,10 +96,13 @@ ssize_t writev(int fd, const struct iovec *parts, int count)
     for (int i = 0; i < count; i++) {
         const ssize_t written = pwrite(fd, parts[i].iov_base, parts[i].iov_len, offset + total);
 
-        if (written != (ssize_t)parts[i].iov_len) {
+        if (written < 0) {
             return -1;
         }
         total += written;
+        if (written < (ssize_t)parts[i].iov_len) {
+            break; /* errno is not set */
+        }
     }
     return total;
 }
