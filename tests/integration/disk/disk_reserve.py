@@ -69,7 +69,15 @@ def cluster(*sizes_mib):
                 vxc(endpoints, "member", "transfer", "1", check=False)
             return primary_of(members) is members[0]
         until(first_leads)
-        yield members
+        try:
+            yield members
+        except (AssertionError, OSError) as error:
+            raise AssertionError("\n".join(map(describe, members))) from error
+
+
+def describe(node):
+    files = subprocess.run(["du", "-am", node.data], check=False, capture_output=True, text=True).stdout
+    return f"{node.status() if node.alive() else node.process.returncode}\n{files}{node.log_tail()}"
 
 
 def vxc(endpoints, *words, check=True):
