@@ -60,7 +60,10 @@ fetched_from() {
 
 sites_found a 1 2 3 -- "${options[@]}"
 members_elect || give_up "site a elects a primary"
-write 170
+# Compaction needs a sync past two segments. One is due every 32 MiB, but covers only what the member has applied.
+write 136
+members_are_alike "two segments"
+write 34
 check "without remote standbys, the log is compacted and nothing is retained" wait_until "$hang_seconds" \
     voters_say '.log_first_index > 1 and .wan.log_retained_bytes == 0 and .wan.append_raw_bytes_total == 0'
 sites_add 1 b 4 "${options[@]}"
