@@ -143,13 +143,22 @@ static bool is_more_recent(const struct vxc_peer_survey_result *a,
                                         : a->last_index > b->last_index;
 }
 
+/* A lag behind the primary of another epoch does not bound what the kept log lacks. */
+static bool shares_epoch_with_best(const struct tally *t, const struct vxc_survey_answer *a)
+{
+    return t->best == NULL ||
+           vxc_terms_share_epoch(a->result.last_term, t->best->result.last_term) ||
+           VXC_PLANTED(failover_lag_of_any_epoch);
+}
+
 static void count_participant(struct tally *t, const struct vxc_survey_answer *a, uint64_t now_ms)
 {
     t->ids[t->count++] = (uint32_t)a->id;
     if (t->best == NULL || is_more_recent(&a->result, &t->best->result)) {
+        t->lag_ms = shares_epoch_with_best(t, a) ? t->lag_ms : UINT64_MAX;
         t->best = a;
     }
-    if (a->result.lag_ms != UINT64_MAX) {
+    if (a->result.lag_ms != UINT64_MAX && shares_epoch_with_best(t, a)) {
         t->lag_ms = vxc_min_u64(t->lag_ms, a->result.lag_ms + (now_ms - a->sent_ms) + 1);
     }
 }

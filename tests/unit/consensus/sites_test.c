@@ -539,7 +539,7 @@ static void guard_g14_commits_only_what_a_sole_voter_has_stored(void **state)
     cluster_destroy(&c);
 }
 
-/* Member 2 keeps following the old primary, which the others have left for good. */
+/* Member 2 keeps following the old primary, which the others no longer follow. */
 static void a_coordinator_that_cannot_promise_completes_the_failover(void **state)
 {
     struct cluster c;
@@ -650,6 +650,31 @@ static void the_lag_of_an_older_epoch_is_discarded(void **state)
     cluster_destroy(&c);
 }
 
+/* Member 3 still follows node 1 closely, but the log of member 4, from epoch 2, is kept. */
+static void the_reported_loss_is_that_of_the_kept_epoch(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abcc");
+    isolate(&c, 2, true);
+    isolate(&c, 4, true);
+    c.cut[2][4] = c.cut[4][2] = false;
+    turns(&c, 2 * SECOND);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    turns(&c, SECOND);
+    assert_int_equal(vxc_term_epoch(status_of(&c, 4).last_term), 2);
+    crash(&c, 2);
+    turns(&c, 3 * SECOND);
+    c.cut[3][4] = c.cut[4][3] = false;
+    for (uint64_t id = 3; id <= 4; id++) {
+        assert_int_equal(fail_over(&c, id, "c", VXC_FAILOVER_IGNORE_ACTIVE | VXC_FAILOVER_DRY_RUN),
+                         0);
+        assert_in_range(c.worlds[id].failover.lag_ms, 3000, 10000);
+    }
+    cluster_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -674,6 +699,7 @@ int main(void)
         cmocka_unit_test(a_coordinator_that_cannot_promise_completes_the_failover),
         cmocka_unit_test(a_diverged_member_abandons_its_snapshot_when_it_promises),
         cmocka_unit_test(a_member_that_awaits_a_snapshot_has_not_diverged),
+        cmocka_unit_test(the_reported_loss_is_that_of_the_kept_epoch),
         cmocka_unit_test(the_lag_of_an_older_epoch_is_discarded),
     };
 
