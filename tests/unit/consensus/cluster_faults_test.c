@@ -55,13 +55,6 @@ int __wrap_vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_erro
 
 /* ---- small things ---- */
 
-static void cut_off(struct cluster *c, uint64_t id, bool cut)
-{
-    for (uint64_t other = 1; other <= c->count; other++) {
-        c->cut[id][other] = c->cut[other][id] = cut && other != id;
-    }
-}
-
 static void name(char text[16], const char *prefix, int number)
 {
     (void)snprintf(text, 16, "%s%d", prefix, number);
@@ -265,7 +258,7 @@ static void what_could_not_be_cut_off_is_not_applied(void **state)
     cluster_create_of(&c, 3);
     old = primary(&c);
     settle(&c);
-    cut_off(&c, old, true);
+    isolate(&c, old, true);
     write_alone(&c, old, "lost", lost, WRITES);
     turns(&c, 300); /* it steps down */
     next = primary(&c);
@@ -279,7 +272,7 @@ static void what_could_not_be_cut_off_is_not_applied(void **state)
     full.log = c.worlds[old].log;
     full.truncations = true;
     full.refused = 0;
-    cut_off(&c, old, false);
+    isolate(&c, old, false);
     for (int i = 0; i < 500; i++) {
         cluster_turn(&c);
         assert_false(has_any(&c, old, "lost", WRITES));
@@ -360,7 +353,7 @@ static void who_is_primary_no_more_is_not_ready_when_writes_are_given_up(void **
     c.worlds[id].data = &c.worlds[id];
     c.worlds[id].on_result = is_not_ready;
     full.refused = 0;
-    cut_off(&c, id, true);
+    isolate(&c, id, true);
     write_alone(&c, id, "k", writes, WRITES);
     turns(&c, 300);
     assert_int_equal(full.refused, WRITES);
@@ -409,13 +402,13 @@ static void guard_g15_returns_to_the_pre_vote_after_a_lost_election(void **state
     vxc_replica_status(c.worlds[target].replica, &before);
     assert_int_equal(vxc_replica_transfer(c.worlds[id].replica, target, NULL), 0);
     carry(&c, id, target);
-    cut_off(&c, target, true);
+    isolate(&c, target, true);
     turns(&c, 600);
     vxc_replica_status(c.worlds[target].replica, &after);
     assert_string_equal(after.role, "candidate");
     assert_int_equal(after.term, before.term + 1);
 
-    cut_off(&c, target, false);
+    isolate(&c, target, false);
     crash(&c, id);
     put(&c, primary(&c), "k", "v");
     cluster_destroy(&c);
