@@ -488,6 +488,8 @@ void vxc_replica_check_retention(struct vxc_replica *replica);
 
 /* ---- replica_peers.c ---- */
 
+/* The part of the engine's commit index that followers may learn (G14). */
+uint64_t vxc_replica_announced_commit(const struct vxc_replica *replica, uint64_t commit_index);
 /* Hook of the engine. */
 void vxc_replica_send(void *data, const struct vxc_engine_message *message);
 void vxc_replica_push(struct vxc_replica *replica, uint64_t peer, struct vxc_peer_message message);

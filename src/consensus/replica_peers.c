@@ -147,27 +147,28 @@ void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_mes
 
 /* G14: a restarted engine counts the whole log as stored, although its end may be in flight or
  * waiting for disk space. A later heartbeat reports the rest. */
-static struct vxc_engine_message limit_to_durable(const struct vxc_replica *replica,
-                                                  struct vxc_engine_message message)
+static uint64_t limit_to_durable(const struct vxc_replica *replica, uint64_t index)
 {
     const uint64_t durable = vxc_log_durable_index(replica->options.log);
 
     if (durable == vxc_log_last_index(replica->options.log) ||
         VXC_PLANTED(g14_restart_stores_log) || VXC_PLANTED(reply_before_flush)) {
-        return message;
+        return index;
     }
-    if (message.type == VXC_ENGINE_APPEND_RESULT && message.append_result.rejected == 0) {
-        message.append_result.last_index = vxc_min_u64(message.append_result.last_index, durable);
-    } else if (message.type == VXC_ENGINE_APPEND && message.append.commit_index > durable &&
-               vxc_replica_is_sole_voter(replica)) {
-        message.append.commit_index = durable;
-    }
-    return message;
+    return vxc_min_u64(index, durable);
+}
+
+uint64_t vxc_replica_announced_commit(const struct vxc_replica *replica, uint64_t commit_index)
+{
+    const uint64_t limited = limit_to_durable(replica, commit_index);
+
+    return limited < commit_index && vxc_replica_is_sole_voter(replica) ? limited : commit_index;
 }
 
 void vxc_replica_send(void *data, const struct vxc_engine_message *message)
 {
     struct vxc_replica *replica = data;
+    struct vxc_engine_message sent = *message;
 
     if (replica->restart_engine) {
         return; /* it may tell of what is not stored */
@@ -179,9 +180,13 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message)
         }
         return;
     }
-    vxc_replica_push(replica, message->peer,
-                     (struct vxc_peer_message){.type = VXC_PEER_ENGINE,
-                                               .engine = limit_to_durable(replica, *message)});
+    if (sent.type == VXC_ENGINE_APPEND_RESULT && sent.append_result.rejected == 0) {
+        sent.append_result.last_index = limit_to_durable(replica, sent.append_result.last_index);
+    } else if (sent.type == VXC_ENGINE_APPEND) {
+        sent.append.commit_index = vxc_replica_announced_commit(replica, sent.append.commit_index);
+    }
+    vxc_replica_push(replica, sent.peer,
+                     (struct vxc_peer_message){.type = VXC_PEER_ENGINE, .engine = sent});
 }
 
 /* Is this range still what the engine wants sent? The log may have been trimmed or cut since. */
@@ -364,7 +369,6 @@ bool vxc_replica_next(struct vxc_replica *replica, uint64_t id, size_t bytes_max
         }
         if (is_current(replica, &first->engine) && limit_retry(replica, peer, &first->engine)) {
             vxc_replica_shorten_append(replica, peer, &first->engine);
-            first->engine = limit_to_durable(replica, first->engine);
             return take_first(replica, peer, bytes_max, message);
         }
         vxc_outbox_pop(&peer->outbox); /* it is of no use any more */

@@ -140,7 +140,9 @@ void vxc_replica_shorten_append(const struct vxc_replica *replica,
     if (!vxc_replica_is_remote_standby(replica, peer->id)) {
         return;
     }
-    append->append.commit_index = vxc_engine_commit_index(replica->engine); /* it has waited */
+    /* The commit index may have advanced while the append waited for its batch. */
+    append->append.commit_index =
+        vxc_replica_announced_commit(replica, vxc_engine_commit_index(replica->engine));
     if (vxc_replica_peer_shortage(peer, vxc_replica_now_ms(replica)) > VXC_SHORTAGE_HEADROOM ||
         prev > vxc_max_u64(last_sent, vxc_engine_match_index(replica->engine, peer->id))) {
         append->append.count = 0;
