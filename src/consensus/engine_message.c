@@ -60,6 +60,20 @@ static struct vxc_engine_message view_message(const struct raft_message *from)
     return to;
 }
 
+/* Two candidates whose pre-votes cross would both pass and then split the vote. The one with the
+ * higher id abandons its round, and starts the next at its timeout as usual. */
+static void track_election(struct vxc_engine *engine, const struct vxc_engine_message *sent)
+{
+    if (sent->type == VXC_ENGINE_VOTE) {
+        engine->requested_votes = !sent->vote.pre_vote;
+        engine->yielded = false;
+    } else if (sent->type == VXC_ENGINE_VOTE_RESULT && sent->vote_result.granted &&
+               sent->vote_result.pre_vote && sent->term > vxc_engine_term(engine) &&
+               sent->peer < engine->options.node_id && !VXC_PLANTED(crossed_pre_votes)) {
+        engine->yielded = true;
+    }
+}
+
 void vxc_engine_send(struct vxc_engine *engine, const struct raft_update *update)
 {
     if (engine->options.send == NULL) {
@@ -68,9 +82,7 @@ void vxc_engine_send(struct vxc_engine *engine, const struct raft_update *update
     for (unsigned i = 0; i < update->messages.n; i++) {
         struct vxc_engine_message message = view_message(&update->messages.batch[i]);
 
-        if (message.type == VXC_ENGINE_VOTE) {
-            engine->requested_votes = !message.vote.pre_vote;
-        }
+        track_election(engine, &message);
         engine->options.send(engine->options.data, &message);
     }
 }
@@ -367,6 +379,9 @@ static void receive_vote_result(struct vxc_engine *engine, uint64_t now_ms,
 
     if (engine->raft.state != RAFT_CANDIDATE && !VXC_PLANTED(input_late_vote_result)) {
         return; /* the engine would read the candidate's arm of a union that is not one */
+    }
+    if (engine->yielded && message->vote_result.pre_vote && message->vote_result.granted) {
+        return;
     }
     out.request_vote_result.version = REQUEST_VOTE_VERSION;
     out.request_vote_result.term = message->term;

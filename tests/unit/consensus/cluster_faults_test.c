@@ -414,6 +414,64 @@ static void guard_g15_returns_to_the_pre_vote_after_a_lost_election(void **state
     cluster_destroy(&c);
 }
 
+/* Members 1 and 2 have lost primary 3, and their pre-votes are in flight. Returns the term. */
+static uint64_t start_two_candidates(struct cluster *c)
+{
+    struct vxc_replica_status status;
+
+    cluster_create_of(c, 3);
+    if (primary(c) != 3) {
+        assert_int_equal(vxc_replica_transfer(c->worlds[primary(c)].replica, 3, NULL), 0);
+    }
+    turns(c, 100);
+    assert_int_equal(primary(c), 3);
+    crash(c, 3);
+    for (uint64_t id = 1; id <= 2; id++) {
+        int left = TURNS_MAX;
+
+        do {
+            assert_true(left-- > 0);
+            world_turn(&c->worlds[id], 5);
+            vxc_replica_status(c->worlds[id].replica, &status);
+        } while (strcmp(status.role, "candidate") != 0);
+    }
+    return status.term;
+}
+
+static void crossed_pre_votes_do_not_split_the_vote(void **state)
+{
+    (void)state;
+    for (uint64_t first = 1; first <= 2; first++) {
+        struct vxc_replica_status status;
+        struct cluster c;
+        const uint64_t term = start_two_candidates(&c);
+
+        carry(&c, first, 3 - first);
+        vxc_replica_status(c.worlds[primary(&c)].replica, &status);
+        assert_int_equal(status.term, term + 1);
+        cluster_destroy(&c);
+    }
+}
+
+static void a_candidate_that_yielded_wins_if_its_rival_crashes(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    (void)start_two_candidates(&c);
+    carry(&c, 1, 2);
+    crash(&c, 1);
+    start_node(&c, 3);
+    for (int i = 0; i < TURNS_MAX && !vxc_replica_is_primary(c.worlds[2].replica); i++) {
+        world_turn(&c.worlds[2], 5);
+        world_turn(&c.worlds[3], 0); /* it votes, but never times out */
+        carry(&c, 2, 3);
+        carry(&c, 3, 2);
+    }
+    assert_true(vxc_replica_is_primary(c.worlds[2].replica));
+    cluster_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -425,6 +483,8 @@ int main(void)
         cmocka_unit_test(a_restarted_primary_keeps_the_log_that_its_engine_believes_in),
         cmocka_unit_test(guard_g14_acknowledges_only_durable_entries),
         cmocka_unit_test(guard_g15_returns_to_the_pre_vote_after_a_lost_election),
+        cmocka_unit_test(crossed_pre_votes_do_not_split_the_vote),
+        cmocka_unit_test(a_candidate_that_yielded_wins_if_its_rival_crashes),
         cmocka_unit_test(who_is_primary_no_more_is_not_ready_when_writes_are_given_up),
     };
 
