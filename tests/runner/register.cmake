@@ -73,6 +73,10 @@ function(vxc_register_test NAME TIER PRESET)
         list(APPEND T_LOCK background)
         set(T_TIMEOUT 3600)
     endif()
+    # The soak tier keeps every processor busy, so a low-priority test can take as long as the whole tier.
+    if(TIER STREQUAL "soak" AND "nice" IN_LIST T_COMMAND)
+        set(T_TIMEOUT 14400)
+    endif()
 
     set(options --bin ${bin} --timeout ${T_TIMEOUT} --log ${PROJECT_BINARY_DIR}/test-logs/${NAME}.log)
     if(T_FIXTURE)

@@ -26,30 +26,30 @@ vxc_add_test(sim.discovery_sweep COST 4
 vxc_add_test(sim.sites COST 10 COMMAND nice tests/sim/run_seeds 1 27 --workload sites --seconds 20 --jobs 1)
 vxc_add_test(extended.sim_sites TIER extended BACKGROUND COST 40
     COMMAND tests/sim/run_seeds 100001 180 --workload sites --coverage --seconds 20)
-vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3 TIMEOUT 3600
+vxc_add_test(soak.sim_sites TIER soak COST 600 SLOTS 3
     COMMAND nice tests/sim/run_seeds 100001 3000 --workload sites --coverage --seconds 30)
-vxc_add_test(soak.sim_discovery TIER soak COST 300 SLOTS 3 TIMEOUT 3600
+vxc_add_test(soak.sim_discovery TIER soak COST 300 SLOTS 3
     COMMAND nice tests/sim/run_seeds 100001 30000 --workload discovery)
-vxc_add_test(soak.sim_discovery_sweep TIER soak COST 60 SLOTS 3 TIMEOUT 3600
+vxc_add_test(soak.sim_discovery_sweep TIER soak COST 60 SLOTS 3
     COMMAND nice tests/sim/run_seeds 384 7680 --workload discovery-sweep)
 set(leases --workload leases --seconds 120 --coverage)
 vxc_add_test(sim.leases COST 10 COMMAND nice tests/sim/run_seeds 1 60 ${leases} --jobs 1)
 vxc_add_test(sim.leases_one_node COST 5 COMMAND nice tests/sim/run_seeds 1 60 ${leases} --nodes 1 --jobs 1)
-vxc_add_test(soak.sim_leases TIER soak COST 300 SLOTS 3 TIMEOUT 3600
+vxc_add_test(soak.sim_leases TIER soak COST 300 SLOTS 3
     COMMAND nice tests/sim/run_seeds 100001 3000 ${leases})
 vxc_add_test(sim.space_one_node COST 5
     COMMAND nice tests/sim/run_seeds 1 6 --workload space --nodes 1 --jobs 1)
 vxc_add_test(extended.sim_space TIER extended BACKGROUND COST 15
     COMMAND tests/sim/run_seeds 1 6 --workload space --coverage)
-vxc_add_test(soak.sim_space TIER soak COST 100 SLOTS 3 TIMEOUT 3600
+vxc_add_test(soak.sim_space TIER soak COST 100 SLOTS 3
     COMMAND nice tests/sim/run_seeds 100001 60 --workload space --coverage)
 vxc_add_test(extended.sim_access TIER extended BACKGROUND COST 20
     COMMAND tests/sim/run_seeds 100001 50 --workload access --coverage --seconds 30)
-vxc_add_test(soak.sim_access TIER soak COST 600 SLOTS 3 TIMEOUT 3600
+vxc_add_test(soak.sim_access TIER soak COST 600 SLOTS 3
     COMMAND nice tests/sim/run_seeds 100001 3000 --workload access --coverage --seconds 30)
 vxc_add_test(extended.sim TIER extended BACKGROUND COST 60
     COMMAND tests/sim/run_seeds 100001 200 --seconds 60)
-vxc_add_test(soak.sim TIER soak COST 600 SLOTS 3 TIMEOUT 3600
+vxc_add_test(soak.sim TIER soak COST 600 SLOTS 3
     COMMAND nice tests/sim/run_seeds 100001 4000 --seconds 60)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS planted.txt)
