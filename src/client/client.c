@@ -729,7 +729,7 @@ static int close_session(struct vxc_client *client)
         vxc_reply_free(&reply);
     }
     vxc_waiter_deinit(&call.waiter);
-    return rv == VXC_ESESSION ? 0 : rv; /* gone is gone */
+    return rv;
 }
 
 int vxc_client_session_close(struct vxc_client *client)

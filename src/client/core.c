@@ -134,7 +134,7 @@ void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_
     final.sequence = p->sequence;
     vxc_core_output_release(core, p);
     vxc_core_note_lock(core, p, &final);
-    if (p->kind == VXC_KIND_SESSION_CLOSE && (final.code == 0 || final.code == VXC_ESESSION)) {
+    if (p->kind == VXC_KIND_SESSION_CLOSE && final.code == 0) {
         core->session.is_attached = false;
     }
     if (vxc_core_hold_reply(core, p, &final)) {
@@ -480,7 +480,7 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
         }
         /* A frame whose last byte never left cannot have been carried out. */
         p->ever_sent = p->ever_sent || p->end_offset <= sent_end;
-        if (p->read || p->sequence != 0 || !p->ever_sent) {
+        if (p->read || vxc_core_is_idempotent(p) || !p->ever_sent) {
             vxc_core_move(core, p, PENDING_WAITING);
             p->retry_ms = 0;
         } else {

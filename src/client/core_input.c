@@ -77,7 +77,7 @@ static struct vxc_slice named_primary(const struct vxc_message *m)
 static bool is_known_elsewhere(const struct vxc_core *core, const struct pending *p,
                                const struct vxc_reply *reply)
 {
-    return reply->code == VXC_EUNKNOWN && p->sequence != 0 && core->session.id != 0;
+    return reply->code == VXC_EUNKNOWN && vxc_core_is_idempotent(p) && core->session.id != 0;
 }
 
 /* What "busy" means to a change of the membership is for its caller to read. */
@@ -180,6 +180,8 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         vxc_core_start_leaving(core, now_ms);
     } else if (reply.code == VXC_ENOTPRIMARY && p->kind != VXC_KIND_SITE_FAILOVER) {
         ask_elsewhere(core, p, named_primary(m), now_ms);
+    } else if (reply.code == VXC_ESESSION && p->kind == VXC_KIND_SESSION_CLOSE) {
+        complete(core, p, &(struct vxc_reply){.message = ""}, now_ms);
     } else if (reply.code == VXC_ESESSION && p->sequence != 0 && core->session.id != 0) {
         if (!p->ever_sent) { /* otherwise an earlier attempt may have been applied */
             vxc_core_fail_attempt(core, p, reply.code, reply.message);

@@ -76,6 +76,12 @@ static inline bool vxc_core_may_have_executed(const struct pending *p)
     return p->state != PENDING_WAITING || p->ever_sent;
 }
 
+/* Whether a second attempt of this write cannot take effect a second time. */
+static inline bool vxc_core_is_idempotent(const struct pending *p)
+{
+    return p->sequence != 0 || p->kind == VXC_KIND_SESSION_CLOSE;
+}
+
 /* Bytes of a caller's that stand in the output, to be sent from where they lie. */
 struct loan {
     TAILQ_ENTRY(loan) link;

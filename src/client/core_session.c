@@ -182,6 +182,20 @@ static void recall_pipelined(struct vxc_core *core)
 
 /* ---- its end ---- */
 
+/* The close request whose earlier attempt may have ended the session, or NULL. */
+static struct pending *retried_close(const struct vxc_core *core)
+{
+    struct pending *p;
+
+    TAILQ_FOREACH(p, &core->pending, link)
+    {
+        if (p->kind == VXC_KIND_SESSION_CLOSE && p->ever_sent) {
+            return p;
+        }
+    }
+    return NULL;
+}
+
 /* The server does not know the session any more. What was sent under it may have taken effect. */
 void vxc_core_lose_session(struct vxc_core *core, const char *text)
 {
@@ -206,6 +220,12 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
         } else {
             vxc_core_fail(core, p, VXC_ESESSION, text);
         }
+    }
+    p = retried_close(core);
+    if (p != NULL) {
+        vxc_core_forget_locks(core);
+        vxc_core_finish(core, p, &(struct vxc_reply){.message = ""});
+        return;
     }
     vxc_core_lose_locks(core, text);
     vxc_core_notice(core, VXC_NOTICE_SESSION_EXPIRED, id, 0, text);
