@@ -366,10 +366,12 @@ static void abandon_sequenced(struct vxc_core *core)
 void vxc_core_forget_session(struct vxc_core *core)
 {
     struct vxc_buffer name = core->session.name;
+    const bool close_failed = core->session.closing && core->session.is_attached;
+    const bool is_resuming = core->state != VXC_CORE_DOWN && core->session_id != 0;
 
     abandon_sequenced(core);
-    if (core->session.closing && core->session.is_attached && core->session.id != 0) {
-        /* The close has failed, and further requests on this connection would renew the lease. */
+    if (core->session.id != 0 && (close_failed || is_resuming)) {
+        /* Further requests on this connection would renew the lease. */
         vxc_core_start_leaving(core, core->sent_ms);
     }
     vxc_core_forget_locks(core);

@@ -78,6 +78,26 @@ static void a_session_whose_close_has_failed_is_left_to_expire(void **state)
     peer_deinit(&p);
 }
 
+static void a_session_abandoned_during_its_resume_is_left_to_expire(void **state)
+{
+    struct outcome close = {0};
+    struct session_done done;
+    struct peer p;
+
+    (void)state;
+    peer_init(&p);
+    open_session(&p, &done);
+    vxc_core_on_disconnected(p.core, "cable");
+    assert_int_equal(vxc_core_close_session(p.core, p.now_ms, p.now_ms + 1, &close, on_outcome), 0);
+    peer_hello(&p);
+    (void)next_request(&p, VXC_KIND_SESSION_RESUME);
+    assert_int_equal(vxc_core_tick(p.core, ++p.now_ms, NULL), 0);
+    assert_int_equal(close.count, 1);
+    vxc_core_forget_session(p.core);
+    assert_int_not_equal(vxc_core_tick(p.core, p.now_ms, NULL), 0);
+    peer_deinit(&p);
+}
+
 static void connection_attempts_are_short_until_the_session_is_in_doubt(void **state)
 {
     static struct vxc_router router;
@@ -104,6 +124,7 @@ int main(void)
         cmocka_unit_test(an_acquire_is_canceled_at_the_limit_of_requests_in_flight),
         cmocka_unit_test(a_lock_whose_release_was_pipelined_is_never_held),
         cmocka_unit_test(a_session_whose_close_has_failed_is_left_to_expire),
+        cmocka_unit_test(a_session_abandoned_during_its_resume_is_left_to_expire),
         cmocka_unit_test(connection_attempts_are_short_until_the_session_is_in_doubt),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
