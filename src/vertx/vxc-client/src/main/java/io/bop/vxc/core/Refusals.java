@@ -149,7 +149,7 @@ final class Refusals {
                 }
                 break;
             case EUNKNOWN: // whoever is the primary next knows whether the sequence has been carried out
-                if (p.sequence != 0 && session.isOpen()) {
+                if (!p.read && p.repeatable && session.isOpen()) {
                     requests.retryWithBackoff(p, true, nowMs);
                 } else {
                     requests.fail(p, p.read ? VxcException.failed(error, text) : VxcException.unknown(error, text));
