@@ -458,6 +458,13 @@ void vxc_caller_leave_because(struct vxc_caller *caller, int code, const char *r
     leave_when_idle(caller);
 }
 
+uint64_t vxc_caller_limit_index(const struct vxc_caller *caller, uint64_t index)
+{
+    return caller->leaving && caller->is_detached && !VXC_PLANTED(reply_skips_events)
+               ? vxc_min_u64(index, caller->detached_index)
+               : index;
+}
+
 /* Looks ahead of the front while a row of reads is answered. */
 struct outlook {
     struct vxc_pending *furthest; /* looked at; NULL: none that is still in the FIFO */

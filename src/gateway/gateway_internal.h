@@ -204,6 +204,8 @@ struct vxc_caller {
     bool has_listed_users;    /* the same */
     int leave_code;           /* … with this code … */
     const char *leave_reason; /* … and reason, which is static */
+    bool is_detached;         /* it no longer gets the events of its session … */
+    uint64_t detached_index;  /* … after this index */
 };
 
 struct vxc_gateway {
@@ -328,6 +330,9 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
 void vxc_caller_leave(struct vxc_caller *caller);
 /* The same for another reason than that this node is no longer the primary. `reason` is static. */
 void vxc_caller_leave_because(struct vxc_caller *caller, int code, const char *reason);
+/* Clients resume their events after the index of a response. So once the server has detached a
+ * session, the remaining responses must not report a later index than this function returns. */
+uint64_t vxc_caller_limit_index(const struct vxc_caller *caller, uint64_t index);
 /* The connection is closed: frees all requests except those that the replica has. */
 void vxc_caller_close(struct vxc_caller *caller);
 

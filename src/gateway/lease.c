@@ -74,6 +74,7 @@ void vxc_lease_attach(struct vxc_lease *lease, struct vxc_caller *caller)
     lease->heard_ms = vxc_gateway_now_ms(caller->gateway);
     lease->closed_ms = 0;
     lease->serial_min = caller->serial;
+    caller->is_detached = false;
     if (!lease->legacy) {
         vxc_delivery_start(caller, lease->session);
     }
@@ -104,6 +105,8 @@ void vxc_lease_detach(struct vxc_caller *caller)
         }
     }
     vxc_delivery_stop(caller);
+    caller->is_detached = !lease->legacy;
+    caller->detached_index = vxc_gateway_applied_index(caller->gateway);
     if (lease->expiring) {
         vxc_caller_update_pause(caller);
     }

@@ -145,7 +145,7 @@ static void answer_number(struct vxc_pending *r, uint64_t index, bool found)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_NUMBER_REPLY);
 
-    m.number_reply.index = index;
+    m.number_reply.index = vxc_caller_limit_index(r->caller, index);
     m.number_reply.number = (int64_t)vxc_load_u64(r->payload);
     m.number_reply.found = found;
     vxc_reply_message(r->caller, r->request_id, 0, &m);
@@ -160,7 +160,7 @@ static void answer_done(struct vxc_pending *r, uint64_t index)
         answer_number(r, index, true);
         return;
     }
-    m.done_reply.index = index;
+    m.done_reply.index = vxc_caller_limit_index(r->caller, index);
     vxc_reply_message(r->caller, r->request_id, 0, &m);
     release(r, 0, index);
 }

@@ -126,9 +126,13 @@ static void read_now(struct vxc_caller *caller, uint32_t request_id, const struc
 int vxc_read_refusal(const struct vxc_pending *r)
 {
     const struct vxc_gateway *g = r->caller->gateway;
+    const uint64_t index = vxc_gateway_applied_index(g);
 
     if (r->round > g->rounds.confirmed) {
         return g->rounds.refusal;
+    }
+    if (r->state == VXC_PENDING_WAITING && vxc_caller_limit_index(r->caller, index) < index) {
+        return VXC_ENOTPRIMARY;
     }
     return is_answered_anywhere(r->kind, r->flags) ? 0 : vxc_gateway_serves(g);
 }

@@ -129,7 +129,7 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
     if (kind >= VXC_KIND_ERROR_REPLY) {
         m.kind = VXC_KIND_ERROR_REPLY;
         m.error_reply.code = code;
-        m.error_reply.index = vxc_gateway_applied_index(g);
+        m.error_reply.index = vxc_caller_limit_index(caller, vxc_gateway_applied_index(g));
         m.error_reply.message = vxc_slice_of_string(text);
     } else if (code != VXC_ENOTPRIMARY) {
         m.kind = VXC_KIND_LEGACY_ERROR;

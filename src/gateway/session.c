@@ -46,7 +46,7 @@ static void answer_namespace(struct vxc_caller *caller, const struct vxc_pending
         answer_hello(caller, r->request_id);
     } else {
         struct vxc_message m = vxc_message_of(VXC_KIND_DONE_REPLY);
-        m.done_reply.index = index;
+        m.done_reply.index = vxc_caller_limit_index(caller, index);
         vxc_reply_message(caller, r->request_id, 0, &m);
     }
 }

@@ -207,6 +207,37 @@ static void replies_kept_between_two_writes_are_limited(void **state)
     client_close(&c);
 }
 
+/* The client would resume its events after the index of such a response. */
+static void a_deposed_primary_reports_no_index_beyond_its_events(void **state)
+{
+    const struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "k", "v");
+    struct vxc_message m = message_of(VXC_KIND_REGISTRATION_GET);
+    struct world *w = *state;
+    struct client c;
+
+    (void)open_node(w, &c);
+    m.registration_get.address = text("news");
+    for (unsigned i = 0; i < READS; i++) {
+        assert_int_equal(
+            vxc_message_frame(&m, VXC_FRAME_REQUEST | VXC_FRAME_STALE, ++c.request_id, &c.out), 0);
+    }
+    flush(&c); /* one read waits for the next turn */
+    const uint64_t index = vxc_fsm_applied_index(w->state.fsm);
+    w->replica.primary = w->replica.ready = false;
+    w->replica.primary_id = 2;
+    vxc_gateway_on_role(w->gateway);
+    assert_int_equal(fixture_run(&w->state, &put)->code, 0);
+    run_turns(w);
+
+    while (client_next(&c, &m) && m.kind == VXC_KIND_PAGE_REPLY) {
+        assert_int_equal(m.page_reply.index, index);
+    }
+    assert_int_equal(m.kind, VXC_KIND_ERROR_REPLY);
+    assert_int_equal(m.error_reply.index, index);
+    assert_int_equal(c.close_code, VXC_ENOTPRIMARY);
+    client_close(&c);
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -216,6 +247,7 @@ int main(void)
         test(a_write_waits_behind_large_reads),
         test(scans_between_two_writes_are_limited),
         test(a_waiting_write_is_not_proposed_after_a_failover),
+        test(a_deposed_primary_reports_no_index_beyond_its_events),
         test(replies_kept_between_two_writes_are_limited),
     };
 
