@@ -193,8 +193,8 @@ class ManagedServerIT {
         Process other = new ProcessBuilder(vxcd(), "--data", folder.resolve("data").toString(), "--port", "0")
                 .redirectErrorStream(true).redirectOutput(log.toFile()).start();
         try {
-            // it may only be starting; whose the directory is shows in the file that it locks
-            while (!Files.exists(folder.resolve("data").resolve("lock"))) {
+            // It need not listen yet, but it must hold the lock, whose file exists earlier.
+            while (!new NodeFiles(folder.resolve("data")).isRunning()) {
                 assertFalse(other.waitFor(5, TimeUnit.MILLISECONDS), "it has ended");
             }
             ManagedServer server = acquire(config());
