@@ -40,7 +40,12 @@ struct vxc_peer_survey {
     bool dry_run;
 };
 
-enum { VXC_SURVEY_PROMISED = 1, VXC_SURVEY_CANNOT_STORE = 2, VXC_SURVEY_CONFIGURED = 4 };
+enum {
+    VXC_SURVEY_PROMISED = 1,
+    VXC_SURVEY_CANNOT_STORE = 2,
+    VXC_SURVEY_CONFIGURED = 4,
+    VXC_SURVEY_OTHER_VOTERS = 8,
+};
 
 struct vxc_peer_survey_result {
     uint64_t attempt, term, coordinator, last_index, last_term, lag_ms, silent_ms;

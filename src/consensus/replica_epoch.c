@@ -14,6 +14,20 @@ bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint6
     return strcmp(vxc_fsm_member_site(fsm, a), vxc_fsm_member_site(fsm, b)) == 0;
 }
 
+bool vxc_replica_other_site_votes(const struct vxc_replica *replica, uint64_t member)
+{
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        if (newest.members[i].role == VXC_MEMBER_VOTER &&
+            !vxc_replica_share_site(replica, newest.members[i].id, member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint64_t vxc_replica_last_term(const struct vxc_replica *replica)
 {
     return vxc_log_term(replica->options.log, vxc_log_last_index(replica->options.log));

@@ -206,20 +206,23 @@ static bool has_majority(const struct vxc_replica *replica, const struct tally *
            (t->count > 0 && (replica->failover.flags & VXC_FAILOVER_WITHOUT_MAJORITY) != 0);
 }
 
+/* A more recent log in this site has voters elsewhere. */
+static bool missed_switchover(const struct vxc_replica *replica, const struct tally *t)
+{
+    const struct vxc_peer_survey_result own = {.last_index =
+                                                   vxc_log_last_index(replica->options.log),
+                                               .last_term = vxc_replica_last_term(replica)};
+
+    return t->best != NULL && (t->best->result.flags & VXC_SURVEY_OTHER_VOTERS) != 0 &&
+           is_more_recent(&t->best->result, &own) && !VXC_PLANTED(failover_missed_switchover);
+}
+
 static int check_not_active(const struct vxc_replica *replica, struct vxc_error *err)
 {
-    struct vxc_configuration newest;
-
     /* The configuration is outdated by a promise, or may never elect a primary. */
-    if (vxc_replica_failover_is_incomplete(replica)) {
+    if (vxc_replica_failover_is_incomplete(replica) ||
+        vxc_replica_other_site_votes(replica, replica->options.node_id)) {
         return 0;
-    }
-    vxc_engine_configuration(replica->engine, &newest);
-    for (uint32_t i = 0; i < newest.count; i++) {
-        if (newest.members[i].role == VXC_MEMBER_VOTER &&
-            !vxc_replica_share_site(replica, newest.members[i].id, replica->options.node_id)) {
-            return 0;
-        }
     }
     return vxc_error_set(err, VXC_EEXISTS, "site %s is already the active site", own_site(replica));
 }
@@ -239,7 +242,7 @@ static int judge_survey(const struct vxc_replica *replica, const struct tally *t
         return vxc_error_set(err, VXC_ELOCKED,
                              "another failover was started at the same time; see vxc site status");
     }
-    if (check_not_active(replica, err) != 0) {
+    if (!missed_switchover(replica, t) && check_not_active(replica, err) != 0) {
         return VXC_EEXISTS;
     }
     if (replica->leader != 0 && t->silent_ms < window &&
@@ -457,7 +460,10 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
         rv =
             vxc_error_set(err, VXC_ELOCKED, "another failover is in progress; see vxc site status");
     }
-    rv = rv != 0 ? rv : check_not_active(replica, err);
+    /* Another node's configuration may be outdated, which only the survey shows. */
+    if (rv == 0 && replica->role == VXC_ENGINE_LEADER) {
+        rv = check_not_active(replica, err);
+    }
     if (rv == 0) {
         clock->random(clock->data, &f->nonce, sizeof f->nonce);
         f->flags = flags;

@@ -294,6 +294,8 @@ bool vxc_replica_failover_is_incomplete(const struct vxc_replica *replica);
 bool vxc_replica_is_sole_voter(const struct vxc_replica *replica);
 uint64_t vxc_replica_last_term(const struct vxc_replica *replica);
 bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b);
+/* Whether the newest configuration has a voter outside the site of this member. */
+bool vxc_replica_other_site_votes(const struct vxc_replica *replica, uint64_t member);
 
 /* ---- replica_switchover.c ---- */
 

@@ -125,6 +125,9 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
     if (vxc_replica_configured_epoch(replica) == vxc_term_epoch(result.last_term)) {
         result.flags |= VXC_SURVEY_CONFIGURED;
     }
+    if (vxc_replica_other_site_votes(replica, coordinator)) {
+        result.flags |= VXC_SURVEY_OTHER_VOTERS;
+    }
     return result;
 }
 

@@ -675,6 +675,27 @@ static void the_reported_loss_is_that_of_the_kept_epoch(void **state)
     cluster_destroy(&c);
 }
 
+static void a_member_that_missed_a_switchover_can_fail_back(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "aaab");
+    switch_over(&c, "a");
+    settle(&c);
+    isolate(&c, 3, true);
+    switch_over(&c, "b");
+    put(&c, 4, "k", "v");
+    turns(&c, SECOND);
+    crash(&c, 4);
+    isolate(&c, 3, false);
+
+    assert_int_equal(fail_over(&c, 3, "a", 0), 0);
+    has(&c, 3, "k", "v");
+    assert_int_equal(fail_over(&c, 3, "a", 0), VXC_EEXISTS);
+    cluster_destroy(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -698,6 +719,7 @@ int main(void)
         cmocka_unit_test(guard_g14_commits_only_what_a_sole_voter_has_stored),
         cmocka_unit_test(a_coordinator_that_cannot_promise_completes_the_failover),
         cmocka_unit_test(a_diverged_member_abandons_its_snapshot_when_it_promises),
+        cmocka_unit_test(a_member_that_missed_a_switchover_can_fail_back),
         cmocka_unit_test(a_member_that_awaits_a_snapshot_has_not_diverged),
         cmocka_unit_test(the_reported_loss_is_that_of_the_kept_epoch),
         cmocka_unit_test(the_lag_of_an_older_epoch_is_discarded),
