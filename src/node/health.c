@@ -49,7 +49,7 @@ enum vxc_news vxc_episode_follow(struct vxc_episode *e, bool is, uint64_t now_ms
 
 static void judge_space(struct vxc_health *h, const struct vxc_health_sight *s, uint64_t now_ms)
 {
-    const bool lacks = s->no_space || (h->looked && s->lacks_total > h->lacks_total);
+    const bool lacks = s->no_space || s->lacks_total > h->lacks_total;
 
     switch (vxc_episode_follow(&h->full, lacks, now_ms, 0, VXC_HEALTH_QUIET_MS)) {
     case VXC_NEWS_BEGINS:

@@ -30,7 +30,7 @@ enum { VXC_HEALTH_PAST = VXC_HEALTH_BEHIND_MS / VXC_HEALTH_LOOK_MS };
 
 struct vxc_health {
     const struct vxc_logger *logger;
-    bool looked; /* before that, totals say nothing */
+    bool looked; /* at least once */
     uint64_t lacks_total;
     uint64_t flush_us;         /* as last seen */
     uint64_t state_stalled_ms; /* likewise */

@@ -54,7 +54,6 @@ static void a_full_disk_is_told_once_and_so_is_its_end(void **state)
     char text[100];
 
     (void)state;
-    sight.lacks_total = 7; /* of before: nothing is known of that time */
     see(health, &sight, 5000, &now_ms);
     assert_string_equal(events, "");
     for (int i = 0; i < 5; i++) { /* a bit of room comes and goes */
@@ -76,6 +75,19 @@ static void a_full_disk_is_told_once_and_so_is_its_end(void **state)
     sight.lacks_total++; /* full for a moment, between two looks */
     see(health, &sight, 1, &now_ms);
     assert_string_equal(events, "disk_full disk_has_room disk_full ");
+    vxc_health_free(health);
+}
+
+static void a_rejection_before_the_first_check_is_logged(void **state)
+{
+    const struct vxc_health_sight sight = {
+        .data = "/d", .reader_name = "", .lack = VXC_ENOSPC, .lacks_total = 1};
+    struct vxc_health *health = begin();
+    uint64_t now_ms = 5000;
+
+    (void)state;
+    see(health, &sight, 3 * VXC_HEALTH_QUIET_MS, &now_ms);
+    assert_string_equal(events, "disk_full disk_has_room ");
     vxc_health_free(health);
 }
 
@@ -390,6 +402,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_full_disk_is_told_once_and_so_is_its_end),
+        cmocka_unit_test(a_rejection_before_the_first_check_is_logged),
         cmocka_unit_test(slow_flushes_are_told_once_and_so_is_their_end),
         cmocka_unit_test(a_silent_member_is_told_once_unless_it_leaves),
         cmocka_unit_test(a_reader_that_pins_much_for_long_is_named),
