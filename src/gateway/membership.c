@@ -497,7 +497,9 @@ static void end_transfer(struct vxc_gateway *g, int code)
     if (code == 0) {
         answer_done(r, g->options.fsm != NULL ? vxc_fsm_applied_index(g->options.fsm) : 0);
     } else {
-        fail(r, code, "the transfer of the primary role timed out; this node remains the primary");
+        fail(r, code,
+             "the transfer of the primary role timed out; this node remains the primary; check "
+             "the target: it cannot take over while it is behind or its disk is full or slow");
     }
     vxc_caller_drain(r->caller);
 }

@@ -1226,7 +1226,7 @@ static void a_transfer_that_nobody_takes_times_out(void **state)
     w->now_ms += 1;
     (void)vxc_gateway_turn(w->gateway);
     world_settle(w);
-    client_expect_error(&c, id, VXC_ETIMEOUT, "remains the primary");
+    client_expect_error(&c, id, VXC_ETIMEOUT, "remains the primary; check the target");
     expect_read(&c, get(&c, "k"), NULL); /* its connection is served on */
     client_close(&c);
 }
