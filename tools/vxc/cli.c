@@ -137,6 +137,9 @@ static const char *advice(const struct vxc_cli *cli, int code, int status)
     if (code == VXC_EDENIED) {
         return vxc_credentials_advice(cli, cause);
     }
+    if (code == VXC_ENOSPC) {
+        return "for details, run: vxc explain ENOSPC";
+    }
     if (status == VXC_EXIT_UNREACHED) {
         return connection_advice(cli, code, cause);
     }
@@ -156,9 +159,6 @@ int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)
     const char *remedy = cli->quiet ? NULL : advice(cli, code, status);
 
     (void)vxc_cli_fail(cli, status, "%s", text[0] != '\0' ? text : vxc_strerror(code));
-    if (code == VXC_ENOSPC) {
-        remedy = "delete data, or free disk space on the server";
-    }
     if (remedy != NULL) {
         (void)fprintf(stderr, "  %s\n", remedy);
     }

@@ -24,6 +24,7 @@ equal 'the status shows the quota' $MIB "$(status_value bounds.quota.limit)"
 vxc -q counter add c 1 >/dev/null
 exact=$((MIB - 9 - 2)) # beside the counter, the name of the map and the key
 check 'one byte over the quota is refused, with the remedy' is_refused put_bytes k $((exact + 1))
+equal 'and without advice about disk space' 0 "$(grep -c 'disk space' "$work/err")"
 check 'a write up to the quota is accepted' put_bytes k $exact
 equal 'and uses all of it' $MIB "$(status_value bounds.quota.used)"
 check 'a new element is refused' is_refused vxc set add s x
