@@ -206,6 +206,7 @@ struct vxc_caller {
     const char *leave_reason; /* … and reason, which is static */
     bool is_detached;         /* it no longer gets the events of its session … */
     uint64_t detached_index;  /* … after this index */
+    uint64_t withheld_index;  /* it is not permitted its session's events up to this index */
 };
 
 struct vxc_gateway {
@@ -574,7 +575,7 @@ bool vxc_session_result(struct vxc_pending *request, const struct vxc_result *re
 /* Compares in constant time. */
 bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret);
 
-/* Notes in the caller's lease that all its events up to now were permitted. */
+/* Notes in the caller's lease which events up to now it was permitted. */
 void vxc_session_note_permitted(const struct vxc_caller *caller);
 
 /* Begins the lease of a new session, whether or not its connection is still open. */

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "base/planted.h"
 #include "gateway/gateway_internal.h"
 
 #include <openssl/crypto.h>
@@ -185,9 +186,30 @@ static void cut_others(struct vxc_lease *lease, const struct vxc_caller *caller)
     }
 }
 
+/* A session's missed events and cached replies belong to the user who opened it. Another user who
+ * has its secret may continue the session, but was perhaps never permitted that history. Sessions
+ * opened before state format 3 have no owner. */
+static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
+{
+    struct vxc_session_view view;
+
+    return vxc_fsm_session(caller->gateway->options.fsm, session, &view) != 0 ||
+           view.user.size == 0 ||
+           vxc_slice_equal(view.user, vxc_slice_of_string(vxc_identity_name(caller))) ||
+           vxc_rights_cover_all(caller, VXC_LEVEL_READ);
+}
+
 /* The connection takes the session over; another connection of it is closed. */
 static void take_over(struct vxc_lease *lease, struct vxc_caller *caller)
 {
+    const struct vxc_gateway *g = caller->gateway;
+
+    if (caller->lease != lease) {
+        caller->withheld_index =
+            may_see_history(caller, lease->session) || VXC_PLANTED(access_history_after_takeover)
+                ? 0
+                : vxc_max_u64(vxc_gateway_applied_index(g), g->result_index);
+    }
     cut_others(lease, caller);
     vxc_lease_attach(lease, caller);
     caller->last_session = lease->session;
@@ -259,20 +281,8 @@ void vxc_session_note_permitted(const struct vxc_caller *caller)
 
     vxc_free(lease->permitted_user);
     lease->permitted_user = vxc_strdup(vxc_identity_name(caller)); /* NULL costs a resync */
-    lease->permitted = (struct vxc_index_range){caller->user_index, caller->gateway->result_index};
-}
-
-/* A session's missed events and cached replies belong to the user who opened it. Another user who
- * has its secret may continue the session, but was perhaps never permitted that history. Sessions
- * opened before state format 3 have no owner. */
-static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
-{
-    struct vxc_session_view view;
-
-    return vxc_fsm_session(caller->gateway->options.fsm, session, &view) != 0 ||
-           view.user.size == 0 ||
-           vxc_slice_equal(view.user, vxc_slice_of_string(vxc_identity_name(caller))) ||
-           vxc_rights_cover_all(caller, VXC_LEVEL_READ);
+    lease->permitted.after = vxc_max_u64(caller->user_index, caller->withheld_index);
+    lease->permitted.until = caller->gateway->result_index;
 }
 
 /* The user's present permissions say nothing about events before its last change. Those are

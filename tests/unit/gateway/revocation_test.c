@@ -456,6 +456,37 @@ static void only_its_owner_gets_the_history_of_a_session(void **state)
     client_close(&admin);
 }
 
+static void a_wider_grant_reveals_no_history_from_before_a_takeover(void **state)
+{
+    static struct client c, heir, admin; /* the teardown uses them if the planted bug fails it */
+    struct world *w = *state;
+    struct session s;
+
+    SET_USER(w, "heir", {VXC_LEVEL_READ, "shop", ""});
+    SET_USER(w, "shop", {VXC_LEVEL_READ, "shop", ""});
+    enter(w, &admin, "shop", "");
+    s = watch_map(w, &c, "m");
+    expect_put(&admin, "m");
+    enter(w, &heir, "shop", "heir." SECRET);
+    expect_resumed(&heir, send_resume(&heir, &s), 0, true);
+
+    SET_USER(w, "heir", {VXC_LEVEL_READ, "*", ""});
+    client_close(&heir);
+    enter(w, &heir, "shop", "heir." SECRET);
+    expect_resumed(&heir, send_resume(&heir, &s), 0, true); /* it claims the old index again */
+
+    /* It had the session during this put, so a further change loses no event. */
+    s.index = vxc_fsm_applied_index(w->state.fsm);
+    expect_put(&admin, "m");
+    SET_USER(w, "heir", {VXC_LEVEL_READ, "*", ""});
+    client_close(&heir);
+    enter(w, &heir, "shop", "heir." SECRET);
+    expect_resumed(&heir, send_resume(&heir, &s), 1, false);
+    client_close(&c);
+    client_close(&heir);
+    client_close(&admin);
+}
+
 /* ---- certificates ---- */
 
 static void removing_a_user_gives_its_certificate_no_other_identity(void **state)
@@ -620,6 +651,7 @@ int main(void)
         TEST(events_from_a_time_without_permission_are_never_replayed),
         TEST(another_identity_does_not_inherit_a_watch),
         TEST(only_its_owner_gets_the_history_of_a_session),
+        TEST(a_wider_grant_reveals_no_history_from_before_a_takeover),
         TEST(removing_a_user_gives_its_certificate_no_other_identity),
         TEST(assigning_a_name_to_a_user_closes_its_connections),
         TEST(a_refusal_covers_every_certificate_of_the_key),
