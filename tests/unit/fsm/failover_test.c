@@ -33,6 +33,10 @@ struct node {
     uint64_t told_index;  /* of the event last handed out by a replay */
 };
 
+struct coverage {
+    uint64_t compared, resyncs;
+};
+
 struct world {
     uint64_t random;
     struct node nodes[NODES];
@@ -41,7 +45,7 @@ struct world {
     uint64_t watch_session[WATCHES_MAX]; /* whose */
     uint64_t spaces[2];
     uint64_t ticket;
-    uint64_t compared, resyncs, resyncs_of_quiet;
+    struct coverage *coverage; /* of all seeds */
 };
 
 static uint32_t roll(struct world *w, uint32_t below)
@@ -371,7 +375,7 @@ static void resume(struct world *w, struct node *node, uint64_t session, uint64_
 
     harness_forget(&node->h);
     rv = harness_replay(&node->h, session, last_index);
-    w->compared++;
+    w->coverage->compared++;
     if (rv == 0) {
         expect_all_that_was_told(w, node, session, last_index);
         return;
@@ -379,7 +383,7 @@ static void resume(struct world *w, struct node *node, uint64_t session, uint64_
     assert_int_equal(rv, VXC_ERESYNC);
     assert_int_equal(node->h.event_count, 0);
     assert_true(last_index < node->begun_index); /* something may be missing there */
-    w->resyncs++;
+    w->coverage->resyncs++;
 }
 
 static void resume_somewhere(struct world *w)
@@ -413,13 +417,14 @@ static void begin(struct world *w)
     }
 }
 
-static void run(uint64_t seed, uint64_t steps)
+static void run(uint64_t seed, uint64_t steps, struct coverage *coverage)
 {
     struct world *w = calloc(1, sizeof *w);
 
     print_message("seed %llu, %llu entries\n", (unsigned long long)seed, (unsigned long long)steps);
     assert_non_null(w);
     w->random = seed * 0x9e3779b97f4a7c15ull + 1;
+    w->coverage = coverage;
     begin(w);
     for (uint64_t i = 0; i < steps; i++) {
         step(w);
@@ -433,8 +438,6 @@ static void run(uint64_t seed, uint64_t steps)
             resume_somewhere(w);
         }
     }
-    assert_true(w->compared > 4 * w->resyncs); /* resync is the exception */
-    assert_true(w->resyncs > 0 || steps < STEPS_DEFAULT);
     for (int i = 0; i < NODES; i++) {
         harness_close(&w->nodes[i].h);
     }
@@ -452,11 +455,15 @@ static void a_resumed_session_hears_all_that_it_missed_and_nothing_twice(void **
 {
     const uint64_t first_seed = test_seed(1);
     uint64_t steps = from_environment("VXC_FAILOVER_STEPS", STEPS_DEFAULT);
+    struct coverage coverage = {0};
 
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + SEEDS_DEFAULT; seed++) {
-        run(seed, steps);
+        run(seed, steps, &coverage);
     }
+    /* Both outcomes must be exercised. A single seed can have any share of resyncs. */
+    assert_true(coverage.compared > 4 * coverage.resyncs);
+    assert_true(coverage.resyncs > 0 || steps < STEPS_DEFAULT);
 }
 
 int main(void)
