@@ -5,9 +5,6 @@ import io.vertx.core.json.JsonObject;
 
 /** One entry of the {@code nearCache} setting: a map name or a prefix, and the limits for those maps. Immutable. */
 public final class NearCacheConfig {
-    /** Vert.x reserves map names with this prefix. They are never cached. */
-    private static final String INTERNAL = "__vertx.";
-
     private final String pattern;
     private final int maxEntries;
     private final long maxBytes;
@@ -42,7 +39,7 @@ public final class NearCacheConfig {
 
     /** Returns the settings for a map, or {@code null}. Its name takes precedence, and then the longest prefix. */
     static NearCacheConfig find(JsonObject patterns, String map) {
-        if (patterns == null || map.startsWith(INTERNAL)) {
+        if (patterns == null || map.startsWith(NamePatterns.INTERNAL)) {
             return null;
         }
         String best = null;
@@ -63,13 +60,8 @@ public final class NearCacheConfig {
 
     /** @throws IllegalArgumentException if the pattern is invalid */
     static void checkPattern(String pattern) {
-        int star = pattern.indexOf('*');
-        if (pattern.isEmpty()) {
-            throw new IllegalArgumentException("the map name is empty; specify a name, or a prefix followed by *");
-        } else if (star >= 0 && star < pattern.length() - 1) {
-            throw new IllegalArgumentException("* is allowed only at the end; specify a name, or a prefix followed"
-                    + " by *");
-        } else if (pattern.startsWith(INTERNAL)) {
+        NamePatterns.check(pattern);
+        if (pattern.startsWith(NamePatterns.INTERNAL)) {
             throw new IllegalArgumentException("the internal maps of Vert.x cannot be cached; remove this name");
         }
     }
@@ -89,18 +81,8 @@ public final class NearCacheConfig {
                 throw new IllegalArgumentException(expected + ": " + e.getMessage(), e);
             }
         }
-        // These would otherwise be accepted as names of maps that do not exist.
-        if (text.trim().matches("(?is)true|false|null|[\\[\"'].*|.*=.*")) {
-            throw new IllegalArgumentException(expected);
-        }
         JsonObject patterns = new JsonObject();
-        for (String pattern : text.split(",", -1)) {
-            if (pattern.trim().matches("(?s).*[\\s;].*")) {
-                throw new IllegalArgumentException(expected + "; separate names with commas, and use the JSON object"
-                        + " for a name that contains a space or a semicolon");
-            }
-            patterns.put(pattern.trim(), new JsonObject());
-        }
+        NamePatterns.split(text, expected, "object").forEach(pattern -> patterns.put(pattern, new JsonObject()));
         return patterns;
     }
 }

@@ -76,6 +76,8 @@ final class Schema {
             .key("joinTimeoutMs", whole(1, TIMEOUT_MS_MAX))
             .key("onExpired", value -> expect("rejoin".equals(value) || "close".equals(value),
                     "expected \"rejoin\" or \"close\"", value))
+            .key("nodeLeftWhenSuspended", BOOLEAN)
+            .key("ephemeral", EphemeralNames::parse)
             .key("clusterHost", TEXT_OR_NULL)
             .key("clusterPublicHost", TEXT_OR_NULL)
             .object("serialization", SERIALIZATION, false)

@@ -39,8 +39,8 @@ import javax.net.ssl.SSLContext;
  * <li>the file named by the system property {@code vxc.config}: a path, or {@code classpath:name}
  * <li>the environment variables {@code VERTX_CLUSTER_ENDPOINTS}, {@code VERTX_CLUSTER_CLIENT_TLS},
  *     {@code VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}, {@code VERTX_CLUSTER_NAMESPACE},
- *     {@code VERTX_CLUSTER_NEAR_CACHE}, and, for the bundled vxcd or a cluster member, the variables of vxcd, such as
- *     {@code VERTX_CLUSTER_DATA}
+ *     {@code VERTX_CLUSTER_NEAR_CACHE}, {@code VERTX_CLUSTER_EPHEMERAL}, and, for the bundled vxcd or a cluster member,
+ *     the variables of vxcd, such as {@code VERTX_CLUSTER_DATA}
  * <li>the system properties {@code vxc.endpoints}, {@code vxc.tls}, {@code vxc.tlsName}, {@code vxc.token},
  *     {@code vxc.namespace}, {@code vxc.nearCache}
  * <li>the JsonObject that the application passes
@@ -80,6 +80,10 @@ import javax.net.ssl.SSLContext;
  * <tr><td>{@code joinTimeoutMs}</td><td>20000</td><td>the timeout for joining the cluster</td></tr>
  * <tr><td>{@code onExpired}</td><td>rejoin</td><td>what to do after the session expires: {@code rejoin}, or
  *     {@code close} Vert.x</td></tr>
+ * <tr><td>{@code nodeLeftWhenSuspended}</td><td>false</td><td>while the node is suspended, make the node list empty and
+ *     report the other nodes to listeners as having left, as releases before 0.3.0 did</td></tr>
+ * <tr><td>{@code ephemeral}</td><td>[]</td><td>the maps and counters that are cleared when a newly started node joins
+ *     an empty cluster: names, prefixes followed by {@code *}, or {@code *} for all</td></tr>
  * <tr><td>{@code clusterHost}</td><td>null</td><td>the host on which the event bus listens; by default, the local
  *     address of the connection to vxcd</td></tr>
  * <tr><td>{@code clusterPublicHost}</td><td>null</td><td>the host that the event bus advertises, if different</td></tr>
@@ -120,6 +124,7 @@ public final class VxcConfig {
     public static final String NAMESPACE_VARIABLE = "VERTX_CLUSTER_NAMESPACE";
     public static final String NEAR_CACHE_PROPERTY = "vxc.nearCache";
     public static final String NEAR_CACHE_VARIABLE = "VERTX_CLUSTER_NEAR_CACHE";
+    public static final String EPHEMERAL_VARIABLE = "VERTX_CLUSTER_EPHEMERAL";
     /** Maximum size of a configuration file in bytes. */
     public static final int FILE_SIZE_MAX = 1 << 20;
 
@@ -185,6 +190,7 @@ public final class VxcConfig {
         config.addSingle("token", TOKEN_VARIABLE, ENVIRONMENT, environment);
         config.addSingle("namespace", NAMESPACE_VARIABLE, ENVIRONMENT, environment);
         config.addNearCache(NEAR_CACHE_VARIABLE, ENVIRONMENT, environment);
+        config.addSingle("ephemeral", EPHEMERAL_VARIABLE, ENVIRONMENT, environment);
         config.addSingle("endpoints", ENDPOINTS_PROPERTY, PROPERTIES, properties);
         config.addSingle("tls", TLS_PROPERTY, PROPERTIES, properties);
         config.addSingle("tlsName", TLS_NAME_PROPERTY, PROPERTIES, properties);
@@ -285,6 +291,16 @@ public final class VxcConfig {
 
     public OnExpired onExpired() {
         return json.getString("onExpired").equals("close") ? OnExpired.CLOSE : OnExpired.REJOIN;
+    }
+
+    /** Whether a suspended node reports an empty node list and the departure of the other nodes. */
+    public boolean nodeLeftWhenSuspended() {
+        return json.getBoolean("nodeLeftWhenSuspended");
+    }
+
+    /** Returns the names of the ephemeral maps and counters; one that ends in {@code *} is a prefix. */
+    public List<String> ephemeral() {
+        return EphemeralNames.parse(json.getValue("ephemeral"));
     }
 
     /** Returns the host on which the event bus listens, or {@code null} to detect it. */

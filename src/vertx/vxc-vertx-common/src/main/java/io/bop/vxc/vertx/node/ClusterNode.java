@@ -80,6 +80,7 @@ public final class ClusterNode {
     private final Sessions sessions;
     private final Locks locks;
     private final NearCaches nearCaches;
+    private final Readiness readiness;
     private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
     private final CompletableFuture<Void> left = new CompletableFuture<>();
     private final AtomicReference<ManagedServer> server = new AtomicReference<>();
@@ -120,6 +121,7 @@ public final class ClusterNode {
         locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, () ->
                 options().credentialsOf(client).clusterOf(client));
         nearCaches = new NearCaches(this, log, sessions::dispatchAfter);
+        readiness = new Readiness(config, this::client, server::get);
     }
 
     // ---- coming and going ----
@@ -412,6 +414,7 @@ public final class ClusterNode {
         sessions.end();
         ha.close();
         nearCaches.close();
+        readiness.close();
         CompletionStage<Void> all = locks.close().thenCompose(done -> closed).thenCompose(done -> stopServer());
         if (first) {
             all.whenComplete((done, failure) -> left.complete(null));
@@ -514,7 +517,7 @@ public final class ClusterNode {
                     .put("nodeId", id)
                     .put("nodes", nodes.size())
                     .put("server", "node " + client.server().nodeId() + ", vxcd " + client.server().version());
-        }));
+        }).thenCompose(readiness::check));
     }
 
     // ---- registrations ----
