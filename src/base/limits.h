@@ -358,6 +358,13 @@
  * of several namespaces */
 #define VXC_DEPARTED_NODES_MAX      65536u
 #define VXC_DEPARTED_NODE_BYTES_MAX (16u * VXC_MIB)
+/* names and prefixes of ephemeral objects in one join, and bytes of each: a join may use the disk
+ * reserve, so it stays within 64 KiB. Part of state format 5. */
+#define VXC_EPHEMERAL_PATTERNS_MAX     256u
+#define VXC_EPHEMERAL_PATTERN_SIZE_MAX 255u
+/* ms that a starting node leaves expired ones to rejoin before it destroys their ephemeral objects:
+ * after an outage, clients reconnect within a second or two */
+#define VXC_EPHEMERAL_REJOIN_MS 3000u
 
 /* ---- TLS ---- */
 #define VXC_TLS_FILE_SIZE_MAX (1u * VXC_MIB) /* bytes of certificates: some hundred authorities */

@@ -28,8 +28,9 @@
  * next one. */
 #ifndef VXC_PEER_VERSION_MIN
 #define VXC_PEER_VERSION_MIN 1 /* that of release 0.1.0 */
-/* 2: proofs cover whole messages, and the connection; 3: state format 2; 4: format 3; 5: sites */
-#define VXC_PEER_VERSION_MAX 5
+/* 2: proofs cover whole messages, and the connection; 3: state format 2; 4: format 3; 5: sites;
+ * 6: format 5 */
+#define VXC_PEER_VERSION_MAX 6
 #endif
 
 enum {

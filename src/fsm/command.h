@@ -71,7 +71,7 @@
     X(LOCK_CANCEL, 62, "lock cancel")   /* name, b ticket */                                       \
     X(LOCK_RELEASE, 63, "lock release") /* name, b token (0 = whatever this session holds) */      \
     X(LOCK_DESTROY, 64, "lock destroy") /* only when free and without waiters */                   \
-    X(NODE_JOIN, 70, "node join")       /* key node id, value info, name map to clear if first */  \
+    X(NODE_JOIN, 70, "node join") /* key node id, value info, name, expect (node_registry.c) */    \
     X(NODE_LEAVE, 71, "node leave")                                                                \
     X(NODE_SET_INFO, 72, "node set-info")       /* value info */                                   \
     X(REGISTRATION_ADD, 80, "registration add") /* name address, key node id, a seq, value data */ \
@@ -131,12 +131,13 @@ static inline bool vxc_op_is_query(uint16_t op)
 
 /* State formats (docs/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
 enum {
-    VXC_FORMAT_LISTS = 1,  /* one row per address; events contain full lists */
-    VXC_FORMAT_DELTAS = 2, /* one row per registration; events contain changes */
-    VXC_FORMAT_ACCESS = 3, /* monitor grants, wildcard names, refused keys, tenant limits */
-    VXC_FORMAT_SITES = 4,  /* sites of members, failovers */
-    VXC_FORMAT_LATEST = VXC_FORMAT_SITES,
-    VXC_FORMAT_LATEST_PEER_VERSION = 5, /* members that support it speak this peer protocol */
+    VXC_FORMAT_LISTS = 1,     /* one row per address; events contain full lists */
+    VXC_FORMAT_DELTAS = 2,    /* one row per registration; events contain changes */
+    VXC_FORMAT_ACCESS = 3,    /* monitor grants, wildcard names, refused keys, tenant limits */
+    VXC_FORMAT_SITES = 4,     /* sites of members, failovers */
+    VXC_FORMAT_EPHEMERAL = 5, /* NODE_JOIN can destroy maps and counters */
+    VXC_FORMAT_LATEST = VXC_FORMAT_EPHEMERAL,
+    VXC_FORMAT_LATEST_PEER_VERSION = 6, /* members that support it speak this peer protocol */
 };
 
 enum vxc_command_flags {

@@ -459,7 +459,10 @@ bool vxc_fsm_is_paused(const struct vxc_fsm *fsm)
 
 bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data)
 {
-    return !fsm->entry.paused || (data && fsm->applied_position == 0);
+    const struct vxc_task *task = fsm->entry.task;
+
+    return !fsm->entry.paused ||
+           (data && fsm->applied_position == 0 && (task == NULL || !task->changes_data));
 }
 
 bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command)

@@ -118,7 +118,8 @@ bool vxc_fsm_is_paused(const struct vxc_fsm *fsm);
 /* Resumes the paused entry. Errors as for apply(). */
 int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err);
 /* Whether a client's read may run now. While an entry is paused in its first command, nothing of it
- * is acknowledged and `data` (maps, sets, multimaps, counters) can still be read. */
+ * is acknowledged and `data` (maps, sets, multimaps, counters) can still be read, unless that command
+ * changes them. */
 bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data);
 /* True when the command will probably pause, and should therefore be the first of its entry. */
 bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command);
@@ -194,6 +195,16 @@ int vxc_fsm_member(struct vxc_fsm *fsm, uint64_t id, struct vxc_member_view *vie
 /* Calls `each` for every member, by id. */
 void vxc_fsm_each_member(struct vxc_fsm *fsm,
                          void (*each)(void *data, const struct vxc_member_view *), void *data);
+
+/* What is known of the application nodes of a namespace. */
+enum vxc_presence {
+    VXC_PRESENCE_NONE,    /* there are none, and the last one left by itself */
+    VXC_PRESENCE_EXPIRED, /* there are none, because the last one's session expired */
+    VXC_PRESENCE_SILENT,  /* is_alive() is false for the sessions of all */
+    VXC_PRESENCE_ALIVE,
+};
+enum vxc_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                        bool (*is_alive)(void *data, uint64_t session), void *data);
 
 /* The node ids of a namespace as of an epoch, in join order; borrowed from `buffer`. */
 struct vxc_slice vxc_fsm_members_at(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t epoch,

@@ -371,7 +371,7 @@ static void add_namespace(struct vxc_fsm *fsm, const struct vxc_command *command
         return;
     }
     measure = vxc_must_calloc(1, sizeof *measure);
-    measure->task = (struct vxc_task){measure_step, measure_free};
+    measure->task = (struct vxc_task){.step = measure_step, .free = measure_free};
     measure->scan.namespace_id = (uint64_t)space.number;
     measure->view = (struct vxc_limit_view){.resource = VXC_RESOURCE_NAMESPACE_BYTES,
                                             .name = vxc_must_copy(command->name),

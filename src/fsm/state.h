@@ -208,6 +208,8 @@ struct vxc_slice vxc_session_node_id(const struct vxc_session *session);
 uint64_t vxc_session_node_namespace(const struct vxc_session *session);
 void vxc_session_set_node(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t namespace_id,
                           struct vxc_slice node_id);
+/* While a session ends: whether it has expired, as opposed to being closed by its client. */
+bool vxc_session_has_expired(const struct vxc_session *session);
 /* True until its end begins: only a live session is granted locks and told events. */
 bool vxc_session_live(const struct vxc_fsm *fsm, uint64_t id);
 /* Index of the last event to the session itself: older clients must have seen it or
@@ -452,6 +454,9 @@ void vxc_page_add(struct vxc_page *page, struct vxc_slice tail, struct vxc_slice
 void vxc_page_mark(struct vxc_page *page, struct vxc_slice tail);
 /* Sets value, number (rows), and next when `more` rows are left. */
 void vxc_page_end(struct vxc_page *page, bool more, struct vxc_result *result);
+
+/* Appends the cursor of a page whose last row key ends in `tail`. */
+void vxc_page_cursor(struct vxc_buffer *cursor, struct vxc_slice tail);
 
 /* Opens a scan of the rows that begin with `prefix`, after the cursor when one is given. NULL when
  * the cursor is not one of ours; *result says so. */

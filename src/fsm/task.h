@@ -11,6 +11,7 @@ struct vxc_task {
     /* Returns true after the last step, which is the only one that may set *result. */
     bool (*step)(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result);
     void (*free)(struct vxc_task *task);
+    bool changes_data; /* maps, sets, multimaps or counters: reads of them must wait */
 };
 
 /* Takes ownership of the task and runs it. If the work limit is reached first, the task is left in

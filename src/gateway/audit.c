@@ -14,7 +14,7 @@ enum {
     GRANT_NAME_SIZE_MAX = 128 /* bytes of a namespace or prefix: one escaped grant fits into that */
 };
 
-enum branch { ALWAYS, THEN, ELSE };
+enum branch { ALWAYS, THEN, ELSE, DESTROYED /* a join destroyed ephemeral objects */ };
 
 struct line {
     struct line *next;
@@ -318,7 +318,7 @@ static const char *removal_name(uint16_t op)
 static int add_removal(struct vxc_pending *r, uint64_t namespace_id,
                        const struct vxc_command *command, enum branch branch)
 {
-    const char *what = removal_name(command->op);
+    const char *what = branch == DESTROYED ? "ephemeral_destroy" : removal_name(command->op);
 
     if (what == NULL) {
         return 0;
@@ -369,6 +369,24 @@ static int add_list(struct vxc_pending *r, uint64_t namespace_id, struct vxc_sli
     return rv;
 }
 
+/* One line for each pattern. A list that is too long is rejected when it is applied. */
+static int add_ephemeral(struct vxc_pending *r, const struct vxc_command *join)
+{
+    struct vxc_command pattern = {0};
+    struct vxc_slice rest;
+    uint32_t count;
+    int rv = 0;
+
+    if (vxc_list_read_head(join->expect, &count, &rest) != 0 ||
+        count > VXC_EPHEMERAL_PATTERNS_MAX) {
+        return 0;
+    }
+    while (rv == 0 && vxc_list_next(&rest, &pattern.name) == 0) {
+        rv = add_removal(r, join->namespace_id, &pattern, DESTROYED);
+    }
+    return rv;
+}
+
 int vxc_audit_prepare(struct vxc_pending *r, const struct vxc_command *command)
 {
     const uint64_t space = command->namespace_id;
@@ -380,6 +398,8 @@ int vxc_audit_prepare(struct vxc_pending *r, const struct vxc_command *command)
         return rv != 0 ? rv : add_list(r, space, command->expect, ELSE);
     case VXC_OP_STATE_SYNC:
         return add_list(r, space, command->value, ALWAYS);
+    case VXC_OP_NODE_JOIN:
+        return add_ephemeral(r, command);
     default:
         return add_removal(r, space, command, ALWAYS);
     }
@@ -434,7 +454,8 @@ void vxc_audit_result(struct vxc_pending *r, const struct vxc_result *result)
         return;
     }
     for (const struct line *line = r->audit->first; line != NULL; line = line->next) {
-        if (result->code != 0 || line->branch != skipped) {
+        if (line->branch == DESTROYED ? result->token != 0 || result->code == VXC_EUNKNOWN
+                                      : result->code != 0 || line->branch != skipped) {
             log_line(r, line, result);
         }
     }

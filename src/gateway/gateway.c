@@ -210,6 +210,9 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     if (rv == 0 && m->kind == VXC_KIND_LIMIT_SET) {
         rv = vxc_limit_prepare(g, &command, &text);
     }
+    if (rv == 0 && m->kind == VXC_KIND_NODE_START) {
+        rv = vxc_node_start_admit(caller, &text);
+    }
     if (rv == 0 && m->kind == VXC_KIND_SESSION_EXPIRE) {
         struct vxc_session_view view;
         if (vxc_fsm_session(g->options.fsm, m->session_expire.session, &view) == 0 &&

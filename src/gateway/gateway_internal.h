@@ -46,6 +46,7 @@ struct vxc_caller;
 struct vxc_lease {
     uint64_t session;
     uint64_t namespace_id;
+    uint64_t added_ms;   /* loop clock: when this primary first saw the session */
     uint64_t heard_ms;   /* loop clock; restarted by a new primary */
     uint64_t closed_ms;  /* its client has closed the connection; 0 = it has not */
     uint64_t stalled_ms; /* when its client last had a reason to reconnect; 0 = never */
@@ -351,6 +352,8 @@ bool vxc_gateway_namespace_name(const struct vxc_gateway *gateway, uint64_t id,
                                 struct vxc_slice *name);
 /* Proposes the latest state format, once all members support it. */
 void vxc_gateway_upgrade(struct vxc_gateway *gateway);
+/* 0 if this caller's node_start may be proposed now; otherwise a code and its static text. */
+int vxc_node_start_admit(struct vxc_caller *caller, const char **text);
 /* The namespace in which names of this caller's requests are looked up. */
 uint64_t vxc_caller_namespace(struct vxc_caller *caller);
 /* The session for which this connection sends extensions. The implicit session of a node that

@@ -50,7 +50,7 @@ struct vxc_lease *vxc_lease_add(struct vxc_gateway *g, const struct vxc_session_
     lease->namespace_id = view->namespace_id;
     lease->timeout_ms = view->timeout_ms;
     lease->legacy = view->legacy;
-    lease->heard_ms = vxc_gateway_now_ms(g);
+    lease->added_ms = lease->heard_ms = vxc_gateway_now_ms(g);
     HASH_ADD(by_session, g->leases, session, sizeof lease->session, lease);
     g->leases_due_ms = 0; /* a shorter timeout may ask for an earlier look */
     return lease;
@@ -337,6 +337,7 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
         HASH_ITER(by_session, g->leases, lease, other)
         {
             note_stall(lease, now_ms);
+            lease->added_ms += gap_ms;
             lease->heard_ms += gap_ms; /* nobody could be heard meanwhile */
             lease->closed_ms += lease->closed_ms != 0 ? gap_ms : 0;
         }

@@ -275,6 +275,18 @@ static int registration_resync(const struct vxc_message *m, struct vxc_buffer *s
     return rv;
 }
 
+static int node_start(const struct vxc_msg_node_start *start, struct vxc_buffer *scratch,
+                      struct vxc_command *c)
+{
+    int rv = vxc_buffer_put_u32(scratch, start->ephemeral.count);
+
+    rv = rv != 0 ? rv
+                 : vxc_buffer_append(scratch, start->ephemeral.raw.data, start->ephemeral.raw.size);
+    IS(NODE_JOIN), c->key = start->node_id, c->value = start->info;
+    c->name = cursor(start->clear_map_if_first), c->expect = vxc_buffer_slice(scratch);
+    return rv;
+}
+
 static int route_members(const struct vxc_message *m, struct vxc_buffer *scratch,
                          struct vxc_command *c, const char **text)
 {
@@ -299,6 +311,8 @@ static int route_members(const struct vxc_message *m, struct vxc_buffer *scratch
         IS(NODE_JOIN), c->key = m->node_join.node_id, c->value = m->node_join.info;
         c->name = cursor(m->node_join.clear_map_if_first);
         return 0;
+    case VXC_KIND_NODE_START:
+        return node_start(&m->node_start, scratch, c);
     case VXC_KIND_NODE_SET_INFO:
         IS(NODE_SET_INFO), c->value = m->node_set_info.info;
         return 0;

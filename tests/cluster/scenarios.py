@@ -214,7 +214,7 @@ def wrong_secret(t):
 
 # ---- old and new ----
 
-PEER_VERSION, STATE_FORMAT = "5", 4  # of this build
+PEER_VERSION, STATE_FORMAT = "6", 5  # of this build
 LIMITS_FORMAT, SITES_FORMAT = 3, 4  # the state formats that add these features
 
 

@@ -259,6 +259,7 @@ static const struct vector all_vectors[] = {
 
     /* ---- node registry ---- */
     SEQUENCED("node_join", NODE_JOIN, node_join, 22, 21, .node_id = S("n1"), .info = S("{\"host\":\"127.0.0.1\"}"), .clear_map_if_first = SOME("__vertx.haInfo")),
+    SEQUENCED("node_start", NODE_START, node_start, 22, 21, .node_id = S("n1"), .info = S("i"), .clear_map_if_first = SOME("__vertx.haInfo"), .ephemeral = LIST(2, "\6\0\0\0leader\4\0\0\0run*")),
     REPLY("members_reply", MEMBERS_REPLY, members_reply, .index = 17, .epoch = 4, .nodes = LIST(2, NODES)),
     SEQUENCED("node_set_info", NODE_SET_INFO, node_set_info, 23, 22, .info = S("{}")),
     REQUEST("node_get", NODE_GET, node_get, .node_id = S("n1")),

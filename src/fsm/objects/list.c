@@ -1,5 +1,6 @@
 /* Lists inside results, and the pages of scans made of them. */
 #include "base/check.h"
+#include "fsm/memory.h"
 #include "fsm/state.h"
 
 enum { CURSOR_FORMAT = 1 };
@@ -97,6 +98,12 @@ void vxc_page_end(struct vxc_page *page, bool more, struct vxc_result *result)
         fsm->cursor = page->last;
         result->next = vxc_slice(fsm->cursor.data, fsm->cursor.size);
     }
+}
+
+void vxc_page_cursor(struct vxc_buffer *cursor, struct vxc_slice tail)
+{
+    vxc_must(vxc_buffer_put_u8(cursor, CURSOR_FORMAT));
+    vxc_must(vxc_buffer_append(cursor, tail.data, tail.size));
 }
 
 struct vxc_table_scan *vxc_page_scan(struct vxc_fsm *fsm, enum vxc_database db,

@@ -14,6 +14,7 @@ struct vxc_node_entry {
 struct vxc_node_list {
     uint64_t namespace_id;
     uint64_t epoch;
+    bool after_expiry; /* the last change removed the node of an expired session (format 5) */
     struct vxc_node_entry *entries; /* in join order */
     size_t count;
     size_t capacity;

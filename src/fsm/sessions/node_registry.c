@@ -2,7 +2,9 @@
  *
  *   NODE_JOIN      session, key node id, value info (no bytes: none yet), name of a map to clear
  *                  when this is the first node → number epoch, found = it joined now; in format 1
- *                  also value, the list of node ids in join order
+ *                  also value, the list of node ids in join order. From format 5 on, the first
+ *                  node also destroys the maps and counters that match the list in `expect`
+ *                  (ephemeral.h) → token, their number
  *   NODE_LEAVE     session, key node id (optional) → found, number epoch
  *   NODE_SET_INFO  session, key node id (optional), value info → found
  *   NODE_GET       key node id → found = it has info, value info, number join order,
@@ -23,13 +25,15 @@
  * Rows.  namespace(8) 'n' node id   order u64 | session u64 | joined ms u64 |
  *                                   flags u8 (1 has info) | node id (u32 length + bytes) |
  *                                   info (the rest)
- *        namespace(8) 'e'           epoch u64
+ *        namespace(8) 'e'           epoch u64 | u8 1, from format 5 on, if the last change was the
+ *                                   expiry of a node's session
  */
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "fsm/describe.h"
 #include "fsm/memory.h"
+#include "fsm/objects/ephemeral.h"
 #include "fsm/sessions/node_list.h"
 #include "fsm/state.h"
 #include "fsm/usage.h"
@@ -144,14 +148,24 @@ static bool charge(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
 static void epoch_put(struct vxc_fsm *fsm, const struct vxc_node_list *space)
 {
     struct vxc_row_key key;
-    uint8_t body[8];
+    uint8_t body[8 + 1] = {[8] = 1};
 
     vxc_row_key_begin(&key);
     vxc_row_key_u64(&key, space->namespace_id);
     vxc_row_key_u8(&key, 'e');
     vxc_store_u64(body, space->epoch);
-    vxc_table_put(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&key), vxc_slice(body, sizeof body),
-                  vxc_slice(NULL, 0));
+    vxc_table_put(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&key),
+                  vxc_slice(body, space->after_expiry ? 9 : 8), vxc_slice(NULL, 0));
+}
+
+static int epoch_decode(struct vxc_slice body, uint64_t *epoch, bool *after_expiry)
+{
+    *after_expiry = body.size == 9 && body.data[8] == 1;
+    if (body.size != 8 && !*after_expiry) {
+        return VXC_ECORRUPT;
+    }
+    *epoch = vxc_load_u64(body.data);
+    return 0;
 }
 
 /* ---- birth and death ---- */
@@ -166,8 +180,8 @@ static int load_row(struct vxc_node_registry *set, struct vxc_slice key, struct 
     }
     space = vxc_node_list_ensure(set, vxc_load_be64(key.data));
     if (key.data[8] == 'e') {
-        space->epoch = body.size == 8 ? vxc_load_u64(body.data) : 0;
-        return body.size == 8 && key.size == EPOCH_KEY_SIZE ? 0 : VXC_ECORRUPT;
+        return key.size == EPOCH_KEY_SIZE ? epoch_decode(body, &space->epoch, &space->after_expiry)
+                                          : VXC_ECORRUPT;
     }
     if (key.data[8] != 'n' || row_decode(body, &row) != 0) {
         return VXC_ECORRUPT;
@@ -246,6 +260,7 @@ static void leave(struct vxc_fsm *fsm, struct vxc_session *session, struct node_
     vxc_usage_move(fsm, namespace_id, -usage_of(row));
     vxc_node_list_remove(space, row->order);
     space->epoch++;
+    space->after_expiry = fsm->format >= VXC_FORMAT_EPHEMERAL && vxc_session_has_expired(session);
     vxc_node_list_add_departed(fsm->nodes, space, row->order, space->epoch, row->node_id);
     epoch_put(fsm, space);
     vxc_session_disown(fsm, row->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
@@ -314,6 +329,7 @@ static void join_new(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_map_clear_by_name(fsm, command->namespace_id, command->name);
     }
     space->epoch++;
+    space->after_expiry = false;
     epoch_put(fsm, space);
     row->order = space->epoch;
     row->session = command->session;
@@ -370,18 +386,26 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_session *session = live_session(fsm, command->session);
     const char *text = NULL;
     int rv = check_join(fsm, command, session, &text);
-    struct vxc_node_list *space;
+    struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, command->namespace_id);
+    const bool has_patterns = fsm->format >= VXC_FORMAT_EPHEMERAL && command->expect.size != 0;
+    const bool destroys = has_patterns && (space == NULL || space->count == 0);
     struct node_row row;
 
+    if (rv == 0 && has_patterns) {
+        rv = vxc_ephemeral_check(command->expect, &text);
+    }
     if (rv != 0) {
         vxc_result_fail(result, rv, text);
         return;
     }
     if (!row_get(fsm, command->namespace_id, command->key, &row)) {
-        if (!charge(fsm, command->namespace_id,
-                    vxc_usage_cost(command->key.size + command->value.size), result)) {
+        const int64_t cost = vxc_usage_cost(command->key.size + command->value.size);
+
+        /* What is about to be destroyed must not keep the node out of a full namespace. */
+        if (!destroys && !vxc_usage_admit(fsm, command->namespace_id, cost, result)) {
             return;
         }
+        vxc_usage_move(fsm, command->namespace_id, cost);
         join_new(fsm, command, session, &row);
         result->found = true;
     } else if (vxc_slice_equal(row.node_id, command->key)) {
@@ -402,6 +426,9 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
         fsm->extra_work += result->value.size / VXC_WORK_UNIT_BYTES + space->count / 16;
     }
     result->number = (int64_t)space->epoch;
+    if (destroys) {
+        vxc_ephemeral_destroy(fsm, command->namespace_id, command->expect, result);
+    }
 }
 
 /* ---- the other commands ---- */
@@ -587,18 +614,42 @@ void vxc_node_registry_query(struct vxc_fsm *fsm, const struct vxc_command *quer
     }
 }
 
+enum vxc_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                        bool (*is_alive)(void *data, uint64_t session), void *data)
+{
+    const struct vxc_node_list *space = vxc_node_list_find(fsm->nodes, namespace_id);
+
+    if (space == NULL || space->count == 0) {
+        return space != NULL && space->after_expiry ? VXC_PRESENCE_EXPIRED : VXC_PRESENCE_NONE;
+    }
+    for (size_t i = 0; i < space->count; i++) {
+        struct node_row row;
+
+        if (row_get(fsm, namespace_id, space->entries[i].node_id, &row) &&
+            is_alive(data, row.session)) {
+            return VXC_PRESENCE_ALIVE;
+        }
+    }
+    return VXC_PRESENCE_SILENT;
+}
+
 /* ---- dumps ---- */
 
 int vxc_node_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
 {
     struct node_row row;
+    uint64_t epoch;
+    bool after_expiry;
 
     if (key.size < EPOCH_KEY_SIZE) {
         return VXC_ECORRUPT;
     }
     vxc_json_u64(json, "namespace_id", vxc_load_be64(key.data));
-    if (key.data[8] == 'e' && body.size == 8) {
-        vxc_json_u64(json, "epoch", vxc_load_u64(body.data));
+    if (key.data[8] == 'e' && epoch_decode(body, &epoch, &after_expiry) == 0) {
+        vxc_json_u64(json, "epoch", epoch);
+        if (after_expiry) {
+            vxc_json_bool(json, "after_expiry", true);
+        }
         return json->code;
     }
     if (key.data[8] != 'n' || row_decode(body, &row) != 0) {

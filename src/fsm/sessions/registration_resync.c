@@ -327,7 +327,7 @@ void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *comm
         return;
     }
     r = vxc_must_calloc(1, sizeof *r);
-    r->task = (struct vxc_task){resync_step, resync_free};
+    r->task = (struct vxc_task){.step = resync_step, .free = resync_free};
     vxc_must(vxc_buffer_append(&r->request, rest.data, rest.size));
     r->unparsed = vxc_buffer_slice(&r->request);
     r->announced = count;

@@ -93,7 +93,7 @@ void vxc_upgrade_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         return; /* proposed again, by another primary */
     }
     upgrade = vxc_must_calloc(1, sizeof *upgrade);
-    upgrade->task = (struct vxc_task){upgrade_step, upgrade_free};
+    upgrade->task = (struct vxc_task){.step = upgrade_step, .free = upgrade_free};
     upgrade->format = (uint8_t)command->a;
     vxc_task_run(fsm, &upgrade->task, result);
 }

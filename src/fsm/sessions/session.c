@@ -83,6 +83,11 @@ struct vxc_slice vxc_session_node_id(const struct vxc_session *session)
     return session->node_id;
 }
 
+bool vxc_session_has_expired(const struct vxc_session *session)
+{
+    return session->expired;
+}
+
 uint64_t vxc_session_node_namespace(const struct vxc_session *session)
 {
     return session->node_namespace;
@@ -369,6 +374,7 @@ static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum v
 {
     vxc_check(!session->ending);
     session->ending = true;
+    session->expired = type == VXC_EVENT_SESSION_EXPIRED;
     vxc_watches_mute(fsm, &session->watches);
     vxc_session_release(fsm, session->id, ~0u, type, result, on_released);
 }
@@ -413,10 +419,10 @@ void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result)
     struct expiry *expiry = vxc_must_calloc(1, sizeof *expiry);
 
     for (struct vxc_session *s = fsm->sessions->by_id; s != NULL; s = s->by_id.next) {
-        s->ending = true;
+        s->ending = s->expired = true;
         vxc_watches_mute(fsm, &s->watches);
     }
-    expiry->task = (struct vxc_task){expiry_step, expiry_free};
+    expiry->task = (struct vxc_task){.step = expiry_step, .free = expiry_free};
     vxc_task_run(fsm, &expiry->task, result);
 }
 

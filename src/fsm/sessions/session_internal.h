@@ -24,6 +24,7 @@ struct vxc_session {
     uint32_t timeout_ms;
     bool legacy;
     bool ending;
+    bool expired; /* while ending: its client has not closed it */
     uint8_t secret[VXC_SECRET_SIZE];
     uint64_t owned[VXC_OWNED_KINDS + 1]; /* by enum vxc_owned_kind */
     uint64_t registrations;

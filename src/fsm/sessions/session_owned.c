@@ -278,7 +278,7 @@ struct vxc_task *vxc_session_release_task(uint64_t session, unsigned kinds, uint
 {
     struct release *release = vxc_must_calloc(1, sizeof *release);
 
-    release->task = (struct vxc_task){release_step, release_free};
+    release->task = (struct vxc_task){.step = release_step, .free = release_free};
     release->session = session;
     release->kinds = kinds;
     release->done = done;

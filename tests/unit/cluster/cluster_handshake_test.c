@@ -203,8 +203,8 @@ static void two_ends_of_one_connection_open_it(void **state)
     for (unsigned binding = 0; binding < 3; binding++) {
         begin((uint8_t)binding, (uint8_t)binding);
         assert_true(meet());
-        assert_int_equal(dialer.link.other.version, 5);
-        assert_int_equal(acceptor.link.other.version, 5);
+        assert_int_equal(dialer.link.other.version, VXC_PEER_VERSION_MAX);
+        assert_int_equal(acceptor.link.other.version, VXC_PEER_VERSION_MAX);
         end();
     }
 }

@@ -33,7 +33,7 @@ static void the_oldest_member_decides(void **state)
         assert_non_null(c);
         c->node_id = 1;
         member(c, 1, 0);
-        assert_int_equal(vxc_cluster_version(c), 5); /* alone */
+        assert_int_equal(vxc_cluster_version(c), VXC_PEER_VERSION_MAX); /* alone */
         member(c, 2, cases[i].of_2);
         member(c, 3, cases[i].of_3);
         assert_int_equal(vxc_cluster_version(c), cases[i].all);
@@ -51,7 +51,7 @@ static void only_members_count(void **state)
     member(c, 1, 0);
     member(c, 2, 1);
     c->member_count--;
-    assert_int_equal(vxc_cluster_version(c), 5);
+    assert_int_equal(vxc_cluster_version(c), VXC_PEER_VERSION_MAX);
     free(c);
 }
 

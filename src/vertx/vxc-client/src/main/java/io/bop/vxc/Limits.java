@@ -14,7 +14,7 @@ public final class Limits {
     public static final int VALUE_SIZE_MAX = FRAME_SIZE_MAX - (128 << 10);
     /** Maximum size of a node's info, in bytes. */
     public static final int INFO_SIZE_MAX = 64 << 10;
-    /** Maximum number of ephemeral names and prefixes in a join, which compares each object's name with all of them. */
+    /** Maximum number of ephemeral names and prefixes in a join. */
     public static final int EPHEMERAL_PATTERNS_MAX = 256;
     /** Maximum size of one of them in bytes of UTF-8, so that a join stays a small request. */
     public static final int EPHEMERAL_PATTERN_SIZE_MAX = 255;

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 
 /**
  * The node registry of the namespace: the application nodes that have joined, in join order, with their info. An entry
@@ -41,8 +42,28 @@ public final class VxcNodes extends Handle<VxcNodes> {
 
     /** Like {@link #join(String, byte[], String)}, but returns a view to which delta events can be applied. */
     public CompletionStage<NodeView> joinWithView(String nodeId, byte[] info, String mapToClearIfFirst) {
-        return call(() -> joining(nodeId, info, mapToClearIfFirst),
-                reply -> new NodeView(texts(reply.items("nodes")), reply.number("index"), reply.number("epoch")));
+        return call(() -> joining(nodeId, info, mapToClearIfFirst), VxcNodes::viewOf);
+    }
+
+    /**
+     * Like {@link #joinWithView}, for a node that has just started: if the registry was empty, the ephemeral maps and
+     * counters are destroyed in the same atomic step.
+     *
+     * <p>It fails with {@code ECONFLICT} until the cluster knows whether any earlier node is alive; retry for up to
+     * their session timeout. It fails with {@code EUNSUPPORTED} or {@code EKIND} until all servers run release 0.3.0 or
+     * later.
+     *
+     * @param ephemeral names, or prefixes followed by {@code *}
+     */
+    public CompletionStage<NodeView> start(String nodeId, byte[] info, String mapToClearIfFirst,
+            List<String> ephemeral) {
+        return call(() -> message(Kind.NODE_START, name(nodeId), info(info),
+                mapToClearIfFirst == null ? null : name(mapToClearIfFirst),
+                ephemeral.stream().map(Arguments::name).collect(Collectors.toList())), VxcNodes::viewOf);
+    }
+
+    private static NodeView viewOf(Message reply) {
+        return new NodeView(texts(reply.items("nodes")), reply.number("index"), reply.number("epoch"));
     }
 
     private static Message joining(String nodeId, byte[] info, String mapToClearIfFirst) {

@@ -191,6 +191,7 @@ public enum Kind {
     NODE_GET(213, READ, "value_reply", "node_id:BYTES"),
     NODE_LIST(214, READ, "page_reply", ""),
     NODE_LEAVE(215, WRITE, "truth_reply", ""),
+    NODE_START(216, WRITE, "members_reply", "node_id:BYTES info:BYTES clear_map_if_first:OPT_BYTES ephemeral:ITEMS"),
     WATCH_ADD(220, WRITE, "number_reply", "kind:U8 name:BYTES key:OPT_BYTES"),
     WATCH_REMOVE(221, WRITE, "truth_reply", "watch:U64"),
     EVENT_DATA(230, EVENT, null,
