@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import example.Clustered;
 import example.Health;
 import example.Records;
+import example.Scheduler;
 import example.Shared;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
@@ -22,7 +23,9 @@ import io.vertx.servicediscovery.ServiceDiscovery;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -66,6 +69,24 @@ class ExamplesIT {
             byte[] value = Wait.of(client.map("orders").get(("l:" + number).getBytes(StandardCharsets.UTF_8)));
             assertEquals("j:{\"item\":\"tea\",\"count\":2}", new String(value, StandardCharsets.UTF_8));
         }
+    }
+
+    @Test
+    void aNodeRegistersAgainAfterItsSessionHasExpired() {
+        with(Clustered.given(), vertx -> {
+            BopClusterManager manager = (BopClusterManager) ((VertxInternal) vertx).clusterManager();
+            AtomicBoolean jobsEnabled = new AtomicBoolean();
+            CompletableFuture<Boolean> registered = new CompletableFuture<>();
+            Scheduler.follow(manager, jobsEnabled, () -> registered.complete(jobsEnabled.get()));
+            Wait.until("the jobs are enabled", jobsEnabled::get);
+            try (VxcClient operator = VxcClient.create(new VxcOptions(SharedVxcd.endpoint()))) {
+                Wait.of(operator.cluster().sessions()).stream()
+                        .filter(each -> each.nodeId().equals(manager.getNodeId()))
+                        .forEach(each -> Wait.of(operator.cluster().expireSession(each.session())));
+            }
+            assertTrue(Wait.of(registered));
+            return null;
+        });
     }
 
     @Test

@@ -31,6 +31,7 @@ public abstract class ClusterManagerBase {
     private final SSLContext givenContext; // null: none
     private final Set<Vertx> refused = Collections.newSetFromMap(new WeakHashMap<>()); // guarded by this
     private final List<NodeListener> early = new ArrayList<>(); // set before joining; guarded by this
+    private final List<ConnectionListener> connectionListeners = new ArrayList<>(); // guarded by this
     private String id; // guarded by this
     private Vertx owner; // guarded by this; null: no Vert.x has joined by this manager, or it has left
     private volatile ClusterNode node;
@@ -64,9 +65,10 @@ public abstract class ClusterManagerBase {
             addressCheck = new AddressCheck(joining, host.log());
             joining.nodeListener(addressCheck);
             early.forEach(joining::nodeListener);
+            connectionListeners.forEach(joining::addConnectionListener);
         }
         CompletableFuture<Void> joined = Stages.unwrapped(joining.join());
-        JoinWatch.start(joined, joining.config(), host.log());
+        JoinWatch.start(joined, joining, host.log());
         return joined;
     }
 
@@ -136,9 +138,37 @@ public abstract class ClusterManagerBase {
         return id;
     }
 
-    /** Returns the ids of all nodes, or an empty list before joining. */
+    /**
+     * Returns the ids of all nodes as a list that the caller may modify. It is empty before joining, and the last known
+     * one while this node is not {@linkplain #connectionState connected}.
+     */
     public List<String> getNodes() {
-        return node == null ? Collections.emptyList() : node.nodes();
+        return node == null ? new ArrayList<>() : node.nodes();
+    }
+
+    /** Returns how certain this node is of its membership; {@code LOST} before joining and after leaving. */
+    public ConnectionState connectionState() {
+        return node == null ? ConnectionState.LOST : node.connectionState();
+    }
+
+    /**
+     * Adds a listener, before or after joining. It first receives the current state, and is not notified when Vert.x
+     * closes. Like a node with HA, a node that has had a listener is suspended before other nodes can see it leave, and
+     * has a close grace period of at least 3 s.
+     */
+    public synchronized void addConnectionListener(ConnectionListener listener) {
+        connectionListeners.add(Objects.requireNonNull(listener, "listener"));
+        if (node != null) {
+            node.addConnectionListener(listener);
+        }
+    }
+
+    /** Removes a listener. Only a notification that is already running can still follow. */
+    public synchronized void removeConnectionListener(ConnectionListener listener) {
+        connectionListeners.removeIf(each -> each == listener);
+        if (node != null) {
+            node.removeConnectionListener(listener);
+        }
     }
 
     /** Adds a listener. One that is added before joining applies to every cluster that this manager joins. */

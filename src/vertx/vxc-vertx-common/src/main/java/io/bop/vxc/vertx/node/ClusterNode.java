@@ -1,6 +1,7 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.ClientListener;
+import io.bop.vxc.NodeView;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
@@ -32,6 +33,7 @@ import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +65,15 @@ public final class ClusterNode {
     private static final byte[] NO_INFO = new byte[0];
     /** The least milliseconds between the warnings of a member that waits for its cluster. */
     private static final long MEMBER_JOIN_MS_MIN = 10_000;
+    /** Milliseconds before the session can expire at which a node with exclusive work is suspended, to stop it. */
+    private static final long AHEAD_MS = 1000;
+    /** Milliseconds that such a node has to reconnect after a close: a new primary is found within a second. */
+    private static final long GRACE_MS = 3000;
+    /**
+     * Milliseconds that a returning node waits for nodes that lost their sessions with it before it reports their
+     * departure, and for the others to finish taking over its verticles.
+     */
+    private static final long SETTLE_MS = 3000;
 
     private enum State { NEW, JOINING, ACTIVE, REJOINING, LEFT }
 
@@ -74,6 +85,7 @@ public final class ClusterNode {
     private final Values values;
     private final OrderedThread dispatcher;
     private final Membership members;
+    private final ConnectionStates connection;
     private final Outage outage;
     private final NodeDirectory directory;
     private final Registrations registrations;
@@ -112,11 +124,12 @@ public final class ClusterNode {
         values = config.values();
         Consumer<Throwable> failed = failure -> log.error("a cluster listener threw an exception", failure);
         dispatcher = new OrderedThread("dispatch", failed);
-        members = new Membership(id, () -> new OrderedThread("nodes", failed));
+        members = new Membership(id, config.nodeLeftWhenSuspended(), () -> new OrderedThread("nodes", failed));
+        connection = new ConnectionStates(() -> new OrderedThread("connection", failed));
         sessions = new Sessions(vertx, dispatcher, this::isActive);
         outage = new Outage(sessions);
-        directory = new NodeDirectory(this::client, members, outage);
-        registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage, directory::prefetch);
+        directory = new NodeDirectory(this::client, sessions, members, outage);
+        registrations = new Registrations(this, host, dispatcher, this::client, sessions, outage);
         ha = new HighAvailability(this, log, members, sessions, this::client);
         locks = new Locks(id, config.sessionTimeoutMs(), log, sessions, () ->
                 options().credentialsOf(client).clusterOf(client));
@@ -140,6 +153,11 @@ public final class ClusterNode {
         Stages.unwrapped(Stages.of(this::enterFirst)).whenCompleteAsync((done, failure) -> {
             if (failure == null && state.compareAndSet(State.JOINING, State.ACTIVE)) {
                 log.info("node " + id + " has joined the cluster at " + endpoints);
+                obstacle = null;
+                if (connection.hasListeners()) {
+                    suspendAhead();
+                }
+                connection.connected();
                 if (lossReason != null) { // after the node had entered, so no step of the join has noticed
                     sessionLost(lossReason);
                 } else if (doubtful) {
@@ -292,13 +310,28 @@ public final class ClusterNode {
         String obsoleteMap = Arrays.equals(cluster, clusterId) && session > sessionId ? null : HaRegistry.MAP;
         CompletionStage<Void> addresses = registrations.sessionStarted();
         return new MemberWatch(to, sessions, members, directory, registrations::flush)
-                .start(this::untilPermitted,
-                        () -> to.nodes().joinWithView(id, info == null ? NO_INFO : NodeInfos.encode(info), obsoleteMap))
+                .start(this::untilPermitted, () -> register(to, obsoleteMap))
                 .thenCompose(done -> {
                     clusterId = cluster;
                     sessionId = session;
                     return addresses;
                 });
+    }
+
+    /** Only a node that is starting may destroy the ephemeral state: one that rejoins still depends on it. */
+    private CompletionStage<NodeView> register(VxcClient to, String obsoleteMap) {
+        byte[] encoded = info == null ? NO_INFO : NodeInfos.encode(info);
+        List<String> ephemeral = config.ephemeral();
+        if (state.get() != State.JOINING || ephemeral.isEmpty()) {
+            return to.nodes().joinWithView(id, encoded, obsoleteMap);
+        }
+        return new EphemeralStart(config, dispatcher, reason -> obstacle = reason)
+                .run(() -> to.nodes().start(id, encoded, obsoleteMap, ephemeral));
+    }
+
+    /** Returns why the node cannot join or rejoin yet, or {@code null} if no reason is known. */
+    String obstacle() {
+        return obstacle;
     }
 
     /** A node that is not let back in keeps its new session, and with it the watches that are still permitted. */
@@ -343,12 +376,7 @@ public final class ClusterNode {
                 log.info("node " + id + " has rejoined the cluster");
                 obstacle = null;
                 rejoinBackoff.reset();
-                Stages.whenDone(ha.rejoined(() -> mine == attempt), (known, none) -> {
-                    if (mine == attempt) {
-                        away = false;
-                        comeBack();
-                    }
-                });
+                settle(mine, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLE_MS));
             } else if (failure != null) {
                 registrations.sessionEnded();
                 cannotComeBack(failure);
@@ -358,6 +386,20 @@ public final class ClusterNode {
                         rejoin();
                     }
                 }));
+            }
+        });
+    }
+
+    /** An outage or a site failover expires all sessions together, and their nodes rejoin within moments. */
+    private void settle(int mine, long deadlineNs) {
+        if (mine == attempt && members.missesNodes() && System.nanoTime() - deadlineNs < 0) {
+            sessions.later(() -> settle(mine, deadlineNs));
+            return;
+        }
+        Stages.whenDone(ha.rejoined(deadlineNs, () -> mine == attempt), (known, none) -> {
+            if (mine == attempt) {
+                away = false;
+                comeBack();
             }
         });
     }
@@ -372,6 +414,8 @@ public final class ClusterNode {
         }
         away = true;
         cutOff();
+        members.sessionLost();
+        connection.lost();
         if (config.onExpired() == VxcConfig.OnExpired.CLOSE) {
             log.error("node " + id + " has lost its cluster membership (" + reason + ") and is closing because"
                     + " onExpired is \"close\"", null);
@@ -385,8 +429,9 @@ public final class ClusterNode {
         }
     }
 
-    /** The others may take over this node's work soon, or have: it stops, and sees nobody. May be repeated. */
+    /** Other nodes may take over this node's work soon, or already have, so it stops. May be repeated. */
     private void cutOff() {
+        connection.suspended();
         members.cutOff(ha.cutOff());
     }
 
@@ -398,6 +443,7 @@ public final class ClusterNode {
                     cutOff(); // again, meanwhile
                 } else {
                     members.back(ha::restartVerticles);
+                    connection.connected();
                 }
             });
         }
@@ -409,6 +455,7 @@ public final class ClusterNode {
      */
     public CompletionStage<Void> leave() {
         boolean first = state.getAndSet(State.LEFT) != State.LEFT;
+        connection.close();
         VxcClient own = client;
         CompletionStage<Void> closed = own == null ? CompletableFuture.completedFuture(null) : own.shutdown();
         sessions.end();
@@ -465,12 +512,35 @@ public final class ClusterNode {
         return config;
     }
 
+    /** Returns a copy of the node ids in join order. While the node is not connected, they are the last known ones. */
     public List<String> nodes() {
-        return members.nodes();
+        return new ArrayList<>(members.nodes());
     }
 
     public void nodeListener(NodeListener listener) {
-        members.listener(ha.supervise(listener));
+        if (listener != null && !ha.supervise(listener)) {
+            members.listener(listener);
+        }
+    }
+
+    ConnectionState connectionState() {
+        return connection.current();
+    }
+
+    void addConnectionListener(ConnectionListener listener) {
+        connection.add(listener);
+        if (isActive()) {
+            suspendAhead();
+        }
+    }
+
+    void removeConnectionListener(ConnectionListener listener) {
+        connection.remove(listener);
+    }
+
+    /** From now on, the node is suspended well before any other node can see it leave. May be repeated. */
+    void suspendAhead() {
+        client.doubtAhead(AHEAD_MS, GRACE_MS);
     }
 
     public NodeInfo info() {
@@ -656,10 +726,10 @@ public final class ClusterNode {
             if (isActive()) {
                 log.warn(client.epoch() > epoch
                         ? "a site failover has started epoch " + client.epoch() + " and ended the session: until node "
-                                + id + " has a new one, the node list is empty and HA verticles are stopped"
+                                + id + " has a new one, it is suspended and its HA verticles are stopped"
                         : "the cluster has not responded for so long that the session may have expired"
                                 + " (sessionTimeoutMs is " + config.sessionTimeoutMs()
-                                + "): until it responds, the node list is empty and HA verticles are stopped");
+                                + "): until it responds, this node is suspended and its HA verticles are stopped");
                 cutOff();
             }
         }
@@ -683,6 +753,7 @@ public final class ClusterNode {
         public void failed(Throwable cause) {
             if (isActive()) {
                 log.error("node " + id + " is closing because its connection to the cluster has failed", cause);
+                connection.lost();
                 leave();
                 host.closeVertx();
             }

@@ -59,13 +59,14 @@ final class HaFailover implements NodeListener {
         this.registry = registry;
     }
 
-    /** Returns the listener to register: this object in place of Vert.x's HA listener, and any other unchanged. */
-    NodeListener supervise(NodeListener listener) {
-        if (listener == null || !listener.getClass().getName().startsWith("io.vertx.core.impl.HAManager")) {
-            return listener;
+    /** Registers this object in place of Vert.x's HA listener. Returns false for any other listener. */
+    boolean supervise(NodeListener listener) {
+        if (!listener.getClass().getName().startsWith("io.vertx.core.impl.HAManager")) {
+            return false;
         }
         delegate = listener;
-        return this;
+        members.haListener(this);
+        return true;
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.vertx.core.spi.cluster.NodeListener;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -15,19 +14,9 @@ import java.util.function.Supplier;
  * cycle with {@link HaVerticles}, {@link HaRegistry} and {@link HaFailover}. Thread-safe.
  */
 final class HighAvailability {
-    /** Milliseconds before the session's possible end at which verticles are stopped: that takes its time. */
-    private static final long AHEAD_MS = 1000;
-    /** Milliseconds for a node to be back when its connection was closed: another primary is found within a second. */
-    private static final long GRACE_MS = 3000;
-    /**
-     * Milliseconds that a returning node waits for the others to finish taking over its verticles, and for nodes that
-     * lost their sessions with it to return before it takes over theirs.
-     */
-    private static final long SETTLE_MS = 3000;
-
+    private final ClusterNode node;
     private final String self;
     private final Sessions sessions;
-    private final Supplier<VxcClient> client;
     private final Membership members;
     private final HaVerticles verticles;
     private final HaRegistry registry;
@@ -35,9 +24,9 @@ final class HighAvailability {
     private final AtomicBoolean enabled = new AtomicBoolean();
 
     HighAvailability(ClusterNode node, Log log, Membership members, Sessions sessions, Supplier<VxcClient> client) {
+        this.node = node;
         self = node.id();
         this.sessions = sessions;
-        this.client = client;
         this.members = members;
         verticles = new HaVerticles(self, node.vertx(), log, this::publish, sessions::dispatchAfter);
         registry = new HaRegistry(node, log, sessions, client, verticles::entry, this::observe);
@@ -55,14 +44,14 @@ final class HighAvailability {
         failover.entryWritten(id);
     }
 
-    NodeListener supervise(NodeListener listener) {
+    boolean supervise(NodeListener listener) {
         return failover.supervise(listener);
     }
 
     /** A node with HA must learn ahead of time that its session may expire. May be repeated. */
     void enable() {
         if (enabled.compareAndSet(false, true)) {
-            client.get().doubtAhead(AHEAD_MS, GRACE_MS);
+            node.suspendAhead();
             registry.follow();
         }
     }
@@ -112,11 +101,12 @@ final class HighAvailability {
     /**
      * The node has a new session. Completes when it has yielded the verticles that other nodes took over.
      *
+     * @param deadlineNs until when it waits for failovers in progress
      * @param current false once that session is lost too
      */
-    CompletionStage<Void> rejoined(BooleanSupplier current) {
+    CompletionStage<Void> rejoined(long deadlineNs, BooleanSupplier current) {
         CompletableFuture<Void> settled = new CompletableFuture<>();
-        settle(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLE_MS), current, settled);
+        settle(deadlineNs, current, settled);
         return settled;
     }
 

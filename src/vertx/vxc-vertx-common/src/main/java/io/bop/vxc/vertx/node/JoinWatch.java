@@ -24,22 +24,24 @@ final class JoinWatch {
     private static final int LOOK_MS = 1000;
 
     private final CompletableFuture<?> end;
+    private final ClusterNode node;
     private final VxcConfig config;
     private final Log log;
     private volatile boolean reached; // an endpoint accepts connections
 
-    private JoinWatch(CompletableFuture<?> end, VxcConfig config, Log log) {
+    private JoinWatch(CompletableFuture<?> end, ClusterNode node, Log log) {
         this.end = end;
-        this.config = config;
+        this.node = node;
+        config = node.config();
         this.log = log;
     }
 
-    static void start(CompletableFuture<Void> joined, VxcConfig config, Log log) {
+    static void start(CompletableFuture<Void> joined, ClusterNode node, Log log) {
         if (!joined.isDone()) {
             // Not for the stage itself: who waits for one may run what hangs on it, here the start of Vert.x, on its
             // own thread, and nothing would hold the JVM meanwhile.
             CompletableFuture<?> end = joined.handle((done, failure) -> null);
-            Threads.run("join-watch", () -> new JoinWatch(end, config, log).run(joined));
+            Threads.run("join-watch", () -> new JoinWatch(end, node, log).run(joined));
         }
     }
 
@@ -55,7 +57,8 @@ final class JoinWatch {
             }
         }
         if (!endsWithin(LOOK_MS) && !joined.isDone()) { // end waits for the start of Vert.x too
-            log.warn("still joining the cluster, " + (seen.isEmpty()
+            String obstacle = node.obstacle();
+            log.warn("still joining the cluster, " + (obstacle != null ? "because " + obstacle : seen.isEmpty()
                     ? "waiting for the vxcd that this application starts, or for the other members of its cluster"
                     : "for at most " + config.joinTimeoutMs() + " ms (joinTimeoutMs): waiting for " + describe(seen)));
         }

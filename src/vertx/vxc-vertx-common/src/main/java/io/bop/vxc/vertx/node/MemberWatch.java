@@ -108,7 +108,7 @@ final class MemberWatch implements WatchListener {
         List<WatchEvent> events = buffered;
         buffered = null;
         members.update(view.nodeIds());
-        directory.retainMembers();
+        directory.reload();
         events.stream().filter(event -> !view.includes(event)).forEach(this::apply);
         loaded.complete(null);
     }

@@ -6,46 +6,57 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Who is in the cluster, in the order of joining, and who is told of changes. All nodes see the same sequence of views,
- * and while a change is told, {@link #nodes} answers with the view of that change.
+ * The nodes of the cluster in join order, and the listeners of their changes. All nodes see the same sequence of views,
+ * and in a listener, {@link #nodes} returns the view of the change that it is processing.
  *
- * <p>A node whose place may be lost is {@linkplain #cutOff cut off}: it sees nobody, itself included. Vert.x counts the
- * nodes when it is told of a change, finds no quorum, and ends what another node is about to start.
+ * <p>A node whose session may have expired is {@linkplain #cutOff cut off}. The application then keeps its last view,
+ * because it may delete the data of any node that it sees leave. Vert.x's HA listener instead sees all nodes leave: it
+ * finds no quorum, and so deploys nothing that another node is about to start.
  *
- * <p>Thread-safe; what changes the view is called in the order of the log.
+ * <p>Thread-safe. The methods that change the view are called in the order of the Raft log.
  */
 final class Membership {
+    private static final List<String> NONE = Collections.emptyList();
+
     private final String self;
-    private final Supplier<Executor> executors;
-    private final List<Target> targets = new CopyOnWriteArrayList<>();
-    private final ThreadLocal<List<String>> told = new ThreadLocal<>();
+    private final boolean emptyWhenCutOff;
+    private final ThreadLocal<List<String>> notifiedView = new ThreadLocal<>();
+    private final NodeListeners observers; // see only committed changes
+    private final NodeListeners quorumListeners; // see all nodes leave while this one is cut off
     private MemberList members = new MemberList();
-    private List<String> latest = members.snapshot(); // as the cluster has said last
-    private volatile List<String> view = latest; // as it is shown
-    private List<String> seen; // before this node was cut off; null while it is not
+    private List<String> latest = members.snapshot(); // the last one from the cluster
+    private volatile List<String> view = latest; // what the application sees
+    private List<String> beforeCutOff; // null unless this node is cut off
+    private List<Runnable> deferred; // notifications of the observers; null if the session was lost, and has a gap
 
-    /** @param executors one in order for each listener: it may block for minutes, when it redeploys what failed over */
-    Membership(String self, Supplier<Executor> executors) {
+    /**
+     * @param emptyWhenCutOff whether the application sees the same as the HA listener
+     * @param executors supplies one for each listener, which may block for minutes while it redeploys verticles
+     */
+    Membership(String self, boolean emptyWhenCutOff, Supplier<Executor> executors) {
         this.self = self;
-        this.executors = executors;
+        this.emptyWhenCutOff = emptyWhenCutOff;
+        observers = new NodeListeners(executors, notifiedView);
+        quorumListeners = new NodeListeners(executors, notifiedView);
     }
 
-    /** Told of every change from now on, beside the others: Vert.x has one for HA, an application may have its own. */
+    /** Adds a listener of the application. */
     synchronized void listener(NodeListener listener) {
-        if (listener != null && targets.stream().noneMatch(target -> target.listener == listener)) {
-            targets.add(new Target(listener, executors.get()));
-        }
+        (emptyWhenCutOff ? quorumListeners : observers).add(listener);
     }
 
-    /** Within a listener the view of what it is told, elsewhere the latest one. */
+    synchronized void haListener(NodeListener listener) {
+        quorumListeners.add(listener);
+    }
+
+    /** Returns an immutable list: in a listener the view of its notification, elsewhere that of the application. */
     List<String> nodes() {
-        List<String> now = told.get();
-        return now != null ? now : view;
+        List<String> notified = notifiedView.get();
+        return notified != null ? notified : view;
     }
 
     /** Whether the cluster's latest view has the node, even while this node is cut off. */
@@ -53,78 +64,95 @@ final class Membership {
         return members.contains(id);
     }
 
-    /** Runs a notification on the listener's thread with the current view, unless this node is cut off. */
+    /** Whether this node is cut off, and a node that it saw before is not a member. */
+    synchronized boolean missesNodes() {
+        return beforeCutOff != null && !beforeCutOff.stream().allMatch(members::contains);
+    }
+
+    /** Runs a notification on the HA listener's thread with the current view, unless this node is cut off. */
     synchronized void repeat(NodeListener listener, Runnable notification) {
-        for (Target target : targets) {
-            if (seen == null && target.listener == listener) {
-                target.tell(view, notification);
-            }
+        if (beforeCutOff == null) {
+            quorumListeners.run(listener, view, notification);
         }
     }
 
-    /** The view after a change. */
+    /** Replaces the view. */
     synchronized void update(List<String> next) {
+        List<String> before = latest;
         members = new MemberList();
         next.forEach(members::add);
-        latest = members.snapshot();
-        if (seen == null) {
-            List<String> before = view;
-            view = latest;
-            tell(others(before, latest), others(latest, before));
-        }
+        changed(others(before, next), others(next, before));
     }
 
     synchronized void joined(String id) {
         if (members.add(id)) {
-            changed(Collections.emptyList(), Collections.singletonList(id));
+            changed(NONE, others(Collections.singletonList(id), NONE));
         }
     }
 
     synchronized void left(String id) {
         if (members.remove(id)) {
-            changed(Collections.singletonList(id), Collections.emptyList());
+            changed(others(Collections.singletonList(id), NONE), NONE);
         }
     }
 
     private void changed(List<String> left, List<String> added) {
-        latest = members.snapshot();
-        if (seen == null) {
-            view = latest;
-            tell(others(left, Collections.emptyList()), others(added, Collections.emptyList()));
+        List<String> after = members.snapshot();
+        latest = after;
+        if (beforeCutOff == null) {
+            view = after;
+            observers.report(after, left, added);
+            quorumListeners.report(after, left, added);
+        } else if (deferred != null) {
+            deferred.add(() -> observers.report(after, left, added));
         }
     }
 
     /**
-     * This node's place may be lost, or is: what the cluster says is kept until it {@linkplain #back is back}.
+     * The session may have expired. Changes are withheld until the node {@linkplain #back is back}: a paused JVM reads
+     * old events when it resumes, and the nodes that they report as gone may have returned since.
      *
-     * @param first runs before a listener is told, on its thread
+     * @param first runs on the HA listener's thread before it is notified
      */
     synchronized void cutOff(Runnable first) {
-        if (seen == null) {
-            seen = view;
-            view = Collections.emptyList();
-            targets.forEach(target -> target.tell(view, first));
-            tell(orSelf(others(seen, view)), Collections.emptyList());
+        if (beforeCutOff == null) {
+            beforeCutOff = view;
+            deferred = new ArrayList<>();
+            view = emptyWhenCutOff ? NONE : view;
+            quorumListeners.runOnEach(NONE, first);
+            quorumListeners.report(NONE, orSelf(others(beforeCutOff, NONE)), NONE);
         }
+    }
+
+    /** The node was cut off and has lost its session, so the application will see only the net change. */
+    synchronized void sessionLost() {
+        deferred = null;
     }
 
     /**
-     * Its place is sure again. Who has left meanwhile is told of once more: now there is a quorum that can take over
-     * the work.
+     * The node is certain to be a member. The HA listener is notified again of the nodes that have really left, because
+     * it now has a quorum that can take over their verticles.
      *
-     * @param last runs when a listener has been told, on its thread
+     * @param last runs on the HA listener's thread after it was notified
      */
     synchronized void back(Runnable last) {
-        if (seen != null) {
-            List<String> before = seen;
-            seen = null;
-            view = latest;
-            tell(others(before, latest), orSelf(others(latest, Collections.emptyList())));
-            targets.forEach(target -> target.tell(view, last));
+        if (beforeCutOff == null) {
+            return;
         }
+        List<String> before = beforeCutOff;
+        beforeCutOff = null;
+        view = latest;
+        if (deferred == null) {
+            observers.report(view, others(before, view), others(view, before));
+        } else {
+            deferred.forEach(Runnable::run);
+            deferred = null;
+        }
+        quorumListeners.report(view, others(before, view), orSelf(others(view, NONE)));
+        quorumListeners.runOnEach(view, last);
     }
 
-    /** The own comings and goings are no news to the own Vert.x: it would fail over to itself. */
+    /** A node's own changes are never reported: Vert.x would fail over to itself. */
     private List<String> others(List<String> some, List<String> without) {
         Set<String> known = new HashSet<>(without);
         known.add(self);
@@ -133,38 +161,8 @@ final class Membership {
         return rest;
     }
 
-    /** Where there is nobody else the node itself goes and comes: without a change Vert.x does not count. */
+    /** Vert.x checks its quorum only when it is notified, so a node that is alone reports itself. */
     private List<String> orSelf(List<String> nodes) {
         return nodes.isEmpty() ? Collections.singletonList(self) : nodes;
-    }
-
-    /** A gap may hold several changes: the left are told before the new. */
-    private void tell(List<String> left, List<String> added) {
-        List<String> after = view;
-        for (Target target : targets) {
-            left.forEach(id -> target.tell(after, () -> target.listener.nodeLeft(id)));
-            added.forEach(id -> target.tell(after, () -> target.listener.nodeAdded(id)));
-        }
-    }
-
-    private final class Target {
-        final NodeListener listener;
-        private final Executor executor;
-
-        Target(NodeListener listener, Executor executor) {
-            this.listener = listener;
-            this.executor = executor;
-        }
-
-        void tell(List<String> after, Runnable change) {
-            executor.execute(() -> {
-                told.set(after);
-                try {
-                    change.run();
-                } finally {
-                    told.remove();
-                }
-            });
-        }
     }
 }

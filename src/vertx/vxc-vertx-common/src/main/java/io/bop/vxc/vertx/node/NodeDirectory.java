@@ -4,67 +4,90 @@ import io.bop.vxc.VxcClient;
 import io.vertx.core.VertxException;
 import io.vertx.core.spi.cluster.NodeInfo;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Where the event bus of each node listens. Lookups ask the cluster. The answers are remembered, so that the event bus
- * can connect to a known consumer's node during an outage. Used on the dispatcher alone.
+ * Where the event bus of each node listens. Lookups ask the cluster. A copy of all members' addresses lets the event
+ * bus send and reply to any of them during an outage. Used on the dispatcher alone.
  */
 final class NodeDirectory {
-    private static final byte[] REQUESTED = new byte[0];
+    /** Milliseconds that a lookup waits for the cluster if it has a copy. A node's address does not change. */
+    private static final long WAIT_MS = 500;
 
     private final Supplier<VxcClient> client;
+    private final Sessions sessions;
     private final Membership members;
     private final Outage outage;
     private final Map<String, byte[]> infos = new HashMap<>(); // of members only
+    private Set<String> newerThanRead; // nodes with an event since the read in flight was sent, or null
 
-    NodeDirectory(Supplier<VxcClient> client, Membership members, Outage outage) {
+    NodeDirectory(Supplier<VxcClient> client, Sessions sessions, Membership members, Outage outage) {
         this.client = client;
+        this.sessions = sessions;
         this.members = members;
         this.outage = outage;
     }
 
     CompletionStage<NodeInfo> get(String id) {
-        return outage.withFallback(() -> client.get().nodes().get(id), () -> known(id)).thenApply(info -> {
+        CompletableFuture<byte[]> found =
+                Stages.unwrapped(outage.withFallback(() -> client.get().nodes().get(id), () -> infos.get(id)));
+        sessions.dispatchAfter(WAIT_MS, () -> {
+            if (infos.containsKey(id)) {
+                found.complete(infos.get(id));
+            }
+        });
+        return found.thenApply(info -> {
             if (info == null || info.length == 0) {
                 throw new VertxException("node " + id + " is not a member of the cluster", true);
             }
-            put(id, info);
             return NodeInfos.decode(id, info);
         });
     }
 
-    private byte[] known(String id) {
-        byte[] info = infos.get(id);
-        return info == REQUESTED ? null : info;
-    }
-
-    /** Reads the info of a member unless it is known. */
-    void prefetch(String id) {
-        if (!infos.containsKey(id) && members.isMember(id)) {
-            infos.put(id, REQUESTED);
-            Stages.whenDone(client.get().nodes().get(id), (info, failure) -> {
-                if (infos.remove(id, REQUESTED)) { // otherwise an event was newer
-                    put(id, info);
-                }
-            });
+    /** Applies an event. An empty info removes nothing. */
+    void put(String id, byte[] info) {
+        if (store(id, info) && newerThanRead != null) {
+            newerThanRead.add(id);
         }
     }
 
-    void put(String id, byte[] info) {
-        if (info != null && info.length > 0 && members.isMember(id)) {
+    private boolean store(String id, byte[] info) {
+        boolean usable = info != null && info.length > 0 && members.isMember(id);
+        if (usable) {
             infos.put(id, info);
         }
+        return usable;
     }
 
     void remove(String id) {
         infos.remove(id);
     }
 
-    /** The membership was read again. */
-    void retainMembers() {
+    /** The membership was read again, so events may have been missed. */
+    void reload() {
+        Set<String> newer = new HashSet<>();
+        newerThanRead = newer;
         infos.keySet().removeIf(id -> !members.isMember(id));
+        Stages.whenDone(Stages.of(() -> client.get().nodes().list()), (all, failure) -> {
+            if (newerThanRead != newer) {
+                return;
+            }
+            if (failure == null) {
+                newerThanRead = null;
+                all.entrySet().stream().filter(each -> !newer.contains(each.getKey()))
+                        .forEach(each -> store(each.getKey(), each.getValue()));
+            } else if (!Stages.isSessionOver(failure)) { // otherwise the next session reloads
+                sessions.dispatchAfter(Sessions.RETRY_MS, () -> {
+                    if (newerThanRead == newer) {
+                        reload();
+                    }
+                });
+            }
+        });
     }
 }

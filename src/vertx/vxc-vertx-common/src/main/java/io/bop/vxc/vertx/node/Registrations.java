@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -44,7 +43,6 @@ final class Registrations {
     private final Supplier<VxcClient> client;
     private final Sessions sessions;
     private final Outage outage;
-    private final Consumer<String> destinations;
     private final OwnRegistrations own;
     private final AddressCache cache;
     private final Set<String> urgent = new LinkedHashSet<>();
@@ -53,16 +51,14 @@ final class Registrations {
     private boolean wantsAll;
     private int pruneAt = PRUNE_AT_MIN;
 
-    /** @param destinations receives the nodes to which the event bus may send */
     Registrations(ClusterNode node, Host host, OrderedThread dispatcher, Supplier<VxcClient> client, Sessions sessions,
-            Outage outage, Consumer<String> destinations) {
+            Outage outage) {
         self = node.id();
         this.host = host;
         this.dispatcher = dispatcher;
         this.client = client;
         this.sessions = sessions;
         this.outage = outage;
-        this.destinations = destinations;
         own = new OwnRegistrations(dispatcher, client, sessions, node.config().timeoutMs());
         cache = new AddressCache(self, client, sessions, this::changed);
     }
@@ -116,7 +112,6 @@ final class Registrations {
         if (!all.isEmpty() && host.wantsUpdatesFor(address)) {
             prune();
             cache.put(address, list);
-            list.nodes().forEach(destinations);
         }
         return all;
     }
@@ -199,7 +194,6 @@ final class Registrations {
         if (all.isEmpty()) {
             cache.remove(address);
         }
-        list.nodes().forEach(destinations);
         host.registrationsUpdated(new RegistrationUpdateEvent(address, all));
     }
 }

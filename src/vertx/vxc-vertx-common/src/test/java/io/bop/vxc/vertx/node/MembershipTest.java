@@ -1,6 +1,7 @@
 package io.bop.vxc.vertx.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.vertx.core.spi.cluster.NodeListener;
 import java.util.ArrayList;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** What listeners are told, and what they see meanwhile. The node is "b". */
 class MembershipTest {
-    private final Membership members = new Membership("b", () -> Runnable::run);
+    private final Membership members = new Membership("b", false, () -> Runnable::run);
 
     /** Notes each change with the view at that time. */
     private final class Told implements NodeListener {
@@ -40,12 +41,44 @@ class MembershipTest {
         return told;
     }
 
+    private Told listenAsHa() {
+        Told told = new Told();
+        members.haListener(told);
+        return told;
+    }
+
+    @Test
+    void anApplicationGetsEveryWithheldChangeIfTheSessionSurvives() {
+        members.update(Arrays.asList("a", "b"));
+        Told told = listen();
+        members.cutOff(() -> { });
+        members.left("a");
+        members.joined("a");
+        assertEquals(Arrays.asList("a", "b"), members.nodes());
+        assertEquals(Collections.emptyList(), told.take());
+        members.back(() -> { });
+        assertEquals(Arrays.asList("-a[b]", "+a[b, a]"), told.take());
+    }
+
+    @Test
+    void anApplicationGetsTheNetChangeAfterALostSession() {
+        members.update(Arrays.asList("a", "b", "c"));
+        Told told = listen();
+        members.cutOff(() -> { });
+        members.left("a");
+        members.sessionLost();
+        members.update(Arrays.asList("b", "d"));
+        members.joined("a");
+        assertTrue(members.missesNodes());
+        members.back(() -> { });
+        assertEquals(Arrays.asList("-c[b, d, a]", "+d[b, d, a]"), told.take());
+    }
+
     @Test
     void allListenersHearAndEachOnce() {
         Told first = listen();
         Told second = listen();
         members.listener(first);
-        members.listener(null);
         members.update(Arrays.asList("a", "b"));
         assertEquals(Collections.singletonList("+a[a, b]"), first.take());
         assertEquals(Collections.singletonList("+a[a, b]"), second.take());
@@ -54,12 +87,11 @@ class MembershipTest {
     @Test
     void whoIsCutOffSeesNobodyAndWhatChangedMeanwhileWhenItIsBack() {
         members.update(Arrays.asList("a", "b", "c"));
-        Told told = listen();
+        Told told = listenAsHa();
         members.cutOff(() -> told.news.add("first"));
         members.cutOff(() -> told.news.add("again"));
         assertEquals(Arrays.asList("first", "-a[]", "-c[]"), told.take());
         members.update(Arrays.asList("a", "b", "d"));
-        assertEquals(Collections.emptyList(), members.nodes());
         members.back(() -> told.news.add("last"));
         members.back(() -> told.news.add("again"));
         assertEquals(Arrays.asList("-c[a, b, d]", "+a[a, b, d]", "+d[a, b, d]", "last"), told.take());
@@ -71,7 +103,7 @@ class MembershipTest {
     @Test
     void whoIsAloneHearsOfItself() {
         members.update(Collections.singletonList("b"));
-        Told told = listen();
+        Told told = listenAsHa();
         members.cutOff(() -> { });
         members.back(() -> { });
         assertEquals(Arrays.asList("-b[]", "+b[b]"), told.take());

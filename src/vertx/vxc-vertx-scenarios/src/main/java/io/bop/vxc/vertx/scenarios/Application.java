@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/** An HA node with short timeouts, consumers, and its own network to each server. */
+/** An HA node with short timeouts, consumers, a {@link NodeRegistry}, and its own network to each server. */
 final class Application implements AutoCloseable {
     private static final long SESSION_TIMEOUT_MS = 3000;
     private static final long CALL_TIMEOUT_MS = 2000;
@@ -21,6 +21,7 @@ final class Application implements AutoCloseable {
     private static final int REQUESTS = 100;
 
     final Node node;
+    final NodeRegistry registry;
     final List<MessageConsumer<String>> consumers = new ArrayList<>();
     final Set<String> received = ConcurrentHashMap.newKeySet();
     private final List<Proxy> links = new ArrayList<>();
@@ -32,8 +33,9 @@ final class Application implements AutoCloseable {
         }
         JsonObject config = Scenario.config(links.stream().map(Proxy::endpoint).collect(Collectors.joining(",")))
                 .put("onlyGivenEndpoints", true).put("sessionTimeoutMs", SESSION_TIMEOUT_MS)
-                .put("timeoutMs", CALL_TIMEOUT_MS);
+                .put("timeoutMs", CALL_TIMEOUT_MS).put("ephemeral", "run.*");
         node = Node.of(Node.joining(config, new VertxOptions().setHAEnabled(true).setQuorumSize(quorum)));
+        registry = new NodeRegistry(node);
     }
 
     /** Ignores the outcome of the registration, as most applications do. */

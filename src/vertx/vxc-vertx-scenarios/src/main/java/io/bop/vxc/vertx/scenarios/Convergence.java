@@ -30,7 +30,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Vert.x nodes on a cluster of three servers go through rounds of random work and faults. After each round the faults
- * are healed, and registrations, routing, HA verticles, locks, sessions and threads must converge.
+ * are healed, and registrations, routing, HA verticles, locks, sessions, threads and each application's
+ * {@link NodeRegistry} must converge. The ephemeral state must last until the final restart.
  *
  * <p>{@code VXC_TEST_SEED} fixes the choices but not the timing. {@code VXC_JAVA_CONVERGENCE_ROUNDS} sets the length.
  */
@@ -42,6 +43,7 @@ public abstract class Convergence extends Scenario {
     private static final int WORK_REPEATS = 4;
     /** A pause can outlast a session, and some do not. */
     private static final int PAUSE_MS_MAX = 4000;
+    private static final String FOUNDER_MAP = "run.founder";
 
     private final Random random = new Random(Settings.seed());
     private final List<Application> applications = new ArrayList<>();
@@ -55,6 +57,7 @@ public abstract class Convergence extends Scenario {
     private VxcClient operator;
     private int quorum;
     private Path snapshot;
+    private String crashed; // in this round, or null
 
     @Test
     void everythingConvergesAfterRandomFaults() {
@@ -68,6 +71,7 @@ public abstract class Convergence extends Scenario {
             join();
         }
         applications.forEach(each -> deploy(each, KINDS.get(0)));
+        applications.get(0).node.put(FOUNDER_MAP, "founder", "first");
         assertConverges(threads);
         saveSnapshot();
         for (int round = 0; round < Settings.number("VXC_JAVA_CONVERGENCE_ROUNDS", 2); round++) {
@@ -75,6 +79,13 @@ public abstract class Convergence extends Scenario {
             runRound(round % 2 == 0);
             assertConverges(threads);
         }
+        assertOutageReportsNoDeparture();
+        applications.forEach(Application::close);
+        applications.clear();
+        join();
+        Node restarted = applications.get(0).node;
+        assertEquals(Collections.singleton(restarted.id()), registered(restarted));
+        assertEquals(null, of(restarted.getting(FOUNDER_MAP, "founder")));
         applications.forEach(Application::close);
         await("sessions after closing", () -> 0, () -> sessions().size());
         Wait.until("all client threads end", () -> clientThreads() <= threads);
@@ -83,6 +94,7 @@ public abstract class Convergence extends Scenario {
     /** A restore forgets the verticles of a crashed node by design, so a round has one or the other. */
     private void runRound(boolean restore) {
         undeployedKinds.clear();
+        crashed = null;
         Worker.RUNNING.forEach(worker -> known.add(worker.deploymentID()));
         print("verticles by node: %s", runningByNode());
         List<Runnable> steps = new ArrayList<>();
@@ -211,8 +223,9 @@ public abstract class Convergence extends Scenario {
         Application victim = applications.remove(random.nextInt(APPLICATIONS));
         print("step: crash %s", victim.node.id());
         victim.partition(false);
-        Wait.until("the node is cut off", () -> victim.node.manager.getNodes().isEmpty());
+        Wait.until("the node is cut off", () -> !victim.node.isConnected());
         victim.close();
+        crashed = victim.node.id();
     }
 
     // ---- checks ----
@@ -223,7 +236,9 @@ public abstract class Convergence extends Scenario {
         Set<String> ids = applications.stream().map(each -> each.node.id()).collect(Collectors.toSet());
         for (Application application : applications) {
             await("members", () -> ids, () -> new HashSet<>(application.node.manager.getNodes()));
+            Wait.until("the node is connected", application.node::isConnected);
         }
+        assertRegistries(ids);
         await("HA verticles by kind", deployed::toString, this::runningByKind);
         await("HA entries", this::runningByNode, () -> applications.get(0).node.haEntries());
         await("registrations", this::liveConsumers, this::registrations);
@@ -236,6 +251,47 @@ public abstract class Convergence extends Scenario {
         Wait.until("a node has one session besides its own", () -> sessions().size() <= 2 * APPLICATIONS);
         Wait.until("and one thread for each", () -> clientThreads() <= threads + 2 * APPLICATIONS);
         await("HA verticles by kind", deployed::toString, this::runningByKind);
+    }
+
+    /** A restore can bring back the entry of a node that crashed in an earlier round. */
+    private void assertRegistries(Set<String> ids) {
+        for (Application application : applications) {
+            await("the leader", () -> Collections.max(ids), application.registry::leader);
+            assertEquals(Collections.emptyList(), application.registry.violations);
+        }
+        Node node = applications.get(0).node;
+        Wait.until("the registry has the live nodes", () -> {
+            Set<String> registered = registered(node);
+            return registered.containsAll(ids) && !registered.contains(crashed);
+        });
+        assertEquals("first", of(node.getting(FOUNDER_MAP, "founder")));
+    }
+
+    private static Set<String> registered(Node node) {
+        return new HashSet<>(node.manager.<String, String>getSyncMap(NodeRegistry.MAP).keySet());
+    }
+
+    /** Every node is suspended, but restarted servers expire no session that is resumed in time. */
+    private void assertOutageReportsNoDeparture() {
+        Set<Long> before = nodeSessions();
+        int departures = departures();
+        Arrays.stream(servers).forEach(Vxcd::kill);
+        applications.forEach(each -> Wait.until("the node is suspended", () -> !each.node.isConnected()));
+        Arrays.stream(servers).forEach(Vxcd::start);
+        applications.forEach(each -> Wait.until("the node is connected", each.node::isConnected));
+        assertRegistries(applications.stream().map(each -> each.node.id()).collect(Collectors.toSet()));
+        if (nodeSessions().equals(before)) { // a slow machine can miss the short timeout
+            assertEquals(departures, departures());
+        }
+    }
+
+    private Set<Long> nodeSessions() {
+        return sessions().stream().filter(each -> !each.nodeId().isEmpty()).map(SessionInfo::session)
+                .collect(Collectors.toSet());
+    }
+
+    private int departures() {
+        return applications.stream().mapToInt(each -> each.registry.departures.get()).sum();
     }
 
     private static void await(String what, Supplier<?> expected, Supplier<?> actual) {

@@ -105,13 +105,12 @@ public abstract class CutOff extends Scenario {
     }
 
     private void assertMovesAndStays(Node[] nodes) {
-        Wait.until("the node sees that it is alone", () -> far.manager.getNodes().isEmpty());
-        Wait.until("its listener hears it", () -> far.heard("left", near));
+        Wait.until("the node is suspended", () -> !far.isConnected());
         Wait.until("another node runs it", () -> Single.runsOn(near) || Single.runsOn(nodes[2]));
         assertFalse(Single.runsOn(far));
         network.heal();
-        Wait.until("the node is back", () -> far.manager.getNodes().size() == nodes.length);
-        Wait.until("its listener hears it", () -> far.heard("added", near));
+        Wait.until("the node is back", far::isConnected);
+        assertFalse(far.heard("left", near));
         deploy(far, Other.class); // behind what Vert.x has to start again
         assertFalse(Single.runsOn(far));
         assertEquals(1, Single.RUNNING.size());
@@ -156,10 +155,10 @@ public abstract class CutOff extends Scenario {
         deploy(far, Single.class);
         network.cutSilently();
         Wait.until("it is stopped", () -> Single.RUNNING.isEmpty());
-        assertEquals(Collections.emptyList(), far.manager.getNodes());
+        assertEquals(Collections.singletonList(far.id()), far.manager.getNodes());
         network.heal();
         Wait.until("it runs again", () -> Single.runsOn(far));
-        assertEquals(Collections.singletonList(far.id()), far.manager.getNodes());
+        assertEquals(Collections.emptyList(), far.news);
         assertEquals(1, Single.MOST.get(), "never two at once");
     }
 

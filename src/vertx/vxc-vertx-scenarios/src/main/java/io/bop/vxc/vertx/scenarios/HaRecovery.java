@@ -47,13 +47,13 @@ public abstract class HaRecovery extends Scenario {
         }
         for (Node node : nodes) {
             Wait.until("its session expires", () -> !Wait.of(operator.nodes().list()).containsKey(node.id()));
-            Wait.until("its verticles stop", () -> node.manager.getNodes().isEmpty() && Worker.on(node).isEmpty());
+            Wait.until("its verticles stop", () -> !node.isConnected() && Worker.on(node).isEmpty());
         }
     }
 
     private void heal(Node node) {
         networks.get(node).heal();
-        Wait.until("the node is back", () -> node.manager.getNodes().contains(node.id()));
+        Wait.until("the node is back", node::isConnected);
     }
 
     /** The HA map also lists verticles that are about to start, so no further copy can follow. */

@@ -84,7 +84,7 @@ public abstract class Joining extends Scenario {
                 Wait.until("the node is complete after losses at " + step, () -> losses.isEmpty()
                         && Wait.of(operator.nodes().get(node.id())) != null
                         && Wait.of(operator.registrations().get("address")).size() == 1
-                        && node.manager.getNodes().contains(node.id()) && node.haEntries().containsKey(node.id()));
+                        && node.isConnected() && node.haEntries().containsKey(node.id()));
             }
         }
     }

@@ -74,6 +74,10 @@ final class Node implements AutoCloseable {
         return manager.getNodeId();
     }
 
+    boolean isConnected() {
+        return manager.connectionState().isConnected();
+    }
+
     boolean heard(String what, Node of) {
         return news.contains(what + " " + of.id());
     }

@@ -53,6 +53,16 @@ public abstract class Outages extends Scenario {
         assertEquals(far.id(), near.ask("added"));
     }
 
+    /** A reply needs the sender's address, which no registration has revealed to the receiver. */
+    @Test
+    void aNodeRepliesToAnOlderMemberThatItHasNeverContacted() {
+        Node far = join(farConfig());
+        far.consume("work");
+        network.cutSilently();
+        assertEquals(far.id(), near.ask("work"));
+        network.heal();
+    }
+
     @Test
     void messagesThatNeedNothingFromTheServerAreDelivered() {
         Node far = join(farConfig());

@@ -54,7 +54,8 @@ public abstract class Sites extends Scenario {
         HashSet<String> ids = new HashSet<>();
         Arrays.stream(nodes).forEach(node -> ids.add(node.id()));
         for (Node node : nodes) {
-            Wait.until("it sees all nodes", () -> new HashSet<>(node.manager.getNodes()).equals(ids));
+            Wait.until("it sees all nodes",
+                    () -> node.isConnected() && new HashSet<>(node.manager.getNodes()).equals(ids));
         }
     }
 

@@ -53,6 +53,7 @@ public abstract class Upgrade extends Scenario {
         FencedLock held = of(one.locking("held", Wait.HANG_MS));
         List<Long> sessions = sessions(one, two, absent);
         assertViews();
+        failure(Node.joining(config(servers).put("ephemeral", "*")), 0, "needs vxcd 0.3.0");
 
         upgrade(servers[0]);
         Node visitor = application(config(servers));
@@ -70,7 +71,7 @@ public abstract class Upgrade extends Scenario {
         workload.awaitProgress();
         upgrade(servers[2]);
         for (Vxcd server : servers) {
-            Wait.until("server " + server.id + " migrates", () -> stateFormat(server) == 4);
+            Wait.until("server " + server.id + " migrates", () -> stateFormat(server) == 5);
         }
         leave(stayer);
         workload.awaitProgress();
@@ -81,6 +82,7 @@ public abstract class Upgrade extends Scenario {
 
         transferPrimary(servers[2]);
         workload.consumeEverywhere(application(config(servers)));
+        join(config(servers).put("namespace", "other").put("ephemeral", "*"));
         assertViews();
         assertEqualDigests();
         workload.stopAndVerify();
