@@ -5,13 +5,24 @@
 #include <sys/random.h>
 #include <time.h>
 
-static uint64_t system_monotonic_ns(void *data)
+static uint64_t read_ns(clockid_t clock)
 {
     struct timespec t;
 
-    (void)data;
-    (void)clock_gettime(CLOCK_MONOTONIC, &t); /* cannot fail with a clock that exists */
+    (void)clock_gettime(clock, &t); /* cannot fail with a clock that exists */
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
+}
+
+static uint64_t system_monotonic_ns(void *data)
+{
+    (void)data;
+    return read_ns(CLOCK_MONOTONIC);
+}
+
+static uint64_t system_boot_ns(void *data)
+{
+    (void)data;
+    return read_ns(CLOCK_BOOTTIME);
 }
 
 static uint64_t system_wall_us(void *data)
@@ -41,6 +52,7 @@ const struct vxc_clock *vxc_clock_system(void)
         .monotonic_ns = system_monotonic_ns,
         .wall_us = system_wall_us,
         .random = system_random,
+        .boot_ns = system_boot_ns,
     };
     return &clock;
 }

@@ -9,9 +9,10 @@
 
 struct vxc_clock {
     void *data;
-    uint64_t (*monotonic_ns)(void *data); /* never goes back */
-    uint64_t (*wall_us)(void *data);      /* microseconds since 1970; only for people and fences */
+    uint64_t (*monotonic_ns)(void *data);                 /* never goes back */
+    uint64_t (*wall_us)(void *data);                      /* microseconds since 1970; can jump */
     void (*random)(void *data, void *out, uint64_t size); /* unguessable bytes */
+    uint64_t (*boot_ns)(void *data); /* monotonic, and includes the time in suspend */
 };
 
 /* The machine's own clock and randomness. */

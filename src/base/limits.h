@@ -247,9 +247,15 @@
 #define VXC_EVENT_HISTORY_BYTES_MIN (4ull * VXC_MIB)
 #define VXC_EVENT_HISTORY_BYTES_MAX (64ull * VXC_MIB)
 #define VXC_REAP_ROWS_PER_ENTRY     1000u /* due rows reaped at the head of one entry */
-#define VXC_STAMP_STEP_MS_MAX       1000u /* most that one look at the clock counts */
+/* A gap between turns after which reads wait for expiry; twice the longest sleep of the loop. */
+#define VXC_PAUSE_MS_MIN 1000u
+/* ms of later stamps to which a follower's time record applies; it is rewritten after half of that.
+ * Below 1000, which is what a primary of an older release counts for a pause of any length. */
+#define VXC_TIME_RECORD_SPAN_MS 900u
+/* ms by which those entries may arrive later than the recorded one; a crash can forget as much */
+#define VXC_TIME_RECORD_SLACK_MS 100u
 /* ms between the empty entries of an idle primary while a deadline is pending. The maximum is the
- * running time that a crash can forget; each entry costs a flush of the log and of the state. */
+ * running time that a reboot can forget; each entry costs a flush of the log and of the state. */
 #define VXC_TICK_MS_MAX 2000u
 #define VXC_TICK_MS_MIN 250u /* the first interval of a term */
 

@@ -14,7 +14,7 @@ enum {
     BASE_RETRY_MS = 1000, /* after the base record found no space */
     VOTE_RETRY_MS = 1000, /* after a vote had none: each try begins the engine anew */
     RELEASE_MS = 50,      /* between checks for retained log that can be dropped */
-    TURN_MS_MAX = 500,    /* cluster time counts gaps in full only below a second */
+    TURN_MS_MAX = 500,    /* a gap of VXC_PAUSE_MS_MIN must not be mere idleness */
 };
 
 _Noreturn void vxc_replica_end_unread(const struct vxc_error *err, const char *doing)
@@ -92,9 +92,12 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
         }
     }
     for (uint32_t i = 0; i < count; i++) {
-        int rv =
-            vxc_log_append(log, index + i, entries[i].term, entries[i].type, entries[i].payload);
+        int rv;
 
+        if (entries[i].type == VXC_LOG_COMMAND) {
+            vxc_replica_follow_time(replica, index + i, entries[i].term, entries[i].payload);
+        }
+        rv = vxc_log_append(log, index + i, entries[i].term, entries[i].type, entries[i].payload);
         if (vxc_is_lack(rv)) {
             replica->restart_engine = true;
             vxc_replica_back_off(replica, rv);
@@ -458,7 +461,8 @@ static int recover(struct vxc_replica *replica, struct vxc_error *err)
                                  ") is corrupt",
                                  state->configuration_index);
         }
-        rv = start_engine(replica, err);
+        rv = rv != 0 ? rv : vxc_replica_resume_time(replica, err);
+        rv = rv != 0 ? rv : start_engine(replica, err);
     }
     return rv;
 }
@@ -500,7 +504,6 @@ int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_repl
         return rv;
     }
     vxc_replica_hook_fsm(started);
-    vxc_replica_follow_time(started);
     *replica = started;
     return 0;
 }

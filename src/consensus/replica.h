@@ -33,6 +33,7 @@
 #include "consensus/configuration.h"
 #include "consensus/peer.h"
 #include "consensus/proposal.h"
+#include "consensus/stamp.h"
 #include "fsm/command.h"
 #include "fsm/fsm.h"
 #include "fsm/site.h"
@@ -46,6 +47,17 @@
 
 struct vxc_replica;
 
+/* How cluster time continues across a restart. */
+struct vxc_time_options {
+    uint8_t boot_id[VXC_BOOT_ID_SIZE]; /* identifies the clock's boot_ns; zeros = unknown */
+    bool trust_wall_clock;             /* if the record is of another boot */
+    struct vxc_time_record record;     /* as stored last; zeros = none */
+    void *data;
+    /* Replaces the stored record, or removes it if that fails. With `wait`, that is done on return.
+     * Without, it must not block, and returns false while an earlier call is incomplete. */
+    bool (*store)(void *data, const struct vxc_time_record *record, bool wait);
+};
+
 struct vxc_replica_options {
     uint64_t node_id;              /* ≥ 1; also the engine's address */
     struct vxc_log *log;           /* borrowed, opened */
@@ -56,6 +68,7 @@ struct vxc_replica_options {
     struct vxc_fsm *fsm;           /* borrowed; the replica sets its hooks */
     const struct vxc_clock *clock; /* borrowed */
     const struct vxc_logger *logger;
+    struct vxc_time_options time;
     uint32_t election_timeout_ms;
     uint32_t heartbeat_ms;
     bool apply_each; /* reference mode: commit LMDB after every command */
@@ -136,8 +149,9 @@ void vxc_replica_on_log(struct vxc_replica *replica);
 void vxc_replica_on_store(struct vxc_replica *replica);
 
 /* Tells when a linearizable read may be answered from the applied state. 0 and *round 0: now,
- * because this node is alone in the committed and in the newest configuration. 0 and *round > 0:
- * when on_reads says so of this round or a later one; all reads of one turn share a round.
+ * because this node is alone in the committed and in the newest configuration, and no expiry is
+ * overdue after a pause. 0 and *round > 0: when on_reads says so of this round or a later one; all
+ * reads of one turn share a round.
  * VXC_ENOTPRIMARY; VXC_EBUSY: a new primary is not ready yet. */
 int vxc_replica_read(struct vxc_replica *replica, uint64_t *round);
 
@@ -248,7 +262,7 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
 bool vxc_replica_has_diverged(const struct vxc_replica *replica);
 
 bool vxc_replica_is_primary(const struct vxc_replica *replica);
-/* primary, no-op applied, bootstrapped */
+/* primary, no-op applied, bootstrapped, and what was due before its term has expired */
 bool vxc_replica_is_ready(const struct vxc_replica *replica);
 
 /* Whether a commit or a sync of the state is running, and is not waiting for disk space. */
@@ -263,7 +277,7 @@ int vxc_replica_admission_percent(const struct vxc_replica *replica);
 bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_class write_class,
                                  uint64_t size);
 
-/* Estimated cluster time now, for leases and status: last stamp plus the monotonic time since. */
+/* Cluster time now on the primary; elsewhere, that of the last applied entry. */
 uint64_t vxc_replica_time_ms(const struct vxc_replica *replica);
 
 struct vxc_replica_status {

@@ -83,7 +83,6 @@ static size_t apply_next(struct vxc_replica *replica)
     switch (entry.type) {
     case VXC_LOG_COMMAND:
         apply_command_entry(replica, &entry);
-        vxc_replica_follow_time(replica);
         break;
     case VXC_LOG_CHANGE:
         if (vxc_configuration_decode(entry.payload, &replica->committed) != 0) {

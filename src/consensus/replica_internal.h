@@ -153,13 +153,27 @@ struct vxc_replica_remote {
     uint64_t release_ms;                   /* when retained log is next checked for release */
 };
 
+struct vxc_replica_time {
+    struct vxc_stamp stamp;
+    struct vxc_stamped_entry followed; /* the last one that was recovered or received */
+    uint64_t primary_term;             /* in which this node has stamped entries since; 0 = none */
+    struct vxc_time_record record;     /* the latest; its write may be incomplete */
+    struct vxc_time_record previous_record; /* may still be the stored one */
+    uint64_t seen_ns;                       /* boot clock, at the last check for a pause */
+
+    /* of a primary, in cluster time */
+    uint64_t term_began_ms;
+    uint64_t stamped_ms; /* its last entry */
+    uint64_t overdue_ms; /* reads wait for the deadlines up to here */
+};
+
 struct vxc_replica {
     struct vxc_replica_options options;
     struct vxc_vote vote; /* as stored */
     struct vxc_engine *engine;
     struct vxc_proposals proposals;
     struct vxc_freeze freeze;
-    struct vxc_stamp stamp;
+    struct vxc_replica_time time;
     bool stopping;
 
     /* what the owner was told last */
@@ -171,7 +185,6 @@ struct vxc_replica {
     /* of our own term as primary; zero when it begins */
     uint64_t noop_index;      /* our first entry; 0 = not written yet */
     uint64_t bootstrap_index; /* 0 = not proposed */
-    uint64_t term_began_ms;   /* cluster time */
     bool ready;               /* no-op applied and the state bootstrapped */
 
     /* applying */
@@ -379,15 +392,24 @@ uint64_t vxc_replica_best_heir(struct vxc_replica *replica, uint64_t checkpoint_
 
 /* ---- replica_time.c ---- */
 
+/* At startup: continues from the log and the time record. Fails if the log cannot be read. */
+int vxc_replica_resume_time(struct vxc_replica *replica, struct vxc_error *err);
 /* Once per turn. */
 void vxc_replica_count_time(struct vxc_replica *replica);
-/* A follower counts from the applied stamp again. Call after each command entry. */
-void vxc_replica_follow_time(struct vxc_replica *replica);
-/* This node has become the primary. */
-void vxc_replica_take_over_time(struct vxc_replica *replica);
+/* Call before appending a command entry other than as the primary. */
+void vxc_replica_follow_time(struct vxc_replica *replica, uint64_t index, uint64_t term,
+                             struct vxc_slice payload);
+/* This node has become the primary of `term`. */
+void vxc_replica_take_over_time(struct vxc_replica *replica, uint64_t term);
+/* The stamp for an entry that this node creates now. */
+uint64_t vxc_replica_take_stamp(struct vxc_replica *replica);
+/* Whether the state has deadlines that passed before this primary's term or during a pause. */
+bool vxc_replica_has_overdue(struct vxc_replica *replica);
+/* Submits an entry that expires some of them. False: none is left, or none can be submitted. */
+bool vxc_replica_expire_overdue(struct vxc_replica *replica);
 /* An idle primary logs cluster time while a deadline is pending. Returns ms until the next tick. */
 uint64_t vxc_replica_tick(struct vxc_replica *replica);
-/* Before a clean stop: a single node logs the time since its last entry. */
+/* Before a clean stop: stores the time record; a single node also logs the time. */
 void vxc_replica_save_time(struct vxc_replica *replica);
 
 /* ---- replica_disk.c ---- */

@@ -44,8 +44,8 @@ static int submit_entry(struct vxc_replica *replica, const struct vxc_engine_nex
 static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next *next)
 {
     const uint64_t count = replica->proposals.open_count;
-    const struct vxc_slice payload = vxc_proposals_close(
-        &replica->proposals, vxc_stamp_take(&replica->stamp, vxc_replica_now_ns(replica)));
+    const struct vxc_slice payload =
+        vxc_proposals_close(&replica->proposals, vxc_replica_take_stamp(replica));
     const int rv = submit_entry(replica, next, VXC_LOG_COMMAND, payload);
 
     if (rv == 0) {
@@ -189,7 +189,8 @@ int vxc_replica_read(struct vxc_replica *replica, uint64_t *round)
     if (!replica->ready) {
         return VXC_EBUSY;
     }
-    if (!VXC_PLANTED(read_without_probe) && !vxc_engine_is_alone(replica->engine)) {
+    if ((!VXC_PLANTED(read_without_probe) && !vxc_engine_is_alone(replica->engine)) ||
+        vxc_replica_has_overdue(replica)) {
         *round = vxc_read_index_want(&replica->reads);
     }
     return 0;
@@ -212,6 +213,9 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
         probe.probe.round = round;
         probe.probe.term = vxc_engine_term(replica->engine);
         vxc_replica_push_all(replica, &probe, true);
+    }
+    if (vxc_replica_has_overdue(replica) && !VXC_PLANTED(time_read_precedes_expiry)) {
+        return retry_ms;
     }
     /* Reads await neither a paused entry nor one that waits for an LMDB commit. A ready primary has
      * applied all acknowledged ones. */
@@ -461,7 +465,7 @@ uint64_t vxc_replica_submit_probe(struct vxc_replica *replica)
     rv = rv != 0 ? rv : vxc_entry_begin(&entry);
     rv = rv != 0 ? rv : vxc_entry_add(&entry, &command);
     if (rv == 0) {
-        vxc_entry_finish(&entry, vxc_stamp_take(&replica->stamp, vxc_replica_now_ns(replica)), 1);
+        vxc_entry_finish(&entry, vxc_replica_take_stamp(replica), 1);
         rv = submit_entry(replica, &next, VXC_LOG_COMMAND, vxc_buffer_slice(&entry));
     }
     vxc_buffer_free(&entry);
@@ -485,9 +489,9 @@ void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms)
 
 /* ---- becoming and ceasing to be primary ---- */
 
-static void begin_term(struct vxc_replica *replica)
+static void begin_term(struct vxc_replica *replica, uint64_t term)
 {
-    vxc_replica_take_over_time(replica);
+    vxc_replica_take_over_time(replica, term);
     replica->noop_index = 0;
     replica->bootstrap_index = 0;
     replica->ready = false;
@@ -516,7 +520,7 @@ void vxc_replica_observe(struct vxc_replica *replica)
         vxc_replica_fail_all(replica, VXC_ENOTPRIMARY);
     }
     if (is_primary && (!was_primary || term != replica->term)) {
-        begin_term(replica);
+        begin_term(replica, term);
     }
     if (!is_primary && leader != 0) {
         replica->freeze.replaying = false; /* a backup is never ready: it follows */
@@ -577,8 +581,11 @@ void vxc_replica_get_ready(struct vxc_replica *replica)
         }
         return;
     }
-    replica->ready = true;
     replica->freeze.replaying = false;
+    if (vxc_replica_expire_overdue(replica) && !VXC_PLANTED(time_ready_precedes_expiry)) {
+        return;
+    }
+    replica->ready = true;
     if (replica->options.on_role != NULL) {
         replica->options.on_role(replica->options.data);
     }

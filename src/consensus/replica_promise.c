@@ -200,8 +200,9 @@ static int append_command(struct vxc_replica *replica, const struct vxc_failover
     rv = rv != 0 ? rv : vxc_entry_begin(&entry);
     rv = rv != 0 ? rv : vxc_entry_add(&entry, &command);
     if (rv == 0) {
-        vxc_replica_take_over_time(replica);
-        vxc_entry_finish(&entry, vxc_stamp_take(&replica->stamp, vxc_replica_now_ns(replica)), 1);
+        vxc_entry_finish(&entry, vxc_replica_take_stamp(replica), 1);
+        vxc_replica_follow_time(replica, vxc_log_last_index(replica->options.log) + 1,
+                                replica->vote.term, vxc_buffer_slice(&entry));
         rv = append(replica, VXC_LOG_COMMAND, &entry);
     }
     vxc_buffer_free(&value);

@@ -1,98 +1,235 @@
-/* Cluster time across idle periods, failovers and restarts (stamp.h has the arithmetic).
+/* Cluster time across idle periods, pauses, failovers and restarts (stamp.h has the arithmetic).
  *
- * Only what is in the log survives a restart, so an idle primary writes empty entries (ticks) while
- * a deadline is pending. A follower counts the time since it applied the last stamp, and continues
- * from there if it is elected. It applies an entry after the primary stamped it, so it never counts
- * more than has elapsed. */
+ * Every node counts from the moment at which it appended the last command entry of another node,
+ * and stamps its own entries from that count. The time record carries the count across a restart.
+ * Only the log survives a reboot or is part of a snapshot, so an idle primary also writes empty
+ * entries (ticks) while a deadline is pending. */
 #include "consensus/replica_internal.h"
 
 #include "base/order.h"
 #include "base/planted.h"
 
 #include <inttypes.h>
+#include <string.h>
+
+static uint64_t boot_ns(const struct vxc_replica *replica)
+{
+    return replica->options.clock->boot_ns(replica->options.clock->data);
+}
+
+static struct vxc_clock_reading read_clocks(const struct vxc_replica *replica)
+{
+    struct vxc_clock_reading now = {.boot_ns = boot_ns(replica)};
+
+    now.wall_us = replica->options.clock->wall_us(replica->options.clock->data);
+    memcpy(now.boot_id, replica->options.time.boot_id, sizeof now.boot_id);
+    return now;
+}
+
+/* ---- the time record ---- */
+
+/* With `wait`, no earlier record remains on return. Without, the next turn may have to retry. */
+static void store_record(struct vxc_replica *replica, bool wait)
+{
+    const struct vxc_time_options *options = &replica->options.time;
+    struct vxc_replica_time *time = &replica->time;
+    struct vxc_time_record record = {0};
+
+    if (time->stamp.boot_ns != VXC_STAMP_STOPPED) {
+        record.reading = read_clocks(replica);
+        record.time_ms = vxc_stamp_at(&time->stamp, record.reading.boot_ns);
+        record.entry = time->followed;
+        record.primary_term = time->primary_term;
+    }
+    if (options->store(options->data, &record, wait)) {
+        time->previous_record = wait ? record : time->record;
+        time->record = record;
+    }
+}
+
+static bool starts_with_bootstrap(struct vxc_slice commands)
+{
+    struct vxc_command command;
+    struct vxc_slice bytes;
+
+    return vxc_entry_next(&commands, &bytes) == 0 && vxc_command_decode(bytes, &command) == 0 &&
+           command.op == VXC_OP_BOOTSTRAP;
+}
+
+/* *is_new: the log ends with the entry that starts a new or restored cluster. */
+static int find_last_command(struct vxc_replica *replica, struct vxc_stamped_entry *last,
+                             bool *is_new, struct vxc_error *err)
+{
+    struct vxc_log *log = replica->options.log;
+    uint64_t index = vxc_log_last_index(log);
+    struct vxc_log_entry entry;
+    struct vxc_entry_head head;
+    struct vxc_slice commands;
+    int rv;
+
+    while (index >= vxc_log_first_index(log) && vxc_log_type(log, index) != VXC_LOG_COMMAND) {
+        index--;
+    }
+    last->compacted = index < vxc_log_first_index(log);
+    last->index = last->compacted ? vxc_log_last_index(log) : index;
+    last->term = vxc_log_term(log, last->index);
+    last->stamp_ms = vxc_fsm_stamp_ms(replica->options.fsm);
+    *is_new = false;
+    if (last->compacted || index <= replica->applied_index) {
+        return 0;
+    }
+    rv = vxc_log_get(log, index, &entry, err);
+    if (rv != 0) {
+        (void)vxc_error_prefix(err, "reading entry %" PRIu64 " of the Raft log", index);
+        return rv;
+    }
+    /* An invalid entry stops the node when it is applied. */
+    if (vxc_entry_read_head(entry.payload, &head, &commands) == 0) {
+        last->stamp_ms = vxc_max_u64(last->stamp_ms, head.stamp_ms);
+        *is_new = starts_with_bootstrap(commands);
+    }
+    return 0;
+}
+
+int vxc_replica_resume_time(struct vxc_replica *replica, struct vxc_error *err)
+{
+    const struct vxc_time_options *options = &replica->options.time;
+    struct vxc_replica_time *time = &replica->time;
+    struct vxc_clock_reading now;
+    bool is_new;
+    const int rv = find_last_command(replica, &time->followed, &is_new, err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    now = read_clocks(replica);
+    time->stamp.time_ms =
+        vxc_time_record_resume(&options->record, &time->followed, &now, options->trust_wall_clock);
+    /* The TTLs of a restored cluster wait for its first primary. */
+    time->stamp.boot_ns = is_new ? VXC_STAMP_STOPPED : boot_ns(replica);
+    time->seen_ns = now.boot_ns;
+    store_record(replica, true);
+    return 0;
+}
+
+/* ---- counting ---- */
+
+void vxc_replica_follow_time(struct vxc_replica *replica, uint64_t index, uint64_t term,
+                             struct vxc_slice payload)
+{
+    struct vxc_replica_time *time = &replica->time;
+    struct vxc_entry_head head;
+    struct vxc_slice commands;
+
+    if ((term == time->followed.term && index <= time->followed.index) ||
+        vxc_entry_read_head(payload, &head, &commands) != 0) {
+        return; /* it was seen earlier, or stops the node when it is applied */
+    }
+    time->followed = (struct vxc_stamped_entry){index, term, head.stamp_ms, false};
+    time->stamp = (struct vxc_stamp){head.stamp_ms, boot_ns(replica)};
+    time->primary_term = 0;
+    if ((vxc_time_record_forbids(&time->record, &time->followed, time->stamp.boot_ns) ||
+         vxc_time_record_forbids(&time->previous_record, &time->followed, time->stamp.boot_ns)) &&
+        !VXC_PLANTED(time_record_outlives_late_entry)) {
+        store_record(replica, true);
+    }
+}
+
+uint64_t vxc_replica_take_stamp(struct vxc_replica *replica)
+{
+    struct vxc_replica_time *time = &replica->time;
+    const uint64_t now_ns = boot_ns(replica);
+
+    if (time->stamp.boot_ns == VXC_STAMP_STOPPED) {
+        time->stamp.boot_ns = now_ns;
+    }
+    time->stamped_ms = vxc_stamp_at(&time->stamp, now_ns);
+    return time->stamped_ms;
+}
+
+void vxc_replica_take_over_time(struct vxc_replica *replica, uint64_t term)
+{
+    struct vxc_replica_time *time = &replica->time;
+
+    time->term_began_ms = time->overdue_ms = vxc_replica_take_stamp(replica);
+    time->primary_term = term;
+    store_record(replica, true);
+}
+
+static void detect_pause(struct vxc_replica_time *time, uint64_t now_ns)
+{
+    if (now_ns > time->seen_ns + (uint64_t)VXC_PAUSE_MS_MIN * 1000000) {
+        time->overdue_ms = vxc_stamp_at(&time->stamp, now_ns);
+    }
+    time->seen_ns = now_ns;
+}
 
 void vxc_replica_count_time(struct vxc_replica *replica)
 {
-    if (replica->leader != 0) {
-        vxc_stamp_look(&replica->stamp, vxc_replica_now_ns(replica));
-    } else {
-        vxc_stamp_skip(&replica->stamp, vxc_replica_now_ns(replica)); /* nobody can renew a TTL */
+    struct vxc_replica_time *time = &replica->time;
+    const struct vxc_clock_reading now = read_clocks(replica);
+
+    detect_pause(time, now.boot_ns);
+    if (time->stamp.boot_ns != VXC_STAMP_STOPPED &&
+        vxc_time_record_is_due(&time->record, &time->followed, &now)) {
+        store_record(replica, false);
     }
 }
 
-void vxc_replica_follow_time(struct vxc_replica *replica)
+/* ---- expiry ---- */
+
+bool vxc_replica_has_overdue(struct vxc_replica *replica)
 {
-    if (replica->role != VXC_ENGINE_LEADER) {
-        vxc_stamp_restart(&replica->stamp, vxc_fsm_stamp_ms(replica->options.fsm),
-                          vxc_replica_now_ns(replica));
+    const uint64_t due_ms = vxc_fsm_next_deadline_ms(replica->options.fsm);
+
+    if (due_ms == UINT64_MAX) {
+        return false;
     }
+    detect_pause(&replica->time, boot_ns(replica)); /* requests are read before the turn */
+    return due_ms <= replica->time.overdue_ms;
 }
 
-/* The stamp of the last command entry in the log. False when that entry is applied. */
-static bool find_unapplied_stamp(struct vxc_replica *replica, uint64_t *stamp_ms)
+bool vxc_replica_expire_overdue(struct vxc_replica *replica)
 {
-    struct vxc_log *log = replica->options.log;
-
-    for (uint64_t i = vxc_log_last_index(log); i > replica->applied_index; i--) {
-        struct vxc_error err = {0};
-        struct vxc_log_entry entry;
-        struct vxc_entry_head head;
-        struct vxc_slice rest;
-
-        if (vxc_log_type(log, i) != VXC_LOG_COMMAND) {
-            continue;
-        }
-        if (vxc_log_get(log, i, &entry, &err) != 0) {
-            (void)vxc_error_prefix(&err, "entry %" PRIu64, i);
-            vxc_replica_end_unread(&err, "reading the Raft log");
-        }
-        /* An unreadable entry stops the node when it is applied. */
-        *stamp_ms = vxc_entry_read_head(entry.payload, &head, &rest) == 0 ? head.stamp_ms : 0;
-        return true;
+    if (!vxc_replica_has_overdue(replica)) {
+        return false;
     }
-    return false;
-}
-
-void vxc_replica_take_over_time(struct vxc_replica *replica)
-{
-    uint64_t stamp_ms;
-
-    /* What was counted since an earlier entry says nothing about the age of a later one: the old
-     * primary may have been suspended between the two. */
-    if (!find_unapplied_stamp(replica, &stamp_ms)) {
-        stamp_ms = vxc_stamp_counted(&replica->stamp);
+    vxc_replica_submit_tick(replica);
+    /* A node that cannot log the expiry must still start, and serve reads and deletes. */
+    if ((replica->proposals.open_count == 0 && vxc_proposals_in_flight(&replica->proposals) == 0) ||
+        vxc_replica_log_is_blocked(replica) || replica->admission.quorum >= VXC_SHORTAGE_MEMORY ||
+        replica->disk.hangs) {
+        replica->time.overdue_ms = 0;
+        return false;
     }
-    replica->term_began_ms = vxc_max_u64(stamp_ms, vxc_fsm_stamp_ms(replica->options.fsm));
-    vxc_stamp_restart(&replica->stamp, replica->term_began_ms, vxc_replica_now_ns(replica));
+    return true;
 }
 
 /* The cluster time of the next periodic tick. Intervals double from the start of the term, so that
- * time also advances on a node that crashes more often than the longest interval. */
-static uint64_t next_tick_ms(const struct vxc_replica *replica)
+ * time also advances on a machine that reboots more often than the longest interval. */
+static uint64_t next_tick_ms(const struct vxc_replica_time *time)
 {
-    const uint64_t stamped_ms = replica->stamp.stamped_ms;
-
-    return stamped_ms +
+    return time->stamped_ms +
            vxc_min_u64(VXC_TICK_MS_MAX,
-                       vxc_max_u64(VXC_TICK_MS_MIN, stamped_ms - replica->term_began_ms));
+                       vxc_max_u64(VXC_TICK_MS_MIN, time->stamped_ms - time->term_began_ms));
 }
 
 uint64_t vxc_replica_tick(struct vxc_replica *replica)
 {
     uint64_t due_ms = vxc_fsm_next_deadline_ms(replica->options.fsm);
-    uint64_t estimate_ms;
+    uint64_t now_ms;
 
-    if (!replica->ready || due_ms == UINT64_MAX) {
+    if (!replica->ready || due_ms == UINT64_MAX || vxc_replica_expire_overdue(replica)) {
         return UINT64_MAX;
     }
     /* The log's reserve is kept for removals and expiry. */
     if (vxc_replica_admit_entry(replica, VXC_WRITE_HOUSEKEEPING, 0) == VXC_ACCEPT &&
         !VXC_PLANTED(idle_time_not_logged)) {
-        due_ms = vxc_min_u64(due_ms, next_tick_ms(replica));
+        due_ms = vxc_min_u64(due_ms, next_tick_ms(&replica->time));
     }
-    estimate_ms = vxc_stamp_estimate(&replica->stamp, vxc_replica_now_ns(replica));
-    if (due_ms > estimate_ms) {
-        return due_ms - estimate_ms;
+    now_ms = vxc_stamp_at(&replica->time.stamp, boot_ns(replica));
+    if (due_ms > now_ms) {
+        return due_ms - now_ms;
     }
     vxc_replica_submit_tick(replica);
     return UINT64_MAX; /* whatever is in flight wakes us when it is applied */
@@ -104,11 +241,11 @@ void vxc_replica_save_time(struct vxc_replica *replica)
         vxc_fsm_next_deadline_ms(replica->options.fsm) != UINT64_MAX) {
         vxc_replica_submit_tick(replica);
     }
+    store_record(replica, true);
 }
 
 uint64_t vxc_replica_time_ms(const struct vxc_replica *replica)
 {
-    return vxc_replica_is_primary(replica)
-               ? vxc_stamp_estimate(&replica->stamp, vxc_replica_now_ns(replica))
-               : vxc_fsm_stamp_ms(replica->options.fsm);
+    return vxc_replica_is_primary(replica) ? vxc_stamp_at(&replica->time.stamp, boot_ns(replica))
+                                           : vxc_fsm_stamp_ms(replica->options.fsm);
 }

@@ -1,6 +1,6 @@
 # The node: one data directory and one port, made of all layers, and who drives it.
 vxc_layer(node
-    SOURCES access.c address.c address_wait.c alone.c call.c config.c config_changes.c config_check.c config_given.c config_load.c
+    SOURCES access.c address.c address_wait.c alone.c call.c clock_file.c config.c config_changes.c config_check.c config_given.c config_load.c
         config_names.c config_paths.c config_struct.c config_view.c config_warnings.c
         connection.c corruption.c drive.c endpoint_file.c greeting.c health.c health_bounds.c health_look.c
         health_members.c health_sites.c identity.c local_client.c mailbox.c memory.c node.c open.c reopen.c repair.c restore.c

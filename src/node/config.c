@@ -41,6 +41,10 @@ const struct vxc_option vxc_option_table[] = {
     {"owner-lock", "FILE", KIND_TEXT, ANYWHERE, AT(owner_lock), 0, 0, "",
      "stop when no other process holds a POSIX lock on this file; for programs that start vxcd",
      IN(node)},
+    {"trust-wall-clock", "true|false", KIND_SWITCH, ANYWHERE, AT(trust_wall_clock), 0, 0, "false",
+     "count downtime across a reboot toward TTLs, by the wall clock; if that is ahead, entries "
+     "expire early",
+     IN(node)},
 
     {"host", "ADDRESS", KIND_ADDRESS, ANYWHERE, AT(host), 0, 0, "127.0.0.1",
      "numeric address to listen on, or localhost", IN(listen)},

@@ -33,6 +33,7 @@ struct vxc_config {
     uint64_t log_retention_mib;
     bool apply_each;
     const char *owner_lock;
+    bool trust_wall_clock;
 
     const char *host; /* NULL = the node does not listen */
     uint64_t port;

@@ -392,6 +392,7 @@ int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, stru
         .fsm = n->fsm,
         .clock = n->clock,
         .logger = &n->logger,
+        .time = vxc_clock_file_options(n->clock_file, n->options.trust_wall_clock),
         .election_timeout_ms = (uint32_t)n->options.election_timeout_ms,
         .heartbeat_ms = (uint32_t)n->options.heartbeat_ms,
         .apply_each = n->options.apply_each,
@@ -520,6 +521,7 @@ static int open_disk(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error
     rv = rv != 0 ? rv : vxc_node_check_fence(n, err);
     rv = rv != 0 ? rv : vxc_node_await_pending_writes(n, err);
     rv = rv != 0 ? rv : vxc_node_identify(n, err);
+    rv = rv != 0 ? rv : vxc_clock_file_open(&n->identity, &n->clock_file, err);
     if (rv != 0) {
         return rv;
     }
@@ -722,6 +724,7 @@ void vxc_node_free(struct vxc_node *n)
     if (n->vote != NULL) {
         vxc_vote_close(n->vote);
     }
+    vxc_clock_file_close(n->clock_file);
     vxc_identity_close(&n->identity, clean);
     vxc_secret_free(&n->secret);
     free_parts(n);

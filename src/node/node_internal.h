@@ -28,6 +28,7 @@
 #include "net/listener.h"
 #include "net/loop.h"
 #include "node/backup/backup.h"
+#include "node/clock_file.h"
 #include "node/config.h"
 #include "node/corruption.h"
 #include "node/identity.h"
@@ -63,6 +64,7 @@ struct vxc_node {
     struct vxc_logger logger;
     const struct vxc_clock *clock;
     struct vxc_identity identity;
+    struct vxc_clock_file *clock_file;
     atomic_bool has_path; /* identity.path is set, and other threads may read it */
     uint64_t life;        /* identifies this start, also among copies of the directory */
     struct vxc_loop *loop;

@@ -8,6 +8,8 @@
 
 enum {
     ROUNDING_MS = 2,
+    RECORD_WRITE_US = 500,
+    DOWN_MS = 3000,
     IDLE_MS_MIN = 3 * VXC_TICK_MS_MAX,
     TTL_MS = 60000,      /* outlasts the check */
     COMMIT_MS = 500,     /* for an entry to reach a majority, over links that lose messages */
@@ -40,6 +42,72 @@ void cluster_time_check_stamp(struct world *world, uint64_t index, uint64_t stam
     }
 }
 
+/* ---- the time record ---- */
+
+static void replace_record(struct node *node, const struct vxc_time_record *record)
+{
+    node->previous_record = node->record;
+    node->record = node->disk.full && node->disk.copies ? (struct vxc_time_record){0} : *record;
+    node->record_at_ns = 0;
+}
+
+static void complete_write(struct node *node)
+{
+    if (node->record_at_ns != 0 && node->world->now_ns >= node->record_at_ns) {
+        replace_record(node, &node->pending_record);
+    }
+}
+
+static bool store_record(void *data, const struct vxc_time_record *record, bool wait)
+{
+    struct node *node = data;
+
+    complete_write(node);
+    if (wait) {
+        replace_record(node, record);
+        node->previous_record = node->record;
+    } else if (node->record_at_ns == 0) {
+        node->pending_record = *record;
+        node->record_at_ns =
+            vxc_max_u64(node->world->now_ns, node->hung_until_ns) + RECORD_WRITE_US * SIM_US;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+struct vxc_time_options cluster_time_options(struct node *node)
+{
+    struct vxc_time_options options = {
+        .trust_wall_clock =
+            node->world->sites == NULL && (node->world->seed + node->id + node->life) % 3 == 0,
+        .record = node->record,
+        .data = node,
+        .store = store_record,
+    };
+
+    vxc_store_u64(options.boot_id, node->boots + 1);
+    return options;
+}
+
+void cluster_time_on_crash(struct node *node, bool reboots)
+{
+    complete_write(node);
+    node->record_at_ns = 0;
+    if (!reboots) {
+        return;
+    }
+    /* The new boot clock may be behind or ahead of the old one. */
+    node->boots++;
+    node->booted_ns = sim_draw(&node->chance, node_clock_ms(node)) * SIM_MS;
+    if (sim_chance(&node->chance, 500)) {
+        node->record =
+            sim_chance(&node->chance, 500) ? node->previous_record : (struct vxc_time_record){0};
+    }
+}
+
+/* ---- the idle cluster ---- */
+
 static void put_with_ttl(struct node *primary, void *data)
 {
     const struct vxc_command command = {.op = VXC_OP_MAP_PUT,
@@ -51,22 +119,56 @@ static void put_with_ttl(struct node *primary, void *data)
     *(int *)data = vxc_replica_propose(primary->replica, &command, NULL);
 }
 
-static void restart(struct world *world, const struct node *only)
+/* Returns the cluster time of the next primary. */
+static uint64_t restart(struct world *world, const struct node *only, enum node_end end,
+                        uint64_t down_ms)
 {
+    bool crashed[SIM_NODES_MAX + 1] = {0};
+    struct node *primary;
+
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
         struct node *node = &world->nodes[id];
 
-        if (node->up && !node->removed && (only == NULL || node == only)) {
-            node_crash(node, NODE_CUT);
-            node_boot(node);
+        crashed[id] = node->up && !node->removed && (only == NULL || node == only);
+        if (crashed[id]) {
+            node_crash(node, end);
         }
+    }
+    sim_run_for(world, down_ms);
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        if (crashed[id] && !world->nodes[id].up) {
+            node_boot(&world->nodes[id]);
+        }
+    }
+    for (uint64_t ms = 0; (primary = node_primary(world)) == NULL; ms += 100) {
+        if (ms >= ELECTION_MS) {
+            sim_violation(world, "liveness: no primary %d ms after a restart", ELECTION_MS);
+        }
+        sim_run_for(world, 100);
+    }
+    return vxc_replica_time_ms(primary->replica);
+}
+
+static void check_downtime(struct world *world)
+{
+    const struct node *primary = node_primary(world);
+    uint64_t expected_ms, after_ms;
+
+    if (primary == NULL) {
+        return;
+    }
+    expected_ms = vxc_replica_time_ms(primary->replica) + DOWN_MS;
+    after_ms = restart(world, NULL, NODE_KILLED, DOWN_MS);
+    if (after_ms + COMMIT_MS < expected_ms) {
+        sim_violation(world, "cluster time: a restart within one boot forgot %" PRIu64 " ms",
+                      expected_ms - after_ms);
     }
 }
 
 void cluster_time_check_idle(struct world *world)
 {
     struct node *primary = node_primary(world);
-    uint64_t before_ms;
+    uint64_t before_ms, after_ms;
     int rv = VXC_EBUSY;
 
     if (primary == NULL || !node_run(primary, put_with_ttl, &rv) || rv != 0) {
@@ -78,15 +180,11 @@ void cluster_time_check_idle(struct world *world)
         return; /* the put may be lost */
     }
     before_ms = vxc_replica_time_ms(primary->replica);
-    restart(world, sim_chance(&world->commits, 500) ? primary : NULL);
-    for (uint64_t ms = 0; (primary = node_primary(world)) == NULL; ms += 100) {
-        if (ms >= ELECTION_MS) {
-            sim_violation(world, "liveness: no primary %d ms after a restart", ELECTION_MS);
-        }
-        sim_run_for(world, 100);
+    after_ms = restart(world, sim_chance(&world->commits, 500) ? primary : NULL, NODE_CUT, 0);
+    if (after_ms + VXC_TICK_MS_MAX + COMMIT_MS < before_ms) {
+        sim_violation(world, "cluster time: a reboot of an idle cluster forgot %" PRIu64 " ms",
+                      before_ms - after_ms);
     }
-    if (vxc_replica_time_ms(primary->replica) + VXC_TICK_MS_MAX + COMMIT_MS < before_ms) {
-        sim_violation(world, "cluster time: a crash of an idle cluster forgot %" PRIu64 " ms",
-                      before_ms - vxc_replica_time_ms(primary->replica));
-    }
+    sim_run_for(world, sim_between(&world->commits, COMMIT_MS, VXC_TICK_MS_MAX));
+    check_downtime(world);
 }

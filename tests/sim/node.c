@@ -51,11 +51,20 @@ static uint64_t monotonic(void *data)
     return node->clock_ns + (node->world->now_ns - node->clock_at_ns) / 1000 * node->rate_per_mille;
 }
 
+/* As on Linux, it has the rate of the monotonic clock. The checks of site failovers need it exact. */
 static uint64_t wall(void *data)
 {
     const struct node *node = data;
 
-    return SIM_WALL_US + node->wall_us + node->world->now_ns / 1000;
+    return SIM_WALL_US + (node->world->sites != NULL ? node->world->now_ns / 1000
+                                                     : node->wall_us + monotonic(data) / 1000);
+}
+
+static uint64_t since_boot(void *data)
+{
+    const struct node *node = data;
+
+    return monotonic(data) - node->booted_ns;
 }
 
 static void random_bytes(void *data, void *out, uint64_t size)
@@ -425,9 +434,10 @@ void node_init(struct node *node, uint64_t id, struct stream chance)
     node->founders = sim_world->options.nodes;
     node->chance = chance;
     node->disk.world = sim_world;
-    node->clock = (struct vxc_clock){node, monotonic, wall, random_bytes};
+    node->clock = (struct vxc_clock){node, monotonic, wall, random_bytes, since_boot};
     node->clock_at_ns = sim_world->now_ns;
     node->clock_ns = sim_between(&node->chance, 1, 1000) * SIM_S;
+    node->wall_us = sim_world->now_ns / 1000 - node->clock_ns / 1000;
     node->rate_per_mille = 1000;
     node->flush_us = NODE_FLUSH_US;
     node->freeze_idle_ms = freezes[sim_draw(&node->chance, 4)];
@@ -551,6 +561,7 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .table = node->table,
         .fsm = node->fsm,
         .clock = &node->clock,
+        .time = cluster_time_options(node),
         .election_timeout_ms = ELECTION_MS,
         .heartbeat_ms = HEARTBEAT_MS,
         .freeze_idle_ms = node->freeze_idle_ms,
@@ -685,6 +696,7 @@ void node_crash(struct node *node, enum node_end kind)
     } else {
         disk_keep_all(&node->disk);
     }
+    cluster_time_on_crash(node, kind == NODE_CUT);
     files_close_all(node);
     heap_end_life(node);
     node->turn_at_ns = UINT64_MAX;

@@ -60,7 +60,15 @@ struct node {
     struct vxc_clock clock;
     uint64_t clock_ns, clock_at_ns; /* it showed the one at the world's other */
     uint64_t rate_per_mille;        /* of the world's time */
-    uint64_t wall_us;               /* added to what the world would say */
+    uint64_t wall_us;               /* added to the monotonic clock */
+    uint64_t boots;                 /* power cuts so far */
+    uint64_t booted_ns;             /* the monotonic clock when the boot clock showed 0 */
+
+    /* the time record */
+    struct vxc_time_record record;          /* in the page cache */
+    struct vxc_time_record previous_record; /* a power cut may bring it back */
+    struct vxc_time_record pending_record;  /* being written, until record_at_ns */
+    uint64_t record_at_ns;                  /* 0 = none is */
 
     /* a life */
     bool up;

@@ -18,6 +18,7 @@ vxc_test(consensus resend SOURCES cluster.c world.c LINK vxc_consensus
 vxc_test(consensus sites SOURCES cluster.c unwritable.c world.c LINK vxc_consensus ${UNWRITABLE}
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_replica_store_vote)
 vxc_test(consensus space LINK vxc_consensus)
+vxc_test(consensus stamp LINK vxc_consensus)
 vxc_test(consensus time SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_space)
 vxc_test(consensus state_stall SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_store_collect)

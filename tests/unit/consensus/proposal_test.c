@@ -1,6 +1,5 @@
-/* Open entry, bounds, first in first out; and cluster time, which stamps the entries. */
+/* Open entry, bounds, first in first out. */
 #include "consensus/proposal.h"
-#include "consensus/stamp.h"
 #include "consensus/write_class.h"
 
 #include "base/error.h"
@@ -234,61 +233,6 @@ static void refused_command_leaves_the_entry_as_it_was(void **state)
     vxc_proposals_deinit(&proposals);
 }
 
-/* ---- stamps ---- */
-
-enum { MS = 1000000 };
-
-static void stamp_follows_the_clock_without_losing_fractions(void **state)
-{
-    struct vxc_stamp stamp;
-    uint64_t now = 5000;
-
-    (void)state;
-    vxc_stamp_restart(&stamp, 100, now);
-    for (int i = 0; i < 1000; i++) {
-        now += 300001;
-        assert_true(vxc_stamp_estimate(&stamp, now) >= stamp.stamped_ms);
-        (void)vxc_stamp_take(&stamp, now);
-    }
-    assert_int_equal(stamp.stamped_ms, 100 + 300);
-}
-
-static void stamp_counts_a_gap_for_a_second_at_most(void **state)
-{
-    struct vxc_stamp stamp;
-
-    (void)state;
-    vxc_stamp_restart(&stamp, 100, 0);
-    assert_int_equal(vxc_stamp_estimate(&stamp, 3600ull * 1000 * MS), 1100);
-    assert_int_equal(vxc_stamp_take(&stamp, 3600ull * 1000 * MS), 1100);
-}
-
-static void stamp_counts_idle_time_in_full_when_it_is_looked_at(void **state)
-{
-    struct vxc_stamp stamp;
-    uint64_t now = 0;
-
-    (void)state;
-    vxc_stamp_restart(&stamp, 0, now);
-    for (int i = 0; i < 120; i++) {
-        now += 500 * (uint64_t)MS;
-        vxc_stamp_look(&stamp, now);
-    }
-    assert_int_equal(vxc_stamp_estimate(&stamp, now), 60000);
-    assert_int_equal(vxc_stamp_take(&stamp, now), 60000);
-    assert_int_equal(vxc_stamp_take(&stamp, now), 60000);
-}
-
-static void stamp_never_goes_back(void **state)
-{
-    struct vxc_stamp stamp;
-
-    (void)state;
-    vxc_stamp_restart(&stamp, 100, 5000 * (uint64_t)MS);
-    assert_int_equal(vxc_stamp_take(&stamp, 4000 * (uint64_t)MS), 100);
-    assert_int_equal(vxc_stamp_take(&stamp, 5001 * (uint64_t)MS), 101);
-}
-
 /* ---- admission ---- */
 
 static void only_what_makes_room_is_taken_without_space(void **state)
@@ -320,10 +264,6 @@ int main(void)
         cmocka_unit_test(entry_holds_no_more_commands_than_a_position_counts),
         cmocka_unit_test(tiny_commands_are_bounded_by_their_overhead),
         cmocka_unit_test(refused_command_leaves_the_entry_as_it_was),
-        cmocka_unit_test(stamp_follows_the_clock_without_losing_fractions),
-        cmocka_unit_test(stamp_counts_a_gap_for_a_second_at_most),
-        cmocka_unit_test(stamp_counts_idle_time_in_full_when_it_is_looked_at),
-        cmocka_unit_test(stamp_never_goes_back),
         cmocka_unit_test(only_what_makes_room_is_taken_without_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -451,24 +451,7 @@ static void idle_primary_reaps_what_falls_due(void **state)
     world_destroy(&world);
 }
 
-static void stopped_process_does_not_make_time_jump(void **state)
-{
-    struct world world;
-    struct write write;
-    uint64_t before;
-
-    (void)state;
-    begin(&world, &(struct world_options){.seed = 6, .lockstep = true});
-    before = vxc_replica_time_ms(world.replica);
-    world.now_ns += 3600ull * 1000000000; /* nobody called for an hour */
-    assert_true(vxc_replica_time_ms(world.replica) - before <= VXC_STAMP_STEP_MS_MAX);
-    assert_int_equal(world_put(&world, &write, "k", text("v")), 0);
-    world_wait(&world, &write);
-    assert_true(vxc_fsm_stamp_ms(world.fsm) - before <= VXC_STAMP_STEP_MS_MAX + 100);
-    world_destroy(&world);
-}
-
-static void cluster_time_goes_on_from_the_last_stamp_after_a_restart(void **state)
+static void cluster_time_goes_on_from_the_last_stamp_after_a_reboot(void **state)
 {
     struct world world;
     struct write write;
@@ -484,6 +467,7 @@ static void cluster_time_goes_on_from_the_last_stamp_after_a_restart(void **stat
     stamp = vxc_fsm_stamp_ms(world.fsm);
     assert_true(stamp >= 25000);
     world_crash(&world);
+    world.boot++;
     world.now_ns = 500; /* another boot of the machine: its clock begins anew */
     assert_int_equal(world_start(&world), 0);
     world_ready(&world);
@@ -1206,8 +1190,7 @@ int main(void)
         cmocka_unit_test(store_without_space_takes_removals_and_loses_nothing),
         cmocka_unit_test(commit_without_space_succeeds_after_its_rows_are_cleared),
         cmocka_unit_test(idle_primary_reaps_what_falls_due),
-        cmocka_unit_test(stopped_process_does_not_make_time_jump),
-        cmocka_unit_test(cluster_time_goes_on_from_the_last_stamp_after_a_restart),
+        cmocka_unit_test(cluster_time_goes_on_from_the_last_stamp_after_a_reboot),
         cmocka_unit_test(idle_state_reaches_the_store_within_the_freeze_age),
         cmocka_unit_test(much_at_once_is_frozen_by_size_without_waiting_for_age),
         cmocka_unit_test(much_log_is_committed_though_few_rows_changed),

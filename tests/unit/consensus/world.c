@@ -26,9 +26,18 @@ static uint64_t world_monotonic(void *data)
     return ((struct world *)data)->now_ns;
 }
 
+static uint64_t world_boot(void *data)
+{
+    const struct world *world = data;
+
+    return world->now_ns + world->suspended_ns;
+}
+
 static uint64_t world_wall(void *data)
 {
-    return 1000000000000000u + ((struct world *)data)->now_ns / 1000;
+    const struct world *world = data;
+
+    return 1000000000000000u + world_boot(data) / 1000 + (uint64_t)world->wall_error_us;
 }
 
 uint64_t random_number(uint64_t *state, uint64_t below)
@@ -82,6 +91,50 @@ static void remove_tree(const char *path)
     const char *const arguments[] = {"rm", "-rf", path, NULL};
 
     run(arguments);
+}
+
+/* ---- the time record: a file, so that it is copied with the folder ---- */
+
+static FILE *open_record(const struct world *world, const char *mode)
+{
+    char *path = path_in(world->folder, "clock");
+    FILE *file = fopen(path, mode);
+
+    free(path);
+    return file;
+}
+
+static bool store_record(void *data, const struct vxc_time_record *record, bool wait)
+{
+    struct world *world = data;
+    FILE *file;
+
+    if (!wait && world->record_is_slow) {
+        return false;
+    }
+    world->record_writes++;
+    world->record_waits += wait;
+    file = open_record(world, "r+");
+    file = file != NULL ? file : open_record(world, "w");
+    assert_non_null(file);
+    assert_int_equal(fwrite(record, sizeof *record, 1, file), 1);
+    assert_int_equal(fclose(file), 0);
+    return true;
+}
+
+static struct vxc_time_options time_options(struct world *world)
+{
+    struct vxc_time_options options = {.boot_id = {world->boot},
+                                       .trust_wall_clock = world->trusts_wall_clock,
+                                       .data = world,
+                                       .store = store_record};
+    FILE *file = open_record(world, "r");
+
+    if (file != NULL) {
+        assert_int_equal(fread(&options.record, sizeof options.record, 1, file), 1);
+        assert_int_equal(fclose(file), 0);
+    }
+    return options;
 }
 
 /* ---- hooks ---- */
@@ -167,9 +220,9 @@ void world_create(struct world *world, const struct world_options *options)
 {
     const char *base = getenv("TMPDIR");
 
-    *world = (struct world){.options = *options, .now_ns = 1000000000};
+    *world = (struct world){.options = *options, .now_ns = 1000000000, .boot = 1};
     world->random = options->seed * 0x9e3779b97f4a7c15u + 88172645463325252u;
-    world->clock = (struct vxc_clock){world, world_monotonic, world_wall, world_random};
+    world->clock = (struct vxc_clock){world, world_monotonic, world_wall, world_random, world_boot};
     assert_true(asprintf(&world->root, "%s/vxc-replica-XXXXXX", base == NULL ? "/tmp" : base) > 0);
     assert_non_null(mkdtemp(world->root));
     world->folder = path_in(world->root, "0");
@@ -221,6 +274,7 @@ int world_start(struct world *world)
         .initial = world->options.initial,
         .joins = world->options.joins,
         .clock = &world->clock,
+        .time = time_options(world),
         .election_timeout_ms = ELECTION_MS,
         .heartbeat_ms = 100,
         .sites = world->options.sites,

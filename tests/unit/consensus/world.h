@@ -32,6 +32,12 @@ struct world {
     char *folder; /* of this one */
     unsigned lives;
     uint64_t now_ns;
+    uint64_t suspended_ns; /* counted by the boot clock and the wall clock only */
+    int64_t wall_error_us;
+    uint8_t boot; /* the boot id; 0 = unknown */
+    bool trusts_wall_clock;
+    bool record_is_slow; /* writes of the time record that nobody waits for never complete */
+    uint64_t record_writes, record_waits;
     uint64_t random;
     struct vxc_clock clock;
     struct vxc_log *log;

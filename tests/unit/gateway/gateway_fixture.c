@@ -373,7 +373,7 @@ int world_setup(void **state)
     vxc_fsm_set_hooks(w->state.fsm, &(struct vxc_fsm_hooks){w, on_result, on_event});
     w->now_ms = 1000;
     w->budget = vxc_budget_usual;
-    w->clock = (struct vxc_clock){w, monotonic_ns, wall_us, not_so_random};
+    w->clock = (struct vxc_clock){w, monotonic_ns, wall_us, not_so_random, monotonic_ns};
     w->replica = (struct vxc_replica){.term = 1,
                                       .added = UINT64_MAX,
                                       .promoted = UINT64_MAX,

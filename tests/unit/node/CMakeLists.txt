@@ -1,4 +1,5 @@
 vxc_test(node address SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
+vxc_test(node clock_file LINK vxc_node Threads::Threads -Wl,--wrap=vxc_disk_write)
 vxc_test(node config SYSTEM LINK vxc_node)
 vxc_test(node health LINK vxc_node)
 vxc_test(node identity LINK vxc_node)

@@ -13,10 +13,11 @@
 enum { DEPTH_MAX = 3, FILES_MAX = 5000 };
 
 /* What a node makes. Names of other files are their owner's business. */
-static const char *const known[] = {
-    "node",     "lock",   "endpoint", "port",      "peers",   "alone",    "restored", "clean",
-    "log",      "vote",   "state",    "snapshots", "install", "outgoing", "incoming", "data.mdb",
-    "lock.mdb", "base-a", "base-b",   "spare",     "vote-a",  "vote-b",   "old",      "image.part"};
+static const char *const known[] = {"node",     "lock",      "endpoint", "port",       "peers",
+                                    "alone",    "restored",  "clean",    "log",        "vote",
+                                    "state",    "snapshots", "install",  "outgoing",   "incoming",
+                                    "data.mdb", "lock.mdb",  "base-a",   "base-b",     "spare",
+                                    "vote-a",   "vote-b",    "old",      "image.part", "clock"};
 
 static bool is_known(const char *name)
 {

@@ -51,6 +51,7 @@ static const char *const harmless[] = {
     "i-accept-plaintext-on",
     "cluster-id",
     "state-quota",
+    "trust-wall-clock",
 };
 
 enum { HARMLESS = sizeof harmless / sizeof harmless[0] };
