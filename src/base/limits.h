@@ -221,6 +221,11 @@
  * expire VXC_REAP_ROWS_PER_ENTRY scattered rows fit the minimum */
 #define VXC_STATE_RESERVE_MIN (16ull * VXC_MIB)
 #define VXC_STATE_RESERVE_MAX (32ull * VXC_MIB)
+/* bytes by which session state may grow the state while a majority of the voters is full: a part of
+ * the smallest reserve that deletes do not need */
+#define VXC_SESSION_ALLOWANCE_BYTES (VXC_STATE_RESERVE_MIN / 4)
+/* bytes by which the HA entries of Vert.x nodes may exceed the state quota */
+#define VXC_QUOTA_ALLOWANCE_BYTES (1ull * VXC_MIB)
 /* bytes that the state leaves free for the small files of a start and for a small image */
 #define VXC_DISK_FLOOR_BYTES (4ull * VXC_MIB)
 /* bytes beyond the reserve at which growth stops: more than the few pages that every commit frees,

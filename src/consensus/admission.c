@@ -64,6 +64,19 @@ enum vxc_admission vxc_admission_decide_entry(const struct vxc_admission_facts *
                : VXC_REJECT_LOG_FULL;
 }
 
+static enum vxc_admission decide_quota(const struct vxc_admission_facts *facts,
+                                       const struct vxc_admission_request *request,
+                                       uint64_t allowance)
+{
+    const uint64_t needed = facts->quota_in_flight + request->quota_bytes;
+
+    if (request->quota_bytes == 0 || needed <= allowance ||
+        needed - allowance <= facts->quota_left) {
+        return VXC_ACCEPT;
+    }
+    return facts->quota_in_flight != 0 ? VXC_WAIT_QUOTA : VXC_REJECT_QUOTA;
+}
+
 static enum vxc_admission decide_growth(const struct vxc_admission_facts *facts,
                                         const struct vxc_admission_request *request)
 {
@@ -77,14 +90,28 @@ static enum vxc_admission decide_growth(const struct vxc_admission_facts *facts,
         }
         return disk == VXC_SPACE_FULL ? VXC_REJECT_DISK_FULL : VXC_REJECT_QUORUM_DISK_FULL;
     }
-    if (disk == VXC_SPACE_WAIT) {
-        return VXC_WAIT_STATE_COMMIT;
+    return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_quota(facts, request, 0);
+}
+
+static enum vxc_admission decide_session(const struct vxc_admission_facts *facts,
+                                         const struct vxc_admission_request *request)
+{
+    const enum vxc_space_verdict disk =
+        facts->disk == NULL
+            ? VXC_SPACE_FITS
+            : vxc_space_judge_session(facts->disk, &facts->backlog, request->state_bytes);
+    const bool quorum_has_room =
+        facts->quorum == VXC_SHORTAGE_NONE ||
+        facts->quorum_growth + request->state_bytes <= VXC_SESSION_ALLOWANCE_BYTES;
+
+    if (disk == VXC_SPACE_FITS && quorum_has_room) {
+        return decide_quota(facts, request, facts->quota_allowance);
     }
-    if (request->quota_bytes != 0 &&
-        facts->quota_in_flight + request->quota_bytes > facts->quota_left) {
-        return facts->quota_in_flight != 0 ? VXC_WAIT_QUOTA : VXC_REJECT_QUOTA;
+    if (facts->commit_failed) {
+        return VXC_REJECT_DISK_FULL;
     }
-    return VXC_ACCEPT;
+    /* Beyond its allowance it is ordinary growth, for which pending work may still make room. */
+    return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_growth(facts, request);
 }
 
 enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
@@ -105,6 +132,8 @@ enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
     decision = vxc_admission_decide_entry(facts, write_class, request->entry_bytes);
     if (decision == VXC_ACCEPT && write_class == VXC_WRITE_GROWTH) {
         decision = decide_growth(facts, request);
+    } else if (decision == VXC_ACCEPT && write_class == VXC_WRITE_SESSION) {
+        decision = decide_session(facts, request);
     }
     if (decision == VXC_ACCEPT && write_class != VXC_WRITE_REMOVAL && facts->backlog_full) {
         return facts->commit_failed ? VXC_REJECT_DISK_FULL : VXC_WAIT_COMMIT_BACKLOG;

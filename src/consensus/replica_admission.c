@@ -174,6 +174,13 @@ static struct vxc_admission_facts log_facts(const struct vxc_replica *replica)
     };
 }
 
+/* Lowers `*base` to `value`, and returns by how much the value exceeds it. */
+static uint64_t growth_since(uint64_t *base, uint64_t value)
+{
+    *base = *base == 0 ? value : vxc_min_u64(*base, value);
+    return value - *base;
+}
+
 static struct vxc_admission_facts all_facts(struct vxc_replica *replica)
 {
     struct vxc_replica_admission *a = &replica->admission;
@@ -187,12 +194,20 @@ static struct vxc_admission_facts all_facts(struct vxc_replica *replica)
     if (facts.disk != NULL || facts.quorum != VXC_SHORTAGE_NONE) {
         facts.reclaim_pending = is_reclaim_pending(replica);
     }
+    if (facts.quorum != VXC_SHORTAGE_NONE) { /* the state has about the same size on every member */
+        facts.quorum_growth = growth_since(&a->quorum_base, vxc_replica_state_bytes(replica));
+    }
     facts.quota_left = UINT64_MAX;
     if (quota != 0) {
+        const uint64_t used = vxc_fsm_quota_used(replica->options.fsm);
+        const uint64_t excess = growth_since(&a->quota_base, vxc_max_u64(used, quota));
+
         a->quota_in_flight =
             vxc_min_u64(a->quota_in_flight, vxc_proposals_bytes(&replica->proposals));
         facts.quota_in_flight = a->quota_in_flight;
-        facts.quota_left = quota - vxc_min_u64(quota, vxc_fsm_quota_used(replica->options.fsm));
+        facts.quota_left = quota - vxc_min_u64(quota, used);
+        facts.quota_allowance =
+            VXC_QUOTA_ALLOWANCE_BYTES - vxc_min_u64(VXC_QUOTA_ALLOWANCE_BYTES, excess);
     }
     return facts;
 }
@@ -204,7 +219,7 @@ static struct vxc_admission_request request_of(const struct vxc_replica *replica
         .write_class = write_class,
         .entry_bytes = replica->proposals.open.size + size,
         .state_bytes = size,
-        .quota_bytes = write_class == VXC_WRITE_GROWTH ? size + COMMAND_OVERHEAD : 0,
+        .quota_bytes = vxc_write_class_grows(write_class) ? size + COMMAND_OVERHEAD : 0,
     };
 }
 
@@ -295,6 +310,9 @@ void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
 
     expire_backoff(replica, now_ms);
     update_quorum(replica, now_ms);
+    if (a->quorum == VXC_SHORTAGE_NONE) {
+        a->quorum_base = 0;
+    }
     limit_reclaim_wait(replica, now_ms);
     if ((a->stalls & ~(1u << VXC_WAIT_QUOTA)) != 0) {
         vxc_freeze_want(&replica->freeze, replica->applied_index);

@@ -140,6 +140,9 @@ struct vxc_replica_admission {
     uint64_t reports_until_ms; /* when the last report of any peer expires */
     struct vxc_reclaim_wait reclaim;
     uint64_t quota_in_flight;
+    /* Bytes from which the allowances of session state count; 0 = not yet known. */
+    uint64_t quorum_base; /* the least size of the state during the quorum's shortage */
+    uint64_t quota_base;  /* the quota, or the least usage if that has always been higher */
     uint32_t stalls, previous_stalls; /* bit sets of the waits in this turn and the one before */
     uint64_t totals[VXC_ADMISSION_COUNT];
 };
@@ -474,6 +477,8 @@ uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms);
 /* The current measurement and backlog; NULL if the disk is unknown or has ample space. */
 const struct vxc_space *vxc_replica_scarce_disk(struct vxc_replica *replica,
                                                 struct vxc_space_backlog *backlog);
+/* Bytes of the state once all accepted writes are committed, at most. */
+uint64_t vxc_replica_state_bytes(const struct vxc_replica *replica);
 /* Whether the open entry changes as many pages as one commit has disk space for. */
 bool vxc_replica_entry_fills_commit(const struct vxc_replica *replica);
 /* Shortens an append to the entries that this follower has disk space for. */

@@ -119,6 +119,13 @@ const struct vxc_space *vxc_replica_scarce_disk(struct vxc_replica *replica,
     return &s->disk;
 }
 
+uint64_t vxc_replica_state_bytes(const struct vxc_replica *replica)
+{
+    const struct vxc_space_backlog backlog = backlog_of(replica);
+
+    return vxc_space_state_bytes(&replica->space.disk, &backlog);
+}
+
 /* Whether a write of this size would be rejected once all pending work is done. */
 static bool is_full_for(const struct vxc_replica *replica, uint64_t size)
 {
@@ -254,7 +261,7 @@ static bool entry_grows(const struct vxc_engine_entry *entry)
     }
     for (uint32_t i = 0; i < head.count && vxc_entry_next(&rest, &bytes) == 0; i++) {
         if (vxc_command_decode(bytes, &command) == 0 &&
-            vxc_write_class_of(&command) == VXC_WRITE_GROWTH) {
+            vxc_write_class_grows(vxc_write_class_of(&command))) {
             return true;
         }
     }

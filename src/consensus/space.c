@@ -51,16 +51,31 @@ static uint64_t growth_of(const struct vxc_space_backlog *backlog)
     return ROW_FACTOR * backlog->row_bytes + ENTRY_FACTOR * backlog->entry_bytes;
 }
 
-/* Whether `size` bytes fit beside `pending` more. A value beyond half a page needs consecutive
- * pages, which scattered free ones do not provide. */
-static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending, uint64_t size)
+/* A value beyond half a page needs consecutive pages, which scattered free ones do not provide. */
+static bool has_pages(const struct vxc_space *space, uint64_t extra, uint64_t pending,
+                      uint64_t size)
 {
-    const uint64_t margin = primary_margin(space);
     const uint64_t consecutive = vxc_max_u64(extension(space, 0) + extra, space->state.contiguous);
 
-    return available(space, margin) + extra >= space->state.reserve + pending + size &&
-           (size <= space->state.page_size / 2 ||
-            consecutive >= pending + size + space->state.reserve / OVERDRAFT_DIVISOR);
+    return size <= space->state.page_size / 2 ||
+           consecutive >= pending + size + space->state.reserve / OVERDRAFT_DIVISOR;
+}
+
+/* Whether `size` bytes fit beside `pending` more. */
+static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending, uint64_t size)
+{
+    return available(space, primary_margin(space)) + extra >=
+               space->state.reserve + pending + size &&
+           has_pages(space, extra, pending, size);
+}
+
+/* Only the preallocated part of the reserve is left once another program has filled the disk. */
+static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64_t size)
+{
+    const uint64_t reserve = vxc_min_u64(space->state.reserve, VXC_STATE_RESERVE_MAX);
+
+    return available(space, 0) >= reserve - reserve / OVERDRAFT_DIVISOR + pending + size &&
+           has_pages(space, 0, pending, size);
 }
 
 enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
@@ -80,12 +95,29 @@ enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
                                                                     : VXC_SPACE_FULL;
 }
 
+enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
+                                               const struct vxc_space_backlog *backlog,
+                                               uint64_t size)
+{
+    /* The hysteresis keeps a nearly exhausted allowance from forcing a commit for every write. */
+    if (!session_fits(space, VXC_DISK_HYSTERESIS_BYTES, size)) {
+        return VXC_SPACE_FULL;
+    }
+    return session_fits(space, growth_of(backlog), size) ? VXC_SPACE_FITS : VXC_SPACE_WAIT;
+}
+
 bool vxc_space_can_follow(const struct vxc_space *space, const struct vxc_space_backlog *backlog,
                           uint64_t size)
 {
     const uint64_t reserve = space->state.reserve - space->state.reserve / OVERDRAFT_DIVISOR;
 
     return available(space, 0) >= reserve + backlog->row_bytes + backlog->entry_bytes + size;
+}
+
+uint64_t vxc_space_state_bytes(const struct vxc_space *space,
+                               const struct vxc_space_backlog *backlog)
+{
+    return space->state.live + growth_of(backlog);
 }
 
 uint64_t vxc_space_headroom(const struct vxc_space *space)

@@ -41,10 +41,19 @@ enum vxc_space_verdict {
 enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size);
 
+/* The same for session state, which may use a quarter of the preallocated reserve. */
+enum vxc_space_verdict vxc_space_judge_session(const struct vxc_space *space,
+                                               const struct vxc_space_backlog *backlog,
+                                               uint64_t size);
+
 /* Whether a follower can store `size` more bytes of entries that grow the state. It goes further
  * than a primary would, so that it accepts what a primary with an equal disk has admitted. */
 bool vxc_space_can_follow(const struct vxc_space *space, const struct vxc_space_backlog *backlog,
                           uint64_t size);
+
+/* Bytes of the state once the backlog is committed, at most. */
+uint64_t vxc_space_state_bytes(const struct vxc_space *space,
+                               const struct vxc_space_backlog *backlog);
 
 /* Bytes by which the state can grow before writes are refused. */
 uint64_t vxc_space_headroom(const struct vxc_space *space);

@@ -2,6 +2,10 @@
 
 #include <stdbool.h>
 
+/* Each Vert.x node with high availability keeps an entry in this map, and counts toward no quorum
+ * without it. The entry is removed when the node leaves or is failed over. */
+static const char vertx_ha_map[] = "__vertx.haInfo";
+
 static bool only_removes(uint16_t op)
 {
     switch (op) {
@@ -65,6 +69,16 @@ enum vxc_write_class vxc_write_class_of(const struct vxc_command *command)
     case VXC_OP_SITE_SET:
     case VXC_OP_SESSION_OPEN:
         return VXC_WRITE_HOUSEKEEPING;
+    case VXC_OP_NODE_JOIN:
+    case VXC_OP_NODE_SET_INFO:
+    case VXC_OP_REGISTRATION_ADD:
+    case VXC_OP_REGISTRATION_RESYNC:
+    case VXC_OP_WATCH_ADD:
+    case VXC_OP_LOCK_ACQUIRE:
+        return VXC_WRITE_SESSION;
+    case VXC_OP_MAP_PUT:
+        return vxc_slice_equal(command->name, vxc_slice_of_string(vertx_ha_map)) ? VXC_WRITE_SESSION
+                                                                                 : VXC_WRITE_GROWTH;
     case VXC_OP_NAMESPACE_ENSURE: /* without a name, it orders a session's resume in the log */
         return command->name.size == 0 ? VXC_WRITE_HOUSEKEEPING : VXC_WRITE_GROWTH;
     case VXC_OP_TRANSACTION:

@@ -7,6 +7,9 @@
 enum vxc_write_class {
     /* Anything that is not known to belong to another class. It uses no reserve. */
     VXC_WRITE_GROWTH,
+    /* Adds state that ends with its session, which an application needs in order to start. It may
+     * use a bounded part of the state's reserve. */
+    VXC_WRITE_SESSION,
     /* Adds a bounded amount, and is needed in order to delete. It may use the state's reserve. */
     VXC_WRITE_HOUSEKEEPING,
     /* Housekeeping whose result depends on a commit. */
@@ -17,5 +20,11 @@ enum vxc_write_class {
 };
 
 enum vxc_write_class vxc_write_class_of(const struct vxc_command *command);
+
+/* Whether only admission limits the space that writes of this class take. */
+static inline bool vxc_write_class_grows(enum vxc_write_class write_class)
+{
+    return write_class == VXC_WRITE_GROWTH || write_class == VXC_WRITE_SESSION;
+}
 
 #endif

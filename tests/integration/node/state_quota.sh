@@ -44,6 +44,9 @@ node_stop
 echo 'state-quota = 1M' >"$work/vxcd.conf"
 node_start "$data" --config "$work/vxcd.conf"
 check 'below the current use, growth is refused' is_refused put_bytes new 1
+check 'a Vert.x node can write its HA entry' vxc -q map put __vertx.haInfo node '{}'
+head -c $MIB /dev/zero >"$work/value"
+check 'but only within an allowance' is_refused vxc -q map put __vertx.haInfo large --file "$work/value"
 check 'a value can become smaller' put_bytes k 10
 check 'data can be deleted' vxc -q --yes map clear m
 check 'and then writes are accepted' put_bytes new 1

@@ -68,6 +68,50 @@ static void a_full_disk_stops_only_growth(void **state)
     assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_ACCEPT);
 }
 
+static void session_state_uses_a_quarter_of_the_preallocated_reserve(void **state)
+{
+    struct vxc_admission_facts facts = healthy;
+    struct vxc_space disk = full_disk;
+
+    (void)state;
+    facts.disk = &disk;
+    disk.state.preallocated = VXC_STATE_RESERVE_MIN;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_DISK_FULL);
+    assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_ACCEPT);
+    facts.backlog.row_bytes = VXC_STATE_RESERVE_MIN / 4;
+    assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_WAIT_STATE_COMMIT);
+    facts.commit_failed = true;
+    assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_REJECT_DISK_FULL);
+
+    facts = healthy;
+    facts.disk = &disk;
+    disk.state.preallocated = VXC_STATE_RESERVE_MIN / 4 * 3;
+    assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_REJECT_DISK_FULL);
+    disk.state.reserve = 4 * VXC_STATE_RESERVE_MAX; /* of a large state */
+    disk.state.preallocated = VXC_STATE_RESERVE_MAX;
+    assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_ACCEPT);
+}
+
+static void session_state_has_an_allowance_beyond_full_followers_and_the_quota(void **state)
+{
+    struct vxc_admission_facts facts = healthy;
+
+    (void)state;
+    facts.quorum = VXC_SHORTAGE_HEADROOM;
+    facts.quorum_growth = VXC_SESSION_ALLOWANCE_BYTES - SIZE;
+    assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_ACCEPT);
+    facts.quorum_growth++;
+    assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_REJECT_QUORUM_DISK_FULL);
+
+    facts = healthy;
+    facts.quota_left = 0;
+    facts.quota_allowance = SIZE;
+    assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_QUOTA);
+    assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_ACCEPT);
+    facts.quota_allowance--;
+    assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_REJECT_QUOTA);
+}
+
 static void nothing_waits_for_a_commit_that_has_no_space(void **state)
 {
     struct vxc_admission_facts facts = healthy;
@@ -118,6 +162,8 @@ int main(void)
         cmocka_unit_test(each_class_leaves_its_part_of_the_log_reserve),
         cmocka_unit_test(every_class_waits_for_a_truncation),
         cmocka_unit_test(a_full_disk_stops_only_growth),
+        cmocka_unit_test(session_state_uses_a_quarter_of_the_preallocated_reserve),
+        cmocka_unit_test(session_state_has_an_allowance_beyond_full_followers_and_the_quota),
         cmocka_unit_test(nothing_waits_for_a_commit_that_has_no_space),
         cmocka_unit_test(the_quota_rejects_only_when_nothing_is_in_flight),
         cmocka_unit_test(the_least_affected_majority_decides),
