@@ -142,6 +142,17 @@ static int write_from_spare(const struct vxc_identity *identity, const char *nam
     return rewrite(identity, name, text, strlen(text), durable, err);
 }
 
+/* Must precede the log and the state, which may preallocate all free space. */
+static void create_spare(const struct vxc_identity *identity)
+{
+    char spare[1200];
+
+    vxc_identity_path(identity, "spare", spare);
+    if (access(spare, F_OK) != 0) {
+        (void)write_whole(identity, "spare", "\n", 1, false, NULL); /* the disk may be full */
+    }
+}
+
 /* The process that holds the lock, from the file's text; 0 when it cannot be read. */
 static long holder(int fd)
 {
@@ -361,6 +372,7 @@ int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct v
     if (rv == 0) {
         vxc_identity_remove_endpoint(identity); /* left by a killed process */
         identity->clean = move_to_spare(identity, "clean");
+        create_spare(identity);
     } else {
         vxc_identity_close(identity, false);
     }
@@ -392,9 +404,17 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
                                 struct vxc_error *err)
 {
     char line[160];
+    char both[192];
+    int rv;
 
     (void)snprintf(line, sizeof line, "%s\n", endpoint);
-    return write_from_spare(identity, "endpoint", line, false, err); /* obsolete after a crash */
+    rv = write_from_spare(identity, "endpoint", line, false, err); /* obsolete after a crash */
+    if (rv == VXC_ENOSPC) {
+        /* The lock file has a block already. Without the address, no client could delete data. */
+        (void)snprintf(both, sizeof both, "%ld\n%s", (long)getpid(), line);
+        (void)overwrite(identity->lock_descriptor, both, strlen(both)); /* the caller retries */
+    }
+    return rv;
 }
 
 void vxc_identity_remove_endpoint(const struct vxc_identity *identity)

@@ -2,7 +2,8 @@
  *
  *   DIR/node       who this node is: node id, the directory's incarnation, which no other directory
  *                  has, and its life, one more with each start; written anew, whole, by each start
- *   DIR/lock       held by flock() for the life of the process; never left behind by a crash
+ *   DIR/lock       held by flock() for the life of the process; never left behind by a crash.
+ *                  It holds the process id and, if there is no space for endpoint, the address
  *   DIR/endpoint   host:port while the node listens
  *   DIR/port       the port it listened on last; stays
  *   DIR/peers      where the other members were last, as in --initial-cluster; stays

@@ -138,6 +138,32 @@ def ask(node, name, **fields):
     assert errors == [None], errors
 
 
+@contextlib.contextmanager
+def application(node):
+    """The writes of a Vert.x node that starts. Yields its connection."""
+    with contextlib.closing(node.connect()) as connection:
+        connection.open_session()
+        for name, fields in (("watch_add", {"kind": 1, "name": "m"}),
+                             ("node_join", {"node_id": "n"}),
+                             ("node_set_info", {"info": "host:1"}),
+                             ("map_put", {"map": "__vertx.haInfo", "key": "n", "value": bytes(5000)}),
+                             ("registration_add", {"address": "a", "node_id": "n", "seq": 1}),
+                             ("lock_acquire", {"lock": "l"})):
+            reply = connection.ask(name, sequenced=True, **fields)
+            assert reply.kind_name != "error_reply", (name, reply)
+        yield connection
+        assert connection.ask("session_close").kind_name != "error_reply"
+
+
+def register_until_rejected(connection):
+    """Returns the bytes that were accepted."""
+    for count in itertools.count():
+        reply = connection.ask("registration_add", address=f"a{count}", node_id="n", data=bytes(60_000))
+        if reply.kind_name == "error_reply":
+            assert reply.code == wire.NO_SPACE, reply
+            return count * 60_000
+
+
 def await_commit(node):
     applied = node.status()["applied_index"]
     until(lambda: node.status()["lmdb_applied_index"] >= applied, what="the commit does not succeed")
@@ -209,6 +235,40 @@ def sessions_locks_and_revocations_work_on_a_full_disk():
         vxc(node.endpoint, "user", "set", "app", "--revoke")
         vxc(node.endpoint, "user", "remove", "app")
         await_commit(node)
+
+
+@check
+def an_application_starts_on_a_full_disk_but_cannot_exhaust_the_reserve():
+    with single("application") as node:
+        keys = fill(node, 400)
+        await_commit(node)
+        take_all_space(node)
+        with application(node) as connection:
+            register_until_rejected(connection)
+            RANDOM.shuffle(keys)
+            remove(node, keys[:len(keys) // 5])  # changes most pages, and frees hardly any
+            await_commit(node)
+        with application(node):
+            ask(node, "map_clear", map="m")
+        await_writes(node, 400)
+
+
+@check
+def the_address_is_published_without_a_spare_file():
+    with single("endpoint") as node:
+        node.stop()
+        os.unlink(os.path.join(node.data, "clean"))
+        take_all_space(node)
+        with subprocess.Popen([VXCD, "--data", node.data, "--port", "0"],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+            try:
+                lock = pathlib.Path(node.data, "lock")
+                until(lambda: len(lock.read_text().split()) == 2, what="the lock file has no address")
+                vxc(lock.read_text().split()[1], "map", "clear", "m")
+            finally:
+                process.kill()
+        os.unlink(os.path.join(node.data, "foreign"))
+        node.start()
 
 
 @check
@@ -357,6 +417,8 @@ def full_followers_block_writes_only_as_a_majority_and_recover():
         assert members[2].status()["applied_index"] < members[0].status()["applied_index"]
         until(lambda: members[2].status()["no_space"])
         await_commit(members[2])
+        with application(members[0]) as connection:
+            assert register_until_rejected(connection) < 8 << 20
         remove(members[0], keys)
         await_members(members)
         await_writes(members[0], 1_000_000)

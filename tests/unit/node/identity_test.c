@@ -56,6 +56,19 @@ static void a_new_directory_becomes_private_and_ours(void **state)
     vxc_identity_close(&identity, false);
 }
 
+static void the_first_start_reserves_space_for_the_endpoint(void **state)
+{
+    struct vxc_identity identity;
+    char spare[1200];
+    struct stat s;
+    (void)state;
+    assert_int_equal(vxc_identity_open(data, 7, &identity, NULL), 0);
+    vxc_identity_path(&identity, "spare", spare);
+    assert_int_equal(stat(spare, &s), 0);
+    assert_true(s.st_size > 0);
+    vxc_identity_close(&identity, false);
+}
+
 static void hints_for_the_next_life_may_be_absent_or_damaged(void **state)
 {
     struct vxc_identity identity;
@@ -254,6 +267,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_new_directory_becomes_private_and_ours, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_first_start_reserves_space_for_the_endpoint, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(hints_for_the_next_life_may_be_absent_or_damaged, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_directory_of_another_node_is_refused_by_name, setup,
