@@ -11,11 +11,25 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Kubernetes mounts a secret as root's file that the pod's group may read (fsGroup), and nobody may
- * write. What somebody has made for himself has no need of a group. */
-static bool is_given_by_group(const struct stat *s)
+/* Whether the file's directory hands the file's group to everything in it. */
+static bool is_in_group_directory(const char *path, const struct stat *file)
 {
-    return (s->st_mode & 07) == 0 && (s->st_uid != geteuid() || (s->st_mode & 0222) == 0);
+    const char *slash = strrchr(path, '/');
+    char parent[PATH_MAX];
+    struct stat s;
+
+    (void)snprintf(parent, sizeof parent, "%.*s.", slash == NULL ? 0 : (int)(slash - path + 1),
+                   path);
+    return stat(parent, &s) == 0 && (s.st_mode & S_ISGID) != 0 && s.st_gid == file->st_gid;
+}
+
+/* With fsGroup, Kubernetes mounts a secret as a read-only file of root that the pod's group may
+ * read. On a writable volume, it gives that group access to every file at each mount, and sets the
+ * setgid bit of every directory. In other places, a user's own file needs no group access. */
+static bool is_given_by_group(const char *path, const struct stat *s)
+{
+    return (s->st_mode & 07) == 0 &&
+           (s->st_uid != geteuid() || (s->st_mode & 0222) == 0 || is_in_group_directory(path, s));
 }
 
 static int check_file(int fd, const char *path, struct vxc_error *err)
@@ -29,7 +43,7 @@ static int check_file(int fd, const char *path, struct vxc_error *err)
     if (!S_ISREG(s.st_mode)) {
         return vxc_error_set(err, VXC_EINVAL, "the secret file %s is not a regular file", path);
     }
-    if ((s.st_mode & 077) != 0 && !is_given_by_group(&s)) {
+    if ((s.st_mode & 077) != 0 && !is_given_by_group(path, &s)) {
         return vxc_error_set(
             err, VXC_EINVAL,
             "the secret file %s is accessible to other users (mode %03o); run: chmod 600 %s", path,

@@ -551,6 +551,27 @@ static void a_secret_of_another_user_may_be_group_readable(void **state)
     unlink(path);
 }
 
+static void a_secret_on_a_volume_with_an_fsgroup_is_accepted(void **state)
+{
+    char volume[] = "/tmp/vxc-volume-XXXXXX";
+    char created[32];
+    char path[64];
+    size_t size;
+    (void)state;
+    assert_non_null(mkdtemp(volume));
+    (void)snprintf(path, sizeof path, "%s/secret", volume);
+    file_with("0123456789abcdef\n", created);
+    assert_int_equal(rename(created, path), 0);
+    assert_int_equal(chmod(path, 0660), 0);
+    expect_refusal(read_secret(path, &size), "chmod 600");
+    assert_int_equal(chmod(volume, 02770), 0);
+    assert_int_equal(read_secret(path, &size), 0);
+    assert_int_equal(chmod(path, 0664), 0);
+    expect_refusal(read_secret(path, &size), "chmod 600");
+    unlink(path);
+    rmdir(volume);
+}
+
 static void a_secret_is_nothing_for_others_and_long_enough(void **state)
 {
     char text[VXC_PEER_SECRET_SIZE_MAX + 2];
@@ -627,6 +648,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup(a_cluster_that_this_node_is_not_in_is_refused, clean_environment),
         cmocka_unit_test_setup(peers_off_loopback_need_a_secret_and_the_plaintext_flag,
                                clean_environment),
+        cmocka_unit_test(a_secret_on_a_volume_with_an_fsgroup_is_accepted),
         cmocka_unit_test(a_secret_is_nothing_for_others_and_long_enough),
         cmocka_unit_test_setup(help_and_version_are_seen_among_other_flags, clean_environment),
     };
