@@ -9,9 +9,9 @@ import java.util.concurrent.ThreadLocalRandom;
  * exits. All releases must agree on the layout:
  *
  * <pre>
- *     byte 0       the supervisor: the one owner that may start the node
- *     byte 1       no owner; it is locked only as part of the whole file
- *     byte 2 …     one byte for each owner
+ *     byte 0       the supervisor: the owner that starts the node, unless it fails to do so in time
+ *     byte 1       no owner; release 0.2.0 tests it to tell owners from vxcd
+ *     byte 2 …     one byte for each owner, in either range of {@link LockFile#isLocked}
  *     whole file   vxcd, from when the last owner has left until it has exited
  * </pre>
  *
@@ -19,7 +19,6 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 final class Ownership implements AutoCloseable {
     private static final long SUPERVISOR = 0;
-    private static final long UNOWNED = 1;
     private static final long FIRST_OWNER = 2;
 
     private final Path path;
@@ -41,8 +40,14 @@ final class Ownership implements AutoCloseable {
             supervisor = false;
             replaced.close();
         }
-        owner = owner || file.tryLock(ThreadLocalRandom.current().nextLong(FIRST_OWNER, Integer.MAX_VALUE), 1);
+        owner = owner || tryLockOwnerByte();
         return owner;
+    }
+
+    /** A JVM that is paused while it tests the file blocks one range; only vxcd blocks both. */
+    private boolean tryLockOwnerByte() throws IOException {
+        long position = ThreadLocalRandom.current().nextLong(FIRST_OWNER, Integer.MAX_VALUE);
+        return file.tryLock(position, 1) || file.tryLock(LockFile.SECOND_RANGE + position, 1);
     }
 
     /** Becomes or remains the supervisor, unless another owner is. */
@@ -61,7 +66,7 @@ final class Ownership implements AutoCloseable {
         owner = false;
         supervisor = false;
         file.unlockAll();
-        boolean others = !file.tryLockAll() && file.tryLock(UNOWNED, 1);
+        boolean others = file.isLocked() && tryLockOwnerByte();
         file.unlockAll();
         return others;
     }

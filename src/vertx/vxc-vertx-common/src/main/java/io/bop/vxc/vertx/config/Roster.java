@@ -40,6 +40,10 @@ public final class Roster implements AutoCloseable {
             if (own.tryLockAll()) { // before others can see it under its name
                 Files.move(unfinished, directory.resolve(nodeId), StandardCopyOption.ATOMIC_MOVE);
             }
+        } catch (IOException e) {
+            // The disk may be full, which does not prevent the next step.
+        }
+        try {
             findDeparted(nodeId);
         } catch (IOException e) {
             // See above.
@@ -52,7 +56,7 @@ public final class Roster implements AutoCloseable {
                 String id = entry.getFileName().toString();
                 if (!id.equals(ownId) && !id.endsWith(UNFINISHED)) {
                     try (LockFile file = LockFile.open(entry)) {
-                        if (file.tryLockAll()) {
+                        if (!file.isLocked()) {
                             departed.add(id);
                         }
                     }

@@ -1,15 +1,18 @@
 package io.bop.vxc.vertx.node;
 
+import java.security.AccessController;
+import java.security.PrivilegedAction;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
 /** Threads, named as Vert.x names its own, for tools that tell threads by their names. */
-final class Threads {
+public final class Threads {
     private static final AtomicInteger COUNT = new AtomicInteger();
     private static final ScheduledThreadPoolExecutor TIMER =
-            new ScheduledThreadPoolExecutor(1, task -> daemon(name("timer"), task));
+            new ScheduledThreadPoolExecutor(1, task -> shared(() -> new Thread(task, name("timer"))));
 
     static {
         TIMER.setKeepAliveTime(1, TimeUnit.SECONDS);
@@ -25,6 +28,17 @@ final class Threads {
 
     static Thread daemon(String name, Runnable task) {
         Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /**
+     * Creates a daemon thread that may outlive the application that happens to start it. It inherits neither the
+     * context class loader nor the access control context, both of which would retain that application's classes.
+     */
+    public static <T extends Thread> T shared(Supplier<T> create) {
+        T thread = AccessController.doPrivileged((PrivilegedAction<T>) create::get);
+        thread.setContextClassLoader(Threads.class.getClassLoader());
         thread.setDaemon(true);
         return thread;
     }
