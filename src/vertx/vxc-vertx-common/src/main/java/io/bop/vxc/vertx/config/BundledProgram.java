@@ -1,10 +1,10 @@
 package io.bop.vxc.vertx.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.BufferedReader;
 import java.io.FileInputStream;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -17,16 +17,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /** The vxcd in the artifact io.bop:vxc-node. It is read as a stream, so the jar may be nested in another. Immutable. */
@@ -39,13 +38,18 @@ final class BundledProgram {
     /** Hexadecimal digits of the SHA-256 in a file name; the whole hash is verified before each use. */
     private static final int NAME_DIGITS = 16;
     private static final int BLOCK_SIZE = 64 << 10;
-    /** Milliseconds between attempts to lock a directory in which another process is unpacking. */
-    private static final int LOCK_RETRY_MS = 10;
+    private static final int INSTALL_ATTEMPTS_MAX = 10;
+    private static final String PARTIAL = "partial";
+    private static final String DESCRIPTOR = "META-INF/maven/io.bop/vxc-vertx-common/pom.properties";
 
-    private final ClassLoader loader;
+    /** By name. The class loader is not kept, because a server may outlive the application that started it. */
+    private final Map<String, URL> urls = new HashMap<>();
 
     private BundledProgram(ClassLoader loader) {
-        this.loader = loader;
+        for (String name : Arrays.asList(RESOURCES + "x86_64/vxcd", RESOURCES + "x86_64/SHA256SUMS",
+                RESOURCES + "aarch64/vxcd", RESOURCES + "aarch64/SHA256SUMS", DESCRIPTOR)) {
+            urls.put(name, loader.getResource(name));
+        }
     }
 
     /** Returns null if the artifact is neither on the application's class path nor on ours. */
@@ -74,7 +78,7 @@ final class BundledProgram {
                     + "\nThen start the application with -Dvxc.endpoints=127.0.0.1:7400, or set"
                     + " VERTX_CLUSTER_ENDPOINTS=127.0.0.1:7400");
         }
-        if (loader.getResource(directory + "SHA256SUMS") == null) {
+        if (urls.get(directory + "SHA256SUMS") == null) {
             throw new IllegalStateException("this vxc-node artifact was built without vxcd for " + processor
                     + ". To include both architectures, run tools/package static and then tools/up vertx");
         }
@@ -89,7 +93,7 @@ final class BundledProgram {
 
     private String version() {
         Properties descriptor = new Properties();
-        try (InputStream in = open("META-INF/maven/io.bop/vxc-vertx-common/pom.properties")) {
+        try (InputStream in = open(DESCRIPTOR)) {
             descriptor.load(in);
         } catch (IOException e) {
             // A repackaged jar may lack it.
@@ -111,7 +115,7 @@ final class BundledProgram {
         if (configured != null) {
             candidates.add(() -> Directories.personal(Paths.get(configured).toAbsolutePath()));
         }
-        candidates.add(() -> besideData);
+        candidates.add(() -> Directories.unlessForeign(besideData));
         candidates.add(directories::cache);
         candidates.add(() -> Directories.createPrivate(Directories.personal(directories.temporaryRoot()))
                 .resolve("bin"));
@@ -138,64 +142,121 @@ final class BundledProgram {
                 + " writable directory that allows execution:\n    " + String.join("\n    ", reasons));
     }
 
+    /** The lock only protects the removal of files. Nobody waits for it, because its holder may be paused. */
     private Path unpack(String resources, String hash, Path directory) throws IOException {
         Path program = directory.resolve(PREFIX + hash.substring(0, NAME_DIGITS));
-        Path partial = directory.resolve("partial");
         try (LockFile lock = LockFile.open(directory.resolve("lock"))) {
-            long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ManagedServer.START_MS_MAX);
-            while (!lock.tryLockAll()) {
-                if (System.nanoTime() - endNs > 0) {
-                    throw new IOException("locked by another process");
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOCK_RETRY_MS));
+            boolean exclusive = lock.tryLockAll();
+            if (exclusive) {
+                removeAll(list(directory, PARTIAL));
             }
-            Files.deleteIfExists(partial);
             if (isIntact(program, hash)) {
-                Files.setLastModifiedTime(program, FileTime.fromMillis(System.currentTimeMillis()));
+                program.toFile().setLastModified(System.currentTimeMillis()); // only orders the removal of builds
                 return program;
             }
+            makeRoom(resources, program);
+            install(resources, hash, program);
+            if (exclusive) {
+                List<Path> others = list(directory, PREFIX);
+                others.remove(program);
+                removeAll(others.subList(0, Math.max(0, others.size() + 1 - BUILDS_KEPT)));
+            }
+            return program;
+        }
+    }
+
+    /** On a full disk, removes other builds and an untrusted copy of this one, but only if that frees enough. */
+    private void makeRoom(String resources, Path program) throws IOException {
+        List<Path> builds = list(program.getParent(), PREFIX);
+        if (builds.isEmpty()) {
+            return;
+        }
+        long missing = sizeOf(resources + "vxcd") - program.getParent().toFile().getUsableSpace();
+        if (builds.remove(program)) {
+            builds.add(0, program);
+        }
+        int count = 0;
+        while (missing > 0 && count < builds.size()) {
+            missing -= builds.get(count++).toFile().length();
+        }
+        if (missing <= 0) {
+            removeAll(builds.subList(0, count));
+        }
+    }
+
+    /** Starts over if the holder of the lock takes the partial file for the remains of a crash, and removes it. */
+    private void install(String resources, String hash, Path program) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            Path partial = Files.createTempFile(program.getParent(), PARTIAL + "-", "", Directories.PRIVATE_EXECUTABLE);
             try {
                 write(resources, hash, partial);
                 Files.move(partial, program, StandardCopyOption.ATOMIC_MOVE);
+                return;
+            } catch (IOException e) {
+                if (Files.exists(partial) || attempt == INSTALL_ATTEMPTS_MAX) {
+                    throw e;
+                }
             } finally {
                 Files.deleteIfExists(partial);
             }
-            removeOldBuilds(program);
-            return program;
         }
     }
 
     /** Does not flush the file: a copy that a power failure has damaged is replaced at the next start. */
     private void write(String resources, String hash, Path file) throws IOException {
-        Files.createFile(file, Directories.PRIVATE_EXECUTABLE);
         if (!Files.isExecutable(file)) {
             throw new IOException("the file system does not allow execution (noexec)");
         }
-        try (InputStream in = open(resources + "vxcd"); OutputStream out = new FileOutputStream(file.toFile())) {
+        try (InputStream in = open(resources + "vxcd"); OutputStream out = Files.newOutputStream(file, WRITE)) {
             if (!hash.equals(sha256(in, out))) {
                 throw new CorruptJar(resources + "vxcd does not match its checksum");
             }
         }
     }
 
+    /**
+     * Whether the file can be run, and no other user can have changed it. A file that its group could once write is
+     * never reused, whatever it contains: another user may still have it open.
+     */
+    static boolean isTrusted(Path program) {
+        return Directories.isPrivate(program.getParent()) && Directories.isPrivate(program)
+                && Files.isRegularFile(program) && Files.isExecutable(program);
+    }
+
     private static boolean isIntact(Path program, String hash) {
+        if (!isTrusted(program)) {
+            return false;
+        }
         try (InputStream in = new FileInputStream(program.toFile())) {
-            return Files.isExecutable(program) && hash.equals(sha256(in, null));
+            return hash.equals(sha256(in, null));
         } catch (IOException e) {
             return false;
         }
     }
 
-    /** Keeps the most recently used builds. Removing the file of a running node does not affect it. */
-    private static void removeOldBuilds(Path current) throws IOException {
-        List<Path> others = new ArrayList<>();
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(current.getParent(), PREFIX + "*")) {
-            all.forEach(others::add);
+    /** The files whose names have this prefix, least recently used first. */
+    private static List<Path> list(Path directory, String prefix) throws IOException {
+        List<Path> files = new ArrayList<>();
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, prefix + "*")) {
+            all.forEach(files::add);
         }
-        others.remove(current);
-        others.sort(Comparator.comparingLong(each -> each.toFile().lastModified()));
-        for (int i = 0; i < others.size() + 1 - BUILDS_KEPT; i++) {
-            Files.deleteIfExists(others.get(i));
+        files.sort(Comparator.comparingLong(each -> each.toFile().lastModified()));
+        return files;
+    }
+
+    /** Removing the file of a running node does not affect it. */
+    private static void removeAll(List<Path> files) {
+        files.forEach(Directories::removeTree);
+    }
+
+    private long sizeOf(String name) throws IOException {
+        try (InputStream in = open(name)) {
+            byte[] block = new byte[BLOCK_SIZE];
+            long total = 0;
+            for (int size = in.read(block); size >= 0; size = in.read(block)) {
+                total += size;
+            }
+            return total;
         }
     }
 
@@ -211,7 +272,7 @@ final class BundledProgram {
     }
 
     private InputStream open(String name) throws IOException {
-        URL url = loader.getResource(name);
+        URL url = urls.get(name);
         if (url == null) {
             throw new CorruptJar(name + " is missing");
         }

@@ -14,9 +14,12 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -26,8 +29,8 @@ import java.util.stream.Stream;
 final class Directories {
     static final FileAttribute<?> PRIVATE_FILE =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-    static final FileAttribute<?> PRIVATE_EXECUTABLE =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+    static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
+    static final FileAttribute<?> PRIVATE_EXECUTABLE = PosixFilePermissions.asFileAttribute(OWNER_ONLY);
 
     private static final String NAME = "vertx-cluster";
     private static final String THROWAWAY_PREFIX = "vxcd-";
@@ -119,7 +122,11 @@ final class Directories {
         return Paths.get(home, belowHome);
     }
 
-    /** Creates a directory of mode 0700, or verifies that an existing one is just as private. */
+    /**
+     * Creates a directory of mode 0700, or verifies that an existing one is just as private. Access for the group,
+     * which Kubernetes adds at each mount of a volume with {@code fsGroup}, is revoked; the group may have changed the
+     * contents meanwhile.
+     */
     static Path createPrivate(Path directory) throws IOException {
         try {
             Files.createDirectories(directory, PRIVATE_EXECUTABLE);
@@ -134,13 +141,37 @@ final class Directories {
         String problem = found.isSymbolicLink() ? "is a symbolic link; remove it"
                 : !found.isDirectory() ? "is not a directory; remove it"
                 : ownerOf(directory) != uid() ? "belongs to another user, " + found.owner().getName()
-                : !mode.endsWith("------") ? "is accessible to other users (" + mode + "); check its contents and run"
+                : !mode.endsWith("---") ? "is accessible to other users (" + mode + "); check its contents and run"
                         + " chmod 700 on it"
                 : null;
         if (problem != null) {
             throw new FileSystemException(directory.toString(), null, problem);
         }
+        if (!isPrivate(directory)) {
+            Files.getFileAttributeView(directory, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+                    .setPermissions(OWNER_ONLY);
+        }
+        if (!isPrivate(directory)) {
+            throw new FileSystemException(directory.toString(), null,
+                    "is accessible to its group (" + mode + "), and the file system ignores chmod");
+        }
         return directory;
+    }
+
+    /** Whether this is a file or directory of the current user to which nobody else has access. */
+    static boolean isPrivate(Path path) {
+        try {
+            return OWNER_ONLY.containsAll(Files.getPosixFilePermissions(path, LinkOption.NOFOLLOW_LINKS))
+                    && ownerOf(path) == uid();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Returns this path or, if another user owns it, a sibling for the current user. A container's uid may change. */
+    static Path unlessForeign(Path path) throws IOException {
+        return Files.exists(path, LinkOption.NOFOLLOW_LINKS) && ownerOf(path) != uid()
+                ? path.resolveSibling(path.getFileName() + "-" + uid()) : path;
     }
 
     /** Removes the temporary data directories that a crash has left beside this new one. */

@@ -62,6 +62,36 @@ class BundledProgramTest {
     }
 
     @Test
+    void afterFsGroupTheDirectoryIsPrivateAgainAndTheProgramIsANewFile() throws IOException {
+        Path file = unpack(bundled(PROGRAM), null);
+        Path retained = Files.createLink(top.resolve("retained"), file); // as by another member of the group
+        Files.setAttribute(file.getParent(), "unix:mode", 02770);
+        Files.setAttribute(file, "unix:mode", 0770);
+        assertEquals(file, unpack(bundled(PROGRAM), null));
+        assertEquals(0700, (Integer) Files.getAttribute(file.getParent(), "unix:mode") & 0777);
+        Files.write(retained, new byte[1]);
+        assertArrayEquals(PROGRAM, Files.readAllBytes(file));
+    }
+
+    @Test
+    void aSymbolicLinkToAnIntactCopyIsReplaced() throws IOException {
+        Path file = unpack(bundled(PROGRAM), null);
+        Files.createSymbolicLink(file, Files.move(file, top.resolve("elsewhere")));
+        assertFalse(Files.isSymbolicLink(unpack(bundled(PROGRAM), null)));
+    }
+
+    @Test
+    void aProcessThatIsPausedWhileItUnpacksBlocksNobody() throws IOException {
+        Path directory = Directories.createPrivate(top.resolve("data.bin"));
+        try (LockFile paused = LockFile.open(directory.resolve("lock"))) {
+            assertTrue(paused.tryLockAll());
+            Path partial = Files.createFile(directory.resolve("partial"));
+            assertEquals(directory, unpack(bundled(PROGRAM), null).getParent());
+            assertTrue(Files.exists(partial));
+        }
+    }
+
+    @Test
     void oldBuildsAreRemoved() throws IOException {
         for (byte build = 0; build < 10; build++) {
             assertTrue(Files.exists(unpack(bundled(new byte[] {build}), null)));
