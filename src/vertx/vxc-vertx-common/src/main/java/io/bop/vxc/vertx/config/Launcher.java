@@ -2,7 +2,6 @@ package io.bop.vxc.vertx.config;
 
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,17 +33,21 @@ final class Launcher {
         this.directories = directories;
     }
 
-    Process startNode(int port, NodeLog log, Consumer<String> warn) throws IOException {
-        if (config.bundled() != null && (unpacked == null || !Files.isExecutable(unpacked))) {
+    /** Unpacks the bundled program, if necessary. Call it immediately before {@link #startNode}. */
+    void unpack(Consumer<String> warn) throws IOException {
+        if (config.bundled() != null && (unpacked == null || !BundledProgram.isTrusted(unpacked))) {
             unpacked = config.bundled().unpack(config.unpackDirectory(), files.programs, directories, warn);
         }
+    }
+
+    Process startNode(int port, NodeLog log, Consumer<String> warn) throws IOException {
         String program = unpacked == null ? config.binary() : unpacked.toString();
         List<String> command = new ArrayList<>(
                 Arrays.asList(program, "--data", files.data.toString(), "--port", String.valueOf(port)));
         command.addAll(config.options());
         command.addAll(config.arguments());
         ProcessBuilder builder = new ProcessBuilder(command)
-                .redirectInput(NULL_DEVICE).redirectErrorStream(true).redirectOutput(log.redirect());
+                .redirectInput(NULL_DEVICE).redirectErrorStream(true).redirectOutput(output(log, warn));
         Map<String, String> environment = builder.environment();
         environment.keySet().removeIf(name -> !config.inherits(name));
         environment.put("VERTX_CLUSTER_OWNER_LOCK", files.ownerLock.toString());
@@ -52,7 +55,29 @@ final class Launcher {
         if (config.arguments().stream().noneMatch(argument -> argument.startsWith("--config"))) {
             environment.putIfAbsent("VERTX_CLUSTER_MEMORY", memoryMib(Runtime.getRuntime().maxMemory()) + "M");
         }
-        return builder.start();
+        return start(builder);
+    }
+
+    /** On a full disk, only a running node lets the application delete data. */
+    private ProcessBuilder.Redirect output(NodeLog log, Consumer<String> warn) {
+        try {
+            return log.redirect();
+        } catch (IOException e) {
+            warn.accept("vxcd runs without a log until its next start: cannot create " + Directories.reason(e));
+            return ProcessBuilder.Redirect.to(NULL_DEVICE);
+        }
+    }
+
+    /** The JDK's thread that waits for the process inherits the context class loader, and the node may outlive it. */
+    private static Process start(ProcessBuilder builder) throws IOException {
+        Thread thread = Thread.currentThread();
+        ClassLoader loader = thread.getContextClassLoader();
+        thread.setContextClassLoader(null);
+        try {
+            return builder.start();
+        } finally {
+            thread.setContextClassLoader(loader);
+        }
     }
 
     /** The default of vxcd, half of the container's memory, would leave too little for the JVM. */
@@ -65,9 +90,9 @@ final class Launcher {
      * closed the shell's input. Unlike a shutdown hook, it runs after the hook that closes Vert.x, and after kill -9.
      */
     Process startCleanup() throws IOException {
-        return new ProcessBuilder("/bin/sh", "-c", CLEANUP, "cleanup", String.valueOf(files.pid()),
+        return start(new ProcessBuilder("/bin/sh", "-c", CLEANUP, "cleanup", String.valueOf(files.pid()),
                 String.valueOf(ManagedServer.STOP_MS_MAX / 100),
                 config.isTemporary() ? files.data.getParent().toString() : "")
-                .redirectErrorStream(true).redirectOutput(NULL_DEVICE).start();
+                .redirectErrorStream(true).redirectOutput(NULL_DEVICE));
     }
 }

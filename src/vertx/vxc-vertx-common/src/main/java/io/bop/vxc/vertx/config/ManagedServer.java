@@ -10,7 +10,11 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -26,12 +30,15 @@ import java.util.logging.Logger;
  * deleted when its vxcd stops. Thread-safe. The methods block, so do not call them on an event loop.
  */
 public final class ManagedServer {
-    /** How long vxcd may take to become ready, in milliseconds. It may have a long Raft log to replay. */
+    /** How long vxcd may take to become ready by default, in milliseconds. It may have a long Raft log to replay. */
     public static final int START_MS_MAX = 30_000;
     /** How long vxcd may take to stop before it is killed, in milliseconds. Killing it loses no data. */
     public static final int STOP_MS_MAX = 10_000;
 
-    /** Those of this class loader, by directory or, with a temporary one, by settings. Guards itself and users. */
+    /**
+     * Those of this class loader, by directory or, with a temporary one, by settings. Guards itself and users, and is
+     * not held while a server starts or stops.
+     */
     private static final Map<Object, ManagedServer> SERVERS = new HashMap<>();
 
     private final ServerConfig config;
@@ -61,41 +68,69 @@ public final class ManagedServer {
      *     in this JVM with different settings
      */
     public static ManagedServer acquire(ServerConfig config, Log log) {
+        return acquire(config, log, START_MS_MAX, "", new CompletableFuture<>());
+    }
+
+    /**
+     * Like {@link #acquire(ServerConfig, Log)}, for a cluster manager that joins.
+     *
+     * @param timeoutMs the time for unpacking and starting vxcd. A cluster member has at least {@link #START_MS_MAX},
+     *     because the other members may need it for a quorum
+     * @param abandoned when it completes, a call that is still waiting fails
+     */
+    public static ManagedServer acquire(ServerConfig config, Log log, long timeoutMs, CompletionStage<?> abandoned) {
+        return acquire(config, log, config.isMember() ? Math.max(timeoutMs, START_MS_MAX) : timeoutMs,
+                " (joinTimeoutMs)", abandoned);
+    }
+
+    private static ManagedServer acquire(ServerConfig config, Log log, long timeoutMs, String setting,
+            CompletionStage<?> abandoned) {
+        long begunNs = System.nanoTime();
         if (config.bundled() != null) {
             config.bundled().resourcesFor(System.getProperty("os.name"), System.getProperty("os.arch"));
         }
-        synchronized (SERVERS) {
-            ManagedServer server = find(config, log);
-            server.users++;
-            try {
-                server.supervisor.awaitStart();
-                return server;
-            } catch (InterruptedException e) {
+        ManagedServer server = share(config, log);
+        boolean acquired = false;
+        try {
+            CompletableFuture<Void> usable = server.supervisor.start();
+            abandoned.thenRun(() -> usable.completeExceptionally(
+                    new IllegalStateException("the cluster manager was closed while vxcd was starting")));
+            usable.get(TimeUnit.MILLISECONDS.toNanos(timeoutMs) - (System.nanoTime() - begunNs), TimeUnit.NANOSECONDS);
+            acquired = true;
+            return server;
+        } catch (ExecutionException e) {
+            throw (IllegalStateException) e.getCause();
+        } catch (TimeoutException e) {
+            throw new IllegalStateException(server.supervisor.describeDelay(timeoutMs + " ms" + setting));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while waiting for vxcd to start", e);
+        } finally {
+            if (!acquired) {
                 server.release();
-                Thread.currentThread().interrupt();
-                throw new IllegalStateException("interrupted while waiting for vxcd to start", e);
-            } catch (RuntimeException e) {
-                server.release();
-                throw e;
             }
         }
     }
 
-    private static ManagedServer find(ServerConfig config, Log log) {
+    /** Finds or creates the server for these settings, and counts the caller as a user. */
+    private static ManagedServer share(ServerConfig config, Log log) {
         Directories directories = new Directories(System::getenv, System::getProperty);
         try {
             Object key = config.isTemporary() ? config : directories.data(config, log::warn);
-            ManagedServer server = SERVERS.get(key);
-            if (server == null) {
-                Path data = config.isTemporary() ? directories.data(config, log::warn) : (Path) key;
-                server = new ManagedServer(config, key, data,
-                        new Supervisor(config, new NodeFiles(data), directories, log));
-                SERVERS.put(key, server);
-            } else if (!server.config.equals(config)) {
-                throw new IllegalStateException("this JVM already runs vxcd for " + key + " with the settings "
-                        + server.config + "; cannot start it with " + config);
+            synchronized (SERVERS) {
+                ManagedServer server = SERVERS.get(key);
+                if (server == null) {
+                    Path data = config.isTemporary() ? directories.data(config, log::warn) : (Path) key;
+                    server = new ManagedServer(config, key, data,
+                            new Supervisor(config, new NodeFiles(data), directories, log));
+                    SERVERS.put(key, server);
+                } else if (!server.config.equals(config)) {
+                    throw new IllegalStateException("this JVM already runs vxcd for " + key + " with the settings "
+                            + server.config + "; cannot start it with " + config);
+                }
+                server.users++;
+                return server;
             }
-            return server;
         } catch (IOException e) {
             throw new IllegalStateException(cannotStart(config) + Directories.reason(e) + " (server.directory or"
                     + " VERTX_CLUSTER_DATA sets the data directory, whose parent must be writable too)", e);
@@ -178,11 +213,12 @@ public final class ManagedServer {
             if (users == 0) {
                 throw new IllegalStateException("the vxcd for " + directory + " was released more often than acquired");
             }
-            if (--users == 0) {
-                SERVERS.remove(key);
-                supervisor.stop();
+            if (--users > 0) {
+                return;
             }
+            SERVERS.remove(key);
         }
+        supervisor.stop();
     }
 
     Process process() {

@@ -72,8 +72,10 @@ final class NodeFiles {
     /** The address of the node that started last, or null if it has not listened yet or has stopped cleanly. */
     Endpoint endpoint() {
         Path file = data.resolve("endpoint");
+        String text = modified(file).compareTo(startTime()) < 0 ? "" : read(file, 0);
         try {
-            return modified(file).compareTo(startTime()) < 0 ? null : Endpoint.parse(read(file)).get(0);
+            // A node that has no space for that file writes its address below its process id.
+            return Endpoint.parse(text.isEmpty() ? read(nodeLock, 1) : text).get(0);
         } catch (IllegalArgumentException e) {
             return null;
         }
@@ -110,16 +112,17 @@ final class NodeFiles {
 
     private static int number(Path file) {
         try {
-            return Integer.parseInt(read(file));
+            return Integer.parseInt(read(file, 0));
         } catch (NumberFormatException e) {
             return 0;
         }
     }
 
-    /** The first line; "" if there is no such file. */
-    private static String read(Path file) {
+    /** The line with this index; "" if there is no such file or line. */
+    private static String read(Path file, int index) {
         try {
-            return new String(Files.readAllBytes(file), ISO_8859_1).split("\n", 2)[0].trim();
+            String[] lines = new String(Files.readAllBytes(file), ISO_8859_1).split("\n");
+            return index < lines.length ? lines[index].trim() : "";
         } catch (IOException e) {
             return "";
         }

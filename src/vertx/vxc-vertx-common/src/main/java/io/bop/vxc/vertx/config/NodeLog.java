@@ -6,6 +6,7 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -15,7 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * The log file of a node. The node appends to it directly, because a pipe would close with the JVM that started the
- * node. Every owner follows it, and the supervisor rotates it. Used by one thread at a time.
+ * node. Every owner follows it, and the supervisor rotates it. Used by one thread at a time, except
+ * for {@link #excerpt}.
  */
 final class NodeLog {
     /** Bytes above which the log is rotated. One older file is kept. */
@@ -32,7 +34,7 @@ final class NodeLog {
 
     private final Path file;
     private long forwarded; // offset of the first line that has not been examined
-    private long launched; // offset at the last launch
+    private volatile long launched; // offset at the last launch
 
     NodeLog(Path file) {
         this.file = file;
@@ -75,8 +77,17 @@ final class NodeLog {
 
     /** Copies and truncates a large log, because the node keeps it open. On a full disk it only truncates. */
     void rotate() {
+        rotateAbove(FILE_SIZE_MAX);
+    }
+
+    /** Rotates a log that the supervisor should have rotated long ago, and so is probably paused. */
+    void rotateIfOverdue() {
+        rotateAbove(2L * FILE_SIZE_MAX);
+    }
+
+    private void rotateAbove(long sizeMax) {
         long size = size();
-        if (size <= FILE_SIZE_MAX) {
+        if (size <= sizeMax) {
             return;
         }
         byte[] kept = read(size - FILE_SIZE_MAX, size);
@@ -109,8 +120,10 @@ final class NodeLog {
     }
 
     private static void createPrivately(Path path) throws IOException {
-        if (!Files.exists(path)) {
+        try {
             Files.createFile(path, Directories.PRIVATE_FILE);
+        } catch (FileAlreadyExistsException e) {
+            // It is appended to or overwritten.
         }
     }
 

@@ -2,17 +2,26 @@ package io.bop.vxc.vertx.config;
 
 import io.bop.vxc.core.Endpoint;
 import io.bop.vxc.vertx.node.Log;
+import io.bop.vxc.vertx.node.Threads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * The thread that keeps the node of one data directory running. Every owner has one. Each follows the node's address
  * and log; the one with the {@linkplain Ownership supervisor's lock} also starts the node when none is running. A node
  * outlives the JVM that started it, so it is observed through {@link NodeFiles} and not only as a child process.
+ *
+ * <p>That lock only avoids redundant starts, and its holder may be paused. If no node appears in time, every owner
+ * starts one. The lock that vxcd takes on its data directory admits one of them, and the others exit.
  *
  * <p>A failure before the first start has succeeded is final, as are exit statuses 2 and 6, which a restart does not
  * cure. The thread then releases the supervisor's lock, so that a JVM with other settings can try, and only observes. A
@@ -27,6 +36,10 @@ final class Supervisor {
     private static final long PAUSE_MS_MAX = 5000;
     /** A node that ran for this many milliseconds is not in a crash loop, so the pause starts over. */
     private static final long STABLE_MS = 10_000;
+    /** Milliseconds without a node after which an owner no longer waits for the holder of the supervisor's lock. */
+    private static final long TAKEOVER_MS = 2000;
+    /** Milliseconds that stopping waits for a node that has not finished starting, and so may not handle signals. */
+    private static final long ABORT_MS_MAX = 500;
     private static final int CONNECT_MS_MAX = 1000;
 
     private static final int STATUS_CONFIGURATION = 2;
@@ -41,23 +54,26 @@ final class Supervisor {
     private final Ownership ownership;
     private final NodeLog nodeLog;
     private final Log log;
-    private final Thread thread = new Thread(this::run, "vert.x-vxc-supervisor");
+    private final Thread thread = Threads.shared(() -> new Thread(this::run, "vert.x-vxc-supervisor"));
+    private final Queue<CompletableFuture<Void>> requests = new ConcurrentLinkedQueue<>();
 
-    // Guarded by this, which the thread holds except while it waits.
-    private boolean stopping;
+    // Used only by the thread. Other threads never wait for it, because unpacking may take long.
+    private final List<CompletableFuture<Void>> waiting = new ArrayList<>(); // the requests that it has taken
     private boolean started; // a node has been usable
-    private boolean usable; // it has been since the last call of awaitStart
     private boolean givenUp;
     private boolean hidden; // the directory is in use by a process that /proc does not show
     private boolean portReused; // by the last launch
     private boolean portTaken; // the next launch must use another port
     private FileTime startTimeAtLaunch;
     private long launchMs;
+    private long runningMs = nowMs(); // when a node was last seen
     private long nextLaunchMs = nowMs();
     private long pauseMs = PAUSE_MS_MIN;
     private Process cleanup;
     private Process examined; // the last child for which a cleanup process was considered
 
+    private volatile boolean stopping;
+    private volatile boolean unpacking;
     private volatile Process child; // null once its exit has been handled
     private volatile Process lastChild;
     private volatile boolean running;
@@ -72,32 +88,35 @@ final class Supervisor {
         launcher = new Launcher(config, files, directories);
         nodeLog = new NodeLog(files.log);
         ownership = new Ownership(files.ownerLock);
-        thread.setDaemon(true);
-        thread.start();
     }
 
-    /** Blocks until the node listens or, for a cluster member, runs. It retries a start that was given up. */
-    synchronized void awaitStart() throws InterruptedException {
-        if (started) {
-            resume();
+    /**
+     * Completes when the node listens or, for a cluster member, runs. It retries a start that was given up, and fails
+     * with an IllegalStateException if that happens again.
+     */
+    synchronized CompletableFuture<Void> start() {
+        CompletableFuture<Void> usable = new CompletableFuture<>();
+        requests.add(usable);
+        if (thread.getState() == Thread.State.NEW) {
+            thread.start();
         }
-        usable = false;
-        notifyAll();
-        long endMs = nowMs() + ManagedServer.START_MS_MAX;
-        while (!usable && !failure.isDone()) {
-            if (nowMs() >= endMs) {
-                throw new IllegalStateException(lastChild != null
-                        ? config.binary() + " did not become ready within " + ManagedServer.START_MS_MAX + " ms"
-                                + nodeLog.excerpt()
-                        : "the data directory " + files.data + " is in use by another process, but no vxcd is ready"
-                                + " there after " + ManagedServer.START_MS_MAX + " ms; see " + files.log
-                                + ", stop that process, or choose another directory");
-            }
-            wait(POLL_MS);
+        LockSupport.unpark(thread);
+        return usable;
+    }
+
+    /** Describes a start that has not finished within the given limit, with the remedy. */
+    String describeDelay(String limit) {
+        if (unpacking) {
+            return ManagedServer.cannotStart(config) + "it was not unpacked within " + limit
+                    + "; raise the timeout, or set server.unpackDirectory to a faster disk";
         }
-        if (failure.isDone()) {
-            throw failure.join();
+        if (running && child == null) {
+            return "the vxcd that another process runs in " + files.data + " did not become ready within " + limit
+                    + "; see " + files.log + ", and raise the timeout, stop that process or choose another directory";
         }
+        return config.binary() + " did not become ready in " + files.data + " within " + limit
+                + "; raise the timeout if the state is large or the machine is slow"
+                + (lastChild == null ? "" : ". It was started" + nodeLog.excerpt());
     }
 
     private void resume() {
@@ -107,14 +126,17 @@ final class Supervisor {
         }
     }
 
-    /** Gives up this JVM's share. Blocks until the node has exited, unless other owners keep it running. */
+    /**
+     * Gives up this JVM's share. Blocks until the node has exited, unless other owners keep it running. Slow unpacking
+     * finishes in the background, and starts no node.
+     */
     void stop() {
-        synchronized (this) {
-            stopping = true;
-            notifyAll();
-        }
+        stopping = true;
+        LockSupport.unpark(thread);
         try {
-            thread.join();
+            do {
+                thread.join(ABORT_MS_MAX);
+            } while (thread.isAlive() && !unpacking);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // the thread finishes on its own
         }
@@ -145,8 +167,12 @@ final class Supervisor {
         return failure;
     }
 
-    private synchronized void run() {
+    private void run() {
         while (!stopping) {
+            for (CompletableFuture<Void> request = requests.poll(); request != null; request = requests.poll()) {
+                waiting.add(request);
+                resume();
+            }
             try {
                 check();
             } catch (IOException | RuntimeException | OutOfMemoryError e) { // this thread holds the locks
@@ -178,14 +204,18 @@ final class Supervisor {
         observe();
         if (givenUp) {
             ownership.stopSupervising();
-        } else if (ownership.trySupervise()) {
-            if (running) { // during a start, a rotation could drop the lines that explain its failure
+            return;
+        }
+        boolean supervising = ownership.trySupervise();
+        if (running) { // during a start, a rotation could drop the lines that explain its failure
+            runningMs = nowMs();
+            if (supervising) {
                 nodeLog.rotate();
+            } else {
+                nodeLog.rotateIfOverdue();
             }
-            // The previous supervisor may have started a node since it was observed.
-            if (child == null && !running && nowMs() >= nextLaunchMs && !files.isRunning()) {
-                launch();
-            }
+        } else if (child == null && nowMs() >= nextLaunchMs && (supervising || nowMs() - runningMs >= TAKEOVER_MS)) {
+            launch();
         }
     }
 
@@ -213,14 +243,21 @@ final class Supervisor {
     }
 
     private void markStarted() {
-        if (!usable) {
-            started = true;
-            usable = true;
-            notifyAll();
-        }
+        started = true;
+        waiting.forEach(request -> request.complete(null));
+        waiting.clear();
     }
 
     private void launch() throws IOException {
+        unpacking = true;
+        try {
+            launcher.unpack(log::warn);
+        } finally {
+            unpacking = false;
+        }
+        if (stopping || files.isRunning()) { // another owner may have started a node since it was observed
+            return;
+        }
         int port = config.port() != 0 || portTaken ? config.port() : files.lastPort();
         portReused = port != config.port();
         portTaken = false;
@@ -255,13 +292,16 @@ final class Supervisor {
         child = null;
         endpoint = null;
         stopCleanup();
+        if ((status == STATUS_CONFIGURATION || status == STATUS_DIRECTORY) && files.isRunning()) {
+            return; // another process was faster
+        }
         if (status == STATUS_CONFIGURATION && portReused) {
             portTaken = true; // or the configuration is invalid, which the next launch shows
             return;
         }
-        hidden = status == STATUS_DIRECTORY && !files.isRunning() && answers(files.endpoint());
-        if (hidden || status == STATUS_DIRECTORY && files.isRunning()) {
-            return; // another process was faster
+        hidden = status == STATUS_DIRECTORY && answers(files.endpoint());
+        if (hidden) {
+            return;
         }
         if (nowMs() - launchMs >= STABLE_MS) {
             pauseMs = PAUSE_MS_MIN;
@@ -291,7 +331,8 @@ final class Supervisor {
                 log.error("vxcd is not restarted until an application joins again: " + cause.getMessage(), null);
             }
             failure.complete(cause);
-            notifyAll();
+            waiting.forEach(request -> request.completeExceptionally(cause));
+            waiting.clear();
             return;
         }
         log.warn("restarting vxcd in " + pauseMs + " ms: " + cause.getMessage());
@@ -300,14 +341,14 @@ final class Supervisor {
     }
 
     private void leave(Ownership share) throws IOException {
-        long endMs = nowMs() + ManagedServer.STOP_MS_MAX;
+        long endMs = nowMs() + (files.endpoint() != null ? ManagedServer.STOP_MS_MAX : ABORT_MS_MAX);
         boolean watching = files.watchesOwners();
         stopCleanup();
         if (child != null && !watching) {
             child.destroy(); // no other owner could stop it; they start their own instead
             awaitChild(endMs);
         }
-        while (watching && (child != null ? child.isAlive() : files.isRunning()) && nowMs() < endMs) {
+        while (watching && (child != null && child.isAlive() || files.isRunning()) && nowMs() < endMs) {
             if (share.leave()) {
                 return;
             }
@@ -326,12 +367,10 @@ final class Supervisor {
         child = null;
     }
 
-    private void pause(long ms) {
-        try {
-            wait(ms);
-        } catch (InterruptedException e) {
-            // Only stop() ends this thread: the node must outlast a container that interrupts all threads.
-        }
+    /** Only stop() ends this thread: the node must outlast a container that interrupts all threads. */
+    private static void pause(long ms) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ms));
+        Thread.interrupted();
     }
 
     private static boolean answers(Endpoint at) {

@@ -319,6 +319,19 @@ class ManagedServerIT {
     }
 
     @Test
+    void aSlowStartDoesNotBlockOtherDirectories() throws Exception {
+        Path began = folder.resolve("began");
+        ServerConfig slow = script("touch '" + began + "'; exec sleep 1000");
+        CompletableFuture<String> failure = new CompletableFuture<>();
+        Thread starter = new Thread(() -> failure.complete(refused(slow)));
+        starter.start();
+        Wait.until("the slow start begins", () -> Files.exists(began));
+        release(acquire(config()));
+        starter.interrupt();
+        assertEquals("interrupted while waiting for vxcd to start", await(failure));
+    }
+
+    @Test
     void anInterruptEndsTheWaiting() throws Exception {
         ServerConfig config = script("exec cat /dev/zero");
         Thread.currentThread().interrupt();

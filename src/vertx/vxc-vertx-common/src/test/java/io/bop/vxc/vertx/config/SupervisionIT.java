@@ -4,23 +4,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
 import io.bop.vxc.testing.Bundle;
+import io.bop.vxc.testing.Deployment;
 import io.bop.vxc.testing.Project;
 import io.bop.vxc.testing.Signals;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.node.Log;
+import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
@@ -30,6 +32,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
@@ -184,17 +187,11 @@ class SupervisionIT implements Log {
 
     @Test
     void classLoadersDoNotReleaseEachOthersLocks() throws Exception {
-        List<URL> path = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
-            path.add(new File(entry).toURI().toURL());
-        }
         VxcClient client = client(acquire(VXCD));
         long pid = Bundle.pid(data());
-        try (URLClassLoader loader = new URLClassLoader(path.toArray(new URL[0]), null)) {
-            for (int round = 0; round < 3; round++) {
-                ((Runnable) loader.loadClass(Owner.class.getName()).getMethod("acquire", String.class, String.class)
-                        .invoke(null, VXCD, data().toString())).run();
-            }
+        ClassLoader loader = Deployment.isolatedLoader();
+        for (int round = 0; round < 3; round++) {
+            Deployment.call(loader, Owner.class, "acquire", VXCD, data().toString()).run();
         }
         System.gc();
         String inode = ":" + Files.getAttribute(top.resolve("data.lock"), "unix:ino") + " ";
@@ -229,6 +226,99 @@ class SupervisionIT implements Log {
         killNode();
         assertEquals(2, increment(client));
         assertTrue(server.isOwn());
+    }
+
+    @Test
+    void aPausedSupervisorBlocksNeitherARestartNorTheLastRelease() throws Exception {
+        Process paused = jvm(VXCD, data().toString());
+        awaitDirectory(paused);
+        ManagedServer server = acquire(VXCD);
+        VxcClient client = client(server);
+        Signals.send(paused, "STOP");
+        killNode();
+        assertEquals(1, increment(client));
+        long pid = Bundle.pid(data());
+        open.pop().close();
+        open.pop().close();
+        assertTrue(Bundle.isAlive(pid), "the paused JVM is still an owner");
+        Signals.send(paused, "CONT");
+        paused.getOutputStream().close();
+        assertEquals(0, paused.waitFor());
+        awaitExit(pid);
+    }
+
+    @Test
+    void aJvmThatIsPausedWhileItStartsTheNodeDoesNotBlockAnother() throws Exception {
+        Path gate = Files.createFile(top.resolve("closed"));
+        Process paused = jvm(script("while [ -e '" + gate + "' ]; do sleep 0.05; done; exec '" + VXCD + "' \"$@\""),
+                data().toString());
+        Wait.until("it launches the node", () -> Files.exists(top.resolve("data.log")));
+        Signals.send(paused, "STOP");
+        VxcClient client = client(acquire(VXCD));
+        long pid = Bundle.pid(data());
+        Files.delete(gate);
+        Signals.send(paused, "CONT");
+        assertEquals(data(), awaitDirectory(paused));
+        Wait.until("the redundant node exits", () -> Bundle.text(top.resolve("data.log")).contains("in use"));
+        assertEquals(1, increment(client));
+        assertEquals(pid, Bundle.pid(data()));
+    }
+
+    @Test
+    void aJvmThatIsPausedWhileItTestsTheLockFileDoesNotBlockANewOwner() throws IOException {
+        LockFile paused = LockFile.open(top.resolve("data.lock"));
+        open.push(paused);
+        assertTrue(paused.tryLock(0, 1L << 32));
+        VxcClient client = client(acquire(VXCD));
+        paused.close();
+        assertEquals(1, increment(client));
+    }
+
+    @Test
+    void slowUnpackingEndsInATimeoutAndStartsNoNode() throws Exception {
+        Path fifo = top.resolve("slow");
+        assertEquals(0, new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor());
+        URL slow = fifo.toUri().toURL();
+        BundledProgram program = new Bundle(top.resolve("node.jar"), new byte[0]).onClassPath(() -> {
+            Thread thread = Thread.currentThread();
+            thread.setContextClassLoader(new ClassLoader(thread.getContextClassLoader()) {
+                @Override
+                public URL getResource(String name) {
+                    return name.endsWith("/vxcd") ? slow : super.getResource(name);
+                }
+            });
+            return BundledProgram.find();
+        });
+        ServerConfig config = new ServerConfig(new JsonObject().put("directory", data().toString()), program);
+        Wait.until("the timeout expires during the unpacking", () -> assertThrows(IllegalStateException.class,
+                () -> ManagedServer.acquire(config, this, 500, new CompletableFuture<>())).getMessage()
+                .contains("it was not unpacked within 500 ms (joinTimeoutMs)"));
+        Files.newOutputStream(fifo).close();
+        Wait.until("the supervisor exits", () -> Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().equals("vert.x-vxc-supervisor")));
+        assertFalse(Files.exists(top.resolve("data.log")));
+    }
+
+    @Test
+    void aClosedClassLoaderCanBeCollectedInAnyOrder() throws Exception {
+        List<Runnable> releases = new ArrayList<>();
+        List<WeakReference<ClassLoader>> loaders = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            loaders.add(deploy(releases));
+        }
+        long pid = Bundle.pid(data());
+        for (int index : new int[] {2, 0, 3, 1}) { // the first has started the node
+            assertTrue(Bundle.isAlive(pid));
+            releases.set(index, null).run();
+            Deployment.awaitCollection(loaders.get(index));
+        }
+        assertFalse(Bundle.isAlive(pid));
+    }
+
+    private WeakReference<ClassLoader> deploy(List<Runnable> releases) {
+        ClassLoader loader = Deployment.isolatedLoader();
+        releases.add(Deployment.call(loader, Owner.class, "acquire", VXCD, data().toString()));
+        return new WeakReference<>(loader);
     }
 
     @Test
