@@ -77,7 +77,8 @@ import javax.net.ssl.SSLContext;
  * <tr><td>{@code closeGraceMs}</td><td>500</td><td>the shorter timeout after this node's connection closes, for example
  *     because it was killed; 0 means the session timeout</td></tr>
  * <tr><td>{@code timeoutMs}</td><td>5000</td><td>the timeout of a call</td></tr>
- * <tr><td>{@code joinTimeoutMs}</td><td>20000</td><td>the timeout for joining the cluster</td></tr>
+ * <tr><td>{@code joinTimeoutMs}</td><td>20000</td><td>the timeout for joining the cluster, including the start of an
+ *     embedded server; with one, the default is 50000</td></tr>
  * <tr><td>{@code onExpired}</td><td>rejoin</td><td>what to do after the session expires: {@code rejoin}, or
  *     {@code close} Vert.x</td></tr>
  * <tr><td>{@code nodeLeftWhenSuspended}</td><td>false</td><td>while the node is suspended, make the node list empty and
@@ -145,6 +146,7 @@ public final class VxcConfig {
     private SSLContext sslContext; // null: none
     private String endpointsSource; // null: the default applies
     private boolean serverDisabled;
+    private boolean joinTimeoutGiven;
     private ServerChoice choice;
 
     private VxcConfig() {
@@ -285,8 +287,9 @@ public final class VxcConfig {
         return json.getLong("timeoutMs");
     }
 
+    /** Includes the start of an embedded server, for which the default is {@link ManagedServer#START_MS_MAX} longer. */
     public long joinTimeoutMs() {
-        return json.getLong("joinTimeoutMs");
+        return json.getLong("joinTimeoutMs") + (joinTimeoutGiven || server() == null ? 0 : ManagedServer.START_MS_MAX);
     }
 
     public OnExpired onExpired() {
@@ -402,6 +405,7 @@ public final class VxcConfig {
         if (more.containsKey("endpoints")) {
             endpointsSource = source;
         }
+        joinTimeoutGiven |= more.containsKey("joinTimeoutMs");
         if (more.containsKey("server")) {
             serverDisabled = more.getValue("server") == null;
         }

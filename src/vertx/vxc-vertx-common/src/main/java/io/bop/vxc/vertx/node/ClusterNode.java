@@ -97,6 +97,7 @@ public final class ClusterNode {
     private final CompletableFuture<Void> left = new CompletableFuture<>();
     private final AtomicReference<ManagedServer> server = new AtomicReference<>();
     private volatile Roster roster; // set before server
+    private volatile long serverStartMs; // the part of joinTimeoutMs that starting the server took
     private volatile String endpoints;
     private volatile Transport transport = new TcpTransport();
     private volatile String machineAddress; // for the event bus, if the node is reached over loopback; or null
@@ -185,8 +186,10 @@ public final class ClusterNode {
     }
 
     private ManagedServer startServer() {
-        ManagedServer started = ManagedServer.acquire(config.server(), log);
+        long begunNs = System.nanoTime();
+        ManagedServer started = ManagedServer.acquire(config.server(), log, config.joinTimeoutMs(), left);
         roster = new Roster(started, id);
+        serverStartMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
         server.set(started);
         return started;
     }
@@ -202,7 +205,9 @@ public final class ClusterNode {
                     roster.removeDeparted();
                 }, task -> Threads.run("server", task))
                 .thenRunAsync(() -> { }, dispatcher));
-        started.failure().thenAcceptAsync(result::completeExceptionally, dispatcher);
+        CompletableFuture<IllegalStateException> failure = started.failure().toCompletableFuture();
+        failure.thenAcceptAsync(result::completeExceptionally, dispatcher);
+        result.whenComplete((done, failed) -> failure.cancel(false)); // a shared server must not retain this node
         return result;
     }
 
@@ -218,7 +223,7 @@ public final class ClusterNode {
         } catch (IllegalArgumentException e) { // files of TLS, or with the token
             throw new VertxException("cannot join the cluster at " + endpoints + ": " + e.getMessage(), e, true);
         }
-        return enterWithin(config.joinTimeoutMs()).handle((done, failure) -> {
+        return enterWithin(Math.max(config.joinTimeoutMs() - serverStartMs, 1)).handle((done, failure) -> {
             if (failure != null) {
                 Throwable cause = Stages.unwrap(failure);
                 throw new VertxException("cannot join the cluster at " + endpoints + ": " + cause.getMessage()
@@ -288,7 +293,8 @@ public final class ClusterNode {
             return " (tried for " + config.joinTimeoutMs() + " ms: check that vxcd is running there; endpoints are set"
                     + " in vxc.json, -Dvxc.endpoints or VERTX_CLUSTER_ENDPOINTS; " + config.serverAdvice() + ")";
         }
-        return "";
+        return config.server() == null || !Stages.isUnavailable(failure) ? "" : " (joinTimeoutMs is "
+                + config.joinTimeoutMs() + ", of which starting vxcd took " + serverStartMs + " ms)";
     }
 
     private VxcOptions options() {
