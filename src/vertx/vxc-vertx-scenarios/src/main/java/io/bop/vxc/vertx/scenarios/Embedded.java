@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.testing.Bundle;
+import io.bop.vxc.testing.Deployment;
 import io.bop.vxc.testing.Signals;
 import io.bop.vxc.testing.Vxc;
 import io.bop.vxc.testing.Vxcd;
@@ -14,15 +15,22 @@ import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.config.ManagedServer;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.bop.vxc.vertx.data.FencedLock;
+import io.bop.vxc.vertx.node.ClusterManagerBase;
 import io.vertx.core.Future;
+import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.shareddata.AsyncMap;
+import io.vertx.core.spi.cluster.ClusterManager;
 import java.io.File;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
@@ -129,6 +137,83 @@ public abstract class Embedded extends Scenario {
         assertEquals(1, of(node.adding("n")));
         failure(node.locking("leader", 0), PROMPT_MS, "Timed out waiting to get lock");
         assertTrue(lock.isHeld());
+    }
+
+    /** A server that never becomes ready, and ignores SIGTERM as during the replay of a long log. */
+    private JsonObject stuckServer() throws IOException {
+        Path script = Files.write(folder.resolve("stuck"), Arrays.asList("#!/bin/sh", "trap '' TERM",
+                "echo $$ >'" + folder.resolve("pid") + "'; mv '" + folder.resolve("pid") + "' '"
+                        + folder.resolve("lock") + "'", "exec sleep 1000"));
+        assertTrue(script.toFile().setExecutable(true));
+        return new JsonObject().put("binary", script.toString()).put("directory", data(0).toString());
+    }
+
+    @Test
+    void theJoinTimeoutIncludesTheStartOfTheServer() throws IOException {
+        JsonObject config = new JsonObject().put("server", stuckServer());
+        assertEquals(ManagedServer.START_MS_MAX + VxcConfig.load(null).joinTimeoutMs(),
+                VxcConfig.load(config).joinTimeoutMs(), "by default, the server has as long as in 0.2.0");
+        failure(joining(config.put("joinTimeoutMs", 200)), PROMPT_MS, "within 200 ms (joinTimeoutMs)");
+    }
+
+    @Test
+    void leavingAbortsASlowStart() throws IOException {
+        ClusterManager manager = Generation.present().manager(patient().put("server", stuckServer()));
+        Future<Node> joining = Node.joining(manager, new VertxOptions());
+        Wait.until("the server is launched", () -> Files.exists(folder.resolve("lock")));
+        Wait.of(((ClusterManagerBase) manager).node().leave());
+        failure(joining, PROMPT_MS, "closed while vxcd was starting");
+        awaitExit(Bundle.pid(folder));
+    }
+
+    /** An application in a class loader of its own. */
+    public static final class Deployed {
+        /** Returns the task that closes it. */
+        public static Runnable start(String config) {
+            Node node = Node.joined(new JsonObject(config));
+            node.consume("a");
+            node.ask("a");
+            node.put("m", "k", "v");
+            of(node.locking(node.id(), 0)).release();
+            return node::close;
+        }
+    }
+
+    private WeakReference<ClassLoader> deploy(ClassLoader loader, Deque<Runnable> running) {
+        running.add(Deployment.call(loader, Deployed.class, "start",
+                patient().put("server", new JsonObject().put("directory", data(0).toString())).encode()));
+        return new WeakReference<>(loader);
+    }
+
+    @Test
+    void aClosedApplicationCanBeUnloadedWhileOthersUseItsServer() {
+        File jar = bundle.jar.toFile();
+        Deque<Runnable> running = new ArrayDeque<>();
+        closing(() -> running.forEach(Runnable::run));
+        // The first and the last share the manager's classes, as with a library of the application server.
+        WeakReference<ClassLoader> first = deploy(Deployment.loader(getClass().getClassLoader(), jar), running);
+        long pid = Bundle.pid(data(0));
+        WeakReference<ClassLoader> isolated = deploy(Deployment.isolatedLoader(jar), running);
+        deploy(Deployment.loader(getClass().getClassLoader(), jar), running);
+        running.pop().run();
+        running.pop().run();
+        Deployment.awaitCollection(isolated);
+        Deployment.awaitCollection(first);
+        assertTrue(Bundle.isAlive(pid));
+    }
+
+    @Test
+    void anApplicationWithHighAvailabilityStartsBeyondTheQuotaAndClearsItsData() {
+        JsonObject server = new JsonObject().put("directory", data(0).toString());
+        try (Node filler = of(joining(patient().put("server", server)))) {
+            filler.put("m", "k", new String(new char[3 << 20]));
+        }
+        server.put("arguments", new JsonArray().add("--state-quota").add("1M"));
+        Node node = closing(of(bundle.onClassPath(
+                () -> Node.joining(patient().put("server", server), new VertxOptions().setHAEnabled(true)))));
+        assertTrue(node.manager.getSyncMap("__vertx.haInfo").containsKey(node.id()));
+        of(node.vertx.sharedData().getAsyncMap("m").compose(AsyncMap::clear));
+        node.put("m", "k", "v");
     }
 
     @Test
