@@ -100,17 +100,17 @@ static enum vxc_admission decide_session(const struct vxc_admission_facts *facts
         facts->disk == NULL
             ? VXC_SPACE_FITS
             : vxc_space_judge_session(facts->disk, &facts->backlog, request->state_bytes);
-    const bool quorum_has_room =
+    const bool quorum_has_space =
         facts->quorum == VXC_SHORTAGE_NONE ||
         facts->quorum_growth + request->state_bytes <= VXC_SESSION_ALLOWANCE_BYTES;
 
-    if (disk == VXC_SPACE_FITS && quorum_has_room) {
+    if (disk == VXC_SPACE_FITS && quorum_has_space) {
         return decide_quota(facts, request, facts->quota_allowance);
     }
     if (facts->commit_failed) {
         return VXC_REJECT_DISK_FULL;
     }
-    /* Beyond its allowance it is ordinary growth, for which pending work may still make room. */
+    /* Beyond its allowance it is ordinary growth, for which pending work may still free space. */
     return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_growth(facts, request);
 }
 

@@ -154,7 +154,7 @@ final class BundledProgram {
                 program.toFile().setLastModified(System.currentTimeMillis()); // only orders the removal of builds
                 return program;
             }
-            makeRoom(resources, program);
+            freeDiskSpace(resources, program);
             install(resources, hash, program);
             if (exclusive) {
                 List<Path> others = list(directory, PREFIX);
@@ -166,7 +166,7 @@ final class BundledProgram {
     }
 
     /** On a full disk, removes other builds and an untrusted copy of this one, but only if that frees enough. */
-    private void makeRoom(String resources, Path program) throws IOException {
+    private void freeDiskSpace(String resources, Path program) throws IOException {
         List<Path> builds = list(program.getParent(), PREFIX);
         if (builds.isEmpty()) {
             return;
