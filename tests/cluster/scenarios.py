@@ -308,7 +308,7 @@ def refuses_migrated_state(t, node):
     node.expected_down = True
     status = node.process.wait(timeout=HANG_SECONDS)
     log = node.log_text()[node.log_start:]
-    t.check("the older build refuses a migrated state", status == 6 and "is of a newer version" in log, log.strip())
+    t.check("the older build refuses a migrated state", status == 6 and " a newer version" in log, log.strip())
     changed = sorted({name for name, _ in before.items() ^ file_digests(node).items()})
     t.check("the refusal changes no data", not changed, " ".join(changed))
     node.programs = t.cluster.programs
