@@ -136,8 +136,8 @@
           <version>3.2.5</version>
           <configuration>
             <systemPropertyVariables>
-              <vxc.root>${vxc.root}</vxc.root>
-              <vxc.bin>${vxc.bin}</vxc.bin>
+              <test.root>${vxc.root}</test.root>
+              <test.bin>${vxc.bin}</test.bin>
             </systemPropertyVariables>
           </configuration>
           <executions>

@@ -21,7 +21,7 @@ public final class Measure {
         if (file == null || file.isEmpty()) {
             return;
         }
-        String line = System.getProperty("vxc.test", "java") + "." + name + " " + value + "\n";
+        String line = System.getProperty("test.name", "java") + "." + name + " " + value + "\n";
         try {
             Files.write(Paths.get(file), line.getBytes(StandardCharsets.UTF_8), StandardOpenOption.CREATE,
                     StandardOpenOption.APPEND);

@@ -15,7 +15,7 @@ public final class Project {
 
     /** A file of it. */
     public static Path file(String name) {
-        return Paths.get(System.getProperty("vxc.root", "../../..")).resolve(name);
+        return Paths.get(System.getProperty("test.root", "../../..")).resolve(name);
     }
 
     public static List<String> lines(String name) {
@@ -29,7 +29,7 @@ public final class Project {
     /** The folder of vxcd and vxc. */
     public static Path programs() {
         String environment = System.getenv("VXC_BIN");
-        return Paths.get(environment != null && !environment.isEmpty() ? environment : System.getProperty("vxc.bin"))
+        return Paths.get(environment != null && !environment.isEmpty() ? environment : System.getProperty("test.bin"))
                 .toAbsolutePath().normalize();
     }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CommonSourcesTest {
     @Test
     void compileAgainstVertx5(@TempDir Path classes) throws IOException {
-        Path sources = Paths.get(System.getProperty("vxc.root"), "src/vertx/vxc-vertx-common/src/main/java");
+        Path sources = Paths.get(System.getProperty("test.root"), "src/vertx/vxc-vertx-common/src/main/java");
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         StringWriter said = new StringWriter();
         try (Stream<Path> files = Files.walk(sources);

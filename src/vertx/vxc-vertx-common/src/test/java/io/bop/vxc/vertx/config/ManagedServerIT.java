@@ -45,7 +45,7 @@ class ManagedServerIT {
 
     private static String vxcd() {
         String environment = System.getenv("VXC_BIN");
-        String bin = environment != null && !environment.isEmpty() ? environment : System.getProperty("vxc.bin");
+        String bin = environment != null && !environment.isEmpty() ? environment : System.getProperty("test.bin");
         return Paths.get(bin).resolve("vxcd").toAbsolutePath().normalize().toString();
     }
 

@@ -9,7 +9,7 @@ import io.vertx.core.json.JsonObject;
 /** What all suites have: a namespace for each method, and the manager under test. */
 final class Suites {
     /** The node from the vxc-node jar, if tests/java/run asks for it. It runs until the JVM exits. */
-    private static final ManagedServer EMBEDDED = Boolean.getBoolean("vxc.embedded")
+    private static final ManagedServer EMBEDDED = Boolean.getBoolean("test.embedded")
             ? ManagedServer.acquire(VxcConfig.load(new JsonObject()).server()) : null;
 
     private Suites() {
