@@ -3,9 +3,12 @@ package io.bop.vxc.vertx.config;
 import io.bop.vxc.core.Endpoint;
 import io.bop.vxc.tls.TokenFile;
 import io.bop.vxc.vertx.data.AllowList;
+import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -13,8 +16,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
-/** Which keys there are and what they may hold. */
+/** The configuration keys, their valid values, and their syntax in a variable or system property. */
 final class Schema {
     static final int SESSION_TIMEOUT_MS_MIN = 100;
     static final int TIMEOUT_MS_MAX = 3_600_000;
@@ -23,34 +28,50 @@ final class Schema {
     private static final int PORT_MAX = 65_535;
     /** The most members that a cluster can have. */
     private static final int MEMBERS_MAX = 16;
+    private static final String NEAR_CACHE_PREFIX = "nearCache.";
 
-    /** What a key may hold: throws an IllegalArgumentException that tells what was expected. */
-    private interface Rule {
-        void check(Object value);
+    /** The type of a key. Its functions throw an IllegalArgumentException that says what was expected. */
+    private static final class Rule {
+        private final Consumer<Object> check;
+        /** Converts text to a value. It may return invalid text unchanged, for check to reject. */
+        private final Function<String, Object> parse;
+
+        Rule(Consumer<Object> check, Function<String, Object> parse) {
+            this.check = check;
+            this.parse = parse;
+        }
+
+        Rule(Consumer<Object> check) {
+            this(check, text -> text);
+        }
     }
 
-    private static final Rule TEXT = value -> expect(value instanceof String, "expected a string", value);
-    private static final Rule TEXT_OR_NULL =
-            value -> expect(value == null || isFilled(value), "expected a non-empty string or null", value);
-    private static final Rule FILLED = value -> expect(isFilled(value), "expected a non-empty string", value);
-    private static final Rule BOOLEAN = value -> expect(value instanceof Boolean, "expected true or false", value);
+    private static final Rule TEXT = new Rule(value -> expect(value instanceof String, "expected a string", value));
+    private static final Rule TEXT_OR_NULL = new Rule(Schema::checkTextOrNull);
+    private static final Rule CREDENTIAL = new Rule(Schema::checkTextOrNull);
+    private static final Rule TOKEN_FILE = new Rule(Schema::checkTokenFile);
+    private static final Rule FILLED = new Rule(value -> expect(isFilled(value), "expected a non-empty string", value));
+    private static final Rule ADDRESSES = new Rule(Schema::checkAddresses, Schema::parseArrayOrText);
+    private static final Rule BOOLEAN = new Rule(
+            value -> expect(value instanceof Boolean, "expected true or false", value),
+            text -> text.matches("(?i)true|yes|on|1|false|no|off|0") ? text.matches("(?i)true|yes|on|1") : text);
 
     private static final Schema SERVER = new Schema()
             .key("binary", FILLED)
             .key("directory", TEXT_OR_NULL)
             .key("port", whole(0, PORT_MAX))
-            .key("arguments", Schema::checkStrings)
+            .key("arguments", new Rule(Schema::checkStrings, text -> parseList(text, "\\s+")))
             .key("unpackDirectory", TEXT_OR_NULL)
             .key("host", TEXT_OR_NULL)
-            .key("advertise", Schema::checkAddresses)
-            .key("discover", Schema::checkAddresses)
+            .key("advertise", ADDRESSES)
+            .key("discover", ADDRESSES)
             .key("expect", whole(1, MEMBERS_MAX))
-            .key("tls", TEXT_OR_NULL)
-            .key("secretFile", TEXT_OR_NULL)
+            .key("tls", CREDENTIAL)
+            .key("secretFile", CREDENTIAL)
             .key("requireAuth", BOOLEAN);
 
     private static final Schema SERIALIZATION = new Schema()
-            .key("allow", value -> AllowList.of(checkStrings(value)))
+            .key("allow", new Rule(value -> AllowList.of(checkStrings(value)), text -> parseList(text, "\\s*,\\s*")))
             .key("maxDepth", whole(1, NESTING_DEPTH_MAX));
 
     private static final Schema NEAR_CACHE = new Schema()
@@ -59,31 +80,32 @@ final class Schema {
             .key("maxStalenessMs", whole(NearCacheLimits.STALENESS_MS_MIN, NearCacheLimits.STALENESS_MS_MAX));
 
     static final Schema ROOT = new Schema()
-            .key("endpoints", Schema::checkEndpoints)
+            .key("endpoints", new Rule(Schema::checkEndpoints, Schema::parseArrayOrText))
             .key("onlyGivenEndpoints", BOOLEAN)
-            .key("tls", TEXT_OR_NULL)
-            .key("trustStore", TEXT_OR_NULL)
+            .key("tls", CREDENTIAL)
+            .key("trustStore", CREDENTIAL)
             .key("trustStorePasswordFile", TEXT_OR_NULL)
-            .key("keyStore", TEXT_OR_NULL)
+            .key("keyStore", CREDENTIAL)
             .key("keyStorePasswordFile", TEXT_OR_NULL)
             .key("tlsName", FILLED)
-            .key("token", Schema::checkTokenFile)
+            .key("token", TOKEN_FILE)
             .key("namespace", TEXT)
             .key("clientName", TEXT)
             .key("sessionTimeoutMs", whole(SESSION_TIMEOUT_MS_MIN, TIMEOUT_MS_MAX))
             .key("closeGraceMs", whole(0, TIMEOUT_MS_MAX))
             .key("timeoutMs", whole(1, TIMEOUT_MS_MAX))
             .key("joinTimeoutMs", whole(1, TIMEOUT_MS_MAX))
-            .key("onExpired", value -> expect("rejoin".equals(value) || "close".equals(value),
-                    "expected \"rejoin\" or \"close\"", value))
+            .key("onExpired", new Rule(value -> expect("rejoin".equals(value) || "close".equals(value),
+                    "expected \"rejoin\" or \"close\"", value)))
             .key("nodeLeftWhenSuspended", BOOLEAN)
-            .key("ephemeral", EphemeralNames::parse)
+            .key("ephemeral", new Rule(EphemeralNames::parse))
             .key("clusterHost", TEXT_OR_NULL)
             .key("clusterPublicHost", TEXT_OR_NULL)
             .object("serialization", SERIALIZATION, false)
             .object("server", SERVER, true)
-            .key("nearCache", value -> expect(value == null || value instanceof JsonObject,
-                    "expected an object with map names as keys, such as {\"prices\": {}}, or null", value));
+            .key("nearCache", new Rule(value -> expect(value == null || value instanceof JsonObject,
+                    "expected an object with map names as keys, such as {\"prices\": {}}, or null", value),
+                    NearCacheConfig::parse));
 
     private final Map<String, Rule> rules = new LinkedHashMap<>();
     private final Map<String, Schema> objects = new LinkedHashMap<>();
@@ -95,12 +117,78 @@ final class Schema {
 
     private Schema object(String name, Schema schema, boolean orNull) {
         objects.put(name, schema);
-        return key(name, value -> expect(value instanceof JsonObject || orNull && value == null,
-                orNull ? "expected an object or null" : "expected an object", value));
+        return key(name, new Rule(value -> expect(value instanceof JsonObject || orNull && value == null,
+                orNull ? "expected an object or null" : "expected an object", value), Schema::parseObject));
     }
 
     Set<String> keys() {
         return Collections.unmodifiableSet(rules.keySet());
+    }
+
+    /** Returns the full keys, such as {@code server.port}, with each object before its own keys. */
+    List<String> paths() {
+        List<String> paths = new ArrayList<>();
+        for (String name : rules.keySet()) {
+            paths.add(name);
+            if (objects.containsKey(name)) {
+                objects.get(name).paths().forEach(path -> paths.add(name + "." + path));
+            }
+        }
+        return paths;
+    }
+
+    /** Whether this is one of the {@link #paths} of ROOT, or {@code nearCache.MAP.LIMIT}. */
+    static boolean isKey(String path) {
+        return ruleOf(split(path)) != null;
+    }
+
+    /** Whether the key enables TLS or authentication, which an empty value from a template must not disable. */
+    static boolean isCredential(String path) {
+        Rule rule = ruleOf(split(path));
+        return rule == CREDENTIAL || rule == TOKEN_FILE;
+    }
+
+    /** Whether the text {@code null} can stand for null: a setting that is optional and not a credential. */
+    static boolean isNullable(String path) {
+        Rule rule = ruleOf(split(path));
+        return rule == TEXT_OR_NULL || rule == ADDRESSES || path.equals("server");
+    }
+
+    /**
+     * Returns a configuration with only this key.
+     *
+     * @param text the value in the syntax of variables and properties, or null
+     * @throws ConfigException if it is invalid
+     */
+    static JsonObject parse(String source, String path, String text) {
+        List<String> names = split(path);
+        Object value;
+        try {
+            value = text == null ? null : ruleOf(names).parse.apply(text);
+        } catch (IllegalArgumentException e) {
+            throw ConfigException.ofKey(source, path, e.getMessage());
+        } catch (DecodeException e) {
+            throw ConfigException.ofKey(source, path, "invalid JSON: " + e.getMessage());
+        }
+        for (int i = names.size() - 1; i >= 0; i--) {
+            value = new JsonObject().put(names.get(i), value);
+        }
+        ROOT.check(source, (JsonObject) value);
+        return (JsonObject) value;
+    }
+
+    /** Splits at dots, except within a map name. */
+    private static List<String> split(String path) {
+        int last = path.lastIndexOf('.');
+        return path.startsWith(NEAR_CACHE_PREFIX) && last > NEAR_CACHE_PREFIX.length()
+                ? Arrays.asList("nearCache", path.substring(NEAR_CACHE_PREFIX.length(), last), path.substring(last + 1))
+                : Arrays.asList(path.split("[.]", 2));
+    }
+
+    /** Returns null for an unknown key. */
+    private static Rule ruleOf(List<String> names) {
+        Schema schema = names.size() == 1 ? ROOT : names.size() == 2 ? ROOT.objects.get(names.get(0)) : NEAR_CACHE;
+        return schema == null ? null : schema.rules.get(names.get(names.size() - 1));
     }
 
     /** @throws ConfigException at the first key that is unknown or holds what it may not */
@@ -135,7 +223,7 @@ final class Schema {
             }
             Object value = config.getValue(name);
             try {
-                rule.check(value);
+                rule.check.accept(value);
             } catch (IllegalArgumentException e) {
                 throw ConfigException.ofKey(source, above + name, e.getMessage());
             }
@@ -151,10 +239,15 @@ final class Schema {
                 return "it belongs in the object \"" + object.getKey() + "\"";
             }
         }
-        String nearest = Collections.min(rules.keySet(), Comparator.comparingInt(known -> distance(name, known)));
-        return distance(name, nearest) <= Math.max(2, name.length() / 3)
-                ? "did you mean \"" + nearest + "\"?"
+        String nearest = nearest(name, rules.keySet());
+        return nearest != null ? "did you mean \"" + nearest + "\"?"
                 : "valid keys are " + String.join(", ", rules.keySet());
+    }
+
+    /** Returns the known name that this one is probably a misspelling of, or null. */
+    static String nearest(String name, Collection<String> known) {
+        String nearest = Collections.min(known, Comparator.comparingInt(each -> distance(name, each)));
+        return distance(name, nearest) <= Math.max(2, name.length() / 3) ? nearest : null;
     }
 
     /** Letters to insert, to remove or to exchange, whatever their case, until one word is the other (Levenshtein). */
@@ -182,11 +275,36 @@ final class Schema {
     }
 
     private static Rule whole(long min, long max) {
-        return value -> {
+        return new Rule(value -> {
             boolean fits = (value instanceof Integer || value instanceof Long)
                     && ((Number) value).longValue() >= min && ((Number) value).longValue() <= max;
             expect(fits, "expected an integer from " + min + " to " + max, value);
-        };
+        }, Schema::parseInteger);
+    }
+
+    private static Object parseInteger(String text) {
+        if (text.matches("-?[0-9]{1,9}")) {
+            return Integer.valueOf(text);
+        }
+        return text.matches("-?[0-9]{1,18}") ? Long.valueOf(text) : text;
+    }
+
+    private static Object parseObject(String text) {
+        return text.trim().startsWith("{") ? new JsonObject(text) : text;
+    }
+
+    /** An IPv6 address also starts with a bracket. */
+    private static Object parseArrayOrText(String text) {
+        return text.matches("(?s)\\s*\\[\\s*[\"\\]].*") ? new JsonArray(text) : text;
+    }
+
+    private static Object parseList(String text, String separator) {
+        return text.trim().startsWith("[") ? new JsonArray(text)
+                : new JsonArray(new ArrayList<>(Arrays.asList(text.trim().split(separator))));
+    }
+
+    private static void checkTextOrNull(Object value) {
+        expect(value == null || isFilled(value), "expected a non-empty string or null", value);
     }
 
     private static List<String> checkStrings(Object value) {
@@ -225,7 +343,7 @@ final class Schema {
         if (value instanceof String && TokenFile.isToken((String) value)) {
             throw new IllegalArgumentException("expected the name of a file that contains the token, not the token");
         }
-        TEXT_OR_NULL.check(value);
+        checkTextOrNull(value);
     }
 
     private static void expect(boolean fulfilled, String expected, Object value) {

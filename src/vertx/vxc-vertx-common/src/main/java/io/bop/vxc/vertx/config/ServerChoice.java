@@ -22,7 +22,7 @@ final class ServerChoice {
 
     /**
      * @param files the {@code server} object of the configuration files, or null
-     * @param given that of the application, or null
+     * @param given that of the system properties and the application, or null
      * @param disabled whether {@code server} was explicitly set to null
      * @param endpointsSource the source that set {@code endpoints}, or null
      * @param connectionKey a setting that only makes sense for an existing server, or null
@@ -78,9 +78,7 @@ final class ServerChoice {
             String text = variable(key, environment);
             if (text != null) {
                 String source = "the environment variable " + ServerConfig.variableOf(key);
-                JsonObject one = new JsonObject().put(key, typed(key, text));
-                Schema.ROOT.check(source, new JsonObject().put("server", one));
-                all.mergeIn(one);
+                all.mergeIn(Schema.parse(source, "server." + key, text).getJsonObject("server"));
                 sources.add(source);
             }
         }
@@ -91,17 +89,6 @@ final class ServerChoice {
     private static String variable(String key, UnaryOperator<String> environment) {
         String text = environment.apply(ServerConfig.variableOf(key));
         return text == null || text.isEmpty() || key.equals("port") && text.startsWith("tcp://") ? null : text;
-    }
-
-    /** Returns the text itself if it is invalid, so that the schema reports it. */
-    private static Object typed(String key, String text) {
-        if ((key.equals("port") || key.equals("expect")) && text.matches("[0-9]{1,9}")) {
-            return Integer.valueOf(text);
-        }
-        if (key.equals("requireAuth") && text.matches("(?i)true|yes|on|1|false|no|off|0")) {
-            return text.matches("(?i)true|yes|on|1");
-        }
-        return text;
     }
 
     /** Later layers take precedence; null ones are skipped. */

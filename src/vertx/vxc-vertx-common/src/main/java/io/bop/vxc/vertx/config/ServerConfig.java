@@ -146,7 +146,7 @@ public final class ServerConfig {
     /** Whether vxcd inherits a variable. Those with a key have become flags, or were overridden. */
     boolean inherits(String variable) {
         return !variable.startsWith(PREFIX) || readsVariables() && !variable.equals(PREFIX + "LOG_FORMAT")
-                && !variable.equals(VxcConfig.NEAR_CACHE_VARIABLE)
+                && !variable.equals(VxcConfig.NEAR_CACHE_VARIABLE) && !variable.equals(VxcConfig.EPHEMERAL_VARIABLE)
                 && keysWithVariables().stream().map(ServerConfig::variableOf).noneMatch(variable::equals);
     }
 

@@ -23,6 +23,7 @@ import java.nio.file.Paths;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -41,12 +42,12 @@ import javax.net.ssl.SSLContext;
  *     {@code VERTX_CLUSTER_TLS_NAME}, {@code VERTX_CLUSTER_TOKEN_FILE}, {@code VERTX_CLUSTER_NAMESPACE},
  *     {@code VERTX_CLUSTER_NEAR_CACHE}, {@code VERTX_CLUSTER_EPHEMERAL}, and, for the bundled vxcd or a cluster member,
  *     the variables of vxcd, such as {@code VERTX_CLUSTER_DATA}
- * <li>the system properties {@code vxc.endpoints}, {@code vxc.tls}, {@code vxc.tlsName}, {@code vxc.token},
- *     {@code vxc.namespace}, {@code vxc.nearCache}
+ * <li>the system properties {@code vxc.KEY}, such as {@code vxc.endpoints} and {@code vxc.server.discover}
  * <li>the JsonObject that the application passes
  * </ol>
- * An unknown key or an invalid value throws a {@link ConfigException}. An empty variable or property counts as unset,
- * except that an empty {@code vxc.tls} or {@code vxc.token} is an error.
+ * An unknown key or an invalid value throws a {@link ConfigException}; an unknown {@code vxc.*} property only causes a
+ * {@linkplain #warnings warning}. An empty variable or property counts as unset, except that an empty property for a
+ * credential, such as {@code vxc.tls} or {@code vxc.token}, is an error.
  *
  * <p>With io.bop:vxc-node on the class path, the manager starts the vxcd in that artifact unless a source sets {@code
  * endpoints} or sets {@code server} to null. Credentials or {@code onlyGivenEndpoints} without {@code server} also
@@ -131,7 +132,6 @@ public final class VxcConfig {
 
     private static final String CLASSPATH = "classpath:";
     private static final String ENVIRONMENT = "the environment variable ";
-    private static final String PROPERTIES = "the system property ";
 
     /** What a node does after its session has expired. */
     public enum OnExpired {
@@ -143,6 +143,7 @@ public final class VxcConfig {
 
     private final JsonObject json = new JsonObject();
     private final List<String> sources = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
     private SSLContext sslContext; // null: none
     private String endpointsSource; // null: the default applies
     private boolean serverDisabled;
@@ -159,21 +160,21 @@ public final class VxcConfig {
      * @throws ConfigException if a source is unreadable or invalid
      */
     public static VxcConfig load(JsonObject given) {
-        return load(given, System::getenv, System::getProperty);
+        return load(given, System::getenv, SystemProperties.ofThisJvm());
     }
 
     /** Like {@link #load(JsonObject)}, with an SSLContext for TLS, which may be {@code null}. */
     public static VxcConfig load(JsonObject given, SSLContext sslContext) {
-        return load(given, sslContext, System::getenv, System::getProperty);
+        return load(given, sslContext, System::getenv, SystemProperties.ofThisJvm());
     }
 
-    /** With an environment and system properties other than the real ones; they answer {@code null} for what is not. */
-    static VxcConfig load(JsonObject given, UnaryOperator<String> environment, UnaryOperator<String> properties) {
+    /** Loads the configuration with the given environment and system properties. */
+    static VxcConfig load(JsonObject given, UnaryOperator<String> environment, Map<String, String> properties) {
         return load(given, null, environment, properties);
     }
 
     private static VxcConfig load(JsonObject given, SSLContext sslContext, UnaryOperator<String> environment,
-            UnaryOperator<String> properties) {
+            Map<String, String> properties) {
         VxcConfig config = new VxcConfig();
         config.sslContext = sslContext;
         config.json.mergeIn(read(VxcConfig.class.getResource("vxc-default.json")));
@@ -182,33 +183,31 @@ public final class VxcConfig {
         if (onClassPath != null) {
             config.add(onClassPath.toString(), read(onClassPath));
         }
-        String file = properties.apply(CONFIG_PROPERTY);
+        String file = properties.get(CONFIG_PROPERTY);
         if (isSet(file)) {
             config.addNamed(file);
         }
-        config.addSingle("endpoints", ENDPOINTS_VARIABLE, ENVIRONMENT, environment);
-        config.addSingle("tls", TLS_VARIABLE, ENVIRONMENT, environment);
-        config.addSingle("tlsName", TLS_NAME_VARIABLE, ENVIRONMENT, environment);
-        config.addSingle("token", TOKEN_VARIABLE, ENVIRONMENT, environment);
-        config.addSingle("namespace", NAMESPACE_VARIABLE, ENVIRONMENT, environment);
-        config.addNearCache(NEAR_CACHE_VARIABLE, ENVIRONMENT, environment);
-        config.addSingle("ephemeral", EPHEMERAL_VARIABLE, ENVIRONMENT, environment);
-        config.addSingle("endpoints", ENDPOINTS_PROPERTY, PROPERTIES, properties);
-        config.addSingle("tls", TLS_PROPERTY, PROPERTIES, properties);
-        config.addSingle("tlsName", TLS_NAME_PROPERTY, PROPERTIES, properties);
-        config.addSingle("token", TOKEN_PROPERTY, PROPERTIES, properties);
-        config.addSingle("namespace", NAMESPACE_PROPERTY, PROPERTIES, properties);
-        config.addNearCache(NEAR_CACHE_PROPERTY, PROPERTIES, properties);
+        config.addVariable("endpoints", ENDPOINTS_VARIABLE, environment);
+        config.addVariable("tls", TLS_VARIABLE, environment);
+        config.addVariable("tlsName", TLS_NAME_VARIABLE, environment);
+        config.addVariable("token", TOKEN_VARIABLE, environment);
+        config.addVariable("namespace", NAMESPACE_VARIABLE, environment);
+        config.addVariable("nearCache", NEAR_CACHE_VARIABLE, environment);
+        config.addVariable("ephemeral", EPHEMERAL_VARIABLE, environment);
         JsonObject serverOfFiles = config.json.getJsonObject("server");
         config.json.putNull("server");
-        int givenIndex = config.sources.size();
+        int variablesEnd = config.sources.size();
+        SystemProperties settings = new SystemProperties(properties);
+        settings.forEach(config::add);
         if (given != null) {
             config.add("the given JsonObject", given);
         }
         config.noteAttempt(ENDPOINTS_VARIABLE, ENVIRONMENT, environment);
-        config.noteAttempt(ENDPOINTS_PROPERTY, PROPERTIES, properties);
+        config.noteAttempt(ENDPOINTS_PROPERTY, SystemProperties.SOURCE, properties::get);
         config.chooseServer(serverOfFiles, environment);
-        config.sources.addAll(givenIndex, config.choice.sources);
+        config.sources.addAll(variablesEnd, config.choice.sources);
+        config.warnings.addAll(settings.warnings());
+        config.warnings.addAll(config.choice.warnings);
         return config;
     }
 
@@ -222,7 +221,7 @@ public final class VxcConfig {
         }
     }
 
-    /** The variables of vxcd rank between the files and the given object, which alone is still in json. */
+    /** The variables of vxcd rank between the files and the later sources, which alone are still in json. */
     private void chooseServer(JsonObject serverOfFiles, UnaryOperator<String> environment) {
         String connectionKey = sslContext != null ? "sslContext" : onlyGivenEndpoints() ? "onlyGivenEndpoints"
                 : Stream.of("tls", "trustStore", "keyStore", "token").filter(key -> json.getString(key) != null)
@@ -338,7 +337,7 @@ public final class VxcConfig {
 
     /** Returns a message for each setting that has no effect. */
     public List<String> warnings() {
-        return Collections.unmodifiableList(choice.warnings);
+        return Collections.unmodifiableList(warnings);
     }
 
     /** Returns how to get the bundled vxcd, or why it is not started, for an application that reaches no server. */
@@ -412,29 +411,11 @@ public final class VxcConfig {
         sources.add(source);
     }
 
-    /** What a variable or a property says about one key, if it is set. */
-    private void addSingle(String key, String name, String kind, UnaryOperator<String> values) {
-        String value = values.apply(name);
-        if ("".equals(value) && (name.equals(TLS_PROPERTY) || name.equals(TOKEN_PROPERTY))) {
-            throw ConfigException.ofKey(kind + name, key, "the value is empty; specify a path, or do not set it");
+    private void addVariable(String key, String name, UnaryOperator<String> environment) {
+        String text = environment.apply(name);
+        if (isSet(text)) {
+            add(ENVIRONMENT + name, Schema.parse(ENVIRONMENT + name, key, text));
         }
-        if (isSet(value)) {
-            add(kind + name, new JsonObject().put(key, value));
-        }
-    }
-
-    private void addNearCache(String name, String kind, UnaryOperator<String> values) {
-        String value = values.apply(name);
-        if (!isSet(value)) {
-            return;
-        }
-        JsonObject patterns;
-        try {
-            patterns = NearCacheConfig.parse(value);
-        } catch (IllegalArgumentException e) {
-            throw ConfigException.ofKey(kind + name, "nearCache", e.getMessage());
-        }
-        add(kind + name, new JsonObject().put("nearCache", patterns));
     }
 
     private void addNamed(String name) {

@@ -22,7 +22,7 @@ class NearCacheConfigTest {
     private VxcConfig load(String nearCache) {
         JsonObject given = nearCache == null ? null
                 : new JsonObject("{\"nearCache\": " + nearCache.replace('\'', '"') + "}");
-        return VxcConfig.load(given, environment::get, properties::get);
+        return VxcConfig.load(given, environment::get, properties);
     }
 
     @Test

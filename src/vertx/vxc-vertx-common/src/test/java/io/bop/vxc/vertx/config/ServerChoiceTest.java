@@ -32,7 +32,7 @@ class ServerChoiceTest {
     private final Map<String, String> properties = new HashMap<>();
 
     private VxcConfig plain(String json) {
-        return VxcConfig.load(new JsonObject(json.replace('\'', '"')), environment::get, properties::get);
+        return VxcConfig.load(new JsonObject(json.replace('\'', '"')), environment::get, properties);
     }
 
     private VxcConfig embedded(String json) {
@@ -136,6 +136,7 @@ class ServerChoiceTest {
         assertTrue(server.inherits("VERTX_CLUSTER_CLUSTER_ID"));
         assertFalse(server.inherits("VERTX_CLUSTER_PORT"));
         assertFalse(server.inherits("VERTX_CLUSTER_NEAR_CACHE"));
+        assertFalse(server.inherits("VERTX_CLUSTER_EPHEMERAL"));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.bop.vxc.vertx.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Arrays.asList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -49,7 +50,7 @@ class VxcConfigTest {
     }
 
     private VxcConfig load(JsonObject given) {
-        return VxcConfig.load(given, environment::get, properties::get);
+        return VxcConfig.load(given, environment::get, properties);
     }
 
     private VxcConfig load(String given) {
@@ -194,6 +195,16 @@ class VxcConfigTest {
         environment.put("VERTX_CLUSTER_ENDPOINTS", "a:1, b:2 ,\tc:3\n");
         assertEquals("a:1,b:2,c:3", load((JsonObject) null).endpoints());
         assertEquals("a:1,b:2", load("{\"endpoints\":[\" a:1\",\"b:2 \"]}").endpoints());
+    }
+
+    @Test
+    void nodeLeftWhenSuspendedIsABooleanThatIsOffByDefault() {
+        assertFalse(load("{}").nodeLeftWhenSuspended());
+        assertTrue(load("{\"nodeLeftWhenSuspended\":true}").nodeLeftWhenSuspended());
+        assertEquals("nodeLeftWhenSuspended", refused(new JsonObject().put("nodeLeftWhenSuspended", "true")).key());
+        properties.put("vxc.nodeLeftWhenSuspended", "true");
+        assertTrue(load("{}").nodeLeftWhenSuspended());
+        assertFalse(load("{\"nodeLeftWhenSuspended\":false}").nodeLeftWhenSuspended());
     }
 
     @Test
