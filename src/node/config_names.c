@@ -13,9 +13,9 @@
 enum { GUESS_DISTANCE_MAX = 3 }; /* edits: with more of them it is another word */
 
 /* What clients and vxc read, and what vxc gives to a command under its lock. */
-static const char *const of_clients[] = {"ENDPOINTS",  "CLIENT_TLS", "TLS_NAME",
-                                         "CONTEXT",    "TOKEN_FILE", "NAMESPACE",
-                                         "NEAR_CACHE", "EPHEMERAL",  "FENCING_TOKEN"};
+static const char *const of_clients[] = {"ENDPOINTS",  "CLIENT_TLS",   "TLS_NAME",   "CONTEXT",
+                                         "TOKEN_FILE", "NAMESPACE",    "NEAR_CACHE", "EPHEMERAL",
+                                         "STANDALONE", "FENCING_TOKEN"};
 
 /* ---- guesses ---- */
 

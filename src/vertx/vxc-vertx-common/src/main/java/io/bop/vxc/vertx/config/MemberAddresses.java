@@ -9,6 +9,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
@@ -47,7 +49,22 @@ final class MemberAddresses {
     String own() {
         String host = config.host() == null || config.host().equals("0.0.0.0") ? "127.0.0.1"
                 : config.host().equals("::") ? "::1" : config.host();
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + config.port();
+        return join(host, config.port());
+    }
+
+    /** The name by which the other machines know this node, with the port on which it listens. */
+    String ownName() {
+        String list = config.advertise() != null ? config.advertise() : config.discover();
+        List<Endpoint> names = parse(list, config.port());
+        if (config.advertise() == null) {
+            names.removeIf(name -> name.port != config.port()
+                    || addresses(name).stream().noneMatch(MemberAddresses::isLocal));
+        }
+        return names.isEmpty() ? own() : join(names.get(0).host, config.port());
+    }
+
+    private static String join(String host, int port) {
+        return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
     }
 
     /** The own node and the discovery list. A client learns the members that do not fit. */
@@ -86,17 +103,18 @@ final class MemberAddresses {
     private List<InetAddress> resolve(String list) {
         List<InetAddress> found = new ArrayList<>();
         for (Endpoint endpoint : list == null ? new ArrayList<Endpoint>() : parse(list, config.port())) {
-            try {
-                for (InetAddress address : Resolver.system().resolve(endpoint.host).toCompletableFuture().join()) {
-                    if (!address.isLoopbackAddress()) {
-                        found.add(address);
-                    }
-                }
-            } catch (CompletionException e) {
-                // A member that is down may have no name.
-            }
+            found.addAll(addresses(endpoint));
         }
+        found.removeIf(InetAddress::isLoopbackAddress);
         return found;
+    }
+
+    private static List<InetAddress> addresses(Endpoint endpoint) {
+        try {
+            return Arrays.asList(Resolver.system().resolve(endpoint.host).toCompletableFuture().join());
+        } catch (CompletionException e) {
+            return Collections.emptyList(); // a member that is down may have no name
+        }
     }
 
     private static boolean isLocal(InetAddress address) {

@@ -68,7 +68,8 @@ final class Schema {
             .key("expect", whole(1, MEMBERS_MAX))
             .key("tls", CREDENTIAL)
             .key("secretFile", CREDENTIAL)
-            .key("requireAuth", BOOLEAN);
+            .key("requireAuth", BOOLEAN)
+            .key("standalone", BOOLEAN);
 
     private static final Schema SERIALIZATION = new Schema()
             .key("allow", new Rule(value -> AllowList.of(checkStrings(value)), text -> parseList(text, "\\s*,\\s*")))

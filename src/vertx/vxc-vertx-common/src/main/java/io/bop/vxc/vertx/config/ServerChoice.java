@@ -66,6 +66,10 @@ final class ServerChoice {
         if (server.bundled() == null && server.unpackDirectory() != null) {
             warnings.add("server.unpackDirectory is ignored, because the bundled vxcd is not used");
         }
+        if (server.isMember() && server.isStandalone()) {
+            throw ConfigException.ofKey("the configuration", "server.standalone", "server.discover makes vxcd a cluster"
+                    + " member; set only one of them");
+        }
         if (server.isMember() && server.isTemporary()) {
             throw ConfigException.ofKey("the configuration", "server.directory", "a cluster member needs a persistent"
                     + " directory, not null");

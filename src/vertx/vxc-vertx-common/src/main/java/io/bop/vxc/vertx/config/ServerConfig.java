@@ -16,6 +16,8 @@ public final class ServerConfig {
     /** The keys that are options of vxcd under the same name, and are omitted unless set. */
     private static final List<String> OPTIONS = Arrays.asList("host", "advertise", "discover", "expect", "tls",
             "secretFile", "requireAuth");
+    /** Matches the arguments that can make vxcd a cluster member. */
+    private static final String CLUSTER_ARGUMENT = "--(discover|initial-cluster|join|config)(=.*)?";
     private static final String PREFIX = "VERTX_CLUSTER_";
 
     private final JsonObject json = new JsonObject();
@@ -50,6 +52,7 @@ public final class ServerConfig {
             copy(given, key);
         }
         copy(given, "unpackDirectory");
+        copy(given, "standalone");
     }
 
     private void copy(JsonObject given, String key) {
@@ -62,9 +65,9 @@ public final class ServerConfig {
         }
     }
 
-    /** The keys that a variable of vxcd can set. */
+    /** The keys that a variable can set. */
     static List<String> keysWithVariables() {
-        List<String> keys = new ArrayList<>(Arrays.asList("directory", "port"));
+        List<String> keys = new ArrayList<>(Arrays.asList("directory", "port", "standalone"));
         keys.addAll(OPTIONS);
         return keys;
     }
@@ -111,8 +114,19 @@ public final class ServerConfig {
         return json.containsKey("directory") && directory() == null;
     }
 
-    boolean isMember() {
+    /** Returns whether {@code discover} makes the server a cluster member. */
+    public boolean isMember() {
         return discover() != null;
+    }
+
+    boolean isStandalone() {
+        return json.getBoolean("standalone", false);
+    }
+
+    /** Returns whether the bundled server runs alone although no setting asks for that or for a temporary server. */
+    public boolean isStandaloneByDefault() {
+        return bundled != null && !isMember() && !isStandalone() && !isTemporary()
+                && arguments().stream().noneMatch(argument -> argument.matches(CLUSTER_ARGUMENT));
     }
 
     String discover() {

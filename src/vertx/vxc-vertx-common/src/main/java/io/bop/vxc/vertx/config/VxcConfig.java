@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bop.vxc.VxcOptions;
 import io.bop.vxc.core.Endpoint;
+import io.bop.vxc.net.Resolver;
 import io.bop.vxc.vertx.data.AllowList;
 import io.bop.vxc.vertx.data.Values;
 import io.vertx.core.json.DecodeException;
@@ -105,6 +106,8 @@ import javax.net.ssl.SSLContext;
  * <tr><td>{@code server.port}</td><td>0</td><td>the port; 0 means any free port, or 7400 in a cluster</td></tr>
  * <tr><td>{@code server.arguments}</td><td>[]</td><td>additional arguments for vxcd</td></tr>
  * <tr><td>{@code server.unpackDirectory}</td><td>null</td><td>the preferred directory for the bundled program</td></tr>
+ * <tr><td>{@code server.standalone}</td><td>false</td><td>confirms that the vxcd is meant to run alone, so that there
+ *     is no warning about it in a container</td></tr>
  * <tr><td>{@code server.discover}, {@code server.expect}, {@code server.host}, {@code server.advertise},
  *     {@code server.tls}, {@code server.secretFile}, {@code server.requireAuth}</td><td></td><td>the options of vxcd
  *     with these names; {@code discover} makes it a cluster member</td></tr>
@@ -364,6 +367,18 @@ public final class VxcConfig {
             options.tlsName(tlsName());
         }
         return options.namespace(namespace()).clientName(clientName()).timeoutMs(timeoutMs());
+    }
+
+    /** Returns the options of a client that connects only to the application's own vxcd. It may resolve host names. */
+    public VxcOptions ownServerOptions(ManagedServer own) {
+        String endpoint = own.endpoint();
+        if (!usesTls() || !tlsName().equals("address") || !server().isMember()) {
+            return clientOptions(endpoint).onlyGivenEndpoints().transport(own.transport(endpoint));
+        }
+        // The certificate has the member's public name, which may also lead to the other members.
+        String host = Endpoint.parse(endpoint).get(0).host;
+        return clientOptions(new MemberAddresses(server()).ownName()).onlyGivenEndpoints()
+                .resolver(name -> Resolver.system().resolve(host));
     }
 
     private void ifSet(String key, Consumer<String> option) {

@@ -154,10 +154,29 @@ class ServerChoiceTest {
         "server.discover  | {'discover':'a,,b'}",
         "server.discover  | {'discover':['a:b']}",
         "server.discover  | {'discover':[]}",
+        "server.standalone | {'discover':'a','standalone':true}",
         "server.expect    | {'expect':0}",
         "tls              | {'tls':'certs/node'}"})
     void invalidServerSettingsAreNamed(String key, String server) {
         assertEquals(key, assertThrows(ConfigException.class, () -> embedded("{'server':" + server + "}")).key());
+    }
+
+    @Test
+    void onlyADurableServerWithoutClusterSettingsIsStandaloneByDefault() {
+        for (String server : asList("{'directory':'d'}", "{'unpackDirectory':'d'}", "{'standalone':false}",
+                "{'arguments':['--backup','b']}")) {
+            assertTrue(embedded("{'server':" + server + "}").server().isStandaloneByDefault(), server);
+        }
+        for (String server : asList("{}", "{'directory':null}", "{'binary':'vxcd'}", "{'standalone':true}",
+                "{'discover':'a'}", "{'arguments':['--join=a:1']}")) {
+            assertFalse(embedded("{'server':" + server + "}").server().isStandaloneByDefault(), server);
+        }
+        assertTrue(embedded("{}").server().isStandaloneByDefault());
+        environment.put("VERTX_CLUSTER_STANDALONE", "true");
+        ServerConfig server = embedded("{}").server();
+        assertFalse(server.isStandaloneByDefault() || server.isTemporary());
+        assertFalse(server.inherits("VERTX_CLUSTER_STANDALONE"));
+        assertEquals(emptyList(), server.options());
     }
 
     @Test

@@ -317,7 +317,7 @@ class VxcConfigTest {
         "quorum                     | valid keys are endpoints, onlyGivenEndpoints, tls, trustStore, "
                 + "trustStorePasswordFile, keyStore, keyStorePasswordFile, tlsName, token, namespace, "
                 + "clientName, sessionTimeoutMs, closeGraceMs, timeoutMs, joinTimeoutMs, onExpired, "
-                + "clusterHost, clusterPublicHost, serialization, server, nearCache"})
+                + "nodeLeftWhenSuspended, ephemeral, clusterHost, clusterPublicHost, serialization, server, nearCache"})
     void unknownKeysComeWithASuggestion(String key, String hint) {
         ConfigException e = refused(new JsonObject().put(key, "x"));
         assertEquals("unknown key \"" + key + "\" in the given JsonObject: " + hint, e.getMessage());
@@ -330,7 +330,7 @@ class VxcConfigTest {
         write("vxc.json", "{\"server\":{\"dir\":\"x\",\"binary\":\"y\"}}");
         String source = folder.resolve("vxc.json").toUri().toURL().toString();
         assertEquals("unknown key \"server.dir\" in " + source + ": valid keys are binary, directory, port, arguments,"
-                + " unpackDirectory, host, advertise, discover, expect, tls, secretFile, requireAuth",
+                + " unpackDirectory, host, advertise, discover, expect, tls, secretFile, requireAuth, standalone",
                 refused(null).getMessage());
         write("vxc.json", "{\"serialization\":{\"allowed\":[]}}");
         assertEquals("unknown key \"serialization.allowed\" in " + source + ": did you mean \"allow\"?",

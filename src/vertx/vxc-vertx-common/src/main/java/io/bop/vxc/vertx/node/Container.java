@@ -1,0 +1,133 @@
+package io.bop.vxc.vertx.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bop.vxc.vertx.config.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/** Detects embedded servers that are unsafe because the application runs in a container. It reads only local files. */
+final class Container {
+    /** Set by Kubernetes, ECS, Cloud Run, Azure Container Apps, Nomad, Cloud Foundry, Heroku, Fly.io and Podman. */
+    private static final List<String> VARIABLES = Arrays.asList("KUBERNETES_SERVICE_HOST",
+            "ECS_CONTAINER_METADATA_URI_V4", "ECS_CONTAINER_METADATA_URI", "K_SERVICE", "CONTAINER_APP_NAME",
+            "NOMAD_ALLOC_ID", "CF_INSTANCE_GUID", "DYNO", "FLY_MACHINE_ID", "container");
+    /** Created by Docker, Podman or CRI-O, and Kubernetes. */
+    private static final List<String> FILES = Arrays.asList(".dockerenv", "run/.containerenv",
+            "var/run/secrets/kubernetes.io");
+    private static final List<String> IMAGE_FILE_SYSTEMS = Arrays.asList("overlay", "fuse.fuse-overlayfs", "aufs");
+
+    private final UnaryOperator<String> environment;
+    private final Path root;
+
+    /** @param root the root directory, which tests replace */
+    Container(UnaryOperator<String> environment, Path root) {
+        this.environment = environment;
+        this.root = root;
+    }
+
+    /** Returns the warnings, with their remedies, for a server with this data directory. */
+    List<String> warnings(ServerConfig server, Path data) {
+        String evidence = server.isMember() || server.isStandaloneByDefault() ? evidence() : null;
+        if (evidence == null) {
+            return Collections.emptyList();
+        }
+        if (!server.isMember()) {
+            return Collections.singletonList("this application runs a standalone vxcd in a container (" + evidence
+                    + "): replicas do not see each other, and each one holds every lock. Set endpoints"
+                    + " (VERTX_CLUSTER_ENDPOINTS) to use separate servers, or server.discover (VERTX_CLUSTER_DISCOVER)"
+                    + " to form a cluster; see docs/kubernetes.md. For a single instance, set server.standalone"
+                    + " (VERTX_CLUSTER_STANDALONE) to true");
+        }
+        Mount mount = mountOf(realPath(data));
+        String storage = mount == null ? null : mount.temporaryStorage();
+        return storage == null ? Collections.emptyList() : Collections.singletonList("the data directory of this"
+                + " cluster member, " + data + ", is " + storage + ", so replacing the container loses the member."
+                + " Mount a persistent volume, and set server.directory (VERTX_CLUSTER_DATA) to a subdirectory of it");
+    }
+
+    /** Returns what shows that this is a container, or null. */
+    private String evidence() {
+        for (String variable : VARIABLES) {
+            String value = environment.apply(variable);
+            if (value != null && !value.isEmpty()) {
+                return variable + " is set";
+            }
+        }
+        for (String file : FILES) {
+            if (Files.exists(root.resolve(file))) {
+                return "/" + file + " exists";
+            }
+        }
+        Mount top = mountOf("/");
+        return top != null && top.isImage() ? "the root file system is " + top.type : null;
+    }
+
+    /** The directory itself may not exist yet. */
+    private static String realPath(Path data) {
+        try {
+            return data.getParent().toRealPath().resolve(data.getFileName()).toString();
+        } catch (IOException e) {
+            return data.toString();
+        }
+    }
+
+    /** Returns the mount that holds the path, or null if it is unknown. */
+    private Mount mountOf(String path) {
+        Mount found = null;
+        for (Mount mount : mounts()) {
+            boolean holds = mount.point.equals("/") || (path + "/").startsWith(mount.point + "/");
+            if (holds && (found == null || mount.point.length() >= found.point.length())) {
+                found = mount;
+            }
+        }
+        return found;
+    }
+
+    private List<Mount> mounts() {
+        List<Mount> mounts = new ArrayList<>();
+        try {
+            for (String line : new String(Files.readAllBytes(root.resolve("proc/self/mountinfo")), UTF_8).split("\n")) {
+                List<String> fields = Arrays.asList(line.split(" "));
+                int separator = fields.indexOf("-");
+                if (separator > 4 && separator + 1 < fields.size()) {
+                    mounts.add(new Mount(fields.get(3), fields.get(4), fields.get(separator + 1)));
+                }
+            }
+        } catch (IOException e) {
+            // Without /proc, nothing is known about volumes.
+        }
+        return mounts;
+    }
+
+    /** A line of /proc/self/mountinfo; see proc(5). */
+    private static final class Mount {
+        private final String source; // the mounted directory, within its file system
+        private final String point;
+        private final String type;
+
+        Mount(String source, String point, String type) {
+            this.source = source;
+            this.point = point.replace("\\040", " ").replace("\\011", "\t").replace("\\134", "\\");
+            this.type = type;
+        }
+
+        boolean isImage() {
+            return point.equals("/") && IMAGE_FILE_SYSTEMS.contains(type);
+        }
+
+        /** Describes storage that is certain to be deleted with the container or pod; null for any other. */
+        String temporaryStorage() {
+            return isImage() ? "in the container's own file system"
+                    : source.contains("/kubernetes.io~empty-dir/") ? "in an emptyDir volume"
+                    : type.equals("tmpfs") || type.equals("ramfs") ? "in memory (" + type + ")"
+                    : null;
+        }
+    }
+}
