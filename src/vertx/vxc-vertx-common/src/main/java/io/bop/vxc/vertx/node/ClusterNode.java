@@ -191,6 +191,7 @@ public final class ClusterNode {
         roster = new Roster(started, id);
         serverStartMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
         server.set(started);
+        readiness.serverStarted(started, log);
         return started;
     }
 
