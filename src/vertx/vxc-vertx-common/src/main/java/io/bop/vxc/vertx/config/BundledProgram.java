@@ -34,7 +34,6 @@ final class BundledProgram {
     static final int BUILDS_KEPT = 3;
 
     private static final String RESOURCES = "io/bop/vxc/node/";
-    private static final String PREFIX = "vxcd-";
     /** Hexadecimal digits of the SHA-256 in a file name; the whole hash is verified before each use. */
     private static final int NAME_DIGITS = 16;
     private static final int BLOCK_SIZE = 64 << 10;
@@ -44,11 +43,16 @@ final class BundledProgram {
 
     /** By name. The class loader is not kept, because a server may outlive the application that started it. */
     private final Map<String, URL> urls = new HashMap<>();
+    private final String root; // the resource directory that holds those of the architectures
+    private final String name;
 
-    private BundledProgram(ClassLoader loader) {
-        for (String name : Arrays.asList(RESOURCES + "x86_64/vxcd", RESOURCES + "x86_64/SHA256SUMS",
-                RESOURCES + "aarch64/vxcd", RESOURCES + "aarch64/SHA256SUMS", DESCRIPTOR)) {
-            urls.put(name, loader.getResource(name));
+    /** io.bop:vxc-cli uses this class for vxc. */
+    BundledProgram(ClassLoader loader, String root, String name) {
+        this.root = root;
+        this.name = name;
+        for (String resource : Arrays.asList(root + "x86_64/" + name, root + "x86_64/SHA256SUMS",
+                root + "aarch64/" + name, root + "aarch64/SHA256SUMS", DESCRIPTOR)) {
+            urls.put(resource, loader.getResource(resource));
         }
     }
 
@@ -58,7 +62,7 @@ final class BundledProgram {
                 BundledProgram.class.getClassLoader())) {
             if (loader != null && (loader.getResource(RESOURCES + "x86_64/SHA256SUMS") != null
                     || loader.getResource(RESOURCES + "aarch64/SHA256SUMS") != null)) {
-                return new BundledProgram(loader);
+                return new BundledProgram(loader, RESOURCES, "vxcd");
             }
         }
         return null;
@@ -70,8 +74,8 @@ final class BundledProgram {
      * @throws IllegalStateException if there is none
      */
     String resourcesFor(String system, String processor) {
-        String directory = RESOURCES + processor.replace("amd64", "x86_64").replace("arm64", "aarch64") + "/";
-        if (!system.equals("Linux") || !processor.matches("amd64|x86_64|arm64|aarch64")) {
+        String directory = root + processor.replace("amd64", "x86_64").replace("arm64", "aarch64") + "/";
+        if (!runsOn(system, processor)) {
             throw new IllegalStateException("the bundled vxcd does not run on " + system + " (" + processor
                     + "): it needs Linux on x86-64 or arm64. Build and load the container image (see"
                     + " docs/containers.md), and run\n    " + imageCommand(version())
@@ -79,10 +83,14 @@ final class BundledProgram {
                     + " VERTX_CLUSTER_ENDPOINTS=127.0.0.1:7400");
         }
         if (urls.get(directory + "SHA256SUMS") == null) {
-            throw new IllegalStateException("this vxc-node artifact was built without vxcd for " + processor
+            throw new IllegalStateException("this artifact was built without " + name + " for " + processor
                     + ". To include both architectures, run tools/package static and then tools/up vertx");
         }
         return directory;
+    }
+
+    static boolean runsOn(String system, String processor) {
+        return system.equals("Linux") && processor.matches("amd64|x86_64|arm64|aarch64");
     }
 
     static String imageCommand(String version) {
@@ -105,7 +113,7 @@ final class BundledProgram {
      * Returns the executable file, unpacked into the first directory that allows it.
      *
      * @param configured the preferred directory, or null
-     * @param besideData the second choice
+     * @param besideData the second choice, or null for a program without data
      */
     Path unpack(String configured, Path besideData, Directories directories, Consumer<String> warn)
             throws IOException {
@@ -115,7 +123,9 @@ final class BundledProgram {
         if (configured != null) {
             candidates.add(() -> Directories.personal(Paths.get(configured).toAbsolutePath()));
         }
-        candidates.add(() -> Directories.unlessForeign(besideData));
+        if (besideData != null) {
+            candidates.add(() -> Directories.unlessForeign(besideData));
+        }
         candidates.add(directories::cache);
         candidates.add(() -> Directories.createPrivate(Directories.personal(directories.temporaryRoot()))
                 .resolve("bin"));
@@ -138,13 +148,14 @@ final class BundledProgram {
                         ? reason : directory + ": " + reason);
             }
         }
-        throw new IOException("cannot unpack the bundled vxcd; set server.unpackDirectory or XDG_CACHE_HOME to a"
+        throw new IOException("cannot unpack the bundled " + name + "; set "
+                + (besideData == null ? "" : "server.unpackDirectory or ") + "XDG_CACHE_HOME to a"
                 + " writable directory that allows execution:\n    " + String.join("\n    ", reasons));
     }
 
     /** The lock only protects the removal of files. Nobody waits for it, because its holder may be paused. */
     private Path unpack(String resources, String hash, Path directory) throws IOException {
-        Path program = directory.resolve(PREFIX + hash.substring(0, NAME_DIGITS));
+        Path program = directory.resolve(name + "-" + hash.substring(0, NAME_DIGITS));
         try (LockFile lock = LockFile.open(directory.resolve("lock"))) {
             boolean exclusive = lock.tryLockAll();
             if (exclusive) {
@@ -157,7 +168,7 @@ final class BundledProgram {
             freeDiskSpace(resources, program);
             install(resources, hash, program);
             if (exclusive) {
-                List<Path> others = list(directory, PREFIX);
+                List<Path> others = list(directory, name + "-");
                 others.remove(program);
                 removeAll(others.subList(0, Math.max(0, others.size() + 1 - BUILDS_KEPT)));
             }
@@ -167,11 +178,11 @@ final class BundledProgram {
 
     /** On a full disk, removes other builds and an untrusted copy of this one, but only if that frees enough. */
     private void freeDiskSpace(String resources, Path program) throws IOException {
-        List<Path> builds = list(program.getParent(), PREFIX);
+        List<Path> builds = list(program.getParent(), name + "-");
         if (builds.isEmpty()) {
             return;
         }
-        long missing = sizeOf(resources + "vxcd") - program.getParent().toFile().getUsableSpace();
+        long missing = sizeOf(resources + name) - program.getParent().toFile().getUsableSpace();
         if (builds.remove(program)) {
             builds.add(0, program);
         }
@@ -207,9 +218,9 @@ final class BundledProgram {
         if (!Files.isExecutable(file)) {
             throw new IOException("the file system does not allow execution (noexec)");
         }
-        try (InputStream in = open(resources + "vxcd"); OutputStream out = Files.newOutputStream(file, WRITE)) {
+        try (InputStream in = open(resources + name); OutputStream out = Files.newOutputStream(file, WRITE)) {
             if (!hash.equals(sha256(in, out))) {
-                throw new CorruptJar(resources + "vxcd does not match its checksum");
+                throw new CorruptJar(resources + name + " does not match its checksum");
             }
         }
     }
@@ -249,8 +260,8 @@ final class BundledProgram {
         files.forEach(Directories::removeTree);
     }
 
-    private long sizeOf(String name) throws IOException {
-        try (InputStream in = open(name)) {
+    private long sizeOf(String resource) throws IOException {
+        try (InputStream in = open(resource)) {
             byte[] block = new byte[BLOCK_SIZE];
             long total = 0;
             for (int size = in.read(block); size >= 0; size = in.read(block)) {
@@ -263,12 +274,12 @@ final class BundledProgram {
     private String expectedHash(String resources) throws IOException {
         try (BufferedReader sums = new BufferedReader(new InputStreamReader(open(resources + "SHA256SUMS"), UTF_8))) {
             for (String line = sums.readLine(); line != null; line = sums.readLine()) {
-                if (line.matches("[0-9a-f]{64} [ *]vxcd")) {
+                if (line.matches("[0-9a-f]{64} [ *]" + name)) {
                     return line.substring(0, line.indexOf(' '));
                 }
             }
         }
-        throw new CorruptJar(resources + "SHA256SUMS does not list vxcd");
+        throw new CorruptJar(resources + "SHA256SUMS does not list " + name);
     }
 
     private InputStream open(String name) throws IOException {
@@ -308,7 +319,7 @@ final class BundledProgram {
         private static final long serialVersionUID = 1;
 
         CorruptJar(String problem) {
-            super("the resource " + problem + "; reinstall io.bop:vxc-node, and exclude it from resource filtering");
+            super("the resource " + problem + "; reinstall its artifact, and exclude it from resource filtering");
         }
     }
 }
