@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.node;
 
+import io.bop.vxc.vertx.config.ServerConfig;
 import io.vertx.core.VertxException;
 import io.vertx.core.json.JsonObject;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +34,7 @@ final class Answers {
         CompletableFuture<JsonObject> health = Stages.unwrapped(node.health());
         Stages.whenDone(ask(), (info, failure) -> {
             if (failure != null) {
-                health.completeExceptionally(withEndpoints(failure));
+                health.completeExceptionally(withAdvice(failure));
             }
         });
         long timer = node.vertx().setTimer(HEALTH_MS_MAX, fired -> health.completeExceptionally(new VertxException(
@@ -43,9 +44,16 @@ final class Answers {
         return health;
     }
 
-    /** Adds the endpoints, because a timeout on an open connection does not name a server. */
-    private Throwable withEndpoints(Throwable failure) {
-        return node.config().server() != null ? failure : new VertxException(
-                failure.getMessage() + " (endpoints: " + node.config().endpoints() + ")", failure, true);
+    /** Says where to look, because a timeout on an open connection does not name a server. */
+    private Throwable withAdvice(Throwable failure) {
+        ServerConfig server = node.config().server();
+        if (server != null && !Stages.isUnavailable(failure)) {
+            return failure;
+        }
+        String advice = server == null ? "endpoints: " + node.config().endpoints()
+                : server.isMember() ? "the embedded cluster has no reachable primary; a majority of its applications"
+                        + " must be running and connected"
+                : "the embedded vxcd does not respond; see its log beside the data directory";
+        return new VertxException(failure.getMessage() + " (" + advice + ")", failure, true);
     }
 }

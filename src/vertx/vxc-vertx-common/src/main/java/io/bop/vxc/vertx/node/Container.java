@@ -22,6 +22,9 @@ final class Container {
     private static final List<String> FILES = Arrays.asList(".dockerenv", "run/.containerenv",
             "var/run/secrets/kubernetes.io");
     private static final List<String> IMAGE_FILE_SYSTEMS = Arrays.asList("overlay", "fuse.fuse-overlayfs", "aufs");
+    /** These make vxcd a cluster member without server.discover. */
+    private static final List<String> CLUSTER_VARIABLES = Arrays.asList("VERTX_CLUSTER_INITIAL_CLUSTER",
+            "VERTX_CLUSTER_JOIN");
 
     private final UnaryOperator<String> environment;
     private final Path root;
@@ -34,7 +37,8 @@ final class Container {
 
     /** Returns the warnings, with their remedies, for a server with this data directory. */
     List<String> warnings(ServerConfig server, Path data) {
-        String evidence = server.isMember() || server.isStandaloneByDefault() ? evidence() : null;
+        boolean alone = server.isStandaloneByDefault() && CLUSTER_VARIABLES.stream().noneMatch(this::isSet);
+        String evidence = server.isMember() || alone ? evidence() : null;
         if (evidence == null) {
             return Collections.emptyList();
         }
@@ -55,8 +59,7 @@ final class Container {
     /** Returns what shows that this is a container, or null. */
     private String evidence() {
         for (String variable : VARIABLES) {
-            String value = environment.apply(variable);
-            if (value != null && !value.isEmpty()) {
+            if (isSet(variable)) {
                 return variable + " is set";
             }
         }
@@ -67,6 +70,11 @@ final class Container {
         }
         Mount top = mountOf("/");
         return top != null && top.isImage() ? "the root file system is " + top.type : null;
+    }
+
+    private boolean isSet(String variable) {
+        String value = environment.apply(variable);
+        return value != null && !value.isEmpty();
     }
 
     /** The directory itself may not exist yet. */

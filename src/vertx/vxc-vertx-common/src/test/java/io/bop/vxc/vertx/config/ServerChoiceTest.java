@@ -180,6 +180,14 @@ class ServerChoiceTest {
     }
 
     @Test
+    void aMembersOwnNameIsAdvertisedOrInTheDiscoveryList() {
+        String server = "{'server':{'host':'::','port':2,'discover':'127.0.0.1:1,192.0.2.1,127.0.0.1'%s}}";
+        assertEquals("127.0.0.1:2", new MemberAddresses(embedded(String.format(server, "")).server()).ownName());
+        assertEquals("a:2",
+                new MemberAddresses(embedded(String.format(server, ",'advertise':'a:9'")).server()).ownName());
+    }
+
+    @Test
     void anInvalidVariableIsNamed() {
         environment.put("VERTX_CLUSTER_EXPECT", "three");
         assertEquals("the environment variable VERTX_CLUSTER_EXPECT",

@@ -49,6 +49,8 @@ class ContainerTest {
         String warning = String.join("", warnings(DEFAULT, "/data/vxc"));
         assertTrue(warning.contains(evidence) && warning.contains("server.discover"), warning);
         assertEquals(emptyList(), warnings(new JsonObject().put("standalone", true), "/data/vxc"));
+        environment.put("VERTX_CLUSTER_JOIN", "a:1");
+        assertEquals(emptyList(), warnings(DEFAULT, "/data/vxc"));
     }
 
     @ParameterizedTest
