@@ -229,6 +229,10 @@
           <artifactId>maven-antrun-plugin</artifactId>
           <version>3.1.0</version>
         </plugin>
+        <plugin>
+          <artifactId>maven-shade-plugin</artifactId>
+          <version>3.6.0</version>
+        </plugin>
         <!-- target/classpath: what a program of the module runs with -->
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
@@ -286,7 +290,7 @@
   </build>
 
   <profiles>
-    <!-- The artifacts that contain vxcd need the output of `tools/package static`. -DskipEmbedded omits them. -->
+    <!-- The artifacts with vxcd or vxc need the output of `tools/package static`. -DskipEmbedded omits them. -->
     <profile>
       <id>embedded</id>
       <activation>
@@ -295,6 +299,7 @@
       </activation>
       <modules>
         <module>vxc-node</module>
+        <module>vxc-cli</module>
         <module>vxc-vertx4-embedded</module>
         <module>vxc-vertx5-embedded</module>
       </modules>

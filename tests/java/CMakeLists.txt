@@ -41,6 +41,7 @@ vxc_add_test(java.api TIER compatibility REQUIRES build.java COST 30 COMMAND tes
 
 set(embedded REQUIRES build.java build.static COMMAND)
 vxc_add_test(java.embedded.basic TIER java COST 30 ${embedded} tests/java/embedded/basic)
+vxc_add_test(java.embedded.cli TIER java COST 10 ${embedded} tests/java/embedded/cli)
 vxc_add_test(java.embedded.restricted TIER system COST 20 ${embedded} tests/java/embedded/restricted)
 vxc_add_test(java.embedded.machines TIER system COST 30 ${embedded} tests/java/embedded/machines)
 set(embedded REQUIRES build.static_full ${embedded})

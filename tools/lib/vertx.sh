@@ -74,12 +74,12 @@ demonstrate_vertx() {
     # The demo must not reach the user's cluster, or write to the user's embedded node.
     for variable in $(env | sed -n 's/^\(VERTX_CLUSTER_[A-Z_]*\)=.*/\1/p'); do unset "$variable"; done
     demo_state=$(mktemp -d)
-    export XDG_STATE_HOME="$demo_state"
+    export XDG_STATE_HOME="$demo_state" XDG_CACHE_HOME="$demo_state"
     trap stop_demo EXIT
     trap 'printf "\n"; exit 130' INT
     trap 'exit 143' TERM HUP
 
-    step "an application whose only dependency is vxc-vertx5-embedded starts a node"
+    step "an application with the dependency vxc-vertx5-embedded starts a node"
     start_application 1
     first=$application
     await "the first call" has_printed 1 "$first" 'call .*fencing token'
@@ -90,7 +90,8 @@ demonstrate_vertx() {
     second=$application
     await "a reply from the first application" has_printed 2 "$second" "this is $(name_of 1)"
     cat "$logs/example-2.log"
-    show "$root/build/packages/static/$(uname -m)/vxc" -e "$(cat "$demo_state/vertx-cluster/node/endpoint")" node list
+    show java -jar "$root"/src/vertx/vxc-cli/target/vxc-cli.jar \
+        -e "$(cat "$demo_state/vertx-cluster/node/endpoint")" node list
 
     step "kill -9 of the first: the second continues, and gets the lock after the session timeout"
     kill_application 9 "$first"

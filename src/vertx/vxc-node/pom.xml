@@ -30,6 +30,8 @@
             <goals><goal>run</goal></goals>
             <configuration>
               <target>
+                <property name="program" value="vxcd"/>
+                <property name="resources" value="io/bop/vxc/node"/>
                 <ant antfile="${project.basedir}/programs.xml"/>
               </target>
             </configuration>

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Verifies the output of `tools/package static` and copies it into the jar. It runs no program, so it works on any
-     operating system. -->
+<!-- Verifies the output of `tools/package static` and copies ${program} into the jar's directory ${resources}, for
+     vxc-node and vxc-cli. It runs no program, so it works on any operating system. -->
 <project default="all" xmlns:if="ant:if" xmlns:unless="ant:unless">
   <property name="static" location="${vxc.root}/build/packages/static"/>
   <property name="remedy" value="run tools/package static, or omit the embedded artifacts with -DskipEmbedded"/>
@@ -12,7 +12,7 @@
       <fail message="${static}/@{arch} is incomplete: ${remedy}">
         <condition>
           <resourcecount when="ne" count="4">
-            <fileset dir="${static}/@{arch}" includes="vxcd SHA256SUMS THIRD-PARTY-NOTICES VERSION"
+            <fileset dir="${static}/@{arch}" includes="${program} SHA256SUMS THIRD-PARTY-NOTICES VERSION"
                      erroronmissingdir="false"/>
           </resourcecount>
         </condition>
@@ -20,17 +20,17 @@
       <loadfile property="@{arch}.version" srcfile="${static}/@{arch}/VERSION">
         <filterchain><striplinebreaks/></filterchain>
       </loadfile>
-      <fail message="${static}/@{arch}/vxcd has version ${@{arch}.version}, not ${project.version}: ${remedy}">
+      <fail message="${static}/@{arch} has version ${@{arch}.version}, not ${project.version}: ${remedy}">
         <condition><not><equals arg1="${@{arch}.version}" arg2="${project.version}"/></not></condition>
       </fail>
-      <checksum file="${static}/@{arch}/vxcd" algorithm="SHA-256" property="sha256"/>
-      <fail message="${static}/@{arch}/vxcd does not match SHA256SUMS: ${remedy}">
+      <checksum file="${static}/@{arch}/${program}" algorithm="SHA-256" property="sha256"/>
+      <fail message="${static}/@{arch}/${program} does not match SHA256SUMS: ${remedy}">
         <condition>
-          <not><resourcecontains resource="${static}/@{arch}/SHA256SUMS" substring="${sha256}  vxcd"/></not>
+          <not><resourcecontains resource="${static}/@{arch}/SHA256SUMS" substring="${sha256}  ${program}"/></not>
         </condition>
       </fail>
-      <copy todir="${project.build.outputDirectory}/io/bop/vxc/node/@{arch}">
-        <fileset dir="${static}/@{arch}" includes="vxcd SHA256SUMS THIRD-PARTY-NOTICES"/>
+      <copy todir="${project.build.outputDirectory}/${resources}/@{arch}">
+        <fileset dir="${static}/@{arch}" includes="${program} SHA256SUMS THIRD-PARTY-NOTICES"/>
       </copy>
     </sequential>
   </macrodef>
@@ -40,10 +40,12 @@
     <available property="has.aarch64" file="${static}/aarch64"/>
     <fail message="${static} has no programs: ${remedy}" unless="has.x86_64" unless:set="has.aarch64"/>
     <!-- Timestamps do not show whether an earlier copy is current. -->
-    <delete dir="${project.build.outputDirectory}/io/bop/vxc/node"/>
+    <delete dir="${project.build.outputDirectory}/${resources}"/>
     <pack arch="x86_64" if:set="has.x86_64"/>
     <pack arch="aarch64" if:set="has.aarch64"/>
-    <echo level="warning" message="vxc-node omits x86_64; tools/package static builds it" unless:set="has.x86_64"/>
-    <echo level="warning" message="vxc-node omits aarch64; tools/package static builds it" unless:set="has.aarch64"/>
+    <echo level="warning" message="${project.artifactId} omits x86_64; tools/package static builds it"
+          unless:set="has.x86_64"/>
+    <echo level="warning" message="${project.artifactId} omits aarch64; tools/package static builds it"
+          unless:set="has.aarch64"/>
   </target>
 </project>

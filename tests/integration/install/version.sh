@@ -10,5 +10,6 @@ equal 'vxcd reports the version' "vxcd ${reported:=$version}" "$(vxcd --version)
 equal 'vxc reports the version' "$reported" "$(vxc version -o json | jq -r .vxc)"
 equal 'the changelog starts with the version' "## $version" "$(grep -m 1 '^## ' docs/changelog.md)"
 equal "the manual's Maven coordinates have the version" "$version" \
-    "$(grep -ohP '(io\.bop:[\w-]+:|<version>)\K\d+\.\d+\.\d+' README.md docs/{java,vertx}.md | sort -u)"
+    "$(grep -ohP '(io\.bop:[\w-]+:|<version>|vxc-cli-)\K\d+\.\d+\.\d+' README.md \
+        docs/{install,java,kubernetes,vertx}.md | sort -u)"
 finish
