@@ -5,61 +5,18 @@
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/helm.sh
 . "$repository/tests/lib/helm.sh"
+# shellcheck source=../../lib/control_plane.sh
+. "$repository/tests/lib/control_plane.sh"
 here=$(cd "$(dirname "$0")" && pwd)
 
 from_pypi() {
     python3 -m venv "$1" && "$1/bin/pip" install --quiet "${@:2}"
 }
 
-command -v micromamba >/dev/null || give_up 'micromamba is in PATH' 'it installs Kubernetes and etcd from conda-forge'
+install_control_plane
 install_helm
-install_once control-plane from_conda_forge kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16
 install_once models from_pypi cloudcoil-models-prometheus-operator==0.80.1.0 cloudcoil==0.6.0 pydantic==2.14.4
 cd "$work" || exit
-
-# ---- the control plane ----
-
-daemon() {
-    "$@" >"$1.log" 2>&1 &
-    at_exit "{ kill -9 $! && wait $!; } 2>/dev/null"
-}
-
-quiet() {
-    "$@" >"$work/quiet.log" 2>&1
-}
-
-start_control_plane() {
-    local etcd peer port token
-    etcd=http://127.0.0.1:$(free_port) peer=http://127.0.0.1:$(free_port) port=$(free_port)
-    token=$(openssl rand -hex 16)
-    echo "$token,test,test,system:masters" >tokens.csv
-    openssl genrsa -out accounts.key 2048
-    daemon etcd --data-dir etcd --listen-client-urls "$etcd" --advertise-client-urls "$etcd" \
-        --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" --initial-cluster "default=$peer"
-    # Without a kubelet, nothing would remove the taint of a new Node.
-    daemon kube-apiserver --etcd-servers "$etcd" --bind-address 127.0.0.1 --advertise-address 127.0.0.1 \
-        --secure-port "$port" --endpoint-reconciler-type none --cert-dir api --token-auth-file tokens.csv \
-        --authorization-mode RBAC --service-cluster-ip-range 10.96.0.0/24 --service-account-issuer test \
-        --service-account-key-file accounts.key --service-account-signing-key-file accounts.key \
-        --disable-admission-plugins TaintNodesByCondition
-    wait_until "$hang_seconds" test -s api/apiserver.crt || return
-    kubectl config set-cluster test --server "https://127.0.0.1:$port" --certificate-authority "$work/api/apiserver.crt"
-    kubectl config set-credentials test --token "$token"
-    kubectl config set-context test --cluster test --user test
-    kubectl config use-context test
-    wait_until "$hang_seconds" quiet kubectl get --raw /readyz || return
-    local controllers=statefulset,job,serviceaccount,garbagecollector,disruption,pvc-protection,persistentvolume-binder
-    daemon kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
-        --controllers "$controllers" --pvclaimbinder-sync-period 1s --flex-volume-plugin-dir "$work/plugins"
-    daemon kube-scheduler --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false
-}
-
-# use_namespace NAME: creates it, and makes it the default.
-use_namespace() {
-    kubectl create namespace "$1" && kubectl label namespace "$1" pod-security.kubernetes.io/enforce=restricted &&
-        kubectl config set-context test --namespace "$1" &&
-        wait_until "$hang_seconds" quiet kubectl get serviceaccount default
-} >/dev/null
 
 start_control_plane >start.log 2>&1 || give_up 'the control plane starts' "$(tail start.log kube-apiserver.log)"
 
@@ -305,29 +262,12 @@ check 'the old volumes remain' kubectl get pvc {data,backups}-1-vertx-cluster-{0
 
 # ---- anti-affinity and the disruption budget ----
 
-add_node() {
-    kubectl create -f - >/dev/null <<NODE
-{apiVersion: v1, kind: Node, metadata: {name: $1, labels: {kubernetes.io/hostname: $1}},
- status: {capacity: {cpu: 8, memory: 8Gi, pods: 10}}}
-NODE
-}
-
-evict() {
-    kubectl create --raw "/api/v1/namespaces/placement/pods/$1/eviction" -f - \
-        <<<"{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"$1\"}}"
-}
-
 is_unschedulable() {
     kubectl get pods -o 'jsonpath={.items[*].status.conditions[*].message}' | grep "2 node(s) didn't match pod anti-aff"
 }
 
 use_namespace placement
-for i in 0 1 2; do
-    kubectl create -f - >/dev/null <<VOLUME
-{apiVersion: v1, kind: PersistentVolume, metadata: {name: volume-$i},
- spec: {storageClassName: local, capacity: {storage: 20Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /unused}}}
-VOLUME
-done
+for i in 0 1 2; do add_volume "volume-$i" local; done
 add_node one
 add_node two
 quiet deploy vertx-cluster --set storage.class=local,backup.enabled=false
@@ -338,6 +278,6 @@ for i in 0 1 2; do
     quiet kubectl patch pod "vertx-cluster-$i" --subresource status \
         -p '{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}'
 done
-eventually 'one member can be evicted' evict vertx-cluster-0
-rejected 'a second one cannot' 'disruption budget' evict vertx-cluster-1
+eventually 'one member can be evicted' evict placement vertx-cluster-0
+rejected 'a second one cannot' 'disruption budget' evict placement vertx-cluster-1
 finish

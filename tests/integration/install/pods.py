@@ -1,4 +1,4 @@
-"""pods.py MANIFESTS KIND ORDINAL VOLUMES: prepares a pod as a kubelet would; run by pods.sh.
+"""pods.py MANIFESTS KIND ORDINAL VOLUMES [ADDRESS]: prepares a pod as a kubelet would.
 
 Creates the volumes of the pod of the StatefulSet or Job (KIND) in the directory VOLUMES. Prints the pod as JSON, with
 `run`, the arguments for tests/lib/image.sh, added to each container, and `dns`, its name in the cluster's DNS.
@@ -55,13 +55,21 @@ for item in objects:
 claims = [template["metadata"]["name"] for template in owner["spec"].get("volumeClaimTemplates", [])]
 pod["volumes"] += [{"name": claim, "persistentVolumeClaim": {"claimName": f"{claim}-{name}"}} for claim in claims]
 sources = {volume["name"]: source_of(volume) for volume in pod["volumes"]}
-fields = {"metadata.name": name}
+fields = {"metadata.name": name, "metadata.namespace": owner["metadata"]["namespace"]}
+if len(sys.argv) > 5:
+    fields["status.podIP"] = sys.argv[5]
+
+
+def expand(text, variables):
+    return re.sub(r"\$\((\w+)\)", lambda match: variables[match[1]], text)
+
 
 for container in pod.get("initContainers", []) + pod["containers"]:
-    variables = {
-        variable["name"]: variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
-        for variable in container.get("env", [])
-    }
+    variables: dict[str, str] = {}
+    for variable in container.get("env", []):
+        variables[variable["name"]] = (
+            expand(variable.get("value", ""), variables) or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
+        )
     run = ["--hostname", name, "--user", f"{security['runAsUser']}:{security['runAsGroup']}"]
     for variable, value in variables.items():
         run += ["--env", f"{variable}={value}"]
@@ -69,9 +77,7 @@ for container in pod.get("initContainers", []) + pod["containers"]:
         run += ["--volume", f"{sources[mount['name']]}:{mount['mountPath']}:{'ro' if mount.get('readOnly') else 'rw'}"]
     command = container.get("command", [])
     run += ["--entrypoint", command[0], "--"] if command else ["--"]
-    for word in command[1:] + container.get("args", []):
-        run.append(re.sub(r"\$\((\w+)\)", lambda match, known=variables: known[match[1]], word))
-    container["run"] = run
+    container["run"] = run + [expand(word, variables) for word in command[1:] + container.get("args", [])]
 
 pod["dns"] = f"{name}.{owner['spec'].get('serviceName')}.{owner['metadata']['namespace']}.svc.cluster.local"
 pod["monitor"] = [item["spec"]["podMetricsEndpoints"][0] for item in objects if item["kind"] == "PodMonitor"]

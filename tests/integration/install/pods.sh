@@ -7,6 +7,8 @@
 . "$repository/tests/lib/helm.sh"
 # shellcheck source=../../lib/image.sh
 . "$repository/tests/lib/image.sh"
+# shellcheck source=../../lib/pod_network.sh
+. "$repository/tests/lib/pod_network.sh"
 
 if [ "${PODS_INSIDE:-}" != yes ]; then
     install_helm # while there is a network
@@ -17,37 +19,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 cd "$work" || exit
 name=main-vertx-cluster
 volumes=$work/volumes
-declare -a address_of
-started=0
-family=4
-
-# ---- the cluster's network and DNS ----
-
-echo '127.0.0.1 localhost' >hosts
-chmod 644 hosts
-{
-    mount -t tmpfs none /run && mount --bind hosts /etc/hosts && ip link set lo up && ip link add pods type bridge &&
-        ip address add 10.0.0.1/24 dev pods && ip address add fd00::1/64 dev pods nodad &&
-        ip link set pods address 02:00:00:00:00:01 up
-} || give_up 'the test has its own network' 'it needs root and ip'
-
-# connect ORDINAL NAME: creates the network namespace pod$started, and points NAME to its address.
-connect() {
-    local network=pod$((++started)) address others
-    ip netns add "$network"
-    ip link add "$network" master pods up type veth peer name eth0 netns "$network"
-    if [ "$family" = 4 ]; then
-        address=10.0.0.$((10 + started)) address_of[$1]=$address
-        ip -n "$network" address add "$address/24" dev eth0
-    else
-        address=fd00::$((10 + started)) address_of[$1]=[$address]
-        ip -n "$network" address add "$address/64" dev eth0 nodad
-    fi
-    ip -n "$network" link set lo up
-    ip -n "$network" link set eth0 up
-    others=$(grep -vF " $2" hosts)
-    printf '%s\n' "$others" "$address $2" >hosts # in place, because it is mounted
-}
+create_pod_network
 
 # ---- the kubelet ----
 
@@ -78,13 +50,6 @@ run_job() {
             '(.initContainers[]?, .containers[]) | select(.name == $name).run[]' Job.json)
         image_run --volume "$work/hosts:/etc/hosts:ro" "${run[@]}" || return
     done
-}
-
-# probe ORDINAL startup|liveness|readiness
-probe() {
-    curl --noproxy '*' -gsfk --max-time 5 -o /dev/null "$(jq -r --arg probe "$2Probe" --arg host "${address_of[$1]}" '
-        .containers[0] | .[$probe].httpGet as $get | .ports[] | select(.name == $get.port) |
-        "\($get.scheme)://\($host):\(.containerPort)\($get.path)"' StatefulSet.json)"
 }
 
 await_pods() {
