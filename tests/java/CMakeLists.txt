@@ -44,6 +44,8 @@ vxc_add_test(java.embedded.basic TIER java COST 30 ${embedded} tests/java/embedd
 vxc_add_test(java.embedded.cli TIER java COST 10 ${embedded} tests/java/embedded/cli)
 vxc_add_test(java.embedded.restricted TIER system COST 20 ${embedded} tests/java/embedded/restricted)
 vxc_add_test(java.embedded.machines TIER system COST 30 ${embedded} tests/java/embedded/machines)
+vxc_add_test(java.embedded.statefulset TIER packaging COST 240 SLOTS 3 TIMEOUT 1800
+    ${embedded} tests/java/embedded/statefulset)
 set(embedded REQUIRES build.static_full ${embedded})
 vxc_add_test(java.embedded.full TIER packaging COST 30 ${embedded} tests/java/embedded/basic)
 vxc_add_test(java.embedded.stress TIER packaging COST 60 SLOTS 6 ${embedded} tests/java/embedded/stress)

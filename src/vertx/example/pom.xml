@@ -19,6 +19,11 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-health-check</artifactId>
+      <version>${vertx5.version}</version>
+    </dependency>
+    <dependency>
       <groupId>io.bop</groupId>
       <artifactId>vxc-testing</artifactId>
       <scope>test</scope>
@@ -56,7 +61,6 @@
       <!-- one jar with all it needs -->
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.0</version>
         <executions>
           <execution>
             <phase>package</phase>
@@ -94,7 +98,7 @@
   </build>
 
   <profiles>
-    <!-- The application's only dependency. The activation is that of the parent's profile. -->
+    <!-- Vert.x, the cluster manager and vxcd. The activation is that of the parent's profile. -->
     <profile>
       <id>embedded</id>
       <activation>
@@ -138,7 +142,7 @@
                 <goals><goal>run</goal></goals>
                 <configuration>
                   <target>
-                    <echo level="warning" message="vxc-vertx4-embedded and vxc-vertx5-embedded were not built."/>
+                    <echo level="warning" message="The embedded artifacts and vxc-cli were not built."/>
                     <echo level="warning" message="To install them, run ./tools/up vertx on Linux."/>
                   </target>
                 </configuration>

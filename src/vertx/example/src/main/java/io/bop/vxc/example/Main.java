@@ -22,11 +22,13 @@ public final class Main {
     private final BopClusterManager manager;
     private final String node;
     private final boolean once;
+    private final int httpPort;
 
     private Main(Options options) {
         manager = new BopClusterManager(options.config());
         node = nameOf(manager.getNodeId());
         once = options.once();
+        httpPort = options.httpPort();
     }
 
     public static void main(String[] arguments) {
@@ -77,7 +79,8 @@ public final class Main {
                     .compose(done -> vertx.close());
         }
         Runtime.getRuntime().addShutdownHook(new Thread(() -> leave(vertx), "leave"));
-        return deployed.onSuccess(id -> caller.callForEver());
+        return deployed.onSuccess(id -> caller.callForEver())
+                .compose(id -> httpPort == 0 ? deployed : vertx.deployVerticle(new Probes(httpPort)));
     }
 
     /** Leaves on Ctrl-C, so that the other nodes are notified and the lock is released immediately. */

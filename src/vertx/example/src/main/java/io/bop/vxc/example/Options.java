@@ -7,19 +7,21 @@ import java.util.Iterator;
 /** What the command line says. */
 final class Options {
     static final String HELP = String.join(System.lineSeparator(),
-            "usage: java -jar example.jar [--endpoints HOST:PORT,...] [--once]",
+            "usage: java -jar example.jar [--endpoints HOST:PORT,...] [--http-port PORT] [--once]",
             "",
             "A clustered Vert.x application; start several instances. Once a second, each instance calls one of",
             "the instances and increments a shared counter. A lock elects a leader. Press Ctrl-C to exit.",
             "",
             "  --endpoints HOST:PORT,...  vxcd nodes (default: VERTX_CLUSTER_ENDPOINTS; otherwise the embedded node,",
             "                             or 127.0.0.1:7400 if the jar was built without it)",
+            "  --http-port PORT           serve the health checks /readyz and /livez on all interfaces",
             "  --once                     make one call, then exit",
             "  --help                     show this help",
             "",
             "Exit status: 0 success, 1 failure, 2 usage error, 3 no server reachable, 130 interrupted");
 
-    private static final int JOIN_TIMEOUT_MS = 5000; // somebody looks on
+    private static final int JOIN_TIMEOUT_MS = 5000; // reports a mistyped --endpoints early
+    private static final int PORT_MAX = 65_535;
 
     /** What is wrong with the command line. */
     static final class UsageException extends Exception {
@@ -31,6 +33,7 @@ final class Options {
     }
 
     private String endpoints;
+    private int httpPort;
     private boolean once;
     private boolean help;
 
@@ -46,6 +49,9 @@ final class Options {
                     }
                     options.endpoints = rest.next();
                     break;
+                case "--http-port":
+                    options.httpPort = parsePort(rest.hasNext() ? rest.next() : "");
+                    break;
                 case "--once":
                     options.once = true;
                     break;
@@ -59,6 +65,18 @@ final class Options {
         return options;
     }
 
+    private static int parsePort(String text) throws UsageException {
+        if (!text.matches("[1-9][0-9]{0,4}") || Integer.parseInt(text) > PORT_MAX) {
+            throw new UsageException("--http-port requires a number from 1 to " + PORT_MAX);
+        }
+        return Integer.parseInt(text);
+    }
+
+    /** Returns 0 if no health checks are served. */
+    int httpPort() {
+        return httpPort;
+    }
+
     boolean once() {
         return once;
     }
@@ -69,7 +87,7 @@ final class Options {
 
     /** For the cluster manager, which finds the rest where it always looks. */
     JsonObject config() {
-        JsonObject config = new JsonObject().put("clientName", "example").put("joinTimeoutMs", JOIN_TIMEOUT_MS);
-        return endpoints == null ? config : config.put("endpoints", endpoints);
+        JsonObject config = new JsonObject().put("clientName", "example");
+        return endpoints == null ? config : config.put("endpoints", endpoints).put("joinTimeoutMs", JOIN_TIMEOUT_MS);
     }
 }

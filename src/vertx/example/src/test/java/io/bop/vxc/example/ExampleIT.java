@@ -217,6 +217,10 @@ class ExampleIT {
         assertEquals("example: unknown option --endpoint=x; see --help" + System.lineSeparator(),
                 unknown.err());
 
+        Instance badPort = start("--http-port", "65536");
+        assertEquals(2, badPort.awaitEnd());
+        assertTrue(badPort.err().contains("--http-port requires a number"), badPort::err);
+
         Instance noPort = start("--endpoints", "10.0.0.1");
         assertEquals(2, noPort.awaitEnd());
         assertTrue(noPort.err().contains("\"10.0.0.1\" is not a valid endpoint; expected host:port"), noPort::err);
