@@ -18,8 +18,8 @@ import java.nio.file.Paths;
 final class SignalRelay {
     /** The JVM reserves SIGQUIT and SIGUSR2. */
     private static final String[] SIGNALS = {"HUP", "INT", "TERM", "USR1"};
-    private static final String RELAY = "trap '' HUP INT QUIT TERM USR1;"
-            + " while read -r name; do kill -s \"$name\" \"$1\"; done; kill -s KILL \"$1\"";
+    private static final String RELAY = "trap '' HUP INT QUIT TERM USR1; read -r pid || exit;"
+            + " while read -r name; do kill -s \"$name\" \"$pid\"; done; kill -s KILL \"$pid\"";
 
     // Guarded by this.
     private Process process;
@@ -38,14 +38,33 @@ final class SignalRelay {
         for (String name : SIGNALS) {
             handle(name);
         }
-        process = builder.start();
-        try {
-            shell = new ProcessBuilder("/bin/sh", "-c", RELAY, "vxc-signals", String.valueOf(pid(process)))
+        try { // first, so that the process is guarded as soon as it has an id
+            shell = new ProcessBuilder("/bin/sh", "-c", RELAY, "vxc-signals")
                     .redirectErrorStream(true).redirectOutput(new File("/dev/null")).start();
-        } catch (IOException | ReflectiveOperationException e) {
+        } catch (IOException e) {
             shell = null;
         }
+        process = builder.start();
+        try {
+            tellShell(String.valueOf(pid(process)));
+        } catch (ReflectiveOperationException e) {
+            shell = null; // it exits with the JVM
+        }
         return process;
+    }
+
+    /** Returns false if there is no shell. */
+    private boolean tellShell(String line) {
+        if (shell == null) {
+            return false;
+        }
+        try {
+            shell.getOutputStream().write((line + "\n").getBytes(ISO_8859_1));
+            shell.getOutputStream().flush();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     private synchronized void stopShell() throws InterruptedException {
@@ -59,10 +78,7 @@ final class SignalRelay {
         if (process == null || !process.isAlive() || name.equals("INT") && isInForeground()) {
             return;
         }
-        if (shell != null && shell.isAlive()) {
-            shell.getOutputStream().write((name + "\n").getBytes(ISO_8859_1));
-            shell.getOutputStream().flush();
-        } else {
+        if (!tellShell(name)) {
             process.destroy();
         }
     }
