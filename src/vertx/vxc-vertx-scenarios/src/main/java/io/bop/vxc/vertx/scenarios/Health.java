@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The health check with a separate server, in an embedded cluster, and without a cluster. */
@@ -104,21 +103,36 @@ public abstract class Health extends Scenario {
             return folder.resolve("member" + index);
         }
 
-        /** Starts the servers first, because the applications cannot join before their user exists. */
+        /**
+         * Starts the servers first, because the applications cannot join before their user exists. Two of them outlast
+         * the applications, which need a quorum to leave.
+         */
         List<Node> found() {
-            List<ManagedServer> servers = IntStream.range(0, 3).mapToObj(index -> bundle.onClassPath(
-                    () -> ManagedServer.acquire(VxcConfig.load(settings(index)).server())))
-                    .collect(Collectors.toList());
+            closing(acquire(1)::release);
+            closing(acquire(2)::release);
+            ManagedServer first = acquire(0);
             try {
                 operator.vxc("user", "add", "shop", "--certificate", "shop", "--grant", "write:shop");
                 return Arrays.asList(start(0), start(1), start(2));
             } finally {
-                servers.forEach(ManagedServer::release);
+                first.release();
             }
         }
 
+        private ManagedServer acquire(int index) {
+            return bundle.onClassPath(() -> ManagedServer.acquire(VxcConfig.load(settings(index)).server()));
+        }
+
         Node start(int index) {
-            return closing(of(bundle.onClassPath(() -> Node.joining(settings(index)))));
+            Node node = of(bundle.onClassPath(() -> Node.joining(settings(index))));
+            closing(() -> stop(node));
+            return node;
+        }
+
+        /** During an election, Vert.x closes before the node has released its server. */
+        void stop(Node node) {
+            node.close();
+            Wait.of(node.manager.node().leave());
         }
 
         private JsonObject settings(int index) {
@@ -154,7 +168,7 @@ public abstract class Health extends Scenario {
         Files.write(identity, new byte[(int) Files.size(identity)]);
         Signals.send(pid, "KILL");
         awaitDown(first, "is not running", "vxc member remove " + id);
-        first.close();
+        cluster.stop(first);
 
         // Its replacement has an empty directory.
         Files.move(cluster.data(0), folder.resolve("corrupt"));
