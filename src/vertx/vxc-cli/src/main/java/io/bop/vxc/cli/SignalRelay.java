@@ -46,7 +46,7 @@ final class SignalRelay {
         }
         process = builder.start();
         try {
-            tellShell(String.valueOf(pid(process)));
+            writeToShell(String.valueOf(pid(process)));
         } catch (ReflectiveOperationException e) {
             shell = null; // it exits with the JVM
         }
@@ -54,7 +54,7 @@ final class SignalRelay {
     }
 
     /** Returns false if there is no shell. */
-    private boolean tellShell(String line) {
+    private boolean writeToShell(String line) {
         if (shell == null) {
             return false;
         }
@@ -78,7 +78,7 @@ final class SignalRelay {
         if (process == null || !process.isAlive() || name.equals("INT") && isInForeground()) {
             return;
         }
-        if (!tellShell(name)) {
+        if (!writeToShell(name)) {
             process.destroy();
         }
     }

@@ -69,7 +69,8 @@ final class MemberStatus {
             return "has no contact with the primary, member " + primary.id() + "; check the network, server.advertise,"
                     + " the certificates and the cluster secret";
         }
-        if (json.getBoolean("no_space", false)) {
+        // If the whole cluster is full, the applications must stay in service, because only they can delete data.
+        if (json.getBoolean("no_space", false) && !primary.json.getBoolean("no_space", false)) {
             return "has a full disk; free space or enlarge the volume";
         }
         String lag = primary.json.containsKey("lag_ms") && id() != primary.id() ? lagProblem(wasReady) : null;

@@ -65,9 +65,11 @@ class MemberStatusTest {
     }
 
     @Test
-    void itsDiskMustNotBeFull() {
+    void itsDiskMayBeFullOnlyIfThePrimarysIsToo() {
         own.put("no_space", true);
         assertProblem("full disk", true);
+        primary.put("no_space", true);
+        assertNull(problem(false));
     }
 
     @Test
