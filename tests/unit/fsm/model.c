@@ -615,6 +615,39 @@ static void ensure_namespace(struct model *m, const struct vxc_command *c,
     }
 }
 
+static bool is_ephemeral(struct vxc_slice name, struct vxc_slice patterns)
+{
+    struct vxc_slice rest, pattern;
+    uint32_t count;
+
+    must(vxc_list_read_head(patterns, &count, &rest));
+    while (vxc_list_next(&rest, &pattern) == 0) {
+        if (pattern.data[pattern.size - 1] == '*'
+                ? vxc_slice_has_prefix(name, vxc_slice(pattern.data, pattern.size - 1))
+                : vxc_slice_equal(name, pattern)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t destroy_ephemeral(struct model *m, const struct vxc_command *join)
+{
+    const unsigned before = m->named_count;
+
+    for (unsigned i = before; i-- > 0;) {
+        struct named *named = &m->named[i];
+        const struct vxc_command c = {.namespace_id = named->space, .name = named->name};
+
+        if ((named->kind == VXC_WATCH_MAP || named->kind == VXC_WATCH_COUNTER) &&
+            named->space == join->namespace_id && is_ephemeral(named->name, join->expect)) {
+            (void)drop_items(m, named->kind, &c, false);
+            drop_named(m, named);
+        }
+    }
+    return before - m->named_count;
+}
+
 static void carry_out(struct model *m, const struct vxc_command *c, const struct vxc_result *real,
                       struct model_result *out)
 {
@@ -692,6 +725,9 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
             *real; /* not modelled: the same in both modes and when sent again is enough */
         if (real->value.data != NULL) {
             model_say_value(out, real->value);
+        }
+        if (c->op == VXC_OP_NODE_JOIN && real->token != 0) { /* it was the first node */
+            out->result.token = destroy_ephemeral(m, c);
         }
         break;
     default:

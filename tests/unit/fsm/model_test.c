@@ -405,6 +405,10 @@ static void fill_other(struct world *w, struct vxc_command *c)
     case 4:
         c->op = one_in(w, 4) ? VXC_OP_NODE_LEAVE : VXC_OP_NODE_JOIN;
         c->key = one_letter(w, "nm");
+        if (c->op == VXC_OP_NODE_JOIN) { /* the ephemeral patterns "*", or "a" and "b*" */
+            c->expect = one_in(w, 2) ? vxc_slice("\1\0\0\0\1\0\0\0*", 9)
+                                     : vxc_slice("\2\0\0\0\1\0\0\0a\2\0\0\0b*", 15);
+        }
         break;
     case 5:
         c->op = VXC_OP_NODE_SET_INFO;
