@@ -44,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -63,8 +64,6 @@ public final class ClusterNode {
     /** Calls of an application that registers all its addresses, or fills a map, in one go. */
     private static final int CALLS_WAITING_MAX = 262_144;
     private static final byte[] NO_INFO = new byte[0];
-    /** The least milliseconds between the warnings of a member that waits for its cluster. */
-    private static final long MEMBER_JOIN_MS_MIN = 10_000;
     /** Milliseconds before the session can expire at which a node with exclusive work is suspended, to stop it. */
     private static final long AHEAD_MS = 1000;
     /** Milliseconds that such a node has to reconnect after a close: a new primary is found within a second. */
@@ -224,78 +223,14 @@ public final class ClusterNode {
         } catch (IllegalArgumentException e) { // files of TLS, or with the token
             throw new VertxException("cannot join the cluster at " + endpoints + ": " + e.getMessage(), e, true);
         }
-        return enterWithin(Math.max(config.joinTimeoutMs() - serverStartMs, 1)).handle((done, failure) -> {
-            if (failure != null) {
-                Throwable cause = Stages.unwrap(failure);
-                throw new VertxException("cannot join the cluster at " + endpoints + ": " + cause.getMessage()
-                        + advice(cause), cause, true);
-            }
-            return done;
-        });
-    }
-
-    /** A session that is lost before the node has entered is followed by the next, as long as there is time. */
-    private CompletionStage<Void> enterWithin(long timeMs) {
-        long begunNs = System.nanoTime();
-        CompletableFuture<Long> opened =
-                client.openSession(config.sessionTimeoutMs(), config.clientName(), timeMs).toCompletableFuture();
-        CompletionStage<Void> entered = opened.thenCompose(session -> roster == null ? enter(session)
-                : roster.expireDeparted(client.cluster()).thenComposeAsync(done -> enter(session), dispatcher));
-        CompletableFuture<Void> result = new CompletableFuture<>();
-        Stages.whenDone(entered, (done, failure) -> {
-            long restMs = timeMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
-            if (failure != null && Stages.isSessionOver(failure) && restMs > 0 && state.get() == State.JOINING) {
-                Stages.into(result, enterWithin(restMs));
-            } else if (Stages.isUnavailable(failure) && !opened.isCompletedExceptionally() && restMs > 0
-                    && state.get() == State.JOINING) { // the step may still take effect, so its session is replaced
-                Stages.into(result, closeSessionBy(begunNs + TimeUnit.MILLISECONDS.toNanos(timeMs))
-                        .thenCompose(this::enterWithin));
-            } else if (opened.isCompletedExceptionally() && awaitsOtherMembers(failure)) {
-                log.warn("still joining the cluster; joinTimeoutMs does not apply, because the other members may need"
-                        + " this application's vxcd for a quorum: " + failure.getMessage());
-                Stages.into(result, enterWithin(Math.max(config.joinTimeoutMs(), MEMBER_JOIN_MS_MIN)));
-            } else {
-                Stages.complete(result, done, failure);
-            }
-        });
-        return result;
-    }
-
-    /** Returns the milliseconds that remain until the deadline once the client has no session. */
-    private CompletionStage<Long> closeSessionBy(long deadlineNs) {
-        CompletableFuture<Long> result = new CompletableFuture<>();
-        Stages.whenDone(client.closeSession(), (done, failure) -> {
-            long restMs = Math.max(TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime()), 0);
-            if (failure == null || Stages.isSessionLost(failure)) {
-                result.complete(restMs);
-            } else if (Stages.is(failure, VxcError.ETIMEOUT, VxcError.ENOTPRIMARY, VxcError.EBUSY) && restMs > 0) {
-                Stages.into(result, closeSessionBy(deadlineNs));
-            } else {
-                result.completeExceptionally(failure);
-            }
-        });
-        return result;
-    }
-
-    /** If members gave up and stopped their nodes, ones that start at different times would never have a quorum. */
-    private boolean awaitsOtherMembers(Throwable failure) {
-        ManagedServer own = server.get();
-        return state.get() == State.JOINING && own != null && own.isRunningMember()
-                && Stages.is(failure, VxcError.ETIMEOUT, VxcError.ENOTPRIMARY, VxcError.ENOQUORUM, VxcError.ECLOSED);
+        LongFunction<CompletionStage<Void>> enter = session -> roster == null ? enter(session)
+                : roster.expireDeparted(client.cluster()).thenComposeAsync(done -> enter(session), dispatcher);
+        return new JoinAttempts(config, log, client, server.get(), () -> state.get() == State.JOINING, enter)
+                .run(endpoints, serverStartMs);
     }
 
     private static VertxException hasLeft() {
         return new VertxException("this node has left the cluster", true);
-    }
-
-    private String advice(Throwable failure) {
-        VxcError error = failure instanceof VxcException ? ((VxcException) failure).error() : null;
-        if (error == VxcError.ECLOSED && config.server() == null) {
-            return " (tried for " + config.joinTimeoutMs() + " ms: check that vxcd is running there; endpoints are set"
-                    + " in vxc.json, -Dvxc.endpoints or VERTX_CLUSTER_ENDPOINTS; " + config.serverAdvice() + ")";
-        }
-        return config.server() == null || !Stages.isUnavailable(failure) ? "" : " (joinTimeoutMs is "
-                + config.joinTimeoutMs() + ", of which starting vxcd took " + serverStartMs + " ms)";
     }
 
     private VxcOptions options() {
