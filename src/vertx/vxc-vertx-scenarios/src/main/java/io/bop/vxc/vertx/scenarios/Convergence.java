@@ -11,6 +11,7 @@ import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
 import io.vertx.core.AsyncResult;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -83,9 +84,8 @@ public abstract class Convergence extends Scenario {
         applications.forEach(Application::close);
         applications.clear();
         join();
-        Node restarted = applications.get(0).node;
-        assertEquals(Collections.singleton(restarted.id()), registered(restarted));
-        assertEquals(null, of(restarted.getting(FOUNDER_MAP, "founder")));
+        assertEquals(Collections.singleton(applications.get(0).node.id()), keys(NodeRegistry.MAP));
+        assertEquals(Collections.emptySet(), keys(FOUNDER_MAP));
         applications.forEach(Application::close);
         await("sessions after closing", () -> 0, () -> sessions().size());
         Wait.until("all client threads end", () -> clientThreads() <= threads);
@@ -259,16 +259,17 @@ public abstract class Convergence extends Scenario {
             await("the leader", () -> Collections.max(ids), application.registry::leader);
             assertEquals(Collections.emptyList(), application.registry.violations);
         }
-        Node node = applications.get(0).node;
         Wait.until("the registry has the live nodes", () -> {
-            Set<String> registered = registered(node);
+            Set<String> registered = keys(NodeRegistry.MAP);
             return registered.containsAll(ids) && !registered.contains(crashed);
         });
-        assertEquals("first", of(node.getting(FOUNDER_MAP, "founder")));
+        assertEquals(Collections.singleton("founder"), keys(FOUNDER_MAP));
     }
 
-    private static Set<String> registered(Node node) {
-        return new HashSet<>(node.manager.<String, String>getSyncMap(NodeRegistry.MAP).keySet());
+    private Set<String> keys(String map) {
+        return Wait.of(operator.map(map).keys()).stream()
+                .map(key -> new String(key, StandardCharsets.UTF_8).substring("s:".length()))
+                .collect(Collectors.toSet());
     }
 
     /** Every node is suspended, but restarted servers expire no session that is resumed in time. */

@@ -86,7 +86,7 @@ public abstract class EphemeralState extends Scenario {
         fill(silent);
         network.cutSilently();
         failure(Node.joining(ephemeral(config(server.endpoint())).put("onlyGivenEndpoints", true)
-                .put("joinTimeoutMs", 2000).put("sessionTimeoutMs", 3500)), 5500, "\"ephemeral\" is set",
+                .put("joinTimeoutMs", SHORT_LEASE_MS)), 2 * SHORT_LEASE_MS, "\"ephemeral\" is set",
                 "raise joinTimeoutMs");
         network.heal();
         assertKept(silent);
