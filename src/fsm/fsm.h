@@ -118,8 +118,8 @@ bool vxc_fsm_is_paused(const struct vxc_fsm *fsm);
 /* Resumes the paused entry. Errors as for apply(). */
 int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err);
 /* Whether a client's read may run now. While an entry is paused in its first command, nothing of it
- * is acknowledged and `data` (maps, sets, multimaps, counters) can still be read, unless that command
- * changes them. */
+ * is acknowledged and `data` (maps, sets, multimaps, counters) can still be read, unless that
+ * command changes them. */
 bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data);
 /* True when the command will probably pause, and should therefore be the first of its entry. */
 bool vxc_fsm_is_long(struct vxc_fsm *fsm, const struct vxc_command *command);

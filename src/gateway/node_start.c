@@ -7,8 +7,8 @@
  * until the registry is empty or one of its nodes has proved to be alive: the primary has received
  * a request from it since the new node's session began.
  *
- * Conversely, a partition or a site failover expires the sessions of live nodes, which rejoin as soon
- * as the new node can connect. It gives them VXC_EPHEMERAL_REJOIN_MS to do so. */
+ * Conversely, a partition or a site failover expires the sessions of live nodes, which rejoin as
+ * soon as the new node can connect. It gives them VXC_EPHEMERAL_REJOIN_MS to do so. */
 #include "gateway/gateway_internal.h"
 
 static bool is_alive(void *data, uint64_t session)

@@ -1,4 +1,4 @@
-/* Cluster time is never early, counts downtime that a clock proves, and forgets little otherwise. */
+/* Cluster time is never early, counts provable downtime, and forgets little otherwise. */
 #ifndef VXC_TESTS_SIM_CLUSTER_TIME_H
 #define VXC_TESTS_SIM_CLUSTER_TIME_H
 

@@ -51,7 +51,7 @@ static uint64_t monotonic(void *data)
     return node->clock_ns + (node->world->now_ns - node->clock_at_ns) / 1000 * node->rate_per_mille;
 }
 
-/* As on Linux, it has the rate of the monotonic clock. The checks of site failovers need it exact. */
+/* As on Linux, it has the rate of the monotonic clock. The site failover checks need it exact. */
 static uint64_t wall(void *data)
 {
     const struct node *node = data;
