@@ -66,6 +66,10 @@ final class ServerChoice {
         if (server.bundled() == null && server.unpackDirectory() != null) {
             warnings.add("server.unpackDirectory is ignored, because the bundled vxcd is not used");
         }
+        if (server.directory() != null && server.directory().startsWith("~")) {
+            warnings.add("server.directory is the relative path " + server.directory() + ", because only a shell"
+                    + " expands ~; specify an absolute path");
+        }
         if (server.isMember() && server.isStandalone()) {
             throw ConfigException.ofKey("the configuration", "server.standalone", "server.discover makes vxcd a cluster"
                     + " member; set only one of them");

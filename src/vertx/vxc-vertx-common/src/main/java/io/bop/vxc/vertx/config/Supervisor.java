@@ -308,8 +308,7 @@ final class Supervisor {
         }
         IllegalStateException exit = new IllegalStateException(config.binary() + " exited with status " + status
                 + " (" + meaning(status) + ")" + (status > STATUS_SIGNAL_BASE && started ? "" : nodeLog.excerpt())
-                + (status == STATUS_DATA && config.bundled() != null ? "\nIf a newer release wrote " + files.data
-                        + ", upgrade this application's dependency, or set server.directory" : ""));
+                + remedy(status));
         if (config.isMember() && status != STATUS_CONFIGURATION) {
             markStarted();
         }
@@ -319,6 +318,19 @@ final class Supervisor {
         } else {
             failed(exit, !started || status == STATUS_CONFIGURATION || status == STATUS_DATA);
         }
+    }
+
+    /** On a full disk, the log cannot hold the node's own message. */
+    private String remedy(int status) {
+        if (status == STATUS_DIRECTORY) {
+            return "\nCheck the permissions and free space of " + files.data + "; a new server needs about 130 MiB";
+        }
+        if (status != STATUS_DATA || config.bundled() == null) {
+            return "";
+        }
+        return "\nIf a newer release wrote " + files.data + ", upgrade this application's dependency"
+                + (config.isMember() ? ". Otherwise, to join as a new member, empty that directory and restart"
+                        : ", or set server.directory");
     }
 
     private void failed(IllegalStateException cause, boolean permanently) {

@@ -44,7 +44,7 @@ final class SystemProperties {
         if (Schema.isKey(key)) {
             keys.add(key);
         } else if (!key.equals(CONFIG)) {
-            warnings.add("unknown system property " + PREFIX + key + " is ignored; " + suggestion(key));
+            warnings.add("unknown system property " + PREFIX + key + " is not applied; " + suggestion(key));
         }
     }
 

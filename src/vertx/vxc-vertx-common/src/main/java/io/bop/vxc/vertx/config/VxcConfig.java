@@ -211,6 +211,8 @@ public final class VxcConfig {
         config.sources.addAll(variablesEnd, config.choice.sources);
         config.warnings.addAll(settings.warnings());
         config.warnings.addAll(config.choice.warnings);
+        config.ephemeral().stream().filter(name -> name.contains(",")).forEach(name -> config.warnings.add(
+                "\"ephemeral\" has the single name \"" + name + "\"; to list several, give each its own array item"));
         return config;
     }
 
@@ -233,6 +235,9 @@ public final class VxcConfig {
                 connectionKey, environment);
         JsonObject server = choice.server == null ? null : choice.server.toJson();
         json.put("server", server);
+        if (server != null && !joinTimeoutGiven) {
+            json.put("joinTimeoutMs", joinTimeoutMs() + ManagedServer.START_MS_MAX);
+        }
         if (server != null && server.containsKey("tls") && !usesTls()
                 && choice.server.arguments().stream().noneMatch(each -> each.startsWith("--i-accept-plaintext-on"))) {
             throw ConfigException.ofKey("the configuration", "tls", "server.tls enables TLS on vxcd, so the application"
@@ -291,7 +296,7 @@ public final class VxcConfig {
 
     /** Includes the start of an embedded server, for which the default is {@link ManagedServer#START_MS_MAX} longer. */
     public long joinTimeoutMs() {
-        return json.getLong("joinTimeoutMs") + (joinTimeoutGiven || server() == null ? 0 : ManagedServer.START_MS_MAX);
+        return json.getLong("joinTimeoutMs");
     }
 
     public OnExpired onExpired() {
@@ -338,7 +343,7 @@ public final class VxcConfig {
         return choice.server;
     }
 
-    /** Returns a message for each setting that has no effect. */
+    /** Returns a message for each setting that has no effect or is probably a mistake. */
     public List<String> warnings() {
         return Collections.unmodifiableList(warnings);
     }

@@ -48,6 +48,12 @@ class EphemeralNamesTest {
     }
 
     @Test
+    void aListInOneArrayItemGetsAWarning() {
+        JsonObject given = new JsonObject().put("ephemeral", new JsonArray().add("a,b"));
+        assertTrue(VxcConfig.load(given, environment::get, properties).warnings().get(0).contains("\"a,b\""));
+    }
+
+    @Test
     void eachSourceReplacesTheWholeList() {
         environment.put("VERTX_CLUSTER_EPHEMERAL", "");
         assertEquals(emptyList(), load(null));

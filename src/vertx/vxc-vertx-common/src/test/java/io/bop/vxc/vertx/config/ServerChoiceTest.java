@@ -199,4 +199,16 @@ class ServerChoiceTest {
         assertEquals(asList(64L, 512L, 1024L), asList(Launcher.memoryMib(32 << 20), Launcher.memoryMib(2L << 30),
                 Launcher.memoryMib(Long.MAX_VALUE)));
     }
+
+    @Test
+    void theEffectiveJoinTimeoutIncludesTheStartOfTheServer() {
+        assertEquals(50_000, embedded("{}").toJson().getLong("joinTimeoutMs"));
+        assertEquals(7, embedded("{'joinTimeoutMs': 7}").joinTimeoutMs());
+        assertEquals(20_000, embedded("{'endpoints': 'a:1'}").joinTimeoutMs());
+    }
+
+    @Test
+    void aTildeInTheDirectoryGetsAWarning() {
+        assertTrue(embedded("{'server': {'directory': '~/data'}}").warnings().get(0).contains("expands ~"));
+    }
 }

@@ -110,7 +110,7 @@ class SystemPropertiesTest {
         "endpoint, endpoints", "servers.tls, server.tls"})
     void aMisspelledPropertyGetsASuggestion(String key, String meant) {
         properties.put("vxc." + key, "a value");
-        assertEquals(singletonList("unknown system property vxc." + key + " is ignored; did you mean vxc." + meant
+        assertEquals(singletonList("unknown system property vxc." + key + " is not applied; did you mean vxc." + meant
                 + "?"), load("{}").warnings());
     }
 
