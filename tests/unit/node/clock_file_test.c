@@ -5,7 +5,7 @@
 #include "storage/disk/disk.h"
 
 #include <fcntl.h>
-#include <pthread.h>
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,14 +25,14 @@ static struct vxc_clock_file *file;
 static struct vxc_time_options options;
 
 static bool disk_is_full;
-static pthread_mutex_t disk = PTHREAD_MUTEX_INITIALIZER; /* locked while it hangs */
+static sem_t disk; /* taken while it hangs */
 
 __typeof__(vxc_disk_write) __real_vxc_disk_write, __wrap_vxc_disk_write;
 
 int __wrap_vxc_disk_write(int fd, uint64_t offset, const void *data, size_t size)
 {
-    (void)pthread_mutex_lock(&disk);
-    (void)pthread_mutex_unlock(&disk);
+    (void)sem_wait(&disk);
+    (void)sem_post(&disk);
     return disk_is_full ? VXC_ENOSPC : __real_vxc_disk_write(fd, offset, data, size);
 }
 
@@ -149,10 +149,10 @@ static void a_periodic_write_does_not_wait_for_the_disk(void **state)
 
     (void)state;
     next.time_ms = 100;
-    (void)pthread_mutex_lock(&disk);
+    (void)sem_wait(&disk);
     assert_true(options.store(options.data, &next, false));
     assert_false(options.store(options.data, &record, false));
-    (void)pthread_mutex_unlock(&disk);
+    (void)sem_post(&disk);
     assert_true(restart());
     assert_int_equal(options.record.time_ms, 100);
 }
@@ -171,5 +171,6 @@ int main(void)
         T(a_periodic_write_does_not_wait_for_the_disk),
     };
 
+    (void)sem_init(&disk, 0, 1);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
