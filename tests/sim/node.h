@@ -107,8 +107,9 @@ struct node {
     enum node_end end_kind;
 
     /* what the witness has seen of it */
-    uint64_t seen_index;  /* entries of its log that were compared */
-    uint64_t *seen_terms; /* by index, of those */
+    uint64_t seen_index;     /* entries of its log that were compared */
+    uint64_t interrupted_ms; /* dates the entries of a turn that a crash cut short; 0 = none */
+    uint64_t *seen_terms;    /* by index, of those */
     size_t seen_room;
     uint64_t applied_index; /* entries witnessed as applied in this life */
     struct entry *applied;  /* the last of them; NULL = none, or not known */

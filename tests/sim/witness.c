@@ -114,7 +114,9 @@ static void compare_entry(struct witness *w, struct node *node, uint64_t index)
         *v = (struct entry){.next = w->entries[index],
                             .index = index,
                             .term = entry.term,
-                            .written_ms = cluster_time_fastest_ms(w->world),
+                            .written_ms = node->interrupted_ms != 0
+                                              ? node->interrupted_ms
+                                              : cluster_time_fastest_ms(w->world),
                             .type = entry.type,
                             .size = entry.payload.size};
         memcpy(v->bytes, entry.payload.data, entry.payload.size);
@@ -264,6 +266,7 @@ void witness_look(struct world *world, struct node *node)
 void witness_interrupted(struct world *world, struct node *node)
 {
     look_at_applied(world->witness, node);
+    node->interrupted_ms = cluster_time_fastest_ms(world);
 }
 
 void witness_begin_life(struct world *world, struct node *node)
@@ -287,6 +290,7 @@ void witness_begin_life(struct world *world, struct node *node)
         epochs_on_apply(node, node->applied);
     }
     witness_look(world, node);
+    node->interrupted_ms = 0;
 }
 
 /* ---- all of it ---- */
