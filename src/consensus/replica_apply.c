@@ -265,7 +265,7 @@ void vxc_replica_compare_digests(struct vxc_replica *replica)
     }
     if (replica->checkpoint_told != freeze->checkpoint_index) {
         replica->checkpoint_told = freeze->checkpoint_index;
-        vxc_replica_push_all(replica, &message, false);
+        vxc_replica_push_all(replica, &message);
     }
     for (uint32_t i = 0; i < replica->peers_count; i++) {
         struct vxc_replica_peer *peer = replica->peers[i];

@@ -95,10 +95,12 @@ struct vxc_replica_peer {
     uint64_t digest_index, digest;   /* what it said at its last checkpoint */
     bool digest_seen;                /* that was compared with ours */
     struct vxc_outbox outbox;
-    struct vxc_flow flow; /* of the entries that left it */
-    uint64_t appended_ms; /* loop clock: when the last append left, with entries or without */
-    uint64_t drained_ms;  /* when its outbox became empty; 0 = a batch is leaving */
-    bool lost_log;        /* it was logged that the log no longer has what it needs */
+    struct vxc_flow flow;       /* of the entries that left it */
+    uint64_t appended_ms;       /* loop clock: when the last append left, with entries or without */
+    uint64_t drained_ms;        /* when its outbox became empty; 0 = a batch is leaving */
+    bool lost_log;              /* it was logged that the log no longer has what it needs */
+    uint64_t probed_round;      /* of the last probe that it was sent */
+    uint32_t probes_unanswered; /* lost ones count until it answers the last */
     struct vxc_lag_bound lag;
     uint32_t round_trip_ms; /* as it reports; 0 = unknown */
     uint64_t lag_round;     /* that lag_result waits for; 0 = none */
@@ -524,9 +526,8 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message);
 void vxc_replica_push(struct vxc_replica *replica, uint64_t peer, struct vxc_peer_message message);
 /* Tells a peer that entries had to be left out, and for want of what. */
 void vxc_replica_tell_lack(struct vxc_replica *replica, uint64_t peer, int lack);
-/* To all other members of the newest configuration; voters only, if so. */
-void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_message *message,
-                          bool voters_only);
+/* To all other members of the newest configuration. */
+void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_message *message);
 /* NULL when nothing is known of it. */
 struct vxc_replica_peer *vxc_replica_peer(const struct vxc_replica *replica, uint64_t id);
 /* Tells the owner which images are wanted. */

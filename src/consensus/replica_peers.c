@@ -103,6 +103,10 @@ void vxc_replica_push(struct vxc_replica *replica, uint64_t id, struct vxc_peer_
     if (peer != NULL) {
         message.peer = id;
         vxc_outbox_push(&peer->outbox, &message);
+        if (message.type == VXC_PEER_PROBE) {
+            peer->probed_round = message.probe.round;
+            peer->probes_unanswered++;
+        }
     }
 }
 
@@ -131,15 +135,13 @@ static void tell_image_lack(struct vxc_replica *replica, uint64_t peer)
     }
 }
 
-void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_message *message,
-                          bool voters_only)
+void vxc_replica_push_all(struct vxc_replica *replica, const struct vxc_peer_message *message)
 {
     struct vxc_configuration newest;
 
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; i < newest.count; i++) {
-        if (newest.members[i].id != replica->options.node_id &&
-            (!voters_only || newest.members[i].role == VXC_MEMBER_VOTER)) {
+        if (newest.members[i].id != replica->options.node_id) {
             vxc_replica_push(replica, newest.members[i].id, *message);
         }
     }
@@ -381,6 +383,7 @@ static void begin_anew(struct vxc_replica_peer *peer)
 {
     vxc_outbox_clear(&peer->outbox);
     vxc_flow_clear(&peer->flow);
+    peer->probes_unanswered = 0;
 }
 
 void vxc_replica_disconnected(struct vxc_replica *replica, uint64_t id)
@@ -413,6 +416,12 @@ static void answer_probe(struct vxc_replica *replica, const struct vxc_peer_mess
 
 static void take_probe_result(struct vxc_replica *replica, const struct vxc_peer_message *message)
 {
+    struct vxc_replica_peer *peer = vxc_replica_peer(replica, message->peer);
+
+    if (peer != NULL && peer->probes_unanswered > 0) {
+        peer->probes_unanswered =
+            message->probe_result.round >= peer->probed_round ? 0 : peer->probes_unanswered - 1;
+    }
     if (replica->role == VXC_ENGINE_LEADER && replica->ready &&
         message->probe_result.term <= replica->term) {
         vxc_read_index_answer(&replica->reads, message->peer, message->probe_result.round);

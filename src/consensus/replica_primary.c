@@ -196,10 +196,32 @@ int vxc_replica_read(struct vxc_replica *replica, uint64_t *round)
     return 0;
 }
 
+/* Probes overtake entries, and a nearby quorum can complete rounds faster than the link to a
+ * distant voter carries them. So a voter has a window of unanswered probes, except for a retry. */
+static void probe_voters(struct vxc_replica *replica, const struct vxc_configuration *newest,
+                         bool is_retry)
+{
+    const struct vxc_peer_message probe = {
+        .type = VXC_PEER_PROBE,
+        .probe = {.round = replica->reads.next - 1, .term = vxc_engine_term(replica->engine)}};
+
+    for (uint32_t i = 0; i < newest->count; i++) {
+        const uint64_t id = newest->members[i].id;
+        const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
+
+        if (id != replica->options.node_id && newest->members[i].role == VXC_MEMBER_VOTER &&
+            (is_retry || peer == NULL ||
+             (peer->probed_round < probe.probe.round &&
+              (peer->probes_unanswered < VXC_READ_ROUNDS_MAX || VXC_PLANTED(probes_unbounded))))) {
+            vxc_replica_push(replica, id, probe);
+        }
+    }
+}
+
 uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
 {
     const uint64_t retry_ms = replica->options.heartbeat_ms;
-    struct vxc_peer_message probe = {.type = VXC_PEER_PROBE};
+    const uint64_t last_round = replica->reads.next - 1;
     struct vxc_configuration newest;
     uint64_t round;
 
@@ -209,11 +231,7 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
     vxc_engine_configuration(replica->engine, &newest);
     round = vxc_read_index_begin(&replica->reads, vxc_engine_commit_index(replica->engine),
                                  vxc_replica_now_ms(replica), retry_ms);
-    if (round != 0) {
-        probe.probe.round = round;
-        probe.probe.term = vxc_engine_term(replica->engine);
-        vxc_replica_push_all(replica, &probe, true);
-    }
+    probe_voters(replica, &newest, round != 0 && round == last_round);
     if (vxc_replica_has_overdue(replica) && !VXC_PLANTED(time_read_precedes_expiry)) {
         return retry_ms;
     }

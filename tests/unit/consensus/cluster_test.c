@@ -2,6 +2,8 @@
  * carried by hand. */
 #include "cluster.h"
 
+#include "consensus/read_index.h"
+
 #include "base/memory.h"
 
 #include <setjmp.h>
@@ -203,6 +205,41 @@ static void lost_questions_are_asked_again(void **state)
     memset(c.cut, 0, sizeof c.cut);
     assert_true(c.worlds[id].reads_round < round);
     turns(&c, 40); /* a heartbeat later */
+    assert_int_equal(c.worlds[id].reads_round, round);
+    assert_int_equal(c.worlds[id].reads_code, 0);
+    cluster_destroy(&c);
+}
+
+/* Probes overtake entries, so they would starve a voter behind a slow link. */
+static void a_slow_voter_gets_a_bounded_number_of_probes(void **state)
+{
+    enum { ROUNDS = 4 * VXC_READ_ROUNDS_MAX };
+    struct cluster c;
+    uint64_t id, slow, round = 0;
+
+    (void)state;
+    cluster_create_of(&c, 3);
+    id = primary(&c);
+    slow = another(&c, id);
+    settle(&c);
+    c.cut[slow][id] = true;
+    c.carried[VXC_PEER_PROBE] = 0;
+    for (int i = 0; i < ROUNDS; i++) {
+        assert_int_equal(vxc_replica_read(c.worlds[id].replica, &round), 0);
+        cluster_turn(&c);
+    }
+    turns(&c, 3);
+    assert_int_equal(c.worlds[id].reads_round, round);
+    assert_int_equal(c.carried[VXC_PEER_PROBE], ROUNDS + VXC_READ_ROUNDS_MAX);
+
+    /* It is asked again once the quorum needs it. */
+    c.cut[slow][id] = false;
+    isolate(&c, 1 + 2 + 3 - id - slow, true);
+    assert_int_equal(vxc_replica_read(c.worlds[id].replica, &round), 0);
+    turns(&c, 40);
+    assert_int_equal(c.worlds[id].reads_round, round);
+    assert_int_equal(vxc_replica_read(c.worlds[id].replica, &round), 0);
+    turns(&c, 3);
     assert_int_equal(c.worlds[id].reads_round, round);
     assert_int_equal(c.worlds[id].reads_code, 0);
     cluster_destroy(&c);
@@ -422,6 +459,7 @@ int main(void)
         cmocka_unit_test(a_read_waits_for_the_terms_of_a_majority),
         cmocka_unit_test(a_primary_that_was_cut_off_answers_no_read),
         cmocka_unit_test(lost_questions_are_asked_again),
+        cmocka_unit_test(a_slow_voter_gets_a_bounded_number_of_probes),
         cmocka_unit_test(a_node_joins_catches_up_and_votes),
         cmocka_unit_test(changes_that_would_hurt_are_refused),
         cmocka_unit_test(the_primaryship_is_handed_over),
