@@ -256,6 +256,7 @@ class SupervisionIT implements Log {
         Signals.send(paused, "STOP");
         VxcClient client = client(acquire(VXCD));
         long pid = Bundle.pid(data());
+        open.addLast(() -> awaitExit(pid)); // it outlives the other JVM, and writes to the directory when it stops
         Files.delete(gate);
         Signals.send(paused, "CONT");
         assertEquals(data(), awaitDirectory(paused));
