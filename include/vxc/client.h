@@ -195,6 +195,7 @@ enum vxc_operation {
     VXC_CALL_MEMBER_LIST = 270,    /* → rows of (id, record); match_index only from the primary */
     VXC_CALL_MEMBER_ADD = 272,     /* name: address, id (0: the next free one) → number: id */
     VXC_CALL_MEMBER_PROMOTE = 273, /* id */
+    VXC_CALL_MEMBER_DEMOTE = 290,  /* id; discovery does not promote it again */
     VXC_CALL_MEMBER_REMOVE = 274,  /* id; removal is permanent */
     VXC_CALL_MEMBER_TRANSFER = 275, /* id of the new primary, 0 = choose automatically */
     VXC_CALL_CHECKPOINT = 276,      /* → index at which every node writes its state */

@@ -47,6 +47,7 @@ SAME(SNAPSHOT_END)
 SAME(MEMBER_LIST)
 SAME(MEMBER_ADD)
 SAME(MEMBER_PROMOTE)
+SAME(MEMBER_DEMOTE)
 SAME(MEMBER_REMOVE)
 SAME(MEMBER_TRANSFER)
 SAME(CHECKPOINT)
@@ -73,7 +74,8 @@ bool vxc_operation_is_read(int operation)
 bool vxc_operation_is_of_members(int operation)
 {
     return (operation >= VXC_CALL_MEMBER_ADD && operation <= VXC_CALL_MEMBER_TRANSFER) ||
-           operation == VXC_CALL_SITE_SWITCHOVER || operation == VXC_CALL_SITE_FAILOVER;
+           operation == VXC_CALL_MEMBER_DEMOTE || operation == VXC_CALL_SITE_SWITCHOVER ||
+           operation == VXC_CALL_SITE_FAILOVER;
 }
 
 static struct vxc_opt_bytes optional(struct vxc_bytes bytes)
@@ -401,6 +403,9 @@ static bool fill_other(const struct vxc_request *r, struct vxc_message *m)
         return true;
     case VXC_CALL_MEMBER_PROMOTE:
         m->member_promote = (struct vxc_msg_member_promote){.id = r->id};
+        return true;
+    case VXC_CALL_MEMBER_DEMOTE:
+        m->member_demote = (struct vxc_msg_member_demote){.id = r->id};
         return true;
     case VXC_CALL_MEMBER_REMOVE:
         m->member_remove = (struct vxc_msg_member_remove){.id = r->id};

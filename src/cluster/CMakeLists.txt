@@ -1,6 +1,6 @@
 # The members of a cluster: their connections, the handshake that proves the secret, and images on their way.
 vxc_layer(cluster
-    SOURCES cluster.c cluster_address.c cluster_admission.c cluster_handshake.c cluster_identity.c
+    SOURCES address.c cluster.c cluster_address.c cluster_admission.c cluster_handshake.c cluster_identity.c
         cluster_message.c cluster_message_site.c cluster_site.c cluster_spec.c cluster_trust.c
         cluster_wan.c compression.c fetch.c link.c link_traffic.c pace.c peer.c proof.c secret.c
         snapshot.c source.c supply.c

@@ -198,6 +198,13 @@ void vxc_cluster_count(const struct vxc_cluster *c, uint64_t *members, uint64_t 
     }
 }
 
+uint32_t vxc_cluster_expect_of(struct vxc_cluster *c, uint64_t id)
+{
+    const struct peer *peer = id == c->node_id ? &c->self : vxc_cluster_peer(c, id);
+
+    return peer != NULL ? peer->said.expect : 0;
+}
+
 uint8_t vxc_cluster_version(const struct vxc_cluster *c)
 {
     uint8_t lowest = VXC_PEER_VERSION_MAX;
@@ -274,8 +281,11 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
     c->address_is_guess = options->address_is_guess;
     c->self.used = true;
     c->self.id = c->node_id;
-    c->self.said =
-        (struct introduction){.id = c->node_id, .incarnation = c->incarnation, .life = c->life};
+    c->self.said = (struct introduction){.id = c->node_id,
+                                         .incarnation = c->incarnation,
+                                         .life = c->life,
+                                         .expect = options->expect};
+    c->created_ms = vxc_cluster_now_ms(c);
     vxc_site_copy(c->self.said.site,
                   vxc_slice_of_string(options->site != NULL ? options->site : ""));
     take_spec(c, options->spec);

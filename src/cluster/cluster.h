@@ -106,6 +106,9 @@ bool vxc_address_is_same(const char *a, const char *b);
 /* An address that is too long becomes "". */
 void vxc_address_copy(char to[VXC_ADDRESS_TEXT_MAX], struct vxc_slice from);
 bool vxc_address_is_loopback(const char *address);
+/* VXC_EINVAL if a new member would be on loopback, where a voter on a network cannot reach it. */
+int vxc_address_check_network(const char *address, uint64_t voter_id, const char *voter_address,
+                              struct vxc_error *err);
 
 /* Where `id` is to be reached; NULL: it is not in there. */
 const char *vxc_cluster_spec_address(const struct vxc_cluster_spec *spec, uint64_t id);
@@ -118,6 +121,7 @@ struct vxc_cluster_options {
     const char *address;   /* where this node can be reached; "" = not known; copied */
     bool address_is_guess; /* what others say of it counts more */
     const char *site;      /* NULL or "" = the recorded one; copied */
+    uint32_t expect;       /* --expect, which the primary needs to know; 0 = none */
     const struct vxc_cluster_spec *spec; /* NULL = none; copied */
     const struct vxc_cluster_spec *kept; /* of an earlier life, by on_places; NULL = none; copied */
     const uint8_t *cluster_id;           /* of the data directory; NULL = none yet; copied */
@@ -224,6 +228,9 @@ uint8_t vxc_cluster_version(const struct vxc_cluster *cluster);
 
 /* The version spoken with a member; 0 = it was not heard since this node began. */
 uint8_t vxc_cluster_version_of(const struct vxc_cluster *cluster, uint64_t id);
+
+/* The --expect of a member; 0 = none, or not known. */
+uint32_t vxc_cluster_expect_of(struct vxc_cluster *cluster, uint64_t id);
 
 /* The site that a member claims, else the recorded one. Lives until the next turn. */
 const char *vxc_cluster_site(const struct vxc_cluster *cluster, uint64_t id);

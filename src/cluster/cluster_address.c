@@ -29,46 +29,6 @@
 #include <string.h>
 #include <strings.h>
 
-/* ---- addresses ---- */
-
-void vxc_address_copy(char to[VXC_ADDRESS_TEXT_MAX], struct vxc_slice from)
-{
-    size_t size = from.size < VXC_ADDRESS_TEXT_MAX ? from.size : 0; /* too long is none */
-
-    if (size > 0) {
-        memmove(to, from.data, size);
-    }
-    to[size] = '\0';
-}
-
-bool vxc_address_outlives(const char *a, const char *b)
-{
-    struct vxc_endpoint name;
-    struct vxc_endpoint number;
-
-    return vxc_endpoint_parse(a, strlen(a), &name) == 0 &&
-           vxc_endpoint_parse(b, strlen(b), &number) == 0 && strcmp(name.port, number.port) == 0 &&
-           !vxc_host_is_numeric(name.host) && vxc_host_is_numeric(number.host);
-}
-
-/* A socket for both versions of IP shows those of version 4 as ::ffff:10.0.0.1. */
-static const char *unmapped(const char *host)
-{
-    static const char prefix[] = "::ffff:";
-
-    return strncmp(host, prefix, sizeof prefix - 1) == 0 && strchr(host, '.') != NULL
-               ? host + sizeof prefix - 1
-               : host;
-}
-
-bool vxc_address_is_loopback(const char *address)
-{
-    struct vxc_endpoint endpoint;
-
-    return vxc_endpoint_parse(address, strlen(address), &endpoint) == 0 &&
-           vxc_host_is_loopback(unmapped(endpoint.host));
-}
-
 /* ---- places of a peer ---- */
 
 void vxc_peer_place(struct peer *peer, enum place_of which, const char *address)
@@ -151,7 +111,7 @@ static void place_seen(struct peer *peer, const char *from)
         vxc_endpoint_parse(peer->said.address, strlen(peer->said.address), &said) != 0) {
         return;
     }
-    host = unmapped(source.host);
+    host = vxc_host_unmapped(source.host);
     (void)snprintf(address, sizeof address, strchr(host, ':') != NULL ? "[%s]:%s" : "%s:%s", host,
                    said.port);
     vxc_peer_place(peer, PLACE_SEEN, address);

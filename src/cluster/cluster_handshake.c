@@ -336,6 +336,8 @@ static int send_proof(struct link *link)
 
     m.peer_proof.founders = vxc_buffer_slice(&encoded);
     m.peer_proof.site = vxc_slice_of_string(link->cluster->self.said.site);
+    m.peer_proof.expect = link->cluster->self.said.expect;
+    m.peer_proof.knows_other_directory = vxc_cluster_has_lost_disk(link->cluster, &link->other);
     rv = rv != 0 ? rv : prove(link, VXC_PROVER_DIALER, &m, &m.peer_proof.proof, proof);
     rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
     vxc_buffer_free(&encoded);
@@ -491,6 +493,7 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
     }
     link->proved = true;
     vxc_site_copy(link->other.site, m.peer_proof.site);
+    link->other.expect = m.peer_proof.expect;
     rv = vxc_link_send(link, &welcome, VXC_FRAME_RESPONSE);
     if (rv != 0) {
         vxc_link_end(link, rv, "out of memory", false);

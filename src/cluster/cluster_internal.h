@@ -8,6 +8,7 @@
  *   cluster_trust.c      which connections a node without a secret accepts
  *   cluster_admission.c  who may take part, and what the primary writes into the table of members
  *   cluster_identity.c   whether a peer is of the same cluster: ids, founders, conflicts
+ *   address.c            addresses as text
  *   cluster_address.c    where each member is
  *   cluster_message.c    messages of the replicas as frames
  *   cluster_site.c       the sites of the peers, and fencing after a failover
@@ -59,6 +60,7 @@ struct introduction {
     uint64_t last_index;                /* of a hello */
     char address[VXC_ADDRESS_TEXT_MAX]; /* of a hello; "" = it does not say */
     char site[VXC_SITE_TEXT_SIZE];      /* of a proof; likewise */
+    uint32_t expect;                    /* of a proof: its --expect; 0 = none */
 };
 
 /* One connection, from its first moment until on_close. */
@@ -173,6 +175,7 @@ struct vxc_cluster {
     uint32_t member_count;
     uint64_t look_ms; /* when configuration and member table are looked at again */
     struct peer peers[PEERS_MAX];
+    uint64_t created_ms;
     uint64_t alone_until_ms; /* vxc_cluster_set_alone() */
     struct peer self;        /* only for where it is, and what is announced of it */
     uint64_t moves;          /* how often a peer was found at another address than before */
@@ -241,10 +244,14 @@ void vxc_link_watch(struct link *link, uint64_t now_ms);
  * that waits for the other direction to show signs of life is begun anew at once. */
 void vxc_peer_hurry(struct peer *peer, int code);
 
-/* ---- cluster_address.c ---- */
+/* ---- address.c ---- */
 
 /* Is `a` a name, and `b` a number of the same port? */
 bool vxc_address_outlives(const char *a, const char *b);
+/* A socket for both versions of IP shows those of version 4 as ::ffff:10.0.0.1. */
+const char *vxc_host_unmapped(const char *host);
+
+/* ---- cluster_address.c ---- */
 
 /* Somebody says where the peer is; "" = nowhere any more. */
 void vxc_peer_place(struct peer *peer, enum place_of which, const char *address);
@@ -342,6 +349,9 @@ void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct intro
                                        int code, const char *text);
 /* Whether a message of this kind must be dropped because it could found a second cluster. */
 bool vxc_link_blocks_election(const struct link *link, uint16_t kind);
+/* This node is about to found a cluster, and the peer is not in its list. It never dials that peer,
+ * so it would not learn of a refusal. */
+bool vxc_cluster_founds_without(struct vxc_cluster *c, uint64_t peer);
 
 /* Begins a conflict with the peer, or extends it for VXC_PEER_CONFLICT_MS. */
 void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text);

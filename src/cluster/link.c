@@ -172,6 +172,7 @@ static void remember(struct peer *peer, const struct link *link)
     if (!link->outgoing) {
         memcpy(peer->said.address, link->other.address, sizeof peer->said.address);
         memcpy(peer->said.site, link->other.site, sizeof peer->said.site);
+        peer->said.expect = link->other.expect;
         link->cluster->look_ms = link->cluster->sites_due_ms = 0;
         vxc_peer_said(peer, vxc_conn_address(link->conn));
     }

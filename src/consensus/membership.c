@@ -100,10 +100,15 @@ static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
     if (next->members[at].role == VXC_MEMBER_VOTER) {
         return vxc_error_set(err, VXC_EEXISTS, "member %" PRIu64 " is already a voter", id);
     }
+    if (!view->is_up(view->data, id)) {
+        return vxc_error_set(err, VXC_EBUSY,
+                             "member %" PRIu64 " has not caught up: it is unreachable or stores no "
+                             "entries; start it and retry",
+                             id);
+    }
     match_index = view->match_index(view->data, id);
-    if (!view->is_up(view->data, id) ||
-        (match_index + VXC_MEMBER_LAG_MAX < view->last_index &&
-         (view->lag_ms == NULL || view->lag_ms(view->data, id) > VXC_PROMOTION_LAG_MS_MAX))) {
+    if (match_index + VXC_MEMBER_LAG_MAX < view->last_index &&
+        (view->lag_ms == NULL || view->lag_ms(view->data, id) > VXC_PROMOTION_LAG_MS_MAX)) {
         return vxc_error_set(err, VXC_EBUSY,
                              "member %" PRIu64 " has not caught up: it is at entry %" PRIu64
                              " of %" PRIu64 "; retry later",
@@ -113,25 +118,11 @@ static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
     return need_majorities_up(view, next, err);
 }
 
-static int plan_demote(const struct vxc_membership_view *view, uint64_t id,
-                       struct vxc_configuration *next, struct vxc_error *err)
+/* A demotion or a removal. */
+static int plan_leave(const struct vxc_membership_view *view, bool stays, uint64_t id,
+                      struct vxc_configuration *next, struct vxc_error *err)
 {
     const int at = vxc_configuration_find(next, id);
-
-    if (at < 0) {
-        return vxc_membership_not_found(next, id, err);
-    }
-    if (id == view->self || next->members[at].role != VXC_MEMBER_VOTER) {
-        return vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is not a follower", id);
-    }
-    next->members[at].role = VXC_MEMBER_STANDBY;
-    return need_majorities_up(view, next, err);
-}
-
-static int plan_remove(const struct vxc_membership_view *view, uint64_t id,
-                       struct vxc_configuration *next, struct vxc_error *err)
-{
-    int at = vxc_configuration_find(next, id);
     bool voter;
 
     if (at < 0) {
@@ -143,14 +134,17 @@ static int plan_remove(const struct vxc_membership_view *view, uint64_t id,
             "member %" PRIu64 " is the primary: transfer the role first (vxc member transfer)", id);
     }
     voter = next->members[at].role == VXC_MEMBER_VOTER;
-    if (voter && vxc_configuration_voters(next) <= 2) {
+    if (voter && vxc_configuration_voters(next) <= 2 && !view->is_switchover) {
         return vxc_error_set(err, VXC_EINVAL,
                              "a cluster cannot shrink to one voter; to continue with one node, "
                              "restore a snapshot as a new cluster");
     }
-    next->count--;
-    for (uint32_t i = (uint32_t)at; i < next->count; i++) {
-        next->members[i] = next->members[i + 1];
+    next->members[at].role = VXC_MEMBER_STANDBY;
+    if (!stays) {
+        next->count--;
+        for (uint32_t i = (uint32_t)at; i < next->count; i++) {
+            next->members[i] = next->members[i + 1];
+        }
     }
     return voter ? need_majorities_up(view, next, err) : 0;
 }
@@ -164,9 +158,7 @@ int vxc_membership_plan(const struct vxc_membership_view *view, enum vxc_members
         return plan_add(view, id, next, err);
     case VXC_MEMBER_PROMOTE:
         return plan_promote(view, id, next, err);
-    case VXC_MEMBER_DEMOTE:
-        return plan_demote(view, id, next, err);
     default:
-        return plan_remove(view, id, next, err);
+        return plan_leave(view, change == VXC_MEMBER_DEMOTE, id, next, err);
     }
 }

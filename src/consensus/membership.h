@@ -4,8 +4,8 @@
  * majority of the voters before it and a majority of the voters after it. So those who live can
  * remove the dead one after the other, or add new ones first. A crash in the middle of a change
  * does no harm, because every node answers votes, whatever its own configuration says of it (G8). A
- * removal never leaves one voter, who would elect itself without asking (G3); only a switchover to
- * a site with one member does.
+ * removal or demotion never leaves one voter, who would elect itself without asking (G3); only a
+ * switchover to a site with one member does.
  */
 #ifndef VXC_CONSENSUS_MEMBERSHIP_H
 #define VXC_CONSENSUS_MEMBERSHIP_H
@@ -21,6 +21,7 @@ struct vxc_membership_view {
     const struct vxc_configuration *configuration; /* the newest, which is committed */
     uint64_t self;
     uint64_t last_index; /* of the log */
+    bool is_switchover;
     void *data;
     bool (*is_up)(void *data, uint64_t id); /* heard not long ago, and it stores what it gets */
     uint64_t (*match_index)(void *data, uint64_t id);

@@ -36,6 +36,11 @@ uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t commit_inde
     return reads->next - 1;
 }
 
+uint64_t vxc_read_index_reserve(struct vxc_read_index *reads)
+{
+    return reads->next++; /* reads that wait for this number are covered by the next round */
+}
+
 void vxc_read_index_answer(struct vxc_read_index *reads, uint64_t id, uint64_t round)
 {
     if (round >= reads->next) {

@@ -44,6 +44,9 @@ uint64_t vxc_read_index_want(struct vxc_read_index *reads);
 uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t commit_index, uint64_t now_ms,
                               uint64_t retry_ms);
 
+/* A round for probes other than those of reads: an answer to it was sent after this call. */
+uint64_t vxc_read_index_reserve(struct vxc_read_index *reads);
+
 /* A voter answered `round` with a term that is not above ours. */
 void vxc_read_index_answer(struct vxc_read_index *reads, uint64_t id, uint64_t round);
 

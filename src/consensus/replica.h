@@ -36,6 +36,7 @@
 #include "consensus/stamp.h"
 #include "fsm/command.h"
 #include "fsm/fsm.h"
+#include "fsm/intended.h"
 #include "fsm/site.h"
 #include "storage/log/log.h"
 #include "storage/log/vote.h"
@@ -97,6 +98,9 @@ struct vxc_replica_options {
     uint64_t apply_work;     /* per turn */
 
     void *data; /* for the hooks below */
+    /* The --site and --expect that a member runs with. *site is preset to the recorded one and
+     * *expect to 0; see struct vxc_placed_member. May be NULL. */
+    void (*options_of)(void *data, uint64_t id, const char **site, uint32_t *expect);
     /* Once for each accepted proposal. result->code VXC_EUNKNOWN when its fate cannot be known (the
      * primaryship was lost while it was in flight). Slices are borrowed during the call. */
     void (*on_result)(void *data, struct vxc_proposal *proposal, const struct vxc_result *result);
@@ -207,15 +211,24 @@ uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_repli
 /* Changes of the membership, one at a time: on_result comes for the proposal once the new
  * configuration is committed (result->index its entry). Each refuses with a text that says what to
  * do: VXC_ENOTPRIMARY, VXC_EBUSY (another change is under way), VXC_EINVAL (the cluster would lose
- * its quorum, or the engine does not survive it), VXC_ENOTFOUND, VXC_EEXISTS, VXC_ELIMIT. */
+ * its quorum, or the engine does not survive it), VXC_ENOTFOUND, VXC_EEXISTS, VXC_ELIMIT.
+ * A change of the voters counts only members that respond after the call, so on_result can bring
+ * the same refusals. */
 int vxc_replica_add_standby(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
                             struct vxc_error *err);
 /* A standby that has caught up becomes a voter: VXC_EBUSY when it has not yet. */
 int vxc_replica_promote(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
                         struct vxc_error *err);
+/* Discovery does not promote the member again. It may already be a standby. Needs format 5. */
+int vxc_replica_demote(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
+                       struct vxc_error *err);
 int vxc_replica_remove(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
                        struct vxc_error *err);
-/* On the primary: the newest configuration is not committed yet. */
+/* The intended topology: the primary's own, which it writes behind, or else the stored one. */
+const struct vxc_intended *vxc_replica_intended(const struct vxc_replica *replica);
+/* On the primary: whether that has a place for this standby among the voters. */
+bool vxc_replica_has_vacancy(struct vxc_replica *replica, uint64_t id);
+/* On the primary: a change is waiting for the members, or is not committed yet. */
 bool vxc_replica_is_changing_members(const struct vxc_replica *replica);
 /* Hands the primaryship to `id` (0: to the best there is); on_role tells the outcome. */
 int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err);

@@ -1,7 +1,9 @@
 /* What the files of the replica share:
  *
  *   replica.c          start, turns, stop, status
- *   replica_primary.c  what only a primary does: proposals, reads, members
+ *   replica_primary.c  what only a primary does: proposals, reads
+ *   replica_members.c  membership changes, and transfers of the primary role
+ *   replica_topology.c the intended topology
  *   replica_apply.c    committed entries become state
  *   replica_peers.c    messages to and from the other members
  *   replica_time.c     cluster time
@@ -100,6 +102,7 @@ struct vxc_replica_peer {
     uint64_t drained_ms;        /* when its outbox became empty; 0 = a batch is leaving */
     bool lost_log;              /* it was logged that the log no longer has what it needs */
     uint64_t probed_round;      /* of the last probe that it was sent */
+    uint64_t answered_round;    /* of the last probe that it answered in this node's term */
     uint32_t probes_unanswered; /* lost ones count until it answers the last */
     struct vxc_lag_bound lag;
     uint32_t round_trip_ms; /* as it reports; 0 = unknown */
@@ -172,6 +175,25 @@ struct vxc_replica_time {
     uint64_t overdue_ms; /* reads wait for the deadlines up to here */
 };
 
+/* The membership change of this primary; all zero if there is none. */
+struct vxc_replica_change {
+    enum vxc_membership_change kind;
+    uint64_t id;
+    char target[VXC_SITE_TEXT_SIZE]; /* of the switchover that it is a step of; "" = none */
+    struct vxc_proposal *proposal;
+    uint64_t roll_call; /* the round of probes that it waits for; 0 = it does not wait */
+    uint64_t probed_ms, deadline_ms;
+    uint64_t index, term; /* of its entry, once that is submitted */
+};
+
+struct vxc_replica_topology {
+    uint64_t term; /* in which this node was the primary; the rest belongs to it */
+    struct vxc_intended intended;
+    struct vxc_intended proposed; /* counts as written until retry_ms */
+    uint64_t retry_ms;
+    uint64_t due_ms;
+};
+
 struct vxc_replica {
     struct vxc_replica_options options;
     struct vxc_vote vote; /* as stored */
@@ -236,10 +258,8 @@ struct vxc_replica {
     uint32_t peers_count;
     uint64_t receiving_from; /* while a message of a peer is being taken */
     struct vxc_read_index reads;
-    struct {
-        uint64_t index, term; /* of the entry; index 0 = no change of ours is under way */
-        struct vxc_proposal *proposal;
-    } change;
+    struct vxc_replica_change change;
+    struct vxc_replica_topology topology;
     struct vxc_buffer outgoing; /* entries of the message given last that memory had no more */
     struct vxc_engine_entry outgoing_entries[VXC_PEER_ENTRIES_MAX];
     uint64_t held_index; /* the log keeps what is behind it; UINT64_MAX = nobody asks */
@@ -321,6 +341,10 @@ bool vxc_replica_other_site_votes(const struct vxc_replica *replica, uint64_t me
 int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
                           struct vxc_error *err);
 
+/* Whether the members that are present allow a switchover to the site. */
+int vxc_replica_check_switchover(const struct vxc_replica *replica, const char *site,
+                                 struct vxc_error *err);
+
 /* ---- replica_failover.c ---- */
 
 /* Once per turn. Returns ms until it wants to be called again. */
@@ -375,14 +399,9 @@ void vxc_replica_submit_tick(struct vxc_replica *replica);
 void vxc_replica_keep_checkpoints(struct vxc_replica *replica, uint64_t now_ms);
 /* Asks for terms and tells which reads may be answered; ms until it wants to be called again. */
 uint64_t vxc_replica_serve_reads(struct vxc_replica *replica);
-/* Heard from within an election timeout. */
-bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id);
-/* 0 if a membership change may begin. */
-int vxc_replica_need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err);
-int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_change change,
-                               uint64_t id, struct vxc_proposal *proposal, struct vxc_error *err);
-/* A configuration entry was applied. */
-void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry *entry);
+/* Submits an entry as the next one of the log. VXC_ENOSPC, VXC_ENOMEM. The payload is borrowed. */
+int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engine_next *next,
+                             uint16_t type, struct vxc_slice payload);
 void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int code);
 /* Fails all proposals whose outcome this node will not learn any more. */
 void vxc_replica_fail_all(struct vxc_replica *replica, int open_code);
@@ -391,9 +410,38 @@ void vxc_replica_fail_all(struct vxc_replica *replica, int open_code);
  * proposals. Returns its index, or 0 if the log or the engine take no entry now. */
 uint64_t vxc_replica_submit_probe(struct vxc_replica *replica);
 
+/* ---- replica_members.c ---- */
+
+/* Heard from within an election timeout. */
+bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id);
+/* Also, it has responded to the roll call, if one is in progress. */
+bool vxc_replica_is_present(const struct vxc_replica *replica, uint64_t id);
+/* 0 if a membership change may begin. */
+int vxc_replica_need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err);
+/* `target` is the site of the switchover that makes the change, or "". */
+int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_change kind,
+                               uint64_t id, const char *target, struct vxc_proposal *proposal,
+                               struct vxc_error *err);
+/* Once per turn: submits or refuses a change that waits. Returns ms until it is due again. */
+uint64_t vxc_replica_call_roll(struct vxc_replica *replica, uint64_t now_ms);
+/* A configuration entry was applied. */
+void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry *entry);
+/* This node is no longer the primary. */
+void vxc_replica_abort_change(struct vxc_replica *replica);
+
 /* Of the voters that are up and have committed a checkpoint at or after `checkpoint_index` (0: no
  * matter), the one with most of the log; 0 = there is none. */
 uint64_t vxc_replica_best_heir(struct vxc_replica *replica, uint64_t checkpoint_index);
+
+/* ---- replica_topology.c ---- */
+
+/* Once per turn. */
+void vxc_replica_keep_topology(struct vxc_replica *replica, uint64_t now_ms);
+/* Records what a change means for the intended topology, before it is submitted. */
+void vxc_replica_intend(struct vxc_replica *replica, enum vxc_membership_change change, uint64_t id,
+                        const char *target);
+/* Proposes the record as it is. As vxc_replica_propose(). */
+int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal *proposal);
 
 /* ---- replica_time.c ---- */
 

@@ -104,7 +104,7 @@ void vxc_replica_push(struct vxc_replica *replica, uint64_t id, struct vxc_peer_
         message.peer = id;
         vxc_outbox_push(&peer->outbox, &message);
         if (message.type == VXC_PEER_PROBE) {
-            peer->probed_round = message.probe.round;
+            peer->probed_round = vxc_max_u64(peer->probed_round, message.probe.round);
             peer->probes_unanswered++;
         }
     }
@@ -425,6 +425,9 @@ static void take_probe_result(struct vxc_replica *replica, const struct vxc_peer
     if (replica->role == VXC_ENGINE_LEADER && replica->ready &&
         message->probe_result.term <= replica->term) {
         vxc_read_index_answer(&replica->reads, message->peer, message->probe_result.round);
+        if (peer != NULL && message->probe_result.round < replica->reads.next) {
+            peer->answered_round = vxc_max_u64(peer->answered_round, message->probe_result.round);
+        }
     }
 }
 

@@ -17,10 +17,9 @@ void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int co
     replica->options.on_result(replica->options.data, proposal, &result);
 }
 
-/* Submits an entry as the next one of the log. The log takes it first, so that the engine never
- * holds an entry for which there is no space: VXC_ENOSPC, VXC_ENOMEM. The payload is borrowed. */
-static int submit_entry(struct vxc_replica *replica, const struct vxc_engine_next *next,
-                        uint16_t type, struct vxc_slice payload)
+/* The log takes the entry first, so that the engine never holds one for which there is no space. */
+int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engine_next *next,
+                             uint16_t type, struct vxc_slice payload)
 {
     const struct vxc_engine_entry entry = {.term = next->term, .type = type, .payload = payload};
     int rv = vxc_log_append(replica->options.log, next->index, next->term, type, payload);
@@ -46,7 +45,7 @@ static int submit_open(struct vxc_replica *replica, const struct vxc_engine_next
     const uint64_t count = replica->proposals.open_count;
     const struct vxc_slice payload =
         vxc_proposals_close(&replica->proposals, vxc_replica_take_stamp(replica));
-    const int rv = submit_entry(replica, next, VXC_LOG_COMMAND, payload);
+    const int rv = vxc_replica_submit_entry(replica, next, VXC_LOG_COMMAND, payload);
 
     if (rv == 0) {
         replica->commands_total += count;
@@ -249,215 +248,15 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
     return vxc_read_index_is_busy(&replica->reads) ? retry_ms : UINT64_MAX;
 }
 
-/* ---- members ---- */
-
-bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id)
-{
-    const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
-
-    return peer != NULL && peer->heard &&
-           vxc_replica_now_ms(replica) - peer->heard_ms <= replica->options.election_timeout_ms;
-}
-
-/* Would it take part in a decision? */
-static bool is_well(void *data, uint64_t id)
-{
-    const struct vxc_replica *replica = data;
-    const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
-
-    return vxc_replica_is_up(replica, id) &&
-           vxc_replica_now_ms(replica) - peer->stored_ms < replica->disk.patience_ms;
-}
-
-static uint64_t match_index(void *data, uint64_t id)
-{
-    const struct vxc_replica *replica = data;
-
-    return vxc_engine_match_index(replica->engine, id);
-}
-
-static uint64_t lag_ms(void *data, uint64_t id)
-{
-    return vxc_replica_member_lag_ms(data, id);
-}
-
-/* A change may begin: a primary that is sure of its log, and nothing of the kind under way. */
-bool vxc_replica_is_changing_members(const struct vxc_replica *replica)
-{
-    return replica->change.index != 0 || vxc_engine_pending_configuration(replica->engine) != 0;
-}
-
-int vxc_replica_need_quiet_members(const struct vxc_replica *replica, struct vxc_error *err)
-{
-    if (replica->stopping || replica->role != VXC_ENGINE_LEADER) {
-        return vxc_error_set(err, VXC_ENOTPRIMARY, "only the primary can change the membership");
-    }
-    if (!replica->ready || !vxc_engine_can_submit(replica->engine)) {
-        return vxc_error_set(err, VXC_EBUSY,
-                             "the primary is not ready for a membership change; retry later");
-    }
-    if (vxc_replica_is_changing_members(replica)) {
-        return vxc_error_set(err, VXC_EBUSY,
-                             "another membership change is in progress; retry later");
-    }
-    return 0;
-}
-
-static int submit_change(struct vxc_replica *replica, const struct vxc_configuration *next,
-                         struct vxc_proposal *proposal, struct vxc_error *err)
-{
-    struct vxc_engine_next place;
-    struct vxc_buffer payload = {0};
-    int rv = vxc_configuration_encode(next, &payload);
-
-    if (rv == 0) {
-        rv = vxc_engine_next(replica->engine, &place);
-    }
-    if (rv == 0) {
-        rv = submit_entry(replica, &place, VXC_LOG_CHANGE, vxc_buffer_slice(&payload));
-    }
-    if (rv == 0) {
-        replica->change.index = place.index;
-        replica->change.term = place.term;
-        replica->change.proposal = proposal;
-    }
-    vxc_buffer_free(&payload);
-    return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
-}
-
-int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_change change,
-                               uint64_t id, struct vxc_proposal *proposal, struct vxc_error *err)
-{
-    struct vxc_configuration newest, next;
-    const struct vxc_membership_view view = {
-        .configuration = &newest,
-        .self = replica->options.node_id,
-        .last_index = vxc_engine_last_index(replica->engine),
-        .data = replica,
-        .is_up = is_well,
-        .match_index = match_index,
-        .lag_ms = lag_ms,
-    };
-    int rv = vxc_replica_need_quiet_members(replica, err);
-
-    if (rv != 0) {
-        return rv;
-    }
-    vxc_engine_configuration(replica->engine, &newest);
-    rv = vxc_membership_plan(&view, change, id, &next, err);
-    return rv != 0 ? rv : submit_change(replica, &next, proposal, err);
-}
-
-int vxc_replica_add_standby(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
-                            struct vxc_error *err)
-{
-    return vxc_replica_change_members(replica, VXC_MEMBER_ADD, id, proposal, err);
-}
-
-int vxc_replica_promote(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
-                        struct vxc_error *err)
-{
-    return vxc_replica_change_members(replica, VXC_MEMBER_PROMOTE, id, proposal, err);
-}
-
-int vxc_replica_remove(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
-                       struct vxc_error *err)
-{
-    return vxc_replica_change_members(replica, VXC_MEMBER_REMOVE, id, proposal, err);
-}
-
-void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry *entry)
-{
-    struct vxc_proposal *proposal = replica->change.proposal;
-    struct vxc_result result = {.index = entry->index};
-
-    if (replica->change.index != entry->index || replica->change.term != entry->term) {
-        return;
-    }
-    replica->change.index = 0;
-    replica->change.proposal = NULL;
-    if (proposal != NULL) {
-        replica->options.on_result(replica->options.data, proposal, &result);
-    }
-}
-
-/* The engine would take the last one in the configuration when nobody has all of the log, which
- * under load is always: one that is down, or has just begun to catch up, and nothing is written
- * until that attempt is given up. */
-uint64_t vxc_replica_best_heir(struct vxc_replica *replica, uint64_t checkpoint_index)
-{
-    struct vxc_configuration newest;
-    uint64_t best = 0;
-
-    vxc_engine_configuration(replica->engine, &newest);
-    for (uint32_t i = 0; i < newest.count; i++) {
-        const uint64_t id = newest.members[i].id;
-
-        if (newest.members[i].role == VXC_MEMBER_VOTER && id != replica->options.node_id &&
-            vxc_replica_is_up(replica, id) &&
-            vxc_replica_peer(replica, id)->digest_index >= checkpoint_index &&
-            (best == 0 || match_index(replica, id) > match_index(replica, best))) {
-            best = id;
-        }
-    }
-    return best;
-}
-
-/* May this one be the next primary? */
-static int check_heir(struct vxc_replica *replica, uint64_t id, struct vxc_error *err)
-{
-    struct vxc_configuration newest;
-    int at;
-
-    vxc_engine_configuration(replica->engine, &newest);
-    at = vxc_configuration_find(&newest, id);
-    if (at < 0) {
-        return vxc_membership_not_found(&newest, id, err);
-    }
-    if (id == replica->options.node_id) {
-        return vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is already the primary", id);
-    }
-    if (newest.members[at].role != VXC_MEMBER_VOTER) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "member %" PRIu64
-            " is a standby, and only a voter can become the primary: promote it first",
-            id);
-    }
-    return vxc_replica_is_up(replica, id)
-               ? 0
-               : vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is unreachable", id);
-}
-
-int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err)
-{
-    int rv = vxc_replica_need_quiet_members(replica, err);
-
-    rv = rv != 0 || id == 0 ? rv : check_heir(replica, id, err);
-    if (rv != 0) {
-        return rv;
-    }
-    rv = vxc_engine_transfer(replica->engine, vxc_replica_now_ms(replica),
-                             id != 0 ? id : vxc_replica_best_heir(replica, 0));
-    return rv == 0
-               ? 0
-               : vxc_error_set(err, rv, "there is no other voter to transfer the primary role to");
-}
-
 /* ---- what is lost with the primaryship ---- */
 
 void vxc_replica_fail_all(struct vxc_replica *replica, int open_code)
 {
-    struct vxc_proposal *change = replica->change.proposal;
     uint64_t round = vxc_read_index_abort(&replica->reads);
 
     replica->applying_ours = false; /* the rest of a paused entry */
     vxc_proposals_fail(&replica->proposals, open_code, replica, vxc_replica_fail_proposal);
-    replica->change.index = 0;
-    replica->change.proposal = NULL;
-    if (change != NULL) {
-        vxc_replica_fail_proposal(replica, change, VXC_EUNKNOWN);
-    }
+    vxc_replica_abort_change(replica);
     if (round != 0) {
         replica->options.on_reads(replica->options.data, round, VXC_ENOTPRIMARY);
     }
@@ -484,7 +283,7 @@ uint64_t vxc_replica_submit_probe(struct vxc_replica *replica)
     rv = rv != 0 ? rv : vxc_entry_add(&entry, &command);
     if (rv == 0) {
         vxc_entry_finish(&entry, vxc_replica_take_stamp(replica), 1);
-        rv = submit_entry(replica, &next, VXC_LOG_COMMAND, vxc_buffer_slice(&entry));
+        rv = vxc_replica_submit_entry(replica, &next, VXC_LOG_COMMAND, vxc_buffer_slice(&entry));
     }
     vxc_buffer_free(&entry);
     return rv == 0 ? next.index : 0;

@@ -55,7 +55,7 @@ static int check_standby(const struct vxc_replica *replica, uint64_t id, const c
     const uint64_t behind = vxc_engine_last_index(replica->engine) - match_index;
     uint32_t round_trip_ms;
 
-    if (!vxc_replica_is_up(replica, id)) {
+    if (!vxc_replica_is_present(replica, id)) {
         return vxc_error_set(err, VXC_ELIMIT,
                              "member %" PRIu64 " of site %s is unreachable: start it or remove it",
                              id, site);
@@ -87,7 +87,7 @@ static int plan_member(const struct vxc_replica *replica, uint64_t id, bool is_v
                        const char *site, struct plan *plan, struct vxc_error *err)
 {
     const bool is_self = id == replica->options.node_id;
-    const bool is_up = is_self || vxc_replica_is_up(replica, id);
+    const bool is_up = is_self || vxc_replica_is_present(replica, id);
 
     if (strcmp(vxc_fsm_member_site(replica->options.fsm, id), site) != 0) {
         plan->steps += is_self ? 2 - VXC_PLANTED(sites_old_primary_keeps_vote) : is_voter;
@@ -111,29 +111,43 @@ static int plan_member(const struct vxc_replica *replica, uint64_t id, bool is_v
     return 0;
 }
 
+static int plan_steps(const struct vxc_replica *replica, const char *site, struct plan *plan,
+                      struct vxc_error *err)
+{
+    struct vxc_configuration newest;
+    int rv = vxc_replica_find_site(replica, site, err);
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; rv == 0 && i < newest.count; i++) {
+        rv = plan_member(replica, newest.members[i].id, newest.members[i].role == VXC_MEMBER_VOTER,
+                         site, plan, err);
+    }
+    if (rv != 0 || plan->steps == 0 || plan->healthy > plan->members / 2) {
+        return rv;
+    }
+    return vxc_error_set(err, VXC_ELIMIT,
+                         "only %" PRIu32 " of the %" PRIu32
+                         " members of site %s are reachable, which is no quorum: start them",
+                         plan->healthy, plan->members, site);
+}
+
+int vxc_replica_check_switchover(const struct vxc_replica *replica, const char *site,
+                                 struct vxc_error *err)
+{
+    return plan_steps(replica, site, &(struct plan){0}, err);
+}
+
 int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
                            struct vxc_proposal *proposal, struct vxc_switchover_step *step,
                            struct vxc_error *err)
 {
-    struct vxc_configuration newest;
     struct plan plan = {0};
     int rv = vxc_replica_need_quiet_members(replica, err);
 
     *step = (struct vxc_switchover_step){0};
-    rv = rv != 0 ? rv : vxc_replica_find_site(replica, site, err);
-    vxc_engine_configuration(replica->engine, &newest);
-    for (uint32_t i = 0; rv == 0 && i < newest.count; i++) {
-        rv = plan_member(replica, newest.members[i].id, newest.members[i].role == VXC_MEMBER_VOTER,
-                         site, &plan, err);
-    }
+    rv = rv != 0 ? rv : plan_steps(replica, site, &plan, err);
     if (rv != 0 || plan.steps == 0) {
         return rv;
-    }
-    if (plan.healthy <= plan.members / 2) {
-        return vxc_error_set(err, VXC_ELIMIT,
-                             "only %" PRIu32 " of the %" PRIu32
-                             " members of site %s are reachable, which is no quorum: start them",
-                             plan.healthy, plan.members, site);
     }
     step->remaining = plan.steps - 1;
     if (plan.promote == 0 && plan.demote == 0) {
@@ -143,13 +157,9 @@ int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
     }
     step->kind = plan.promote != 0 ? VXC_SWITCHOVER_PROMOTE : VXC_SWITCHOVER_DEMOTE;
     step->member = plan.promote != 0 ? plan.promote : plan.demote;
-    rv = vxc_replica_change_members(replica,
-                                    plan.promote != 0 ? VXC_MEMBER_PROMOTE : VXC_MEMBER_DEMOTE,
-                                    step->member, proposal, err);
-    if (rv == VXC_EINVAL && err != NULL) {
-        err->code = VXC_ELIMIT;
-    }
-    return rv == VXC_EINVAL ? VXC_ELIMIT : rv; /* too few voters are reachable */
+    return vxc_replica_change_members(replica,
+                                      plan.promote != 0 ? VXC_MEMBER_PROMOTE : VXC_MEMBER_DEMOTE,
+                                      step->member, site, proposal, err);
 }
 
 /* ---- writes during a transfer to another site ---- */

@@ -67,6 +67,7 @@ enum vxc_write_class vxc_write_class_of(const struct vxc_command *command)
     case VXC_OP_BOOTSTRAP:
     case VXC_OP_MEMBER_SET:
     case VXC_OP_SITE_SET:
+    case VXC_OP_TOPOLOGY_SET:
     case VXC_OP_SESSION_OPEN:
         return VXC_WRITE_HOUSEKEEPING;
     case VXC_OP_NODE_JOIN:

@@ -42,6 +42,7 @@
     X(LIMIT_SET, 14, "limit set")           /* a resource, name, b limit (limit.c) */              \
     X(SITE_SET, 15, "site set")             /* a member id, name site */                           \
     X(FAILOVER, 16, "failover")             /* value: site.c */                                    \
+    X(TOPOLOGY_SET, 17, "topology set")     /* value: intended.c */                                \
     X(MAP_CREATE, 20, "map create")         /* name */                                             \
     X(MAP_PUT, 21, "map put")               /* name key value, a ttl ms, flag WANT_OLD */          \
     X(MAP_PUT_IF_ABSENT, 22, "map put-if-absent")                                                  \
@@ -136,6 +137,7 @@ enum {
     VXC_FORMAT_ACCESS = 3,    /* monitor grants, wildcard names, refused keys, tenant limits */
     VXC_FORMAT_SITES = 4,     /* sites of members, failovers */
     VXC_FORMAT_EPHEMERAL = 5, /* NODE_JOIN can destroy maps and counters */
+    VXC_FORMAT_TOPOLOGY = 5,  /* the intended topology */
     VXC_FORMAT_LATEST = VXC_FORMAT_EPHEMERAL,
     VXC_FORMAT_LATEST_PEER_VERSION = 6, /* members that support it speak this peer protocol */
 };

@@ -159,6 +159,9 @@ static int describe_meta(struct vxc_slice key, struct vxc_slice body, struct vxc
     };
     const size_t count = sizeof words / sizeof words[0];
 
+    if (vxc_slice_equal(key, vxc_slice_of_string(VXC_INTENDED_KEY))) {
+        return vxc_intended_describe(body, json);
+    }
     if (!vxc_slice_equal(key, vxc_slice_of_string("fsm"))) {
         return VXC_ENOTFOUND; /* the store's own */
     }
@@ -351,6 +354,9 @@ int vxc_command_describe(const struct vxc_command *command, struct vxc_buffer *o
     } else if (command->op == VXC_OP_FAILOVER) {
         vxc_json_string(&json, "op", vxc_op_name(command->op));
         (void)vxc_failover_describe(command->value, &json); /* apply rejects a malformed one */
+    } else if (command->op == VXC_OP_TOPOLOGY_SET) {
+        vxc_json_string(&json, "op", vxc_op_name(command->op));
+        (void)vxc_intended_describe(command->value, &json); /* likewise */
     } else if (command->op == VXC_OP_USER_SET) {
         vxc_user_describe_set(command, &json);
     } else {

@@ -49,6 +49,8 @@ int vxc_user_describe_row(struct vxc_slice key, struct vxc_slice body, struct vx
 int vxc_limit_describe_row(struct vxc_slice body, struct vxc_json *json);
 int vxc_site_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_failover_describe(struct vxc_slice bytes, struct vxc_json *json);
+#define VXC_INTENDED_KEY "topology" /* of its row in the meta database */
+int vxc_intended_describe(struct vxc_slice bytes, struct vxc_json *json);
 
 struct vxc_command;
 /* The members of a USER_SET; never its hashes. */

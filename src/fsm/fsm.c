@@ -46,6 +46,9 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
         rv = vxc_sites_create(fsm, err);
     }
     if (rv == 0) {
+        rv = vxc_intended_create(fsm, err);
+    }
+    if (rv == 0) {
         rv = vxc_state_syncs_create(fsm, err);
     }
     if (rv == 0) {
@@ -74,6 +77,7 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_buffer_free(&fsm->entry.copy);
     vxc_users_free(fsm);
     vxc_state_syncs_free(fsm);
+    vxc_free(fsm->intended);
     vxc_sites_free(fsm);
     vxc_cluster_members_free(fsm);
     vxc_watches_free(fsm);
@@ -159,6 +163,8 @@ static void carry_out(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_cluster_member_apply(fsm, command, result);
     } else if (op == VXC_OP_SITE_SET || op == VXC_OP_FAILOVER) {
         vxc_site_apply(fsm, command, result);
+    } else if (op == VXC_OP_TOPOLOGY_SET) {
+        vxc_intended_apply(fsm, command, result);
     } else if (op == VXC_OP_STATE_SYNC) {
         vxc_state_sync_apply(fsm, command, result);
     } else if (op == VXC_OP_USER_SET || op == VXC_OP_USER_REMOVE) {

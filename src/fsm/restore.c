@@ -134,6 +134,7 @@ static void record(struct restore *r)
 
 static void set_members(struct restore *r)
 {
+    vxc_intended_restore(r->fsm, r->options->former_voters, r->options->former_voter_count);
     vxc_cluster_members_drop(r->fsm);
     for (size_t i = 0; i < r->options->member_count; i++) {
         const struct vxc_member_view *member = &r->options->members[i];

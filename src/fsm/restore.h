@@ -26,6 +26,8 @@ struct vxc_fsm_restore_options {
     /* of the new cluster, with id and address; may be NULL */
     const struct vxc_member_view *members;
     size_t member_count;
+    const uint64_t *former_voters; /* ids in the state's configuration; at most VXC_INTENDED_MAX */
+    size_t former_voter_count;
     struct vxc_slice configuration; /* of the new cluster, in the engine's encoding */
     struct vxc_slice reason;        /* for people: "restored from a snapshot" */
 };

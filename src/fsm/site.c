@@ -236,6 +236,7 @@ static void apply_failover(struct vxc_fsm *fsm, const struct vxc_command *comman
     failover.term = fsm->applied_term;
     failover.first_id = fsm->next_id;
     record_failover(fsm, &failover);
+    vxc_intended_fail_over(fsm);
     for (uint32_t i = 0; i < failover.removed_count; i++) {
         const struct vxc_command forget = {.op = VXC_OP_MEMBER_FORGET, .a = failover.removed[i]};
         struct vxc_result ignored = {0}; /* at the limit, its epoch still excludes the member */

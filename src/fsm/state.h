@@ -53,6 +53,7 @@ struct vxc_watch_set;       /* src/fsm/sessions/watch.c */
 struct vxc_node_registry;   /* src/fsm/sessions/node_registry.c; made and freed with the sessions */
 struct vxc_cluster_members; /* src/fsm/member.c */
 struct vxc_state_syncs;     /* src/fsm/state_sync.c */
+struct vxc_intended;        /* src/fsm/intended.h */
 struct vxc_sites;           /* src/fsm/site.c */
 struct vxc_users;           /* src/fsm/user.c */
 struct vxc_limits;          /* src/fsm/limit.c */
@@ -135,6 +136,7 @@ struct vxc_fsm {
     struct vxc_cluster_members *cluster_members;
     struct vxc_state_syncs *state_syncs;
     struct vxc_sites *sites;
+    struct vxc_intended *intended;
     struct vxc_users *users;
     struct vxc_limits *limits;
     uint32_t limited_namespaces; /* while 0, usage.h does nothing */
@@ -319,6 +321,13 @@ void vxc_site_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 void vxc_site_forget(struct vxc_fsm *fsm, uint64_t member_id);
 /* Removes all sites and failovers, whose member ids a restored cluster may use again. */
 void vxc_sites_drop(struct vxc_fsm *fsm);
+
+int vxc_intended_create(struct vxc_fsm *fsm, struct vxc_error *err);
+void vxc_intended_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                        struct vxc_result *result);
+void vxc_intended_fail_over(struct vxc_fsm *fsm);
+/* Before the old cluster's sites are dropped; `voters` are its member ids. */
+void vxc_intended_restore(struct vxc_fsm *fsm, const uint64_t *voters, size_t voter_count);
 
 int vxc_state_syncs_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_state_syncs_free(struct vxc_fsm *fsm);

@@ -36,6 +36,7 @@ static bool is_operators_work(const struct vxc_frame *frame)
     case VXC_KIND_MEMBER_LIST:
     case VXC_KIND_MEMBER_ADD:
     case VXC_KIND_MEMBER_PROMOTE:
+    case VXC_KIND_MEMBER_DEMOTE:
     case VXC_KIND_MEMBER_REMOVE:
     case VXC_KIND_MEMBER_TRANSFER:
     case VXC_KIND_CHECKPOINT:

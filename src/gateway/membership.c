@@ -1,4 +1,4 @@
-/* The members of the cluster: kinds 270–278.
+/* The members of the cluster: kinds 270–278 and 290.
  *
  * What changes them is begun when its turn has come, blocks its connection meanwhile, and is alone:
  * a second one, from whatever connection, is told EBUSY. Each takes two steps, in the order in
@@ -119,7 +119,8 @@ void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t
 
 bool vxc_membership_is_change(uint16_t kind)
 {
-    return kind >= VXC_KIND_MEMBER_ADD && kind <= VXC_KIND_SITE_FAILOVER;
+    return (kind >= VXC_KIND_MEMBER_ADD && kind <= VXC_KIND_SITE_FAILOVER) ||
+           kind == VXC_KIND_MEMBER_DEMOTE;
 }
 
 /* It was answered, one way or the other; its caller's frames are taken again. */
@@ -230,38 +231,31 @@ static bool is_address(struct vxc_slice address)
            memchr(address.data, '\0', address.size) == NULL;
 }
 
-/* The member that is at the address; 0 = none. */
-static uint64_t member_at(const struct vxc_gateway *g, struct vxc_slice address)
+/* Whether a new member can be at this address, given those of the others. */
+static int check_address(const struct vxc_gateway *g, struct vxc_slice address,
+                         struct vxc_error *err)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    uint32_t count = vxc_replica_members(g->options.replica, members);
+    const uint32_t count = vxc_replica_members(g->options.replica, members);
     char wanted[VXC_ADDRESS_TEXT_MAX];
     char known[VXC_ADDRESS_TEXT_MAX];
+    int rv = 0;
 
-    (void)snprintf(wanted, sizeof wanted, "%.*s", (int)address.size, (const char *)address.data);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct vxc_slice its = vxc_membership_address(g, members[i].id);
+    vxc_address_copy(wanted, address);
+    for (uint32_t i = 0; rv == 0 && i < count; i++) {
+        const uint64_t id = members[i].id;
 
-        if (its.size == 0) {
-            continue;
-        }
-        (void)snprintf(known, sizeof known, "%.*s", (int)its.size, (const char *)its.data);
-        if (vxc_address_is_same(wanted, known)) {
-            return members[i].id;
+        vxc_address_copy(known, vxc_membership_address(g, id));
+        if (known[0] != '\0' && vxc_address_is_same(wanted, known)) {
+            rv = vxc_error_set(err, VXC_EEXISTS,
+                               "member %" PRIu64 " already has this address: use another address, "
+                               "or remove that member first (vxc member remove %" PRIu64 ")",
+                               id, id);
+        } else if (members[i].role == VXC_MEMBER_VOTER) {
+            rv = vxc_address_check_network(wanted, id, known, err);
         }
     }
-    return 0;
-}
-
-static void refuse_taken(struct vxc_pending *r, uint64_t id)
-{
-    char text[160];
-
-    (void)snprintf(text, sizeof text,
-                   "member %" PRIu64 " already has this address: use another address, or remove "
-                   "that member first (vxc member remove %" PRIu64 ")",
-                   id, id);
-    fail(r, VXC_EEXISTS, text);
+    return rv;
 }
 
 static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *add)
@@ -269,7 +263,7 @@ static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *ad
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_command set = {.op = VXC_OP_MEMBER_SET, .name = add->address};
     struct vxc_member_view view;
-    uint64_t neighbour;
+    struct vxc_error err = {0};
 
     if (!is_address(add->address)) {
         fail(r, VXC_EINVAL, "invalid member address: expected HOST:PORT");
@@ -284,9 +278,8 @@ static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *ad
         fail(r, VXC_EEXISTS, "this id belonged to a removed member and cannot be reused");
         return;
     }
-    neighbour = member_at(g, add->address);
-    if (neighbour != 0) {
-        refuse_taken(r, neighbour);
+    if (check_address(g, add->address, &err) != 0) {
+        fail(r, err.code, err.text);
         return;
     }
     vxc_audit_name_member(r, (uint64_t)set.a);
@@ -317,6 +310,20 @@ static void begin_remove(struct vxc_pending *r, uint64_t id)
         return;
     }
     (void)stepped(r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
+}
+
+/* Without the topology record, discovery would undo it. */
+static void begin_demote(struct vxc_pending *r, uint64_t id)
+{
+    struct vxc_gateway *g = r->caller->gateway;
+    struct vxc_error err = {0};
+
+    if (vxc_fsm_format(g->options.fsm) < VXC_FORMAT_TOPOLOGY) {
+        fail(r, VXC_EUNSUPPORTED,
+             "a demotion needs state format 5: upgrade all members first (docs/upgrade.md)");
+    } else if (keep_id(r, id)) {
+        (void)stepped(r, vxc_replica_demote(g->options.replica, id, &r->proposal, &err), &err);
+    }
 }
 
 static void await_transfer(struct vxc_pending *r)
@@ -409,6 +416,9 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
                 vxc_replica_promote(g->options.replica, m->member_promote.id, &r->proposal, &err),
                 &err);
         }
+        break;
+    case VXC_KIND_MEMBER_DEMOTE:
+        begin_demote(r, m->member_demote.id);
         break;
     case VXC_KIND_MEMBER_REMOVE:
         begin_remove(r, m->member_remove.id);

@@ -61,7 +61,6 @@ static void respond(void *data, const struct vxc_discovery_request *asked,
         .silence_ms = VXC_PEER_PATIENCE_TIMES * (uint32_t)n->options.election_timeout_ms,
         .data = n,
         .address_of = vxc_node_address_of,
-        .site_of = vxc_node_site_of,
     };
 
     out->incarnation = n->identity.incarnation;

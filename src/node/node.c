@@ -215,6 +215,7 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .address = n->reached,
         .address_is_guess = n->reached_is_guess,
         .site = n->options.site,
+        .expect = (uint32_t)n->options.expect,
         .spec = &n->spec,
         .secret = vxc_buffer_slice(&n->secret),
         .secret_file = n->options.secret_file,
@@ -309,6 +310,23 @@ static void on_failover(void *data, const struct vxc_error *err,
     vxc_gateway_on_failover(((struct vxc_node *)data)->gateway, err, failover);
 }
 
+/* A sole voter is the primary before n->cluster exists. */
+static void options_of(void *data, uint64_t node_id, const char **site, uint32_t *expect)
+{
+    const struct vxc_node *n = data;
+    struct vxc_member_view row;
+
+    if (node_id == n->options.node_id) {
+        *site = n->options.site[0] != '\0' ? n->options.site : *site;
+        *expect = (uint32_t)n->options.expect;
+    } else if (n->cluster != NULL && vxc_cluster_version_of(n->cluster, node_id) != 0) {
+        *site = vxc_cluster_site(n->cluster, node_id);
+        *expect = vxc_cluster_expect_of(n->cluster, node_id);
+    } else if (vxc_fsm_member(n->fsm, node_id, &row) != 0 || row.incarnation == 0) {
+        *site = "";
+    }
+}
+
 static uint8_t version_of(void *data, uint64_t node_id)
 {
     const struct vxc_node *n = data;
@@ -400,6 +418,7 @@ int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, stru
         .quota_bytes = n->options.state_quota_mib * VXC_MIB,
         .retention_bytes = n->options.log_retention_mib * VXC_MIB,
         .data = n,
+        .options_of = options_of,
         .on_result = on_result,
         .on_event = on_event,
         .on_role = on_role,

@@ -31,6 +31,7 @@ struct life {
     uint64_t node_id;
     struct vxc_cluster_spec spec; /* by id; count 0: this node alone */
     struct vxc_member_view members[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint64_t former_voters[VXC_CONFIGURATION_MEMBERS_MAX];
     struct vxc_buffer configuration;
     struct vxc_fsm_restore_options options;
     struct vxc_fsm_restore_report report;
@@ -144,6 +145,22 @@ static int begin_together(struct life *life, const struct vxc_image_info *info,
     return rv == 0 ? 0 : vxc_error_set(err, rv, "out of memory");
 }
 
+/* A state before format 5 has no other record of the sites that voted. */
+static void find_former_voters(struct life *life, struct vxc_store *store)
+{
+    struct vxc_configuration former;
+
+    life->options.former_voters = life->former_voters;
+    if (vxc_configuration_decode(vxc_store_meta(store)->configuration, &former) != 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < former.count; i++) {
+        if (former.members[i].role == VXC_MEMBER_VOTER) {
+            life->former_voters[life->options.former_voter_count++] = former.members[i].id;
+        }
+    }
+}
+
 static int edit(void *data, struct vxc_store *store, const struct vxc_image_info *info,
                 struct vxc_error *err)
 {
@@ -154,6 +171,7 @@ static int edit(void *data, struct vxc_store *store, const struct vxc_image_info
     life->options.reason = vxc_slice_of_string(REASON);
     life->options.members = life->members;
     life->options.member_count = life->spec.count;
+    find_former_voters(life, store);
     if (life->spec.count <= 1) { /* it agrees with nobody, so each restore gets an id of its own */
         begin_alone(&life->options);
     } else {

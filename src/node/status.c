@@ -231,6 +231,7 @@ static void put_members(struct writer *w, const struct vxc_node *n, const struct
         optional(w, "silent_ms", own ? UINT64_MAX : m->heard_ms);
         text(w, "site", vxc_cluster_site(n->cluster, m->id));
         optional(w, "lag_ms", m->lag_ms);
+        truth(w, "awaits_promotion", primary && vxc_replica_has_vacancy(n->replica, m->id));
         truth(w, "silent", health != NULL && vxc_health_is_silent(health, m->id));
         close_object(w);
     }
@@ -288,6 +289,42 @@ static void put_sites(struct writer *w, const struct vxc_node *n)
         close_object(w);
     }
     put(w, "]");
+}
+
+/* The intended topology, and what the present voters lack of it. */
+static void put_topology(struct writer *w, const struct vxc_node *n)
+{
+    static const struct vxc_intended unknown;
+    const struct vxc_intended *t = n->replica != NULL ? vxc_replica_intended(n->replica) : &unknown;
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = gather_members(n, members);
+    uint32_t in_site[VXC_INTENDED_MAX + 1] = {0};
+    uint32_t voters = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const bool votes = members[i].role == VXC_MEMBER_VOTER;
+
+        voters += votes;
+        in_site[vxc_intended_find_site(t, vxc_cluster_site(n->cluster, members[i].id))] += votes;
+    }
+    open_object(w, "topology");
+    number(w, "voters", t->voters != 0 ? t->voters : voters);
+    number(w, "missing_voters", t->voters > voters ? t->voters - voters : 0);
+    text(w, "switchover", t->target);
+    key(w, "sites");
+    put(w, "[");
+    for (uint32_t i = 0; i < t->site_count; i++) {
+        const uint32_t intended = t->sites[i].voters;
+
+        put(w, i == 0 ? "{" : ",{");
+        w->first = true;
+        text(w, "name", t->sites[i].name);
+        number(w, "voters", intended);
+        number(w, "missing_voters", intended > in_site[i] ? intended - in_site[i] : 0);
+        close_object(w);
+    }
+    put(w, "]");
+    close_object(w);
 }
 
 /* 0: it is not known. */
@@ -574,6 +611,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_corruption(&w, &n->corruption);
     put_members(&w, n, &stats);
     put_sites(&w, n);
+    put_topology(&w, n);
     put_image(&w, n);
     put_wan(&w, n);
     put_clients(&w, &stats);

@@ -486,6 +486,12 @@ static const char *address_of(void *data, uint64_t id)
 
 /* The state is migrated 0 to 15 s into a run, so that every run has both formats. The access
  * workload needs the latest format for most of its time, and the sites workload for all of it. */
+static void options_of(void *data, uint64_t id, const char **site, uint32_t *expect)
+{
+    (void)id, (void)site;
+    *expect = discovery_expect(((const struct node *)data)->world);
+}
+
 static bool members_speak(void *data, uint8_t version)
 {
     const struct world *world = ((const struct node *)data)->world;
@@ -574,6 +580,7 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .apply_work = work_limit(node, 1),
         .sites = true,
         .data = node,
+        .options_of = options_of,
         .on_result = on_result,
         .on_event = on_event,
         .on_role = on_role,

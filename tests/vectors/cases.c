@@ -300,6 +300,7 @@ static const struct vector all_vectors[] = {
     RECORD("member_info_unheard", MEMBER_INFO, member_info, .id = 4, .role = 0),
     REQUEST("member_add", MEMBER_ADD, member_add, .id = 4, .address = S("10.0.0.4:7400")),
     REQUEST("member_promote", MEMBER_PROMOTE, member_promote, .id = 4),
+    REQUEST("member_demote", MEMBER_DEMOTE, member_demote, .id = 4),
     REQUEST("member_remove", MEMBER_REMOVE, member_remove, .id = 2),
     REQUEST("member_transfer", MEMBER_TRANSFER, member_transfer, .id = 3),
     REQUEST("checkpoint", CHECKPOINT, checkpoint),

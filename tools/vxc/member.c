@@ -71,10 +71,11 @@ void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
     const uint64_t election_ms = vxc_status_election_ms(status);
     /* Beyond this, a member that is still in doubt is running but lags. */
     const uint64_t limit_ms = vxc_min_u64(2 * election_ms, cli->timeout_ms);
+    const bool primary_checks = json_object_get(status, "topology") != NULL;
     struct vxc_members members;
 
     json_decref(status);
-    for (;;) {
+    while (!primary_checks) {
         const uint64_t elapsed_ms = vxc_clock_now_ms() - start_ms;
         size_t doubts = 0;
 
@@ -100,7 +101,7 @@ static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
     return 0;
 }
 
-/* promote, transfer: an id, and nothing to show but where it took effect. */
+/* promote, demote, transfer: an id, and nothing to show but where it took effect. */
 static int run_change(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(cli->command->operation);
@@ -403,6 +404,17 @@ const struct vxc_cli_command vxc_member_commands[] = {
      .args_max = 1,
      .operation = VXC_CALL_MEMBER_PROMOTE,
      .run = run_promote},
+    {.name = "demote",
+     .arguments = "ID",
+     .help = "demote a voter to a standby",
+     .details = "The member keeps replicating, and discovery does not promote it again. It must "
+                "not be the primary. A demotion that would cost the cluster its quorum, or leave "
+                "one voter, exits 5.",
+     .example = "vxc member demote 4",
+     .args_min = 1,
+     .args_max = 1,
+     .operation = VXC_CALL_MEMBER_DEMOTE,
+     .run = run_change},
     {.name = "remove",
      .arguments = "ID",
      .help = "remove a member permanently",

@@ -9,9 +9,9 @@
 int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
                       struct vxc_reply *reply);
 
-/* The primary counts a failed member as reachable for one election timeout, and would accept a
- * change that loses the quorum. Waits until every member but `ignored_id` (0 = none) has responded
- * to it since this call, or no longer counts. Errors are left for the change to report. */
+/* A primary before 0.3.0 counts a failed member as reachable for one election timeout, and would
+ * accept a change that loses the quorum. Waits until every member but `ignored_id` (0 = none) has
+ * responded to such a primary, or no longer counts. Errors are left for the change to report. */
 void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id);
 
 /* Says why a change was refused; returns the exit status. A refusal is none of the command line's

@@ -295,6 +295,7 @@ static int promote(struct vxc_cli *cli, uint64_t id)
     struct vxc_request request = vxc_request(VXC_CALL_MEMBER_PROMOTE);
 
     request.id = id;
+    vxc_member_await_contact(cli, 0);
     return vxc_client_call(cli->client, &request, NULL);
 }
 
@@ -398,24 +399,16 @@ static int await_member(struct vxc_cli *cli, uint64_t id)
     return rv;
 }
 
-/* A node on loopback talks to nobody on a network, and nobody there finds it. 0, or an exit status,
- * said. */
+/* A primary before 0.3.0 does not check this itself. 0, or an exit status, said. */
 static int check_is_reached(struct vxc_cli *cli, const char *address,
                             const struct vxc_members *members)
 {
-    struct vxc_endpoint endpoint, other;
+    struct vxc_error err = {0};
 
-    if (!read_place(address, &endpoint) || !vxc_host_is_loopback(endpoint.host)) {
-        return 0;
-    }
-    for (size_t i = 0; i < members->count; i++) {
-        const struct vxc_member *m = &members->list[i];
-        if (m->rank != VXC_RANK_STANDBY && read_place(m->address, &other) &&
-            !vxc_host_is_loopback(other.host)) {
-            return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                                "%s is a loopback address, but member %" PRIu64
-                                " is at %s: specify the new node's address on that network",
-                                address, m->id, m->address);
+    for (const struct vxc_member *m = members->list; m < members->list + members->count; m++) {
+        if (m->rank != VXC_RANK_STANDBY &&
+            vxc_address_check_network(address, m->id, m->address, &err) != 0) {
+            return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s", err.text);
         }
     }
     return 0;

@@ -266,7 +266,7 @@ static bool is_internal(uint16_t op)
 {
     return op == VXC_OP_BOOTSTRAP || op == VXC_OP_CHECKPOINT || op == VXC_OP_MEMBER_SET ||
            op == VXC_OP_MEMBER_FORGET || op == VXC_OP_UPGRADE || op == VXC_OP_SITE_SET ||
-           op == VXC_OP_FAILOVER;
+           op == VXC_OP_FAILOVER || op == VXC_OP_TOPOLOGY_SET;
 }
 
 /* Appends the command as a JSON object, with the name of its namespace if the state is open. */

@@ -65,6 +65,7 @@ static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
                          struct vxc_error *err)
 {
     const char *wanted = s->request->address;
+    const bool is_complete = s->voters >= vxc_replica_intended(e->replica)->voters;
 
     if (wanted[0] == '\0') {
         return vxc_error_set(err, VXC_EADDRESS,
@@ -84,7 +85,7 @@ static int check_vacancy(const struct vxc_enrollment *e, const struct survey *s,
                                  "if it is still running, give each node its own --advertise",
                                  m->id, wanted);
         }
-        if (!is_up && (is_same || (m->role == VXC_MEMBER_VOTER && s->voters >= e->expect))) {
+        if (!is_up && (is_same || (m->role == VXC_MEMBER_VOTER && is_complete))) {
             return vxc_error_set(err, VXC_EEXISTS,
                                  "member %" PRIu64 " (%.100s) is unreachable: restart it with its "
                                  "data, or if that is lost, remove it first with vxc member remove "
@@ -118,13 +119,12 @@ static int propose_row(const struct vxc_enrollment *e, const struct survey *s, u
 static int add(const struct vxc_enrollment *e, const struct survey *s, uint64_t term,
                struct vxc_error *err)
 {
-    int rv = check_vacancy(e, s, err);
+    int rv = vxc_replica_is_changing_members(e->replica)
+                 ? vxc_error_set(err, VXC_EBUSY, "another membership change is in progress")
+                 : check_vacancy(e, s, err);
 
     if (rv != 0) {
         return rv;
-    }
-    if (vxc_replica_is_changing_members(e->replica)) {
-        return vxc_error_set(err, VXC_EBUSY, "another membership change is in progress");
     }
     if (s->id == 0 ||
         (s->life != term && !(VXC_PLANTED(discovery_adds_old_row) && s->life < term))) {
@@ -144,30 +144,11 @@ static int add(const struct vxc_enrollment *e, const struct survey *s, uint64_t 
     return 0;
 }
 
-/* True if all voters are in one site, and the sender is in another. */
-static bool is_in_standby_site(const struct vxc_enrollment *e, const struct survey *s)
-{
-    const char *active = NULL;
-
-    for (uint32_t i = 0; e->site_of != NULL && i < s->count; i++) {
-        const char *site = e->site_of(e->data, s->members[i].id);
-
-        if (s->members[i].role != VXC_MEMBER_VOTER) {
-            continue;
-        }
-        if (active != NULL && strcmp(active, site) != 0) {
-            return false;
-        }
-        active = site;
-    }
-    return active != NULL && strcmp(active, e->site_of(e->data, s->id)) != 0;
-}
-
 static void promote(const struct vxc_enrollment *e, const struct survey *s)
 {
-    if (s->member != NULL && s->member->role == VXC_MEMBER_STANDBY && s->voters < e->expect &&
-        !is_in_standby_site(e, s) &&
-        vxc_replica_promote(e->replica, s->id, NULL, NULL) == 0) { /* else at its next request */
+    /* A refusal is followed by its next request. */
+    if (e->expect != 0 && vxc_replica_has_vacancy(e->replica, s->id) &&
+        vxc_replica_promote(e->replica, s->id, NULL, NULL) == 0) {
         vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
                          "member=%" PRIu64 " role=voter address=%s", s->id,
                          e->address_of(e->data, s->id));

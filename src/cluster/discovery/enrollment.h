@@ -6,8 +6,8 @@
  *   1. a row in the member table gives the candidate's incarnation a new id
  *   2. that id is added to the configuration as a standby
  *   3. once that is committed, the response carries the id, and the node starts
- *   4. a standby that has caught up is promoted while there are fewer than `expect` voters, unless
- *      it is in a standby site
+ *   4. a standby that has caught up is promoted if the intended topology has a vacancy for it
+ *      (consensus/placement.h)
  *
  * No member is ever removed. A candidate that would take the place of an unreachable member waits
  * until an operator has removed that member. */
@@ -25,7 +25,6 @@ struct vxc_enrollment {
     uint32_t silence_ms; /* after which a member counts as unreachable */
     void *data;
     const char *(*address_of)(void *data, uint64_t node_id); /* "" = not known */
-    const char *(*site_of)(void *data, uint64_t node_id);    /* may be NULL */
 };
 
 /* Takes the next step for the sender of `request`. `response` already has this member's identity

@@ -61,6 +61,17 @@ static void put_elections(struct vxc_buffer *out, uint64_t term)
                     vxc_term_epoch(term) == 1 ? term : term & mask);
 }
 
+static void put_topology(struct vxc_buffer *out, struct vxc_slice topology)
+{
+    vxc_metrics_head(out, "voters_intended", "gauge", "Voters that the cluster should have.");
+    vxc_metrics_put(out, "vxc_voters_intended %" PRId64 "\n",
+                    vxc_json_get_integer(topology, "voters"));
+    vxc_metrics_head(out, "voters_missing", "gauge",
+                     "Intended voters that the membership lacks; unreachable voters do not count.");
+    vxc_metrics_put(out, "vxc_voters_missing %" PRId64 "\n",
+                    vxc_json_get_integer(topology, "missing_voters"));
+}
+
 void vxc_metrics_put_sites(struct vxc_buffer *out, struct vxc_slice status)
 {
     const struct vxc_slice sites = vxc_json_member(status, "sites");
@@ -68,6 +79,7 @@ void vxc_metrics_put_sites(struct vxc_buffer *out, struct vxc_slice status)
     char own[VXC_SITE_TEXT_SIZE];
 
     put_elections(out, (uint64_t)vxc_json_get_integer(status, "term"));
+    put_topology(out, vxc_json_member(status, "topology"));
     vxc_metrics_head(out, "site_info", "gauge", "Always 1; the label is this node's site.");
     vxc_metrics_put(out, "vxc_site_info{site_name=\"%s\"} 1\n",
                     vxc_json_get_string(status, "site", own, sizeof own));

@@ -263,6 +263,16 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="VertxClusterNoVoterToLose",alertstate="firing"})', eval_time: 9m, exp_samples: []}
       - {expr: 'count(ALERTS{alertname="VertxClusterNoVoterToLose",alertstate="firing"})', eval_time: 19m, exp_samples: [{labels: '{}', value: 1}]}
+  # A voter is replaced in time, and later one is not. A cut-off follower has an outdated view.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_voters_missing{job="vertx-cluster",instance="a"}', values: '1x9 0x9 1x19'}
+      - {series: 'vxc_is_primary{job="vertx-cluster",instance="a"}', values: '1x39'}
+      - {series: 'vxc_voters_missing{job="vertx-cluster",instance="b"}', values: '1x39'}
+      - {series: 'vxc_is_primary{job="vertx-cluster",instance="b"}', values: '0x39'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterVotersMissing",alertstate="firing"})', eval_time: 19m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VertxClusterVotersMissing",alertstate="firing"})', eval_time: 39m, exp_samples: [{labels: '{}', value: 1}]}
   # A distant standby has many entries in flight, and later falls behind. Then it is a voter.
   - interval: 1m
     input_series:

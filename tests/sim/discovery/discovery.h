@@ -19,6 +19,9 @@ enum { DISCOVERY_SWEEP_STEPS = 64 };
 /* Runs the whole seed. */
 void discovery_run(struct world *world);
 
+/* The --expect of all nodes; 0 in other workloads. */
+uint32_t discovery_expect(const struct world *world);
+
 /* After a turn of the node. May crash a node. */
 void discovery_on_turn(struct node *node);
 void discovery_on_crash(struct node *node);

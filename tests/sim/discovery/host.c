@@ -63,6 +63,11 @@ static bool save(struct host *host)
 
 /* ---- a member ---- */
 
+uint32_t discovery_expect(const struct world *world)
+{
+    return world->discovery != NULL ? world->discovery->expect : 0;
+}
+
 static const char *address_of(void *data, uint64_t member_id)
 {
     const struct directory *owner = ((struct host *)data)->directory->cluster->owners[member_id];

@@ -29,10 +29,10 @@ static const char *address_of(void *data, uint64_t id)
 
 static const char *sites; /* a letter per member; NULL = all in one */
 
-static const char *site_of(void *data, uint64_t id)
+static void options_of(uint64_t id, const char **site, uint32_t *expected)
 {
-    (void)data;
-    return sites == NULL || sites[id - 1] == 'a' ? "a" : "b";
+    *site = sites == NULL || sites[id - 1] == 'a' ? "a" : "b";
+    *expected = expect;
 }
 
 /* The candidate at the address of this id is the next to ask. */
@@ -48,8 +48,9 @@ static void create(uint32_t voters)
 {
     cluster_create_of(&cluster, voters);
     primary_id = primary(&cluster);
-    settle(&cluster);
     expect = voters;
+    cluster.worlds[primary_id].options_of = options_of;
+    settle(&cluster);
     introduce(voters + 1);
 }
 
@@ -67,8 +68,7 @@ static void ask(uint64_t id)
                                               .node_id = id,
                                               .expect = expect,
                                               .silence_ms = SILENCE_MS,
-                                              .address_of = address_of,
-                                              .site_of = site_of};
+                                              .address_of = address_of};
 
     response = (struct vxc_discovery_response){0};
     vxc_enroll(&enrollment, &request, &response);

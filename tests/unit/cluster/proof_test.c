@@ -122,7 +122,7 @@ static void proofs_are_what_they_were(void **state)
     struct talk one = talk(1);
     struct talk two = talk(2);
     (void)state;
-    two.said[2].size -= 8; /* as the releases send it: without `founders` and `site` */
+    two.said[2].size -= 13; /* as release 5016105 sends it: with no field after the proof */
     expect(&one, 2, "23ec652e316b4da3d8eb237ed4928fdf4123740078daec9178fc53d2720d81d9");
     expect(&one, 3, "93c981cb66d93c9ed57752fc75aa552a4eed3a527047481cdc843f3810e1870e");
     expect(&two, 2, "969bc466caaee49029e7b2cbb3a0eadd21d071263d649b437fe11c03ae00119d");

@@ -10,6 +10,7 @@ vxc_test(consensus admission LINK vxc_consensus)
 vxc_test(consensus flow LINK vxc_consensus)
 vxc_test(consensus members SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus outbox LINK vxc_consensus)
+vxc_test(consensus placement LINK vxc_consensus)
 vxc_test(consensus proposal LINK vxc_consensus)
 vxc_test(consensus remote SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_store_space)
 vxc_test(consensus resend SOURCES cluster.c world.c LINK vxc_consensus
@@ -20,6 +21,7 @@ vxc_test(consensus sites SOURCES cluster.c unwritable.c world.c LINK vxc_consens
 vxc_test(consensus space LINK vxc_consensus)
 vxc_test(consensus stamp LINK vxc_consensus)
 vxc_test(consensus time SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_space)
+vxc_test(consensus topology SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus state_stall SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_store_collect)
 vxc_test(consensus replica COST 20 SOAK VXC_CRASH_ROUNDS=200 SOURCES world.c

@@ -108,8 +108,9 @@ static void who_was_promoted_votes_before_it_knows(void **state)
     (void)join_node(&c);
     settle(&c);
     turns(&c, SILENT_TURNS);
-    c.cut[id][4] = true;
     assert_int_equal(vxc_replica_promote(c.worlds[id].replica, 4, NULL, &err), 0);
+    carry(&c, id, 4); /* only the roll call */
+    c.cut[id][4] = true;
     turns(&c, 30); /* more than a heartbeat */
     assert_int_equal(voters(&c, other), 4);
     assert_int_equal(voters(&c, 4), 3);

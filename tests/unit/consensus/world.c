@@ -202,6 +202,15 @@ static void note_failover(void *data, const struct vxc_error *err,
     }
 }
 
+static void options_of(void *data, uint64_t id, const char **site, uint32_t *expect)
+{
+    const struct world *world = data;
+
+    if (world->options_of != NULL) {
+        world->options_of(id, site, expect);
+    }
+}
+
 static void note_damage(void *data, uint64_t index, uint64_t ours, uint64_t theirs)
 {
     (void)index;
@@ -284,6 +293,7 @@ int world_start(struct world *world)
         .retention_bytes = world->options.retention_bytes,
         .inflight_bytes = world->options.inflight_bytes,
         .data = world,
+        .options_of = options_of,
         .on_result = count_result,
         .on_event = count_event,
         .on_role = count_role,

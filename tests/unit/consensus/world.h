@@ -54,6 +54,7 @@ struct world {
     void (*on_result)(void *data, struct vxc_proposal *proposal, const struct vxc_result *result);
     void (*on_image_wanted)(void *data, uint64_t peer);
     void (*on_install)(void *data, uint64_t peer, const struct vxc_log_base *base);
+    void (*options_of)(uint64_t id, const char **site, uint32_t *expect);
     uint64_t reads_round; /* the newest that may be answered … */
     int reads_code;       /* … or not */
     uint64_t damages;     /* how often it was told that its state is damaged */

@@ -716,6 +716,7 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
         break;
     case VXC_OP_UPGRADE:
     case VXC_OP_SITE_SET:
+    case VXC_OP_TOPOLOGY_SET:
     case VXC_OP_LIMIT_SET:
     case VXC_OP_WATCH_ADD:
     case VXC_OP_WATCH_REMOVE:

@@ -3,14 +3,19 @@
 
 #include <stdio.h>
 
+#include "fsm/intended.h"
 #include "fsm/restore.h"
 
 static const uint8_t NEW_ID[16] = {9, 8, 7, 6, 5, 4, 3, 2, 1};
 
 static struct vxc_fsm_restore_report restore(struct harness *h, uint64_t wall_us)
 {
-    struct vxc_fsm_restore_options options = {
-        .wall_us = wall_us, .configuration = text("alone"), .reason = text("restored by a test")};
+    static const uint64_t voters[] = {1, 2, 3};
+    struct vxc_fsm_restore_options options = {.wall_us = wall_us,
+                                              .former_voters = voters,
+                                              .former_voter_count = 3,
+                                              .configuration = text("alone"),
+                                              .reason = text("restored by a test")};
     struct vxc_fsm_restore_report report;
     struct vxc_error err = {0};
 
@@ -184,6 +189,26 @@ static void an_empty_state_can_begin_too(void **state)
     assert_true(vxc_fsm_bootstrapped(h->f.fsm));
 }
 
+/* Also from a snapshot of format 4, which has no record of them. */
+static void the_sites_that_voted_are_remembered(void **state)
+{
+    struct harness *h = *state;
+    const struct vxc_intended *intended;
+
+    for (int64_t id = 1; id <= 4; id++) {
+        (void)harness_run(h, (struct vxc_command){.op = VXC_OP_SITE_SET,
+                                                  .a = id,
+                                                  .name = vxc_slice(&"-abbc"[id], 1)});
+    }
+    (void)restore(h, 12);
+    intended = vxc_fsm_intended(h->f.fsm);
+    assert_int_equal(intended->voters, 0);
+    assert_int_equal(intended->site_count, vxc_fsm_format(h->f.fsm) >= VXC_FORMAT_SITES ? 2 : 0);
+    if (intended->site_count > 0) {
+        assert_int_equal(intended->sites[vxc_intended_find_site(intended, "b")].voters, 2);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, harness_setup, harness_teardown)
 
 int main(void)
@@ -195,6 +220,7 @@ int main(void)
         TEST(what_happened_is_recorded_with_its_reason),
         TEST(a_hundred_thousand_registrations_end_in_several_commits),
         TEST(an_empty_state_can_begin_too),
+        TEST(the_sites_that_voted_are_remembered),
     };
 
     return fixture_run_in_all_formats(tests);

@@ -1068,6 +1068,7 @@ static void ids_of_members_are_never_used_again(void **state)
     client_expect_error(&c, member_add(&c, 4, "10.0.0.4:7400"), VXC_EEXISTS, "cannot be reused");
     client_expect_error(&c, member_add(&c, 3, "10.0.0.3:7400"), VXC_EEXISTS, "already exists");
     client_expect_error(&c, member_add(&c, 0, "nowhere"), VXC_EINVAL, "HOST:PORT");
+    client_expect_error(&c, member_add(&c, 0, "localhost:7409"), VXC_EINVAL, "loopback address");
     client_close(&c);
 }
 

@@ -63,6 +63,13 @@ groups:
         annotations:
           summary: One more voter failure will cause quorum loss.
           description: 'Bring the unreachable member back before you restart any other. vxc check names it.'
+      - alert: VertxClusterVotersMissing
+        expr: max by (job) (vxc_voters_missing and on (job, instance) vxc_is_primary == 1) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster lacks {{ $value }} of its intended voters, so it tolerates fewer failures.
+          description: 'Start a node in a voting site, or run vxc member promote. vxc check names the site.'
       # Under load, a distant standby always has many entries in flight, so its lag in seconds decides.
       - alert: VertxClusterMemberBehind
         expr: vxc_member_behind_entries > 10000 unless (vxc_member_voter == 0 and vxc_member_lag_seconds <= 10)

@@ -10,7 +10,7 @@
 
 const struct check_name check_cluster_names[] = {
     {"one_cluster", "all endpoints and their peers belong to the same cluster"},
-    {"members", "all members are reachable"},
+    {"members", "all members are reachable, and no voter is missing"},
     {"behind", "no member lags far behind the primary"},
     {"versions", "all members run the same release"},
     {"sites", "all nodes are in one epoch, and no standby site lags"},
@@ -98,6 +98,65 @@ static bool is_silent(const struct vxc_census *census, const json_t *primary, ui
     return silent == NULL ? status_of(census, id) == NULL : json_is_true(silent);
 }
 
+/* A primary before 0.3.0 reports only its --expect. */
+static void judge_shortfall(struct work *w, const json_t *primary, size_t voters)
+{
+    const json_t *topology = json_object_get(primary, "topology");
+    const uint64_t intended = topology != NULL ? vxc_census_number(topology, "voters")
+                                               : vxc_census_number(primary, "expected_voters");
+    const json_t *sites = json_object_get(topology, "sites");
+    char where[VXC_SITE_LIST_SIZE] = "";
+    const json_t *site;
+    size_t i;
+
+    if (voters >= intended) {
+        return;
+    }
+    json_array_foreach(sites, i, site)
+    {
+        const char *name = json_string_value(json_object_get(site, "name"));
+        const size_t size = strlen(where);
+
+        if (name != NULL && strcmp(name, VXC_SITE_DEFAULT) != 0 &&
+            (json_array_size(sites) == 1 || vxc_census_number(site, "missing_voters") > 0)) {
+            (void)snprintf(where + size, sizeof where - size, "%s%s",
+                           size == 0 ? " in site " : ", ", name);
+        }
+    }
+    add(w, "members", 0, CHECK_WARNING,
+        "only %zu of %" PRIu64 " expected voters have joined: %s%.100s%s, or promote a standby "
+        "(vxc member promote)",
+        voters, intended,
+        vxc_census_number(primary, "expected_voters") != 0 ? "start the others" : "add members",
+        where,
+        vxc_census_number(primary, "expected_voters") != 0
+            ? " and see 'discovery waiting' in their logs"
+            : "");
+}
+
+/* The primary keeps the number of voters until they agree. */
+static void judge_expect(struct work *w, const struct vxc_census *census,
+                         const struct vxc_members *members)
+{
+    uint64_t first = 0;
+
+    for (const struct vxc_member *m = members->list; m < members->list + members->count; m++) {
+        const uint64_t expect =
+            m->rank == VXC_RANK_STANDBY
+                ? 0
+                : vxc_census_number(status_of(census, m->id), "expected_voters");
+
+        if (first != 0 && expect != 0 && expect != first) {
+            add(w, "members", 0, CHECK_WARNING,
+                "voters run with --expect %" PRIu64 " and %" PRIu64
+                ": a new value takes effect when all have it",
+                first, expect);
+            return;
+        }
+        first = first == 0 ? expect : first;
+    }
+}
+
 static void judge_members(struct work *w, const struct vxc_census *census,
                           const struct vxc_members *members, const json_t *primary)
 {
@@ -116,12 +175,8 @@ static void judge_members(struct work *w, const struct vxc_census *census,
             add(w, "members", m->id, CHECK_WARNING, "unreachable from this host");
         }
     }
-    if (voters < vxc_census_number(primary, "expected_voters")) {
-        add(w, "members", 0, CHECK_WARNING,
-            "only %zu of %" PRIu64 " expected voters have joined: start the others, or see "
-            "'discovery waiting' in their logs",
-            voters, vxc_census_number(primary, "expected_voters"));
-    }
+    judge_shortfall(w, primary, voters);
+    judge_expect(w, census, members);
     if (voters > alive && alive == voters / 2 + 1) {
         add(w, "members", 0, CHECK_WARNING,
             "only %zu of %zu voters are reachable: one more failure loses the quorum", alive,

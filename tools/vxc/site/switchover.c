@@ -23,18 +23,34 @@ struct switchover {
 
 /* ---- before the first step ---- */
 
-static int confirm(struct switchover *s)
+/* False if the site has enough members to replace all voters. */
+static bool describe_fewer_voters(const struct switchover *s, const struct vxc_site *site,
+                                  char *text, size_t size)
+{
+    (void)snprintf(text, size,
+                   "site %s has %zu member%s, so the cluster goes from %zu voters to %zu, with a "
+                   "failure tolerance of %zu",
+                   s->target, site->members, site->members == 1 ? "" : "s", s->before.voters,
+                   site->members, (site->members - 1) / 2);
+    return site->members < s->before.voters;
+}
+
+static int confirm(struct switchover *s, const struct vxc_site *site)
 {
     struct vxc_cli *cli = s->cli;
+    const bool is_spread = s->before.voting_sites >= SITES_SAFE;
     char risk[256], question[sizeof risk + 16];
 
-    if (s->before.voting_sites < SITES_SAFE || vxc_cli_has(cli, VXC_OPTION_YES)) {
+    if (vxc_cli_has(cli, VXC_OPTION_YES) ||
+        !(is_spread || (describe_fewer_voters(s, site, risk, sizeof risk) && vxc_cli_can_ask()))) {
         return 0;
     }
-    (void)snprintf(risk, sizeof risk,
-                   "the voters are in %zu sites; with all of them in site %s, the cluster no "
-                   "longer survives the loss of that site",
-                   s->before.voting_sites, s->target);
+    if (is_spread) {
+        (void)snprintf(risk, sizeof risk,
+                       "the voters are in %zu sites; with all of them in site %s, the cluster no "
+                       "longer survives the loss of that site",
+                       s->before.voting_sites, s->target);
+    }
     if (!vxc_cli_can_ask()) {
         return vxc_cli_fail(cli, VXC_EXIT_UNSAFE,
                             "%s; nothing was changed\n  add --yes to confirm, or move only the "
@@ -74,7 +90,7 @@ static int prepare(struct switchover *s)
     if (site == NULL || site->voters == s->before.voters) {
         return 0; /* the server refuses it, or has nothing to do */
     }
-    const int status = confirm(s);
+    const int status = confirm(s, site);
     if (status == 0) {
         vxc_member_await_contact(cli, 0);
     }
@@ -116,12 +132,10 @@ static bool is_transient(const struct switchover *s, int code)
 static void warn_of_fewer_voters(const struct switchover *s)
 {
     const struct vxc_site *site = vxc_topology_find(&s->before, s->target);
+    char text[256];
 
-    if (site != NULL && site->members < s->before.voters) {
-        vxc_cli_warn("site %s has %zu member%s, so the cluster goes from %zu voters to %zu, with a "
-                     "failure tolerance of %zu",
-                     s->target, site->members, site->members == 1 ? "" : "s", s->before.voters,
-                     site->members, (site->members - 1) / 2);
+    if (site != NULL && describe_fewer_voters(s, site, text, sizeof text)) {
+        vxc_cli_warn("%s", text);
     }
 }
 

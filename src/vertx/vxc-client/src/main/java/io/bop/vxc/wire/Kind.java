@@ -245,19 +245,22 @@ public enum Kind {
     LIMIT_SET(285, WRITE, "number_reply", "resource:U8 name:BYTES limit:U64"),
     LIMIT_LIST(286, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     LIMIT_INFO(287, RECORD, null, "resource:U8 limit:U64 used:U64"),
+    MEMBER_DEMOTE(290, WRITE, "done_reply", "id:U64"),
     PEER_HELLO(300, WRITE, "peer_challenge",
             "version_min:U8 version_max:U8 cluster_id:BYTES node_id:U64 target_id:U64 "
             + "incarnation:U64 life:U64 last_index:U64 address:BYTES nonce:BYTES"),
     PEER_CHALLENGE(301, REPLY, null,
             "version:U8 cluster_id:BYTES node_id:U64 incarnation:U64 life:U64 nonce:BYTES "
             + "proof:BYTES"),
-    PEER_PROOF(302, WRITE, "peer_welcome", "proof:BYTES founders:BYTES site:BYTES"),
+    PEER_PROOF(302, WRITE, "peer_welcome",
+            "proof:BYTES founders:BYTES site:BYTES expect:U32 knows_other_directory:BOOL"),
     PEER_WELCOME(303, REPLY, null, ""),
     PEER_DISCOVER(304, WRITE, "peer_discover_reply",
             "nonce:BYTES incarnation:U64 node_id:U64 cluster_id:BYTES address:BYTES proof:BYTES"),
     PEER_DISCOVER_REPLY(305, REPLY, null,
             "incarnation:U64 life:U64 node_id:U64 expect:U32 attempt:U64 founders:BYTES address:BYTES "
-            + "cluster_id:BYTES is_primary:BOOL primary:BYTES admitted_id:U64 reason:BYTES proof:BYTES"),
+            + "cluster_id:BYTES is_primary:BOOL primary:BYTES admitted_id:U64 reason:BYTES proof:BYTES "
+            + "site:BYTES choice:U64"),
     PEER_APPEND(310, EVENT, null,
             "term:U64 prev_index:U64 prev_term:U64 commit_index:U64 count:U32 entries:BYTES"),
     PEER_APPEND_RESULT(311, EVENT, null, "term:U64 rejected:U64 last_index:U64"),

@@ -88,7 +88,7 @@ final class MemberStatus {
                 + "applied index " + json.getLong("applied_index") + "); if this persists, check its disk and network";
     }
 
-    /** Called on the primary, whose --expect decides about promotions. */
+    /** Called on the primary, which decides about promotions. */
     private String roleProblem(JsonObject member, boolean wasReady) {
         List<JsonObject> voters = members().stream().filter(MemberStatus::isVoter).collect(Collectors.toList());
         long expected = json.getLong("expected_voters", 0L);
@@ -100,7 +100,8 @@ final class MemberStatus {
         }
         boolean activeSite = voters.stream().map(MemberStatus::site).distinct().count() > 1
                 || voters.stream().anyMatch(voter -> Objects.equals(site(voter), site(member)));
-        if (activeSite && voters.size() < expected) {
+        // A primary before 0.3.0 does not report it.
+        if (member.getBoolean("awaits_promotion", activeSite && voters.size() < expected)) {
             return "is a standby that awaits its promotion, because " + count + "; if this persists, check vxc member"
                     + " list";
         }

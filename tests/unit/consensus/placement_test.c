@@ -1,0 +1,227 @@
+/* The rules of the intended topology. Members are written as one letter each, the name of their
+ * site: upper case votes. Their ids count from 1, and '-' is one that was removed. */
+#include <ctype.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "consensus/placement.h"
+
+static struct vxc_placement placement;
+static struct vxc_intended intended;
+static uint32_t expect;
+
+static int reset(void **state)
+{
+    (void)state;
+    intended = (struct vxc_intended){0};
+    expect = 3;
+    return 0;
+}
+
+static void gather(const char *members)
+{
+    static char sites[32][2];
+
+    placement.count = 0;
+    for (size_t i = 0; members[i] != '\0'; i++) {
+        sites[i][0] = members[i] == '?' ? '\0' : (char)tolower(members[i]);
+        if (members[i] != '-') {
+            placement.members[placement.count++] =
+                (struct vxc_placed_member){.id = i + 1,
+                                           .is_voter = !islower(members[i]),
+                                           .is_up = true,
+                                           .site = sites[i],
+                                           .expect = expect};
+        }
+    }
+}
+
+static void are(const char *members)
+{
+    gather(members);
+    vxc_placement_reconcile(&placement, &intended);
+}
+
+static void change(enum vxc_membership_change kind, uint64_t id, const char *target,
+                   const char *members)
+{
+    vxc_placement_change(&placement, kind, id, target, &intended);
+    are(members);
+}
+
+/* The ids that discovery may promote, as digits. */
+static void promotes(const char *ids)
+{
+    char found[16] = "";
+    size_t count = 0;
+
+    for (uint64_t id = 1; id <= 9; id++) {
+        if (vxc_placement_has_vacancy(&placement, &intended, id)) {
+            found[count++] = (char)('0' + id);
+        }
+    }
+    assert_string_equal(found, ids);
+}
+
+static void a_vacancy_stays_in_its_site(void **state)
+{
+    (void)state;
+    are("ABCda");
+    promotes("");
+    change(VXC_MEMBER_REMOVE, 3, "", "AB-da");
+    promotes("");
+    are("AB-dac");
+    promotes("6");
+}
+
+static void new_voters_go_to_the_voting_sites_with_the_fewest(void **state)
+{
+    (void)state;
+    are("ABCd");
+    expect = 5;
+    are("ABCdaab");
+    promotes("567");
+    are("ABCdAab");
+    promotes("7");
+    are("ABCdAa-");
+    promotes("6");
+}
+
+static void expect_takes_effect_when_the_reachable_voters_agree(void **state)
+{
+    (void)state;
+    are("AAAb");
+    placement.members[0].expect = placement.members[1].expect = placement.members[3].expect = 5;
+    vxc_placement_reconcile(&placement, &intended);
+    assert_int_equal(intended.voters, 3);
+    placement.members[2].is_up = false;
+    placement.members[3].expect = 1;
+    vxc_placement_reconcile(&placement, &intended);
+    assert_int_equal(intended.voters, 5);
+}
+
+static void without_expect_the_number_follows_the_operator(void **state)
+{
+    (void)state;
+    expect = 0;
+    are("AAAAA");
+    change(VXC_MEMBER_REMOVE, 5, "", "AAAA-");
+    assert_int_equal(intended.voters, 5);
+    change(VXC_MEMBER_REMOVE, 4, "", "AAA--");
+    assert_int_equal(intended.voters, 3);
+    change(VXC_MEMBER_DEMOTE, 3, "", "AAa--");
+    assert_int_equal(intended.voters, 2);
+    change(VXC_MEMBER_PROMOTE, 3, "", "AAA--");
+    assert_int_equal(intended.voters, 3);
+}
+
+static void a_demoted_member_waits_for_an_operator(void **state)
+{
+    (void)state;
+    are("AAAa");
+    change(VXC_MEMBER_DEMOTE, 2, "", "AaAa");
+    promotes("4");
+    change(VXC_MEMBER_DEMOTE, 4, "", "AaAa");
+    promotes("");
+    change(VXC_MEMBER_PROMOTE, 2, "", "AAAa");
+    change(VXC_MEMBER_REMOVE, 4, "", "AAA-");
+    assert_int_equal(intended.demoted_count, 0);
+}
+
+static void a_site_stops_voting_with_the_demotion_of_its_last_voter(void **state)
+{
+    (void)state;
+    are("ABDda");
+    change(VXC_MEMBER_DEMOTE, 3, "", "ABdda");
+    promotes("5");
+}
+
+static void a_switchover_keeps_the_number_and_promotes_no_old_voter(void **state)
+{
+    (void)state;
+    for (uint32_t with = 0; with <= 3; with += 3) {
+        (void)reset(NULL);
+        expect = with;
+        are("AAAb");
+        change(VXC_MEMBER_PROMOTE, 4, "b", "AAAB");
+        change(VXC_MEMBER_DEMOTE, 3, "b", "AAaB");
+        change(VXC_MEMBER_DEMOTE, 2, "b", "AaaB");
+        promotes("");
+        change(VXC_MEMBER_DEMOTE, 1, "b", "aaaB");
+        assert_string_equal(intended.target, "");
+        assert_int_equal(intended.voters, 3);
+        are("aaaBb");
+        promotes("5");
+    }
+}
+
+static void a_promotion_elsewhere_abandons_a_switchover(void **state)
+{
+    (void)state;
+    are("ABCd");
+    change(VXC_MEMBER_PROMOTE, 4, "d", "ABCD");
+    change(VXC_MEMBER_DEMOTE, 3, "d", "ABcD");
+    change(VXC_MEMBER_PROMOTE, 3, "", "ABCD");
+    assert_string_equal(intended.target, "");
+}
+
+static void the_vacancies_move_when_no_voting_site_is_left(void **state)
+{
+    (void)state;
+    are("AAAbbc");
+    are("---Bbca");
+    promotes("5");
+}
+
+static void a_renamed_site_keeps_its_voters(void **state)
+{
+    (void)state;
+    are("AAA");
+    are("BAA");
+    are("BBB");
+    change(VXC_MEMBER_REMOVE, 3, "", "BB-ab");
+    promotes("5");
+}
+
+static void a_founder_that_never_connected_reserves_nothing(void **state)
+{
+    (void)state;
+    are("AA?");
+    change(VXC_MEMBER_REMOVE, 3, "", "AA-a");
+    promotes("4");
+}
+
+static void the_record_holds_a_site_for_every_member(void **state)
+{
+    (void)state;
+    expect = VXC_CONFIGURATION_MEMBERS_MAX;
+    are("ABCDEFGHIJKLMNOP");
+    are("A--DEFGHIJKLMNOPQ");
+    assert_int_equal(intended.site_count, VXC_INTENDED_MAX);
+    are("AbcDEFGHIJKLMNO-Q");
+    promotes("2");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_vacancy_stays_in_its_site, reset),
+        cmocka_unit_test_setup(new_voters_go_to_the_voting_sites_with_the_fewest, reset),
+        cmocka_unit_test_setup(expect_takes_effect_when_the_reachable_voters_agree, reset),
+        cmocka_unit_test_setup(without_expect_the_number_follows_the_operator, reset),
+        cmocka_unit_test_setup(a_demoted_member_waits_for_an_operator, reset),
+        cmocka_unit_test_setup(a_site_stops_voting_with_the_demotion_of_its_last_voter, reset),
+        cmocka_unit_test_setup(a_switchover_keeps_the_number_and_promotes_no_old_voter, reset),
+        cmocka_unit_test_setup(a_promotion_elsewhere_abandons_a_switchover, reset),
+        cmocka_unit_test_setup(the_vacancies_move_when_no_voting_site_is_left, reset),
+        cmocka_unit_test_setup(a_renamed_site_keeps_its_voters, reset),
+        cmocka_unit_test_setup(a_founder_that_never_connected_reserves_nothing, reset),
+        cmocka_unit_test_setup(the_record_holds_a_site_for_every_member, reset),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
