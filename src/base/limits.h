@@ -448,7 +448,11 @@
 #define VXC_DISCOVERY_PAUSE_MS_MAX 1000u /* … and while a node waits for something */
 /* Between the rounds of a healthy voter. With a round it stays below VXC_PEER_CONFLICT_MS, so that
  * the report of a second cluster does not flap. */
-#define VXC_DISCOVERY_IDLE_MS       5000u
+#define VXC_DISCOVERY_IDLE_MS 5000u
+/* An empty node with a secret founds no cluster for this long, so that the members of an existing
+ * one can contact it: longer than their pause, and after a peer hello also than their round. */
+#define VXC_DISCOVERY_LISTEN_MS     (VXC_DISCOVERY_PAUSE_MS_MAX + 500u)
+#define VXC_DISCOVERY_LISTEN_MS_MAX (VXC_DISCOVERY_LISTEN_MS + VXC_DISCOVERY_ROUND_MS)
 #define VXC_DISCOVERY_LOG_MS        2000u  /* between log lines with different reasons to wait */
 #define VXC_DISCOVERY_LOG_REPEAT_MS 60000u /* and with the same reason */
 

@@ -476,7 +476,9 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
                             "nodes of a cluster the same --secret-file",
                             (unsigned long long)link->other.id, (unsigned long long)c->node_id);
     }
-    if (rv == 0 && link->expects_us && !link->other.is_anonymous && vxc_cluster_is_alone(c)) {
+    if (rv == 0 && link->expects_us && !link->other.is_anonymous &&
+        (vxc_cluster_is_alone(c) ||
+         (m.peer_proof.knows_other_directory && vxc_cluster_founds_without(c, link->other.id)))) {
         end_alone(link);
         return;
     }

@@ -273,6 +273,11 @@ static bool is_founding(struct vxc_cluster *c)
     return !has_id(c) && vxc_configuration_find(vxc_cluster_founders(c), c->node_id) >= 0;
 }
 
+bool vxc_cluster_founds_without(struct vxc_cluster *c, uint64_t peer)
+{
+    return is_founding(c) && vxc_configuration_find(vxc_cluster_founders(c), peer) < 0;
+}
+
 static void take_founding_conflict(struct vxc_cluster *c, const struct introduction *who,
                                    const char *text)
 {
@@ -372,7 +377,10 @@ void vxc_cluster_take_founding_refusal(struct vxc_cluster *c, const struct intro
 bool vxc_link_blocks_election(const struct link *link, uint16_t kind)
 {
     const struct vxc_cluster *c = link->cluster;
-    const bool must_not_found = c->is_pinned || has_blocking_conflict(c);
+    /* The founders may be the wiped first site of a cluster, which is about to dial them. */
+    const bool is_listening =
+        vxc_cluster_has_secret(c) && vxc_cluster_now_ms(c) < c->created_ms + VXC_ALONE_WAIT_MS;
+    const bool must_not_found = c->is_pinned || is_listening || has_blocking_conflict(c);
     struct vxc_replica_status status;
 
     if ((kind != VXC_KIND_PEER_VOTE && kind != VXC_KIND_PEER_VOTE_RESULT) || has_id(c)) {

@@ -32,7 +32,11 @@ bool vxc_node_is_empty(const struct vxc_node *n)
 
 static bool expects_others(const struct vxc_node *n)
 {
-    return n->spec.count > 0 || n->options.discover[0] != '\0' || n->discovered.has_cluster_id;
+    const bool lists_only_itself =
+        n->spec.count == 1 && n->spec.members[0].id == n->options.node_id;
+
+    return (n->spec.count > 0 && !lists_only_itself) || n->options.discover[0] != '\0' ||
+           n->discovered.has_cluster_id;
 }
 
 /* Seconds for which it is still new; 0 = it is not. */

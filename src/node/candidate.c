@@ -21,6 +21,8 @@ struct candidate {
     struct vxc_formation formation;
     uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
     struct vxc_error failure; /* of saving the record; nothing is answered afterwards */
+    uint64_t began_ms;
+    uint64_t listen_ms; /* from then, in which it founds no cluster */
     uint64_t pause_ms;
     char logged[VXC_ERROR_TEXT_MAX]; /* the reason that was logged last */
     uint64_t logged_ms;
@@ -82,8 +84,11 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
 {
     static const char text[] = "this node has an empty data directory and has not joined a cluster "
                                "yet; see 'discovery waiting' in its server log";
-    const struct candidate *c = data;
+    struct candidate *c = data;
 
+    if (frame->kind == VXC_KIND_PEER_HELLO && c->listen_ms != 0) {
+        c->listen_ms = VXC_DISCOVERY_LISTEN_MS_MAX; /* it proves nothing, so it only delays */
+    }
     if (frame->kind == VXC_KIND_PEER_DISCOVER && c->failure.code == 0) {
         vxc_discovery_accept(c->node->discovery, conn, frame);
         return;
@@ -107,8 +112,18 @@ static void request(void *data, struct vxc_discovery_request *out)
 static void respond(void *data, const struct vxc_discovery_request *asked,
                     struct vxc_discovery_response *out)
 {
-    (void)asked;
-    vxc_formation_respond(&((const struct candidate *)data)->formation, out);
+    struct candidate *c = data;
+
+    vxc_formation_hear(&c->formation, asked);
+    vxc_formation_respond(&c->formation, out);
+}
+
+static void also_ask(void *data, struct vxc_cluster_spec *extra)
+{
+    const struct candidate *c = data;
+
+    memcpy(extra->members[extra->count++].address, c->formation.contact.address,
+           VXC_ADDRESS_TEXT_MAX);
 }
 
 /* ---- rounds ---- */
@@ -156,6 +171,7 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     }
     memcpy(before, c->formation.reason, sizeof before);
     find_own_address(c, answers, count);
+    c->formation.is_listening = vxc_clock_ms(c->node->clock) < c->began_ms + c->listen_ms;
     if (vxc_formation_decide(&c->formation, answers, count) == VXC_FORMATION_WAIT) {
         log_reason(c, vxc_clock_ms(c->node->clock));
     } else {
@@ -185,8 +201,11 @@ static uint64_t on_turn(void *data)
 static int run_rounds(struct candidate *c, struct vxc_error *err)
 {
     struct vxc_node *n = c->node;
-    const struct vxc_discovery_options hooks = {
-        .data = c, .request = request, .respond = respond, .on_round = on_round};
+    const struct vxc_discovery_options hooks = {.data = c,
+                                                .request = request,
+                                                .respond = respond,
+                                                .also_ask = also_ask,
+                                                .on_round = on_round};
     struct vxc_pipe_guard guard;
     int rv = vxc_node_listen(
         n,
@@ -228,7 +247,9 @@ static int discover(struct candidate *c, struct vxc_error *err)
 
     f->expect = (uint32_t)n->options.expect;
     f->pinned_id = vxc_node_pinned_id(n, c->pinned_id) ? c->pinned_id : NULL;
-    c->logged_ms = vxc_clock_ms(n->clock);
+    vxc_site_copy(f->site, vxc_slice_of_string(n->options.site));
+    c->began_ms = c->logged_ms = vxc_clock_ms(n->clock);
+    c->listen_ms = n->secret.size > 0 ? VXC_DISCOVERY_LISTEN_MS : 0;
     while (f->life == 0) {
         n->clock->random(n->clock->data, &f->life, sizeof f->life);
     }

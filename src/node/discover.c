@@ -4,6 +4,7 @@
 #include "cluster/discovery/enrollment.h"
 #include "node/node_internal.h"
 
+#include <stdio.h>
 #include <string.h>
 
 int vxc_node_open_discovery(struct vxc_node *n, const struct vxc_discovery_options *hooks,
@@ -45,7 +46,32 @@ static void request(void *data, struct vxc_discovery_request *out)
 
     out->incarnation = n->identity.incarnation;
     out->node_id = n->options.node_id;
-    out->has_cluster_id = is_standby(n) && vxc_node_stored_id(n, out->cluster_id);
+    out->has_cluster_id = vxc_node_stored_id(n, out->cluster_id);
+    (void)snprintf(out->address, sizeof out->address, "%s",
+                   vxc_cluster_address(n->cluster, n->options.node_id));
+}
+
+/* --discover may lack members. A standby needs the primary for its promotion, and an empty node at
+ * the address of a member has to learn that this cluster exists. */
+static void also_ask(void *data, struct vxc_cluster_spec *extra)
+{
+    const struct vxc_node *n = data;
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = n->replica == NULL ? 0 : vxc_replica_members(n->replica, members);
+    struct vxc_replica_status status = {0};
+
+    if (count > 0 && is_standby(n)) {
+        vxc_replica_status(n->replica, &status);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const uint64_t id = members[i].id;
+
+        if (id != n->options.node_id &&
+            (id == status.primary_id || !vxc_cluster_is_connected(n->cluster, id))) {
+            (void)snprintf(extra->members[extra->count++].address, VXC_ADDRESS_TEXT_MAX, "%s",
+                           vxc_cluster_address(n->cluster, id));
+        }
+    }
 }
 
 static void respond(void *data, const struct vxc_discovery_request *asked,
@@ -75,23 +101,29 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     struct vxc_node *n = data;
     uint64_t members;
     uint64_t connected;
+    bool lists_others = false; /* which may be empty nodes soon, and must not found a cluster */
 
     for (size_t i = 0; i < count; i++) {
         const struct vxc_discovery_response *r = &answers[i].response;
 
-        if (answers[i].error.code == 0 && r->has_cluster_id) {
+        if (answers[i].error.code != 0 || !r->has_cluster_id) {
+            lists_others = true;
+        } else if (!answers[i].is_referral || r->is_primary) {
             vxc_cluster_discovered(n->cluster, r->node_id, r->cluster_id, answers[i].address);
         }
     }
     vxc_cluster_count(n->cluster, &members, &connected);
-    return is_standby(n) || connected + 1 < members ? VXC_DISCOVERY_PAUSE_MS_MAX
-                                                    : VXC_DISCOVERY_IDLE_MS;
+    return lists_others || is_standby(n) || connected + 1 < members ? VXC_DISCOVERY_PAUSE_MS_MAX
+                                                                    : VXC_DISCOVERY_IDLE_MS;
 }
 
 int vxc_node_open_member_discovery(struct vxc_node *n, struct vxc_error *err)
 {
-    const struct vxc_discovery_options hooks = {
-        .data = n, .request = request, .respond = respond, .on_round = on_round};
+    const struct vxc_discovery_options hooks = {.data = n,
+                                                .request = request,
+                                                .respond = respond,
+                                                .also_ask = also_ask,
+                                                .on_round = on_round};
 
     return vxc_node_open_discovery(n, &hooks, err);
 }

@@ -17,7 +17,6 @@ static struct vxc_slice secret_of(const struct vxc_discovery_channel *channel,
 static int begin(struct vxc_discovery_channel *channel, bool outgoing, struct vxc_error *err)
 {
     const struct vxc_tls_stream *tls = vxc_conn_tls(channel->conn);
-    bool is_anonymous;
 
     channel->transcript.version = VXC_PEER_VERSION_MAX;
     if (tls != NULL && !vxc_tls_stream_binding(tls, channel->transcript.binding)) {
@@ -26,7 +25,7 @@ static int begin(struct vxc_discovery_channel *channel, bool outgoing, struct vx
     return secret_of(channel, VXC_SECRET_OWN).size > 0
                ? 0
                : vxc_conn_check_secretless(channel->conn, outgoing, channel->refuses_anonymous,
-                                           &is_anonymous, err);
+                                           &channel->is_anonymous, err);
 }
 
 /* `proof` is the field of `m`. */
@@ -109,6 +108,7 @@ int vxc_discovery_read_request(struct vxc_discovery_channel *channel, const stru
     }
     request->incarnation = r->incarnation;
     request->node_id = r->node_id;
+    request->is_anonymous = channel->is_anonymous;
     vxc_peer_read_address(r->address, vxc_conn_address(channel->conn), request->address);
     return verify(channel, VXC_PROVER_REQUESTER, frame, r->proof, err);
 }
@@ -134,6 +134,8 @@ int vxc_discovery_send_response(struct vxc_discovery_channel *channel,
     r->primary = vxc_slice_of_string(response->primary);
     r->admitted_id = response->admitted_id;
     r->reason = vxc_slice_of_string(response->reason);
+    r->site = vxc_slice_of_string(response->site);
+    r->choice = response->choice;
     rv = rv != 0 ? vxc_error_set(err, rv, "out of memory")
                  : send_proved(channel, VXC_PROVER_RESPONDER, &m, &r->proof, err);
     vxc_buffer_free(&founders);
@@ -169,6 +171,8 @@ int vxc_discovery_read_response(struct vxc_discovery_channel *channel,
     response->attempt = r->attempt;
     response->is_primary = r->is_primary;
     response->admitted_id = r->admitted_id;
+    response->choice = r->choice;
+    vxc_site_copy(response->site, r->site);
     vxc_peer_read_address(r->address, from, response->address);
     vxc_peer_read_address(r->primary, from, response->primary);
     vxc_peer_read_text(r->reason, response->reason, sizeof response->reason);

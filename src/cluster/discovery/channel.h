@@ -15,6 +15,7 @@ struct vxc_discovery_channel {
     struct vxc_conn *conn;
     const struct vxc_secrets *secrets;
     bool refuses_anonymous;
+    bool is_anonymous;         /* the other side is, once the exchange has begun */
     enum vxc_secret_of secret; /* that both sides have */
     struct vxc_transcript transcript;
 };

@@ -10,7 +10,8 @@
 #include <string.h>
 
 enum {
-    NAMES_MAX = VXC_CONFIGURATION_MEMBERS_MAX + 1, /* those of --discover, and the primary */
+    /* those of --discover, the primary, and the extra addresses */
+    NAMES_MAX = 2 * VXC_CONFIGURATION_MEMBERS_MAX + 1,
     LOOKUP_POLL_MS = 10,
 };
 
@@ -35,6 +36,7 @@ struct vxc_discovery {
     struct vxc_secrets secrets;
     struct name names[NAMES_MAX];
     uint32_t given_count; /* names of --discover; the primary follows them */
+    uint32_t name_count;
 
     bool is_in_round;
     uint64_t due_ms; /* the end of this round, or the start of the next */
@@ -196,7 +198,8 @@ static struct vxc_discovery_answer *add_answer(struct vxc_discovery *d, const st
     answer = &d->answers[d->count++];
     memset(answer, 0, sizeof *answer);
     (void)snprintf(answer->address, sizeof answer->address, "%s", address);
-    answer->is_referral = name == &d->names[d->given_count];
+    answer->position = (uint32_t)(name - d->names);
+    answer->is_referral = answer->position >= d->given_count;
     if (d->count == VXC_DISCOVERY_ADDRESSES_MAX) {
         (void)vxc_error_set(&answer->error, VXC_ELIMIT,
                             "--discover has %u or more addresses; name fewer",
@@ -293,11 +296,18 @@ static void end_lookup(struct vxc_discovery *d, struct name *name)
 
 static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
 {
+    struct vxc_cluster_spec extra = {0};
+
+    d->options.also_ask(d->options.data, &extra);
+    d->name_count = d->given_count + 1;
+    for (uint32_t i = 0; i < extra.count; i++) {
+        memcpy(d->names[d->name_count++].text, extra.members[i].address, VXC_ADDRESS_TEXT_MAX);
+    }
     d->is_in_round = true;
     d->due_ms = now_ms + VXC_DISCOVERY_ROUND_MS;
     d->count = 0;
     reload_secrets(d);
-    for (struct name *name = d->names; name <= &d->names[d->given_count]; name++) {
+    for (struct name *name = d->names; name < d->names + d->name_count; name++) {
         struct vxc_error err = {0};
 
         if (vxc_endpoint_parse(name->text, strlen(name->text), &name->endpoint) != 0) {
@@ -314,7 +324,7 @@ static void abandon_round(struct vxc_discovery *d)
 {
     static const struct vxc_error slow = {.code = VXC_ETIMEOUT, .text = "the DNS lookup timed out"};
 
-    for (struct name *name = d->names; name <= &d->names[d->given_count]; name++) {
+    for (struct name *name = d->names; name < d->names + d->name_count; name++) {
         if (name->is_pending) {
             name->is_pending = false;
             (void)vxc_lookup_end(&name->lookup, NULL,
@@ -340,7 +350,7 @@ static void choose_referral(struct vxc_discovery *d)
         const struct vxc_discovery_answer *answer = &d->answers[i];
 
         if (answer->error.code == 0 && answer->response.is_primary) {
-            if (answer->is_referral) {
+            if (answer->position == d->given_count) {
                 return;
             }
             named = "";
@@ -388,7 +398,7 @@ uint64_t vxc_discovery_turn(struct vxc_discovery *d)
         }
         begin_round(d, now_ms);
     }
-    for (struct name *name = d->names; name <= &d->names[d->given_count]; name++) {
+    for (struct name *name = d->names; name < d->names + d->name_count; name++) {
         if (name->is_pending && vxc_lookup_is_over(&name->lookup)) {
             end_lookup(d, name);
         }

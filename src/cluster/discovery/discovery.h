@@ -4,7 +4,7 @@
  * An exchange is one connection with one request and one response, authenticated like a peer
  * connection (exchange.c). A round resolves all names, asks all addresses concurrently, and ends
  * when each has responded or failed, or after VXC_DISCOVERY_ROUND_MS. It also asks the primary that
- * a member named in the previous round, which need not be among the names.
+ * a member named in the previous round, and the owner's extra addresses.
  *
  * Loop thread only. */
 #ifndef VXC_CLUSTER_DISCOVERY_DISCOVERY_H
@@ -31,6 +31,8 @@ struct vxc_discovery_options {
     void (*request)(void *data, struct vxc_discovery_request *request);
     void (*respond)(void *data, const struct vxc_discovery_request *request,
                     struct vxc_discovery_response *response);
+    /* Adds the extra addresses of the round that begins. */
+    void (*also_ask)(void *data, struct vxc_cluster_spec *extra);
     /* The answers are borrowed. Returns the ms until the next round, to which jitter is added. */
     uint64_t (*on_round)(void *data, const struct vxc_discovery_answer *answers, size_t count);
 };

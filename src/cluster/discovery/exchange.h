@@ -10,10 +10,12 @@
 struct vxc_discovery_request {
     uint64_t incarnation;
     uint64_t node_id; /* 0 = a candidate */
-    /* Set: the sender asks to be added to this cluster, or as a standby to be promoted. */
+    /* Of a candidate: it asks to be added to this cluster. Of a member: its own; a standby thereby
+     * asks to be promoted. */
     bool has_cluster_id;
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
     char address[VXC_ADDRESS_TEXT_MAX]; /* of the sender; "" = not known */
+    bool is_anonymous;                  /* received with neither a secret nor a node certificate */
 };
 
 /* The nodes that are to found a cluster, in the order of their ids from 1. */
@@ -35,6 +37,8 @@ struct vxc_discovery_response {
     uint64_t attempt;
     struct vxc_founders promised;       /* durable; count 0 = no promise in this attempt */
     char address[VXC_ADDRESS_TEXT_MAX]; /* its own; "" = not known yet */
+    char site[VXC_SITE_TEXT_SIZE];      /* its --site; "" = none */
+    uint64_t choice; /* the sum of the incarnations of the founders that it picks; 0 = none */
 
     /* Of a member: */
     bool has_cluster_id;
@@ -49,7 +53,8 @@ struct vxc_discovery_response {
 struct vxc_discovery_answer {
     char address[VXC_ADDRESS_TEXT_MAX]; /* numeric, or a name that did not resolve */
     char name[VXC_ADDRESS_TEXT_MAX]; /* the name if it stands for this node alone, else the same */
-    bool is_referral;                /* a member named it as the primary; not in --discover */
+    uint32_t position;               /* of that name in --discover */
+    bool is_referral;                /* not in --discover: a named primary, or an extra address */
     struct vxc_error error;          /* code 0 = there is a response */
     struct vxc_discovery_response response;
 };

@@ -42,12 +42,18 @@ void vxc_formation_request(const struct vxc_formation *f, struct vxc_discovery_r
 
 void vxc_formation_respond(const struct vxc_formation *f, struct vxc_discovery_response *response)
 {
-    *response = (struct vxc_discovery_response){.incarnation = f->record.incarnation,
-                                                .life = f->life,
-                                                .expect = f->expect,
-                                                .attempt = f->record.attempt,
-                                                .promised = f->record.promised};
+    *response =
+        (struct vxc_discovery_response){.incarnation = f->record.incarnation,
+                                        .life = f->life,
+                                        .expect = f->expect,
+                                        .attempt = f->record.attempt,
+                                        .promised = f->record.promised,
+                                        .choice = f->record.promised.count > 0 ? 0 : f->choice};
+    for (uint32_t i = 0; i < f->record.promised.count; i++) {
+        response->choice += f->record.promised.list[i].incarnation; /* also after a restart */
+    }
     memcpy(response->address, f->address, sizeof response->address);
+    memcpy(response->site, f->site, sizeof response->site);
 }
 
 static const struct vxc_discovery_response *response_at(struct round round, size_t i)
@@ -58,6 +64,17 @@ static const struct vxc_discovery_response *response_at(struct round round, size
 static bool is_same_id(const uint8_t *a, const uint8_t *b)
 {
     return memcmp(a, b, VXC_CLUSTER_ID_SIZE) == 0;
+}
+
+void vxc_formation_hear(struct vxc_formation *f, const struct vxc_discovery_request *request)
+{
+    const bool is_wanted = f->pinned_id == NULL || !request->has_cluster_id ||
+                           is_same_id(f->pinned_id, request->cluster_id);
+
+    if (request->node_id != 0 && !request->is_anonymous && is_wanted &&
+        !VXC_PLANTED(discovery_ignores_contact)) {
+        f->contact = *request;
+    }
 }
 
 static bool is_same_list(const struct vxc_founders *a, const struct vxc_founders *b)
@@ -122,21 +139,31 @@ static bool is_promised_cluster(const struct vxc_formation *f, const uint8_t *cl
 }
 
 /* The member whose answer counts: the primary if it responded. NULL: no acceptable cluster did.
- * *other is a member of a second cluster, or NULL. */
+ * *other is a member of a second cluster, or NULL. The cluster that --discover leads to takes
+ * precedence over one that made contact, such as the standby site from before a restore. */
 static const struct vxc_discovery_answer *find_member(const struct vxc_formation *f,
                                                       struct round round,
                                                       const struct vxc_discovery_answer **other)
 {
     const struct vxc_discovery_answer *member = NULL;
+    const struct vxc_discovery_answer *listed = NULL;
 
     *other = NULL;
+    for (size_t i = 0; i < round.count; i++) {
+        if (response_at(round, i) != NULL && response_at(round, i)->has_cluster_id &&
+            !round.answers[i].is_referral) {
+            listed = &round.answers[i];
+        }
+    }
     for (size_t i = 0; i < round.count; i++) {
         const struct vxc_discovery_response *r = response_at(round, i);
         const uint8_t *wanted = f->pinned_id != NULL ? f->pinned_id
                                 : member != NULL     ? member->response.cluster_id
                                                      : NULL;
 
-        if (r == NULL || !r->has_cluster_id) {
+        if (r == NULL || !r->has_cluster_id ||
+            (f->pinned_id == NULL && listed != NULL && round.answers[i].is_referral &&
+             !is_same_id(listed->response.cluster_id, r->cluster_id))) {
             continue;
         }
         if (wanted != NULL && !is_same_id(wanted, r->cluster_id)) {
@@ -269,7 +296,92 @@ static void gather(struct round round, struct view *view)
     }
 }
 
-/* Whether the round shows exactly the expected candidates; if not, sets the reason. */
+/* The first place in --discover that leads to this candidate. */
+static uint32_t position_of(struct round round, const struct vxc_discovery_response *candidate)
+{
+    uint32_t position = UINT32_MAX;
+
+    for (size_t i = 0; i < round.count; i++) {
+        if (round.answers[i].response.incarnation == candidate->incarnation &&
+            round.answers[i].position < position) {
+            position = round.answers[i].position;
+        }
+    }
+    return position;
+}
+
+/* Of too many candidates, those that the first names of --discover lead to. False if no names lead
+ * to exactly `expect`, or if one of the rest shares a site with them and may be meant instead. */
+static bool pick_first(const struct vxc_formation *f, struct round round, const struct view *view,
+                       struct view *first)
+{
+    first->count = 0;
+    for (uint32_t position = 0;
+         first->count < f->expect && position < VXC_CONFIGURATION_MEMBERS_MAX; position++) {
+        for (uint32_t i = 0; i < view->count; i++) {
+            if (position_of(round, view->list[i]) == position) {
+                first->list[first->count++] = view->list[i];
+            }
+        }
+    }
+    for (uint32_t i = 0; first->count == f->expect && i < view->count; i++) {
+        const bool is_rest =
+            position_of(round, view->list[i]) > position_of(round, first->list[first->count - 1]);
+
+        for (uint32_t j = 0; is_rest && j < first->count; j++) {
+            if (strcmp(view->list[i]->site, first->list[j]->site) == 0) {
+                return false;
+            }
+        }
+    }
+    return first->count == f->expect;
+}
+
+/* Reduces the view to the founders; if that fails, sets the reason. Sites that each put themselves
+ * first would found a cluster each, so all candidates have to make the same choice. */
+static bool choose_founders(struct vxc_formation *f, struct round round, struct view *view)
+{
+    struct view first;
+    bool is_founder = false;
+
+    f->choice = 0;
+    if (view->count == f->expect) {
+        return true;
+    }
+    if (view->count < f->expect || view->count > VXC_CONFIGURATION_MEMBERS_MAX ||
+        !pick_first(f, round, view, &first)) {
+        (void)wait_for(
+            f, "--discover leads to %" PRIu32 " empty nodes, but --expect is %" PRIu32 ": %s",
+            view->count, f->expect,
+            view->count < f->expect ? "start the others"
+                                    : "start only that many, or list only the founders, until the "
+                                      "cluster exists; standby sites may follow them in the list");
+        return false;
+    }
+    for (uint32_t i = 0; i < first.count; i++) {
+        f->choice += first.list[i]->incarnation;
+        is_founder = is_founder || first.list[i]->incarnation == f->record.incarnation;
+    }
+    for (uint32_t i = 0; i < view->count; i++) {
+        if (view->list[i]->choice != f->choice && !VXC_PLANTED(discovery_choice_is_local)) {
+            (void)wait_for(f,
+                           "the node at %.100s has not chosen the same founders: if that lasts, "
+                           "give all nodes the same --discover, in the same order",
+                           view->list[i]->address);
+            return false;
+        }
+    }
+    if (!is_founder) {
+        (void)wait_for(f,
+                       "the first %" PRIu32 " nodes of --discover have not created the cluster "
+                       "yet; their logs have the reason",
+                       f->expect);
+    }
+    *view = first;
+    return is_founder;
+}
+
+/* Whether the round shows only candidates, this one among them; if not, sets the reason. */
 static bool is_complete(struct vxc_formation *f, struct round round, const struct view *view)
 {
     for (size_t i = 0; i < round.count; i++) {
@@ -299,15 +411,6 @@ static bool is_complete(struct vxc_formation *f, struct round round, const struc
         (void)wait_for(f,
                        "no cluster exists yet, and no address of --discover leads to this node, so "
                        "it is not a founder; if it should be, check --discover, --host and --port");
-        return false;
-    }
-    if (view->count != f->expect) {
-        (void)wait_for(
-            f, "--discover leads to %" PRIu32 " empty nodes, but --expect is %" PRIu32 ": %s",
-            view->count, f->expect,
-            view->count < f->expect ? "start the others"
-                                    : "start only that many, or list only the founders, "
-                                      "until the cluster exists");
         return false;
     }
     return true;
@@ -346,8 +449,12 @@ static enum vxc_formation_step consider_founding(struct vxc_formation *f, struct
     bool others_differ = false;
 
     gather(round, &view);
-    if (!is_complete(f, round, &view) || !has_addresses(f, round, &view)) {
+    if (!is_complete(f, round, &view) || !choose_founders(f, round, &view) ||
+        !has_addresses(f, round, &view)) {
         return VXC_FORMATION_WAIT;
+    }
+    if (f->is_listening) {
+        return wait_for(f, "checking that no existing cluster contacts this node");
     }
     qsort((void *)view.list, view.count, sizeof(const struct vxc_discovery_response *), by_address);
     for (; founders.count < view.count; founders.count++) {
@@ -434,6 +541,14 @@ enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
                         "the members of cluster %s no longer respond: start them, or restart this "
                         "node if that cluster was deleted on purpose",
                         id);
+    }
+    if (f->contact.node_id != 0) {
+        return wait_for(f,
+                        "member %" PRIu64 " of an existing cluster has contacted this node, which "
+                        "cannot reach it (%.100s): add the running members to --discover, or "
+                        "if that cluster is obsolete, stop it and restart this node",
+                        f->contact.node_id,
+                        f->contact.address[0] != '\0' ? f->contact.address : "address unknown");
     }
     return f->record.promised.count > 0 ? await_promises(f, round) : consider_founding(f, round);
 }

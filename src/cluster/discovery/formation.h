@@ -4,12 +4,14 @@
  * vxc_formation_decide(), and responds to other nodes with vxc_formation_respond().
  *
  * Joining. If any answer comes from a cluster, the candidate never founds one. It asks the primary
- * for an id (enrollment.h) and waits until it has one.
+ * for an id (enrollment.h) and waits until it has one. An authenticated request from a member has
+ * the same effect: --discover may name only a lost site, so the owner asks that member too.
  *
  * Founding is an atomic commit among exactly `expect` candidates:
  *
  *   1. A candidate whose round shows exactly that many, itself included, and no address without a
- *      response, durably promises itself to their list.
+ *      response, durably promises itself to their list. If it shows more, the founders are the
+ *      first ones in --discover, provided that the rest are in other sites and choose the same.
  *   2. A candidate that sees the same promise from all of them, or a member of the cluster that
  *      they found, becomes a founder. Its id is its position in the list, and the cluster id is the
  *      hash of the list, so the peer handshake rejects the founders of any other list.
@@ -39,10 +41,15 @@ struct vxc_formation {
     uint64_t life;                      /* random for each process; never 0 */
     const uint8_t *pinned_id;           /* --cluster-id; NULL = none; borrowed */
     char address[VXC_ADDRESS_TEXT_MAX]; /* of this node; "" = not known; may change */
+    char site[VXC_SITE_TEXT_SIZE];      /* "" = none */
+    bool is_listening;                  /* a member may yet contact it: it makes no promise */
     struct vxc_formation_record record; /* as loaded, or only a new incarnation */
 
     char reason[VXC_ERROR_TEXT_MAX]; /* what the last round left it waiting for */
+    struct vxc_discovery_request
+        contact; /* from a member, which is to be asked; node_id 0 = none */
     /* private: */
+    uint64_t choice;
     bool has_seen_cluster;
     bool wants_cluster; /* the last round showed exactly one cluster that it may join */
     uint8_t seen_id[VXC_CLUSTER_ID_SIZE];
@@ -59,6 +66,9 @@ enum vxc_formation_step {
 
 void vxc_formation_request(const struct vxc_formation *formation,
                            struct vxc_discovery_request *request);
+/* Takes note of a request that this candidate has received. */
+void vxc_formation_hear(struct vxc_formation *formation,
+                        const struct vxc_discovery_request *request);
 void vxc_formation_respond(const struct vxc_formation *formation,
                            struct vxc_discovery_response *response);
 /* `answers` has one element for each address that was asked and each name that did not resolve. */

@@ -132,6 +132,111 @@ static void founders_get_ids_in_the_order_of_their_addresses(void **state)
     }
 }
 
+/* Six nodes in two sites. The list has one name for each site; `first` is a node of the first. */
+static void ask_sites(size_t first)
+{
+    for (size_t i = 0; i < 6; i++) {
+        (void)snprintf(nodes[i].site, sizeof nodes[i].site, "%s", i < 3 ? "east" : "west");
+    }
+    ask(6);
+    for (size_t i = 0; i < 6; i++) {
+        answers[5 - i].position = i / 3 != first / 3;
+    }
+}
+
+static void the_first_site_of_the_list_founds_the_cluster(void **state)
+{
+    (void)state;
+    create(6, 3);
+    ask_sites(3);
+    for (size_t i = 0; i < 6; i++) {
+        waits(i, "has not chosen the same founders");
+    }
+    ask_sites(3);
+    waits(0, "the first 3 nodes of --discover");
+    decides(3, VXC_FORMATION_SAVE);
+    nodes[3] = (struct vxc_formation){.expect = 3, .life = 9, .record = nodes[3].record};
+    set_text(nodes[3].address, "node-3:7400"); /* it has restarted */
+    ask_sites(3);
+    decides(4, VXC_FORMATION_SAVE);
+    decides(5, VXC_FORMATION_SAVE);
+    ask_sites(3);
+    for (size_t i = 3; i < 6; i++) {
+        decides(i, VXC_FORMATION_DONE);
+        assert_int_equal(nodes[i].record.node_id, i - 2);
+    }
+}
+
+static void sites_that_each_list_themselves_first_found_nothing(void **state)
+{
+    (void)state;
+    create(6, 3);
+    for (size_t i = 0; i < 18; i++) {
+        ask_sites(i % 6);
+        waits(i % 6, "in the same order");
+    }
+}
+
+static void a_list_that_does_not_single_out_the_founders_is_refused(void **state)
+{
+    (void)state;
+    create(6, 3);
+    ask_sites(0);
+    answers[0].position = 0;
+    waits(0, "leads to 6 empty nodes");
+    ask_sites(0);
+    (void)snprintf(answers[0].response.site, VXC_SITE_TEXT_SIZE, "east");
+    waits(0, "leads to 6 empty nodes");
+}
+
+static void hear(size_t node, const uint8_t *cluster_id, bool is_anonymous)
+{
+    struct vxc_discovery_request request = {
+        .incarnation = 9, .node_id = 4, .has_cluster_id = true, .is_anonymous = is_anonymous};
+
+    memcpy(request.cluster_id, cluster_id, VXC_CLUSTER_ID_SIZE);
+    set_text(request.address, "west:7400");
+    vxc_formation_hear(&nodes[node], &request);
+}
+
+static void a_node_that_a_member_has_contacted_joins_its_cluster(void **state)
+{
+    (void)state;
+    create(3, 3);
+    nodes[0].is_listening = true;
+    ask(3);
+    waits(0, "no existing cluster contacts this node");
+    nodes[0].is_listening = false;
+    hear(0, cluster_a, false);
+    waits(0, "member 4 of an existing cluster has contacted this node");
+    assert_string_equal(nodes[0].contact.address, "west:7400");
+    add_member("west:7400", cluster_a)->is_primary = true;
+    answers[3].is_referral = true;
+    waits(0, "joining cluster " CLUSTER_A);
+    assert_true(asks_to_join(0, cluster_a));
+}
+
+static void a_listed_cluster_precedes_one_that_made_contact(void **state)
+{
+    (void)state;
+    create(1, 3);
+    hear(0, cluster_b, false);
+    (void)add_member("west:7400", cluster_b);
+    answers[0].is_referral = true;
+    add_member("restored:7400", cluster_a)->is_primary = true;
+    waits(0, "joining cluster " CLUSTER_A);
+}
+
+static void an_anonymous_or_unwanted_member_is_no_contact(void **state)
+{
+    (void)state;
+    create(1, 1);
+    hear(0, cluster_a, true);
+    nodes[0].pinned_id = cluster_b;
+    hear(0, cluster_a, false);
+    assert_int_equal(nodes[0].contact.node_id, 0);
+}
+
 static void too_few_or_too_many_nodes_wait(void **state)
 {
     (void)state;
@@ -512,6 +617,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(founders_get_ids_in_the_order_of_their_addresses),
+        cmocka_unit_test(the_first_site_of_the_list_founds_the_cluster),
+        cmocka_unit_test(sites_that_each_list_themselves_first_found_nothing),
+        cmocka_unit_test(a_list_that_does_not_single_out_the_founders_is_refused),
+        cmocka_unit_test(a_node_that_a_member_has_contacted_joins_its_cluster),
+        cmocka_unit_test(a_listed_cluster_precedes_one_that_made_contact),
+        cmocka_unit_test(an_anonymous_or_unwanted_member_is_no_contact),
         cmocka_unit_test(too_few_or_too_many_nodes_wait),
         cmocka_unit_test(a_node_with_two_addresses_counts_once),
         cmocka_unit_test(an_address_without_a_response_prevents_founding),
