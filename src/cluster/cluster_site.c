@@ -34,8 +34,8 @@ static bool knows_primary(const struct vxc_cluster *c)
 const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = find_peer(c, id);
-    const bool is_recorded = c->fsm != NULL && vxc_fsm_format(c->fsm) >= VXC_FORMAT_SITES;
-    const char *recorded = is_recorded ? vxc_fsm_member_site(c->fsm, id) : VXC_SITE_DEFAULT;
+    const bool is_recorded = c->replica != NULL && vxc_replica_has_sites(c->replica);
+    const char *recorded = is_recorded ? vxc_replica_site(c->replica, id) : VXC_SITE_DEFAULT;
 
     if (peer == NULL || peer->said.site[0] == '\0' || strcmp(peer->said.site, recorded) == 0) {
         return recorded;

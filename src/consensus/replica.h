@@ -270,6 +270,12 @@ int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
 int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t flags,
                          struct vxc_error *err);
 
+/* The site of a member. A node without a primary includes entries that it has not applied. Borrowed
+ * until the next turn or message. */
+const char *vxc_replica_site(const struct vxc_replica *replica, uint64_t id);
+/* False while the cluster records no sites. */
+bool vxc_replica_has_sites(const struct vxc_replica *replica);
+
 /* The state has entries that a failover dropped. The image of on_install must come from that peer,
  * may end anywhere, and replaces the log too. */
 bool vxc_replica_has_diverged(const struct vxc_replica *replica);

@@ -9,9 +9,7 @@
 
 bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b)
 {
-    const struct vxc_fsm *fsm = replica->options.fsm;
-
-    return strcmp(vxc_fsm_member_site(fsm, a), vxc_fsm_member_site(fsm, b)) == 0;
+    return strcmp(vxc_replica_site(replica, a), vxc_replica_site(replica, b)) == 0;
 }
 
 bool vxc_replica_other_site_votes(const struct vxc_replica *replica, uint64_t member)

@@ -19,6 +19,8 @@
     "the failover has started but is not complete: %s; check vxc site status, and repeat the "     \
     "failover unless the site is active"
 
+enum { SCAN_BYTES_PER_TURN = 1024 * 1024 }; /* of log: a few milliseconds of reading */
+
 /* What the recent responses say. */
 struct tally {
     uint32_t members;                            /* of the site */
@@ -38,7 +40,7 @@ static uint64_t window_ms(const struct vxc_replica *replica)
 
 static const char *own_site(const struct vxc_replica *replica)
 {
-    return vxc_fsm_member_site(replica->options.fsm, replica->options.node_id);
+    return vxc_replica_site(replica, replica->options.node_id);
 }
 
 static void finish(struct vxc_replica *replica, const struct vxc_error *err,
@@ -413,7 +415,10 @@ uint64_t vxc_replica_coordinate(struct vxc_replica *replica)
     uint64_t now_ms;
 
     if (phase == VXC_FAILOVER_IDLE) {
-        return UINT64_MAX;
+        /* Without a primary, the status must show the sites that a failover would use. */
+        return replica->leader == 0 && vxc_replica_scan_sites(replica, SCAN_BYTES_PER_TURN)
+                   ? 0
+                   : UINT64_MAX;
     }
     now_ms = vxc_replica_now_ms(replica);
     if (now_ms >= f->due_ms) {
@@ -442,7 +447,8 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
     const struct vxc_clock *clock = replica->options.clock;
     int rv;
 
-    if (vxc_fsm_format(replica->options.fsm) < VXC_FORMAT_SITES) {
+    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* nothing is left */
+    if (!vxc_replica_has_sites(replica)) {
         return vxc_error_set(err, VXC_EUNSUPPORTED,
                              "the state of node %" PRIu64
                              " has no sites: a member ran a release without them, or this node "

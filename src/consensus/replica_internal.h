@@ -15,6 +15,7 @@
  *   replica_stall.c    a state file that hangs
  *   replica_lag.c      replication lag
  *   replica_epoch.c    messages of other epochs
+ *   replica_sites.c    sites in entries that are not applied yet
  *   replica_switchover.c, replica_failover.c, replica_promise.c   changes of the active site
  */
 #ifndef VXC_CONSENSUS_REPLICA_INTERNAL_H
@@ -50,6 +51,18 @@ struct vxc_replica_lag {
     uint32_t round_trip_ms;
     uint32_t count;
     struct vxc_peer_lag_result results[VXC_LAG_RESULTS_MAX]; /* not applied yet, oldest first */
+};
+
+struct vxc_logged_site {
+    uint64_t id;
+    uint64_t index, term; /* of the entry that sets it */
+    char name[VXC_SITE_TEXT_SIZE];
+};
+
+struct vxc_replica_sites {
+    uint64_t index, term; /* of the last entry that was scanned */
+    uint32_t count;
+    struct vxc_logged_site logged[VXC_REPLICA_PEERS_MAX];
 };
 
 struct vxc_survey_answer {
@@ -269,6 +282,7 @@ struct vxc_replica {
     struct vxc_buffer install_configuration;
 
     /* sites */
+    struct vxc_replica_sites sites;
     struct vxc_replica_lag lag;
     struct vxc_replica_failover failover;
     bool diverged;
@@ -334,6 +348,11 @@ uint64_t vxc_replica_last_term(const struct vxc_replica *replica);
 bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b);
 /* Whether the newest configuration has a voter outside the site of this member. */
 bool vxc_replica_other_site_votes(const struct vxc_replica *replica, uint64_t member);
+
+/* ---- replica_sites.c ---- */
+
+/* Reads about bytes_max of the unapplied log for vxc_replica_site(). True if more is left. */
+bool vxc_replica_scan_sites(struct vxc_replica *replica, uint64_t bytes_max);
 
 /* ---- replica_switchover.c ---- */
 

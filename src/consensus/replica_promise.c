@@ -106,6 +106,7 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
     uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX];
     struct vxc_peer_survey_result result = {.attempt = survey->attempt};
 
+    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* nothing is left */
     reserve(replica, coordinator, survey->dry_run);
     promise(replica, coordinator, survey->promise_term);
     result.term = replica->vote.term;
@@ -162,8 +163,7 @@ void vxc_replica_plan_epoch(const struct vxc_replica *replica,
 
     *failover = (struct vxc_failover){
         .unix_ms = order->unix_ms, .lag_ms = order->lag_ms, .silent_ms = order->silent_ms};
-    vxc_site_copy(failover->site,
-                  vxc_slice_of_string(vxc_fsm_member_site(replica->options.fsm, self)));
+    vxc_site_copy(failover->site, vxc_slice_of_string(vxc_replica_site(replica, self)));
     vxc_engine_configuration(replica->engine, &newest);
     next->count = 0;
     for (uint32_t i = 0; i < newest.count; i++) {
@@ -240,6 +240,7 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
          vxc_log_type(log, last_index) == VXC_LOG_CHANGE)) {
         return;
     }
+    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* nothing is left */
     vxc_replica_plan_epoch(replica, order, &failover, &next);
     if (failover.voters == 0) {
         return;

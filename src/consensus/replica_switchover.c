@@ -28,7 +28,7 @@ int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
 
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; i < newest.count; i++) {
-        const char *name = vxc_fsm_member_site(replica->options.fsm, newest.members[i].id);
+        const char *name = vxc_replica_site(replica, newest.members[i].id);
         uint32_t first = 0;
 
         if (strcmp(name, site) == 0) {

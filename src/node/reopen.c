@@ -187,8 +187,8 @@ static void close_all(struct vxc_node *n)
     vxc_snapshots_set_store(n->snapshots, NULL);
     vxc_replica_stop(n->replica);
     n->replica = NULL;
+    vxc_cluster_set_replica(n->cluster, NULL, NULL); /* first: the gateway asks it for sites */
     vxc_gateway_set_replica(n->gateway, NULL, NULL);
-    vxc_cluster_set_replica(n->cluster, NULL, NULL);
     vxc_loop_unwatch(n->loop, vxc_log_fd(n->log));
     if (n->store != NULL) {
         vxc_loop_unwatch(n->loop, vxc_store_fd(n->store));

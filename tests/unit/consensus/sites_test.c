@@ -242,6 +242,31 @@ static void the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch(void
     cluster_destroy(&c);
 }
 
+static void a_standby_that_crashed_before_its_first_commit_fails_over(void **state)
+{
+    struct write write = {.proposal = {.data = &write}};
+    struct cluster c;
+
+    (void)state;
+    create(&c, "a");
+    put(&c, 1, "k", "v");
+    assert_int_equal(join_node(&c), 2);
+    assert_int_equal(vxc_replica_add_standby(c.worlds[1].replica, 2, &write.proposal, NULL), 0);
+    commit(&c, (struct vxc_command){.op = VXC_OP_SITE_SET, .a = 2, .name = vxc_slice("b", 1)});
+    while (status_of(&c, 2).durable_index < status_of(&c, 1).last_index) {
+        cluster_turn(&c);
+    }
+    crash(&c, 1);
+    crash(&c, 2);
+    start_node(&c, 2);
+    assert_string_equal(vxc_fsm_member_site(c.worlds[2].fsm, 2), VXC_SITE_DEFAULT);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    assert_string_equal(c.worlds[2].failover.site, "b");
+    assert_int_equal(c.worlds[2].failover.removed_count, 1);
+    has(&c, 2, "k", "v");
+    cluster_destroy(&c);
+}
+
 static void of_two_concurrent_failovers_one_is_refused(void **state)
 {
     struct cluster c;
@@ -704,6 +729,7 @@ int main(void)
         cmocka_unit_test(a_switchover_is_refused_before_it_changes_anything),
         cmocka_unit_test(the_last_voter_survives_a_crash_in_the_last_step),
         cmocka_unit_test(the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch),
+        cmocka_unit_test(a_standby_that_crashed_before_its_first_commit_fails_over),
         cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
         cmocka_unit_test(a_failover_that_elected_no_primary_can_be_repeated),
