@@ -284,10 +284,13 @@
 /* Election timeouts for which the active site must be silent before a failover: it would have
  * elected a new primary by then. */
 #define VXC_FAILOVER_SILENCE_TIMES 2u
-#define VXC_FAILOVER_POLL_MS       25u    /* adds to the recovery time at most twice */
-#define VXC_FAILOVER_APPLY_MS_MAX  60000u /* a request is not held longer for a slow apply */
-#define VXC_LAG_INTERVAL_MS        20u    /* between requests from another site; adds to the lag */
-#define VXC_LAG_RESULTS_MAX        64u    /* unapplied; then every other one is dropped */
+#define VXC_FAILOVER_POLL_MS       25u /* adds to the recovery time at most twice */
+/* One message of an adopted log: 5 Mbit/s carry it within the default election timeout. */
+#define VXC_FAILOVER_COPY_BYTES   (256u * VXC_KIB)
+#define VXC_FAILOVER_COPY_TIMES   3u /* election timeouts without one, each with a new request */
+#define VXC_FAILOVER_APPLY_MS_MAX 60000u /* a request is not held longer for a slow apply */
+#define VXC_LAG_INTERVAL_MS       20u    /* between requests from another site; adds to the lag */
+#define VXC_LAG_RESULTS_MAX       64u    /* unapplied; then every other one is dropped */
 /* A voter that lags more would hold up commits for as long. */
 #define VXC_PROMOTION_LAG_MS_MAX 1000u
 /* a state that gives higher tokens is damaged: the clock gets there in 140,000 years */

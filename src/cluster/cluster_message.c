@@ -16,7 +16,7 @@ static_assert(VXC_FRAME_HEADER_SIZE + 4 * 8 + 4 + 4 + ENTRY_HEAD_SIZE + VXC_ENTR
 /* ---- out ---- */
 
 /* The other messages go through the general codec; these bytes are many, and are copied once. */
-static int encode_append(const struct vxc_engine_message *m, struct vxc_buffer *out)
+static int encode_append(uint16_t kind, const struct vxc_engine_message *m, struct vxc_buffer *out)
 {
     size_t size = 0;
     size_t at;
@@ -30,7 +30,7 @@ static int encode_append(const struct vxc_engine_message *m, struct vxc_buffer *
     if (vxc_buffer_reserve(out, VXC_FRAME_HEADER_SIZE + 4 * 8 + 4 + 4 + size) != 0) {
         return VXC_ENOMEM;
     }
-    at = vxc_frame_begin(out, VXC_FRAME_EVENT, VXC_KIND_PEER_APPEND, 0);
+    at = vxc_frame_begin(out, VXC_FRAME_EVENT, kind, 0);
     /* the room is there: none of these fails */
     (void)vxc_buffer_put_u64(out, m->term);
     (void)vxc_buffer_put_u64(out, m->append.prev_index);
@@ -95,7 +95,10 @@ int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_b
     struct vxc_message m;
 
     if (message->type == VXC_PEER_ENGINE && message->engine.type == VXC_ENGINE_APPEND) {
-        return encode_append(&message->engine, out);
+        return encode_append(VXC_KIND_PEER_APPEND, &message->engine, out);
+    }
+    if (message->type == VXC_PEER_LOG) {
+        return encode_append(VXC_KIND_PEER_LOG, &message->engine, out);
     }
     memset(&m, 0, sizeof m);
     switch (message->type) {
@@ -184,7 +187,8 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
     struct vxc_engine_message *engine = &out->engine;
     struct vxc_message m;
 
-    if ((kind < VXC_KIND_PEER_DISK_FULL || kind > VXC_KIND_PEER_FAILOVER) &&
+    if ((kind < VXC_KIND_PEER_DISK_FULL || kind > VXC_KIND_PEER_LOG ||
+         kind == VXC_KIND_PEER_FENCE) &&
         (kind < VXC_KIND_PEER_APPEND || kind > VXC_KIND_PEER_IMAGE ||
          kind == VXC_KIND_PEER_MEMBERS)) {
         return VXC_EKIND;
@@ -199,6 +203,10 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
     engine->peer = peer;
     switch (kind) {
     case VXC_KIND_PEER_APPEND:
+        return decode_append(&m.peer_append, entries, engine);
+    case VXC_KIND_PEER_LOG:
+        out->type = VXC_PEER_LOG;
+        (void)vxc_message_decode(VXC_KIND_PEER_APPEND, payload, &m); /* it has the same fields */
         return decode_append(&m.peer_append, entries, engine);
     case VXC_KIND_PEER_APPEND_RESULT:
         engine->type = VXC_ENGINE_APPEND_RESULT;

@@ -1,4 +1,4 @@
-/* The replicas' messages about lag and failover, kinds 331 to 335, as frames and back. */
+/* The replicas' messages about lag and failover, kinds 331 to 337, as frames and back. */
 #include "cluster/cluster_internal.h"
 
 static uint64_t number_of(vxc_field_OPT_U64 optional)
@@ -60,6 +60,9 @@ int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_b
         };
     } else if (message->type == VXC_PEER_SURVEY_RESULT) {
         fill_survey_result(&message->survey_result, &m);
+    } else if (message->type == VXC_PEER_LOG_WANT) {
+        m.kind = VXC_KIND_PEER_LOG_WANT;
+        m.peer_log_want.prev_index = message->log_want.prev_index;
     } else {
         for (size_t i = 0; i < order->voter_count; i++) {
             vxc_store_u32(voters + 4 * i, order->voters[i]);
@@ -150,6 +153,10 @@ int vxc_site_message_take(const struct vxc_message *m, struct vxc_peer_message *
         return vxc_term_epoch(m->peer_failover.term) > 1
                    ? take_order(&m->peer_failover, &out->failover)
                    : VXC_EPROTO;
+    case VXC_KIND_PEER_LOG_WANT:
+        out->type = VXC_PEER_LOG_WANT;
+        out->log_want.prev_index = m->peer_log_want.prev_index;
+        return 0;
     default:
         return VXC_EKIND;
     }

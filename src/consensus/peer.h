@@ -22,6 +22,8 @@ enum vxc_peer_message_type {
     VXC_PEER_SURVEY = 9, /* replica_failover.c */
     VXC_PEER_SURVEY_RESULT = 10,
     VXC_PEER_FAILOVER = 11,
+    VXC_PEER_LOG_WANT = 12, /* replica_adopt.c */
+    VXC_PEER_LOG = 13,      /* `engine` is an append, with the term of the sender's last entry */
 };
 
 /* docs/protocol.md describes the fields of these. UINT64_MAX stands for an absent one. */
@@ -45,6 +47,7 @@ enum {
     VXC_SURVEY_CANNOT_STORE = 2,
     VXC_SURVEY_CONFIGURED = 4,
     VXC_SURVEY_OTHER_VOTERS = 8,
+    VXC_SURVEY_SENDS_LOG = 16,
 };
 
 struct vxc_peer_survey_result {
@@ -77,6 +80,9 @@ struct vxc_peer_message {
         struct {
             uint64_t free_bytes; /* of its file system */
         } disk_full;
+        struct {
+            uint64_t prev_index;
+        } log_want;
         struct vxc_peer_lag lag;
         struct vxc_peer_lag_result lag_result;
         struct vxc_peer_survey survey;

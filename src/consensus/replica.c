@@ -66,24 +66,19 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
 {
     struct vxc_replica *replica = data;
     struct vxc_log *log = replica->options.log;
-    struct vxc_error err = {0};
 
     if (replica->restart_engine) {
         return; /* the same event, of which the vote or an earlier step found no space */
     }
     if (index <= vxc_log_last_index(log)) {
         const bool drops_configuration = has_configuration_from(log, index);
-        int rv = vxc_log_truncate(log, index, &err);
+        const int rv = vxc_replica_truncate(replica, index, replica->vote.term);
 
-        if (vxc_is_lack(rv)) {
+        if (rv != 0) {
             replica->restart_engine = true;
             vxc_replica_back_off(replica, rv);
             return;
         }
-        if (rv != 0) {
-            vxc_fatal("cannot truncate the Raft log at entry %" PRIu64 ": %s", index, err.text);
-        }
-        replica->flushes = 0; /* what was in flight is no more */
         /* G11: libraft rolls back to the last configuration that it saw committed, which can be
          * several changes old. A new engine takes the newest one in the log. */
         if (drops_configuration && !VXC_PLANTED(g11_configuration_rollback)) {

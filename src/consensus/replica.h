@@ -120,6 +120,9 @@ struct vxc_replica_options {
      * the owner fetches it, stops the replica, puts it in place and starts another one on it. To
      * give up it starts another one on what is there. base is borrowed. NULL: ends the process. */
     void (*on_install)(void *data, uint64_t peer, const struct vxc_log_base *base);
+    /* A newer epoch is about to replace the entries from `index` on, which may have been
+     * acknowledged. Unless this returns 0, they stay and it is called again later. May be NULL. */
+    int (*on_discard)(void *data, uint64_t index, uint64_t epoch);
     /* At a checkpoint a majority of the voters agrees on another digest than ours: our state is
      * damaged, and nothing that is read from it can be trusted. NULL: it is only logged. */
     void (*on_damaged)(void *data, uint64_t index, uint64_t ours, uint64_t theirs);

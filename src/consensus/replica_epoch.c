@@ -2,6 +2,7 @@
  * committed entries, and the previous site may still have a primary. */
 #include "consensus/replica_internal.h"
 
+#include "base/check.h"
 #include "base/order.h"
 #include "base/planted.h"
 
@@ -84,6 +85,27 @@ bool vxc_replica_is_sole_voter(const struct vxc_replica *replica)
 bool vxc_replica_has_diverged(const struct vxc_replica *replica)
 {
     return replica->diverged;
+}
+
+int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t term)
+{
+    const struct vxc_replica_options *options = &replica->options;
+    struct vxc_error err = {0};
+    int rv;
+
+    if (!vxc_terms_share_epoch(vxc_log_term(options->log, index), term) &&
+        options->on_discard != NULL && !VXC_PLANTED(sites_tail_not_saved) &&
+        options->on_discard(options->data, index, vxc_term_epoch(term)) != 0) {
+        return VXC_ENOSPC;
+    }
+    rv = vxc_log_truncate(options->log, index, &err);
+    if (rv != 0 && !vxc_is_lack(rv)) {
+        vxc_fatal("cannot truncate the Raft log at entry %" PRIu64 ": %s", index, err.text);
+    }
+    if (rv == 0) {
+        replica->flushes = 0; /* none is in flight any more */
+    }
+    return rv;
 }
 
 /* A compacted entry cannot be compared, and counts as different. */

@@ -1,7 +1,7 @@
 /* The coordinator of a failover, which is any member of the target site.
  *
- *   survey   For two election timeouts it polls all members and stores nothing. Every refusal is
- *            decided here.
+ *   survey   For two election timeouts it polls all members. If one has a more recent log than the
+ *            site, it copies that (replica_adopt.c). Every refusal is decided here.
  *   promise  A majority of the new voters stores a term of the new epoch, as in an election.
  *   start    Among those, the member with the most recent log appends the failover command and the
  *            new configuration in that term (replica_promise.c). An ordinary election follows.
@@ -27,7 +27,7 @@ struct tally {
     uint32_t count;                              /* of them that take part */
     uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX]; /* of those */
     const struct vxc_survey_answer *best;        /* of those; NULL = none */
-    uint64_t lag_ms, silent_ms;                  /* the lowest */
+    uint64_t silent_ms;                          /* the lowest */
     uint64_t term;                               /* the highest of any member */
     uint64_t configured_epoch;                   /* likewise */
     uint64_t rival;                              /* another coordinator; 0 = none */
@@ -96,15 +96,17 @@ void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
         return;
     }
     if (i == f->answer_count) {
-        f->answer_count++;
-    } else if (vxc_term_epoch(result->term) > vxc_term_epoch(f->answers[i].result.term)) {
+        f->answers[f->answer_count++] = (struct vxc_survey_answer){.id = id, .first = *result};
+    } else if (vxc_term_epoch(result->term) > vxc_term_epoch(f->answers[i].result.term) &&
+               (id != replica->options.node_id || result->term != f->adoption.raised_term)) {
         f->overtaken = true; /* matters only during the survey */
     }
     if (vxc_replica_share_site(replica, id, replica->options.node_id) &&
         follows_newer_epoch(replica, result)) {
         f->overtaken = true;
     }
-    f->answers[i] = (struct vxc_survey_answer){.id = id, .sent_ms = sent_ms, .result = *result};
+    f->answers[i].sent_ms = sent_ms;
+    f->answers[i].result = *result;
 }
 
 static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
@@ -135,8 +137,8 @@ static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
     }
 }
 
-static bool is_more_recent(const struct vxc_peer_survey_result *a,
-                           const struct vxc_peer_survey_result *b)
+bool vxc_survey_is_more_recent(const struct vxc_peer_survey_result *a,
+                               const struct vxc_peer_survey_result *b)
 {
     if (VXC_PLANTED(sites_failover_from_any_log)) {
         return false;
@@ -145,31 +147,25 @@ static bool is_more_recent(const struct vxc_peer_survey_result *a,
                                         : a->last_index > b->last_index;
 }
 
-/* A lag behind the primary of another epoch does not bound what the kept log lacks. */
-static bool shares_epoch_with_best(const struct tally *t, const struct vxc_survey_answer *a)
-{
-    return t->best == NULL ||
-           vxc_terms_share_epoch(a->result.last_term, t->best->result.last_term) ||
-           VXC_PLANTED(failover_lag_of_any_epoch);
-}
-
-static void count_participant(struct tally *t, const struct vxc_survey_answer *a, uint64_t now_ms)
+static void count_participant(struct tally *t, const struct vxc_survey_answer *a)
 {
     t->ids[t->count++] = (uint32_t)a->id;
-    if (t->best == NULL || is_more_recent(&a->result, &t->best->result)) {
-        t->lag_ms = shares_epoch_with_best(t, a) ? t->lag_ms : UINT64_MAX;
+    if (t->best == NULL || vxc_survey_is_more_recent(&a->result, &t->best->result)) {
         t->best = a;
     }
-    if (a->result.lag_ms != UINT64_MAX && shares_epoch_with_best(t, a)) {
-        t->lag_ms = vxc_min_u64(t->lag_ms, a->result.lag_ms + (now_ms - a->sent_ms) + 1);
-    }
+}
+
+static bool is_reachable(const struct vxc_replica *replica, const struct vxc_survey_answer *a,
+                         uint64_t now_ms)
+{
+    return now_ms - a->sent_ms <= replica->options.election_timeout_ms;
 }
 
 static struct tally count_answers(const struct vxc_replica *replica, uint64_t now_ms)
 {
     const struct vxc_replica_failover *f = &replica->failover;
     const uint64_t self = replica->options.node_id;
-    struct tally t = {.lag_ms = UINT64_MAX, .silent_ms = UINT64_MAX};
+    struct tally t = {.silent_ms = UINT64_MAX};
 
     t.members = vxc_replica_site_members(replica, self, t.ids);
     for (uint32_t i = 0; i < f->answer_count; i++) {
@@ -180,8 +176,7 @@ static struct tally count_answers(const struct vxc_replica *replica, uint64_t no
         if ((r->flags & VXC_SURVEY_CONFIGURED) != 0) {
             t.configured_epoch = vxc_max_u64(t.configured_epoch, vxc_term_epoch(r->last_term));
         }
-        if (f->phase == VXC_FAILOVER_SURVEY &&
-            now_ms - a->sent_ms > replica->options.election_timeout_ms) {
+        if (f->phase == VXC_FAILOVER_SURVEY && !is_reachable(replica, a, now_ms)) {
             continue;
         }
         t.silent_ms = vxc_min_u64(t.silent_ms, r->silent_ms);
@@ -193,7 +188,7 @@ static struct tally count_answers(const struct vxc_replica *replica, uint64_t no
         if (vxc_replica_share_site(replica, a->id, self) &&
             (f->phase == VXC_FAILOVER_SURVEY ? (r->flags & VXC_SURVEY_CANNOT_STORE) == 0
                                              : (r->flags & VXC_SURVEY_PROMISED) != 0)) {
-            count_participant(&t, a, now_ms);
+            count_participant(&t, a);
         }
     }
     if (t.best != NULL && t.best->result.site_members > t.members) {
@@ -216,7 +211,8 @@ static bool missed_switchover(const struct vxc_replica *replica, const struct ta
                                                .last_term = vxc_replica_last_term(replica)};
 
     return t->best != NULL && (t->best->result.flags & VXC_SURVEY_OTHER_VOTERS) != 0 &&
-           is_more_recent(&t->best->result, &own) && !VXC_PLANTED(failover_missed_switchover);
+           vxc_survey_is_more_recent(&t->best->result, &own) &&
+           !VXC_PLANTED(failover_missed_switchover);
 }
 
 static int check_not_active(const struct vxc_replica *replica, struct vxc_error *err)
@@ -278,6 +274,89 @@ static int judge_survey(const struct vxc_replica *replica, const struct tally *t
                                t->count, t->members, own_site(replica));
 }
 
+/* The most recent log that would be kept. A dry run counts one that it could have adopted. */
+static const struct vxc_peer_survey_result *kept_log(const struct vxc_replica *replica,
+                                                     const struct tally *t)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+    const struct vxc_peer_survey_result *kept = &t->best->result;
+
+    for (uint32_t i = 0; (f->flags & VXC_FAILOVER_DRY_RUN) != 0 && i < f->answer_count; i++) {
+        const struct vxc_survey_answer *a = &f->answers[i];
+
+        if (a->was_source && a->failure == NULL && vxc_survey_is_more_recent(&a->result, kept)) {
+            kept = &a->result;
+        }
+    }
+    return kept;
+}
+
+/* The reachable member with the most recent log that would be lost, and was not tried yet. */
+static struct vxc_survey_answer *choose_source(struct vxc_replica *replica,
+                                               const struct vxc_peer_survey_result *kept,
+                                               uint64_t now_ms)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    struct vxc_survey_answer *source = NULL;
+
+    for (struct vxc_survey_answer *a = f->answers; a < f->answers + f->answer_count; a++) {
+        if (!a->was_source && is_reachable(replica, a, now_ms) &&
+            vxc_survey_is_more_recent(&a->result, source != NULL ? &source->result : kept)) {
+            source = a;
+        }
+    }
+    return VXC_PLANTED(sites_newer_log_ignored) ? NULL : source;
+}
+
+/* A member that the failover removes keeps its log, but one that stays would follow the new one. */
+static int check_nothing_survives(const struct vxc_replica *replica,
+                                  const struct vxc_peer_survey_result *kept, uint64_t now_ms,
+                                  struct vxc_error *err)
+{
+    const struct vxc_replica_failover *f = &replica->failover;
+
+    for (const struct vxc_survey_answer *a = f->answers; a < f->answers + f->answer_count; a++) {
+        if (a->failure != NULL && is_reachable(replica, a, now_ms) &&
+            vxc_survey_is_more_recent(&a->first, kept) &&
+            !vxc_replica_failover_removes(replica, a->id)) {
+            return vxc_error_set(err, VXC_ECONFLICT,
+                                 "member %" PRIu64
+                                 " in site %s has a more recent log (index %" PRIu64
+                                 "), which node %" PRIu64
+                                 " cannot copy (%s): send the failover to that member, and then "
+                                 "switch over; or stop that member, keep its data directory for "
+                                 "vxc site lost-writes, and repeat the failover",
+                                 a->id, vxc_replica_site(replica, a->id), a->result.last_index,
+                                 replica->options.node_id, a->failure);
+        }
+    }
+    return 0;
+}
+
+/* VXC_EBUSY: the survey continues, and judges the members and the configuration again. */
+static int adopt_newer_logs(struct vxc_replica *replica, const struct tally *t, uint64_t now_ms,
+                            struct vxc_error *err)
+{
+    struct vxc_replica_failover *f = &replica->failover;
+    struct vxc_adoption *adoption = &f->adoption;
+    struct vxc_survey_answer *source;
+
+    if (adoption->source != 0 && vxc_replica_adopt(replica, now_ms) == VXC_EBUSY) {
+        return VXC_EBUSY;
+    }
+    for (source = f->answers; source < f->answers + f->answer_count; source++) {
+        source->failure = source->id == adoption->source ? adoption->failure : source->failure;
+    }
+    adoption->source = 0;
+    source = choose_source(replica, kept_log(replica, t), now_ms);
+    if (source == NULL) {
+        return check_nothing_survives(replica, kept_log(replica, t), now_ms, err);
+    }
+    source->was_source = true;
+    vxc_replica_begin_adoption(replica, source);
+    return VXC_EBUSY;
+}
+
 /* Attempts with the same voters share an epoch until one has written its configuration. A member
  * that promised to the losing attempt can then still follow the winner. */
 static uint64_t choose_term(const struct vxc_peer_failover *order, const struct tally *t)
@@ -298,24 +377,36 @@ static uint64_t choose_term(const struct vxc_peer_failover *order, const struct 
     return vxc_epoch_first_term(epoch + 1, tag) + 1;
 }
 
-static void note_loss(struct vxc_replica *replica, const struct tally *t)
+/* The lag of any member whose log is kept bounds the loss, unless it is of another epoch. */
+static void note_loss(struct vxc_replica *replica, const struct vxc_peer_survey_result *kept)
 {
+    struct vxc_replica_failover *f = &replica->failover;
     const struct vxc_clock *clock = replica->options.clock;
+    const uint64_t now_ms = vxc_replica_now_ms(replica);
 
-    replica->failover.order.unix_ms = clock->wall_us(clock->data) / 1000;
-    replica->failover.order.lag_ms = t->lag_ms;
+    f->order.unix_ms = clock->wall_us(clock->data) / 1000;
+    f->order.lag_ms = UINT64_MAX;
+    for (const struct vxc_survey_answer *a = f->answers; a < f->answers + f->answer_count; a++) {
+        if (a->result.lag_ms != UINT64_MAX && !vxc_survey_is_more_recent(&a->result, kept) &&
+            (vxc_terms_share_epoch(a->result.last_term, kept->last_term) ||
+             VXC_PLANTED(failover_lag_of_any_epoch))) {
+            f->order.lag_ms =
+                vxc_min_u64(f->order.lag_ms, a->result.lag_ms + (now_ms - a->sent_ms) + 1);
+        }
+    }
 }
 
 static void report_dry_run(struct vxc_replica *replica, const struct tally *t)
 {
+    const struct vxc_peer_survey_result *kept = kept_log(replica, t);
     struct vxc_configuration next;
     struct vxc_failover failover;
 
-    note_loss(replica, t);
+    note_loss(replica, kept);
     vxc_replica_plan_epoch(replica, &replica->failover.order, &failover, &next);
     failover.epoch = vxc_term_epoch(replica->failover.order.term);
-    failover.index = t->best->result.last_index;
-    failover.term = t->best->result.last_term;
+    failover.index = kept->last_index;
+    failover.term = kept->last_term;
     finish(replica, NULL, &failover);
 }
 
@@ -324,8 +415,9 @@ static void turn_survey(struct vxc_replica *replica, uint64_t now_ms)
     struct vxc_replica_failover *f = &replica->failover;
     const struct tally t = count_answers(replica, now_ms);
     struct vxc_error err = {0};
-    const int rv = judge_survey(replica, &t, now_ms, &err);
+    int rv = judge_survey(replica, &t, now_ms, &err);
 
+    rv = rv != 0 ? rv : adopt_newer_logs(replica, &t, now_ms, &err);
     if (rv != 0) {
         if (rv != VXC_EBUSY) {
             finish(replica, &err, NULL);
@@ -357,7 +449,7 @@ static void turn_promise(struct vxc_replica *replica, uint64_t now_ms)
 
     if (t.count > f->order.voter_count / 2 && has_majority(replica, &t) &&
         (t.count >= f->expected || elapsed_ms >= replica->options.election_timeout_ms)) {
-        note_loss(replica, &t);
+        note_loss(replica, &t.best->result);
         f->founder = t.best->id;
         enter(replica, VXC_FAILOVER_START);
     } else if (elapsed_ms >= window_ms(replica)) {
@@ -475,6 +567,7 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
         f->flags = flags;
         f->answer_count = 0;
         f->overtaken = false;
+        f->adoption = (struct vxc_adoption){0};
         enter(replica, VXC_FAILOVER_SURVEY);
     }
     return rv;

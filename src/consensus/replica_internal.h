@@ -17,6 +17,7 @@
  *   replica_epoch.c    messages of other epochs
  *   replica_sites.c    sites in entries that are not applied yet
  *   replica_switchover.c, replica_failover.c, replica_promise.c   changes of the active site
+ *   replica_adopt.c    a failover copies a more recent log
  */
 #ifndef VXC_CONSENSUS_REPLICA_INTERNAL_H
 #define VXC_CONSENSUS_REPLICA_INTERNAL_H
@@ -69,6 +70,19 @@ struct vxc_survey_answer {
     uint64_t id;
     uint64_t sent_ms; /* of the request */
     struct vxc_peer_survey_result result;
+    struct vxc_peer_survey_result first; /* a log that is still replicated keeps growing */
+    bool was_source;
+    const char *failure; /* why its log could not be adopted */
+};
+
+struct vxc_adoption {
+    uint64_t source;                    /* 0 = none is in progress */
+    struct vxc_peer_survey_result goal; /* the end of its log */
+    uint64_t index;                     /* the entries after this one are requested */
+    uint64_t progress_ms, due_ms;
+    uint64_t raised_term; /* the last that was stored for adopted entries */
+    bool is_done;         /* before the goal, as in a dry run */
+    const char *failure;
 };
 
 enum vxc_failover_phase {
@@ -93,6 +107,7 @@ struct vxc_replica_failover {
     uint32_t expected; /* promises, according to the survey */
     uint64_t founder;  /* the member that writes the first entries */
     struct vxc_peer_failover order;
+    struct vxc_adoption adoption;
     uint32_t answer_count;
     struct vxc_survey_answer answers[VXC_CONFIGURATION_MEMBERS_MAX];
 };
@@ -333,6 +348,9 @@ uint64_t vxc_replica_member_lag_ms(const struct vxc_replica *replica, uint64_t i
 
 /* 0: the engine may have the message; VXC_ECANCELED: drop it; else as vxc_replica_receive(). */
 int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine_message *m);
+/* Removes the entries from `index` on in favor of a log that ends in `term`. Those of another epoch
+ * go to on_discard first. VXC_ENOSPC and VXC_ENOMEM leave the log unchanged. */
+int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t term);
 /* The newest epoch of which the log has a configuration. */
 uint64_t vxc_replica_configured_epoch(const struct vxc_replica *replica);
 /* The term is of a newer one. The node must not campaign, because it would ask the old voters. */
@@ -371,6 +389,20 @@ uint64_t vxc_replica_coordinate(struct vxc_replica *replica);
 void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
                                   const struct vxc_peer_survey_result *result);
 void vxc_replica_abort_failover(struct vxc_replica *replica);
+/* Compares the ends of two logs, as an election does. */
+bool vxc_survey_is_more_recent(const struct vxc_peer_survey_result *a,
+                               const struct vxc_peer_survey_result *b);
+
+/* ---- replica_adopt.c ---- */
+
+void vxc_replica_begin_adoption(struct vxc_replica *replica,
+                                const struct vxc_survey_answer *source);
+/* 0: complete; VXC_EBUSY: in progress; VXC_ECONFLICT: adoption.failure has the reason. */
+int vxc_replica_adopt(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
+                                const struct vxc_engine_message *m);
+/* Completes a VXC_PEER_LOG that has only its prev_index, at the moment it is sent. */
+void vxc_replica_fill_log(struct vxc_replica *replica, struct vxc_peer_message *message);
 
 /* ---- replica_promise.c ---- */
 
@@ -386,6 +418,9 @@ void vxc_replica_plan_epoch(const struct vxc_replica *replica,
 /* The members in the site of member `of`; returns their number. */
 uint32_t vxc_replica_site_members(const struct vxc_replica *replica, uint64_t of, uint32_t *ids);
 bool vxc_failover_has_voter(const struct vxc_peer_failover *order, uint64_t id);
+/* Whether a failover to this node's site removes the member. */
+bool vxc_replica_failover_removes(const struct vxc_replica *replica, uint64_t id);
+bool vxc_replica_can_store(const struct vxc_replica *replica);
 
 /* Bytes of log kept below the base for slow followers, without retention: one segment. */
 uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica);
@@ -591,6 +626,9 @@ uint64_t vxc_replica_announced_commit(const struct vxc_replica *replica, uint64_
 /* Hook of the engine. */
 void vxc_replica_send(void *data, const struct vxc_engine_message *message);
 void vxc_replica_push(struct vxc_replica *replica, uint64_t peer, struct vxc_peer_message message);
+/* Reads the entries of an append into outgoing_entries, up to bytes_max. Returns their number. */
+uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
+                                     const struct vxc_engine_message *append, size_t bytes_max);
 /* Tells a peer that entries had to be left out, and for want of what. */
 void vxc_replica_tell_lack(struct vxc_replica *replica, uint64_t peer, int lack);
 /* To all other members of the newest configuration. */

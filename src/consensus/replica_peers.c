@@ -219,8 +219,8 @@ static bool can_send(const struct vxc_replica *replica, uint64_t id, uint64_t in
 /* Reads entries behind prev_index until bytes_max; how many. What was appended in this life and is
  * not applied yet is in memory and stays there; what is read back from disk lives only until the
  * next read, so it is copied. */
-static uint32_t collect_entries(struct vxc_replica *replica,
-                                const struct vxc_engine_message *append, size_t bytes_max)
+uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
+                                     const struct vxc_engine_message *append, size_t bytes_max)
 {
     const uint32_t count_max = (uint32_t)vxc_min_u64(append->append.count, VXC_PEER_ENTRIES_MAX);
     const uint8_t *copy;
@@ -275,7 +275,7 @@ static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *pe
                         size_t bytes_max, struct vxc_peer_message *message)
 {
     struct vxc_engine_message *first = &vxc_outbox_first(&peer->outbox)->engine;
-    const uint32_t count = collect_entries(replica, first, bytes_max);
+    const uint32_t count = vxc_replica_collect_entries(replica, first, bytes_max);
     uint64_t bytes = 0;
 
     for (uint32_t i = 0; i < count; i++) {
@@ -327,6 +327,9 @@ static bool take_first(struct vxc_replica *replica, struct vxc_replica_peer *pee
     if (!vxc_outbox_is_range(first)) {
         *message = *first;
         vxc_outbox_pop(&peer->outbox);
+        if (message->type == VXC_PEER_LOG) {
+            vxc_replica_fill_log(replica, message);
+        }
     } else if (vxc_flow_is_open(&peer->flow, first->engine.term) &&
                can_send(replica, peer->id, first->engine.append.prev_index + 1)) {
         fill_append(replica, peer, bytes_max, message);
@@ -512,6 +515,15 @@ static int take_site_message(struct vxc_replica *replica, struct vxc_replica_pee
         return 0;
     case VXC_PEER_FAILOVER:
         vxc_replica_on_failover(replica, message->peer, &message->failover);
+        return 0;
+    case VXC_PEER_LOG_WANT:
+        response = (struct vxc_peer_message){
+            .type = VXC_PEER_LOG,
+            .engine = {.append = {.prev_index = message->log_want.prev_index}}};
+        vxc_replica_push(replica, message->peer, response);
+        return 0;
+    case VXC_PEER_LOG:
+        vxc_replica_on_log_entries(replica, message->peer, &message->engine);
         return 0;
     default:
         return VXC_EPROTO;

@@ -45,7 +45,7 @@ uint32_t vxc_replica_site_members(const struct vxc_replica *replica, uint64_t of
     return count;
 }
 
-static bool can_store(const struct vxc_replica *replica)
+bool vxc_replica_can_store(const struct vxc_replica *replica)
 {
     return !replica->disk.hangs && !vxc_replica_log_is_blocked(replica) &&
            vxc_replica_now_ms(replica) >= replica->vote_retry_ms;
@@ -79,7 +79,7 @@ static void promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t 
 {
     const uint64_t ours = replica->vote.term;
 
-    if (term <= ours || !can_store(replica) ||
+    if (term <= ours || !vxc_replica_can_store(replica) ||
         (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_promise)) ||
         (vxc_term_epoch(term) == vxc_term_epoch(ours) && !vxc_terms_share_epoch(term, ours)) ||
         !sync_log(replica->options.log)) {
@@ -104,7 +104,8 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
                                                     const struct vxc_peer_survey *survey)
 {
     uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX];
-    struct vxc_peer_survey_result result = {.attempt = survey->attempt};
+    struct vxc_peer_survey_result result = {.attempt = survey->attempt,
+                                            .flags = VXC_SURVEY_SENDS_LOG};
 
     (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* nothing is left */
     reserve(replica, coordinator, survey->dry_run);
@@ -119,7 +120,7 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
     if (result.term == survey->promise_term && replica->vote.voted_for == coordinator) {
         result.flags |= VXC_SURVEY_PROMISED;
     }
-    if (!can_store(replica) ||
+    if (!vxc_replica_can_store(replica) ||
         (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_counted))) {
         result.flags |= VXC_SURVEY_CANNOT_STORE;
     }
@@ -132,13 +133,15 @@ struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
     return result;
 }
 
-static bool site_has_voter(const struct vxc_replica *replica,
-                           const struct vxc_configuration *configuration, uint64_t of)
+bool vxc_replica_failover_removes(const struct vxc_replica *replica, uint64_t id)
 {
-    for (uint32_t i = 0; i < configuration->count; i++) {
-        if (configuration->members[i].role == VXC_MEMBER_VOTER &&
-            vxc_replica_share_site(replica, configuration->members[i].id, of)) {
-            return true;
+    struct vxc_configuration newest;
+
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        if (newest.members[i].role == VXC_MEMBER_VOTER &&
+            vxc_replica_share_site(replica, newest.members[i].id, id)) {
+            return !vxc_replica_share_site(replica, id, replica->options.node_id);
         }
     }
     return false;
@@ -170,8 +173,7 @@ void vxc_replica_plan_epoch(const struct vxc_replica *replica,
         const uint64_t id = newest.members[i].id;
         const bool votes = vxc_failover_has_voter(order, id);
 
-        if (!votes && !vxc_replica_share_site(replica, id, self) &&
-            site_has_voter(replica, &newest, id)) {
+        if (!votes && vxc_replica_failover_removes(replica, id)) {
             failover->removed[failover->removed_count++] = (uint32_t)id;
             continue;
         }
@@ -235,7 +237,7 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
     int rv;
 
     if (replica->vote.term != order->term || replica->vote.voted_for != coordinator ||
-        !can_store(replica) ||
+        !vxc_replica_can_store(replica) ||
         (vxc_replica_last_term(replica) == order->term &&
          vxc_log_type(log, last_index) == VXC_LOG_CHANGE)) {
         return;

@@ -4,9 +4,11 @@
  * not applied yet. The state alone may therefore lack sites that a failover needs. */
 #include "consensus/replica_internal.h"
 
+#include "base/planted.h"
+
 static bool is_unapplied(const struct vxc_replica *replica, const struct vxc_logged_site *site)
 {
-    return site->index > replica->applied_index &&
+    return site->index > replica->applied_index && !VXC_PLANTED(failover_unapplied_sites) &&
            vxc_log_term(replica->options.log, site->index) == site->term;
 }
 

@@ -354,6 +354,8 @@ static const struct vector all_vectors[] = {
     EVENT("peer_survey_result", PEER_SURVEY_RESULT, peer_survey_result, .attempt = 11, .term = 3, .coordinator = 4, .last_index = 880, .last_term = 3, .lag_ms = {true, 1500}, .silent_ms = {true, 1260}, .site_members = 3),
     EVENT("peer_failover", PEER_FAILOVER, peer_failover, .term = 17592454479873, .unix_ms = 1790000000000, .lag_ms = {true, 1500}, .silent_ms = {true, 1260}, .voters = S("\4\0\0\0\5\0\0\0")),
     EVENT("peer_fence", PEER_FENCE, peer_fence, .epoch = 2, .site = S("west"), .index = 880, .term = 3, .removed = S("\1\0\0\0\2\0\0\0")),
+    EVENT("peer_log_want", PEER_LOG_WANT, peer_log_want, .prev_index = 880),
+    EVENT("peer_log", PEER_LOG, peer_log, .term = 3, .prev_index = 880, .prev_term = 3, .count = 1, .entries = S("\3\0\0\0\0\0\0\0\1\0\1\0\0\0x")),
 };
 
 #define LEGACY_GET_UK "\5\0\0\0users\1\0\0\0k"

@@ -242,6 +242,153 @@ static void the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch(void
     cluster_destroy(&c);
 }
 
+static void await_log(struct cluster *c, uint64_t id, uint64_t source)
+{
+    for (int i = 0; status_of(c, id).durable_index < status_of(c, source).last_index; i++) {
+        assert_true(i < TURNS_MAX);
+        cluster_turn(c);
+    }
+}
+
+/* The copy takes several messages. */
+static void a_newer_log_in_another_site_is_adopted(void **state)
+{
+    struct cluster c;
+    uint64_t kept, behind;
+
+    (void)state;
+    create(&c, "abbc");
+    c.cut[1][2] = c.cut[1][3] = true;
+    for (int i = 0; i < 300; i++) {
+        put(&c, 1, "k", "old");
+    }
+    put(&c, 1, "k", "only in c");
+    await_log(&c, 4, 1);
+    crash(&c, 1);
+    kept = status_of(&c, 4).last_index;
+    behind = status_of(&c, 2).last_index;
+
+    assert_int_equal(fail_over(&c, 2, "b", VXC_FAILOVER_DRY_RUN), 0);
+    assert_int_equal(c.worlds[2].failover.index, kept);
+    assert_int_equal(status_of(&c, 2).last_index, behind);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    assert_int_equal(c.worlds[2].failover.index, kept);
+    assert_int_equal(c.worlds[2].failover.voters, 2);
+    settle(&c);
+    has(&c, 3, "k", "only in c");
+    has(&c, 4, "k", "only in c");
+    assert_string_equal(status_of(&c, 4).role, "standby");
+    cluster_destroy(&c);
+}
+
+static void the_log_of_a_reachable_old_voter_is_adopted(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "aaab");
+    switch_over(&c, "a");
+    const uint64_t leader = primary(&c);
+    const uint64_t follower = leader == 1 ? 2 : 1;
+    c.cut[leader][4] = true;
+    put(&c, leader, "k", "v");
+    await_log(&c, follower, leader);
+    crash(&c, leader);
+    crash(&c, 6 - leader - follower);
+    c.refusal = VXC_EFOREIGN;
+    assert_int_equal(fail_over(&c, 4, "b", VXC_FAILOVER_IGNORE_ACTIVE), 0);
+    has(&c, 4, "k", "v");
+    cluster_destroy(&c);
+}
+
+/* Member 4 has missed the failover to site b, which member 3 has followed. */
+static void the_log_of_a_newer_epoch_is_adopted(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abcd");
+    crash(&c, 1);
+    isolate(&c, 4, true);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    put(&c, 2, "k", "epoch 2");
+    await_log(&c, 3, 2);
+    crash(&c, 2);
+    isolate(&c, 4, false);
+    turns(&c, 2 * SECOND);
+    assert_int_equal(fail_over(&c, 4, "d", 0), 0);
+    assert_int_equal(c.worlds[4].failover.epoch, 3);
+    has(&c, 4, "k", "epoch 2");
+    cluster_destroy(&c);
+}
+
+/* Member 4 has applied an entry that epoch 2 lacks, and member 3 has the writes of epoch 2. */
+static void a_newer_log_that_cannot_be_adopted_refuses_the_failover(void **state)
+{
+    struct cluster c;
+
+    (void)state;
+    create(&c, "abcd");
+    c.cut[1][2] = c.cut[1][3] = true;
+    put(&c, 1, "k", "epoch 1");
+    turns(&c, SECOND);
+    crash(&c, 1);
+    isolate(&c, 4, true);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    put(&c, 2, "k", "epoch 2");
+    await_log(&c, 3, 2);
+    crash(&c, 2);
+    isolate(&c, 4, false);
+    turns(&c, 2 * SECOND);
+    assert_int_equal(fail_over(&c, 4, "d", VXC_FAILOVER_DRY_RUN), VXC_ECONFLICT);
+    assert_int_equal(fail_over(&c, 4, "d", VXC_FAILOVER_IGNORE_ACTIVE), VXC_ECONFLICT);
+    assert_int_equal(vxc_term_epoch(status_of(&c, 4).term), 1);
+    isolate(&c, 3, true);
+    assert_int_equal(fail_over(&c, 4, "d", 0), 0);
+    cluster_destroy(&c);
+}
+
+static int refuse_discard(void *data, uint64_t index, uint64_t epoch)
+{
+    (void)epoch;
+    *(uint64_t *)data = index;
+    return VXC_ENOSPC;
+}
+
+/* Member 3 has an acknowledged entry, but has not learned that it is committed. */
+static void entries_of_the_previous_epoch_stay_until_they_are_saved(void **state)
+{
+    struct cluster c;
+    uint64_t last_index, discarded = 0;
+
+    (void)state;
+    create(&c, "abc");
+    c.cut[1][2] = true;
+    put(&c, 1, "k", "only in c");
+    await_log(&c, 3, 1);
+    crash(&c, 1);
+    crash(&c, 3);
+    assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    c.worlds[3].data = &discarded;
+    c.worlds[3].on_discard = refuse_discard;
+    start_node(&c, 3);
+    vxc_replica_disconnected(c.worlds[2].replica, 3); /* what it sent meanwhile is lost */
+    last_index = status_of(&c, 3).last_index;
+    for (int i = 0; discarded == 0 && status_of(&c, 3).last_index == last_index; i++) {
+        assert_true(i < TURNS_MAX);
+        cluster_turn(&c);
+    }
+    turns(&c, SECOND);
+    assert_int_equal(discarded, c.worlds[2].failover.index + 1);
+    assert_int_equal(status_of(&c, 3).last_index, last_index);
+    assert_int_equal(vxc_term_epoch(status_of(&c, 3).last_term), 1);
+    c.worlds[3].on_discard = NULL;
+    put(&c, 2, "k", "v");
+    settle(&c);
+    has(&c, 3, "k", "v");
+    cluster_destroy(&c);
+}
+
 static void a_standby_that_crashed_before_its_first_commit_fails_over(void **state)
 {
     struct write write = {.proposal = {.data = &write}};
@@ -253,9 +400,7 @@ static void a_standby_that_crashed_before_its_first_commit_fails_over(void **sta
     assert_int_equal(join_node(&c), 2);
     assert_int_equal(vxc_replica_add_standby(c.worlds[1].replica, 2, &write.proposal, NULL), 0);
     commit(&c, (struct vxc_command){.op = VXC_OP_SITE_SET, .a = 2, .name = vxc_slice("b", 1)});
-    while (status_of(&c, 2).durable_index < status_of(&c, 1).last_index) {
-        cluster_turn(&c);
-    }
+    await_log(&c, 2, 1);
     crash(&c, 1);
     crash(&c, 2);
     start_node(&c, 2);
@@ -594,8 +739,8 @@ static void a_diverged_member_abandons_its_snapshot_when_it_promises(void **stat
     turns(&c, SECOND);
     has(&c, 3, "k", "epoch 1");
     crash(&c, 1);
-    isolate(&c, 2, false);
     assert_int_equal(fail_over(&c, 2, "b", 0), 0);
+    isolate(&c, 2, false);
     for (int i = 0; !vxc_replica_has_diverged(c.worlds[3].replica); i++) {
         assert_true(i < TURNS_MAX);
         cluster_turn(&c);
@@ -729,6 +874,11 @@ int main(void)
         cmocka_unit_test(a_switchover_is_refused_before_it_changes_anything),
         cmocka_unit_test(the_last_voter_survives_a_crash_in_the_last_step),
         cmocka_unit_test(the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch),
+        cmocka_unit_test(a_newer_log_in_another_site_is_adopted),
+        cmocka_unit_test(the_log_of_a_reachable_old_voter_is_adopted),
+        cmocka_unit_test(the_log_of_a_newer_epoch_is_adopted),
+        cmocka_unit_test(a_newer_log_that_cannot_be_adopted_refuses_the_failover),
+        cmocka_unit_test(entries_of_the_previous_epoch_stay_until_they_are_saved),
         cmocka_unit_test(a_standby_that_crashed_before_its_first_commit_fails_over),
         cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),

@@ -190,6 +190,13 @@ static void install(void *data, uint64_t peer, const struct vxc_log_base *base)
     world->on_install(world->data, peer, base);
 }
 
+static int discard(void *data, uint64_t index, uint64_t epoch)
+{
+    struct world *world = data;
+
+    return world->on_discard != NULL ? world->on_discard(world->data, index, epoch) : 0;
+}
+
 static void note_failover(void *data, const struct vxc_error *err,
                           const struct vxc_failover *failover)
 {
@@ -300,6 +307,7 @@ int world_start(struct world *world)
         .on_reads = note_reads,
         .on_image_wanted = want_image,
         .on_install = install,
+        .on_discard = discard,
         .on_damaged = note_damage,
         .on_failover = note_failover,
     };

@@ -55,6 +55,7 @@ struct world {
     void (*on_image_wanted)(void *data, uint64_t peer);
     void (*on_install)(void *data, uint64_t peer, const struct vxc_log_base *base);
     void (*options_of)(uint64_t id, const char **site, uint32_t *expect);
+    int (*on_discard)(void *data, uint64_t index, uint64_t epoch);
     uint64_t reads_round; /* the newest that may be answered … */
     int reads_code;       /* … or not */
     uint64_t damages;     /* how often it was told that its state is damaged */

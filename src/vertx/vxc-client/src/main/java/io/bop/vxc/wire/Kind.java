@@ -289,6 +289,9 @@ public enum Kind {
             + "site_members:U32 flags:U32"),
     PEER_FAILOVER(335, EVENT, null, "term:U64 unix_ms:U64 lag_ms:OPT_U64 silent_ms:OPT_U64 voters:BYTES"),
     PEER_FENCE(336, EVENT, null, "epoch:U64 site:BYTES index:U64 term:U64 removed:BYTES"),
+    PEER_LOG_WANT(337, EVENT, null, "prev_index:U64"),
+    PEER_LOG(338, EVENT, null,
+            "term:U64 prev_index:U64 prev_term:U64 commit_index:U64 count:U32 entries:BYTES"),
     PEER_APPEND_LZ4(340, EVENT, null, "raw_size:U32 block:BYTES");
 
     /** The first extensible kind. Lower numbers belong to the original protocol, whose fields never change. */
