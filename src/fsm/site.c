@@ -291,6 +291,16 @@ const struct vxc_failover *vxc_fsm_failover_that_removed(const struct vxc_fsm *f
     return NULL;
 }
 
+const struct vxc_failover *vxc_fsm_failover_after(const struct vxc_fsm *fsm, uint64_t term)
+{
+    for (size_t i = 0; i < fsm->sites->failover_count; i++) {
+        if (vxc_terms_share_epoch(fsm->sites->failovers[i].term, term)) {
+            return &fsm->sites->failovers[i];
+        }
+    }
+    return NULL;
+}
+
 int vxc_failover_describe(struct vxc_slice bytes, struct vxc_json *json)
 {
     struct vxc_failover failover;

@@ -27,6 +27,8 @@ uint64_t vxc_fsm_epoch(const struct vxc_fsm *fsm);
 /* NULL if there was none. */
 const struct vxc_failover *vxc_fsm_last_failover(const struct vxc_fsm *fsm);
 const struct vxc_failover *vxc_fsm_failover_that_removed(const struct vxc_fsm *fsm, uint64_t id);
+/* The one that ended the epoch of `term`. */
+const struct vxc_failover *vxc_fsm_failover_after(const struct vxc_fsm *fsm, uint64_t term);
 
 /* Appends the `value` of VXC_OP_FAILOVER. Apply derives epoch, index, term and first_id. */
 int vxc_failover_encode(const struct vxc_failover *failover, struct vxc_buffer *out);

@@ -80,6 +80,7 @@ uint64_t vxc_node_on_turn(void *data)
     vxc_node_turn_tls(n);
     vxc_node_warn_of_access(n);
     vxc_node_log_failover(n);
+    vxc_backups_turn(n->backups);
     if (must_end(n) || vxc_node_stop_turn(n, &wait_ms)) {
         atomic_store(&n->stopped, true);
         vxc_backups_cancel(n->backups);

@@ -10,6 +10,7 @@
  *   DIR/alone      when it began a cluster of its own, in seconds since 1970 (alone.c)
  *   DIR/discovery  the state of --discover, until the node has data (discover.h)
  *   DIR/fenced     a site failover has removed this node (site.h)
+ *   DIR/lost-writes/  entries that a site failover did not keep (lost_writes.h)
  *   DIR/clock      the time record (clock_file.h)
  *   DIR/clean      written by a clean stop, removed at start: tells people how the last run ended
  *   DIR/spare      reserves the space of endpoint and clean while neither exists

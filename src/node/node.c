@@ -8,6 +8,7 @@
 #include "node/config.h"
 #include "node/connection.h"
 #include "node/discover.h"
+#include "node/lost_writes.h"
 #include "node/node_internal.h"
 #include "node/reopen.h"
 #include "storage/image/install.h"
@@ -425,6 +426,7 @@ int vxc_node_start_replica(struct vxc_node *n, const struct vxc_vote *vote, stru
         .on_reads = on_reads,
         .on_image_wanted = vxc_node_on_image_wanted,
         .on_install = vxc_node_on_install,
+        .on_discard = vxc_node_on_discard,
         .on_damaged = vxc_node_on_damaged,
         .on_failover = on_failover,
         .budget = &n->budget,
@@ -715,6 +717,9 @@ void vxc_node_free(struct vxc_node *n)
     if (n->replica != NULL) {
         vxc_replica_stop(n->replica); /* unknown outcomes are told to whom is still there */
         n->replica = NULL;
+        if (n->cluster != NULL) {
+            vxc_cluster_set_replica(n->cluster, NULL, NULL);
+        }
         vxc_gateway_forget_replica(n->gateway);
     }
     /* a full disk may have kept the last rows out of LMDB: the log has them, but it is not clean */

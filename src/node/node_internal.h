@@ -121,6 +121,7 @@ struct vxc_node {
         uint64_t damaged_index, ours,
             theirs; /* the majority has another state there; 0 = it has not */
     } install;
+    uint64_t lost_writes_retry_ms; /* 0 = the last attempt to save them succeeded */
     struct vxc_repair repair;
     struct vxc_corruption corruption;
     char address[160];                  /* "" = listens nowhere */

@@ -4,6 +4,7 @@
 #include "base/order.h"
 #include "base/planted.h"
 #include "node/health.h"
+#include "node/lost_writes.h"
 #include "node/node_internal.h"
 #include "storage/image/install.h"
 
@@ -250,6 +251,9 @@ static int plan(struct vxc_node *n, struct vxc_error *err)
                                  "the snapshot has entries that a site failover did not keep");
         }
         install.keep_log = vxc_install_keeps_log(n->log, &install.base);
+    }
+    if (!install.keep_log && vxc_node_save_lost_writes(n, image->applied_term, err) != 0) {
+        return err->code;
     }
     memcpy(install.cluster_id, image->cluster_id, sizeof install.cluster_id);
     return vxc_install_plan(n->identity.path, &install, NULL, err);

@@ -316,10 +316,8 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
 
 static int show_entries(struct offline *o, uint64_t after, uint64_t left)
 {
-    static const char *const columns[] = {"entry", NULL};
     int rv = 0;
 
-    vxc_out_begin(&o->cli->out, columns);
     for (uint64_t i = vxc_max_u64(vxc_log_first_index(o->log), after + 1);
          rv == 0 && left > 0 && i <= vxc_log_last_index(o->log); i++) {
         struct vxc_log_entry entry;
@@ -334,29 +332,54 @@ static int show_entries(struct offline *o, uint64_t after, uint64_t left)
             left--;
         }
     }
-    if (o->cli->out.mode == VXC_OUT_JSON && (rv == 0 || o->cli->out.rows > 0)) {
-        vxc_out_end(&o->cli->out);
-    }
     return rv;
+}
+
+void vxc_offline_begin_entries(struct vxc_cli *cli)
+{
+    static const char *const columns[] = {"entry", NULL};
+
+    vxc_out_begin(&cli->out, columns);
+}
+
+void vxc_offline_end_entries(struct vxc_cli *cli, int status)
+{
+    if (cli->out.mode == VXC_OUT_JSON && (status == 0 || cli->out.rows > 0)) {
+        vxc_out_end(&cli->out);
+    }
 }
 
 static int dump_log(struct offline *o, uint64_t left)
 {
-    const int rv = open_log(o);
+    int rv = open_log(o);
 
-    return rv != VXC_OK ? vxc_cli_fail_code(o->cli, rv, o->err.text) : show_entries(o, 0, left);
+    if (rv != VXC_OK) {
+        return vxc_cli_fail_code(o->cli, rv, o->err.text);
+    }
+    vxc_offline_begin_entries(o->cli);
+    rv = show_entries(o, 0, left);
+    vxc_offline_end_entries(o->cli, rv);
+    return rv;
 }
 
 /* The state only supplies names, so the log is listed even if the state is corrupt. */
-static int list_writes(struct offline *o, uint64_t after, struct vxc_log_listing *listing)
+static int list_writes(struct offline *o, const char *source, uint64_t after,
+                       struct vxc_log_listing *listing)
 {
-    if (open_and_replay(o) != VXC_OK) {
-        const struct vxc_error cause = o->err;
+    const uint64_t rows = o->cli->out.rows;
+    const bool has_names = open_and_replay(o) == VXC_OK;
+    const struct vxc_error cause = o->err;
 
+    if (!has_names) {
         close_all(o);
-        if (open_log(o) != VXC_OK) {
-            return vxc_cli_fail_code(o->cli, o->err.code, o->err.text);
-        }
+    }
+    vxc_log_close(o->log);
+    o->log = NULL;
+    (void)snprintf(o->log_path, sizeof o->log_path, "%s/log", source);
+    if (open_log(o) != VXC_OK) {
+        return vxc_cli_fail_code(o->cli, o->err.code, o->err.text);
+    }
+    if (!has_names) {
         vxc_cli_warn("namespaces are shown only by id: %s", cause.text);
     }
     const int rv = show_entries(o, after, UINT64_MAX);
@@ -366,7 +389,7 @@ static int list_writes(struct offline *o, uint64_t after, struct vxc_log_listing
                                         .last_index = last_index,
                                         .last_term = vxc_log_term(o->log, last_index),
                                         .term_at_start = vxc_log_term(o->log, after),
-                                        .count = o->cli->out.rows};
+                                        .count = o->cli->out.rows - rows};
     return rv;
 }
 
@@ -375,14 +398,14 @@ int vxc_offline_check(struct vxc_cli *cli, const char *data)
     return find_folders(&(struct offline){.cli = cli}, data);
 }
 
-int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, uint64_t after,
-                            struct vxc_log_listing *listing)
+int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, const char *source,
+                            uint64_t after, struct vxc_log_listing *listing)
 {
     struct offline o = {.cli = cli, .only_writes = true};
     int rv = find_folders(&o, data);
 
     vxc_terminal_expect_json();
-    rv = rv != 0 ? rv : list_writes(&o, after, listing);
+    rv = rv != 0 ? rv : list_writes(&o, source, after, listing);
     close_all(&o);
     return rv;
 }

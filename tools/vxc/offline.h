@@ -13,9 +13,14 @@ struct vxc_log_listing {
 /* Fails unless `data` is a data directory. Returns 0, or an exit status after a message. */
 int vxc_offline_check(struct vxc_cli *cli, const char *data);
 
-/* Prints the clients' commands that follow the entry `after`, as `dump --log` does but with the
- * names of their namespaces. Returns 0, or an exit status after a message. */
-int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, uint64_t after,
-                            struct vxc_log_listing *listing);
+/* Around the entries of one or more logs. */
+void vxc_offline_begin_entries(struct vxc_cli *cli);
+void vxc_offline_end_entries(struct vxc_cli *cli, int status);
+
+/* Prints the clients' commands that follow the entry `after` in the log of `source`, as
+ * `dump --log` does but with the namespace names of `data`. Returns 0, or an exit status after a
+ * message. */
+int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, const char *source,
+                            uint64_t after, struct vxc_log_listing *listing);
 
 #endif

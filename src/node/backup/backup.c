@@ -41,6 +41,7 @@ struct vxc_backups {
     struct vxc_backup_policy policy;
     struct vxc_backup_report report;
     pthread_t worker;
+    struct vxc_backup_membership noticed; /* by the driver */
     /* the worker's: */
     char target[PATH_MAX]; /* where `path` last led */
     struct vxc_backup_dir folder;
@@ -269,7 +270,7 @@ static void work_once(struct vxc_backups *b)
 {
     uint64_t pause_ms = vxc_min_u64(turn(b), vxc_min_u64(b->view.every_ms / 20, TICK_MS_MAX));
 
-    vxc_backup_link_sleep(&b->link, vxc_max_u64(pause_ms, TICK_MS_MIN));
+    vxc_backup_link_await_change(&b->link, vxc_max_u64(pause_ms, TICK_MS_MIN));
 }
 
 static void *work(void *data)
@@ -377,6 +378,21 @@ int vxc_backups_start(struct vxc_node *node, struct vxc_error *err)
     }
     node->backups = b;
     return await_first_look(b, err);
+}
+
+void vxc_backups_turn(struct vxc_backups *b)
+{
+    struct vxc_backup_membership now;
+
+    if (b == NULL) {
+        return;
+    }
+    now = b->noticed;
+    vxc_backup_membership_gather(&now, b->link.node);
+    if (!vxc_backup_membership_equals(&now, &b->noticed)) {
+        b->noticed = now;
+        vxc_backup_link_signal_change(&b->link);
+    }
 }
 
 void vxc_backups_cancel(struct vxc_backups *b)

@@ -5,6 +5,7 @@
  *   schedule.c   when the next one is due       record.c     what the members share
  *   link.c       access to the node             report.c     status and log
  *   history.c    which files are ours           retention.c  which files are kept
+ *   membership.c which backups still count
  */
 #ifndef VXC_NODE_BACKUP_BACKUP_H
 #define VXC_NODE_BACKUP_BACKUP_H
@@ -26,6 +27,8 @@ struct vxc_backup_status {
 /* Sets node->backups if the node has a backup directory, possibly also after a failure. The threads
  * wait until the node is driven. VXC_EINVAL: the directory can never be used; VXC_ENOMEM. */
 int vxc_backups_start(struct vxc_node *node, struct vxc_error *err);
+/* On the driver, in each turn: reacts to a change of the members. NULL is fine. */
+void vxc_backups_turn(struct vxc_backups *backups);
 /* Abandons a backup in progress and makes no more. Does not wait. NULL is fine. */
 void vxc_backups_cancel(struct vxc_backups *backups);
 /* After the node's mailbox is closed. A worker that is blocked in a hung directory is not waited

@@ -33,6 +33,7 @@ static void gather_stats(struct vxc_letter *letter)
     (void)pthread_mutex_lock(&link->lock);
     link->stats = stats;
     link->code = vxc_backup_history_gather(&link->history, link->node);
+    vxc_backup_membership_gather(&link->membership, link->node);
     link->is_answered = true;
     (void)pthread_cond_broadcast(&link->changed);
     (void)pthread_mutex_unlock(&link->lock);
@@ -156,15 +157,37 @@ void vxc_backup_link_record_corruption(struct vxc_backup_link *link)
     (void)pthread_mutex_unlock(&link->lock);
 }
 
-void vxc_backup_link_sleep(struct vxc_backup_link *link, uint64_t ms)
+/* Ends early once *flag is set, and clears it. */
+static void sleep_unless(struct vxc_backup_link *link, uint64_t ms, bool *flag)
 {
     const uint64_t until_ms = vxc_clock_now_ms() + ms;
     const struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
                                    .tv_nsec = (long)(until_ms % 1000) * 1000000};
 
     (void)pthread_mutex_lock(&link->lock);
-    while (!atomic_load(&link->canceled) && vxc_clock_now_ms() < until_ms) {
+    while (!atomic_load(&link->canceled) && !*flag && vxc_clock_now_ms() < until_ms) {
         (void)pthread_cond_timedwait(&link->changed, &link->lock, &until);
     }
+    *flag = false;
+    (void)pthread_mutex_unlock(&link->lock);
+}
+
+void vxc_backup_link_sleep(struct vxc_backup_link *link, uint64_t ms)
+{
+    bool never = false;
+
+    sleep_unless(link, ms, &never);
+}
+
+void vxc_backup_link_await_change(struct vxc_backup_link *link, uint64_t ms)
+{
+    sleep_unless(link, ms, &link->has_change);
+}
+
+void vxc_backup_link_signal_change(struct vxc_backup_link *link)
+{
+    (void)pthread_mutex_lock(&link->lock);
+    link->has_change = true;
+    (void)pthread_cond_broadcast(&link->changed);
     (void)pthread_mutex_unlock(&link->lock);
 }

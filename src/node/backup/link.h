@@ -8,6 +8,7 @@
 
 #include "base/logger.h"
 #include "node/backup/history.h"
+#include "node/backup/membership.h"
 #include "node/local_client.h"
 #include "node/mailbox.h"
 
@@ -22,10 +23,12 @@ struct vxc_backup_link {
     pthread_cond_t changed;
     /* under the lock: */
     bool is_answered;
+    bool has_change; /* of the members, since the last wait for one */
     int code;
     struct vxc_node_stats stats;
-    /* Written during vxc_backup_link_stats(); its caller may read it after a success. */
+    /* Written during vxc_backup_link_stats(); its caller may read them after a success. */
     struct vxc_backup_history history;
+    struct vxc_backup_membership membership;
 };
 
 void vxc_backup_link_init(struct vxc_backup_link *link, struct vxc_node *node);
@@ -47,5 +50,8 @@ void vxc_backup_link_log(struct vxc_backup_link *link, enum vxc_logged event, co
 void vxc_backup_link_record_corruption(struct vxc_backup_link *link);
 /* Sleeps for `ms`, or until the link is canceled. */
 void vxc_backup_link_sleep(struct vxc_backup_link *link, uint64_t ms);
+/* Likewise, or until vxc_backup_link_signal_change(). One thread. */
+void vxc_backup_link_await_change(struct vxc_backup_link *link, uint64_t ms);
+void vxc_backup_link_signal_change(struct vxc_backup_link *link);
 
 #endif

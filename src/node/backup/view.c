@@ -76,6 +76,11 @@ int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err
     if (rv != 0) {
         return rv;
     }
+    if (!vxc_backup_membership_equals(&s->membership, &s->link->membership)) {
+        s->membership = s->link->membership;
+        s->watched_ms = vxc_clock_now_ms(); /* if a backup is due now, the primary goes first */
+        s->scanned_ms = 0;
+    }
     s->can_serve = s->stats.primary_id != 0 && has_cluster_id(&s->stats) &&
                    strcmp(s->stats.role, "repairing") != 0 &&
                    s->stats.commit_index - s->stats.applied_index <= BEHIND_ENTRIES_MAX;
@@ -84,9 +89,11 @@ int vxc_backup_view_ask_members(struct vxc_backup_view *s, struct vxc_error *err
         return rv;
     }
     rv = vxc_backup_record_read(client, s->stats.cluster_id, &s->told, &s->is_busy, err);
-    if (s->told.node_id == s->stats.node_id) {
-        s->told =
-            (struct vxc_backup_record){.unix_ms = 0}; /* what became of our own, the folder says */
+    /* For this member's own backups, only the directory counts. The backups of a member that was
+     * removed or demoted may be lost, or out of the voters' reach. */
+    if (s->told.node_id == s->stats.node_id ||
+        !vxc_backup_membership_has_voter(&s->membership, s->told.node_id)) {
+        s->told = (struct vxc_backup_record){.unix_ms = 0};
     }
     rv = rv != 0 ? rv : ask_place(s, client, err);
     vxc_local_client_close(client);
@@ -125,11 +132,14 @@ void vxc_backup_view_made(struct vxc_backup_view *s, const struct vxc_backup_rec
 uint64_t vxc_backup_view_wait_ms(const struct vxc_backup_view *s)
 {
     const struct vxc_backup_record *newest = newest_of(s);
+    /* A cluster restored from such a backup could reissue the new epoch's fencing tokens. */
+    const bool is_outdated =
+        vxc_backup_predates_failover(&s->membership, newest->node_id, newest->index);
     const struct vxc_backup_schedule view = {
         .every_ms = s->every_ms,
         .now_unix_ms = unix_ms(),
-        .newest_unix_ms = newest->unix_ms,
-        .is_own = newest->node_id == s->stats.node_id,
+        .newest_unix_ms = is_outdated ? 0 : newest->unix_ms,
+        .is_own = !is_outdated && newest->node_id == s->stats.node_id,
         .watched_ms = vxc_clock_now_ms() - s->watched_ms,
         .can_serve = s->can_serve,
         .is_busy = s->is_busy,

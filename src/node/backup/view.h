@@ -11,14 +11,15 @@ struct vxc_backup_view {
     struct vxc_backup_report *report;
     struct vxc_backup_dir *folder;
     uint64_t every_ms;
-    uint64_t watched_ms; /* since this member began to look, or made its last one */
+    uint64_t watched_ms; /* since this member began to look, made one, or the members changed */
     uint64_t scanned_ms; /* when the folder was last looked at; 0 = never */
     struct vxc_node_stats stats;
+    struct vxc_backup_membership membership;
     bool can_serve;                 /* there is a primary, and this member has a state */
     bool is_busy;                   /* some member is making one */
     uint32_t place;                 /* 0 = the primary; then the others, by their ids */
     struct vxc_backup_record found; /* the newest of the folder */
-    struct vxc_backup_record told;  /* the newest that another member wrote down */
+    struct vxc_backup_record told;  /* the newest that another voter wrote down */
 };
 
 /* Asks the node, and waits until it is driven. Fails when the node is busy or stops. */

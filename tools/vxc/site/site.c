@@ -168,12 +168,13 @@ const struct vxc_cli_command vxc_site_commands[] = {
     {.name = "failover",
      .arguments = "SITE",
      .help = "make a standby site active after a disaster",
-     .details = "Starts a new epoch with the members of SITE as its voters. Writes that have not "
-                "reached SITE are lost, all sessions expire, and the members of the previous "
-                "active site are removed permanently. It is refused while the active site is "
-                "reachable. The endpoints must include one running node.\n"
-                "Shows the result of a dry run and asks for confirmation. Without a terminal, it "
-                "requires --yes, which skips the dry run.",
+     .details =
+         "Starts a new epoch with the members of SITE as its voters. Writes that no "
+         "reachable member has are lost, all sessions expire, and the members of the previous "
+         "active site are removed permanently. It is refused while the active site is "
+         "reachable. The endpoints must include one running node.\n"
+         "Shows the result of a dry run and asks for confirmation. Without a terminal, it "
+         "requires --yes, which skips the dry run.",
      .example = "vxc site failover west --dry-run\n"
                 "vxc site failover west -e 10.1.0.1:7400 --yes",
      .option_help = VXC_OPTION_HELP(
@@ -190,13 +191,14 @@ const struct vxc_cli_command vxc_site_commands[] = {
      .help = "list the writes that a failover did not keep",
      .details = "Reads the Raft log of a node of the previous site, and prints the commands after "
                 "the last entry that the failover kept, as JSON lines. The files are not modified. "
+                "For a member that stayed in the cluster, it prints those in DIR/lost-writes. "
                 "The last commands may never have been acknowledged.\n"
                 "Exits with 6 if the list is incomplete, because the log was compacted past that "
                 "entry or diverged before it.",
      .example = "vxc site lost-writes --data /var/lib/vertx-cluster\n"
                 "vxc site lost-writes --data ./vxc-data --after 48213",
      .option_help = VXC_OPTION_HELP(
-         {VXC_OPTION_DATA, "data directory of a node of the previous site"},
+         {VXC_OPTION_DATA, "data directory of a node of the previous site, or of a standby"},
          {VXC_OPTION_AFTER,
           "index that the failover continued from; default: the one in DIR/fenced"}),
      .options = VXC_OPTION_BIT(DATA) | VXC_OPTION_BIT(AFTER),

@@ -51,7 +51,8 @@ uint64_t vxc_status_lag_ms(const json_t *object)
                                                               : VXC_LAG_UNKNOWN;
 }
 
-bool vxc_status_has_newer_log(const json_t *a, const json_t *b)
+/* As in an election. */
+static bool has_newer_log(const json_t *a, const json_t *b)
 {
     static const char *const order[] = {"last_term", "last_index"};
 
@@ -157,7 +158,7 @@ static bool is_newer(const json_t *a, const json_t *b)
 
         return is_primary(a) != is_deposed;
     }
-    return vxc_status_has_newer_log(a, b);
+    return has_newer_log(a, b);
 }
 
 static const struct vxc_census_row *find_response(const struct vxc_census *census, uint64_t id)

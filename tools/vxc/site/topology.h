@@ -68,9 +68,6 @@ const json_t *vxc_status_member(const json_t *status, uint64_t id);
 /* The site of a status or of a member entry; "" = not reported. */
 const char *vxc_status_site(const json_t *object);
 
-/* Whether a's log is more recent than b's, as in an election. */
-bool vxc_status_has_newer_log(const json_t *a, const json_t *b);
-
 /* The lag of a status or of a member entry, or VXC_LAG_UNKNOWN. */
 uint64_t vxc_status_lag_ms(const json_t *object);
 
