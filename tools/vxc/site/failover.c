@@ -60,78 +60,6 @@ static int refuse(const struct failover *f, const struct vxc_census *census)
     return VXC_EXIT_UNREACHED;
 }
 
-static bool is_other_standby_site(const struct failover *f, const struct vxc_site *site)
-{
-    return site->voters == 0 && strcmp(site->name, f->target) != 0;
-}
-
-static bool has_other_standby_site(const struct failover *f, const struct vxc_census *census)
-{
-    struct vxc_topology t;
-
-    vxc_topology_of_census(census, &t);
-    for (const struct vxc_site *site = t.sites; site < t.sites + t.count; site++) {
-        if (is_other_standby_site(f, site)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The status with the most recent log in that site; NULL = no member responded. */
-static const json_t *newest_of(const struct vxc_census *census, const char *site)
-{
-    const json_t *newest = NULL;
-
-    for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
-        if (is_in_site(r, site) &&
-            (newest == NULL || vxc_status_has_newer_log(r->status, newest))) {
-            newest = r->status;
-        }
-    }
-    return newest;
-}
-
-/* Another standby site follows the new epoch, and discards what the target site lacks. */
-static void warn_of_newer_logs(const struct failover *f, const struct vxc_census *census)
-{
-    const json_t *own = newest_of(census, f->target);
-    struct vxc_topology t;
-
-    vxc_topology_of_census(census, &t);
-    for (const struct vxc_site *site = t.sites; site < t.sites + t.count; site++) {
-        if (site->voters > 0 && 2 * site->reachable > site->members) {
-            return; /* the logs may still grow */
-        }
-    }
-    for (const struct vxc_site *site = t.sites; own != NULL && site < t.sites + t.count; site++) {
-        const json_t *other = is_other_standby_site(f, site) ? newest_of(census, site->name) : NULL;
-
-        if (other != NULL && vxc_status_has_newer_log(other, own)) {
-            vxc_cli_warn("site %s has a more recent log than site %s (index %" PRIu64
-                         " and index %" PRIu64 "), and this failover discards the difference\n"
-                         "  to keep it, fail over to site %s, and then switch over to site %s",
-                         site->name, f->target, vxc_census_number(other, "last_index"),
-                         vxc_census_number(own, "last_index"), site->name, f->target);
-        }
-    }
-}
-
-/* The search for a coordinator stops at the first one. This poll waits for all members, including
- * those of the lost site, so --timeout does not extend it. */
-static void check_other_sites(const struct failover *f, const struct vxc_census *known)
-{
-    struct vxc_census census;
-
-    if (!has_other_standby_site(f, known)) {
-        return;
-    }
-    if (vxc_census_explore(f->cli, VXC_CENSUS_MS, &census, NULL, NULL) == 0) {
-        warn_of_newer_logs(f, &census);
-    }
-    vxc_census_free(&census);
-}
-
 /* Replaces the client of the run with one that is connected to a node of the site. */
 static int connect_to_site(struct failover *f)
 {
@@ -149,7 +77,6 @@ static int connect_to_site(struct failover *f)
     } else if (rv == 0) {
         const uint64_t election_ms = vxc_status_election_ms(row->status);
 
-        check_other_sites(f, &census);
         f->timeout_ms = HOLD_ELECTION_TIMEOUTS * election_ms + cli->timeout_ms;
         vxc_cli_detail(cli, "member %" PRIu64 " at %s coordinates the failover", row->id,
                        row->address);

@@ -1,10 +1,17 @@
-/* site lost-writes: the commands in an old node's log that a failover did not keep. */
+/* site lost-writes: the commands in a node's directory that a failover did not keep. */
 #include "tools/vxc/site/site.h"
 
+#include "base/order.h"
+#include "node/lost_writes.h"
 #include "node/site.h"
 #include "tools/vxc/offline.h"
 
 #include <inttypes.h>
+
+struct saved {
+    unsigned count; /* of the directories that were listed */
+    int status;     /* to exit with, once all are */
+};
 
 /* The last entry that the new epoch kept; term 0 = unknown. */
 static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, uint64_t *term)
@@ -19,10 +26,11 @@ static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, ui
             "pass --after INDEX with the index of the last failover, from vxc site status";
 
         return code == VXC_ENOTFOUND
-                   ? vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                                  "%s is not fenced, because its node was not removed by a "
-                                  "failover or has not learned of it\n  %s",
-                                  data, remedy)
+                   ? vxc_cli_fail(
+                         cli, VXC_EXIT_USAGE,
+                         "%s is not fenced, because its node was not removed by a "
+                         "failover or has not learned of it, and it has saved no entries\n  %s",
+                         data, remedy)
                    : vxc_cli_fail(cli, vxc_cli_exit_of(cli, code), "%s\n  %s", err.text, remedy);
     }
     const int rv =
@@ -69,10 +77,59 @@ static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
     return 0;
 }
 
+static void judge_saved(struct vxc_cli *cli, const char *path, uint64_t index,
+                        const struct vxc_log_listing *log, struct saved *saved)
+{
+    (void)fflush(cli->out.file); /* the summary follows the list */
+    vxc_cli_say(cli,
+                "%" PRIu64 " command%s after index %" PRIu64 " in %s\n"
+                "the last ones may never have been committed or acknowledged; delete that "
+                "directory when you have reviewed them",
+                log->count, log->count == 1 ? "" : "s", index, path);
+    if (log->first_index > index + 1) {
+        saved->status =
+            vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
+                         "THE LIST IS INCOMPLETE: entries %" PRIu64 " to %" PRIu64
+                         " were compacted\n  save the old state with vxc snapshot save FILE --data "
+                         "%s, and compare it with the cluster's: vxc snapshot diff",
+                         index + 1, log->first_index - 1, path);
+    }
+}
+
+/* A member that stayed in the cluster has saved what it discarded. Returns 0 or an exit status. */
+static int list_saved(struct vxc_cli *cli, const char *data, struct saved *saved)
+{
+    struct vxc_lost_writes found = {0};
+    struct vxc_log_listing log;
+    struct vxc_error err;
+    char path[1200];
+    uint64_t after;
+    int code = VXC_OK;
+    int rv = vxc_cli_count(cli, VXC_OPTION_AFTER, 0, INT64_MAX, 0, &after);
+
+    while (rv == 0 && (code = vxc_lost_writes_find(data, &found, &err)) == VXC_OK) {
+        const uint64_t index = vxc_max_u64(after, found.after);
+
+        if (found.last <= after) {
+            continue;
+        }
+        (void)snprintf(path, sizeof path, "%s/" VXC_LOST_WRITES_DIRECTORY "/%s", data, found.name);
+        rv = vxc_offline_list_writes(cli, data, path, index, &log);
+        if (rv == 0) {
+            saved->count++;
+            judge_saved(cli, path, index, &log, saved);
+        }
+    }
+    return rv != 0 || code == VXC_ENOTFOUND ? rv : vxc_cli_fail_code(cli, code, err.text);
+}
+
 int vxc_run_site_lost_writes(struct vxc_cli *cli)
 {
     const char *data = cli->value[VXC_OPTION_DATA];
     struct vxc_log_listing log;
+    struct vxc_fence fence;
+    struct vxc_error err;
+    struct saved saved = {0};
     uint64_t index = 0, term = 0;
 
     if (data == NULL) {
@@ -81,8 +138,19 @@ int vxc_run_site_lost_writes(struct vxc_cli *cli)
                             "--data DIR");
     }
     int rv = vxc_offline_check(cli, data);
-    rv = rv != 0 ? rv : find_start(cli, data, &index, &term);
-    rv = rv != 0 ? rv : vxc_offline_list_writes(cli, data, index, &log);
+    if (rv != 0) {
+        return rv;
+    }
+    vxc_offline_begin_entries(cli);
+    rv = list_saved(cli, data, &saved);
+    /* A node that has saved entries follows the new epoch, unless a later failover fenced it. */
+    const bool lists_log = saved.count == 0 || vxc_fence_read(data, &fence, &err) != VXC_ENOTFOUND;
+    if (lists_log) {
+        rv = rv != 0 ? rv : find_start(cli, data, &index, &term);
+        rv = rv != 0 ? rv : vxc_offline_list_writes(cli, data, data, index, &log);
+    }
+    vxc_offline_end_entries(cli, rv);
     (void)fflush(cli->out.file); /* the summary follows the list */
-    return rv != 0 ? rv : judge(cli, index, term, &log);
+    rv = rv != 0 || !lists_log ? rv : judge(cli, index, term, &log);
+    return rv != 0 ? rv : saved.status;
 }
