@@ -588,6 +588,7 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .on_failover = on_failover,
         .on_image_wanted = images_on_wanted,
         .on_install = images_on_install,
+        .on_discard = node->world->sites != NULL ? sites_on_discard : NULL,
     };
     int rv;
 

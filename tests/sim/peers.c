@@ -38,7 +38,7 @@ static size_t size_of(const struct vxc_peer_message *message)
 {
     size_t size = 0;
 
-    if (message->type != VXC_PEER_ENGINE) {
+    if (message->type != VXC_PEER_ENGINE && message->type != VXC_PEER_LOG) {
         return 0;
     }
     if (message->engine.type == VXC_ENGINE_APPEND) {
@@ -76,7 +76,7 @@ static struct letter *seal(struct world *world, uint64_t from, uint64_t to,
     letter->message.peer = world->nodes[from].member_id;
     at = letter->bytes;
     engine = &letter->message.engine;
-    if (message->type != VXC_PEER_ENGINE) {
+    if (message->type != VXC_PEER_ENGINE && message->type != VXC_PEER_LOG) {
         return letter;
     }
     engine->peer = letter->message.peer;
@@ -172,6 +172,9 @@ void peers_send(struct node *node)
                       (uint64_t)message.type * 16 +
                           (message.type == VXC_PEER_ENGINE ? (uint64_t)message.engine.type : 0),
                       message.type == VXC_PEER_ENGINE ? message.engine.term : 0);
+            if (world->sites != NULL) {
+                sites_on_send(node, &message);
+            }
             post(world, link, seal(world, node->id, id, &message));
         }
     }
@@ -195,6 +198,9 @@ void peers_receive(struct node *node)
 
             link->first = letter->next;
             link->last = link->first == NULL ? NULL : link->last;
+            if (world->sites != NULL) {
+                sites_on_receive(node, &letter->message);
+            }
             rv = vxc_replica_receive(node->replica, &letter->message);
             if (world->sites != NULL && rv == VXC_EFOREIGN) {
                 burn(letter);

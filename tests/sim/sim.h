@@ -180,6 +180,8 @@ struct sim_counts {
     X(switchover_cuts, "switchover_cuts")                                                          \
     X(failovers, "failovers")                                                                      \
     X(lossy_failovers, "lossy_failovers")                                                          \
+    X(adoptions, "adoptions")                                                                      \
+    X(saved_tails, "saved_tails")                                                                  \
     X(second_failovers, "second_failovers")                                                        \
     X(repeated_failovers, "repeated_failovers")                                                    \
     X(concurrent_failovers, "concurrent_failovers")                                                \

@@ -98,6 +98,13 @@ static void leave_straggler(const struct scene *s)
     }
 }
 
+/* A third site gets more than the target site. */
+static void leave_newer_site(const struct scene *s)
+{
+    sever(s->world, s->target, s->active);
+    sim_run_for(s->world, draw_ms(s->world, 100, 1500));
+}
+
 static void leave_anything(const struct scene *s)
 {
     (void)s;
@@ -118,8 +125,8 @@ static void cut_power(struct world *world, node_set set)
 bool disaster_strike(struct world *world)
 {
     static void (*const preludes[])(const struct scene *) = {
-        leave_anything,   leave_conflicting_tail, leave_pending_change,
-        leave_switchover, leave_snapshot,         leave_straggler};
+        leave_anything, leave_conflicting_tail, leave_pending_change, leave_switchover,
+        leave_snapshot, leave_straggler,        leave_newer_site};
     struct sites *sites = world->sites;
     struct scene s = {.world = world, .primary = node_primary(world)};
     const unsigned lost = s.primary == NULL ? NO_SITE : sites->site_of[s.primary->id];

@@ -226,8 +226,8 @@ bool add_standby(struct world *world, unsigned site)
 
 void sites_create(struct world *world)
 {
-    static const unsigned layouts[][SITES_MAX] = {{3, 3}, {3, 1},    {1, 1},    {3, 2}, {3, 3, 3},
-                                                  {1, 3}, {1, 1, 1}, {3, 2, 1}, {3, 3}};
+    static const unsigned layouts[][SITES_MAX] = {{3, 3}, {3, 1},    {1, 1},    {3, 2},   {3, 3, 3},
+                                                  {1, 3}, {1, 1, 1}, {3, 2, 1}, {1, 3, 1}};
     static const uint64_t delays_ms[] = {2, 15, 50, 100};
     static const uint64_t retentions[] = {0, 0, 256 * VXC_KIB, 16 * VXC_MIB};
     const unsigned *layout = layouts[world->seed % (sizeof layouts / sizeof layouts[0])];

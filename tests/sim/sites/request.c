@@ -4,12 +4,24 @@
 #include "base/check.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 enum { POLL_MS = 5, SWITCHOVER_MS = 2000, FAILOVER_MS = 8000 };
 
 static void on_request(void *data, const struct vxc_frame *frame, struct conn_progress progress)
 {
     (void)data, (void)frame, (void)progress;
+}
+
+static uint64_t named_member(struct vxc_slice message)
+{
+    char text[VXC_ERROR_TEXT_MAX];
+
+    (void)snprintf(text, sizeof text, "%.*s", (int)message.size, (const char *)message.data);
+    return strstr(text, "has a more recent log") != NULL
+               ? strtoull(text + strlen("member "), NULL, 10)
+               : 0;
 }
 
 static void on_frames(void *data, struct vxc_slice bytes, struct conn_progress progress)
@@ -36,6 +48,7 @@ static void on_frames(void *data, struct vxc_slice bytes, struct conn_progress p
         break;
     case VXC_KIND_ERROR_REPLY:
         request->code = (int)m.error_reply.code;
+        request->newer_member = named_member(m.error_reply.message);
         if (request->node->world->options.trace) {
             printf("  refused: %.*s\n", (int)m.error_reply.message.size,
                    (const char *)m.error_reply.message.data);

@@ -149,7 +149,8 @@ static struct node *await_primary(struct world *world)
     return NULL;
 }
 
-/* The operator repeats a failover that is incomplete. */
+/* The operator repeats a failover that is incomplete. If a more recent log prevents it, the
+ * operator follows the refusal's advice: fail over to that member, or else stop it. */
 static struct node *complete_failover(struct world *world)
 {
     uint32_t flags = VXC_FAILOVER_IGNORE_ACTIVE;
@@ -166,6 +167,13 @@ static struct node *complete_failover(struct world *world)
         }
         request_failover(&request, newest_node(world), flags);
         flags |= request_await(&request) == VXC_ELIMIT ? VXC_FAILOVER_WITHOUT_MAJORITY : 0;
+        if (request.newer_member != 0 && world->nodes[request.newer_member].up) {
+            request_failover(&request, &world->nodes[request.newer_member], flags);
+            if (request_await(&request) != 0 && request.code != VXC_EUNKNOWN) {
+                discard(request.node);
+            }
+            continue;
+        }
         if (request.code == VXC_ENOTFOUND && node_primary(world) != NULL) {
             discard(request.node); /* a new member that has crashed before it stored its site */
         }

@@ -8,6 +8,7 @@
  *   disaster.c    the loss of the active site, and the logs that it leaves behind
  *   failover.c    failovers, and what interrupts them
  *   verdict.c     what must hold of every failover
+ *   survivors.c   no failover destroys a write that has survived on a member
  *   scenario.c    the order of all this, and the recovery at the end
  *
  * The operator is sequential code that lets the world run while it waits. */
@@ -35,6 +36,9 @@ bool sites_are_covered(const struct sim_counts *counts);
 const char *sites_claimed(void *node, uint64_t id);
 void sites_record(struct node *node);  /* within its turn */
 void sites_on_turn(struct node *node); /* after it */
+void sites_on_send(const struct node *node, const struct vxc_peer_message *message);
+void sites_on_receive(const struct node *node, const struct vxc_peer_message *message);
+int sites_on_discard(void *node, uint64_t index, uint64_t epoch); /* of the replica */
 /* Two nodes that are up can reach each other. False: they refuse the connection. */
 bool sites_on_contact(struct node *a, struct node *b);
 /* Within its turn: its replica says that it must stop. */

@@ -21,6 +21,29 @@ static inline node_set node_bit(const struct node *node)
     return 1U << node->id;
 }
 
+struct log_end {
+    uint64_t term, index;
+};
+
+/* A member's responses to one survey. Times are the coordinator's `attempt` numbers. */
+struct responses {
+    bool is_steady; /* it has responded from the beginning, without a gap */
+    uint64_t attempt;
+    struct log_end first, last;
+};
+
+struct survey {
+    uint64_t first_attempt, attempt;
+    struct responses of[SIM_NODES_MAX + 1];
+};
+
+/* The end of a node's log after its previous turn. */
+struct tail {
+    unsigned life;
+    struct log_end end;
+    uint64_t saved_from; /* by on_discard since then; 0 = nothing */
+};
+
 /* An epoch that some node has promised. */
 struct promise {
     uint64_t term;
@@ -40,6 +63,10 @@ struct sites {
     unsigned lost_site;             /* of the current disaster, or NO_SITE */
     unsigned rescuing_site;         /* likewise */
     bool sabotages_promise;         /* a fault follows the next promise */
+
+    /* survivors.c */
+    struct survey surveys[SIM_NODES_MAX + 1]; /* by coordinator */
+    struct tail tails[SIM_NODES_MAX + 1];
 
     /* verdict.c */
     struct promise promises[PROMISES_MAX];
@@ -88,8 +115,9 @@ struct site_request {
     uint16_t kind;
     uint32_t flags;
     bool is_done;
-    int code;          /* VXC_EUNKNOWN without a response */
-    int64_t remaining; /* of a switchover */
+    int code;              /* VXC_EUNKNOWN without a response */
+    int64_t remaining;     /* of a switchover */
+    uint64_t newer_member; /* whose log is the reason of a refusal; 0 = none */
     struct vxc_msg_failover_info info;
 };
 
@@ -121,6 +149,12 @@ int failover_ask(struct world *world, unsigned site, uint32_t flags);
 bool failover_run(struct world *world, unsigned site);
 /* The node is the first with its term. */
 void failover_on_term(struct node *node);
+
+/* ---- survivors.c ---- */
+
+/* The coordinator has just stored its own promise. */
+void survivors_on_promise(const struct node *coordinator);
+void survivors_on_turn(const struct node *node);
 
 /* ---- verdict.c ---- */
 

@@ -47,6 +47,7 @@ void sites_on_turn(struct node *node)
     struct sites *sites = node->world->sites;
     struct vxc_replica_status status;
 
+    survivors_on_turn(node);
     if (node_term(node) > sites->highest_term) {
         sites->highest_term = node_term(node);
         failover_on_term(node);
@@ -60,6 +61,9 @@ void sites_on_turn(struct node *node)
     sites->promises[sites->promise_count++] =
         (struct promise){.term = status.term, .site = sites->site_of[node->id]};
     charge(&node->world->nodes[status.voted_for]);
+    if (status.voted_for == node->id) {
+        survivors_on_promise(node);
+    }
 }
 
 /* ---- the response ---- */
