@@ -103,6 +103,7 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     uint64_t connected;
     bool lists_others = false; /* which may be empty nodes soon, and must not found a cluster */
 
+    n->discover_misses_cluster = true;
     for (size_t i = 0; i < count; i++) {
         const struct vxc_discovery_response *r = &answers[i].response;
 
@@ -110,6 +111,7 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
             lists_others = true;
         } else if (!answers[i].is_referral || r->is_primary) {
             vxc_cluster_discovered(n->cluster, r->node_id, r->cluster_id, answers[i].address);
+            n->discover_misses_cluster = n->discover_misses_cluster && answers[i].is_referral;
         }
     }
     vxc_cluster_count(n->cluster, &members, &connected);

@@ -105,6 +105,7 @@ struct vxc_node {
     struct vxc_buffer secret;
     struct vxc_cluster *cluster;
     struct vxc_discovery *discovery;
+    bool discover_misses_cluster;           /* in the last round, --discover led to no member */
     struct vxc_cluster_spec discover_names; /* count 0 = no --discover */
     struct {
         bool has_cluster_id; /* from DATA/discovery; `spec` then has the founders, or is empty */

@@ -122,6 +122,7 @@ static void put_conflicts(struct writer *w, const struct vxc_node *n)
 
     truth(w, "cluster_id_pinned", n->options.cluster_id[0] != '\0');
     number(w, "expected_voters", n->options.expect); /* 0 without --discover */
+    truth(w, "discover_misses_cluster", n->discover_misses_cluster);
     number(w, "cluster_conflicts", vxc_cluster_conflicts(n->cluster, &reason));
     text(w, "cluster_conflict", reason);
 }

@@ -388,8 +388,11 @@ static bool is_complete(struct vxc_formation *f, struct round round, const struc
         const struct vxc_discovery_answer *a = &round.answers[i];
 
         if (a->error.code != 0 && !VXC_PLANTED(discovery_ignores_unreachable)) {
-            (void)wait_for(f, "found %" PRIu32 " of %" PRIu32 " nodes; %.100s: %.300s", view->count,
-                           f->expect, a->address, a->error.text);
+            (void)wait_for(f,
+                           "found %" PRIu32 " of %" PRIu32
+                           " nodes; %.100s: %.250s; start all listed "
+                           "nodes, or to join a running cluster, add its members to --discover",
+                           view->count, f->expect, a->address, a->error.text);
             return false;
         }
         if (a->error.code == 0 && a->response.node_id != 0) {

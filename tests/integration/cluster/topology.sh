@@ -83,6 +83,7 @@ eventually is_current
 id=$(cluster_id d)
 wipe a b
 eventually fails_over d west >/dev/null 2>&1 || give_up 'the failover'
+check 'vxc check reports the outdated list' eventually says '--discover leads to no member' check
 start a --site east
 check 'a site that the failover removed is found by the members' has_members d 2 1
 wipe a e

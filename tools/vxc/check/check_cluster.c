@@ -173,6 +173,11 @@ static void judge_members(struct work *w, const struct vxc_census *census,
             add(w, "members", m->id, CHECK_WARNING, "unreachable");
         } else if (status_of(census, m->id) == NULL) {
             add(w, "members", m->id, CHECK_WARNING, "unreachable from this host");
+        } else if (json_is_true(
+                       json_object_get(status_of(census, m->id), "discover_misses_cluster"))) {
+            add(w, "members", m->id, CHECK_WARNING,
+                "--discover leads to no member, so a new node may not find the cluster: list the "
+                "nodes of all sites");
         }
     }
     judge_shortfall(w, primary, voters);

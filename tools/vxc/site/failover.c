@@ -247,7 +247,8 @@ static int fail_over(struct failover *f)
                     "  stop the nodes of the previous site, and keep their data directories\n"
                     "  list the lost writes there: vxc site lost-writes --data DIR --after %" PRIu64
                     "\n  add them again with empty directories and new ids: vxc member add ADDRESS "
-                    "--standby --site SITE",
+                    "--standby --site SITE\n"
+                    "  with --discover, only start them; its list must include this site",
                     f->call.failover.index);
     }
     return rv;
