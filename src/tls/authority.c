@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { PATH_SIZE = 4096, DAY_S = 24 * 3600, SERIAL_SIZE = 16 };
+enum { PATH_SIZE = 4096, DAY_S = 24 * 3600, SERIAL_SIZE = 16, DNS_NAME_SIZE_MAX = 253 };
 
 static const char domain[] = ".vxc.internal";
 static const char refused_keys[] = "refused-keys"; /* in DIR/ca: a fingerprint on each line */
@@ -124,8 +124,9 @@ static int make_folder(const char *path, mode_t mode, struct vxc_error *err)
     return 0;
 }
 
-static int stage_pem(struct staged *file, const char *dir, const char *name,
-                     const X509 *certificate, const EVP_PKEY *key, struct vxc_error *err)
+/* Appends the certificate, or the key if that is NULL. */
+static int encode_pem(const X509 *certificate, const EVP_PKEY *key, struct vxc_buffer *out,
+                      struct vxc_error *err)
 {
     BIO *bio = BIO_new(BIO_s_secmem());
     char *text = NULL;
@@ -138,10 +139,23 @@ static int stage_pem(struct staged *file, const char *dir, const char *name,
         rv = failed(err);
     } else {
         size = BIO_get_mem_data(bio, &text);
-        rv = stage(file, dir, name, certificate != NULL ? 0644 : 0600,
-                   vxc_slice(text, (size_t)size), err);
+        rv = vxc_buffer_append(out, text, (size_t)size) == 0 ? 0 : failed(err);
     }
     BIO_free(bio);
+    return rv;
+}
+
+static int stage_pem(struct staged *file, const char *dir, const char *name,
+                     const X509 *certificate, const EVP_PKEY *key, struct vxc_error *err)
+{
+    struct vxc_buffer text = {0};
+    int rv = encode_pem(certificate, key, &text, err);
+
+    if (rv == 0) {
+        rv =
+            stage(file, dir, name, certificate != NULL ? 0644 : 0600, vxc_buffer_slice(&text), err);
+    }
+    vxc_tls_wipe(&text);
     return rv;
 }
 
@@ -227,10 +241,13 @@ static bool make_authority(struct authority *ca, unsigned days)
 static X509 *make_certificate(const struct authority *ca, const char *name, EVP_PKEY *key,
                               unsigned days)
 {
-    X509 *one = begin_certificate(name, key, ca->now, days);
-    char names[VXC_TLS_NAME_SIZE_MAX + 8];
+    char subject[VXC_TLS_NAME_SIZE_MAX + 1]; /* X.509 limits the common name, which is not used */
+    char names[DNS_NAME_SIZE_MAX + 8];
+    X509 *one;
 
+    (void)snprintf(subject, sizeof subject, "%s", name);
     (void)snprintf(names, sizeof names, "DNS:%s", name);
+    one = begin_certificate(subject, key, ca->now, days);
     if (one != NULL && X509_set_issuer_name(one, X509_get_subject_name(ca->certificate)) == 1 &&
         add_extension(one, ca->certificate, NID_basic_constraints, "critical,CA:FALSE") &&
         add_extension(one, ca->certificate, NID_key_usage, "critical,digitalSignature") &&
@@ -521,6 +538,71 @@ int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *e
     }
     free_authority(&ca);
     return rv;
+}
+
+/* ---- in memory ---- */
+
+static int encode_pair(struct vxc_tls_pair *pair, const X509 *certificate, const EVP_PKEY *key,
+                       struct vxc_error *err)
+{
+    const int rv =
+        certificate == NULL ? failed(err) : encode_pem(certificate, NULL, &pair->certificate, err);
+
+    return rv != 0 ? rv : encode_pem(NULL, key, &pair->key, err);
+}
+
+int vxc_tls_pair_create_authority(struct vxc_tls_pair *pair, struct vxc_error *err)
+{
+    struct authority ca = {.now = time(NULL)};
+    const int rv = make_authority(&ca, VXC_TLS_DAYS_DEFAULT)
+                       ? encode_pair(pair, ca.certificate, ca.key, err)
+                       : failed(err);
+
+    free_authority(&ca);
+    return rv;
+}
+
+int vxc_tls_pair_issue(struct vxc_tls_pair *pair, const char *name,
+                       const struct vxc_tls_pair *issuer, const char *origin, struct vxc_error *err)
+{
+    struct authority ca = {.now = time(NULL)};
+    STACK_OF(X509) *list = NULL;
+    X509 *certificate = NULL;
+    EVP_PKEY *key = NULL;
+    int rv;
+
+    if (strlen(name) > DNS_NAME_SIZE_MAX || strchr(name, ',') != NULL) {
+        return vxc_error_set(err, VXC_EINVAL, "\"%.80s\" is not a valid DNS name", name);
+    }
+    rv = vxc_tls_read_certificates(origin, "tls.crt", vxc_buffer_slice(&issuer->certificate), &list,
+                                   err);
+    rv = rv != 0
+             ? rv
+             : vxc_tls_read_key(origin, "tls.key", vxc_buffer_slice(&issuer->key), &ca.key, err);
+    if (rv == 0) {
+        ca.certificate = sk_X509_shift(list);
+        if (X509_check_private_key(ca.certificate, ca.key) != 1) {
+            rv = vxc_error_set(err, VXC_EINVAL, "%s: tls.key does not match tls.crt", origin);
+        } else if (vxc_tls_check_dates(ca.certificate, ca.now) == X509_V_ERR_CERT_HAS_EXPIRED) {
+            rv = vxc_error_set(err, VXC_EINVAL, "%s: the CA has expired; rotate it", origin);
+        }
+    }
+    if (rv == 0) {
+        key = EVP_EC_gen("P-256");
+        certificate = key == NULL ? NULL : make_certificate(&ca, name, key, VXC_TLS_DAYS_DEFAULT);
+        rv = encode_pair(pair, certificate, key, err);
+    }
+    X509_free(certificate);
+    EVP_PKEY_free(key);
+    sk_X509_pop_free(list, X509_free);
+    free_authority(&ca);
+    return rv;
+}
+
+void vxc_tls_pair_deinit(struct vxc_tls_pair *pair)
+{
+    vxc_buffer_free(&pair->certificate);
+    vxc_tls_wipe(&pair->key);
 }
 
 /* ---- refused keys ---- */

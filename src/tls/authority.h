@@ -49,6 +49,21 @@ int vxc_tls_authority_issue_with(const char *dir, const char *name, struct vxc_t
  * it, `key` a fingerprint. VXC_ENOTFOUND: DIR has no authority; VXC_EIO. */
 int vxc_tls_authority_record_refusal(const char *path, const char *key, struct vxc_error *err);
 
+/* A certificate and its private key in PEM, for callers that do not store them in a directory. */
+struct vxc_tls_pair {
+    struct vxc_buffer certificate;
+    struct vxc_buffer key;
+};
+
+/* Fills the empty `pair` with a new CA. Call vxc_tls_pair_deinit() even after VXC_ENOMEM. */
+int vxc_tls_pair_create_authority(struct vxc_tls_pair *pair, struct vxc_error *err);
+/* The same with a certificate for exactly the DNS name `name`. VXC_EINVAL: the issuer is corrupt or
+ * has expired; the message calls it `origin`. */
+int vxc_tls_pair_issue(struct vxc_tls_pair *pair, const char *name,
+                       const struct vxc_tls_pair *issuer, const char *origin,
+                       struct vxc_error *err);
+void vxc_tls_pair_deinit(struct vxc_tls_pair *pair);
+
 /* ---- describe.c ---- */
 
 struct vxc_tls_certificate {

@@ -3,6 +3,7 @@
 #include "fsm/user.h"
 #include "tls/authority.h"
 #include "tools/vxc/cli.h"
+#include "tools/vxc/kubernetes/provision.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -310,5 +311,17 @@ const struct vxc_cli_command vxc_cert_commands[] = {
      .args_min = 1,
      .args_max = 1,
      .run = run_refuse},
+    {.name = "provision",
+     .arguments = "DIR PLAN",
+     .help = "create the Helm chart's Kubernetes Secrets",
+     .details =
+         "The Helm chart runs this command in a Job. It creates the missing Secrets of the "
+         "JSON text PLAN, and reissues a certificate only if its CA or name has changed. DIR "
+         "has the service account's token and ca.crt. KUBERNETES_SERVICE_HOST and "
+         "KUBERNETES_SERVICE_PORT name the API server.",
+     .example = "vxc cert provision /var/run/secrets/kubernetes.io/serviceaccount \"$PLAN\"",
+     .args_min = 2,
+     .args_max = 2,
+     .run = vxc_provision_run},
     {0},
 };

@@ -1,0 +1,392 @@
+#include "tools/vxc/kubernetes/provision.h"
+
+#include "tls/authority.h"
+#include "tools/vxc/cli.h"
+#include "tools/vxc/kubernetes/secrets.h"
+
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+#include <openssl/sha.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { RANDOM_SIZE = 32, HEX_SIZE = 2 * RANDOM_SIZE + 1 }; /* bytes; also of a SHA-256 digest */
+
+static const char issuer_key[] = "vertx-cluster/issuer";
+static const char subject_key[] = "vertx-cluster/subject";
+
+struct provision {
+    struct vxc_secrets secrets;
+    json_t *labels;      /* borrowed from the plan */
+    json_t *annotations; /* likewise */
+
+    const char *issuer_name; /* the Secret of the first CA */
+    struct vxc_tls_pair issuer;
+    json_t *fingerprints;      /* of all CAs, in order */
+    struct vxc_buffer trusted; /* their certificates */
+
+    json_t *writes; /* in order; a patch has a resourceVersion, a new Secret has none */
+    struct vxc_error err;
+};
+
+/* ---- the contents of a Secret ---- */
+
+static int no_memory(struct provision *p)
+{
+    return vxc_error_set(&p->err, VXC_ENOMEM, "out of memory");
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+
+    return text != NULL ? text : "";
+}
+
+static json_t *annotations_of(const json_t *secret)
+{
+    return json_object_get(json_object_get(secret, "metadata"), "annotations");
+}
+
+static void to_hex(const unsigned char bytes[RANDOM_SIZE], char text[HEX_SIZE])
+{
+    for (size_t i = 0; i < RANDOM_SIZE; i++) {
+        (void)snprintf(text + 2 * i, 3, "%02x", bytes[i]);
+    }
+}
+
+/* A base64 string, or NULL without memory. */
+static json_t *encode(struct vxc_slice bytes)
+{
+    unsigned char *text = malloc(bytes.size / 3 * 4 + 5);
+    json_t *string = NULL;
+
+    if (text != NULL) {
+        (void)EVP_EncodeBlock(text, bytes.data, (int)bytes.size); /* it returns the length */
+        string = json_string((const char *)text);
+    }
+    free(text);
+    return string;
+}
+
+/* Appends the value of `key` in the data of the Secret `name`. */
+static int decode(struct provision *p, const char *name, const json_t *data, const char *key,
+                  struct vxc_buffer *out)
+{
+    const char *text = text_of(data, key);
+    const size_t length = strlen(text);
+    unsigned char *bytes = malloc(length + 1);
+    int size;
+    int rv;
+
+    if (bytes == NULL) {
+        return no_memory(p);
+    }
+    size = EVP_DecodeBlock(bytes, (const unsigned char *)text, (int)length);
+    size -= (int)(length - strcspn(text, "=")); /* it counts the padding */
+    if (size <= 0) {
+        rv = vxc_error_set(&p->err, VXC_EINVAL, "the Secret %s has no key %s: restore or delete it",
+                           name, key);
+    } else {
+        rv = vxc_buffer_append(out, bytes, (size_t)size) == 0 ? 0 : no_memory(p);
+    }
+    free(bytes);
+    return rv;
+}
+
+static json_t *data_of_pair(const struct vxc_tls_pair *pair)
+{
+    return json_pack("{s:o,s:o}", "tls.crt", encode(vxc_buffer_slice(&pair->certificate)),
+                     "tls.key", encode(vxc_buffer_slice(&pair->key)));
+}
+
+/* ---- deciding what to write ---- */
+
+/* Would a merge patch leave `object` as it is? */
+static bool has_all(const json_t *object, json_t *patch)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(patch, key, value)
+    {
+        const json_t *present = json_object_get(object, key);
+
+        if (json_is_null(value) ? present != NULL : !json_equal(present, value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Queues the write, if one is needed, that gives a Secret these keys and annotations. `old` is the
+ * Secret, or NULL. `own` are further annotations, or NULL. `creation` are the fields that only a
+ * new Secret gets, and is taken. */
+static int require(struct provision *p, const char *name, const json_t *old, json_t *data,
+                   json_t *own, json_t *creation)
+{
+    json_t *annotations = json_copy(p->annotations);
+    json_t *write = json_pack("{s:{s:s,s:O},s:O}", "metadata", "name", name, "annotations",
+                              annotations, "data", data);
+    json_t *metadata = json_object_get(write, "metadata");
+    bool failed = write == NULL || (own != NULL && json_object_update(annotations, own) != 0);
+    const char *key;
+    json_t *value;
+
+    if (old == NULL) {
+        json_object_foreach(p->annotations, key, value)
+        {
+            failed = failed || (json_is_null(value) && json_object_del(annotations, key) != 0);
+        }
+        failed = failed || json_object_update(write, creation) != 0 ||
+                 json_object_set(metadata, "labels", p->labels) != 0 ||
+                 json_array_append(p->writes, write) != 0;
+    } else if (!has_all(json_object_get(old, "data"), data) ||
+               !has_all(annotations_of(old), annotations)) {
+        value = json_object_get(json_object_get(old, "metadata"), "resourceVersion");
+        failed = failed || json_object_set(metadata, "resourceVersion", value) != 0 ||
+                 json_array_append(p->writes, write) != 0;
+    }
+    json_decref(annotations);
+    json_decref(creation);
+    json_decref(write);
+    return failed ? no_memory(p) : 0;
+}
+
+static int plan_cluster_secret(struct provision *p, const char *name)
+{
+    unsigned char random[RANDOM_SIZE];
+    char text[HEX_SIZE];
+    json_t *old = NULL;
+    json_t *data;
+    int rv = vxc_secrets_get(&p->secrets, name, &old, &p->err);
+
+    if (rv != 0) {
+        return rv;
+    }
+    if (RAND_bytes(random, sizeof random) != 1) {
+        json_decref(old);
+        return vxc_error_set(&p->err, VXC_EIO, "the random number generator failed");
+    }
+    to_hex(random, text);
+    data = old != NULL ? json_object()
+                       : json_pack("{s:o}", "secret", encode(vxc_slice_of_string(text)));
+    rv = require(p, name, old, data, NULL, json_object());
+    json_decref(data);
+    json_decref(old);
+    return rv;
+}
+
+/* The fingerprint is that of the base64 text, as in the chart. */
+static int trust(struct provision *p, const char *name, const json_t *data)
+{
+    const char *certificate = text_of(data, "tls.crt");
+    unsigned char digest[SHA256_DIGEST_LENGTH];
+    char fingerprint[HEX_SIZE];
+    int rv = decode(p, name, data, "tls.crt", &p->trusted);
+
+    if (rv == 0 && p->issuer_name == NULL) {
+        p->issuer_name = name;
+        rv = decode(p, name, data, "tls.crt", &p->issuer.certificate);
+        rv = rv != 0 ? rv : decode(p, name, data, "tls.key", &p->issuer.key);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    if (SHA256((const unsigned char *)certificate, strlen(certificate), digest) == NULL) {
+        return no_memory(p);
+    }
+    to_hex(digest, fingerprint);
+    return json_array_append_new(p->fingerprints, json_string(fingerprint)) == 0 ? 0 : no_memory(p);
+}
+
+static int plan_authority(struct provision *p, const char *name)
+{
+    struct vxc_tls_pair pair = {0};
+    json_t *data = NULL;
+    json_t *old = NULL;
+    int rv = vxc_secrets_get(&p->secrets, name, &old, &p->err);
+
+    if (rv == 0 && old == NULL) {
+        rv = vxc_tls_pair_create_authority(&pair, &p->err);
+    }
+    if (rv == 0) {
+        data = old == NULL ? data_of_pair(&pair) : json_incref(json_object_get(old, "data"));
+        rv = trust(p, name, data);
+    }
+    if (rv == 0) {
+        rv = require(p, name, old, data, NULL,
+                     json_pack("{s:s,s:b}", "type", "kubernetes.io/tls", "immutable", true));
+    }
+    vxc_tls_pair_deinit(&pair);
+    json_decref(data);
+    json_decref(old);
+    return rv;
+}
+
+/* Pods see new files at different times, so the old and new certificates must trust each other. */
+static int check_rotation(struct provision *p, const char *name, const json_t *node)
+{
+    const struct vxc_buffer *issuer = &p->issuer.certificate;
+    struct vxc_buffer trusted = {0};
+    bool is_trusted = false;
+    int rv = decode(p, name, json_object_get(node, "data"), "ca.crt", &trusted);
+
+    for (size_t i = 0; i < json_array_size(p->fingerprints); i++) {
+        is_trusted = is_trusted || json_equal(json_array_get(p->fingerprints, i),
+                                              json_object_get(annotations_of(node), issuer_key));
+    }
+    if (rv == 0 &&
+        (!is_trusted || memmem(trusted.data, trusted.size, issuer->data, issuer->size) == NULL)) {
+        rv = vxc_error_set(&p->err, VXC_EINVAL,
+                           "the certificate in the Secret %s and tls.authorities do not trust each "
+                           "other: change the list one step at a time (see Rotate the CA in "
+                           "docs/kubernetes.md)",
+                           name);
+    }
+    vxc_buffer_free(&trusted);
+    return rv;
+}
+
+static int plan_certificate(struct provision *p, const char *name, const char *subject,
+                            bool is_node)
+{
+    json_t *own = json_pack("{s:O,s:s}", issuer_key, json_array_get(p->fingerprints, 0),
+                            subject_key, subject);
+    struct vxc_tls_pair pair = {0};
+    json_t *data = NULL;
+    json_t *old = NULL;
+    int rv = own == NULL ? no_memory(p) : vxc_secrets_get(&p->secrets, name, &old, &p->err);
+
+    if (old != NULL && json_object_get(annotations_of(old), issuer_key) == NULL) {
+        rv = vxc_error_set(&p->err, VXC_EINVAL,
+                           "the Secret %s was not created by the chart: delete it, or name your "
+                           "own certificate in the values",
+                           name);
+    } else if (old != NULL && is_node) {
+        rv = check_rotation(p, name, old);
+    }
+    if (rv == 0 && has_all(annotations_of(old), own)) {
+        data = json_object();
+    } else if (rv == 0) {
+        rv = vxc_tls_pair_issue(&pair, subject, &p->issuer, p->issuer_name, &p->err);
+        data = rv == 0 ? data_of_pair(&pair) : NULL;
+    }
+    if (rv == 0) {
+        rv =
+            json_object_set_new(data, "ca.crt", encode(vxc_buffer_slice(&p->trusted))) != 0
+                ? no_memory(p)
+                : require(p, name, old, data, own, json_pack("{s:s}", "type", "kubernetes.io/tls"));
+    }
+    vxc_tls_pair_deinit(&pair);
+    json_decref(data);
+    json_decref(old);
+    json_decref(own);
+    return rv;
+}
+
+/* ---- the plan ---- */
+
+/* Names become part of a request's path. */
+static int check_name(struct provision *p, const char *name)
+{
+    if (name == NULL || name[0] == '\0' || name[0] == '.' ||
+        name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.")] != '\0') {
+        return vxc_error_set(&p->err, VXC_EINVAL,
+                             "invalid plan: \"%.80s\" is not a Kubernetes name",
+                             name != NULL ? name : "");
+    }
+    return 0;
+}
+
+static int plan_certificates(struct provision *p, json_t *subjects, bool is_node)
+{
+    const char *name;
+    json_t *subject;
+    int rv = 0;
+
+    json_object_foreach(subjects, name, subject)
+    {
+        if (p->issuer_name == NULL || json_string_length(subject) == 0) {
+            return vxc_error_set(&p->err, VXC_EINVAL, "invalid plan: %.80s needs a name and a CA",
+                                 name);
+        }
+        rv = rv != 0 ? rv : check_name(p, name);
+        rv = rv != 0 ? rv : plan_certificate(p, name, json_string_value(subject), is_node);
+    }
+    return rv;
+}
+
+static int plan_all(struct provision *p, const char *directory, json_t *plan)
+{
+    json_t *authorities, *certificates, *node;
+    const char *namespace, *cluster;
+    json_error_t why;
+    int rv;
+
+    if (json_unpack_ex(plan, &why, JSON_STRICT, "{s:s,s:o,s:o,s:s,s:o,s:o,s:o}", "namespace",
+                       &namespace, "labels", &p->labels, "annotations", &p->annotations, "cluster",
+                       &cluster, "authorities", &authorities, "certificates", &certificates, "node",
+                       &node) != 0) {
+        return vxc_error_set(&p->err, VXC_EINVAL, "invalid plan: %s", why.text);
+    }
+    if (!json_is_object(p->labels) || !json_is_object(p->annotations) ||
+        !json_is_array(authorities) || !json_is_object(certificates) || !json_is_object(node)) {
+        return vxc_error_set(&p->err, VXC_EINVAL, "invalid plan: a value has the wrong type");
+    }
+    rv = check_name(p, namespace);
+    rv = rv != 0 ? rv : vxc_secrets_init(&p->secrets, directory, namespace, &p->err);
+    if (rv == 0 && cluster[0] != '\0') {
+        rv = check_name(p, cluster);
+        rv = rv != 0 ? rv : plan_cluster_secret(p, cluster);
+    }
+    for (size_t i = 0; rv == 0 && i < json_array_size(authorities); i++) {
+        const char *name = json_string_value(json_array_get(authorities, i));
+
+        rv = check_name(p, name);
+        rv = rv != 0 ? rv : plan_authority(p, name);
+    }
+    /* The nodes' Secret is last, so that check_rotation() sees only completed steps. */
+    rv = rv != 0 ? rv : plan_certificates(p, certificates, false);
+    return rv != 0 ? rv : plan_certificates(p, node, true);
+}
+
+static int write_all(struct provision *p, const struct vxc_cli *cli)
+{
+    for (size_t i = 0; i < json_array_size(p->writes); i++) {
+        const json_t *write = json_array_get(p->writes, i);
+        const json_t *metadata = json_object_get(write, "metadata");
+        const char *name = text_of(metadata, "name");
+        const bool exists = json_object_get(metadata, "resourceVersion") != NULL;
+        const int rv = exists ? vxc_secrets_patch(&p->secrets, name, write, &p->err)
+                              : vxc_secrets_create(&p->secrets, name, write, &p->err);
+
+        if (rv != 0) {
+            return rv;
+        }
+        vxc_cli_say(cli, "%s the Secret %s", exists ? "updated" : "created", name);
+    }
+    vxc_cli_say(cli, "the Secrets are up to date");
+    return 0;
+}
+
+int vxc_provision_run(struct vxc_cli *cli)
+{
+    struct provision p = {.fingerprints = json_array(), .writes = json_array()};
+    json_error_t why;
+    json_t *plan = json_loads(cli->argv[1], JSON_REJECT_DUPLICATES, &why);
+    int rv = plan == NULL ? vxc_error_set(&p.err, VXC_EINVAL, "invalid plan: %s", why.text)
+                          : plan_all(&p, cli->argv[0], plan);
+
+    rv = rv != 0 ? rv : write_all(&p, cli);
+    vxc_tls_pair_deinit(&p.issuer);
+    vxc_buffer_free(&p.trusted);
+    json_decref(p.fingerprints);
+    json_decref(p.writes);
+    json_decref(plan);
+    if (rv == 0) {
+        return VXC_EXIT_DONE;
+    }
+    return vxc_cli_fail(cli, rv == VXC_EINVAL ? VXC_EXIT_USAGE : VXC_EXIT_UNREACHED, "%s",
+                        p.err.text);
+}
