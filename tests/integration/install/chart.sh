@@ -7,6 +7,8 @@
 . "$repository/tests/lib/helm.sh"
 # shellcheck source=../../lib/control_plane.sh
 . "$repository/tests/lib/control_plane.sh"
+# shellcheck source=../../lib/chart.sh
+. "$repository/tests/lib/chart.sh"
 here=$(cd "$(dirname "$0")" && pwd)
 
 from_pypi() {
@@ -20,36 +22,9 @@ cd "$work" || exit
 
 start_control_plane >start.log 2>&1 || give_up 'the control plane starts' "$(tail start.log kube-apiserver.log)"
 
-# ---- helpers ----
-
-# deploy RELEASE [OPTION…]
-deploy() {
-    helm upgrade --install "$1" "$chart" --set image.repository=registry.example/vertx-cluster "${@:2}"
-}
-
-render() {
-    helm template "$1" "$chart" --kube-version 1.34.3 --set image.repository=vertx-cluster "${@:2}" 2>render.log
-}
-
-# rejected NAME TEXT COMMAND…: the command fails, and its output contains TEXT.
-rejected() {
-    local output
-    if ! output=$("${@:3}" 2>&1) && [[ $output == *"$2"* ]]; then ok "$1"; else not_ok "$1" "$output"; fi
-}
-
-# has_pods RELEASE COMPONENT COUNT [KUBECTL-OPTION…]
-has_pods() {
-    [ "$(kubectl get pods -o name -l "app.kubernetes.io/instance=$1,app.kubernetes.io/component=$2" "${@:4}" |
-        wc -l)" -eq "$3" ]
-}
-
-eventually() {
-    check "$1" wait_until "$hang_seconds" "${@:2}"
-}
-
-secrets() {
-    kubectl get secrets -l app.kubernetes.io/instance=vertx-cluster -o json |
-        jq -cS '.items[] | [.metadata.name, .data]'
+# set_phase POD PHASE: as a kubelet would.
+set_phase() {
+    quiet kubectl patch "$1" --subresource status -p "{\"status\": {\"phase\": \"$2\"}}"
 }
 
 # bind_claim CLAIM: gives a claim of the namespace "main" a volume.
@@ -60,18 +35,6 @@ bind_claim() {
 VOLUME
     kubectl wait "pvc/$1" --for 'jsonpath={.status.phase}=Bound' --timeout "${hang_seconds}s"
 } >/dev/null
-
-# save_secret SECRET DIRECTORY
-save_secret() {
-    local key value
-    mkdir -p "$2"
-    kubectl get secret "$1" -o json | jq -r '.data | to_entries[] | "\(.key) \(.value)"' |
-        while read -r key value; do base64 -d <<<"$value" >"$2/$key"; done
-}
-
-trust_each_other() {
-    openssl verify -CAfile "$1/ca.crt" "$2/tls.crt" && openssl verify -CAfile "$2/ca.crt" "$1/tls.crt"
-}
 
 # ---- values ----
 
@@ -101,13 +64,32 @@ tls.node.secret=mine,tls.admin.secret=mine,prometheus.enabled=true set all or no
 restore.file=a.snap set both
 restore.claim=a set both
 restore.dataClaim=a,restore.file=- choose one source
+enabled=false condition: vertx-cluster.enabled
+site=-west site
+expect=2 expect
+expect=5 list the other sites
+discover={https://a} discover
+advertise=west.example.org:7400 its own address
+advertise=$(POD_NAME).example.org advertise
+config.log-retention=much log-retention
 CASES
+
+standby=(site=west 'discover={east.example.org,west.example.org}' clusterId=abcdef78901234567890123456789012
+    clusterSecret=east tls.node.secret=east-node)
+for missing in "${!standby[@]}"; do
+    options=(--set standby=true --set tls.admin.secret=east-admin)
+    for i in "${!standby[@]}"; do
+        [ "$i" = "$missing" ] || options+=(--set "${standby[i]}")
+    done
+    rejected "a standby site needs ${standby[missing]%%=*}" "needs the value ${standby[missing]%%=*}" \
+        deploy a "${options[@]}"
+done
 
 cat >all.yaml <<'VALUES'
 image: {tag: "1", pullSecrets: [registry]}
 replicas: 7
 clusterId: "12345678901234567890123456789012"
-config: {election-timeout: 1s, memory: 1000000}
+config: {election-timeout: 1s, memory: 1000000, log-retention: 16G}
 users: {shop: {grants: ["write:shop", "read:a b"]}, web: {grants: ["read:"], certificate: "spiffe://example/web"}}
 clusterSecret: my-secret
 tls: {node: {secret: my-node, name: vxc.example.com}, admin: {secret: my-admin, name: ops.example.com}}
@@ -121,6 +103,11 @@ podAnnotations: {example.com/note: "true"}
 podLabels: {team: "1", app.kubernetes.io/component: other}
 podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
 host: 0.0.0.0
+site: west
+standby: true
+discover: [east.example.org, "west.example.org:7400", "[fd00::1]:7400"]
+expect: 3
+advertise: $(POD_NAME).west.example.org:7400
 VALUES
 validate() {
     kubectl create --dry-run=server --validate=strict -f -
@@ -142,6 +129,29 @@ render a --namespace shop --set prometheus.enabled=true,prometheus.labels.releas
 check "the Prometheus resources match the operator's schemas" \
     python3 "$here/chart_prometheus.py" prometheus.yaml "$here/../node/alerts_test.yml" shop/a-vertx-cluster
 check 'their alerts fire for this release and not for another' promtool test rules own_job.yml other_job.yml
+
+# ---- as a dependency ----
+
+mkdir -p shop/charts
+cp vertx-cluster-*.tgz shop/charts
+cat >shop/Chart.yaml <<'CHART'
+apiVersion: v2
+name: shop
+version: 1.0.0
+dependencies:
+- {name: vertx-cluster, version: ">=0.0.0", condition: vertx-cluster.enabled}
+- {name: vertx-cluster, version: ">=0.0.0", alias: lock_Service, condition: lock_Service.enabled}
+CHART
+cat >shop/values.yaml <<'VALUES'
+global: {team: shop}
+vertx-cluster: &cluster {enabled: true, image: {repository: vertx-cluster}}
+lock_Service: *cluster
+VALUES
+check 'a parent chart installs it twice, once with an alias' helm install shop ./shop
+eventually 'as two clusters' has_pods shop member 6
+check 'which are also valid without an API server' validate < <(helm template other ./shop --kube-version 1.34.3)
+check 'one is disabled' helm upgrade shop ./shop --set lock_Service.enabled=false
+eventually 'and the other remains' has_pods shop member 3
 
 # ---- install, upgrade, uninstall ----
 
@@ -242,7 +252,27 @@ equal 'and keeps it' "$rotated" "$(secrets)"
 
 restore=(--reuse-values --set 'restore.claim=backups-1-vertx-cluster-1,restore.file=a.snap')
 rejected 'a restore over existing volumes is rejected' 'raise storage.generation' deploy vertx-cluster "${restore[@]}"
-check 'a restore into new volumes starts' deploy vertx-cluster "${restore[@]}" --set storage.generation=2
+restore+=(--set storage.generation=2)
+members=$(uid statefulset/vertx-cluster)
+rejected 'a mistyped claim is rejected' 'backups-1-typo, which does not exist' \
+    deploy vertx-cluster "${restore[@]}" --set restore.claim=backups-1-typo
+rejected 'also for a survivor' 'data-1-typo, which does not exist' \
+    deploy vertx-cluster --reuse-values --set storage.generation=2,restore.dataClaim=data-1-typo
+
+# restore_with_check PHASE [OPTION…]: upgrades, and reports that the pod that checks the source has ended in PHASE.
+restore_with_check() {
+    local upgrade pending=(--field-selector status.phase=Pending)
+    deploy vertx-cluster "${restore[@]}" --timeout "${hang_seconds}s" "${@:2}" &
+    upgrade=$!
+    wait_until "$hang_seconds" has_pods vertx-cluster restore-check 1 "${pending[@]}" &&
+        set_phase "$(kubectl get pods -o name -l app.kubernetes.io/component=restore-check "${pending[@]}")" "$1"
+    wait "$upgrade"
+}
+set_phase pod/vertx-cluster-1 Running
+rejected 'a source that fails its check stops the upgrade' vertx-cluster-check- \
+    restore_with_check Failed --set restore.file=typo.snap
+equal 'and the StatefulSet remains' "$members" "$(uid statefulset/vertx-cluster)"
+check 'a restore into new volumes starts' restore_with_check Succeeded
 check 'the notes name its Job' kubectl get "$(helm get notes vertx-cluster | grep -o 'job/.*')"
 eventually 'the members stop' has_pods vertx-cluster member 0
 eventually 'the Job is admitted' has_pods vertx-cluster restore 1

@@ -3,7 +3,7 @@
 Creates the volumes of the pod of the StatefulSet or Job (KIND) in the directory VOLUMES. Prints the pod as JSON, with
 `run`, the arguments for tests/lib/image.sh, added to each container, and `dns`, its name in the cluster's DNS.
 
-A Secret that exists in VOLUMES is kept, as the chart keeps it when Helm has an API server.
+KIND may be Job/COMPONENT, to select one of several. A Secret that exists in VOLUMES is kept.
 """
 import base64
 import json
@@ -17,7 +17,13 @@ import yaml
 
 manifests, kind, ordinal, volumes = sys.argv[1], sys.argv[2], sys.argv[3], Path(sys.argv[4])
 objects = [item for item in yaml.safe_load_all(Path(manifests).read_text()) if item]
-(owner,) = (item for item in objects if item["kind"] == kind)
+kind, _, component = kind.partition("/")
+(owner,) = (
+    item
+    for item in objects
+    if item["kind"] == kind
+    and component in ("", item["spec"]["template"]["metadata"]["labels"].get("app.kubernetes.io/component"))
+)
 pod = owner["spec"]["template"]["spec"]
 name = f"{owner['metadata']['name']}-{ordinal}"
 security = pod["securityContext"]

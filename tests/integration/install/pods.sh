@@ -25,26 +25,28 @@ create_pod_network
 
 # render [OPTION…]: new values for the pods that start from now on.
 render() {
-    helm template main "$chart" --kube-version 1.34.3 --namespace shop --values values.yaml "$@" \
+    helm template "${release:-main}" "$chart" --kube-version 1.34.3 --namespace shop --values values.yaml "$@" \
         >manifests.yaml 2>helm.log || give_up 'the chart is rendered' "$(cat helm.log)"
 }
 
-# describe KIND ORDINAL: writes KIND.json.
+# describe KIND[/COMPONENT] ORDINAL: writes KIND.json.
 describe() {
-    /usr/bin/python3 "$here/pods.py" manifests.yaml "$1" "$2" "$volumes" >"$1.json" || give_up "the $1 has a pod"
+    /usr/bin/python3 "$here/pods.py" manifests.yaml "$1" "$2" "$volumes" >"${1%/*}.json" || give_up "the $1 has a pod"
 }
 
+# start_pod NUMBER [DNS-NAME]: the last digit of NUMBER is its ordinal.
 start_pod() {
     local run
-    describe StatefulSet "$1"
-    connect "$1" "$(jq -r .dns StatefulSet.json)"
+    describe StatefulSet $(($1 % 10))
+    connect "$1" "${2:-$(jq -r .dns StatefulSet.json)}"
     mapfile -t run < <(jq -r '.containers[0].run[]' StatefulSet.json)
     image_start "pod-$1" --network "/run/netns/pod$started" --volume "$work/hosts:/etc/hosts:ro" "${run[@]}"
 }
 
+# run_job COMPONENT
 run_job() {
     local container run
-    describe Job 0
+    describe "Job/$1" 0
     for container in $(jq -r '(.initContainers[]?, .containers[]).name' Job.json); do
         mapfile -t run < <(jq -r --arg name "$container" \
             '(.initContainers[]?, .containers[]) | select(.name == $name).run[]' Job.json)
@@ -134,6 +136,14 @@ config: {election-timeout: 1s}
 backup: {every: 1s, keep: 1000}
 prometheus: {enabled: true}
 VALUES
+# These Secrets need an API server; chart_gitops.sh runs a node with the generated ones.
+vxc -q cert init certs
+mkdir -p "$volumes/Secret/$name-cluster"
+openssl rand -hex 32 >"$volumes/Secret/$name-cluster/secret"
+for pair in node:node admin:admin monitor:monitor.vxc.internal user-shop:shop; do
+    vxc -q cert issue certs "${pair#*:}"
+    cp -r "certs/${pair#*:}" "$volumes/Secret/$name-${pair%:*}"
+done
 render
 start_pod 0
 start_pod 1
@@ -145,7 +155,7 @@ start_pod 2
 await_pods 0 1 2
 eventually 'they are three voters' has_voters 3
 
-check 'the Job creates the users' run_job
+check 'the Job creates the users' run_job users
 check 'with the grants as written' grep -F 'read:a \"b\" #c\\/d' <(admin user list -o json)
 check 'the application writes' application -n shop map put m k v
 check 'but not in another namespace' grep 'lacks write permission' <(application -n stock map put m k v 2>&1)
@@ -169,9 +179,11 @@ for pod in 2 1 0; do
 done
 eventually 'there are five voters' has_voters 5
 equal 'the cluster id is pinned' "$id true" "$(admin status -o json | jq -r '"\(.cluster_id) \(.cluster_id_pinned)"')"
-check 'the Job runs again' run_job
+check 'the Job runs again' run_job users
 check 'and has changed the grants' application -n stock map put m k v
 
+check 'a pod that is to be removed is the primary' admin member transfer "$(member_id 4)"
+check 'the primary role moves to the first pod' admin member transfer "$(member_id 0)"
 for pod in 4 3; do
     check "the member of pod $pod is removed" admin member remove "$(member_id "$pod")"
 done
@@ -209,7 +221,7 @@ find_backup() {
 # restore SOURCE GENERATION VALUES: sets `id`.
 restore() {
     render --set "storage.generation=$2,$3"
-    run_job >restore.json 2>restore.log || give_up "the Job restores $1" "$(cat restore.log)"
+    run_job restore >restore.json 2>restore.log || give_up "the Job restores $1" "$(cat restore.log)"
     id=$(tail -n 1 restore.json | jq -r .cluster_id)
     check "the Job restores $1" grep last <(vxc dump --data "$volumes/data-$2-$name-0")
 }
@@ -217,12 +229,19 @@ restore() {
 application -n shop map put m k last
 eventually 'a scheduled backup has the last write' find_backup
 check 'a snapshot is saved through kubectl exec' eval 'admin snapshot save - >saved.snap'
+source_claim=restore.claim=$(basename "${backup%/*}")
+for source in "$source_claim,restore.file=${backup##*/}" "restore.dataClaim=data-1-$name-1"; do
+    render --set "storage.generation=2,$source"
+    check "${source%%=*} is checked while the members run" run_job restore-check
+done
+render --set "storage.generation=2,$source_claim,restore.file=typo.snap"
+check 'a mistyped file fails the check' fails run_job restore-check
 for pod in 0 1 2; do image_stop "pod-$pod" KILL; done
 
 restore 'standard input' 2 restore.file=- <saved.snap
 restore "a survivor's data" 3 "restore.dataClaim=data-1-$name-1"
-restore 'a scheduled backup' 4 "restore.claim=$(basename "${backup%/*}"),restore.file=${backup##*/}"
-check 'and refuses to overwrite the result' fails run_job
+restore 'a scheduled backup' 4 "$source_claim,restore.file=${backup##*/}"
+check 'and refuses to overwrite the result' fails run_job restore
 
 family=6
 render --set storage.generation=4 --set-string "clusterId=$id"
@@ -231,4 +250,32 @@ await_pods 0 1 2
 eventually 'the restored cluster has three voters, on IPv6' has_voters 3
 equal 'and the id that the Job printed' "$id" "$(cluster_id)"
 equal 'the application reads its data' last "$(application -n shop map get m k)"
+
+# ---- a standby site ----
+
+cat >west.yaml <<VALUES
+site: west
+standby: true
+replicas: 2
+expect: 3
+discover: [$name-0.$name.shop.svc.cluster.local, west-vertx-cluster-0.west.example, west-vertx-cluster-1.west.example]
+advertise: \$(POD_NAME).west.example:7400
+clusterId: "$id"
+clusterSecret: $name-cluster
+tls: {node: {secret: $name-node}, admin: {secret: $name-admin}}
+prometheus: {enabled: false}
+config: {log-retention: 1G}
+VALUES
+has_standbys() {
+    admin member list -o json | jq -e 'map(select(.role == "standby" and .site == "west").address) | sort ==
+        ["west-vertx-cluster-0.west.example:7400", "west-vertx-cluster-1.west.example:7400"]'
+}
+release=west render --values west.yaml --set 'replicas=1,expect=1,discover={alone.example},advertise=alone.example:7400'
+start_pod 20 alone.example
+eventually 'a standby site that finds no member creates no cluster' grep -q 'discovery waiting.*cluster.id' pod-20.log
+image_stop pod-20
+release=west render --values west.yaml
+for pod in 0 1; do start_pod "1$pod" "west-vertx-cluster-$pod.west.example"; done
+await_pods 10 11
+eventually 'otherwise its pods join as standbys, with their external addresses' has_standbys
 finish

@@ -1,4 +1,6 @@
 # docs/kubernetes.md describes these values and the procedures that use them.
+#
+# As a dependency of another chart, this one also accepts `enabled` and `global`.
 
 image:
   # Required: the repository to which you pushed the image, without a tag.
@@ -9,12 +11,24 @@ image:
   # Names of Secrets.
   pullSecrets: []
 
-# The number of members: 1, 3, 5 or 7. All are voters.
+# The number of pods. Without `expect`, all are voters, and it must be 1, 3, 5 or 7.
 replicas: 3
 # The cluster_id of `vxc status`. Set it once the cluster has formed.
 clusterId: ""
 # Further vxcd options, such as {election-timeout: 1s, log-format: json}.
 config: {}
+
+# For a cluster that spans several sites, with one release in each.
+site: ""
+# True for a site that is added to an existing cluster. The release then never creates a cluster.
+standby: false
+# The nodes of all sites, as HOST[:PORT], beginning with the first active site. Default: this release's pods.
+discover: []
+# The number of voters in the whole cluster: 1, 3, 5 or 7. Default: replicas.
+expect: 0
+# The HOST:PORT at which all sites reach a pod, such as $(POD_NAME).west.example.org:7400. Default: its name in the
+# Kubernetes cluster's DNS.
+advertise: ""
 
 # The users of applications, such as {shop: {grants: ["write:shop"]}}. With `certificate: NAME`, the user authenticates
 # with your own certificate for NAME, and the chart issues none.

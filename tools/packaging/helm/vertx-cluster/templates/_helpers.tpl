@@ -7,7 +7,7 @@ characters, which leaves room for the suffixes of Jobs within 63. A hash keeps a
 {{- if regexMatch "^[a-z][-a-z0-9]{0,46}$" $name -}}
 {{ $name }}
 {{- else -}}
-vxc-{{ $name | replace "." "-" | trunc 34 | trimAll "-" }}-{{ sha256sum $name | trunc 8 }}
+vxc-{{ regexReplaceAll "[._]" (lower $name) "-" | trunc 34 | trimAll "-" }}-{{ sha256sum $name | trunc 8 }}
 {{- end -}}
 {{- end -}}
 
@@ -42,6 +42,16 @@ labels:
 {{- range $i := until (int .Values.replicas) -}}
 {{ if $i }},{{ end }}{{ include "vxc.name" $ }}-{{ $i }}{{ include "vxc.addressSuffix" $ }}
 {{- end -}}
+{{- end -}}
+
+{{/* The address of the pod $(POD_NAME) in the member list. */}}
+{{- define "vxc.advertise" -}}
+{{ .Values.advertise | default (print "$(POD_NAME)" (include "vxc.addressSuffix" .)) }}
+{{- end -}}
+
+{{/* Not empty if `lookup` works. It does not for `helm template` and Argo CD, where even a list has no fields. */}}
+{{- define "vxc.hasApiServer" -}}
+{{ if lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" }}true{{ end }}
 {{- end -}}
 
 {{- define "vxc.dataVolume" -}}

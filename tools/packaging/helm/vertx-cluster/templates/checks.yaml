@@ -3,6 +3,32 @@
 {{- $tls := .Values.tls }}
 {{- $restore := .Values.restore }}
 
+{{- if and (hasKey .Values "enabled") (not .Values.enabled) }}
+  {{- fail (printf "enabled=false has no effect unless a parent chart's dependency has `condition: %s.enabled`"
+      .Chart.Name) }}
+{{- end }}
+
+{{- $replicas := int .Values.replicas }}
+{{- if and (gt (int .Values.expect) $replicas) (not .Values.discover) }}
+  {{- fail (printf "expect=%d needs more than the %d pods of this release: list the other sites in discover"
+      (int .Values.expect) $replicas) }}
+{{- else if not (or .Values.expect (has $replicas (list 1 3 5 7))) }}
+  {{- fail (printf "replicas=%d is not a valid number of voters: use 1, 3, 5 or 7, or set expect" $replicas) }}
+{{- end }}
+{{- if and .Values.advertise (gt $replicas 1) (not (contains "$(POD_NAME)" (toString .Values.advertise))) }}
+  {{- fail "advertise must contain $(POD_NAME), because each member needs its own address" }}
+{{- end }}
+{{- if .Values.standby }}
+  {{- /* A node with a pinned cluster id never creates a cluster. */}}
+  {{- range $key, $value := dict "site" .Values.site "discover" .Values.discover "clusterId" .Values.clusterId
+                                 "clusterSecret" .Values.clusterSecret "tls.node.secret" $tls.node.secret }}
+    {{- if not $value }}
+      {{- fail (printf "a standby site joins an existing cluster, and needs the value %s (see %s)" $key
+          "Standby site in docs/kubernetes.md") }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- if or (ne (empty $tls.node.secret) (empty $tls.admin.secret))
           (and .Values.prometheus.enabled (ne (empty $tls.node.secret) (empty $tls.monitor.secret))) }}
   {{- fail (print "existing and generated certificates do not trust each other: set all or none of tls.node.secret, "
@@ -26,6 +52,13 @@
 {{- end }}
 
 {{- /* The remaining checks need the API server, so `helm template` skips them. */}}
+{{- with or $restore.claim $restore.dataClaim }}
+  {{- if and (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name)
+             (not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace .)) }}
+    {{- fail (printf "cannot restore from the claim %s, which does not exist: see kubectl -n %s get pvc" .
+        $.Release.Namespace) }}
+  {{- end }}
+{{- end }}
 {{- $prefix := printf "%s-%s-" (include "vxc.dataVolume" .) $name }}
 {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
   {{- if and (regexMatch (printf "^%s[0-9]+$" $prefix) .metadata.name) (not .metadata.deletionTimestamp) }}

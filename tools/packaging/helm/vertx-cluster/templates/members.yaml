@@ -3,7 +3,12 @@
 {{- $backupVolume := printf "backups-%d" (int .Values.storage.generation) -}}
 apiVersion: v1
 kind: Service
-metadata: {{- include "vxc.metadata" (list . "") | nindent 2 }}
+metadata:
+  {{- include "vxc.metadata" (list . "") | nindent 2 }}
+  {{- if include "vxc.provisioning" . }}
+  # Argo CD does not compare hooks, so it would not notice a change that affects only the Secrets.
+  annotations: {vertx-cluster/secrets-job: {{ include "vxc.secretsJobName" . }}}
+  {{- end }}
 spec:
   clusterIP: None
   # Members must find each other before they can become ready.
@@ -20,14 +25,24 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {{- include "vxc.memberLabels" . | nindent 6 }}
-{{- if not (include "vxc.restoring" .) }}
+{{- /*
+A restore replaces the StatefulSet, once the hook in restore.yaml has checked the source. Helm deletes it because it is
+not rendered. `kubectl apply --prune` would do so without waiting for the hook, so other tools get an empty StatefulSet
+with the new volumes. Kubernetes rejects that change, until Argo CD or the operator deletes the old one.
+*/}}
+{{- $restoring := include "vxc.restoring" . }}
+{{- if not (and $restoring (include "vxc.hasApiServer" .)) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {{- include "vxc.metadata" (list . "") | nindent 2 }}
+metadata:
+  {{- include "vxc.metadata" (list . "") | nindent 2 }}
+  {{- if $restoring }}
+  annotations: {argocd.argoproj.io/sync-options: "Force=true,Replace=true"}
+  {{- end }}
 spec:
   serviceName: {{ $name }}
-  replicas: {{ int .Values.replicas }}
+  replicas: {{ if $restoring }}0{{ else }}{{ int .Values.replicas }}{{ end }}
   # No pod becomes ready alone.
   podManagementPolicy: Parallel
   # Lets a restarted member catch up, and clients reconnect, before the next one stops.
@@ -54,9 +69,12 @@ spec:
       - name: vxcd
         {{- include "vxc.container" . | nindent 8 }}
         args:
-        - --discover={{ include "vxc.endpoints" . }}
-        - --expect={{ int .Values.replicas }}
-        - --advertise=$(POD_NAME){{ include "vxc.addressSuffix" . }}
+        - {{ join "," .Values.discover | default (include "vxc.endpoints" .) | print "--discover=" | quote }}
+        - --expect={{ .Values.expect | default .Values.replicas | int }}
+        - {{ include "vxc.advertise" . | print "--advertise=" | quote }}
+        {{- with .Values.site }}
+        - --site={{ . }}
+        {{- end }}
         - "--host={{ .Values.host }}"
         - --port=7400
         - --admin={{ eq .Values.host "::" | ternary "[::]" .Values.host }}:7402

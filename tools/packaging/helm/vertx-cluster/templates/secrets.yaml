@@ -1,6 +1,24 @@
 {{- /*
 Generated Secrets. Each is created once and then copied from the API server. Like the volumes, they outlive the release.
+Without an API server, provision.yaml creates the same Secrets instead.
 */ -}}
+
+{{- /* A JSON object with the suffix of each generated certificate's Secret, and the name in that certificate. */}}
+{{- define "vxc.subjects" -}}
+{{- $tls := .Values.tls }}
+{{- $subjects := dict "node" $tls.node.name "admin" $tls.admin.name }}
+{{- if .Values.prometheus.enabled }}
+  {{- $_ := set $subjects "monitor" $tls.monitor.name }}
+{{- end }}
+{{- range $user, $settings := .Values.users }}
+  {{- if not $settings.certificate }}
+    {{- $_ := set $subjects (print "user-" $user) $user }}
+  {{- end }}
+{{- end }}
+{{- toJson $subjects }}
+{{- end }}
+
+{{- if include "vxc.hasApiServer" . }}
 {{- $name := include "vxc.name" . }}
 {{- $tls := .Values.tls }}
 {{- /* As for `vxc cert`. */}}
@@ -37,7 +55,6 @@ metadata:
   {{- include "vxc.metadata" (list $ (print "-ca-" .)) | nindent 2 }}
   annotations: {helm.sh/resource-policy: keep}
 type: kubernetes.io/tls
-# A tool that renders without `lookup` gets an error instead of replacing the CA.
 immutable: true
 data: {{ toJson $data }}
 {{- end }}
@@ -51,16 +68,7 @@ data: {{ toJson $data }}
   {{- end }}
 {{- end }}
 
-{{- $subjects := dict "node" $tls.node.name "admin" $tls.admin.name }}
-{{- if .Values.prometheus.enabled }}
-  {{- $_ := set $subjects "monitor" $tls.monitor.name }}
-{{- end }}
-{{- range $user, $settings := .Values.users }}
-  {{- if not $settings.certificate }}
-    {{- $_ := set $subjects (print "user-" $user) $user }}
-  {{- end }}
-{{- end }}
-{{- range $suffix, $subject := $subjects }}
+{{- range $suffix, $subject := include "vxc.subjects" . | fromJson }}
   {{- $old := lookup "v1" "Secret" $.Release.Namespace (print $name "-" $suffix) }}
   {{- $data := $old.data }}
   {{- if or (ne (dig "metadata" "annotations" "vertx-cluster/issuer" "" $old) (first $fingerprints))
@@ -79,5 +87,6 @@ metadata:
     vertx-cluster/subject: {{ quote $subject }}
 type: kubernetes.io/tls
 data: {{ set $data "ca.crt" (b64enc $trusted) | toJson }}
+{{- end }}
 {{- end }}
 {{- end }}
