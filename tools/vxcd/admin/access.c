@@ -10,7 +10,7 @@
 
 /* A foreign web page can make its own name resolve to this machine (DNS rebinding). The browser
  * then sends that name. Where credentials are needed this gains nothing: they stay with their
- * origin. */
+ * origin. Probes are exempt: they are open on every address, and a proxy sends its own name. */
 static bool names_loopback(const char *host)
 {
     struct vxc_endpoint endpoint;
@@ -94,7 +94,7 @@ static enum access_status decide(const struct access *a, const struct access_req
                                            : CREDENTIALS_MALFORMED;
     bool has_state = false;
 
-    if (a->is_implicit && !names_loopback(request->host)) {
+    if (request->need != ACCESS_OPEN && a->is_implicit && !names_loopback(request->host)) {
         (void)vxc_error_set(&d->why, VXC_EDENIED,
                             "the Host header must be a loopback address, such as 127.0.0.1");
         return probe(a, &has_state, &(struct vxc_error){0}) == 0
