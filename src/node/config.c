@@ -232,14 +232,15 @@ bool vxc_option_is_text(const struct vxc_option *o)
 }
 
 /* Is the word one of "this|that"? */
-static bool is_choice(const char *words, const char *word)
+static bool is_choice(const char *words, const char *word,
+                      int (*compare)(const char *, const char *, size_t))
 {
     const size_t size = strlen(word);
 
     for (const char *at = words;; at++) {
         const size_t next = strcspn(at, "|");
 
-        if (next == size && memcmp(at, word, size) == 0) {
+        if (next == size && compare(at, word, size) == 0) {
             return true;
         }
         at += next;
@@ -277,7 +278,7 @@ int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const 
         *(const char **)at = value;
         return 0;
     case KIND_CHOICE:
-        if (!is_choice(o->value, value)) {
+        if (!is_choice(o->value, value, strncmp)) {
             return vxc_error_set(err, VXC_EINVAL, "%s: \"%s\" is not one of %s", where, value,
                                  o->value);
         }
@@ -295,11 +296,11 @@ int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const 
         *(bool *)at = strcmp(value, "each") == 0;
         return 0;
     case KIND_SWITCH:
-        if (!is_choice("true|yes|on|1|false|no|off|0", value)) {
+        if (!is_choice("true|yes|on|1|false|no|off|0", value, strncasecmp)) {
             return vxc_error_set(err, VXC_EINVAL, "%s: \"%s\" is neither \"true\" nor \"false\"",
                                  where, value);
         }
-        *(bool *)at = is_choice("true|yes|on|1", value);
+        *(bool *)at = is_choice("true|yes|on|1", value, strncasecmp);
         return 0;
     case KIND_LEVEL:
         if (vxc_logger_level_parse(value, at) != 0) {

@@ -164,6 +164,23 @@ static void what_is_overruled_may_be_wrong(void **state)
     unlink(path);
 }
 
+static void a_boolean_ignores_letter_case(void **state)
+{
+    char path[32];
+    (void)state;
+
+    file_with("require-auth = True\ntrust-wall-clock = YES\n", path);
+    assert_int_equal(LOAD("--config", path), 0);
+    assert_true(config.require_auth);
+    assert_true(config.trust_wall_clock);
+    setenv("VERTX_CLUSTER_REQUIRE_AUTH", "False", 1);
+    assert_int_equal(LOAD("--config", path, "--trust-wall-clock=Off"), 0);
+    assert_false(config.require_auth);
+    assert_false(config.trust_wall_clock);
+    expect_refusal(LOAD("--require-auth=Truth"), "\"Truth\" is neither");
+    unlink(path);
+}
+
 static void the_variable_of_a_kubernetes_service_is_nobodys_choice(void **state)
 {
     char path[32];
@@ -643,6 +660,7 @@ int main(int argc, char **argv)
                                clean_environment),
         cmocka_unit_test_setup(a_file_describes_a_node_off_loopback_and_no_variable_does,
                                clean_environment),
+        cmocka_unit_test_setup(a_boolean_ignores_letter_case, clean_environment),
         cmocka_unit_test_setup(names_that_are_near_ours_are_told, clean_environment),
         cmocka_unit_test_setup(the_cluster_is_read_from_wherever_options_come, clean_environment),
         cmocka_unit_test_setup(a_cluster_that_this_node_is_not_in_is_refused, clean_environment),
