@@ -93,6 +93,9 @@ static enum check_level judge_certificate(struct vxc_slice status, char why[CHEC
     }
     left_s = (int64_t)timegm(&parts) - (int64_t)time(NULL);
     (void)vxc_json_get_string(status, "certificate_name", name, sizeof name);
+    for (char *at = name; (at = strpbrk(at, "\"\\")) != NULL;) {
+        *at = '\''; /* put_check() does not escape */
+    }
     (void)snprintf(which, sizeof which, "the certificate%s%s%s",
                    vxc_json_member_is(status, "certificate_is_authority", "true") ? " of the CA"
                                                                                   : "",
@@ -159,7 +162,7 @@ const struct check vxc_checks[] = {
     {"caught_up", "committed entries are applied", true, judge_caught_up},
     {"disk_room", "there is enough free disk space", true, judge_disk_room},
     {"disk_flushes", "fsync latency is normal", true, judge_disk_flushes},
-    {"certificate", "the certificate is valid for at least 30 days", false, judge_certificate},
+    {"certificate", "the certificate is valid for at least 30 days", true, judge_certificate},
     {"backup", "the last backup succeeded and is recent", false, judge_backup},
     {"corruption", "no corruption was detected in the last 24 hours", false, judge_corruption},
     {0},

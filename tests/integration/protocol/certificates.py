@@ -7,11 +7,14 @@ import ssl
 import subprocess
 import sys
 import time
+import urllib.error
+import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 from certificate_cases import ADMIN, DAY_S, EXPIRED, NODE, Issuer, files, install, read  # noqa: E402
 from daemon import HANG_SECONDS, WORK, Node, NotStarted, check, finish, start_cluster, until  # noqa: E402
 from measure import measure  # noqa: E402
+from ports import free_ports  # noqa: E402
 from secure import Secure, careless  # noqa: E402
 
 DENIED = -34
@@ -244,6 +247,39 @@ def the_authority_that_expires_first_is_named_everywhere():
         said = vxc("cert", "show", own)
         assert "%s: the certificate chain is valid only until the CA %s expires" % (file, name) in said, said
         assert server.stop() == 0
+
+
+@check
+def the_probes_name_an_expired_certificate_and_restart_nothing():
+    old_root = issuer.authority('the "old" CA', dates=EXPIRED)  # its name must not break the JSON report
+    own = directory("probed.tls", files([root, old_root], issuer.leaf(old_root, "DNS:" + NODE)))
+    admin = "127.0.0.1:%d" % free_ports(1)[0]
+    server = Node("probed", "--tls", own, "--admin", admin)
+    ask = ["-e", server.endpoint, "--tls",
+           directory("probed.admin", files([root, old_root], issuer.leaf(root, "DNS:" + ADMIN)))]
+
+    def probe(path):
+        request = urllib.request.Request("http://" + admin + path, headers={"Accept": "application/json"})
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+                return response.status, response.read()
+        except urllib.error.HTTPError as response:
+            return response.code, response.read()
+        except urllib.error.URLError:
+            return 0, b""
+    until(lambda: probe("/readyz?exclude=certificate")[0] == 200, what="the node is not ready otherwise")
+    status, body = probe("/readyz")
+    assert status == 503, body
+    assert [one["name"] for one in json.loads(body)["checks"] if "expired at" in one["why"]] == ["certificate"], body
+    assert probe("/livez")[0] == 200
+    said = vxc(*ask, "check", "ready", status=2)
+    assert "node.vxc.internal expired on" in said, said
+    assert "expired on" in vxc(*ask, "check", "live")
+    install(own, files([root], issuer.leaf(root, "DNS:" + NODE)))
+    server.signal(signal.SIGHUP)
+    until(lambda: probe("/readyz")[0] == 200, what="a renewal does not make the node ready")
+    assert server.stop() == 0
+    assert "is not responding" in vxc(*ask, "check", "live", status=2)
 
 
 @check

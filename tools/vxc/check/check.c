@@ -19,6 +19,10 @@ static const struct level {
     [CHECK_CRITICAL] = {"critical", "CRITICAL", EXIT_CRITICAL},
 };
 
+/* Without a node's status. */
+static const struct check_report no_report = {
+    .members = 0, .behind = -1, .disk_free_percent = -1, .sessions = -1};
+
 /* ---- what is asked ---- */
 
 static bool excludes(const void *data, const char *name)
@@ -209,10 +213,10 @@ static int show(struct vxc_cli *cli, const struct check_report *r, const char *w
         if (r->count > 0) {
             put_findings(&out, r);
         } else {
-            put(&out, well);
+            (void)vxc_text_escape(&out, vxc_slice_of_string(well)); /* it may quote a server */
         }
         put_numbers(&out, r);
-        if (cli->verbose) {
+        if (cli->verbose && r != &no_report) {
             put_checks(cli, &out, r);
         }
     }
@@ -225,8 +229,7 @@ static int show(struct vxc_cli *cli, const struct check_report *r, const char *w
 /* No verdict on the cluster: one on the check, or on who asks. */
 static int give_up(struct vxc_cli *cli, enum check_level level, const char *why)
 {
-    struct check_report none = {
-        .members = 0, .behind = -1, .disk_free_percent = -1, .sessions = -1};
+    struct check_report none = no_report;
     struct vxc_buffer out = {0};
 
     if (level == CHECK_CRITICAL) {
@@ -254,7 +257,7 @@ static int give_up(struct vxc_cli *cli, enum check_level level, const char *why)
 static int check_node(struct vxc_cli *cli, bool is_ready_asked)
 {
     const uint64_t timeout_ms = cli->timeout_ms < VXC_CENSUS_MS ? cli->timeout_ms : VXC_CENSUS_MS;
-    struct vxc_error denial = {0};
+    struct vxc_census_failure failure;
     struct check_report report;
     char why[400];
     json_t *status;
@@ -265,9 +268,18 @@ static int check_node(struct vxc_cli *cli, bool is_ready_asked)
                        "ready and live check one node, but several endpoints are set; select one "
                        "with -e HOST:PORT");
     }
-    status = vxc_census_ask(cli, cli->endpoints, timeout_ms, &denial);
-    if (denial.code != 0) {
-        return give_up(cli, CHECK_OK, denial.text);
+    status = vxc_census_ask(cli, cli->endpoints, timeout_ms, &failure);
+    if (failure.err.code == VXC_EDENIED) {
+        return give_up(cli, CHECK_OK, failure.err.text);
+    }
+    /* A restart does not fix a certificate, and it closes the connections that still work. */
+    if (status == NULL && failure.cause == VXC_FAILURE_CERTIFICATE && !is_ready_asked) {
+        (void)snprintf(why, sizeof why, "the node is alive, but: %.360s", failure.err.text);
+        return show(cli, &no_report, why);
+    }
+    if (status == NULL &&
+        (failure.cause == VXC_FAILURE_CERTIFICATE || failure.cause == VXC_FAILURE_HANDSHAKE)) {
+        return give_up(cli, CHECK_CRITICAL, failure.err.text);
     }
     if (status == NULL) {
         (void)snprintf(why, sizeof why, "the node at %.300s is not responding", cli->endpoints);

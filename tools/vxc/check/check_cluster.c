@@ -296,7 +296,8 @@ static void judge_one(struct work *w, const json_t *status, uint64_t id, enum sc
         if (scope == OF_A_MEMBER && strcmp(c->name, "primary") == 0 && !w->has_primary) {
             continue; /* that is said of the cluster */
         }
-        if (scope == OF_A_MEMBER && level == CHECK_CRITICAL && c->is_of_readiness) {
+        if (scope == OF_A_MEMBER && level == CHECK_CRITICAL && c->is_of_readiness &&
+            strcmp(c->name, "certificate") != 0) { /* members usually share theirs */
             level = CHECK_WARNING;
         }
         add(w, c->name, id, level, "%s", why);

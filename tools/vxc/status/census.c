@@ -182,14 +182,14 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
 }
 
 json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
-                       struct vxc_error *denial)
+                       struct vxc_census_failure *failure)
 {
     struct vxc_census census = {.endpoints = address};
     const struct vxc_census_row *row = &census.rows[0];
 
     (void)poll_once(cli, &census, timeout_ms); /* a failure leaves the row without a status */
-    if (denial != NULL && row->err.code == VXC_EDENIED) {
-        *denial = row->err;
+    if (failure != NULL) {
+        *failure = (struct vxc_census_failure){.err = row->err, .cause = row->cause};
     }
     json_t *status = json_incref(row->status);
     vxc_census_free(&census);

@@ -100,10 +100,15 @@ int vxc_census_refresh(struct vxc_cli *cli, struct vxc_census *census);
 /* Whether the nodes that answered are not all of one cluster. If so, `text` names two of them. */
 bool vxc_census_find_split(const struct vxc_census *census, char *text, size_t size);
 
+struct vxc_census_failure {
+    struct vxc_error err;
+    enum vxc_failure_cause cause;
+};
+
 /* The status of the node at this address, to be freed by json_decref(); NULL without an answer.
- * If the node denies access, *denial says why (may be NULL). */
+ * Then *failure says why (may be NULL). */
 json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
-                       struct vxc_error *denial);
+                       struct vxc_census_failure *failure);
 
 /* The rows as a JSON list; a member that did not answer has the role "unreachable" and nulls. */
 json_t *vxc_census_json(const struct vxc_census *census);
