@@ -13,7 +13,11 @@
 #include <string.h>
 #include <time.h>
 
-enum { EVENTS_MAX = 50 }; /* lines: the log has the rest */
+enum {
+    EVENTS_MAX = 50,       /* lines: the log has the rest */
+    LIMITS_MAX = 3,        /* per resource: vxc limit list has the rest */
+    LIMIT_PERCENT_MIN = 90 /* as in the alert; a write that does not fit is rejected below 100 */
+};
 
 /* ---- the files ---- */
 
@@ -70,6 +74,32 @@ static json_t *backup_json(const struct vxc_node *node)
                      (json_int_t)look.last_bytes, "trouble", page_line(look.trouble));
 }
 
+/* The tenant limits that are reached or nearly so. The status lists the fullest first. */
+static json_t *limits_json(const json_t *status)
+{
+    json_t *limits = json_array();
+    const char *resource, *name;
+    json_t *of_resource, *one;
+
+    json_object_foreach(json_object_get(status, "limits"), resource, of_resource)
+    {
+        size_t count = 0;
+
+        json_object_foreach(json_object_get(of_resource, "fullest"), name, one)
+        {
+            const double limit = json_number_value(json_object_get(one, "limit"));
+            const double used = json_number_value(json_object_get(one, "used"));
+
+            if (count++ < LIMITS_MAX && used * 100 >= limit * LIMIT_PERCENT_MIN) {
+                (void)json_array_append_new(limits,
+                                            json_pack("{s:s,s:s,s:f,s:f}", "resource", resource,
+                                                      "name", name, "used", used, "limit", limit));
+            }
+        }
+    }
+    return limits;
+}
+
 static void add_event(void *data, enum vxc_log_level level, const char *line)
 {
     static const char *const levels[] = {"error", "warn", "info", "debug"};
@@ -108,6 +138,7 @@ void page_write_data(struct vxc_node *node, const json_t *status, const char *to
     (void)json_object_set_new(data, "now_ms", json_integer((json_int_t)time(NULL) * 1000));
     (void)json_object_set_new(data, "members", members_json(status, token));
     (void)json_object_set_new(data, "backup", backup_json(node));
+    (void)json_object_set_new(data, "limits", limits_json(status));
     (void)json_object_set_new(data, "events", events_json());
     page_lists_add(node, status, data);
     (void)json_dump_callback(data, append, out, JSON_COMPACT);

@@ -1,7 +1,7 @@
 /* Drives the browser for page.sh: page.js MEMBERS.json PRIMARY. Prints a line per check. */
 "use strict";
 
-const { spawn } = require("node:child_process");
+const { execFileSync, spawn } = require("node:child_process");
 const fs = require("node:fs");
 const path = require("node:path");
 const readline = require("node:readline");
@@ -208,6 +208,19 @@ async function stalledStateFile(page) {
     });
 }
 
+async function tenantLimit(page) {
+    const vxc = (...words) => execFileSync("vxc", ["-e", `127.0.0.1:${primary.port}`, ...words], { stdio: "pipe" });
+    await check("a namespace whose writes are rejected at its limit is in the banner", async () => {
+        vxc("-n", "<shop>", "map", "put", "m", "k", "v".repeat(2000));
+        vxc("limit", "set", "namespace-bytes", "<shop>", "1000");
+        await says(page, 'Namespace "<shop>" has reached its limit');
+    });
+    await check("until the limit is raised", async () => {
+        vxc("limit", "set", "namespace-bytes", "<shop>", "1MiB");
+        await says(page, "The cluster is healthy");
+    });
+}
+
 async function failover(page) {
     await check("the primary is killed, and the page shows the next one", async () => {
         const shown = (id) => {
@@ -275,6 +288,7 @@ async function main(browser) {
     await size(page);
     await troubles(page);
     await stalledStateFile(page);
+    await tenantLimit(page);
     await locksAndNames(page, clients);
     await accessibility(page, "well");
     clients.end();

@@ -110,6 +110,21 @@ function backupTroubles(backup) {
     return [{ look: "warn", title: "Backups are overdue", text }];
 }
 
+/* The name is percent-encoded, as in the metrics. */
+function limitTrouble({ resource, name, used, limit }) {
+    const isNamespace = resource === "namespace-bytes";
+    const who = isNamespace ? (name ? `Namespace "${name}"` : "The default namespace") : `User "${name}"`;
+    const usage = isNamespace
+        ? `${bytes(used)} of ${bytes(limit)}. Writes that do not fit`
+        : `${number(used)} of ${number(limit)} ${resource.replace("user-", "")}. Any above the limit`;
+    return {
+        look: "warn",
+        title: `${who} ${used >= limit ? "has reached" : "is near"} its limit`,
+        text: `It uses ${usage} are rejected. Reduce the usage, or raise the limit with vxc limit set. See:`,
+        run: "vxc limit list",
+    };
+}
+
 function findings(data, members, backup, sites) {
     const found = epochTroubles(members);
     // A standby site that is lost as a whole is reported once, not member by member.
@@ -117,7 +132,7 @@ function findings(data, members, backup, sites) {
     const rest = members.filter((m) => !lostSites.some((site) => site.name === m.site));
     if (!data.primary_id) found.push(withoutPrimary(members, sites));
     else found.push(...(lostOf(rest).length > 0 ? [lostMembers(rest)] : []), ...siteTroubles(sites));
-    found.push(...members.flatMap(troublesOf), ...backupTroubles(backup));
+    found.push(...members.flatMap(troublesOf), ...backupTroubles(backup), ...(data.limits ?? []).map(limitTrouble));
     return [...found.filter((f) => f.look === "bad"), ...found.filter((f) => f.look !== "bad")];
 }
 
