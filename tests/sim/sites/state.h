@@ -33,6 +33,7 @@ struct responses {
 };
 
 struct survey {
+    uint64_t sent_ns; /* of the last poll */
     uint64_t first_attempt, attempt;
     struct responses of[SIM_NODES_MAX + 1];
 };

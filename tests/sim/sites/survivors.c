@@ -36,6 +36,7 @@ void sites_on_send(const struct node *node, const struct vxc_peer_message *messa
         *survey = (struct survey){.first_attempt = message->survey.attempt};
     }
     survey->attempt = message->survey.attempt;
+    survey->sent_ns = node->world->now_ns;
 }
 
 void sites_on_receive(const struct node *node, const struct vxc_peer_message *message)
@@ -82,6 +83,9 @@ void survivors_on_promise(const struct node *coordinator)
     const struct survey *survey = &world->sites->surveys[coordinator->id];
     struct log_end best = end_of(coordinator);
 
+    if (world->now_ns - survey->sent_ns > GAP_MS * (uint64_t)SIM_MS) {
+        return; /* that was an earlier request: this one has reached no member */
+    }
     for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
         if (world->sites->site_of[id] == world->sites->site_of[coordinator->id] &&
             is_more_recent(survey->of[id].last, best)) {
