@@ -1,5 +1,5 @@
 # TLS: bytes in, bytes out. The only folder that includes openssl/ssl.h.
 vxc_layer(tls
-    SOURCES authority.c chain.c context.c describe.c external.c files.c hello.c https.c
+    SOURCES authority.c chain.c context.c describe.c external.c files.c hello.c
             names.c reload.c stream.c
     LINK vxc_base PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads)

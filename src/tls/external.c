@@ -68,3 +68,41 @@ void vxc_tls_external_shutdown(struct ssl_st *ssl)
     }
     ERR_clear_error();
 }
+
+static bool expect_host(SSL *ssl, const char *host)
+{
+    char name[256]; /* OpenSSL's macro for the server name drops const */
+
+    (void)snprintf(name, sizeof name, "%s", host);
+    return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host) == 1 ||
+           (SSL_set1_host(ssl, host) == 1 && SSL_set_tlsext_host_name(ssl, name) == 1);
+}
+
+int vxc_tls_external_create_client(const char *ca_file, const char *host, struct ssl_st **ssl,
+                                   struct vxc_error *err)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+    int rv = 0;
+
+    if (context == NULL || SSL_CTX_load_verify_file(context, ca_file) != 1) {
+        rv = vxc_error_set(err, VXC_EINVAL, "cannot load the CA certificate %s", ca_file);
+    } else {
+        SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+        (void)SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION); /* a known version */
+        *ssl = SSL_new(context);
+        if (*ssl == NULL || !expect_host(*ssl, host)) {
+            SSL_free(*ssl);
+            rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
+        }
+    }
+    SSL_CTX_free(context);
+    ERR_clear_error();
+    return rv;
+}
+
+const char *vxc_tls_external_distrust(const struct ssl_st *ssl)
+{
+    const long verdict = SSL_get_verify_result(ssl);
+
+    return verdict == X509_V_OK ? NULL : X509_verify_cert_error_string(verdict);
+}

@@ -1,6 +1,6 @@
 #include "tools/vxc/kubernetes/secrets.h"
 
-#include "tls/https.h"
+#include "tools/vxc/kubernetes/https.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -11,14 +11,15 @@ enum { STATUS_OK = 200, STATUS_CREATED = 201, STATUS_NOT_FOUND = 404 };
 
 struct operation {
     const char *verb; /* for messages */
-    const char *method;
+    enum evhttp_cmd_type method;
     const char *content_type;
     bool has_name; /* in its path */
 };
 
-static const struct operation get = {"read", "GET", "application/json", true};
-static const struct operation create = {"create", "POST", "application/json", false};
-static const struct operation update = {"update", "PATCH", "application/merge-patch+json", true};
+static const struct operation get = {"read", EVHTTP_REQ_GET, "application/json", true};
+static const struct operation create = {"create", EVHTTP_REQ_POST, "application/json", false};
+static const struct operation update = {"update", EVHTTP_REQ_PATCH, "application/merge-patch+json",
+                                        true};
 
 int vxc_secrets_init(struct vxc_secrets *s, const char *directory, const char *namespace,
                      struct vxc_error *err)
@@ -51,32 +52,31 @@ static int exchange(const struct vxc_secrets *s, const struct operation *operati
                     const char *name, const json_t *body, int *status, json_t **reply,
                     struct vxc_error *err)
 {
-    const struct vxc_https_server server = {s->host, s->port, s->ca_file};
-    const bool is_ipv6 = strchr(s->host, ':') != NULL;
     char *text = body == NULL ? strdup("") : json_dumps(body, JSON_COMPACT);
+    char path[PATH_MAX];
+    const struct vxc_https_request request = {.host = s->host,
+                                              .port = s->port,
+                                              .ca_file = s->ca_file,
+                                              .token = s->token,
+                                              .method = operation->method,
+                                              .path = path,
+                                              .content_type = operation->content_type,
+                                              .body = text};
     struct vxc_buffer response = {0};
-    char *request;
     int rv;
 
-    if (text == NULL ||
-        asprintf(&request,
-                 "%s /api/v1/namespaces/%s/secrets%s%s HTTP/1.0\r\n"
-                 "Host: %s%s%s:%s\r\nUser-Agent: vxc\r\nAuthorization: Bearer %s\r\n"
-                 "Accept: application/json\r\nContent-Type: %s\r\nContent-Length: %zu\r\n\r\n%s",
-                 operation->method, s->namespace, operation->has_name ? "/" : "",
-                 operation->has_name ? name : "", is_ipv6 ? "[" : "", s->host, is_ipv6 ? "]" : "",
-                 s->port, s->token, operation->content_type, strlen(text), text) < 0) {
-        free(text);
+    if (text == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    rv = vxc_https_exchange(&server, vxc_slice_of_string(request), status, &response, err);
+    (void)snprintf(path, sizeof path, "/api/v1/namespaces/%s/secrets%s%s", s->namespace,
+                   operation->has_name ? "/" : "", operation->has_name ? name : "");
+    rv = vxc_https_exchange(&request, status, &response, err);
     if (rv == 0) {
         *reply = json_loadb((const char *)response.data, response.size, 0, NULL);
         rv = *reply != NULL ? 0
                             : vxc_error_set(err, VXC_EIO, "HTTP status %d without JSON", *status);
     }
     vxc_buffer_free(&response);
-    free(request);
     free(text);
     return rv;
 }
