@@ -129,7 +129,8 @@ void page_write_data(struct vxc_node *node, const json_t *status, const char *to
     static const char *const fields[][2] = {
         {"node_id", "node_id"},   {"primary_id", "primary_id"}, {"total_sessions", "sessions"},
         {"total_locks", "locks"}, {"locks_held", "locks_held"}, {"locks_waiting", "locks_waiting"},
-        {"epoch", "epoch"},       {"sites", "sites"},           {"last_failover", "last_failover"}};
+        {"epoch", "epoch"},       {"sites", "sites"},           {"last_failover", "last_failover"},
+        {"topology", "topology"}};
     json_t *data = json_object();
 
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {

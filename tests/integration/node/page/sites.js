@@ -98,6 +98,11 @@ drive(async (browser) => {
         await says(page, "The cluster is healthy");
     });
     await accessibility(page, "sites-failover");
+    await check("a voter that is removed and not replaced is reported", async () => {
+        const members = JSON.parse(vxc("member", "list", "-o", "json"));
+        vxc("member", "remove", String(members.find((m) => m.role === "backup" && m.id !== 7).id), "--yes");
+        await says(page, "The cluster has 2 of its 3 voters");
+    });
     await check("no request goes elsewhere, and the browser reports no error", () =>
         equal([strangers, complaints], [[], []]),
     );

@@ -51,6 +51,15 @@ function lostMembers(members) {
     };
 }
 
+function missingVoters(topology) {
+    if (!topology?.missing_voters) return [];
+    const lacking = topology.sites.filter((site) => site.missing_voters > 0 && site.name !== "default");
+    const where = lacking.length > 0 ? " in site " + lacking.map((site) => site.name).join(", ") : "";
+    const text = `It tolerates fewer failures than intended. Start or add a node${where}, or promote a standby. See:`;
+    const title = `The cluster has ${topology.voters - topology.missing_voters} of its ${topology.voters} voters`;
+    return [{ look: "warn", title, text, run: "vxc check" }];
+}
+
 // ---- one member ----
 
 function diskTroubles(what, f) {
@@ -132,6 +141,7 @@ function findings(data, members, backup, sites) {
     const rest = members.filter((m) => !lostSites.some((site) => site.name === m.site));
     if (!data.primary_id) found.push(withoutPrimary(members, sites));
     else found.push(...(lostOf(rest).length > 0 ? [lostMembers(rest)] : []), ...siteTroubles(sites));
+    found.push(...missingVoters(data.topology));
     found.push(...members.flatMap(troublesOf), ...backupTroubles(backup), ...(data.limits ?? []).map(limitTrouble));
     return [...found.filter((f) => f.look === "bad"), ...found.filter((f) => f.look !== "bad")];
 }
