@@ -207,10 +207,15 @@ uint32_t vxc_cluster_expect_of(struct vxc_cluster *c, uint64_t id)
 
 uint8_t vxc_cluster_version(const struct vxc_cluster *c)
 {
-    uint8_t lowest = VXC_PEER_VERSION_MAX;
+    struct vxc_replica_member now[VXC_CONFIGURATION_MEMBERS_MAX];
+    /* c->members lags behind the replica, and is empty before the first turn. */
+    const struct vxc_replica_member *members = c->replica != NULL ? now : c->members;
+    const uint32_t count =
+        c->replica != NULL ? vxc_replica_members(c->replica, now) : c->member_count;
+    uint8_t lowest = vxc_cluster_version_max(c);
 
-    for (uint32_t i = 0; i < c->member_count; i++) {
-        const uint8_t version = vxc_cluster_version_of(c, c->members[i].id);
+    for (uint32_t i = 0; i < count; i++) {
+        const uint8_t version = vxc_cluster_version_of(c, members[i].id);
 
         lowest = version == 0 ? 1 : version < lowest ? version : lowest;
     }
@@ -259,6 +264,7 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
     }
     c->secrets.path = options->secret.size > 0 ? options->secret_file : NULL;
     c->refuses_anonymous = options->refuses_anonymous;
+    c->held_format = options->held_format;
     c->listener = options->listener;
     c->clock = options->clock;
     c->logger = options->logger;

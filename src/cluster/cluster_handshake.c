@@ -154,7 +154,7 @@ void vxc_link_greet(struct link *link)
     }
     c->clock->random(c->clock->data, nonce, sizeof nonce);
     m.peer_hello.version_min = lowest_version(link);
-    m.peer_hello.version_max = VXC_PEER_VERSION_MAX;
+    m.peer_hello.version_max = vxc_cluster_version_max(c);
     m.peer_hello.cluster_id = vxc_cluster_id(c);
     link->sent_id = m.peer_hello.cluster_id.size != 0;
     m.peer_hello.node_id = c->node_id;
@@ -208,16 +208,17 @@ static int take_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
     vxc_introduce_cluster(who, m->cluster_id);
     who->of_cluster = m->cluster_id.size != 0 && same_cluster(c, m->cluster_id);
     vxc_peer_read_address(m->address, vxc_conn_address(link->conn), who->address);
-    if (m->version_min > VXC_PEER_VERSION_MAX || m->version_max < lowest_version(link) ||
+    if (m->version_min > vxc_cluster_version_max(c) || m->version_max < lowest_version(link) ||
         m->version_min > m->version_max) {
         return vxc_error_set(err, VXC_EVERSION,
                              "node %llu supports peer protocol versions %u to %u, but node %llu "
                              "supports %u to %u: run releases that have a version in common",
                              (unsigned long long)m->node_id, m->version_min, m->version_max,
                              (unsigned long long)c->node_id, lowest_version(link),
-                             VXC_PEER_VERSION_MAX);
+                             vxc_cluster_version_max(c));
     }
-    who->version = m->version_max < VXC_PEER_VERSION_MAX ? m->version_max : VXC_PEER_VERSION_MAX;
+    who->version =
+        m->version_max < vxc_cluster_version_max(c) ? m->version_max : vxc_cluster_version_max(c);
     link->transcript.version = who->version;
     if (m->target_id != 0 && m->target_id != c->node_id) {
         return vxc_error_set(err, VXC_EADDRESS,
@@ -285,7 +286,7 @@ static int take_challenge(struct link *link, const struct vxc_msg_peer_challenge
         (m->cluster_id.size != 0 && m->cluster_id.size != VXC_CLUSTER_ID_SIZE)) {
         return vxc_error_set(err, VXC_EPROTO, "malformed peer challenge");
     }
-    if (m->version < lowest_version(link) || m->version > VXC_PEER_VERSION_MAX) {
+    if (m->version < lowest_version(link) || m->version > vxc_cluster_version_max(c)) {
         return vxc_error_set(err, VXC_EVERSION,
                              "node %llu responded with unsupported peer protocol version %u",
                              (unsigned long long)m->node_id, m->version);

@@ -22,6 +22,7 @@
 #include "cluster/cluster.h"
 #include "cluster/proof.h"
 #include "cluster/secret.h"
+#include "fsm/format.h"
 #include "wire/message.h"
 
 /* Of the protocol between nodes. Two nodes speak the highest one that both know. Nodes without a
@@ -150,7 +151,8 @@ struct vxc_cluster {
     char places[VXC_PLACES_TEXT_MAX]; /* as on_places was told last */
     struct vxc_secrets secrets;
     bool refuses_anonymous;
-    uint64_t secrets_ms; /* when their files are looked at again */
+    unsigned held_format; /* 0 = none */
+    uint64_t secrets_ms;  /* when their files are looked at again */
     struct vxc_listener *listener;
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
@@ -190,6 +192,12 @@ struct vxc_cluster {
 };
 
 /* ---- cluster.c ---- */
+
+/* The highest peer protocol version that this node announces. */
+static inline uint8_t vxc_cluster_version_max(const struct vxc_cluster *c)
+{
+    return c->held_format != 0 ? vxc_format_peer_version(c->held_format) : VXC_PEER_VERSION_MAX;
+}
 
 /* 16 bytes, or none when the cluster has no id yet. */
 struct vxc_slice vxc_cluster_id(const struct vxc_cluster *c);

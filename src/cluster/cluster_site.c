@@ -49,7 +49,7 @@ uint8_t vxc_cluster_version_of(const struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = find_peer(c, id);
 
-    return id == c->node_id ? VXC_PEER_VERSION_MAX : peer != NULL ? peer->said.version : 0;
+    return id == c->node_id ? vxc_cluster_version_max(c) : peer != NULL ? peer->said.version : 0;
 }
 
 bool vxc_cluster_announce_sites(struct vxc_cluster *c, uint64_t now_ms)

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/right.h"
+#include "fsm/format.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,9 +30,7 @@ enum { VXC_USER_HASH_SIZE = 32 };
  * refuses every certificate for that key. */
 #define VXC_USER_KEY "key:"
 
-#define VXC_TEXT_NEEDS_FORMAT_3                                                                    \
-    "this feature needs state format 3, which is enabled once all members support it: start or "   \
-    "upgrade them first"
+#define VXC_TEXT_NEEDS_FORMAT_3 "this feature needs state format 3" VXC_TEXT_FORMAT_REMEDY
 
 /* Flags of USER_SET in `a`. */
 enum vxc_user_set_flags {

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "fsm/format.h"
 #include "fsm/user.h"
 #include "gateway/gateway_internal.h"
 
@@ -144,22 +145,27 @@ static bool all_speak(const struct vxc_gateway *g, uint8_t version)
            (g->options.members_speak != NULL && g->options.members_speak(g->options.data, version));
 }
 
-/* An operation that one member cannot apply ends it, so the first user waits for all of them. Where
- * there are users each member has applied that, also one that is down at present. */
+/* A member exits on an operation that it cannot apply, so the first user waits for all of them.
+ * Existing users or a migrated state prove their support, even for a member that is down. */
 static bool all_know_users(const struct vxc_gateway *g)
 {
-    return vxc_fsm_has_users(g->options.fsm) || all_speak(g, USERS_VERSION);
+    return vxc_fsm_format(g->options.fsm) > VXC_FORMAT_LISTS || vxc_fsm_has_users(g->options.fsm) ||
+           all_speak(g, USERS_VERSION);
 }
 
 void vxc_gateway_upgrade(struct vxc_gateway *g)
 {
-    static const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST};
+    const unsigned current = vxc_fsm_format(g->options.fsm);
+    unsigned target = g->options.held_format != 0 ? g->options.held_format : VXC_FORMAT_LATEST;
 
-    if (vxc_fsm_format(g->options.fsm) == VXC_FORMAT_LATEST ||
-        vxc_gateway_now_ms(g) < g->upgrade_due_ms ||
-        !all_speak(g, VXC_FORMAT_LATEST_PEER_VERSION)) {
+    while (target > current && !all_speak(g, vxc_format_peer_version(target))) {
+        target--;
+    }
+    if (target <= current || vxc_gateway_now_ms(g) < g->upgrade_due_ms) {
         return;
     }
+    const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = target};
+
     /* A proposal can still fail for lack of disk space. A repeated one changes nothing. */
     (void)vxc_replica_propose(g->options.replica, &upgrade, NULL);
     g->upgrade_due_ms = vxc_gateway_now_ms(g) + UPGRADE_RETRY_MS;
@@ -174,8 +180,9 @@ static const char *unsupported_user_change(const struct vxc_gateway *g, const st
                "users; start or upgrade them first";
     }
     if (vxc_identity_change_widens(g, m)) {
-        return "until all members are upgraded, this would restore the implicit write access of "
-               "client.vxc.internal; revoke the grants of its user with vxc user set instead";
+        return "until all members are upgraded and none holds a --state-format below 3, this would "
+               "restore the implicit write access of client.vxc.internal; revoke the grants of its "
+               "user with vxc user set instead";
     }
     return vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS && c->op == VXC_OP_USER_SET &&
                    vxc_user_set_needs_format_3(c)

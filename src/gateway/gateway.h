@@ -97,6 +97,7 @@ struct vxc_gateway_options {
     /* Do all members of the cluster speak this version of the protocol between nodes? NULL: only a
      * node without others can tell. */
     bool (*members_speak)(void *data, uint8_t version);
+    unsigned held_format; /* no later state format is proposed; 0 = the latest is */
     /* The version that a member speaks; 0 = unknown. May be NULL. */
     uint8_t (*version_of)(void *data, uint64_t node_id);
     /* The site that a member claims, which may not be recorded yet. NULL: the recorded one. */

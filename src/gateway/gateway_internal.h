@@ -350,7 +350,7 @@ uint64_t vxc_gateway_applied_index(const struct vxc_gateway *gateway);
 /* The name of a namespace, valid until the next query of the state. False: it is unknown. */
 bool vxc_gateway_namespace_name(const struct vxc_gateway *gateway, uint64_t id,
                                 struct vxc_slice *name);
-/* Proposes the latest state format, once all members support it. */
+/* Proposes the latest state format that all members support and none holds back. */
 void vxc_gateway_upgrade(struct vxc_gateway *gateway);
 /* 0 if this caller's node_start may be proposed now; otherwise a code and its static text. */
 int vxc_node_start_admit(struct vxc_caller *caller, const char **text);

@@ -1,5 +1,6 @@
 /* Switchover and failover requests, and the epoch of a connection. */
 #include "base/check.h"
+#include "fsm/format.h"
 #include "gateway/gateway_internal.h"
 
 #include <inttypes.h>
@@ -39,14 +40,21 @@ static int check_request(const struct vxc_gateway *g, struct vxc_slice name,
         return vxc_error_set(err, VXC_EINVAL, "invalid site name: expected %s",
                              VXC_SITE_NAME_RULES);
     }
+    if (vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_SITES) {
+        return 0;
+    }
+    if (g->options.held_format != 0 && g->options.held_format < VXC_FORMAT_SITES) {
+        return vxc_error_set(err, VXC_EUNSUPPORTED,
+                             "sites need state format 4" VXC_TEXT_FORMAT_REMEDY);
+    }
     for (uint32_t i = 0; g->options.version_of != NULL && i < count; i++) {
         const uint8_t version = g->options.version_of(g->options.data, members[i].id);
 
         if (version != 0 && version < VXC_PEER_VERSION_SITES) {
             return vxc_error_set(err, VXC_EUNSUPPORTED,
                                  "member %" PRIu64
-                                 " runs a release that does not support sites: upgrade all "
-                                 "members first (docs/upgrade.md)",
+                                 " runs a release that does not support sites, or holds an older "
+                                 "--state-format: upgrade all members first (docs/upgrade.md)",
                                  members[i].id);
         }
     }

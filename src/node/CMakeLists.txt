@@ -5,6 +5,7 @@ vxc_layer(node
         connection.c corruption.c drive.c endpoint_file.c greeting.c health.c health_bounds.c health_look.c
         health_members.c health_sites.c identity.c local_client.c lost_writes.c mailbox.c memory.c node.c open.c reopen.c repair.c restore.c
         candidate.c discover.c founding.c save.c secure.c site.c snapshot_source.c stats.c status.c stop.c visitor.c
+        state_format.c
         backup/backup.c backup/directory.c backup/history.c backup/link.c backup/make.c backup/record.c
         backup/membership.c backup/report.c backup/retention.c backup/schedule.c backup/view.c
         monitor/checks.c monitor/metrics.c monitor/metrics_limits.c

@@ -7,6 +7,7 @@
 #include "base/path.h"
 #include "base/size.h"
 #include "consensus/configuration.h"
+#include "fsm/command.h"
 #include "node/config_internal.h"
 
 #include <assert.h>
@@ -34,6 +35,10 @@ const struct vxc_option vxc_option_table[] = {
      VXC_QUOTA_BYTES_MAX / VXC_MIB, "64G",
      "limit on the total size of keys, values and names; above it, the primary rejects writes that "
      "add data",
+     IN(node)},
+    {"state-format", "N", KIND_NUMBER, ANYWHERE, AT(state_format), 0, VXC_FORMAT_LATEST, "0",
+     "highest state format that the cluster may migrate to, so that an upgrade can be rolled back; "
+     "0 = the latest",
      IN(node)},
     {"apply", "each|fast", KIND_APPLY, ANYWHERE, AT(apply_each), 0, 0, "fast",
      "how writes are applied to LMDB; each = one commit per message, a slow reference mode",

@@ -30,6 +30,7 @@ struct vxc_config {
     uint64_t memory_mib; /* 0 = not given */
     uint64_t clean_cache_mib;
     uint64_t state_quota_mib;
+    uint64_t state_format; /* 0 = not given */
     uint64_t log_retention_mib;
     bool apply_each;
     const char *owner_lock;

@@ -5,6 +5,7 @@
 #include "node/discover.h"
 #include "node/node_internal.h"
 #include "node/reopen.h"
+#include "node/state_format.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -81,6 +82,7 @@ uint64_t vxc_node_on_turn(void *data)
     vxc_node_warn_of_access(n);
     vxc_node_log_failover(n);
     vxc_backups_turn(n->backups);
+    vxc_node_log_format(n);
     if (must_end(n) || vxc_node_stop_turn(n, &wait_ms)) {
         atomic_store(&n->stopped, true);
         vxc_backups_cancel(n->backups);

@@ -11,6 +11,7 @@
 #include "node/lost_writes.h"
 #include "node/node_internal.h"
 #include "node/reopen.h"
+#include "node/state_format.h"
 #include "storage/image/install.h"
 #include "tls/stream.h"
 #include "wire/message.h"
@@ -217,6 +218,7 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .address_is_guess = n->reached_is_guess,
         .site = n->options.site,
         .expect = (uint32_t)n->options.expect,
+        .held_format = vxc_node_held_format(n),
         .spec = &n->spec,
         .secret = vxc_buffer_slice(&n->secret),
         .secret_file = n->options.secret_file,
@@ -381,6 +383,7 @@ static int create_gateway(struct vxc_node *n, struct vxc_error *err)
         .address_of = vxc_node_address_of,
         .on_peer = on_peer,
         .members_speak = members_speak,
+        .held_format = vxc_node_held_format(n),
         .version_of = version_of,
         .site_of = vxc_node_site_of,
         .certificate_of = certificate_of,
@@ -555,6 +558,7 @@ static int open_disk(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error
     }
     vxc_node_record_repaired_copies(n);
     rv = rv != 0 ? rv : vxc_node_check_directory(n, vote, err);
+    rv = rv != 0 ? rv : vxc_node_check_format(n, err);
     rv = rv != 0 ? rv : vxc_node_open_snapshots(n, err);
     return rv != 0 ? rv : vxc_node_open_images(n, err);
 }

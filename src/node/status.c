@@ -13,6 +13,7 @@
 #include "base/order.h"
 #include "node/config.h"
 #include "node/health.h"
+#include "node/state_format.h"
 #include "tls/context.h"
 
 /* A JSON object under construction; keys and formats are ours, texts are escaped. */
@@ -617,6 +618,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_wan(&w, n);
     put_clients(&w, &stats);
     number(&w, "state_format", n->fsm != NULL ? vxc_fsm_format(n->fsm) : 0);
+    number(&w, "state_format_held", vxc_node_held_format(n));
     put_state(&w, &stats);
     put_storage(&w, n, &stats);
     put_bounds(&w, n, &stats);

@@ -1,4 +1,5 @@
 #include "node.h"
+#include "fsm/format.h"
 
 #include "access/access.h"
 #include "base/check.h"
@@ -496,7 +497,7 @@ static bool members_speak(void *data, uint8_t version)
 {
     const struct world *world = ((const struct node *)data)->world;
 
-    return version < VXC_FORMAT_LATEST_PEER_VERSION || world->sites != NULL ||
+    return version <= vxc_format_peer_version(VXC_FORMAT_LISTS) || world->sites != NULL ||
            world->now_ns >= world->seed % (world->access != NULL ? 5 : 16) * SIM_S;
 }
 

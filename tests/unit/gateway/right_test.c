@@ -383,11 +383,25 @@ static void a_refused_certificate_is_of_no_use(void **state)
     client_close(&admin);
 }
 
-static void users_wait_for_all_members(void **state)
+static void a_migrated_state_proves_support_for_users(void **state)
 {
     struct world *w = *state;
+
+    w->replica.member_count = 2;
+    SET_USER(w, "a", {VXC_LEVEL_READ, "*", ""});
+}
+
+static void users_wait_for_all_members(void **state)
+{
+    struct world *w;
     struct client c;
 
+    assert_int_equal(world_teardown(state), 0);
+    fixture_format = VXC_FORMAT_LISTS;
+    assert_int_equal(world_setup(state), 0);
+    fixture_format = VXC_FORMAT_LATEST;
+    w = *state;
+    vxc_buffer_free(&w->replica.proposals[--w->replica.proposal_count].command); /* the upgrade */
     w->replica.member_count = 2;
     client_open(w, &c);
     client_expect_error(&c, ask_user(&c, "a", NULL, 0, SECRET), VXC_EUNSUPPORTED,
@@ -416,6 +430,7 @@ int main(void)
         TEST(a_certificate_says_who_it_is),
         TEST(the_usual_client_writes_until_it_is_a_user),
         TEST(a_refused_certificate_is_of_no_use),
+        TEST(a_migrated_state_proves_support_for_users),
         TEST(users_wait_for_all_members),
     };
 

@@ -12,7 +12,7 @@ const struct check_name check_cluster_names[] = {
     {"one_cluster", "all endpoints and their peers belong to the same cluster"},
     {"members", "all members are reachable, and no voter is missing"},
     {"behind", "no member lags far behind the primary"},
-    {"versions", "all members run the same release"},
+    {"versions", "all members run the same release, and none holds the state format"},
     {"sites", "all nodes are in one epoch, and no standby site lags"},
     {0},
 };
@@ -231,6 +231,27 @@ static void judge_versions(struct work *w, const struct vxc_census *census)
     }
 }
 
+static void judge_held_formats(struct work *w, const struct vxc_census *census)
+{
+    for (size_t i = 0; i < census->count; i++) {
+        const struct vxc_census_row *row = &census->rows[i];
+        const uint64_t held = vxc_census_number(row->status, "state_format_held");
+        const uint64_t format = vxc_census_number(row->status, "state_format");
+
+        if (held != 0 && format > held) {
+            add(w, "versions", row->id, CHECK_WARNING,
+                "state-format is %" PRIu64 ", but the cluster already has format %" PRIu64
+                ": remove the option, or the next start fails",
+                held, format);
+        } else if (held != 0) {
+            add(w, "versions", row->id, CHECK_WARNING,
+                "the state format is held at %" PRIu64
+                ": remove the option state-format to finish the upgrade",
+                held);
+        }
+    }
+}
+
 static void judge_identity(struct work *w, const struct vxc_census *census)
 {
     char split[CHECK_WHY_SIZE];
@@ -354,6 +375,7 @@ void check_cluster(const struct vxc_census *census, const struct vxc_members *me
     judge_members(&w, census, members, primary);
     judge_behind(&w, primary);
     judge_versions(&w, census);
+    judge_held_formats(&w, census);
     vxc_site_diagnose(census, &topology, &w, on_site_problem);
     for (size_t i = 0; i < census->count; i++) {
         const json_t *status = census->rows[i].status;

@@ -51,6 +51,7 @@ static const char *const harmless[] = {
     "i-accept-plaintext-on",
     "cluster-id",
     "state-quota",
+    "state-format",
     "trust-wall-clock",
 };
 

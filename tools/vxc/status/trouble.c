@@ -50,6 +50,7 @@ void vxc_trouble_text(const struct vxc_census *census, const struct vxc_census_r
     const char *of_backups =
         json_string_value(json_object_get(json_object_get(row->status, "backup"), "trouble"));
     const uint64_t silent_ms = vxc_trouble_silence_ms(census, row->id);
+    const uint64_t held_format = vxc_census_number(row->status, "state_format_held");
     char silent[64];
 
     text[0] = '\0';
@@ -70,6 +71,15 @@ void vxc_trouble_text(const struct vxc_census *census, const struct vxc_census_r
     }
     if (of_backups != NULL && of_backups[0] != '\0') {
         add(text, "no backups");
+    }
+    if (held_format != 0) {
+        char held[48];
+
+        (void)snprintf(held, sizeof held, "%s state format %llu",
+                       vxc_census_number(row->status, "state_format") > held_format ? "cannot hold"
+                                                                                    : "holds",
+                       (unsigned long long)held_format);
+        add(text, held);
     }
 }
 

@@ -338,8 +338,8 @@ static int check_edit(struct change *c)
     if (rv == 0 && format < VXC_FORMAT_ACCESS) { /* an earlier release ignores the guard */
         return vxc_cli_fail(
             c->cli, VXC_EXIT_REFUSED,
-            "--add-grant and --remove-grant need state format 3, which is enabled "
-            "once all members support it; until then, list all grants with --grant");
+            "--add-grant and --remove-grant need state format 3" VXC_TEXT_FORMAT_REMEDY
+            "; until then, list all grants with --grant");
     }
     rv = rv != 0 ? rv : out_of_memory_if(c, put_difference(&missing, &c->removed, &c->before));
     if (rv == 0 && missing.size > 0) {

@@ -1,0 +1,31 @@
+/* What the state formats (command.h) mean for the members and releases of a cluster. */
+#ifndef VXC_FSM_FORMAT_H
+#define VXC_FSM_FORMAT_H
+
+#include "fsm/command.h"
+
+#include <assert.h>
+#include <stdint.h>
+
+/* Ends the error for a feature whose state format the cluster does not have yet. */
+#define VXC_TEXT_FORMAT_REMEDY                                                                     \
+    ", but a member holds an older format with --state-format, runs an older release or is "       \
+    "unreachable: remove the option, or upgrade or start the member (see vxc status)"
+
+/* The highest peer protocol version of a member that supports this format and no later one. */
+static inline uint8_t vxc_format_peer_version(unsigned format)
+{
+    static_assert(VXC_FORMAT_LATEST + 1 == VXC_FORMAT_LATEST_PEER_VERSION, "see docs/format.md");
+    return (uint8_t)(format + 1);
+}
+
+/* The oldest release that reads this format; NULL if it is newer than this release. */
+static inline const char *vxc_format_oldest_release(unsigned format)
+{
+    return format <= VXC_FORMAT_LISTS       ? "0.1.0"
+           : format <= VXC_FORMAT_SITES     ? "0.2.0"
+           : format <= VXC_FORMAT_EPHEMERAL ? "0.3.0"
+                                            : NULL;
+}
+
+#endif
