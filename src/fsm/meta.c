@@ -39,6 +39,23 @@ static void words_of(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
     memcpy(words, all, sizeof all);
 }
 
+int vxc_meta_read_format(struct vxc_store *store, unsigned *format, struct vxc_error *err)
+{
+    struct vxc_table *table;
+    struct vxc_slice body;
+    int rv = vxc_table_create(store, VXC_CLEAN_BYTES_USUAL, &table);
+
+    if (rv != 0) {
+        return vxc_error_set(err, rv, "out of memory");
+    }
+    *format = vxc_table_get(table, VXC_DB_META, row_key(), &body) == 0 && body.size > 0
+                  ? body.data[0]
+                  : VXC_FORMAT_LISTS;
+    rv = vxc_table_error(table, err);
+    vxc_table_free(table);
+    return rv;
+}
+
 void vxc_meta_begin(struct vxc_fsm *fsm)
 {
     fsm->format = VXC_FORMAT_LISTS;

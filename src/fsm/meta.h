@@ -4,6 +4,9 @@
 
 #include "fsm/state.h"
 
+/* The format of a stored state, even of one that is newer than this release. */
+int vxc_meta_read_format(struct vxc_store *store, unsigned *format, struct vxc_error *err);
+
 /* The state before the first entry. */
 void vxc_meta_begin(struct vxc_fsm *fsm);
 /* Reads the row, when there is one. VXC_ECORRUPT, VXC_EVERSION. */

@@ -77,7 +77,8 @@ static int run_inspect(struct vxc_cli *cli)
         return vxc_snapshot_fail(cli, &bar, rv, &err);
     }
     all = vxc_snapshot_describe(&view.info, input.name);
-    rv = vxc_snapshot_find_largest(view.store, all, &err);
+    rv = vxc_snapshot_add_format(view.store, all, &err);
+    rv = rv != VXC_OK ? rv : vxc_snapshot_find_largest(view.store, all, &err);
     vxc_image_view_close(&view);
     if (rv != VXC_OK) {
         json_decref(all);
@@ -310,8 +311,9 @@ const struct vxc_cli_command vxc_snapshot_commands[] = {
     {.name = "inspect",
      .arguments = "FILE",
      .help = "print the metadata of a snapshot",
-     .details = "Prints the cluster id, index and term, the rows and bytes per type, and the "
-                "largest objects. A FILE of - is standard input.",
+     .details = "Prints the cluster id, index and term, the state format and the oldest release "
+                "that reads it, the rows and bytes per type, and the largest objects. A FILE of - "
+                "is standard input.",
      .example = "vxc snapshot inspect backup.snap",
      .args_min = 1,
      .args_max = 1,

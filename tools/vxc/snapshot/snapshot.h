@@ -32,6 +32,8 @@ void vxc_snapshot_name_input(const struct vxc_snapshot_input *input, struct vxc_
 
 /* One object with all of it; lists are members. */
 json_t *vxc_snapshot_describe(const struct vxc_image_info *info, const char *path);
+/* Adds the state format and the oldest release that reads it. */
+int vxc_snapshot_add_format(struct vxc_store *store, json_t *all, struct vxc_error *err);
 /* Adds the numbers of objects and the largest of them. */
 int vxc_snapshot_find_largest(struct vxc_store *store, json_t *all, struct vxc_error *err);
 /* Prints and takes over the object; exit status. */

@@ -3,7 +3,9 @@
 #include "base/error.h"
 
 #include "consensus/configuration.h"
+#include "fsm/format.h"
 #include "fsm/fsm.h"
+#include "fsm/meta.h"
 #include "tools/vxc/snapshot/snapshot.h"
 
 #include <inttypes.h>
@@ -65,6 +67,19 @@ json_t *vxc_snapshot_describe(const struct vxc_image_info *info, const char *pat
     (void)json_object_set_new(all, "types", databases);
 #undef NUMBER
     return all;
+}
+
+int vxc_snapshot_add_format(struct vxc_store *store, json_t *all, struct vxc_error *err)
+{
+    unsigned format = 0;
+    const int rv = vxc_meta_read_format(store, &format, err);
+
+    if (rv == VXC_OK) {
+        (void)json_object_set_new(all, "state_format", json_integer(format));
+        (void)json_object_set_new(all, "oldest_release",
+                                  json_pack("s?", vxc_format_oldest_release(format)));
+    }
+    return rv;
 }
 
 static void show_scalar(struct vxc_cli *cli, const json_t *value)
