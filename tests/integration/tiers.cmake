@@ -117,6 +117,7 @@ vxc_script(node/health)
 vxc_script(node/names)
 vxc_script(node/operations)
 vxc_script(node/process)
+vxc_script(node/state_format)
 vxc_script(protocol/tls_strangers)
 
 set(tier compatibility)
@@ -124,6 +125,7 @@ vxc_add_test(build.releases FIXTURE COST 300 LOCK compiler TIMEOUT 2400
     COMMAND nice python3 tests/cluster/old_build.py)
 vxc_script(cluster/cluster_upgrade REQUIRES build.releases COST 60 SOAK CLUSTER_SECONDS=6 CLUSTER_RATE=0)
 vxc_script(cluster/procedures REQUIRES build.releases COST 120 SLOTS 2 SOAK PROCEDURE_SEQUENCES=100 PROCEDURE_JOBS=5)
+vxc_script(cluster/rollback REQUIRES build.releases)
 vxc_script(install/abi)
 vxc_script(install/released_programs)
 
