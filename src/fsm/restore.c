@@ -5,6 +5,7 @@
 #include "fsm/memory.h"
 #include "fsm/settle.h"
 #include "fsm/state.h"
+#include "fsm/user.h"
 
 #include <inttypes.h>
 
@@ -156,6 +157,8 @@ static void begin_life(struct restore *r)
     fsm->bootstrapped = false; /* the log does it */
     fsm->meta_dirty = true;
     r->report->next_token = fsm->next_token;
+    r->report->format = fsm->format;
+    r->report->has_users = vxc_fsm_has_users(fsm);
 }
 
 static int edit(struct restore *r, struct vxc_error *err)

@@ -44,6 +44,8 @@ struct vxc_fsm_restore_report {
     uint64_t watches;
     uint64_t next_token;     /* the state gives none below */
     uint64_t restored_index; /* applied index of the state now */
+    unsigned format;
+    bool has_users;
 };
 
 /* Edits and commits; the store must be synchronous and nobody else's. VXC_ECORRUPT, VXC_EVERSION,

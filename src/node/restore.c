@@ -277,8 +277,8 @@ int vxc_restore_preview(const struct vxc_restore_options *options,
     return rv;
 }
 
-int vxc_node_restore(const struct vxc_restore_options *options, struct vxc_restore_report *report,
-                     struct vxc_error *err)
+int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_restore_report *report,
+                    struct vxc_restored_state *state, struct vxc_error *err)
 {
     struct vxc_restore_options o = vxc_restore_options();
     struct life life = {.node_id = 0};
@@ -306,7 +306,16 @@ int vxc_node_restore(const struct vxc_restore_options *options, struct vxc_resto
     if (rv == 0 && report != NULL) {
         describe(&life, report);
     }
+    *state = (struct vxc_restored_state){life.report.format, life.report.has_users};
     vxc_buffer_free(&life.configuration);
     vxc_buffer_free(&life.entry);
     return rv;
+}
+
+int vxc_node_restore(const struct vxc_restore_options *options, struct vxc_restore_report *report,
+                     struct vxc_error *err)
+{
+    struct vxc_restored_state state;
+
+    return vxc_restore_run(options, report, &state, err);
 }

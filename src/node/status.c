@@ -146,6 +146,7 @@ static void put_identity(struct writer *w, const struct vxc_node *n, const struc
     key(w, "plaintext_on");
     put(w, vxc_config_is_plaintext(&n->options) ? "\"%s\"" : "null", n->options.host);
     put_tls(w, n);
+    text(w, "admin_name", n->options.admin_name);
     truth(w, "require_auth", n->options.require_auth);
     truth(w, "secret", n->options.secret_file[0] != '\0');
 }

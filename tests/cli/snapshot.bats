@@ -146,6 +146,23 @@ started_as_printed() {
     grep -w ready restored.log || { cat restored.log >&2 && return 1; }
 }
 
+@test "the line that restore prints requires authentication if the snapshot has users" {
+    exits 0 vxc snapshot save open.snap
+    exits 0 vxc snapshot restore open.snap --data open
+    [[ $(grep 'start it' <<<"$errors") != *--require-auth* ]]
+    exits 0 vxc user add root --grant operator --token-out root.token
+    exits 0 vxc snapshot save users.snap
+    exits 0 vxc user remove root --yes
+    VERTX_CLUSTER_TLS=node-certs exits 0 vxc snapshot restore users.snap --data member \
+        --initial-cluster 1=127.0.0.1:1,2=127.0.0.1:2
+    says ' --tls node-certs --secret-file secret --require-auth'
+    exits 0 vxc snapshot restore users.snap --data users
+    started_as_printed
+    exits 5 vxc -e "$(cat users/endpoint)" user list
+    exits 0 vxc -e "$(cat users/endpoint)" --token-file root.token user list
+    end_restored TERM
+}
+
 @test "the line that restore prints starts the node" {
     local port data="a folder; it's \$HOME"
     exits 0 vxc snapshot save s.snap

@@ -1,8 +1,10 @@
 /* member add: a new node, from the command that starts it to the voter that it becomes. */
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/limits.h"
 #include "client/endpoint.h"
 #include "cluster/cluster.h"
+#include "node/config.h"
 
 #include "tools/vxc/member.h"
 #include "tools/vxc/site/site.h"
@@ -94,7 +96,9 @@ struct habits {
     bool secret; /* off loopback they must */
     bool tls;
     bool require_auth;
-    char pinned_id[VXC_CLUSTER_ID_TEXT_SIZE]; /* "" = none */
+    char admin_name[VXC_USER_NAME_SIZE_MAX + 1]; /* "" = the default */
+    uint64_t held_format;                        /* 0 = none */
+    char pinned_id[VXC_CLUSTER_ID_TEXT_SIZE];    /* "" = none */
 };
 
 static struct habits habits_of(struct vxc_cli *cli)
@@ -102,6 +106,7 @@ static struct habits habits_of(struct vxc_cli *cli)
     /* Not the primary's advertised address, which may lead elsewhere from here. */
     json_t *status = vxc_census_ask(cli, vxc_client_endpoint(cli->client), ANSWER_MS, NULL);
     const char *cluster_id = json_string_value(json_object_get(status, "cluster_id"));
+    const char *admin_name = json_string_value(json_object_get(status, "admin_name"));
     struct habits habits = {.secret = json_is_true(json_object_get(status, "secret")),
                             .tls = json_is_true(json_object_get(status, "tls")),
                             .require_auth = json_is_true(json_object_get(status, "require_auth"))};
@@ -109,6 +114,10 @@ static struct habits habits_of(struct vxc_cli *cli)
     if (cluster_id != NULL && json_is_true(json_object_get(status, "cluster_id_pinned"))) {
         (void)snprintf(habits.pinned_id, sizeof habits.pinned_id, "%s", cluster_id);
     }
+    if (admin_name != NULL && strcmp(admin_name, vxc_config_defaults().admin_name) != 0) {
+        (void)snprintf(habits.admin_name, sizeof habits.admin_name, "%s", admin_name);
+    }
+    habits.held_format = vxc_census_number(status, "state_format_held");
     json_decref(status);
     return habits;
 }
@@ -187,6 +196,13 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     }
     if (rv == 0 && habits.require_auth) {
         rv = vxc_buffer_append(out, " --require-auth", strlen(" --require-auth"));
+    }
+    if (rv == 0 && habits.admin_name[0] != '\0') {
+        rv = put_option(out, " --admin-name ", habits.admin_name);
+    }
+    if (rv == 0 && habits.held_format != 0) {
+        (void)snprintf(text, sizeof text, "%" PRIu64, habits.held_format);
+        rv = put_option(out, " --state-format ", text);
     }
     if (rv == 0 && habits.pinned_id[0] != '\0') {
         rv = put_option(out, " --cluster-id ", habits.pinned_id);

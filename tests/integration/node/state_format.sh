@@ -43,6 +43,14 @@ vxc -q snapshot save "$work/held.snap" >/dev/null
 equal 'a snapshot shows its format' '4 0.2.0' \
     "$(vxc snapshot inspect "$work/held.snap" -o json | jq -r '"\(.state_format) \(.oldest_release)"')"
 check 'also as text' grep -E '^state_format\s+4$' <(vxc snapshot inspect "$work/held.snap")
+check 'a restore names the hold that keeps it readable' \
+    says VERTX_CLUSTER_STATE_FORMAT=4 vxc snapshot restore "$work/held.snap" --data "$work/restored"
+node_stop
+node_start "$work/restored" --state-format 4 --admin-name root.example
+vxc -q map put m k w
+equal 'a restored node keeps the format' 4 "$(status_value state_format)"
+check 'vxc member add passes on the hold, and the name of the administrator' \
+    says '--admin-name root.example --state-format 4' vxc member add "127.0.0.1:$(free_port)" --no-wait
 node_stop
 node_try "$work/single" --state-format 3
 equal 'a format below that of the data is a configuration error' 2 "$node_status"

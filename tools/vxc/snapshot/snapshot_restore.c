@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "cluster/cluster.h"
 #include "consensus/configuration.h"
+#include "fsm/format.h"
 #include "node/restore_preview.h"
 #include "storage/disk/capacity.h"
 #include "storage/image/owner.h"
@@ -89,17 +90,15 @@ static int put_configured_start(const struct vxc_cli *cli, struct vxc_buffer *li
 
     for (size_t i = 0; rv == 0 && i < sizeof ids / sizeof ids[0]; i++) {
         if (vxc_cli_has(cli, ids[i])) {
-            rv = vxc_buffer_append(line, " --", 3);
-            rv = rv != 0 ? rv : vxc_start_put_word(line, vxc_options[ids[i]].name);
-            rv = rv != 0 ? rv : vxc_buffer_put_u8(line, ' ');
-            rv = rv != 0 ? rv : vxc_start_put_word(line, cli->value[ids[i]]);
+            rv = vxc_start_put_option(line, vxc_options[ids[i]].name, cli->value[ids[i]]);
         }
     }
     return rv != 0 ? rv : vxc_buffer_put_u8(line, 0);
 }
 
 /* The line that starts the node, and what is to be done on the others. */
-static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *t)
+static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *t,
+                          const struct vxc_restored_state *state)
 {
     const char *list = t->members;
     struct vxc_buffer line = {0};
@@ -107,17 +106,30 @@ static void say_what_next(struct vxc_cli *cli, const struct vxc_restore_target *
 
     if ((vxc_cli_has(cli, VXC_OPTION_CONFIG)
              ? put_configured_start(cli, &line)
-             : vxc_start_line(&line, t->data, t->node_id, list, &secret_is_new)) == 0) {
+             : vxc_start_line(&line, t->data, t->node_id, list, state->has_users,
+                              &secret_is_new)) == 0) {
         if (secret_is_new) {
             vxc_cli_say(cli,
-                        "members on non-loopback addresses need a shared secret; create it once "
+                        "the members need a shared secret; create it once "
                         "and copy it to every member: (umask 077; openssl rand -hex 32 >secret)");
         }
         vxc_cli_say(cli, "start it: %s", (const char *)line.data);
         if (!vxc_cli_has(cli, VXC_OPTION_CONFIG)) {
-            vxc_cli_say(cli, "a snapshot does not contain node options: add --require-auth if the "
-                             "old cluster used it");
+            vxc_cli_say(
+                cli, "a snapshot does not contain node options: %s",
+                state->has_users
+                    ? "it has users, so the command has --require-auth, which you can omit "
+                      "if the old cluster did; add its --tls and --admin-name if they are "
+                      "missing"
+                    : "add the old cluster's --tls, --admin-name and --require-auth if they "
+                      "are missing");
         }
+    }
+    if (state->format < VXC_FORMAT_LATEST) {
+        vxc_cli_say(cli,
+                    "the data has state format %u; to keep it readable by release %s, start vxcd "
+                    "with VERTX_CLUSTER_STATE_FORMAT=%u",
+                    state->format, vxc_format_oldest_release(state->format), state->format);
     }
     vxc_buffer_free(&line);
     if (list != NULL && strchr(list, ',') != NULL) {
@@ -301,7 +313,8 @@ static int restore(struct restore *r)
 {
     const struct vxc_restore_target *t = &r->target;
     struct vxc_restore_report report;
-    int rv = vxc_node_restore(&r->options, &report, &r->err);
+    struct vxc_restored_state state;
+    int rv = vxc_restore_run(&r->options, &report, &state, &r->err);
 
     vxc_progress_end(&r->bar);
     vxc_snapshot_name_input(&r->input, &r->err);
@@ -317,7 +330,7 @@ static int restore(struct restore *r)
     show(r->cli, t, &report);
     say_owner(r, "belong");
     say_pin(r, report.cluster_id);
-    say_what_next(r->cli, t);
+    say_what_next(r->cli, t, &state);
     return 0;
 }
 

@@ -46,11 +46,19 @@ int vxc_start_put_word(struct vxc_buffer *out, const char *word)
     return rv != 0 ? rv : put(out, "'");
 }
 
-static int put_option(struct vxc_buffer *out, const char *option, const char *word)
+int vxc_start_put_option(struct vxc_buffer *out, const char *name, const char *value)
 {
-    int rv = put(out, option);
+    int rv = 0;
 
-    return rv != 0 ? rv : vxc_start_put_word(out, word);
+    if (name != NULL) {
+        rv = put(out, " --");
+        rv = rv != 0 ? rv : put(out, name);
+    }
+    if (rv == 0 && value != NULL) {
+        rv = put(out, " ");
+        rv = rv != 0 ? rv : vxc_start_put_word(out, value);
+    }
+    return rv;
 }
 
 /* ---- where it listens ---- */
@@ -89,60 +97,83 @@ static const char *host_of(const struct vxc_endpoint *endpoint)
 
 /* ---- the line ---- */
 
-/* TLS, with the folder that VERTX_CLUSTER_TLS names, or with what `vxc cert init certs` has made
- * here; without either in the clear. */
-static int put_channel(struct vxc_buffer *out, const char *host)
+static const char *variable(const char *name)
 {
-    const char *tls = getenv("VERTX_CLUSTER_TLS");
+    const char *value = getenv(name);
 
-    if (tls != NULL && *tls != '\0') {
-        return put_option(out, " --tls ", tls);
-    }
-    return access("certs/node/tls.crt", F_OK) == 0
-               ? put(out, " --tls certs/node")
-               : put_option(out, " --i-accept-plaintext-on ", host);
+    return value != NULL && *value != '\0' ? value : NULL;
 }
 
-static int put_cluster(struct vxc_buffer *out, uint64_t id, const char *list, bool *secret_is_new)
+/* That of VERTX_CLUSTER_TLS, or what `vxc cert init certs` has created here; NULL = neither. */
+static const char *tls_directory(void)
 {
-    const char *secret = getenv("VERTX_CLUSTER_SECRET_FILE");
-    struct vxc_endpoint endpoint, own = {0};
-    const char *at = list;
-    bool exposed = false;
-    uint64_t member;
-    int rv;
+    const char *named = variable("VERTX_CLUSTER_TLS");
 
-    while (next_member(&at, &member, &endpoint)) {
-        exposed = exposed || !vxc_host_is_loopback(endpoint.host);
+    return named != NULL ? named : access("certs/node/tls.crt", F_OK) == 0 ? "certs/node" : NULL;
+}
+
+struct placement {
+    struct vxc_endpoint own;
+    bool is_exposed; /* a member is not on loopback */
+};
+
+static struct placement place_of(uint64_t id, const char *list)
+{
+    struct placement place = {0};
+    struct vxc_endpoint endpoint;
+    uint64_t member;
+
+    while (list != NULL && next_member(&list, &member, &endpoint)) {
+        place.is_exposed = place.is_exposed || !vxc_host_is_loopback(endpoint.host);
         if (member == id) {
-            own = endpoint;
+            place.own = endpoint;
         }
     }
-    rv = put_option(out, " --host ", host_of(&own));
-    rv = rv != 0 ? rv : put_option(out, " --port ", own.port);
-    rv = rv != 0 ? rv : put_option(out, " --initial-cluster ", list);
-    if (rv != 0 || !exposed) {
-        return rv;
+    return place;
+}
+
+static int put_security(struct vxc_buffer *out, const struct placement *place, bool has_peers,
+                        bool require_auth, bool *secret_is_new)
+{
+    const char *secret = variable("VERTX_CLUSTER_SECRET_FILE");
+    const char *admin_name = variable("VERTX_CLUSTER_ADMIN_NAME");
+    const bool is_protected = place->is_exposed || require_auth;
+    const char *tls = is_protected ? tls_directory() : variable("VERTX_CLUSTER_TLS");
+    int rv = 0;
+
+    if (tls != NULL) {
+        rv = vxc_start_put_option(out, "tls", tls);
+    } else if (place->is_exposed) {
+        rv = vxc_start_put_option(out, "i-accept-plaintext-on", host_of(&place->own));
     }
-    if (secret == NULL || *secret == '\0') {
+    if (secret == NULL && has_peers && is_protected) {
         secret = "secret";
         *secret_is_new = access(secret, F_OK) != 0;
     }
-    rv = put_channel(out, host_of(&own));
-    return rv != 0 ? rv : put_option(out, " --secret-file ", secret);
+    rv = rv != 0 || secret == NULL ? rv : vxc_start_put_option(out, "secret-file", secret);
+    rv = rv != 0 || admin_name == NULL ? rv : vxc_start_put_option(out, "admin-name", admin_name);
+    return rv != 0 || !require_auth ? rv : vxc_start_put_option(out, "require-auth", NULL);
 }
 
 int vxc_start_line(struct vxc_buffer *out, const char *data, uint64_t id, const char *list,
-                   bool *secret_is_new)
+                   bool require_auth, bool *secret_is_new)
 {
-    char number[48];
-    int rv = put_option(out, "vxcd --data ", data);
+    const struct placement place = place_of(id, list);
+    char number[24];
+    int rv = put(out, "vxcd");
 
     *secret_is_new = false;
-    (void)snprintf(number, sizeof number, " --node-id %" PRIu64, id);
-    rv = rv != 0 ? rv : put(out, number);
-    if (rv == 0 && list != NULL) {
-        rv = put_cluster(out, id, list, secret_is_new);
+    (void)snprintf(number, sizeof number, "%" PRIu64, id);
+    rv = rv != 0 ? rv : vxc_start_put_option(out, "data", data);
+    rv = rv != 0 ? rv : vxc_start_put_option(out, "node-id", number);
+    if (list != NULL) {
+        rv = rv != 0 ? rv : vxc_start_put_option(out, "host", host_of(&place.own));
+        rv = rv != 0 ? rv : vxc_start_put_option(out, "port", place.own.port);
+        rv = rv != 0 ? rv : vxc_start_put_option(out, "initial-cluster", list);
     }
+    rv = rv != 0 ? rv
+                 : put_security(out, &place,
+                                list != NULL && (place.is_exposed || strchr(list, ',') != NULL),
+                                require_auth, secret_is_new);
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }

@@ -10,11 +10,13 @@
 /* Appends a word as a shell reads it: in quotes where it needs them. VXC_ENOMEM. */
 int vxc_start_put_word(struct vxc_buffer *out, const char *word);
 
-/* Appends `vxcd …` for the node `id` of an initial cluster (NULL: alone), with a NUL behind it. Off
- * loopback it names a secret file: VERTX_CLUSTER_SECRET_FILE, or "secret"; *secret_is_new when
- * there is no such file yet.
- * VXC_ENOMEM. */
+/* Appends " --name value"; either may be NULL. VXC_ENOMEM. */
+int vxc_start_put_option(struct vxc_buffer *out, const char *name, const char *value);
+
+/* Appends `vxcd …` for the node `id` of an initial cluster (NULL: alone), with a NUL behind it. If
+ * members must authenticate each other, it names a secret file: VERTX_CLUSTER_SECRET_FILE, or
+ * "secret"; *secret_is_new when there is no such file yet. VXC_ENOMEM. */
 int vxc_start_line(struct vxc_buffer *out, const char *data, uint64_t id, const char *list,
-                   bool *secret_is_new);
+                   bool require_auth, bool *secret_is_new);
 
 #endif
