@@ -630,6 +630,7 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .state_stalled_ms = replica->state.watch.hangs ? replica->state.watch.waiting_ms : 0,
         .headroom_bytes =
             replica->space.known ? vxc_space_headroom(&replica->space.disk) : UINT64_MAX,
+        .shortfall_bytes = replica->space.known ? vxc_space_shortfall(&replica->space.disk) : 0,
         .last_term = vxc_replica_last_term(replica),
         .failover_incomplete = vxc_replica_failover_is_incomplete(replica) &&
                                replica->leader == 0 && replica->vote.voted_for != 0 &&

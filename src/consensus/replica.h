@@ -318,6 +318,7 @@ struct vxc_replica_status {
     uint64_t lacks_total;       /* votes, entries and images that found no room */
     uint64_t state_stalled_ms;  /* how long the state file has hung; 0 = it does not */
     uint64_t headroom_bytes;    /* by which the state can grow on the disk; UINT64_MAX = unknown */
+    uint64_t shortfall_bytes;   /* see vxc_space_shortfall() */
     uint64_t admissions_total[VXC_ADMISSION_COUNT]; /* stalls, and rejected writes */
     uint64_t last_term;
     bool failover_incomplete; /* it has promised an epoch that has had no primary */

@@ -25,13 +25,16 @@ static uint64_t minus(uint64_t a, uint64_t b)
     return a - vxc_min_u64(a, b);
 }
 
+/* Space on the file system that the state file must leave free. */
+static uint64_t claimed(const struct vxc_space *space, uint64_t margin)
+{
+    return minus(LOG_SEGMENTS * space->segment, space->log) + VXC_DISK_FLOOR_BYTES + margin;
+}
+
 /* Space by which the state file can grow, with `margin` left on the file system. */
 static uint64_t extension(const struct vxc_space *space, uint64_t margin)
 {
-    const uint64_t log_claim = minus(LOG_SEGMENTS * space->segment, space->log);
-
-    return space->state.preallocated +
-           minus(space->state.disk_free, log_claim + VXC_DISK_FLOOR_BYTES + margin);
+    return space->state.preallocated + minus(space->state.disk_free, claimed(space, margin));
 }
 
 /* A primary stops this much earlier than a follower. */
@@ -124,6 +127,13 @@ uint64_t vxc_space_headroom(const struct vxc_space *space)
 {
     return minus(available(space, primary_margin(space)),
                  space->state.reserve + VXC_DISK_HYSTERESIS_BYTES);
+}
+
+uint64_t vxc_space_shortfall(const struct vxc_space *space)
+{
+    return minus(claimed(space, primary_margin(space)) + space->state.reserve +
+                     VXC_DISK_HYSTERESIS_BYTES,
+                 space->state.disk_free + space->state.preallocated + space->state.reusable);
 }
 
 uint64_t vxc_space_commit_bytes(const struct vxc_space *space)

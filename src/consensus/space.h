@@ -58,6 +58,10 @@ uint64_t vxc_space_state_bytes(const struct vxc_space *space,
 /* Bytes by which the state can grow before writes are refused. */
 uint64_t vxc_space_headroom(const struct vxc_space *space);
 
+/* Bytes that must be deleted until there is headroom, even if a compaction returns them to the
+ * file system, where the log has the first claim. */
+uint64_t vxc_space_shortfall(const struct vxc_space *space);
+
 /* Bytes of pages that one commit may write. */
 uint64_t vxc_space_commit_bytes(const struct vxc_space *space);
 

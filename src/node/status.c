@@ -391,6 +391,7 @@ static void put_admission(struct writer *w, struct vxc_node *n)
     }
     if (status.headroom_bytes != UINT64_MAX) {
         number(w, "disk_headroom_bytes", status.headroom_bytes);
+        number(w, "disk_shortfall_bytes", status.shortfall_bytes);
     }
     number(w, "quota_refusals_total", status.admissions_total[VXC_REJECT_QUOTA]);
     put_decisions(w, "write_stalls_total", &status, true);

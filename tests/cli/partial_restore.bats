@@ -68,7 +68,7 @@ setup_file() {
     local status=0 import
     exits 6 vxc namespace import cut - < <(head -n 4 "$SHOP")
     says 'the input is truncated'
-    says 'the import stopped after 2 entries'
+    says 'nothing was changed'
     mkfifo fifo
     vxc map import interrupted - <fifo 2>said 3>&- &
     import=$!

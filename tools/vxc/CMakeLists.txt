@@ -15,6 +15,7 @@ vxc_layer(cli
         doctor/doctor.c doctor/doctor_apart.c doctor/doctor_ask.c doctor/doctor_cluster.c
         doctor/doctor_disk.c doctor/doctor_flush.c doctor/doctor_limits.c doctor/doctor_members.c
         doctor/doctor_memory.c doctor/doctor_place.c doctor/doctor_sites.c
+        import/capacity.c import/input.c import/permission.c import/size_table.c
         kubernetes/https.c kubernetes/provision.c kubernetes/secrets.c
         load/bench.c load/load.c load/load_conn.c load/load_ops.c load/load_tls.c
         lock/descendants.c lock/lock.c lock/lock_keeper.c lock/lock_run.c lock/lock_wait.c

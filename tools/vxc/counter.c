@@ -75,10 +75,8 @@ const struct vxc_cli_command vxc_counter_commands[] = {
     {.name = "import",
      .arguments = "FILE|-",
      .help = "set counters from JSON lines",
-     .details =
-         "Each line has the form {\"name\":\"a\",\"value\":5}. Existing counters are overwritten.\n"
-         "An import is not atomic. If it fails, it reports how many entries it wrote and can be "
-         "run again.",
+     .details = "Each line has the form {\"name\":\"a\",\"value\":5}. Existing counters are "
+                "overwritten.\n" VXC_IMPORT_DETAILS,
      .example = "vxc counter import counters.jsonl",
      .option_help = VXC_OPTION_HELP({VXC_OPTION_PIPELINE, VXC_IMPORT_PIPELINE_HELP}),
      .args_min = 1,

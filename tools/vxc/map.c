@@ -194,9 +194,7 @@ const struct vxc_cli_command vxc_map_commands[] = {
      .help = "write entries from JSON lines",
      .details = "Each line has the form {\"key\":\"a\",\"value\":\"b\"}, with an optional ttl_ms. "
                 "Use key64 and value64 for base64-encoded bytes. Existing keys are overwritten, "
-                "and the last line for a key wins.\n"
-                "An import is not atomic. If it fails, it reports how many entries it wrote and "
-                "can be run again.",
+                "and the last line for a key wins.\n" VXC_IMPORT_DETAILS,
      .example = "vxc map import config config.jsonl\n"
                 "vxc map export config | vxc map import config-copy -",
      .option_help = VXC_OPTION_HELP(

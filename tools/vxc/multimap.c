@@ -192,9 +192,7 @@ const struct vxc_cli_command vxc_multimap_commands[] = {
      .arguments = "MULTIMAP FILE|-",
      .help = "add entries from JSON lines",
      .details = "Each line has the form {\"key\":\"a\",\"value\":\"b\"}. Use key64 and value64 for "
-                "base64-encoded bytes. Existing entries are kept.\n"
-                "An import is not atomic. If it fails, it reports how many entries it wrote and "
-                "can be run again.",
+                "base64-encoded bytes. Existing entries are kept.\n" VXC_IMPORT_DETAILS,
      .example = "vxc multimap import owners owners.jsonl",
      .option_help = VXC_OPTION_HELP(
          {VXC_OPTION_PIPELINE, VXC_IMPORT_PIPELINE_HELP},

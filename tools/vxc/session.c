@@ -254,8 +254,7 @@ const struct vxc_cli_command vxc_namespace_commands[] = {
     {.name = "import",
      .arguments = "NAMESPACE FILE|-",
      .help = "write data from namespace export",
-     .details = "Exits 6 if the input is truncated. An import is not atomic. If it fails, it "
-                "reports how many entries it wrote and can be run again.",
+     .details = "Exits 6 if the input is truncated.\n" VXC_IMPORT_DETAILS,
      .example = "vxc namespace import shop shop.jsonl --replace --yes\n"
                 "vxc namespace export shop | vxc namespace import staging -",
      .option_help = VXC_OPTION_HELP(

@@ -117,9 +117,7 @@ const struct vxc_cli_command vxc_set_commands[] = {
      .arguments = "SET FILE|-",
      .help = "add values from JSON lines",
      .details = "Each line has the form {\"value\":\"a\"}. Use value64 for base64-encoded bytes. "
-                "Existing values are kept.\n"
-                "An import is not atomic. If it fails, it reports how many entries it wrote and "
-                "can be run again.",
+                "Existing values are kept.\n" VXC_IMPORT_DETAILS,
      .example = "vxc set import tags tags.jsonl",
      .option_help = VXC_OPTION_HELP(
          {VXC_OPTION_PIPELINE, VXC_IMPORT_PIPELINE_HELP},

@@ -1,6 +1,9 @@
 /* map import, and of sets, multimaps, counters and namespaces: entries as JSON lines
  * (entry_line.h).
  *
+ * A restore validates its input (import/input.h), checks that the cluster will accept it
+ * (import/check.h), removes what --replace names, and only then writes.
+ *
  * Hundreds of writes are under way within one session, so that each takes effect once, however
  * often the server restarts meanwhile. Where a later line may undo an earlier one, two of the same
  * key are never under way together: the later one wins. A key goes to the file of --acked when its
@@ -14,10 +17,11 @@
 #include "base/limits.h"
 #include "client/payload.h"
 
+#include "tools/vxc/import/check.h"
+#include "tools/vxc/import/input.h"
 #include "tools/vxc/namespace.h"
-#include "tools/vxc/text/lines.h"
 #include "tools/vxc/text/progress.h"
-#include "tools/vxc/text/remedy.h"
+#include "tools/vxc/text/start_line.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/transfer.h"
@@ -26,8 +30,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <sys/signalfd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define uthash_fatal(message) vxc_fatal("import: %s", message)
@@ -36,12 +38,7 @@
 #define PIPELINE_DEFAULT   512u
 #define PIPELINE_MAX       4000u           /* below the client's own bound */
 #define INFLIGHT_BYTES_MAX (16u * VXC_MIB) /* or one larger entry */
-/* The largest name, key and value fit when each of their bytes is written as \uNNNN. */
-#define LINE_SIZE_MAX                                                                              \
-    (6u * (VXC_NAME_SIZE_MAX + VXC_KEY_SIZE_MAX + VXC_VALUE_SIZE_MAX) + 4u * VXC_KIB)
-/* Bytes of an incomplete line that are examined, so that a huge array is refused unread. */
-#define PREVIEW_SIZE ((size_t)256 * VXC_KIB)
-#define PROGRESS_MS  100u
+#define PROGRESS_MS        100u
 
 /* ---- one entry under way ---- */
 
@@ -62,10 +59,8 @@ struct entry {
 
 struct import {
     struct vxc_cli *cli;
-    enum vxc_entry_of of;
-    struct vxc_bytes name; /* of the map, set or multimap */
-    const char *path;      /* of the file, or "-" */
-    struct vxc_lines lines;
+    struct vxc_import_input input;
+    struct vxc_import_size size_at_most; /* of the validated lines */
     uint64_t pipeline;
     int acked_fd; /* -1 = none */
     struct vxc_buffer acked;
@@ -75,47 +70,15 @@ struct import {
     uint64_t progress_ms; /* last acknowledgement, or the begin */
     uint64_t began_ms;
     uint64_t shown_ms;
-    uint64_t input_size; /* bytes of a regular file, else 0 */
     struct vxc_bar bar;
     struct vxc_buffer identity; /* of the line that is submitted next */
-    bool has_begun;             /* a valid line was read */
-    bool has_ended;             /* the last one was the end of a namespace */
-    int signal_fd;
-    int status; /* of the first failure */
+    bool has_removed;           /* existing data may be gone */
+    bool has_written;           /* a write has taken effect, or its outcome is unknown */
+    bool is_writing;            /* the removal is complete */
+    int status;                 /* of the first failure */
 };
 
 /* ---- lines ---- */
-
-static int fail_line(struct import *import, const char *what)
-{
-    return vxc_cli_fail(import->cli, VXC_EXIT_USAGE, "line %" PRIu64 ": %s", import->lines.number,
-                        what);
-}
-
-static int parse_line(struct import *import, struct vxc_slice line, struct vxc_entry_line *entry)
-{
-    const struct vxc_buffer *b = &import->lines.buffer;
-    struct vxc_remedy remedy;
-
-    if (vxc_entry_line_read(import->of, line, entry) == VXC_OK) {
-        return 0;
-    }
-    const int status = fail_line(import, entry->wrong);
-    const struct vxc_slice rest =
-        vxc_slice(line.data, (size_t)(b->data + b->size - line.data)); /* from the line on */
-    const bool first = import->done == 0 && vxc_client_pending(import->cli->client) == 0;
-    const bool pairs = import->of == VXC_ENTRY_OF_MAP || import->of == VXC_ENTRY_OF_MULTIMAP;
-    const bool name64 = vxc_cli_has(import->cli, VXC_OPTION_NAME64);
-    const char *const words[] = {import->cli->family->name, "import",
-                                 import->of == VXC_ENTRY_OF_COUNTERS ? NULL : import->cli->argv[0],
-                                 name64 ? "--name64" : NULL, NULL};
-    if (!import->cli->quiet &&
-        (first ? vxc_remedy_of_lines(rest, import->lines.encoding, pairs, &remedy)
-               : vxc_remedy_of_text(line, &remedy))) {
-        vxc_remedy_say(&remedy, import->lines.encoding, import->path, words);
-    }
-    return status;
-}
 
 /* Does it matter which of two lines of a key comes first? Adding to sets and multimaps never undoes
  * what was added before. */
@@ -165,6 +128,12 @@ static int make_acked_line(const struct vxc_entry_line *p, struct vxc_buffer *ou
     return rv != VXC_OK ? rv : vxc_buffer_put_u8(out, '\n');
 }
 
+/* Whether a write with this result is known to have had no effect. */
+static bool is_rejection(int code)
+{
+    return code == VXC_EDENIED || code == VXC_ELIMIT || code == VXC_ENOSPC;
+}
+
 static void on_put(void *data, const struct vxc_reply *reply)
 {
     struct entry *entry = data;
@@ -175,6 +144,7 @@ static void on_put(void *data, const struct vxc_reply *reply)
     }
     import->bytes_under_way -= entry->size;
     import->progress_ms = vxc_clock_now_ms();
+    import->has_written = import->has_written || !is_rejection(reply->code);
     if (reply->code == VXC_OK) {
         import->done += !entry->is_object;
         if (import->acked_fd >= 0 &&
@@ -283,25 +253,12 @@ static void on_counter(void *data, const struct vxc_reply *reply)
 
 static int submit_write(struct import *import, const struct vxc_entry_line *p, struct entry *entry)
 {
-    static const int operations[] = {[VXC_ENTRY_OF_MAP] = VXC_CALL_MAP_PUT,
-                                     [VXC_ENTRY_OF_SET] = VXC_CALL_SET_ADD,
-                                     [VXC_ENTRY_OF_MULTIMAP] = VXC_CALL_MULTIMAP_PUT};
-    static const int creations[] = {[VXC_ENTRY_OF_MAP] = VXC_CALL_MAP_CREATE,
-                                    [VXC_ENTRY_OF_SET] = VXC_CALL_SET_CREATE,
-                                    [VXC_ENTRY_OF_MULTIMAP] = VXC_CALL_MULTIMAP_CREATE};
-    struct vxc_request write;
+    struct vxc_request write = vxc_import_request_of(&import->input, p);
 
-    if (p->of == VXC_ENTRY_OF_COUNTERS) {
-        return set_counter(entry, 0);
-    }
-    write = vxc_request(p->is_object ? creations[p->of] : operations[p->of]);
-    write.name = import->of == VXC_ENTRY_OF_NAMESPACE ? p->name : import->name;
-    write.key = p->key;
-    write.value = p->of == VXC_ENTRY_OF_SET ? p->key : p->value;
-    write.ttl_ms = p->ttl_ms;
     write.timeout_ms =
         -1; /* the import as a whole gives up when nothing is acknowledged any more */
-    return vxc_client_submit(import->cli->client, &write, entry, on_put);
+    return vxc_client_submit(import->cli->client, &write, entry,
+                             p->of == VXC_ENTRY_OF_COUNTERS ? on_counter : on_put);
 }
 
 static int submit(struct import *import, const struct vxc_entry_line *p)
@@ -314,7 +271,7 @@ static int submit(struct import *import, const struct vxc_entry_line *p)
         return vxc_cli_fail_code(import->cli, VXC_ENOMEM, "");
     }
     entry->import = import;
-    entry->line = import->lines.number;
+    entry->line = import->input.lines.number;
     entry->size = import->identity.size + p->value.size;
     entry->is_ordered = is_ordered(p);
     entry->is_object = p->is_object;
@@ -326,7 +283,7 @@ static int submit(struct import *import, const struct vxc_entry_line *p)
         vxc_buffer_free(&entry->acked);
         free(entry);
         return vxc_cli_fail(import->cli, vxc_cli_exit_of(import->cli, rv), "line %" PRIu64 ": %s",
-                            import->lines.number, vxc_client_message(import->cli->client));
+                            import->input.lines.number, vxc_client_message(import->cli->client));
     }
     if (entry->is_ordered) {
         HASH_ADD_KEYPTR(hh, import->under_way, entry->key, entry->key_size, entry);
@@ -349,65 +306,15 @@ static void show_progress(struct import *import)
     }
     import->shown_ms = now;
     (void)snprintf(text, sizeof text, "  %" PRIu64 " entries  %.0f/s", import->done, rate);
-    if (import->input_size == 0) {
+    if (import->input.size == 0) {
         vxc_terminal_draw(text + 2);
     } else {
         vxc_bar_draw(&import->bar, "importing",
-                     (double)import->lines.bytes_read / (double)import->input_size, text);
+                     (double)import->input.lines.bytes_read / (double)import->input.size, text);
     }
 }
 
 /* ---- the import ---- */
-
-static int fail_reading(struct import *import, int code)
-{
-    const bool from_stdin = import->lines.fd == STDIN_FILENO;
-
-    if (code == VXC_EIO) {
-        return vxc_cli_fail(import->cli, VXC_EXIT_USAGE, "%s: %s",
-                            from_stdin ? "standard input" : import->path,
-                            errno == EBADF ? "the file descriptor is closed" : strerror(errno));
-    }
-    if (code == VXC_ENOMEM) {
-        return vxc_cli_fail_code(import->cli, code, "");
-    }
-    import->lines.number++; /* it is the one behind the last */
-    return fail_line(import, code == VXC_EINVAL
-                                 ? "invalid UTF-16"
-                                 : "the line exceeds the size limit for a key and value");
-}
-
-/* Existing data is removed only once the input has shown a valid line: the export in front of a
- * pipe may have failed. */
-static int take_line(struct import *import, struct vxc_slice line, struct vxc_entry_line *p)
-{
-    int rv = parse_line(import, line, p);
-
-    if (rv == 0 && !import->has_begun) {
-        import->has_begun = true;
-        if (vxc_cli_has(import->cli, VXC_OPTION_REPLACE)) {
-            rv = vxc_transfer_remove_existing(import->cli, import->of, import->name);
-        }
-    }
-    import->has_ended = p->of == VXC_ENTRY_OF_NAMESPACE;
-    return rv != 0 ? rv : identify(import, p);
-}
-
-static int preview_line(struct import *import)
-{
-    struct vxc_slice line = vxc_lines_partial(&import->lines);
-    struct vxc_entry_line refused;
-    int rv;
-
-    if (line.size < PREVIEW_SIZE ||
-        !vxc_entry_line_is_too_complex(vxc_slice(line.data, PREVIEW_SIZE))) {
-        return 0;
-    }
-    import->lines.number++;
-    rv = parse_line(import, line, &refused);
-    vxc_entry_line_free(&refused);
-    return rv;
-}
 
 /* Submits what may go; *wants_input when more lines would be welcome. */
 static void submit_lines(struct import *import, struct vxc_entry_line *held, bool *wants_input)
@@ -416,32 +323,20 @@ static void submit_lines(struct import *import, struct vxc_entry_line *held, boo
     while (import->status == 0 && vxc_client_pending(import->cli->client) < import->pipeline &&
            import->bytes_under_way < INFLIGHT_BYTES_MAX) {
         if (held->object == NULL) {
-            struct vxc_slice line;
-            if (!vxc_lines_next(&import->lines, &line)) {
-                import->status = preview_line(import);
-                *wants_input = import->status == 0 && !import->lines.at_end;
+            import->status = vxc_import_input_next(&import->input, held);
+            if (import->status != 0 || held->object == NULL) {
+                *wants_input = import->status == 0 && !import->input.lines.at_end;
                 return;
             }
-            import->status = take_line(import, line, held);
+            import->status = identify(import, held);
         }
         if (import->status == 0 && is_ordered(held) && is_under_way(import)) {
             return; /* the later line of a key waits for the earlier one */
         }
-        if (import->status == 0 && !import->has_ended) {
+        if (import->status == 0 && held->of != VXC_ENTRY_OF_NAMESPACE) {
             import->status = submit(import, held);
         }
         vxc_entry_line_free(held);
-    }
-}
-
-/* After a signal the writes in flight are awaited, so that the count is exact. */
-static void check_signal(struct import *import)
-{
-    struct signalfd_siginfo info;
-
-    if (import->status == 0 && read(import->signal_fd, &info, sizeof info) == sizeof info) {
-        import->status =
-            vxc_cli_fail(import->cli, VXC_EXIT_SIGNAL + (int)info.ssi_signo, "interrupted");
     }
 }
 
@@ -467,14 +362,14 @@ static void run_import(struct import *import)
             (held.object == NULL || import->status != 0)) {
             break;
         }
-        if (vxc_cli_poll(import->cli, wants_input ? import->lines.fd : -1, PROGRESS_MS)) {
-            const int rv = vxc_lines_read(&import->lines);
-            if (rv != VXC_OK && import->status == 0) {
-                import->status = fail_reading(import, rv);
-            }
+        if (vxc_cli_poll(import->cli, wants_input ? import->input.lines.fd : -1, PROGRESS_MS) &&
+            import->status == 0) {
+            import->status = vxc_import_input_read(&import->input);
         }
         write_acked(import);
-        check_signal(import);
+        if (import->status == 0) { /* the writes in flight are awaited, for an exact count */
+            import->status = vxc_import_check_signal(&import->input);
+        }
         show_progress(import);
         if (has_stalled(import)) {
             import->status = vxc_cli_fail(
@@ -482,29 +377,12 @@ static void run_import(struct import *import)
                 "no write was acknowledged for %" PRIu64
                 " ms (%s); the outcome of the last %zu entries is unknown",
                 import->cli->timeout_ms, vxc_client_message(client), vxc_client_pending(client));
+            import->has_written = true;
             break;
         }
     }
     vxc_entry_line_free(&held);
     vxc_terminal_undraw();
-}
-
-static int open_input(struct import *import, const char *path)
-{
-    struct stat st;
-    int fd = STDIN_FILENO;
-
-    if (strcmp(path, "-") != 0) {
-        fd = open(path, O_RDONLY | O_CLOEXEC);
-        if (fd < 0) {
-            return vxc_cli_fail(import->cli, VXC_EXIT_USAGE, "%s: %s", path, strerror(errno));
-        }
-    }
-    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode)) {
-        import->input_size = (uint64_t)st.st_size;
-    }
-    vxc_lines_init(&import->lines, fd, LINE_SIZE_MAX);
-    return 0;
 }
 
 static int open_acked(struct import *import)
@@ -546,53 +424,137 @@ static uint32_t import_lease(const struct vxc_cli *cli)
     return lease_ms < VXC_SESSION_TIMEOUT_MS_MAX ? (uint32_t)lease_ms : VXC_SESSION_TIMEOUT_MS_MAX;
 }
 
-static int check_end_of_input(const struct import *import)
+/* This command, with the options that were given for it. */
+static int put_command(const struct vxc_cli *cli, struct vxc_buffer *line)
 {
-    if (!import->has_begun &&
-        (import->of == VXC_ENTRY_OF_NAMESPACE || vxc_cli_has(import->cli, VXC_OPTION_REPLACE))) {
-        return vxc_cli_fail(import->cli, VXC_EXIT_USAGE,
-                            "the input is empty, so nothing was changed; did the export fail?");
+    const char *const words[] = {cli->family->name, cli->command->name};
+    bool needs_separator = false;
+    int rv = vxc_start_put_word(line, "vxc");
+
+    for (size_t i = 0; rv == 0 && i < sizeof words / sizeof words[0]; i++) {
+        rv = vxc_start_put_option(line, NULL, words[i]);
     }
-    if (import->of == VXC_ENTRY_OF_NAMESPACE && !import->has_ended) {
-        return vxc_cli_fail(import->cli, VXC_EXIT_INTEGRITY,
-                            "the input is truncated: its last line is not " VXC_ENTRY_LINE_END);
+    for (int id = 0; rv == 0 && id < VXC_OPTIONS_COUNT; id++) {
+        if (vxc_options[id].argument == NULL && cli->given[id]) {
+            rv = vxc_start_put_option(line, vxc_options[id].name, NULL);
+        }
     }
+    for (int i = 0; rv == 0 && i < cli->all_count; i++) {
+        const struct vxc_given *given = &cli->all[i];
+
+        if (vxc_options[given->id].argument != NULL) {
+            rv = vxc_start_put_option(line, vxc_options[given->id].name, given->value);
+        }
+    }
+    for (int i = 0; i < cli->argc; i++) {
+        needs_separator = needs_separator || (cli->argv[i][0] == '-' && cli->argv[i][1] != '\0');
+    }
+    rv = rv != 0 || !needs_separator ? rv : vxc_start_put_option(line, "", NULL);
+    for (int i = 0; rv == 0 && i < cli->argc; i++) {
+        rv = vxc_start_put_option(line, NULL, cli->argv[i]);
+    }
+    return rv != 0 ? rv : vxc_buffer_put_u8(line, 0);
+}
+
+/* Partly imported data is reported even with --quiet. */
+static void say_incomplete(const struct import *import)
+{
+    struct vxc_buffer command = {0};
+
+    if (!import->has_removed && !import->has_written) {
+        vxc_cli_say(import->cli, "nothing was changed");
+        return;
+    }
+    if (!import->is_writing) {
+        vxc_cli_warn("some or all of the previous data may have been removed, and no entry was "
+                     "written; it is safe to run the import again");
+    } else {
+        vxc_cli_warn(
+            "the import stopped after %" PRIu64 " entries%s; it is safe to run the import again",
+            import->done, import->has_removed ? ", and the previous data was removed" : "");
+    }
+    if (put_command(import->cli, &command) == VXC_OK) {
+        (void)fprintf(stderr, "vxc: to complete it, fix the cause and %s: %s\n",
+                      import->input.is_file ? "run" : "supply the same input to",
+                      (const char *)command.data);
+    }
+    vxc_buffer_free(&command);
+}
+
+static int measure_line(void *data, const struct vxc_entry_line *line)
+{
+    struct import *import = data;
+
+    vxc_import_size_add(&import->size_at_most, &import->input, line);
     return 0;
 }
 
-static void say_incomplete(const struct import *import)
+static int check_and_write(struct import *import)
 {
-    const bool replaces = vxc_cli_has(import->cli, VXC_OPTION_REPLACE);
+    struct vxc_import_input *input = &import->input;
+    int rv = 0;
 
-    if (import->done > 0 || (replaces && import->has_begun)) {
-        vxc_cli_say(import->cli,
-                    "the import stopped after %" PRIu64
-                    " entries%s; it is safe to run the import again",
-                    import->done, replaces ? ", and the previous data may have been removed" : "");
+    if (!input->is_stream) {
+        rv = vxc_import_check_permission(input);
+        rv = rv != 0 ? rv : vxc_import_check_capacity(input, import->size_at_most);
     }
+    rv = rv != 0 ? rv : vxc_import_input_rewind(input);
+    rv = rv != 0 ? rv : vxc_transfer_remove_existing(input, &import->has_removed);
+    if (rv == 0 && import->has_removed) {
+        rv = vxc_import_await_space(input, import->size_at_most);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    import->is_writing = true;
+    import->progress_ms = vxc_clock_now_ms();
+    vxc_bar_init(&import->bar, import->cli);
+    run_import(import);
+    return import->status != 0 ? import->status : vxc_import_input_check_end(input);
 }
 
-static int import_all(struct import *import)
+static int validate(struct import *import)
+{
+    return vxc_import_input_validate(&import->input, import, measure_line);
+}
+
+/* During the step, a signal is reported through the input. Outside it, where vxc may wait for an
+ * unreachable cluster, a signal has its usual effect. */
+static int catching_signals(struct import *import, int (*step)(struct import *import))
 {
     sigset_t mask;
     int rv;
 
     (void)sigprocmask(SIG_BLOCK, NULL, &mask);
-    rv = vxc_cli_signals(import->cli, 0, &import->signal_fd);
+    rv = vxc_cli_signals(import->cli, 0, &import->input.signal_fd);
     if (rv != 0) {
         return rv;
     }
-    import->began_ms = import->progress_ms = vxc_clock_now_ms();
-    vxc_bar_init(&import->bar, import->cli);
-    run_import(import);
-    rv = import->status != 0 ? import->status : check_end_of_input(import);
+    rv = step(import);
     if (rv != 0) {
         say_incomplete(import);
+        vxc_import_input_say_remedy(&import->input);
     }
-    (void)close(import->signal_fd);
+    (void)close(import->input.signal_fd);
     (void)sigprocmask(SIG_SETMASK, &mask, NULL);
+    return rv;
+}
+
+static int import_all(struct import *import)
+{
+    int rv;
+
+    import->began_ms = vxc_clock_now_ms();
+    rv = catching_signals(import, validate);
+    rv = rv != 0 ? rv : vxc_cli_session(import->cli, import_lease(import->cli));
+    if (rv != 0) {
+        return rv;
+    }
+    rv = catching_signals(import, check_and_write);
+    if (rv != VXC_EXIT_TIMEOUT && rv != VXC_EXIT_UNREACHED) {
+        (void)vxc_client_session_close(import->cli->client); /* otherwise it expires */
+    }
     if (rv == 0) {
-        (void)vxc_client_session_close(import->cli->client); /* else its lease ends it */
         show_summary(import);
     }
     return rv;
@@ -600,7 +562,9 @@ static int import_all(struct import *import)
 
 int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
 {
-    struct import import = {.cli = cli, .of = of, .path = cli->argv[cli->argc - 1], .acked_fd = -1};
+    struct import import = {.cli = cli,
+                            .input = {.cli = cli, .of = of, .path = cli->argv[cli->argc - 1]},
+                            .acked_fd = -1};
     int rv = vxc_cli_count(cli, VXC_OPTION_PIPELINE, 1, PIPELINE_MAX, PIPELINE_DEFAULT,
                            &import.pipeline);
 
@@ -611,20 +575,14 @@ int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
         rv = vxc_namespace_take_argument(cli);
     } else if (rv == 0 && of != VXC_ENTRY_OF_COUNTERS) {
         rv = vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
-                           &import.name);
+                           &import.input.name);
     }
-    if (rv == 0) {
-        rv = open_input(&import, import.path);
+    if (rv != 0) {
+        return rv;
     }
-    if (rv == 0) {
-        rv = open_acked(&import);
-    }
-    if (rv == 0) {
-        rv = vxc_cli_session(cli, import_lease(cli));
-    }
-    if (rv == 0) {
-        rv = import_all(&import);
-    }
+    rv = vxc_import_input_open(&import.input);
+    rv = rv != 0 ? rv : open_acked(&import);
+    rv = rv != 0 ? rv : import_all(&import);
     vxc_client_free(cli->client); /* ends what is under way, while it can still be told */
     cli->client = NULL;
     write_acked(&import);
@@ -634,7 +592,7 @@ int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_of of)
     }
     vxc_buffer_free(&import.acked);
     vxc_buffer_free(&import.identity);
-    vxc_lines_free(&import.lines);
+    vxc_import_input_close(&import.input);
     return rv;
 }
 

@@ -25,11 +25,6 @@ struct place {
     uint64_t value; /* 0 when not found */
 };
 
-static uint64_t counter_cost(struct vxc_slice name)
-{
-    return name.size + VALUE_SIZE;
-}
-
 static void row_key(const struct vxc_command *command, struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
@@ -82,16 +77,16 @@ static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, st
         .version = fsm->index, .key = command->name, .value = {raw, sizeof raw}};
 
     if (!place->found) {
-        const int64_t usage = vxc_usage_cost(counter_cost(command->name));
+        const int64_t usage = vxc_usage_cost(vxc_counter_cost(command->name));
 
         if (!vxc_usage_admit(fsm, command->namespace_id, usage, result)) {
             return false;
         }
-        if (!vxc_quota_has_room(fsm, counter_cost(command->name))) {
+        if (!vxc_quota_has_room(fsm, vxc_counter_cost(command->name))) {
             vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
             return false;
         }
-        vxc_quota_move(fsm, (int64_t)counter_cost(command->name));
+        vxc_quota_move(fsm, (int64_t)vxc_counter_cost(command->name));
         vxc_usage_move(fsm, command->namespace_id, usage);
         fsm->stats.counters++;
     }
@@ -146,8 +141,8 @@ static void apply_destroy(struct vxc_fsm *fsm, const struct vxc_command *command
         return;
     }
     vxc_table_del(fsm->table, VXC_DB_COUNTERS, vxc_row_key_slice(&place->key));
-    vxc_quota_move(fsm, -(int64_t)counter_cost(command->name));
-    vxc_usage_move(fsm, command->namespace_id, -vxc_usage_cost(counter_cost(command->name)));
+    vxc_quota_move(fsm, -(int64_t)vxc_counter_cost(command->name));
+    vxc_usage_move(fsm, command->namespace_id, -vxc_usage_cost(vxc_counter_cost(command->name)));
     fsm->stats.counters--;
     result->found = true;
     result->number = (int64_t)place->value;
@@ -188,7 +183,7 @@ int64_t vxc_counter_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct
 
     (void)fsm, (void)namespace_id;
     return vxc_element_decode(key, NAME_OFFSET, body, &element) == 0
-               ? vxc_usage_cost(counter_cost(element.key))
+               ? vxc_usage_cost(vxc_counter_cost(element.key))
                : -1;
 }
 

@@ -77,6 +77,12 @@ static inline uint64_t vxc_object_cost(struct vxc_slice name)
     return name.size;
 }
 
+/* The same for a counter, with its value. */
+static inline uint64_t vxc_counter_cost(struct vxc_slice name)
+{
+    return name.size + sizeof(int64_t);
+}
+
 /* What its elements count against the limit of the namespace. */
 static inline int64_t vxc_object_elements_cost(const struct vxc_object_header *header)
 {

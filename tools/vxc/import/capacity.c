@@ -1,0 +1,327 @@
+/* Most imports fit even if every line adds a new item. Otherwise the writes are simulated in their
+ * order, on the sizes of the existing items: what --replace removes is subtracted, and an item that
+ * is overwritten or repeated counts once. As in the server, only a write that grows must fit. */
+#include "base/clock.h"
+#include "base/limits.h"
+#include "client/payload.h"
+#include "fsm/objects/object.h"
+#include "storage/image/unnamed.h"
+#include "tools/vxc/import/check.h"
+#include "tools/vxc/import/size_table.h"
+#include "tools/vxc/source.h"
+#include "tools/vxc/status/census.h"
+#include "tools/vxc/transfer.h"
+
+#include <inttypes.h>
+
+enum {
+    /* The primary reclaims the disk space of a recent delete in the background. */
+    RECLAIM_WAIT_MS = 3000,
+    RECLAIM_POLL_MS = 250,
+};
+
+#define NO_GROWTH INT64_MIN
+
+/* ---- sizes ---- */
+
+static uint64_t object_size(enum vxc_entry_of of, struct vxc_slice name)
+{
+    return of == VXC_ENTRY_OF_COUNTERS ? vxc_counter_cost(name) : vxc_object_cost(name);
+}
+
+static bool has_element(const struct vxc_entry_line *line)
+{
+    return line->of != VXC_ENTRY_OF_COUNTERS && !line->is_object;
+}
+
+static void add_item(struct vxc_import_size *size, int64_t sign, uint64_t bytes)
+{
+    size->quota += sign * (int64_t)bytes;
+    size->usage += sign * vxc_usage_cost(bytes);
+}
+
+void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_input *input,
+                         const struct vxc_entry_line *line)
+{
+    add_item(size, 1, object_size(line->of, vxc_slice_of(vxc_import_name_of(input, line))));
+    if (has_element(line)) {
+        add_item(size, 1, line->key.size + line->value.size);
+    }
+}
+
+/* ---- the simulation ---- */
+
+struct simulation {
+    struct vxc_import_input *input;
+    struct vxc_source source;
+    struct vxc_size_table items;   /* the size of each, plus one */
+    struct vxc_import_size growth; /* since the start; negative after a removal */
+    struct vxc_import_size peak;   /* of growth after a write that grew; or NO_GROWTH */
+    enum vxc_entry_of of;          /* of the current object */
+    uint64_t object;               /* its fingerprint */
+};
+
+/* *previous is the size that the item had, or -1 if it is new. */
+static int store(struct simulation *s, uint64_t item, uint64_t size, int64_t *previous)
+{
+    uint64_t stored = 0;
+    const int error = vxc_size_table_swap(&s->items, item, size + 1, &stored);
+
+    *previous = (int64_t)stored - 1;
+    return error == 0 ? 0
+                      : vxc_cli_fail(s->input->cli, VXC_EXIT_REFUSED,
+                                     "cannot check whether the input fits: temporary file in %s: "
+                                     "%s; set TMPDIR to a directory with enough free space",
+                                     vxc_temporary_directory(), strerror(error));
+}
+
+static int store_element(struct simulation *s, struct vxc_slice key, struct vxc_slice value,
+                         int64_t *previous)
+{
+    const uint64_t item = vxc_fingerprint(s->object, key);
+
+    return store(s, s->of == VXC_ENTRY_OF_MULTIMAP ? vxc_fingerprint(item, value) : item,
+                 key.size + value.size, previous);
+}
+
+static int on_existing_element(void *data, const struct vxc_source_row *row)
+{
+    int64_t previous;
+
+    return store_element(data, row->key, row->value, &previous);
+}
+
+static int on_removed_element(void *data, const struct vxc_source_row *row)
+{
+    add_item(&((struct simulation *)data)->growth, -1, row->key.size + row->value.size);
+    return 0;
+}
+
+static int on_removed_object(void *data, enum vxc_entry_of of, struct vxc_slice name)
+{
+    struct simulation *s = data;
+    const int rv = vxc_import_check_signal(s->input);
+
+    if (s->input->of == VXC_ENTRY_OF_NAMESPACE) { /* otherwise it is only cleared */
+        add_item(&s->growth, -1, object_size(of, name));
+    }
+    return rv != 0 || of == VXC_ENTRY_OF_COUNTERS
+               ? rv
+               : vxc_source_scan(&s->source, of, name, s, on_removed_element);
+}
+
+/* At the first line of an object: loads what will exist of it, or counts its creation. */
+static int load_object(struct simulation *s, struct vxc_slice name)
+{
+    static const int calls[] = {[VXC_ENTRY_OF_MAP] = VXC_CALL_MAP_SIZE,
+                                [VXC_ENTRY_OF_SET] = VXC_CALL_SET_SIZE,
+                                [VXC_ENTRY_OF_MULTIMAP] = VXC_CALL_MULTIMAP_SIZE,
+                                [VXC_ENTRY_OF_COUNTERS] = VXC_CALL_COUNTER_GET};
+    const bool is_replaced = vxc_transfer_replaces(s->input, s->of, name);
+    struct vxc_request request = vxc_request(calls[s->of]);
+    struct vxc_reply reply = {0};
+    int rv = 0;
+
+    request.name = vxc_bytes_of(name);
+    if (!is_replaced || s->input->of != VXC_ENTRY_OF_NAMESPACE) {
+        rv = vxc_cli_call(s->input->cli, &request, &reply);
+    }
+    if (rv == 0 && !reply.found) {
+        add_item(&s->growth, 1, object_size(s->of, name));
+    } else if (rv == 0 && !is_replaced && s->of != VXC_ENTRY_OF_COUNTERS) {
+        rv = vxc_source_scan(&s->source, s->of, name, s, on_existing_element);
+    }
+    return rv;
+}
+
+static void note_peak(int64_t *peak, int64_t before, int64_t after)
+{
+    *peak = after > before && after > *peak ? after : *peak;
+}
+
+static int on_line(void *data, const struct vxc_entry_line *line)
+{
+    struct simulation *s = data;
+    const struct vxc_slice name = vxc_slice_of(vxc_import_name_of(s->input, line));
+    const struct vxc_import_size before = s->growth;
+    int64_t previous;
+    int rv;
+
+    s->of = line->of;
+    s->object = vxc_fingerprint(line->of, name);
+    rv = store(s, s->object, 0, &previous);
+    rv = rv != 0 || previous >= 0 ? rv : load_object(s, name);
+    if (rv == 0 && has_element(line)) {
+        rv = store_element(s, vxc_slice_of(line->key), vxc_slice_of(line->value), &previous);
+        add_item(&s->growth, 1, line->key.size + line->value.size);
+        if (previous >= 0) {
+            add_item(&s->growth, -1, (uint64_t)previous);
+        }
+    }
+    note_peak(&s->peak.quota, before.quota, s->growth.quota);
+    note_peak(&s->peak.usage, before.usage, s->growth.usage);
+    return rv;
+}
+
+static int simulate(struct vxc_import_input *input, struct vxc_import_size *peak)
+{
+    struct simulation s = {.input = input, .peak = {NO_GROWTH, NO_GROWTH}};
+    int rv = vxc_source_open(input->cli, &s.source);
+
+    rv = rv != 0 ? rv : vxc_transfer_each_replaced(input, &s, on_removed_object);
+    rv = rv != 0 ? rv : vxc_import_input_replay(input, &s, on_line);
+    vxc_source_close(&s.source);
+    vxc_size_table_free(&s.items);
+    *peak = s.peak;
+    return rv;
+}
+
+/* ---- the limits ---- */
+
+struct bound {
+    bool is_known;
+    uint64_t limit, used;
+};
+
+struct capacity {
+    struct bound usage, quota, disk;
+};
+
+static bool exceeds(struct bound bound, int64_t growth)
+{
+    const int64_t total = growth == NO_GROWTH ? 0 : (int64_t)bound.used + growth;
+
+    return bound.is_known && total > 0 && (uint64_t)total > bound.limit;
+}
+
+static bool on_limit(struct vxc_cli *cli, void *data, struct vxc_bytes name,
+                     struct vxc_bytes record)
+{
+    const char *own = cli->value[VXC_OPTION_NAMESPACE];
+    struct vxc_message m;
+
+    if (vxc_message_decode(VXC_KIND_LIMIT_INFO, vxc_slice_of(record), &m) == 0 &&
+        m.limit_info.resource == VXC_RESOURCE_NAMESPACE_BYTES &&
+        vxc_slice_equal(vxc_slice_of(name), vxc_slice_of_string(own != NULL ? own : ""))) {
+        *(struct bound *)data = (struct bound){true, m.limit_info.limit, m.limit_info.used};
+    }
+    return false;
+}
+
+/* Asks whether the disks of a quorum are full, which the status does not show: the primary admits a
+ * transaction as growth even if its only put is never run. */
+static bool rejects_growth(const struct vxc_import_input *input)
+{
+    struct vxc_cli *cli = input->cli;
+    struct vxc_request put = vxc_request(VXC_CALL_MAP_PUT);
+    struct vxc_request request = vxc_request(VXC_CALL_TRANSACTION);
+
+    put.name = input->name; /* for the permission */
+    request.else_calls = &put;
+    request.else_count = 1;
+    vxc_reply_free(&cli->kept);
+    return vxc_client_call(cli->client, &request, &cli->kept) == VXC_ENOSPC;
+}
+
+/* The session has connected the client to the primary, whose quota and disk decide. */
+static int ask_capacity(const struct vxc_import_input *input, struct capacity *c)
+{
+    struct vxc_cli *cli = input->cli;
+    struct vxc_request request = vxc_request(VXC_CALL_STATUS);
+    struct vxc_reply reply;
+    const int rv = vxc_cli_call(cli, &request, &reply);
+
+    *c = (struct capacity){0};
+    if (rv != 0) {
+        return rv;
+    }
+    json_t *status = json_loadb(reply.value.data, reply.value.size, JSON_ALLOW_NUL, NULL);
+    const json_t *quota = json_object_get(json_object_get(status, "bounds"), "quota");
+    const uint64_t shortfall = vxc_census_number(status, "disk_shortfall_bytes");
+    const bool has_limits = vxc_census_number(status, "state_format") >= VXC_FORMAT_ACCESS;
+
+    c->quota = (struct bound){quota != NULL, vxc_census_number(quota, "limit"),
+                              vxc_census_number(quota, "used")};
+    c->disk = (struct bound){json_object_get(status, "disk_headroom_bytes") != NULL,
+                             vxc_census_number(status, "disk_headroom_bytes"), 0};
+    json_decref(status);
+    /* A full disk accepts writes again only after this much more was removed than is written. */
+    if (vxc_cli_has(cli, VXC_OPTION_REPLACE) &&
+        (shortfall > 0 ||
+         (!exceeds(c->quota, (int64_t)input->name.size) && rejects_growth(input)))) {
+        c->disk = (struct bound){true, 0, shortfall + VXC_DISK_HYSTERESIS_BYTES};
+    }
+    request = vxc_request(VXC_CALL_LIMIT_LIST);
+    return has_limits ? vxc_cli_select_rows(cli, &request, &c->usage, on_limit) : 0;
+}
+
+static int ask_again(const struct vxc_import_input *input, struct capacity *c)
+{
+    int rv;
+
+    (void)vxc_cli_poll(input->cli, input->signal_fd, RECLAIM_POLL_MS);
+    rv = vxc_import_check_signal(input);
+    return rv != 0 ? rv : ask_capacity(input, c);
+}
+
+static int report(const struct vxc_cli *cli, const struct capacity *c, struct vxc_import_size peak)
+{
+    if (exceeds(c->usage, peak.usage)) {
+        return vxc_cli_fail(
+            cli, VXC_EXIT_REFUSED,
+            "the input does not fit: the namespace would use %" PRId64 " of its limit of %" PRIu64
+            " bytes; delete data, or raise the limit with vxc limit set namespace-bytes",
+            (int64_t)c->usage.used + peak.usage, c->usage.limit);
+    }
+    if (exceeds(c->quota, peak.quota)) {
+        return vxc_cli_fail(cli, VXC_EXIT_REFUSED,
+                            "the input does not fit: the cluster would use %" PRId64
+                            " of its state quota of %" PRIu64
+                            " bytes; delete data, or raise --state-quota",
+                            (int64_t)c->quota.used + peak.quota, c->quota.limit);
+    }
+    if (exceeds(c->disk, peak.usage)) {
+        return vxc_cli_fail(cli, VXC_EXIT_REFUSED,
+                            "the input does not fit: it needs about %" PRId64
+                            " more bytes of disk space, and %" PRIu64
+                            " are available; delete data or free disk space",
+                            (int64_t)c->disk.used + peak.usage, c->disk.limit);
+    }
+    return 0;
+}
+
+static bool exceeds_limits(const struct capacity *c, struct vxc_import_size growth)
+{
+    return exceeds(c->usage, growth.usage) || exceeds(c->quota, growth.quota);
+}
+
+int vxc_import_check_capacity(struct vxc_import_input *input, struct vxc_import_size at_most)
+{
+    struct vxc_import_size peak;
+    struct capacity c;
+    uint64_t due_ms;
+    int rv = ask_capacity(input, &c);
+
+    if (rv != 0 || !(exceeds_limits(&c, at_most) || exceeds(c.disk, at_most.usage))) {
+        return rv;
+    }
+    rv = simulate(input, &peak);
+    due_ms = vxc_clock_now_ms() + RECLAIM_WAIT_MS;
+    while (rv == 0 && !exceeds_limits(&c, peak) && exceeds(c.disk, peak.usage) &&
+           vxc_clock_now_ms() < due_ms) {
+        rv = ask_again(input, &c);
+    }
+    return rv != 0 ? rv : report(input->cli, &c, peak);
+}
+
+int vxc_import_await_space(struct vxc_import_input *input, struct vxc_import_size at_most)
+{
+    const uint64_t due_ms = vxc_clock_now_ms() + RECLAIM_WAIT_MS;
+    struct capacity c;
+    int rv = ask_capacity(input, &c);
+
+    while (rv == 0 && exceeds(c.disk, at_most.usage) && vxc_clock_now_ms() < due_ms) {
+        rv = ask_again(input, &c);
+    }
+    return rv;
+}

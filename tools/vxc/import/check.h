@@ -1,0 +1,35 @@
+/* Predicts whether the cluster will accept all writes of an import. The server still decides each
+ * write, so other writers or a lowered limit can make an import fail later.
+ *
+ * The checks need a session, and change nothing. They return 0, or an exit status after a message.
+ */
+#ifndef VXC_TOOLS_IMPORT_CHECK_H
+#define VXC_TOOLS_IMPORT_CHECK_H
+
+#include "tools/vxc/import/input.h"
+
+/* ---- capacity.c ---- */
+
+/* Bytes, as the state quota and as a namespace limit count them. */
+struct vxc_import_size {
+    int64_t quota, usage;
+};
+
+/* Adds what a line can take at most. */
+void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_input *input,
+                         const struct vxc_entry_line *line);
+
+/* Checks the namespace limit, the state quota and the primary's disk space. `at_most` is the sum
+ * over all validated lines. */
+int vxc_import_check_capacity(struct vxc_import_input *input, struct vxc_import_size at_most);
+
+/* After the removal: waits briefly until the primary has reclaimed its disk space. For a moment
+ * after it has rejected a write, the primary does not delay further writes for that itself. */
+int vxc_import_await_space(struct vxc_import_input *input, struct vxc_import_size at_most);
+
+/* ---- permission.c ---- */
+
+/* Checks the write permission for every object that the import writes or removes. */
+int vxc_import_check_permission(struct vxc_import_input *input);
+
+#endif

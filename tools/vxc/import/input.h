@@ -1,0 +1,73 @@
+/* The input of an import. For a restore (--replace, or a namespace) it is validated before the
+ * first write and then read again, and a pipe is copied to a temporary file that has no name. Any
+ * other input is a stream, which is read once and may be endless.
+ *
+ * The functions return 0, or an exit status after a message. */
+#ifndef VXC_TOOLS_IMPORT_INPUT_H
+#define VXC_TOOLS_IMPORT_INPUT_H
+
+#include "tools/vxc/cli.h"
+#include "tools/vxc/text/entry_line.h"
+#include "tools/vxc/text/lines.h"
+#include "tools/vxc/text/remedy.h"
+
+struct vxc_import_input {
+    /* set by the caller */
+    struct vxc_cli *cli;
+    enum vxc_entry_of of;
+    struct vxc_bytes name; /* of the map, set or multimap */
+    const char *path;      /* of the file, or "-" */
+    int signal_fd;         /* borrowed */
+
+    /* read-only */
+    struct vxc_lines lines;
+    bool is_file;   /* it can be read again by its path */
+    bool is_stream; /* it is not validated in advance */
+    uint64_t size;  /* bytes; 0 = not known */
+
+    /* private */
+    int fd;
+    int spool_fd; /* -1 for a regular file */
+    off_t start;  /* of the input in a regular file */
+    bool has_begun, has_ended;
+    bool has_remedy;
+    struct vxc_remedy remedy;
+};
+
+/* Gets each line except the end marker. Returns 0 or an exit status. */
+typedef int (*vxc_import_line_cb)(void *data, const struct vxc_entry_line *line);
+
+/* Close the input also after a failure. */
+int vxc_import_input_open(struct vxc_import_input *input);
+void vxc_import_input_close(struct vxc_import_input *input);
+
+/* The first pass, which skips a stream. Fails for an invalid line, truncated input or a signal.
+ * Needs no connection. */
+int vxc_import_input_validate(struct vxc_import_input *input, void *data,
+                              vxc_import_line_cb on_line);
+/* Another pass, unless it is a stream. */
+int vxc_import_input_replay(struct vxc_import_input *input, void *data, vxc_import_line_cb on_line);
+
+/* The last pass: rewind, then take lines, and read whenever
+ * none is buffered and lines.fd is readable. */
+int vxc_import_input_rewind(struct vxc_import_input *input);
+int vxc_import_input_read(struct vxc_import_input *input);
+/* line->object stays NULL if no complete line is buffered. Free the line in any case. */
+int vxc_import_input_next(struct vxc_import_input *input, struct vxc_entry_line *line);
+/* After the last line: fails if the input was truncated, or is empty and must not be. */
+int vxc_import_input_check_end(const struct vxc_import_input *input);
+
+/* After an invalid line: prints a command that converts the input, if one is known. */
+void vxc_import_input_say_remedy(const struct vxc_import_input *input);
+
+/* Fails if a signal has arrived. */
+int vxc_import_check_signal(const struct vxc_import_input *input);
+
+/* The name of the map, set, multimap or counter that a line writes to. */
+struct vxc_bytes vxc_import_name_of(const struct vxc_import_input *input,
+                                    const struct vxc_entry_line *line);
+/* The write of a line, which borrows from it. That of a counter expects the value 0. */
+struct vxc_request vxc_import_request_of(const struct vxc_import_input *input,
+                                         const struct vxc_entry_line *line);
+
+#endif

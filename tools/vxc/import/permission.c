@@ -1,0 +1,110 @@
+/* A grant may cover only names with a prefix. To have the server check names without writing, they
+ * are sent in the else branch of a transaction without conditions: it authorizes both branches,
+ * and runs the empty one. */
+#include "client/payload.h"
+#include "tools/vxc/import/check.h"
+#include "tools/vxc/text/text.h"
+#include "tools/vxc/transfer.h"
+
+enum {
+    BATCH_NAMES_MAX = 128, /* that many names of the largest size fit one request */
+    SHOWN_SIZE_MAX = 200,  /* bytes of a name in a message */
+};
+
+struct batch {
+    struct vxc_import_input *input;
+    struct vxc_buffer names[BATCH_NAMES_MAX];
+    size_t count;
+};
+
+static int probe(struct vxc_cli *cli, const struct vxc_buffer *names, size_t count)
+{
+    struct vxc_request request = vxc_request(VXC_CALL_TRANSACTION);
+    struct vxc_request calls[BATCH_NAMES_MAX];
+
+    for (size_t i = 0; i < count; i++) {
+        calls[i] = vxc_request(VXC_CALL_MAP_REMOVE); /* a grant applies to all types alike */
+        calls[i].name = vxc_bytes(names[i].data, names[i].size);
+    }
+    request.else_calls = calls;
+    request.else_count = count;
+    vxc_reply_free(&cli->kept);
+    return vxc_client_call(cli->client, &request, &cli->kept);
+}
+
+static int fail_denied(struct vxc_cli *cli, const struct vxc_buffer *name)
+{
+    struct vxc_buffer shown = {0};
+    int status;
+
+    /* Without memory, less of the name is shown. */
+    (void)vxc_text_escape(&shown, vxc_text_fit(vxc_buffer_slice(name), SHOWN_SIZE_MAX));
+    status = vxc_cli_fail(cli, vxc_cli_exit_of(cli, VXC_EDENIED), "cannot write \"%.*s\": %s",
+                          (int)shown.size, shown.size > 0 ? (const char *)shown.data : "",
+                          cli->kept.message);
+    vxc_buffer_free(&shown);
+    return status;
+}
+
+static int flush(struct batch *b)
+{
+    struct vxc_cli *cli = b->input->cli;
+    const size_t count = b->count;
+    int code = count == 0 ? VXC_OK : probe(cli, b->names, count);
+
+    b->count = 0;
+    for (size_t i = 0; code == VXC_EDENIED && i < count; i++) {
+        if (count == 1 || probe(cli, &b->names[i], 1) == VXC_EDENIED) {
+            return fail_denied(cli, &b->names[i]);
+        }
+    }
+    return code != VXC_OK ? vxc_cli_fail_code(cli, code, cli->kept.message)
+                          : vxc_import_check_signal(b->input);
+}
+
+static int add_name(struct batch *b, struct vxc_slice name)
+{
+    int rv;
+
+    if (b->count > 0 && vxc_slice_equal(name, vxc_buffer_slice(&b->names[b->count - 1]))) {
+        return 0;
+    }
+    rv = b->count == BATCH_NAMES_MAX ? flush(b) : 0;
+    if (rv != 0) {
+        return rv;
+    }
+    vxc_buffer_clear(&b->names[b->count]);
+    return vxc_buffer_append(&b->names[b->count++], name.data, name.size) != VXC_OK
+               ? vxc_cli_fail_code(b->input->cli, VXC_ENOMEM, "")
+               : 0;
+}
+
+static int on_line(void *data, const struct vxc_entry_line *line)
+{
+    struct batch *b = data;
+
+    return add_name(b, vxc_slice_of(vxc_import_name_of(b->input, line)));
+}
+
+static int on_replaced(void *data, enum vxc_entry_of of, struct vxc_slice name)
+{
+    (void)of;
+    return add_name(data, name);
+}
+
+int vxc_import_check_permission(struct vxc_import_input *input)
+{
+    struct batch b = {.input = input};
+    int rv;
+
+    if (input->of != VXC_ENTRY_OF_NAMESPACE) {
+        return 0; /* with one name, the first request is denied if any is */
+    }
+    rv = vxc_import_input_replay(input, &b, on_line);
+    rv = rv != 0 ? rv : vxc_transfer_each_replaced(input, &b, on_replaced);
+    rv = rv != 0 ? rv : flush(&b);
+    for (size_t i = 0; i < BATCH_NAMES_MAX; i++) {
+        vxc_buffer_free(&b.names[i]);
+    }
+    return rv;
+}
