@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "base/endpoint.h"
 #include "cluster/cluster.h"
+#include "fsm/format.h"
 #include "gateway/gateway_internal.h"
 
 #include <inttypes.h>
@@ -319,8 +320,7 @@ static void begin_demote(struct vxc_pending *r, uint64_t id)
     struct vxc_error err = {0};
 
     if (vxc_fsm_format(g->options.fsm) < VXC_FORMAT_TOPOLOGY) {
-        fail(r, VXC_EUNSUPPORTED,
-             "a demotion needs state format 5: upgrade all members first (docs/upgrade.md)");
+        fail(r, VXC_EUNSUPPORTED, "a demotion needs state format 5" VXC_TEXT_FORMAT_REMEDY);
     } else if (keep_id(r, id)) {
         (void)stepped(r, vxc_replica_demote(g->options.replica, id, &r->proposal, &err), &err);
     }
