@@ -234,7 +234,9 @@ static void put_members(struct writer *w, const struct vxc_node *n, const struct
         optional(w, "silent_ms", own ? UINT64_MAX : m->heard_ms);
         text(w, "site", vxc_cluster_site(n->cluster, m->id));
         optional(w, "lag_ms", m->lag_ms);
-        truth(w, "awaits_promotion", primary && vxc_replica_has_vacancy(n->replica, m->id));
+        truth(w, "awaits_promotion",
+              primary && n->options.expect != 0 && vxc_cluster_expect_of(n->cluster, m->id) != 0 &&
+                  vxc_replica_has_vacancy(n->replica, m->id));
         truth(w, "silent", health != NULL && vxc_health_is_silent(health, m->id));
         close_object(w);
     }

@@ -103,6 +103,14 @@ class MemberStatusTest {
     }
 
     @Test
+    void thePrimaryDecidesWhetherAStandbyAwaitsPromotion() {
+        listed(3).put("voter", false).put("awaits_promotion", false);
+        assertNull(problem(false));
+        listed(3).put("site", "west").put("awaits_promotion", true);
+        assertProblem("awaits its promotion", false);
+    }
+
+    @Test
     void theClusterMustHaveAMajorityOfItsExpectedVoters() {
         primary.put("expected_voters", 5);
         assertNull(problem(false));
