@@ -99,11 +99,12 @@ static void a_change_is_logged_with_the_address_of_a_client_that_has_left(void *
 
 static void requests_that_never_reach_the_log_are_logged(void **state)
 {
-    struct world *w = *state;
+    struct world *w = world_before_migration(state);
     const struct vxc_message set = user_set("shop");
     struct vxc_message clear = message_of(VXC_KIND_MAP_CLEAR);
     struct client c;
 
+    w->logger = (struct vxc_logger){.level = VXC_LOG_ERROR, .sink = collect};
     client_open(w, &c);
     w->replica.member_count = 2;
     client_expect_error(&c, client_send(&c, &set), VXC_EUNSUPPORTED, "upgrade");

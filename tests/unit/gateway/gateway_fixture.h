@@ -70,6 +70,8 @@ struct client {
 /* For cmocka: *state is a struct world, primary, alone, with no members. */
 int world_setup(void **state);
 int world_teardown(void **state);
+/* Replaces the world with one in state format 1, and returns it. */
+struct world *world_before_migration(void **state);
 
 /* Everything that can happen without the test's doing happens. */
 void world_settle(struct world *w);

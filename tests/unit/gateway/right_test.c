@@ -393,15 +393,9 @@ static void a_migrated_state_proves_support_for_users(void **state)
 
 static void users_wait_for_all_members(void **state)
 {
-    struct world *w;
+    struct world *w = world_before_migration(state);
     struct client c;
 
-    assert_int_equal(world_teardown(state), 0);
-    fixture_format = VXC_FORMAT_LISTS;
-    assert_int_equal(world_setup(state), 0);
-    fixture_format = VXC_FORMAT_LATEST;
-    w = *state;
-    vxc_buffer_free(&w->replica.proposals[--w->replica.proposal_count].command); /* the upgrade */
     w->replica.member_count = 2;
     client_open(w, &c);
     client_expect_error(&c, ask_user(&c, "a", NULL, 0, SECRET), VXC_EUNSUPPORTED,
