@@ -65,7 +65,7 @@ usage() {
     refuses 5 large map import m --replace --yes
     says 'vxc limit set namespace-bytes'
     exits 5 vxc -n "$space" map import m large
-    says "to complete it, fix the cause and run: vxc map import --timeout 60s --namespace $space m large"
+    says "to complete it, fix the cause and run: vxc map import m large --timeout 60s --namespace $space"
     [ "$(vxc session list -o json | jq length)" = 0 ]
 }
 
@@ -127,6 +127,16 @@ fits_exactly() {
     eval "$(sed -n 's/.*fix the cause and run: //p' said)"
     exits 0 vxc -n "$space" map size m
     prints 100
+}
+
+@test "the command that converts the input keeps the namespace and the other options" {
+    populate
+    entries 2 1 | gzip >input.gz
+    exits 2 vxc -n "$space" map import m input.gz --replace --yes
+    eval "$(grep '^  gzip -dc' <<<"$errors")"
+    exits 0 vxc -n "$space" map size m
+    prints 2
+    exits 1 vxc map get m 00000
 }
 
 @test "a pipe leaves no temporary file, and a small one needs no temporary directory" {

@@ -424,38 +424,6 @@ static uint32_t import_lease(const struct vxc_cli *cli)
     return lease_ms < VXC_SESSION_TIMEOUT_MS_MAX ? (uint32_t)lease_ms : VXC_SESSION_TIMEOUT_MS_MAX;
 }
 
-/* This command, with the options that were given for it. */
-static int put_command(const struct vxc_cli *cli, struct vxc_buffer *line)
-{
-    const char *const words[] = {cli->family->name, cli->command->name};
-    bool needs_separator = false;
-    int rv = vxc_start_put_word(line, "vxc");
-
-    for (size_t i = 0; rv == 0 && i < sizeof words / sizeof words[0]; i++) {
-        rv = vxc_start_put_option(line, NULL, words[i]);
-    }
-    for (int id = 0; rv == 0 && id < VXC_OPTIONS_COUNT; id++) {
-        if (vxc_options[id].argument == NULL && cli->given[id]) {
-            rv = vxc_start_put_option(line, vxc_options[id].name, NULL);
-        }
-    }
-    for (int i = 0; rv == 0 && i < cli->all_count; i++) {
-        const struct vxc_given *given = &cli->all[i];
-
-        if (vxc_options[given->id].argument != NULL) {
-            rv = vxc_start_put_option(line, vxc_options[given->id].name, given->value);
-        }
-    }
-    for (int i = 0; i < cli->argc; i++) {
-        needs_separator = needs_separator || (cli->argv[i][0] == '-' && cli->argv[i][1] != '\0');
-    }
-    rv = rv != 0 || !needs_separator ? rv : vxc_start_put_option(line, "", NULL);
-    for (int i = 0; rv == 0 && i < cli->argc; i++) {
-        rv = vxc_start_put_option(line, NULL, cli->argv[i]);
-    }
-    return rv != 0 ? rv : vxc_buffer_put_u8(line, 0);
-}
-
 /* Partly imported data is reported even with --quiet. */
 static void say_incomplete(const struct import *import)
 {
@@ -473,7 +441,7 @@ static void say_incomplete(const struct import *import)
             "the import stopped after %" PRIu64 " entries%s; it is safe to run the import again",
             import->done, import->has_removed ? ", and the previous data was removed" : "");
     }
-    if (put_command(import->cli, &command) == VXC_OK) {
+    if (vxc_start_put_own_command(&command, import->cli, NULL) == VXC_OK) {
         (void)fprintf(stderr, "vxc: to complete it, fix the cause and %s: %s\n",
                       import->input.is_file ? "run" : "supply the same input to",
                       (const char *)command.data);

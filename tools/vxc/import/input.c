@@ -90,13 +90,8 @@ static int parse_line(struct vxc_import_input *in, struct vxc_slice text,
 
 void vxc_import_input_say_remedy(const struct vxc_import_input *in)
 {
-    const bool name64 = vxc_cli_has(in->cli, VXC_OPTION_NAME64);
-    const char *const words[] = {in->cli->family->name, "import",
-                                 in->of == VXC_ENTRY_OF_COUNTERS ? NULL : in->cli->argv[0],
-                                 name64 ? "--name64" : NULL, NULL};
-
     if (in->has_remedy && !in->cli->quiet) {
-        vxc_remedy_say(&in->remedy, in->lines.encoding, in->path, words);
+        vxc_remedy_say(&in->remedy, in->lines.encoding, in->path, in->cli);
     }
 }
 

@@ -1,5 +1,7 @@
 #include "tools/vxc/text/remedy.h"
 
+#include "tools/vxc/text/start_line.h"
+
 #include "base/error.h"
 #include "tools/vxc/text/text.h"
 
@@ -164,31 +166,13 @@ bool vxc_remedy_of_lines(struct vxc_slice rest, enum vxc_encoding encoding, bool
 
 /* ---- the command ---- */
 
-/* A word as a shell reads it back. */
-static int put_word(struct vxc_buffer *out, const char *word)
-{
-    static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-                                "%+,-./:=@_";
-    int rv = VXC_OK;
-
-    if (word[0] != '\0' && word[strspn(word, plain)] == '\0') {
-        return vxc_buffer_append(out, word, strlen(word));
-    }
-    rv = vxc_buffer_put_u8(out, '\'');
-    for (; rv == VXC_OK && *word != '\0'; word++) {
-        rv = *word == '\'' ? vxc_buffer_append(out, "'\\''", 4)
-                           : vxc_buffer_put_u8(out, (uint8_t)*word);
-    }
-    return rv != VXC_OK ? rv : vxc_buffer_put_u8(out, '\'');
-}
-
 static int put_text(struct vxc_buffer *out, const char *text)
 {
     return vxc_buffer_append(out, text, strlen(text));
 }
 
 void vxc_remedy_say(const struct vxc_remedy *remedy, enum vxc_encoding encoding, const char *path,
-                    const char *const *words)
+                    const struct vxc_cli *cli)
 {
     /* jq reads UTF-8 alone; the command for tables names the encoding itself. */
     const bool converts = (encoding == VXC_ENCODING_UTF16LE || encoding == VXC_ENCODING_UTF16BE) &&
@@ -198,20 +182,16 @@ void vxc_remedy_say(const struct vxc_remedy *remedy, enum vxc_encoding encoding,
 
     if (rv == VXC_OK && strcmp(path, "-") != 0) {
         rv = put_text(&line, " <");
-        rv = rv != VXC_OK ? rv : put_word(&line, path);
+        rv = rv != VXC_OK ? rv : vxc_start_put_word(&line, path);
     }
     if (rv == VXC_OK && converts) {
         rv = put_text(&line, " | ");
         rv = rv != VXC_OK ? rv : put_text(&line, remedy->command);
     }
-    rv = rv != VXC_OK ? rv : put_text(&line, " | vxc");
-    for (; rv == VXC_OK && *words != NULL; words++) {
-        rv = vxc_buffer_put_u8(&line, ' ');
-        rv = rv != VXC_OK ? rv : put_word(&line, *words);
-    }
+    rv = rv != VXC_OK ? rv : put_text(&line, " | ");
+    rv = rv != VXC_OK ? rv : vxc_start_put_own_command(&line, cli, "-");
     if (rv == VXC_OK) {
-        (void)fprintf(stderr, "  %s\n  %.*s -\n", remedy->what, (int)line.size,
-                      (const char *)line.data);
+        (void)fprintf(stderr, "  %s\n  %s\n", remedy->what, (const char *)line.data);
     }
     vxc_buffer_free(&line);
 }

@@ -7,6 +7,8 @@
 
 #include <stdbool.h>
 
+struct vxc_cli;
+
 struct vxc_remedy {
     const char *what;  /* "it is compressed by gzip" */
     char command[320]; /* reads the file from standard input */
@@ -22,8 +24,8 @@ bool vxc_remedy_of_lines(struct vxc_slice rest, enum vxc_encoding encoding, bool
                          struct vxc_remedy *remedy);
 
 /* Prints what the file is, and the whole command that brings it from the file at `path` ("-" for
- * standard input) to `vxc WORDS… -`. The words end with NULL. */
+ * standard input) to the running command, with its options. */
 void vxc_remedy_say(const struct vxc_remedy *remedy, enum vxc_encoding encoding, const char *path,
-                    const char *const *words);
+                    const struct vxc_cli *cli);
 
 #endif

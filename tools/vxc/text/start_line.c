@@ -2,6 +2,7 @@
 
 #include "base/endpoint.h"
 #include "base/error.h"
+#include "tools/vxc/cli.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -175,5 +176,51 @@ int vxc_start_line(struct vxc_buffer *out, const char *data, uint64_t id, const 
                  : put_security(out, &place,
                                 list != NULL && (place.is_exposed || strchr(list, ',') != NULL),
                                 require_auth, secret_is_new);
+    return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
+}
+
+/* ---- the running command ---- */
+
+static int put_own_options(struct vxc_buffer *out, const struct vxc_cli *cli)
+{
+    int rv = 0;
+
+    for (int id = 0; rv == 0 && id < VXC_OPTIONS_COUNT; id++) {
+        if (vxc_options[id].argument == NULL && cli->given[id]) {
+            rv = vxc_start_put_option(out, vxc_options[id].name, NULL);
+        }
+    }
+    for (int i = 0; rv == 0 && i < cli->all_count; i++) {
+        const struct vxc_given *given = &cli->all[i];
+
+        if (vxc_options[given->id].argument != NULL) {
+            rv = vxc_start_put_option(out, vxc_options[given->id].name, given->value);
+        }
+    }
+    return rv;
+}
+
+int vxc_start_put_own_command(struct vxc_buffer *out, const struct vxc_cli *cli, const char *input)
+{
+    const int kept = cli->argc - (input != NULL && cli->argc > 0);
+    bool needs_separator = false; /* which options have to precede */
+    int rv = put(out, "vxc");
+
+    for (int i = 0; i < kept; i++) {
+        needs_separator = needs_separator || (cli->argv[i][0] == '-' && cli->argv[i][1] != '\0');
+    }
+    rv = rv != 0 ? rv : vxc_start_put_option(out, NULL, cli->family->name);
+    if (rv == 0 && cli->command->name[0] != '\0') {
+        rv = vxc_start_put_option(out, NULL, cli->command->name);
+    }
+    if (rv == 0 && needs_separator) {
+        rv = put_own_options(out, cli);
+        rv = rv != 0 ? rv : put(out, " --");
+    }
+    for (int i = 0; rv == 0 && i < kept; i++) {
+        rv = vxc_start_put_option(out, NULL, cli->argv[i]);
+    }
+    rv = rv != 0 ? rv : vxc_start_put_option(out, NULL, input);
+    rv = rv != 0 || needs_separator ? rv : put_own_options(out, cli);
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }

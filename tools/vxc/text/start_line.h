@@ -1,4 +1,4 @@
-/* The command that starts a node, so that it can be copied into a shell as it stands. */
+/* Commands that can be copied into a shell as they are. */
 #ifndef VXC_TOOLS_TEXT_START_LINE_H
 #define VXC_TOOLS_TEXT_START_LINE_H
 
@@ -12,6 +12,11 @@ int vxc_start_put_word(struct vxc_buffer *out, const char *word);
 
 /* Appends " --name value"; either may be NULL. VXC_ENOMEM. */
 int vxc_start_put_option(struct vxc_buffer *out, const char *name, const char *value);
+
+struct vxc_cli;
+/* Appends the running command with all of its options, and a NUL. `input` replaces its last
+ * argument, or is its only one; NULL = neither. VXC_ENOMEM. */
+int vxc_start_put_own_command(struct vxc_buffer *out, const struct vxc_cli *cli, const char *input);
 
 /* Appends `vxcd …` for the node `id` of an initial cluster (NULL: alone), with a NUL behind it. If
  * members must authenticate each other, it names a secret file: VERTX_CLUSTER_SECRET_FILE, or

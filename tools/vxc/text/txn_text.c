@@ -461,7 +461,6 @@ static size_t count_members(const json_t *value)
 static int fail_text(struct vxc_txn *t, const json_error_t *error, struct vxc_slice file,
                      const char *path)
 {
-    static const char *const words[] = {"txn", NULL};
     struct vxc_buffer shown = {0};
     struct vxc_remedy remedy;
     int status = VXC_EXIT_REFUSED;
@@ -470,7 +469,7 @@ static int fail_text(struct vxc_txn *t, const json_error_t *error, struct vxc_sl
         status = vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "line %d: %.*s", error->line, (int)shown.size,
                               shown.data == NULL ? "" : (const char *)shown.data);
         if (!t->cli->quiet && vxc_remedy_of_text(file, &remedy)) {
-            vxc_remedy_say(&remedy, VXC_ENCODING_UTF8, path, words);
+            vxc_remedy_say(&remedy, VXC_ENCODING_UTF8, path, t->cli);
         }
     }
     vxc_buffer_free(&shown);
