@@ -123,6 +123,9 @@ void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended 
     bool agree;
     const uint32_t expect = expected_voters(p, &agree);
 
+    if (t->voters == 0 && t->site_count > 0 && p->count == 1 && expect == 0) {
+        return; /* a restored node that runs alone, perhaps only until it gets its usual options */
+    }
     if (expect != 0 && agree) {
         t->voters = expect;
     }

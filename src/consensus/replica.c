@@ -362,7 +362,6 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_watch_space(replica, time_ms));
     vxc_replica_update_admission(replica, time_ms);
     vxc_replica_keep_checkpoints(replica, time_ms);
-    vxc_replica_keep_topology(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_call_roll(replica, time_ms));
     vxc_replica_submit_proposed(replica); /* the disk works while what it had before is applied */
     flush_log(replica);
@@ -373,6 +372,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         time_out(replica, time_ms);
         wait_ms = progress(replica) ? 0 : wait_ms;
     }
+    vxc_replica_keep_topology(replica, time_ms);
     vxc_replica_submit_proposed(replica); /* what being applied brought about */
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_tick(replica));
     flush_log(replica);

@@ -217,6 +217,7 @@ void vxc_replica_changed(struct vxc_replica *replica, const struct vxc_log_entry
 {
     if (replica->change.index == entry->index && replica->change.term == entry->term) {
         finish_change(replica, &(struct vxc_result){.index = entry->index});
+        replica->topology.due_ms = 0;
     }
 }
 

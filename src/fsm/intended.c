@@ -193,7 +193,10 @@ void vxc_intended_restore(struct vxc_fsm *fsm, const uint64_t *voters, size_t vo
     struct vxc_intended next = {.site_count = fsm->intended->site_count};
 
     memcpy(next.sites, fsm->intended->sites, sizeof next.sites);
-    if (fsm->format < VXC_FORMAT_TOPOLOGY || next.site_count == 0) {
+    /* Unless it has a vacancy, the record may lag behind the last change of the voters. */
+    if (fsm->format < VXC_FORMAT_TOPOLOGY || next.site_count == 0 ||
+        (fsm->intended->voters != 0 && voter_count >= fsm->intended->voters &&
+         fsm->intended->target[0] == '\0')) {
         next.site_count = 0;
         for (size_t i = 0; i < voter_count; i++) {
             vxc_intended_add_voter(&next, vxc_fsm_member_site(fsm, voters[i]));

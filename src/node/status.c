@@ -312,9 +312,11 @@ static void put_topology(struct writer *w, const struct vxc_node *n)
         voters += votes;
         in_site[vxc_intended_find_site(t, vxc_cluster_site(n->cluster, members[i].id))] += votes;
     }
+    const uint64_t total = t->voters != 0 ? t->voters : vxc_max_u64(voters, n->options.expect);
+
     open_object(w, "topology");
-    number(w, "voters", t->voters != 0 ? t->voters : voters);
-    number(w, "missing_voters", t->voters > voters ? t->voters - voters : 0);
+    number(w, "voters", total);
+    number(w, "missing_voters", total > voters ? total - voters : 0);
     text(w, "switchover", t->target);
     key(w, "sites");
     put(w, "[");

@@ -177,6 +177,17 @@ static void the_vacancies_move_when_no_voting_site_is_left(void **state)
     promotes("5");
 }
 
+static void a_restored_node_keeps_the_sites_while_it_runs_alone(void **state)
+{
+    (void)state;
+    are("ABC");
+    intended.voters = expect = 0;
+    are("X");
+    expect = 3;
+    are("Abcd");
+    promotes("23");
+}
+
 static void a_renamed_site_keeps_its_voters(void **state)
 {
     (void)state;
@@ -218,6 +229,7 @@ int main(void)
         cmocka_unit_test_setup(a_switchover_keeps_the_number_and_promotes_no_old_voter, reset),
         cmocka_unit_test_setup(a_promotion_elsewhere_abandons_a_switchover, reset),
         cmocka_unit_test_setup(the_vacancies_move_when_no_voting_site_is_left, reset),
+        cmocka_unit_test_setup(a_restored_node_keeps_the_sites_while_it_runs_alone, reset),
         cmocka_unit_test_setup(a_renamed_site_keeps_its_voters, reset),
         cmocka_unit_test_setup(a_founder_that_never_connected_reserves_nothing, reset),
         cmocka_unit_test_setup(the_record_holds_a_site_for_every_member, reset),

@@ -209,6 +209,23 @@ static void the_sites_that_voted_are_remembered(void **state)
     }
 }
 
+/* The snapshot has three voters, and a record from before the third was promoted. */
+static void the_voters_count_unless_the_record_has_a_vacancy(void **state)
+{
+    struct harness *h = *state;
+    struct vxc_intended stale = {.voters = 2};
+    struct vxc_buffer value = {0};
+
+    vxc_intended_add_voter(&stale, "x");
+    vxc_intended_add_voter(&stale, "y");
+    assert_int_equal(vxc_intended_encode(&stale, &value), 0);
+    (void)harness_run(
+        h, (struct vxc_command){.op = VXC_OP_TOPOLOGY_SET, .value = vxc_buffer_slice(&value)});
+    vxc_buffer_free(&value);
+    (void)restore(h, 12);
+    assert_int_equal(vxc_fsm_intended(h->f.fsm)->site_count, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, harness_setup, harness_teardown)
 
 int main(void)
@@ -221,6 +238,7 @@ int main(void)
         TEST(a_hundred_thousand_registrations_end_in_several_commits),
         TEST(an_empty_state_can_begin_too),
         TEST(the_sites_that_voted_are_remembered),
+        TEST(the_voters_count_unless_the_record_has_a_vacancy),
     };
 
     return fixture_run_in_all_formats(tests);
