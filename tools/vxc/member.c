@@ -101,7 +101,7 @@ static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
     return 0;
 }
 
-/* promote, demote, transfer: an id, and nothing to show but where it took effect. */
+/* promote, transfer: an id, and nothing to show but where it took effect. */
 static int run_change(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(cli->command->operation);
@@ -156,7 +156,7 @@ static int run_promote(struct vxc_cli *cli)
     return rv;
 }
 
-/* ---- remove ---- */
+/* ---- remove and demote ---- */
 
 /* The voters, and how many of them may fail before nothing can be written any more. */
 struct strength {
@@ -222,9 +222,10 @@ static int ask_about_voter(struct vxc_cli *cli, const struct vxc_member *member,
     return vxc_cli_ask(cli, question);
 }
 
-static int run_remove(struct vxc_cli *cli)
+static int run_remove_or_demote(struct vxc_cli *cli)
 {
-    struct vxc_request request = vxc_request(VXC_CALL_MEMBER_REMOVE);
+    struct vxc_request request = vxc_request(cli->command->operation);
+    const bool removes = cli->command->operation == VXC_CALL_MEMBER_REMOVE;
     const struct vxc_member *member = NULL;
     struct vxc_members members = {.count = 0};
     struct strength now, then;
@@ -244,7 +245,7 @@ static int run_remove(struct vxc_cli *cli)
         now = strength_of(&members, 0);
         then = strength_of(&members, request.id);
         /* The primary, and the second to last voter, cannot be removed at all. */
-        if (member->rank != VXC_RANK_PRIMARY && then.voters > 1) {
+        if (removes && member->rank != VXC_RANK_PRIMARY && then.voters > 1) {
             rv = ask_about_voter(cli, member, &now, &then);
         }
     }
@@ -255,8 +256,9 @@ static int run_remove(struct vxc_cli *cli)
     if (rv == 0) {
         vxc_cli_show_done(cli, &reply);
         if (voter) {
-            vxc_cli_say(cli, "removed node %" PRIu64 "; before: %s; now: %s", request.id,
-                        say_strength(&now, before), say_strength(&then, after));
+            vxc_cli_say(cli, "%s node %" PRIu64 "; before: %s; now: %s",
+                        removes ? "removed" : "demoted", request.id, say_strength(&now, before),
+                        say_strength(&then, after));
         }
     }
     return rv;
@@ -414,7 +416,7 @@ const struct vxc_cli_command vxc_member_commands[] = {
      .args_min = 1,
      .args_max = 1,
      .operation = VXC_CALL_MEMBER_DEMOTE,
-     .run = run_change},
+     .run = run_remove_or_demote},
     {.name = "remove",
      .arguments = "ID",
      .help = "remove a member permanently",
@@ -424,7 +426,8 @@ const struct vxc_cli_command vxc_member_commands[] = {
      .example = "vxc member remove 2",
      .args_min = 1,
      .args_max = 1,
-     .run = run_remove},
+     .operation = VXC_CALL_MEMBER_REMOVE,
+     .run = run_remove_or_demote},
     {.name = "transfer",
      .arguments = "[ID]",
      .help = "transfer the primary role to another voter",

@@ -47,6 +47,7 @@ check 'a replacement at another address joins' has_members "$all" 3 1
 equal 'the distant standby has not taken its place' standby "$(member d role)"
 
 check 'a voter is demoted' eventually demotes e
+check 'vxc check does not mistake that for a switchover' eval '! says switchover check'
 check 'the primary does not promote it again' test "$(at "$all" status -o json 2>/dev/null |
     jq '[.. | objects | select(has("awaits_promotion")) | .awaits_promotion] | unique' -c)" = '[false]'
 check 'a demotion never leaves one voter' says 'cannot shrink to one voter' member demote \

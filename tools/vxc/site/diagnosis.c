@@ -107,6 +107,16 @@ static void diagnose_voters(const struct diagnosis *d)
                names[1]);
         return;
     }
+    const json_t *intended = json_object_get(t->source, "topology");
+    if (vxc_census_number(intended, "missing_voters") > 0 &&
+        json_string_length(json_object_get(intended, "switchover")) == 0) {
+        report(d, VXC_SITE_WARNING,
+               (struct remedy){"start a node in the site that lacks a voter, or promote a standby",
+                               "member promote ID", NULL},
+               "only sites %s and %s have voters: losing one site can stop writes", names[0],
+               names[1]);
+        return;
+    }
     const bool has_default =
         strcmp(names[0], VXC_SITE_DEFAULT) == 0 || strcmp(names[1], VXC_SITE_DEFAULT) == 0;
     const char *advice =
