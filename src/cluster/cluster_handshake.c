@@ -477,9 +477,7 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
                             "nodes of a cluster the same --secret-file",
                             (unsigned long long)link->other.id, (unsigned long long)c->node_id);
     }
-    if (rv == 0 && link->expects_us && !link->other.is_anonymous &&
-        (vxc_cluster_is_alone(c) ||
-         (m.peer_proof.knows_other_directory && vxc_cluster_founds_without(c, link->other.id)))) {
+    if (rv == 0 && link->expects_us && !link->other.is_anonymous && vxc_cluster_is_alone(c)) {
         end_alone(link);
         return;
     }
@@ -487,6 +485,11 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
         return;
     }
     rv = rv != 0 ? rv : admit_dialer(link, m.peer_proof.founders, &err);
+    if (rv == 0 && m.peer_proof.knows_other_directory && !link->other.is_anonymous &&
+        vxc_cluster_founds_without(c, link->other.id)) {
+        end_alone(link);
+        return;
+    }
     if (rv == 0 && vxc_cluster_add_peer(c, link->other.id) == NULL) {
         rv = VXC_ELIMIT;
     }

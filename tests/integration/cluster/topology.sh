@@ -48,8 +48,7 @@ equal 'the distant standby has not taken its place' standby "$(member d role)"
 
 check 'a voter is demoted' eventually demotes e
 check 'vxc check does not mistake that for a switchover' eval '! says switchover check'
-check 'the primary does not promote it again' test "$(at "$all" status -o json 2>/dev/null |
-    jq '[.. | objects | select(has("awaits_promotion")) | .awaits_promotion] | unique' -c)" = '[false]'
+check 'the record excludes it from discovery' eventually says "\"demoted\":[{\"member\":$(member e id)}]" dump
 check 'a demotion never leaves one voter' says 'cannot shrink to one voter' member demote \
     "$(at "$all" member list -o json | jq '.[] | select(.role == "backup") | .id')"
 check 'an operator can promote it' eventually at "$all" member promote "$(member e id)"
