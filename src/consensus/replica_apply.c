@@ -1,6 +1,7 @@
 #include "consensus/replica_internal.h"
 
 #include "base/check.h"
+#include "base/memory.h"
 #include "base/order.h"
 #include "base/planted.h"
 
@@ -74,11 +75,18 @@ static void apply_command_entry(struct vxc_replica *replica, const struct vxc_lo
 static size_t apply_next(struct vxc_replica *replica)
 {
     struct vxc_error err = {0};
+    struct vxc_buffer copy = {0};
     struct vxc_log_entry entry;
 
     if (vxc_log_get(replica->options.log, replica->applied_index + 1, &entry, &err) != 0) {
         (void)vxc_error_prefix(&err, "entry %" PRIu64, replica->applied_index + 1);
         vxc_replica_end_unread(&err, "reading the Raft log");
+    }
+    /* The next read from disk overwrites this one, and callbacks may read the log. */
+    if (entry.index <= replica->disk_only_index && !VXC_PLANTED(applied_without_copy)) {
+        vxc_need_memory(vxc_buffer_append(&copy, entry.payload.data, entry.payload.size) == 0,
+                        "an entry of the Raft log");
+        entry.payload = vxc_buffer_slice(&copy);
     }
     switch (entry.type) {
     case VXC_LOG_COMMAND:
@@ -98,6 +106,7 @@ static size_t apply_next(struct vxc_replica *replica)
         vxc_fsm_pass(replica->options.fsm, entry.index, entry.term);
         break;
     }
+    vxc_buffer_free(&copy);
     return entry.payload.size;
 }
 

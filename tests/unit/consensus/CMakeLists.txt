@@ -1,4 +1,6 @@
 set(UNWRITABLE -Wl,--wrap=vxc_log_flush -Wl,--wrap=vxc_log_sync)
+vxc_test(consensus apply SOURCES cluster.c world.c LINK vxc_consensus
+    -Wl,--wrap=vxc_log_memory_bytes)
 vxc_test(consensus cluster SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus cluster_faults SOURCES cluster.c unwritable.c world.c LINK vxc_consensus ${UNWRITABLE}
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_truncate)
