@@ -50,19 +50,20 @@ static void on_power_cut(struct world *world, void *subject, uint64_t number)
     }
 }
 
-/* Mostly within the step's round trip. Else the other members store the step, and the primary,
- * whose disk is slow, loses it. */
+/* Mostly within the step's two round trips: the roll call and the append. Else the other members
+ * store the step, and the primary, whose disk is slow, loses it. */
 static void interrupt(struct world *world, struct node *primary, unsigned site)
 {
     const uint64_t round_trip_us = 2000 * (world->sites->delay_ms + 1);
 
     if (percent(world, 25)) {
-        sim_after(world, round_trip_us * SIM_US, on_power_cut, primary, 0);
+        sim_after(world, 2 * round_trip_us * SIM_US, on_power_cut, primary, 0);
         primary->flush_us = (unsigned)(4 * round_trip_us);
         return;
     }
     sim_after(world,
-              sim_draw(&world->sites->chance, percent(world, 50) ? 2000 : round_trip_us) * SIM_US,
+              sim_draw(&world->sites->chance, percent(world, 50) ? 2000 : 2 * round_trip_us) *
+                  SIM_US,
               on_interruption, primary, site);
 }
 
