@@ -122,7 +122,7 @@ struct vxc_cluster_options {
     bool address_is_guess; /* what others say of it counts more */
     const char *site;      /* NULL or "" = the recorded one; copied */
     uint32_t expect;       /* --expect, which the primary needs to know; 0 = none */
-    unsigned held_format;  /* peers are told that no later state format is supported; 0 = none */
+    unsigned held_format;  /* the newest state format advertised to peers; 0 = no hold */
     const struct vxc_cluster_spec *spec; /* NULL = none; copied */
     const struct vxc_cluster_spec *kept; /* of an earlier life, by on_places; NULL = none; copied */
     const uint8_t *cluster_id;           /* of the data directory; NULL = none yet; copied */

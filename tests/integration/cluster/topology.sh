@@ -101,7 +101,7 @@ at 'a b' member add --standby --id 3 "$(address_of d)" >/dev/null 2>&1 || give_u
 eventually at "$all" site switchover west >/dev/null 2>&1 || give_up 'the third switchover'
 wipe a b
 start a --node-id 1 "${founders[@]}"
-check 'a wiped founder is told that its cluster exists' logs a 'is a member of an existing cluster'
+check 'a wiped founder learns that its cluster exists' logs a 'is a member of an existing cluster'
 wait "${pids[a]}"
 equal 'and exits' 6 $?
 finish
