@@ -33,6 +33,9 @@ void vxc_json_array_open(struct vxc_json *json, const char *name);
 void vxc_json_item_open(struct vxc_json *json);
 void vxc_json_item_close(struct vxc_json *json);
 void vxc_json_array_close(struct vxc_json *json);
+/* Appends "name":[{"member":ID},...]. */
+void vxc_json_member_ids(struct vxc_json *json, const char *name, const uint32_t *ids,
+                         uint32_t count);
 
 /* One function per database, in the module that owns the rows: adds the members of one row to an
  * object that already has "db". 0, VXC_ENOTFOUND (a row that is not shown), VXC_ECORRUPT. */

@@ -114,13 +114,7 @@ int vxc_intended_describe(struct vxc_slice bytes, struct vxc_json *json)
     if (t.target[0] != '\0') {
         vxc_json_string(json, "switchover_to", t.target);
     }
-    vxc_json_array_open(json, "demoted");
-    for (uint32_t i = 0; i < t.demoted_count; i++) {
-        vxc_json_item_open(json);
-        vxc_json_u64(json, "member", t.demoted[i]);
-        vxc_json_item_close(json);
-    }
-    vxc_json_array_close(json);
+    vxc_json_member_ids(json, "demoted", t.demoted, t.demoted_count);
     return json->code;
 }
 
@@ -173,7 +167,7 @@ void vxc_intended_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-/* The other voting sites may be lost for good, so nothing stays reserved for them. */
+/* The other voting sites may be lost permanently, so no voters stay reserved for them. */
 void vxc_intended_fail_over(struct vxc_fsm *fsm)
 {
     struct vxc_intended next = *fsm->intended;

@@ -115,3 +115,15 @@ void vxc_json_array_close(struct vxc_json *json)
     put_string(json, "]");
     json->comma = true;
 }
+
+void vxc_json_member_ids(struct vxc_json *json, const char *name, const uint32_t *ids,
+                         uint32_t count)
+{
+    vxc_json_array_open(json, name);
+    for (uint32_t i = 0; i < count; i++) {
+        vxc_json_item_open(json);
+        vxc_json_u64(json, "member", ids[i]);
+        vxc_json_item_close(json);
+    }
+    vxc_json_array_close(json);
+}

@@ -316,13 +316,7 @@ int vxc_failover_describe(struct vxc_slice bytes, struct vxc_json *json)
     if (failover.lag_ms != UINT64_MAX) {
         vxc_json_u64(json, "lag_ms", failover.lag_ms);
     }
-    vxc_json_array_open(json, "removed");
-    for (uint32_t i = 0; i < failover.removed_count; i++) {
-        vxc_json_item_open(json);
-        vxc_json_u64(json, "member", failover.removed[i]);
-        vxc_json_item_close(json);
-    }
-    vxc_json_array_close(json);
+    vxc_json_member_ids(json, "removed", failover.removed, failover.removed_count);
     return json->code;
 }
 
