@@ -68,12 +68,6 @@ static int put_places(struct vxc_cli *cli, const struct vxc_members *members, ui
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }
 
-static int put_option(struct vxc_buffer *out, const char *option, const char *word)
-{
-    const int rv = vxc_buffer_append(out, option, strlen(option));
-    return rv != 0 ? rv : vxc_start_put_word(out, word);
-}
-
 /* A node listens on addresses. What a name stands for may change, so that is all of them, and the
  * name is what others are told. */
 static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
@@ -84,11 +78,12 @@ static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
     int rv;
 
     if (vxc_host_is_loopback(endpoint->host)) {
-        return !numeric || strcmp(host, "127.0.0.1") == 0 ? 0 : put_option(out, " --host ", host);
+        return !numeric || strcmp(host, "127.0.0.1") == 0 ? 0
+                                                          : vxc_start_put_option(out, "host", host);
     }
-    rv = put_option(out, " --host ", host);
-    rv = rv != 0 || tls ? rv : put_option(out, " --i-accept-plaintext-on ", host);
-    return rv != 0 || numeric ? rv : put_option(out, " --advertise ", address);
+    rv = vxc_start_put_option(out, "host", host);
+    rv = rv != 0 || tls ? rv : vxc_start_put_option(out, "i-accept-plaintext-on", host);
+    return rv != 0 || numeric ? rv : vxc_start_put_option(out, "advertise", address);
 }
 
 /* What the others have, and the new one needs too. */
@@ -130,7 +125,7 @@ static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
     if (!named) {
         vxc_cli_say(cli, "\"certs/node\" must be a copy of the other members' --tls directory");
     }
-    return put_option(out, " --tls ", named ? dir : "certs/node");
+    return vxc_start_put_option(out, "tls", named ? dir : "certs/node");
 }
 
 /* Without --site the node would form the site "default" by itself. */
@@ -152,7 +147,7 @@ static int put_site(struct vxc_cli *cli, const struct vxc_members *members, stru
                         "this cluster uses sites: make sure that vxcd is started with --site SITE");
         }
     }
-    return site == NULL ? 0 : put_option(out, " --site ", site);
+    return site == NULL ? 0 : vxc_start_put_option(out, "site", site);
 }
 
 struct new_node {
@@ -179,8 +174,8 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     rv = rv != 0 ? rv : put_site(cli, members, out);
     rv = rv != 0 ? rv : put_host(out, &node->endpoint, node->address, habits.tls);
     rv = rv != 0 || !habits.tls ? rv : put_tls(cli, out);
-    rv = rv != 0 ? rv : put_option(out, " --port ", node->endpoint.port);
-    rv = rv != 0 ? rv : put_option(out, " --join ", (const char *)places.data);
+    rv = rv != 0 ? rv : vxc_start_put_option(out, "port", node->endpoint.port);
+    rv = rv != 0 ? rv : vxc_start_put_option(out, "join", (const char *)places.data);
     if (rv == 0 && off_loopback && !exposed) {
         vxc_cli_say(cli,
                     "the existing members use the loopback address %s, which other machines cannot "
@@ -189,23 +184,23 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     }
     if (rv == 0 && (off_loopback || exposed || habits.secret)) {
         const bool named = secret != NULL && secret[0] != '\0';
-        rv = put_option(out, " --secret-file ", named ? secret : "secret");
+        rv = vxc_start_put_option(out, "secret-file", named ? secret : "secret");
         if (!named) {
             vxc_cli_say(cli, "\"secret\" must be a copy of the other members' --secret-file");
         }
     }
     if (rv == 0 && habits.require_auth) {
-        rv = vxc_buffer_append(out, " --require-auth", strlen(" --require-auth"));
+        rv = vxc_start_put_option(out, "require-auth", NULL);
     }
     if (rv == 0 && habits.admin_name[0] != '\0') {
-        rv = put_option(out, " --admin-name ", habits.admin_name);
+        rv = vxc_start_put_option(out, "admin-name", habits.admin_name);
     }
     if (rv == 0 && habits.held_format != 0) {
         (void)snprintf(text, sizeof text, "%" PRIu64, habits.held_format);
-        rv = put_option(out, " --state-format ", text);
+        rv = vxc_start_put_option(out, "state-format", text);
     }
     if (rv == 0 && habits.pinned_id[0] != '\0') {
-        rv = put_option(out, " --cluster-id ", habits.pinned_id);
+        rv = vxc_start_put_option(out, "cluster-id", habits.pinned_id);
     }
     vxc_buffer_free(&places);
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
