@@ -1,13 +1,12 @@
 #include "tools/vxc/kubernetes/provision.h"
 
+#include "base/base64.h"
 #include "tls/authority.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/kubernetes/secrets.h"
 
-#include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/sha.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { RANDOM_SIZE = 32, HEX_SIZE = 2 * RANDOM_SIZE + 1 }; /* bytes; also of a SHA-256 digest */
@@ -58,14 +57,12 @@ static void to_hex(const unsigned char bytes[RANDOM_SIZE], char text[HEX_SIZE])
 /* A base64 string, or NULL without memory. */
 static json_t *encode(struct vxc_slice bytes)
 {
-    unsigned char *text = malloc(bytes.size / 3 * 4 + 5);
-    json_t *string = NULL;
+    struct vxc_buffer text = {0};
+    json_t *string = vxc_base64_encode(&text, bytes) == 0
+                         ? json_stringn((const char *)text.data, text.size)
+                         : NULL;
 
-    if (text != NULL) {
-        (void)EVP_EncodeBlock(text, bytes.data, (int)bytes.size); /* it returns the length */
-        string = json_string((const char *)text);
-    }
-    free(text);
+    vxc_buffer_free(&text);
     return string;
 }
 
@@ -74,24 +71,14 @@ static int decode(struct provision *p, const char *name, const json_t *data, con
                   struct vxc_buffer *out)
 {
     const char *text = text_of(data, key);
-    const size_t length = strlen(text);
-    unsigned char *bytes = malloc(length + 1);
-    int size;
-    int rv;
+    const int rv = text[0] == '\0' ? VXC_EINVAL : vxc_base64_decode(vxc_slice_of_string(text), out);
 
-    if (bytes == NULL) {
+    if (rv == VXC_ENOMEM) {
         return no_memory(p);
     }
-    size = EVP_DecodeBlock(bytes, (const unsigned char *)text, (int)length);
-    size -= (int)(length - strcspn(text, "=")); /* it counts the padding */
-    if (size <= 0) {
-        rv = vxc_error_set(&p->err, VXC_EINVAL, "the Secret %s has no key %s: restore or delete it",
-                           name, key);
-    } else {
-        rv = vxc_buffer_append(out, bytes, (size_t)size) == 0 ? 0 : no_memory(p);
-    }
-    free(bytes);
-    return rv;
+    return rv == 0 ? 0
+                   : vxc_error_set(&p->err, VXC_EINVAL,
+                                   "the Secret %s has no key %s: restore or delete it", name, key);
 }
 
 static json_t *data_of_pair(const struct vxc_tls_pair *pair)
