@@ -1,13 +1,9 @@
-/* What the files of the node share:
+/* The state that the parts of a node share. node.c assembles a node from them:
  *
- *   node.c     creation, start and end         reopen.c    another state, without a new process
- *   open.c     the data directory              repair.c    a damaged state
- *   drive.c    turns, and who runs them        save.c      snapshots
- *   stop.c     how it stops                    stats.c     its numbers
- *   address.c  where it is                     status.c    the same as JSON
- *   alone.c    a node that begins by itself
- *   candidate.c, discover.c   --discover (discover.h)
- *   founding.c the data directory against the configured cluster
+ *   config/     options and their validation       local/     access from the same process
+ *   data/       the data directory                 monitor/   status, metrics and probes
+ *   lifecycle/  startup, repair and shutdown       health/    health findings
+ *   backup/     scheduled backups
  */
 #ifndef VXC_NODE_NODE_INTERNAL_H
 #define VXC_NODE_NODE_INTERNAL_H
@@ -28,16 +24,16 @@
 #include "net/listener.h"
 #include "net/loop.h"
 #include "node/backup/backup.h"
-#include "node/clock_file.h"
-#include "node/config.h"
-#include "node/corruption.h"
-#include "node/identity.h"
-#include "node/mailbox.h"
+#include "node/config/config.h"
+#include "node/data/clock_file.h"
+#include "node/data/corruption.h"
+#include "node/data/identity.h"
+#include "node/local/mailbox.h"
 #include "node/monitor/probe.h"
 #include "node/site.h"
 #include "vxc/node.h"
 
-/* How far a node is that is asked to stop; see node/stop.c. */
+/* How far a node is that is asked to stop; see node/lifecycle/stop.c. */
 enum vxc_stop_step { VXC_STOP_NOT, VXC_STOP_ANSWERS, VXC_STOP_HANDS_OVER, VXC_STOP_REFUSES };
 
 struct vxc_stop {
@@ -47,7 +43,7 @@ struct vxc_stop {
     uint64_t deadline_ms;
 };
 
-/* Of a state that is damaged, until another one is there; see node/repair.c. */
+/* Of a state that is damaged, until another one is there; see node/lifecycle/repair.c. */
 struct vxc_repair {
     bool active;                            /* there is no replica meanwhile */
     bool damaged;                           /* what open() met concerns the state alone */

@@ -4,7 +4,7 @@
 #include "base/limits.h"
 #include "client/endpoint.h"
 #include "cluster/cluster.h"
-#include "node/config.h"
+#include "node/config/config.h"
 
 #include "tools/vxc/member.h"
 #include "tools/vxc/site/site.h"

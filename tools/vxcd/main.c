@@ -13,8 +13,8 @@
 #include "base/limits.h"
 #include "base/logger.h"
 #include "base/say.h"
-#include "node/address_wait.h"
-#include "node/config.h"
+#include "node/config/config.h"
+#include "node/lifecycle/address_wait.h"
 #include "vxc/node.h"
 
 #include <inttypes.h>

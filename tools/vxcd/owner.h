@@ -5,7 +5,7 @@
 #define VXC_VXCD_OWNER_H
 
 #include "base/error.h"
-#include "node/config.h"
+#include "node/config/config.h"
 
 /* Does nothing without the option. Otherwise leaves the parent's session, so that its terminal's
  * signals do not stop the node, and starts a thread that raises SIGTERM when it has locked the

@@ -1,7 +1,7 @@
 #include "reload.h"
 
 #include "gateway/slow.h"
-#include "node/config_changes.h"
+#include "node/config/changes.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #define VXC_VXCD_RELOAD_H
 
 #include "base/logger.h"
-#include "node/config.h"
+#include "node/config/config.h"
 
 /* Puts in use what the options say of the log. The arguments and *config live as long as the
  * process. */

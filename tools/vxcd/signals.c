@@ -8,7 +8,7 @@
 #include "base/logger.h"
 #include "base/say.h"
 #include "base/thread.h"
-#include "node/config.h"
+#include "node/config/config.h"
 
 #include <pthread.h>
 #include <signal.h>

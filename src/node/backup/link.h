@@ -9,8 +9,8 @@
 #include "base/logger.h"
 #include "node/backup/history.h"
 #include "node/backup/membership.h"
-#include "node/local_client.h"
-#include "node/mailbox.h"
+#include "node/local/local_client.h"
+#include "node/local/mailbox.h"
 
 #include <pthread.h>
 
@@ -46,7 +46,7 @@ int vxc_backup_link_connect(struct vxc_backup_link *link, struct vxc_local_clien
                             struct vxc_error *err);
 /* Has the driver log an event; `text` is a list of key=value. Does not wait. */
 void vxc_backup_link_log(struct vxc_backup_link *link, enum vxc_logged event, const char *text);
-/* Has the driver count a corrupt backup file (node/corruption.h). Does not wait. */
+/* Has the driver count a corrupt backup file (node/data/corruption.h). Does not wait. */
 void vxc_backup_link_record_corruption(struct vxc_backup_link *link);
 /* Sleeps for `ms`, or until the link is canceled. */
 void vxc_backup_link_sleep(struct vxc_backup_link *link, uint64_t ms);

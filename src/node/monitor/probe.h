@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "node/mailbox.h"
+#include "node/local/mailbox.h"
 
 #include <pthread.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* The file that keeps the time record between starts. */
 #define _GNU_SOURCE
-#include "node/clock_file.h"
+#include "node/data/clock_file.h"
 
 #include "storage/disk/disk.h"
 

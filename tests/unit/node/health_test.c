@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/limits.h"
-#include "node/health.h"
+#include "node/health/health.h"
 
 /* The names of all events that were logged, "a b c ", and the last line. */
 static char events[1000];

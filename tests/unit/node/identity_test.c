@@ -1,4 +1,4 @@
-#include "node/identity.h"
+#include "node/data/identity.h"
 
 #include "base/bytes.h"
 #include "base/crc.h"

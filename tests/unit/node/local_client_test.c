@@ -3,7 +3,7 @@
 #include "unit/node/embedded_fixture.h"
 
 #include "base/clock.h"
-#include "node/local_client.h"
+#include "node/local/local_client.h"
 
 static const struct vxc_connection_who anybody = {.user = NULL};
 

@@ -1,5 +1,5 @@
 /* Letters to the thread that drives a node, without a node. */
-#include "node/mailbox.h"
+#include "node/local/mailbox.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -3,7 +3,7 @@
  *     vxcd-pages DIR VERSION DATE */
 #include "roff.h"
 
-#include "node/config_view.h"
+#include "node/config/view.h"
 
 enum { TEXT_MAX = 1024 };
 

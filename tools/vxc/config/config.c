@@ -4,7 +4,7 @@
 #include "tools/vxc/config/config_page.h"
 
 #include "base/say.h"
-#include "node/config_view.h"
+#include "node/config/view.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #include "tools/vxc/cli.h"
 
 #include "base/wrap.h"
-#include "node/config_view.h"
+#include "node/config/view.h"
 
 #include <stdarg.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "tools/vxc/site/site.h"
 
 #include "base/order.h"
-#include "node/lost_writes.h"
+#include "node/data/lost_writes.h"
 #include "node/site.h"
 #include "tools/vxc/offline.h"
 

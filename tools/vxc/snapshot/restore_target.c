@@ -5,7 +5,7 @@
 
 #include "base/say.h"
 #include "cluster/cluster.h"
-#include "node/config_view.h"
+#include "node/config/view.h"
 #include "tools/vxc/text/text.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 #include "cluster/cluster.h"
 #include "consensus/configuration.h"
 #include "fsm/format.h"
-#include "node/restore_preview.h"
+#include "node/data/restore_preview.h"
 #include "storage/disk/capacity.h"
 #include "storage/image/owner.h"
 #include "tools/vxc/cli.h"

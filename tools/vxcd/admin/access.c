@@ -2,8 +2,8 @@
 
 #include "base/endpoint.h"
 #include "base/json_view.h"
+#include "node/local/visitor.h"
 #include "node/monitor/probe.h"
-#include "node/visitor.h"
 
 #include <stdio.h>
 #include <string.h>

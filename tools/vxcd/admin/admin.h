@@ -12,7 +12,7 @@
 #ifndef VXC_TOOLS_VXCD_ADMIN_H
 #define VXC_TOOLS_VXCD_ADMIN_H
 
-#include "node/config.h"
+#include "node/config/config.h"
 #include "vxc/error.h"
 #include "vxc/node.h"
 

@@ -1,7 +1,7 @@
 #include "listen.h"
 
 #include "base/endpoint.h"
-#include "node/config.h"
+#include "node/config/config.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "page_lists.h"
 
 #include "base/clock.h"
-#include "node/local_client.h"
+#include "node/local/local_client.h"
 #include "page_lock.h"
 #include "page_search.h"
 #include "page_sessions.h"

@@ -7,7 +7,7 @@
 #ifndef VXC_TOOLS_VXCD_PAGE_SEARCH_H
 #define VXC_TOOLS_VXCD_PAGE_SEARCH_H
 
-#include "node/local_client.h"
+#include "node/local/local_client.h"
 
 #include <jansson.h>
 

@@ -1,7 +1,7 @@
 #include "visitors.h"
 
 #include "base/memory.h"
-#include "node/connection.h"
+#include "node/local/connection.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -1,0 +1,356 @@
+/* Options that have to fit each other: addresses, members, paces. */
+#include "node/config/config.h"
+
+#include "base/endpoint.h"
+#include "base/limits.h"
+#include "base/site.h"
+#include "cluster/cluster.h"
+#include "fsm/user.h"
+#include "node/config/internal.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+static bool is_given(const char *text)
+{
+    return text != NULL && text[0] != '\0';
+}
+
+static int check_address(const struct vxc_config *config, struct vxc_error *err)
+{
+    if (config->host == NULL || vxc_host_is_loopback(config->host) || is_given(config->tls)) {
+        return 0;
+    }
+    if (strcmp(config->host, config->accept_plaintext_on) != 0) {
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "refusing to listen on %s without TLS: anyone on that network could read and change "
+            "all data; create certificates with vxc cert init certs and pass --tls certs/node, "
+            "listen on 127.0.0.1, or pass --i-accept-plaintext-on %s",
+            config->host, config->host);
+    }
+    return 0;
+}
+
+/* Nodes that talk across a network prove who they are, and say that they know who can listen. */
+static int check_exposure(const struct vxc_config *config, const struct vxc_cluster_spec *spec,
+                          struct vxc_error *err)
+{
+    for (uint32_t i = 0; i < spec->count; i++) {
+        const char *address = spec->members[i].address;
+        struct vxc_endpoint endpoint = {0};
+
+        (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* it was parsed before */
+        if (vxc_host_is_loopback(endpoint.host)) {
+            continue;
+        }
+        if (!is_given(config->secret_file)) {
+            return vxc_error_set(err, VXC_EINVAL,
+                                 "%s is not a loopback address, so members must authenticate each "
+                                 "other: use the same --secret-file on all nodes",
+                                 address);
+        }
+        if (!is_given(config->tls) && !is_given(config->accept_plaintext_on)) {
+            return vxc_error_set(
+                err, VXC_EINVAL,
+                "%s is not a loopback address, and TLS is not enabled: pass --tls DIR, or allow "
+                "plaintext with --host ADDRESS --i-accept-plaintext-on ADDRESS",
+                address);
+        }
+    }
+    return 0;
+}
+
+int vxc_config_check_own_address(const struct vxc_config *config,
+                                 const struct vxc_cluster_spec *spec, struct vxc_error *err)
+{
+    const char *address = vxc_cluster_spec_address(spec, config->node_id);
+    struct vxc_endpoint endpoint = {0};
+
+    if (!is_given(config->initial_cluster) || is_given(config->advertise) || address == NULL) {
+        return 0;
+    }
+    (void)vxc_endpoint_parse(address, strlen(address), &endpoint); /* it was parsed before */
+    if (config->port != 0 && config->port != strtoull(endpoint.port, NULL, 10)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--port is %" PRIu64 ", but --initial-cluster lists node %" PRIu64
+                             " at %s; correct one of them, or pass --advertise %s if that address "
+                             "is forwarded to this node",
+                             config->port, config->node_id, address, address);
+    }
+    if (vxc_host_is_numeric(endpoint.host) && !vxc_host_is_wildcard(config->host) &&
+        strcmp(endpoint.host, config->host) != 0) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--host is %s, but --initial-cluster lists node %" PRIu64
+                             " at %s; correct one of them, or pass --advertise %s if that address "
+                             "is forwarded to this node",
+                             config->host, config->node_id, address, address);
+    }
+    return 0;
+}
+
+static int check_members_can_authenticate(const struct vxc_config *config, struct vxc_error *err)
+{
+    if (config->require_auth && !is_given(config->secret_file) && !is_given(config->tls)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--require-auth: the members cannot authenticate each other: use the "
+                             "same --secret-file on all nodes, or --tls");
+    }
+    return 0;
+}
+
+static int check_listens(const struct vxc_config *config, struct vxc_error *err)
+{
+    return config->host != NULL
+               ? 0
+               : vxc_error_set(
+                     err, VXC_EINVAL,
+                     "option host is not set, but a cluster member must listen on an address");
+}
+
+int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec *names,
+                        struct vxc_error *err)
+{
+    const bool has_id = config->node_id != 1 || vxc_config_source(config, "node-id") != NOWHERE;
+    const uint16_t port = (uint16_t)(config->port != 0 ? config->port : VXC_DISCOVERY_PORT);
+    int rv;
+
+    names->count = 0;
+    if (!is_given(config->discover)) {
+        return config->expect == 0
+                   ? 0
+                   : vxc_error_set(err, VXC_EINVAL,
+                                   "--expect needs --discover with the name or list of the nodes");
+    }
+    if (config->expect == 0) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--discover needs --expect with the number of voters, usually 3");
+    }
+    if (is_given(config->initial_cluster) || is_given(config->join) || has_id) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--discover finds the members and assigns the node ids: remove --%s",
+                             is_given(config->initial_cluster) ? "initial-cluster"
+                             : is_given(config->join)          ? "join"
+                                                               : "node-id");
+    }
+    if (vxc_cluster_parse_discover(config->discover, port, names, err) != 0) {
+        return vxc_error_prefix(err, "--discover");
+    }
+    rv = check_listens(config, err);
+    rv = rv != 0 ? rv : check_members_can_authenticate(config, err);
+    return rv != 0 ? rv : check_exposure(config, names, err);
+}
+
+int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec *spec,
+                       struct vxc_error *err)
+{
+    int rv;
+
+    memset(spec, 0, sizeof *spec);
+    if (!is_given(config->initial_cluster) && !is_given(config->join)) {
+        return 0;
+    }
+    if (is_given(config->initial_cluster) && is_given(config->join)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--initial-cluster creates a new cluster and --join joins an existing "
+                             "one: specify only one of them");
+    }
+    if (check_listens(config, err) != 0) {
+        return VXC_EINVAL;
+    }
+    rv = is_given(config->join) ? vxc_cluster_parse_join(config->join, spec, err)
+                                : vxc_cluster_parse_initial(config->initial_cluster, spec, err);
+    if (rv != 0) {
+        return vxc_error_prefix(err, is_given(config->join) ? "--join" : "--initial-cluster");
+    }
+    if (is_given(config->initial_cluster) &&
+        vxc_cluster_spec_address(spec, config->node_id) == NULL) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--initial-cluster does not list this node (--node-id %" PRIu64 ")",
+                             config->node_id);
+    }
+    rv =
+        is_given(config->join) || spec->count > 1 ? check_members_can_authenticate(config, err) : 0;
+    return rv != 0 ? rv : check_exposure(config, spec, err);
+}
+
+/* ---- addresses and names that vxcd passes on ---- */
+
+int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *err)
+{
+    struct vxc_endpoint endpoint;
+
+    if (vxc_endpoint_parse(address, strlen(address), &endpoint) != 0) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--admin \"%.100s\": expected an address and a port, as in "
+                             "127.0.0.1:7480",
+                             address);
+    }
+    if (!vxc_host_is_loopback(endpoint.host) && !has_tls) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--admin %s: a non-loopback address requires TLS: add --tls DIR (see "
+                             "vxc cert init), or use 127.0.0.1:%s",
+                             address, endpoint.port);
+    }
+    if (!vxc_host_is_numeric(endpoint.host) && strcasecmp(endpoint.host, "localhost") != 0) {
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "--admin %s: expected a numeric address of this machine, or 0.0.0.0 for all interfaces",
+            address);
+    }
+    return 0;
+}
+
+/* Judges a value of which others make something: "" is fine. VXC_EINVAL. */
+static int judge_option(const struct vxc_option *o, const struct vxc_config *config,
+                        struct vxc_error *err)
+{
+    char host[VXC_ADDRESS_TEXT_MAX];
+    uint8_t id[VXC_CLUSTER_ID_SIZE];
+    uint16_t port;
+
+    if (strcmp(o->name, "cluster-id") == 0 && is_given(config->cluster_id) &&
+        vxc_cluster_parse_id(config->cluster_id, id, err) != 0) {
+        return vxc_error_prefix(err, "--cluster-id");
+    }
+    if (strcmp(o->name, "admin") == 0 && is_given(config->admin)) {
+        return vxc_config_check_admin(config->admin, is_given(config->tls), err);
+    }
+    if (strcmp(o->name, "advertise") == 0 && is_given(config->advertise) &&
+        vxc_cluster_parse_advertised(config->advertise, host, &port, err) != 0) {
+        return vxc_error_prefix(err, "--advertise");
+    }
+    if (strcmp(o->name, "site") == 0 && is_given(config->site) &&
+        !vxc_site_name_is_valid(vxc_slice_of_string(config->site))) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--site: \"%.100s\" is not a valid site name: expected %s",
+                             config->site, VXC_SITE_NAME_RULES);
+    }
+    if (strcmp(o->name, "admin-name") == 0 && is_given(config->admin_name) &&
+        !vxc_user_name_is_valid(vxc_slice_of_string(config->admin_name))) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--admin-name: \"%.100s\" is not a valid certificate name: expected 1 "
+                             "to 253 letters, digits and -_.@:/",
+                             config->admin_name);
+    }
+    return 0;
+}
+
+/* ---- the pace of elections ---- */
+
+static bool heartbeat_fits(const struct vxc_config *config)
+{
+    return config->heartbeat_ms * VXC_HEARTBEATS_PER_ELECTION_MIN <= config->election_timeout_ms;
+}
+
+/* The ratio of the defaults. */
+static uint64_t good_heartbeat_ms(uint64_t election_timeout_ms)
+{
+    const uint64_t times = VXC_ELECTION_TIMEOUT_MS_DEFAULT / VXC_HEARTBEAT_MS_DEFAULT;
+
+    return election_timeout_ms / times;
+}
+
+void vxc_config_fit_heartbeat(struct vxc_config *config)
+{
+    if (!heartbeat_fits(config)) {
+        config->heartbeat_ms = good_heartbeat_ms(config->election_timeout_ms);
+    }
+}
+
+static int check_heartbeat(const struct vxc_config *config, struct vxc_error *err)
+{
+    if (heartbeat_fits(config)) {
+        return 0;
+    }
+    return vxc_error_set(err, VXC_EINVAL,
+                         "--heartbeat %" PRIu64 " is more than half of --election-timeout %" PRIu64
+                         ", which would cause needless leader elections; use --heartbeat %" PRIu64
+                         ", or omit it",
+                         config->heartbeat_ms, config->election_timeout_ms,
+                         good_heartbeat_ms(config->election_timeout_ms));
+}
+
+int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err)
+{
+    if (is_given(config->admin) && !config->is_vxcd) {
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "option admin (VERTX_CLUSTER_ADMIN) is \"%.100s\", but only vxcd has an "
+            "HTTP admin port; unset it for an embedded node",
+            config->admin);
+    }
+    if (is_given(config->owner_lock) && !config->is_vxcd) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "option owner-lock (VERTX_CLUSTER_OWNER_LOCK) is set, but only vxcd "
+                             "supports it; unset it for an embedded node");
+    }
+    return 0;
+}
+
+/* ---- all checks ---- */
+
+int vxc_config_collect(const struct vxc_config_collector *collector, const char *const *options,
+                       int rv, const struct vxc_error *err)
+{
+    if (rv == 0 || collector == NULL) {
+        return rv;
+    }
+    collector->on_error(collector->data, options, err->text);
+    return 0;
+}
+
+#define OPTIONS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static int check(const struct vxc_config *config, const struct vxc_config_collector *collector,
+                 struct vxc_cluster_spec *spec, struct vxc_error *err)
+{
+    int rv = vxc_config_collect(collector, NULL, vxc_config_check_supported(config, err), err);
+
+    for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
+        const struct vxc_option *o = &vxc_option_table[i];
+
+        rv = vxc_config_collect(collector, OPTIONS(o->name), judge_option(o, config, err), err);
+    }
+    if (rv == 0) {
+        rv = vxc_config_collect(collector, OPTIONS("host"), check_address(config, err), err);
+    }
+    if (rv == 0) {
+        rv = vxc_config_collect(collector, OPTIONS("heartbeat", "election-timeout"),
+                                check_heartbeat(config, err), err);
+    }
+    if (rv == 0) { /* `spec` is only scratch space here */
+        rv = vxc_config_collect(collector, OPTIONS("discover", "expect"),
+                                vxc_config_discover(config, spec, err), err);
+    }
+    if (rv == 0 && (rv = vxc_config_cluster(config, spec, err)) != 0) {
+        spec->count = 0;
+        rv = vxc_config_collect(collector, OPTIONS("initial-cluster", "join"), rv, err);
+    }
+    return rv;
+}
+
+int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_spec *spec,
+                     struct vxc_error *err)
+{
+    return check(config, NULL, spec, err);
+}
+
+int vxc_config_check_all(const struct vxc_config *config,
+                         const struct vxc_config_collector *collector, struct vxc_error *err)
+{
+    struct vxc_cluster_spec spec;
+    const int rv = check(config, collector, &spec, err);
+
+    return rv != 0 ? rv
+                   : vxc_config_collect(collector, OPTIONS("port", "host", "initial-cluster"),
+                                        vxc_config_check_own_address(config, &spec, err), err);
+}
+
+bool vxc_config_is_plaintext(const struct vxc_config *config)
+{
+    return config->host != NULL && !vxc_host_is_loopback(config->host) &&
+           (!is_given(config->tls) || strcmp(config->host, config->accept_plaintext_on) == 0);
+}

@@ -1,0 +1,157 @@
+/* Options of a node by name: flag > environment > file > default, for every option alike.
+ *
+ * One table (config.c) names each option once and yields its flag, its environment variables, its
+ * key in the file, its bounds and its help text. Of each option the value of the highest rank
+ * counts, and no other is looked at. An unknown flag or key, or a value out of range, is an error
+ * that names the source, the value and the range. */
+#ifndef VXC_NODE_CONFIG_CONFIG_H
+#define VXC_NODE_CONFIG_CONFIG_H
+
+#include "base/error.h"
+#include "vxc/node.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+/* bytes of a text with its end: the list of the largest cluster, whose names have any length */
+#define VXC_CONFIG_TEXT_MAX 8192
+/* rows of the option table: sizes the arrays that have one element per option */
+#define VXC_OPTIONS_MAX 64
+
+/* The complete configuration of a node; opaque in the public header. To add an option, add a field
+ * here and a row to the table in config.c. The node reads it from its own copy, node->options.
+ *
+ * Texts are never NULL, except host; "" = not given. They point into `texts` or at constants, so a
+ * copy by assignment only borrows them: vxc_config_assign() makes an independent one. */
+struct vxc_config {
+    const char *data;
+    uint64_t node_id;
+    uint64_t memory_mib; /* 0 = not given */
+    uint64_t clean_cache_mib;
+    uint64_t state_quota_mib;
+    uint64_t state_format; /* 0 = not given */
+    uint64_t log_retention_mib;
+    bool apply_each;
+    const char *owner_lock;
+    bool trust_wall_clock;
+
+    const char *host; /* NULL = the node does not listen */
+    uint64_t port;
+    uint64_t address_wait_ms;
+    const char *advertise;
+    const char *accept_plaintext_on;
+    const char *admin; /* where vxcd serves HTTP */
+
+    const char *tls;
+    const char *admin_name;
+    bool require_auth;
+
+    const char *initial_cluster;
+    const char *join;
+    const char *discover;
+    uint64_t expect; /* 0 = not given */
+    const char *cluster_id;
+    const char *site;
+    const char *secret_file;
+    uint64_t election_timeout_ms;
+    uint64_t heartbeat_ms;
+
+    uint64_t timeout_ms;
+    uint64_t ping_interval_ms;
+    uint64_t connections_max;
+
+    enum vxc_log_level log_level;
+    const char *log_format;   /* "text" or "json" */
+    uint64_t slow_request_ms; /* 0 = no request is logged as slow */
+
+    const char *backup;
+    uint64_t backup_every_ms;
+    uint64_t backup_keep;
+    uint64_t backup_keep_daily;
+    uint64_t backup_keep_weekly;
+
+    /* Not options. */
+    char *texts;                       /* owned: one allocation with all text values */
+    uint8_t given_by[VXC_OPTIONS_MAX]; /* enum vxc_given_rank of each row of the table */
+    bool lacks_unit[VXC_OPTIONS_MAX];  /* the row was given as digits only */
+    /* Set by vxcd, which serves `admin`, handles --help and --version, owns the format of stderr
+     * and never changes its working directory. */
+    bool is_vxcd;
+    bool file_is_empty; /* that of --config has no byte: something may have cut it off */
+    bool help;
+    bool version;
+    void *data_of_log;
+    void (*on_log)(void *data_of_log, enum vxc_log_level level, const char *line);
+};
+
+/* The defaults. They own no memory. */
+struct vxc_config vxc_config_defaults(void);
+
+/* Replaces *to with a copy of *from that owns its texts; those of *from may point into *to.
+ * VXC_ENOMEM leaves *to unchanged. */
+int vxc_config_assign(struct vxc_config *to, const struct vxc_config *from, struct vxc_error *err);
+/* Frees the texts. */
+void vxc_config_release(struct vxc_config *config);
+
+/* Initializes a logger for messages about this node that come from outside it. */
+struct vxc_logger;
+void vxc_config_logger(const struct vxc_config *config, enum vxc_log_level level,
+                       struct vxc_logger *logger);
+
+/* Makes one path option absolute, or all of them, so that the host program may change its working
+ * directory. vxcd keeps its paths as they were given. VXC_ENOMEM. */
+int vxc_config_resolve_path(struct vxc_config *config, const char *name, struct vxc_error *err);
+int vxc_config_resolve_paths(struct vxc_config *config, struct vxc_error *err);
+
+/* Replaces *config, which is zeroed or was loaded before, with the validated configuration of vxcd.
+ * VXC_EINVAL with what and where on bad input. */
+int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);
+
+/* Validates the options against each other, and fills in *spec as vxc_config_cluster() does.
+ * VXC_EINVAL. */
+struct vxc_cluster_spec;
+int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_spec *spec,
+                     struct vxc_error *err);
+
+/* Calls back for each setting that is valid but probably a mistake. */
+void vxc_config_warnings(const struct vxc_config *config, void *data,
+                         void (*on_warning)(void *data, const char *option, const char *text));
+
+/* VXC_EINVAL if `backup` exists and is not a directory, or is inside `data`. May block. */
+int vxc_config_check_backup_directory(const char *backup, const char *data, struct vxc_error *err);
+
+/* Calls back for each variable of the environment that looks like one of ours and is none, with a
+ * line about it. */
+void vxc_config_stray_variables(void *data, void (*on_stray)(void *data, const char *text));
+
+/* Prints the options with defaults and environment variables. */
+void vxc_config_help(FILE *out);
+
+/* ---- check.c: what has to fit together ---- */
+
+/* Reads initial_cluster or join, whichever is given; count 0 = neither, the node is alone or knows
+ * the others from its data. VXC_EINVAL: malformed, both, this node is not in it, or a network is
+ * exposed without a secret. */
+int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec *spec,
+                       struct vxc_error *err);
+
+/* Reads discover; count 0 = it is not given. VXC_EINVAL. */
+int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec *names,
+                        struct vxc_error *err);
+
+/* Checks that the node listens where initial_cluster expects it, unless it advertises another
+ * address. VXC_EINVAL. */
+int vxc_config_check_own_address(const struct vxc_config *config,
+                                 const struct vxc_cluster_spec *spec, struct vxc_error *err);
+
+/* Is this "HOST:PORT" one for --admin, in clear text on loopback alone? VXC_EINVAL. */
+int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *err);
+
+/* Fits the default heartbeat to a short election timeout. */
+void vxc_config_fit_heartbeat(struct vxc_config *config);
+
+/* Does the node take clear text off loopback, where others can read it? */
+bool vxc_config_is_plaintext(const struct vxc_config *config);
+
+#endif

@@ -1,0 +1,152 @@
+/* Names of options as people write them, and what they may have meant. */
+#include "node/config/internal.h"
+
+#include "base/edit_distance.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PREFIX "VERTX_CLUSTER_"
+
+enum { GUESS_DISTANCE_MAX = 3 }; /* edits: with more of them it is another word */
+
+/* What clients and vxc read, and what vxc gives to a command under its lock. */
+static const char *const of_clients[] = {"ENDPOINTS",  "CLIENT_TLS",   "TLS_NAME",   "CONTEXT",
+                                         "TOKEN_FILE", "NAMESPACE",    "NEAR_CACHE", "EPHEMERAL",
+                                         "STANDALONE", "FENCING_TOKEN"};
+
+/* ---- guesses ---- */
+
+struct guess {
+    const char *word;
+    const char *best; /* NULL = none is near */
+    size_t distance;
+};
+
+static struct guess begin_guess(const char *word)
+{
+    return (struct guess){.word = word, .distance = GUESS_DISTANCE_MAX + 1};
+}
+
+static void consider(struct guess *guess, const char *candidate)
+{
+    const size_t d = vxc_edit_distance(guess->word, candidate);
+
+    if (d < guess->distance) {
+        guess->distance = d;
+        guess->best = candidate;
+    }
+}
+
+int vxc_option_unknown(const char *where, const char *name, struct vxc_error *err)
+{
+    static const char *const others[] = {"config", "help", "version"};
+    struct guess guess = begin_guess(name);
+
+    for (size_t i = 0; i < vxc_option_count; i++) {
+        consider(&guess, vxc_option_table[i].name);
+    }
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        consider(&guess, others[i]);
+    }
+    if (guess.best == NULL) {
+        return vxc_error_set(err, VXC_EINVAL, "%s: unknown option \"%.100s\"; see vxcd --help",
+                             where, name);
+    }
+    return vxc_error_set(err, VXC_EINVAL, "%s: unknown option \"%.100s\"; did you mean \"%s\"?",
+                         where, name, guess.best);
+}
+
+/* ---- in files ---- */
+
+const struct vxc_option *vxc_option_find_written(const char *name)
+{
+    static const char prefix[] = "vertx-cluster-";
+    char plain[64];
+    size_t size = 0;
+
+    for (; name[size] != '\0' && size < sizeof plain - 1; size++) {
+        plain[size] = name[size] == '_' ? '-' : (char)tolower((unsigned char)name[size]);
+    }
+    plain[size] = '\0';
+    return strncmp(plain, prefix, sizeof prefix - 1) == 0
+               ? vxc_option_find(plain + sizeof prefix - 1, size - (sizeof prefix - 1))
+               : vxc_option_find(plain, size);
+}
+
+/* ---- in the environment ---- */
+
+/* "PORT_7400_TCP", "…_PORT_7400_TCP_ADDR": a port of a service of Kubernetes. */
+static bool is_port_of_service(const char *name)
+{
+    for (const char *at = strstr(name, "PORT_"); at != NULL; at = strstr(at + 1, "PORT_")) {
+        const char *behind = at + 5 + strspn(at + 5, "0123456789");
+
+        if ((at == name || at[-1] == '_') && behind != at + 5 &&
+            (strncmp(behind, "_TCP", 4) == 0 || strncmp(behind, "_UDP", 4) == 0 ||
+             strncmp(behind, "_SCTP", 5) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Kubernetes makes these of each service in the namespace, those called vertx-cluster or
+ * vertx-cluster-something too. */
+static bool is_of_service(const char *name, const char *value)
+{
+    return strstr(name, "SERVICE_HOST") != NULL || strstr(name, "SERVICE_PORT") != NULL ||
+           is_port_of_service(name) || strstr(value, "://") != NULL;
+}
+
+/* `name` is what follows the prefix, with its end. False: it is a good one. */
+static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TEXT_MAX])
+{
+    const struct vxc_option *o = vxc_option_find_written(name);
+    char names[VXC_OPTIONS_MAX][64];
+    struct guess guess = begin_guess(name);
+
+    if (o != NULL && o->origin == NO_VARIABLE) {
+        (void)snprintf(text, VXC_ERROR_TEXT_MAX,
+                       PREFIX "%s is ignored: plaintext cannot be allowed by an environment "
+                              "variable; pass --%s, or set it in the --config file",
+                       name, o->name);
+        return true;
+    }
+    for (size_t i = 0; i < sizeof of_clients / sizeof of_clients[0]; i++) {
+        consider(&guess, of_clients[i]);
+    }
+    for (size_t i = 0; i < vxc_option_count; i++) {
+        if (vxc_option_table[i].origin != NO_VARIABLE) {
+            vxc_option_variable(&vxc_option_table[i], names[i]);
+            consider(&guess, names[i] + sizeof PREFIX - 1);
+        }
+    }
+    if (guess.distance == 0 || is_of_service(name, value)) {
+        return false;
+    }
+    (void)snprintf(text, VXC_ERROR_TEXT_MAX, PREFIX "%.100s is not a vxcd variable%s%s%s", name,
+                   guess.best == NULL ? " and is ignored" : "; did you mean " PREFIX,
+                   guess.best == NULL ? "" : guess.best, guess.best == NULL ? "" : "?");
+    return true;
+}
+
+void vxc_config_stray_variables(void *data, void (*on_stray)(void *data, const char *text))
+{
+    for (char **at = environ; at != NULL && *at != NULL; at++) {
+        const char *equals = strchr(*at, '=');
+        char name[256];
+        char text[VXC_ERROR_TEXT_MAX];
+
+        if (strncmp(*at, PREFIX, sizeof PREFIX - 1) == 0 && equals != NULL) {
+            const char *rest = *at + sizeof PREFIX - 1;
+
+            (void)snprintf(name, sizeof name, "%.*s", (int)(equals - rest), rest);
+            if (is_stray(name, equals + 1, text)) {
+                on_stray(data, text);
+            }
+        }
+    }
+}

@@ -1,0 +1,352 @@
+#include "node/config/view.h"
+
+#include "base/endpoint.h"
+#include "base/settings.h"
+#include "cluster/cluster.h"
+#include "cluster/secret.h"
+#include "node/config/internal.h"
+#include "tls/context.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- values as texts ---- */
+
+/* "1m30s": what vxc_duration_read() takes. */
+static void write_duration(uint64_t ms, char *text, size_t size)
+{
+    static const struct {
+        const char *unit;
+        uint64_t ms;
+    } units[] = {{"d", 86400000}, {"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1}};
+    size_t used = 0;
+
+    if (ms == 0) {
+        (void)snprintf(text, size, "0");
+    }
+    for (size_t i = 0; i < sizeof units / sizeof units[0] && used < size; i++) {
+        if (ms >= units[i].ms) {
+            used += (size_t)snprintf(text + used, size - used, "%" PRIu64 "%s", ms / units[i].ms,
+                                     units[i].unit);
+            ms %= units[i].ms;
+        }
+    }
+}
+
+static void write_number(const struct vxc_option *o, uint64_t number, char *text, size_t size)
+{
+    if (strcmp(o->value, "MS") == 0) {
+        write_duration(number, text, size);
+    } else if (o->kind == KIND_SIZE && number != 0) {
+        const bool whole = number % 1024 == 0;
+
+        (void)snprintf(text, size, "%" PRIu64 "%s", whole ? number / 1024 : number,
+                       whole ? "G" : "M");
+    } else {
+        (void)snprintf(text, size, "%" PRIu64, number);
+    }
+}
+
+/* The value of an option; `room` is for one that is no text. */
+static struct vxc_config_value value_of(const struct vxc_config *config, const struct vxc_option *o,
+                                        char room[64])
+{
+    static const char *const levels[] = {"error", "warn", "info", "debug"};
+    const void *at = vxc_option_field(config, o);
+    struct vxc_config_value value = {.name = o->name, .text = room};
+
+    switch (o->kind) {
+    case KIND_TEXT:
+    case KIND_ADDRESS:
+    case KIND_CHOICE:
+        value.text = *(const char *const *)at;
+        break;
+    case KIND_NUMBER:
+    case KIND_SIZE:
+        value.is_number = true;
+        value.number = *(const uint64_t *)at;
+        write_number(o, value.number, room, 64);
+        break;
+    case KIND_APPLY:
+        value.text = *(const bool *)at ? "each" : "fast";
+        break;
+    case KIND_SWITCH:
+        value.text = *(const bool *)at ? "true" : "false";
+        break;
+    case KIND_LEVEL:
+        value.text = levels[*(const enum vxc_log_level *)at];
+        break;
+    }
+    return value;
+}
+
+const char *vxc_option_text(const struct vxc_config *config, const struct vxc_option *o,
+                            char buffer[64])
+{
+    const char *text = value_of(config, o, buffer).text;
+
+    return text == NULL ? "" : text;
+}
+
+bool vxc_config_describe(size_t at, struct vxc_config_description *d)
+{
+    const struct vxc_option *o = &vxc_option_table[at];
+    const struct vxc_config defaults = vxc_config_defaults();
+    char room[64];
+
+    if (at >= vxc_option_count) {
+        return false;
+    }
+    *d = (struct vxc_config_description){.name = o->name,
+                                         .value = o->value,
+                                         .is_switch = o->kind == KIND_SWITCH,
+                                         .help = o->help,
+                                         .section = o->section};
+    if (o->origin == ANYWHERE) {
+        vxc_option_variable(o, d->variable);
+    }
+    (void)snprintf(d->initial, sizeof d->initial, "%s", value_of(&defaults, o, room).text);
+    if (o->kind == KIND_NUMBER || o->kind == KIND_SIZE) {
+        char low[24];
+        char high[24];
+
+        write_number(o, o->low, low, sizeof low);
+        write_number(o, o->high, high, sizeof high);
+        (void)snprintf(d->bounds, sizeof d->bounds, "%s to %s", low, high);
+    } else if (o->kind == KIND_APPLY || o->kind == KIND_CHOICE || o->kind == KIND_SWITCH) {
+        (void)snprintf(d->bounds, sizeof d->bounds, "%s", o->value);
+    } else if (o->kind == KIND_LEVEL) {
+        (void)snprintf(d->bounds, sizeof d->bounds, "error|warn|info|debug");
+    }
+    return true;
+}
+
+/* ---- looking at all of it ---- */
+
+struct view {
+    const struct vxc_config_viewer *viewer;
+    struct vxc_config *config;
+    struct vxc_given given;
+    unsigned lines[VXC_OPTIONS_MAX]; /* where the file has each option last; 0 = nowhere */
+    bool good;
+};
+
+static void tell(struct view *v, bool is_fatal, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+static void tell(struct view *v, bool is_fatal, const char *format, ...)
+{
+    char text[2 * VXC_ERROR_TEXT_MAX];
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    v->good = v->good && !is_fatal;
+    v->viewer->on_trouble(v->viewer->data, is_fatal, text);
+}
+
+/* vxcd does not parse a line that is overridden, but will as soon as the override is removed. */
+static void warn_if_invalid(struct view *v, const struct vxc_option *o, unsigned line,
+                            const char *value)
+{
+    struct vxc_config scratch = {0};
+    struct vxc_error err = {0};
+    char where[VXC_ERROR_TEXT_MAX];
+
+    (void)snprintf(where, sizeof where, "%s:%u: %s", v->given.path, line, o->name);
+    if (vxc_option_set(&scratch, o, where, value, &err) != 0) {
+        tell(v, false, "%s (this line is overridden)", err.text);
+    }
+}
+
+static int on_line(void *data, unsigned line, const char *name, const char *value,
+                   struct vxc_error *err)
+{
+    struct view *v = data;
+    const struct vxc_option *o = name == NULL ? NULL : vxc_option_find_written(name);
+    size_t at;
+    char where[VXC_ERROR_TEXT_MAX];
+
+    (void)snprintf(where, sizeof where, "%s:%u", v->given.path, line);
+    if (name == NULL) {
+        tell(v, true, "%s: %s", where, value);
+        return 0;
+    }
+    if (o == NULL) {
+        (void)vxc_option_unknown(where, name, err);
+        tell(v, true, "%s", err->text);
+        return 0;
+    }
+    at = (size_t)(o - vxc_option_table);
+    if (v->lines[at] != 0) {
+        tell(v, false, "%s: %s: also set on line %u; this line takes precedence", where, o->name,
+             v->lines[at]);
+    }
+    v->lines[at] = line;
+    if (v->given.of[at].rank == BY_FILE) {
+        warn_if_invalid(v, o, v->given.of[at].line, v->given.of[at].value);
+    } else if (v->given.of[at].rank > BY_FILE) {
+        warn_if_invalid(v, o, line, value);
+    }
+    vxc_given_note_line(&v->given, o, line, value);
+    return 0;
+}
+
+static void on_stray(void *data, const char *text)
+{
+    tell(data, false, "%s", text);
+}
+
+static void read_all(struct view *v, int argc, char **argv, struct vxc_buffer *text)
+{
+    struct vxc_error err = {0};
+
+    if (vxc_given_note_flags(&v->given, argc, argv, v->config, &err) != 0) {
+        tell(v, true, "%s", err.text);
+    }
+    vxc_config_stray_variables(v, on_stray);
+    vxc_given_note_environment(&v->given, false);
+    if (v->given.path == NULL) {
+        return;
+    }
+    if (vxc_settings_read_all(v->given.path, text, on_line, v, &err) != 0) {
+        tell(v, true, "%s", err.text);
+    } else if (text->size == 1 && strcmp(v->given.path, "/dev/null") != 0) { /* only its end */
+        tell(v, false, "%s: the file is empty; it may have been truncated", v->given.path);
+    }
+}
+
+/* Prefixes the text with the origin of the first of these options that was given. */
+static void tell_of(struct view *v, bool is_fatal, const char *const *names, const char *text)
+{
+    char origin[VXC_ERROR_TEXT_MAX];
+
+    for (; names != NULL && *names != NULL; names++) {
+        if (vxc_given_rank_of(&v->given, *names) != NOWHERE) {
+            vxc_given_origin(&v->given, vxc_option_find(*names, strlen(*names)), origin);
+            tell(v, is_fatal, "%s: %s", origin, text);
+            return;
+        }
+    }
+    tell(v, is_fatal, "%s", text);
+}
+
+static void on_error(void *data, const char *const *options, const char *text)
+{
+    tell_of(data, true, options, text);
+}
+
+static void on_warning(void *data, const char *option, const char *text)
+{
+    tell_of(data, false, (const char *const[]){option, NULL}, text);
+}
+
+/* ---- the files that options name ---- */
+
+/* A file that is readable and invalid is an error. One that is missing or unreadable is a warning,
+ * because the node may run as another user or on another machine. */
+static void tell_of_file(struct view *v, const char *option, bool is_readable, const char *text)
+{
+    tell(v, is_readable, "%s: %s%s", option, text,
+         is_readable ? "" : " (vxcd does not start unless it can access this)");
+}
+
+static bool can_read(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+
+    return snprintf(path, sizeof path, "%s/%s", directory, name) < PATH_MAX &&
+           access(path, R_OK) == 0;
+}
+
+static void look_at_credentials(struct view *v)
+{
+    const char *secret_file = v->config->secret_file;
+    const char *tls = v->config->tls;
+    struct vxc_tls_context *context = NULL;
+    struct vxc_buffer secret = {0};
+    struct vxc_error err = {0};
+
+    if (secret_file[0] != '\0' && vxc_secret_read(secret_file, &secret, &err) != 0) {
+        tell_of_file(v, "secret-file", access(secret_file, R_OK) == 0, err.text);
+    }
+    vxc_secret_free(&secret);
+    if (tls[0] != '\0' && vxc_tls_context_create(tls, VXC_TLS_SERVER, &context, &err) != 0) {
+        tell_of_file(v, "tls",
+                     can_read(tls, "ca.crt") && can_read(tls, "tls.crt") &&
+                         can_read(tls, "tls.key"),
+                     err.text);
+    }
+    vxc_tls_context_free(context);
+}
+
+static void look_at_directories(struct view *v)
+{
+    const char *data = v->config->data;
+    char parent[VXC_CONFIG_TEXT_MAX];
+    struct vxc_error err = {0};
+    struct stat status;
+
+    (void)snprintf(parent, sizeof parent, "%s", data);
+    if (stat(data, &status) == 0 ? !S_ISDIR(status.st_mode)
+                                 : errno == ENOTDIR || errno == ENAMETOOLONG) {
+        tell(v, true, "data: %.200s is not a directory and cannot be created", data);
+    } else if (access(dirname(parent), F_OK) != 0 && errno == ENOENT) {
+        (void)vxc_error_set(&err, VXC_EINVAL, "the parent directory of %.200s does not exist",
+                            data);
+        tell_of_file(v, "data", false, err.text);
+    }
+    if (v->config->backup[0] != '\0' &&
+        vxc_config_check_backup_directory(v->config->backup, data, &err) != 0) {
+        on_error(v, (const char *const[]){"backup", NULL}, err.text);
+    }
+}
+
+/* ---- all of it ---- */
+
+static void show_all(struct view *v)
+{
+    for (size_t i = 0; i < vxc_option_count; i++) {
+        const struct vxc_option *o = &vxc_option_table[i];
+        char origin[VXC_ERROR_TEXT_MAX];
+        char room[64];
+        struct vxc_config_value value = value_of(v->config, o, room);
+
+        vxc_given_origin(&v->given, o, origin);
+        if (v->given.of[i].rank == NOWHERE && strcmp(o->name, "heartbeat") == 0 &&
+            value.number != VXC_HEARTBEAT_MS_DEFAULT) {
+            (void)snprintf(origin, sizeof origin, "follows election-timeout");
+        }
+        value.origin = origin;
+        v->viewer->on_value(v->viewer->data, &value);
+    }
+}
+
+bool vxc_config_view(int argc, char **argv, const struct vxc_config_viewer *viewer)
+{
+    struct vxc_config config = vxc_config_defaults();
+    struct view v = {.viewer = viewer, .config = &config, .good = true};
+    const struct vxc_config_collector collector = {&v, on_error};
+    struct vxc_buffer text = {0}; /* of the file; values point into it */
+    struct vxc_error err = {0};
+
+    config.is_vxcd = true;
+    v.given.collector = &collector;
+    read_all(&v, argc, argv, &text);
+    (void)vxc_given_apply_all(&v.given, &config, &err); /* errors go to the collector */
+    (void)vxc_config_check_all(&config, &collector, &err);
+    vxc_config_warnings(&config, &v, on_warning);
+    look_at_credentials(&v);
+    look_at_directories(&v);
+    show_all(&v);
+    vxc_buffer_free(&text);
+    vxc_given_free(&v.given);
+    return v.good;
+}

@@ -1,0 +1,26 @@
+/* DIR/clock: the replica's time record (consensus/stamp.h), from which a restart learns how long
+ * the node was stopped. docs/format.md has the layout.
+ *
+ * The file is overwritten in place and never flushed: the page cache outlives the process. No
+ * failure is reported, because without a record TTLs only expire later. Periodic writes run on a
+ * thread, so that an unresponsive disk does not block the loop. Call from the loop thread only.
+ */
+#ifndef VXC_NODE_DATA_CLOCK_FILE_H
+#define VXC_NODE_DATA_CLOCK_FILE_H
+
+#include "consensus/replica.h"
+#include "node/data/identity.h"
+
+struct vxc_clock_file;
+
+/* Call once the identity is claimed. Only the record of the directory's previous start is accepted:
+ * a release that does not maintain the file may have run since an older one. VXC_ENOMEM. */
+int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_clock_file **file,
+                        struct vxc_error *err);
+/* Completes a pending write. NULL is fine. */
+void vxc_clock_file_close(struct vxc_clock_file *file);
+
+/* The options for a replica that starts now, with the latest record. They borrow the file. */
+struct vxc_time_options vxc_clock_file_options(struct vxc_clock_file *file, bool trust_wall_clock);
+
+#endif

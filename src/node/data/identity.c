@@ -1,0 +1,499 @@
+#include "node/data/identity.h"
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/crc.h"
+#include "base/fork.h"
+#include "base/path.h"
+#include "storage/disk/disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+/* DIR/node: magic 8 | format u32 | node id u64 | incarnation u64 | life u64 | crc u32 of what
+ * precedes. Format 1 had neither incarnation nor life. */
+enum { NODE_FORMAT = 2, NODE_FILE_SIZE = 40, NODE_FILE_SIZE_1 = 24 };
+enum { AT_FORMAT = 8, AT_NODE_ID = 12, AT_INCARNATION = 20, AT_LIFE = 28 };
+enum { SECTOR_SIZE = 512 }; /* bytes that every disk writes atomically */
+enum { LOCK_WAIT_MS = 1000, LOCK_RETRY_MS = 5 };
+static const char magic[8] = {'v', 'x', 'c', ' ', 'n', 'o', 'd', 'e'};
+
+void vxc_identity_path(const struct vxc_identity *identity, const char *name, char out[1200])
+{
+    (void)snprintf(out, 1200, "%s/%s", identity->path, name);
+}
+
+static int failed(struct vxc_error *err, const char *what, const char *path)
+{
+    /* a path that cannot be is a mistake of the configuration, not of the disk */
+    int code = errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG || errno == ELOOP
+                   ? VXC_EINVAL
+                   : vxc_error_from_errno(errno);
+    const char *advice =
+        code == VXC_ENOSPC      ? "; free disk space or choose another --data"
+        : code == VXC_EREADONLY ? "; make it writable for this user or choose another --data"
+        : code == VXC_EINVAL
+            ? "; --data must be a directory, or a new name in an existing directory"
+            : "";
+
+    return vxc_error_set(err, code, "%s %s: %s%s", what, path, strerror(errno), advice);
+}
+
+int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *err)
+{
+    int dir = open(identity->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rv = 0;
+
+    if (dir < 0 || fsync(dir) != 0) {
+        rv = failed(err, "cannot fsync", identity->path);
+    }
+    if (dir >= 0) {
+        (void)close(dir); /* only read from */
+    }
+    return rv;
+}
+
+/* Writes a small file so that whoever reads it sees it whole or not at all; durable: also after a
+ * power cut. */
+static int write_whole(const struct vxc_identity *identity, const char *name, const void *bytes,
+                       size_t size, bool durable, struct vxc_error *err)
+{
+    char path[1200];
+    char part[1210];
+    int fd;
+    bool written;
+
+    vxc_identity_path(identity, name, path);
+    (void)snprintf(part, sizeof part, "%s.part", path);
+    fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return failed(err, "cannot write", part);
+    }
+    written = vxc_disk_write(fd, 0, bytes, size) == 0 && (!durable || fsync(fd) == 0);
+    if (close(fd) != 0 || !written || rename(part, path) != 0) {
+        int rv = failed(err, "cannot write", path);
+        (void)unlink(part); /* the error that matters is already told */
+        return rv;
+    }
+    return durable ? vxc_identity_flush(identity, err) : 0;
+}
+
+/* Replaces the content of an existing file without a new block or inode. */
+static bool overwrite(int fd, const void *bytes, size_t size)
+{
+    return vxc_disk_write(fd, 0, bytes, size) == 0 && ftruncate(fd, (off_t)size) == 0;
+}
+
+static bool overwrite_file(const char *path, const void *bytes, size_t size, bool durable)
+{
+    const int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    const bool written = fd >= 0 && overwrite(fd, bytes, size) && (!durable || fsync(fd) == 0);
+
+    return fd >= 0 && close(fd) == 0 && written;
+}
+
+/* For files that remain between starts. On a full disk the file is overwritten in place, which is
+ * atomic too if it fits one sector. */
+static int rewrite(const struct vxc_identity *identity, const char *name, const void *bytes,
+                   size_t size, bool durable, struct vxc_error *err)
+{
+    const int rv = write_whole(identity, name, bytes, size, durable, err);
+    char path[1200];
+
+    vxc_identity_path(identity, name, path);
+    if (rv != VXC_ENOSPC || size > SECTOR_SIZE || !overwrite_file(path, bytes, size, durable)) {
+        return rv;
+    }
+    return durable ? vxc_identity_flush(identity, err) : 0;
+}
+
+/* The files "endpoint" and "clean" never exist together. They are one file that is renamed, so that
+ * no other program can take its block or inode. Returns whether the file existed. */
+static bool move_to_spare(const struct vxc_identity *identity, const char *name)
+{
+    char path[1200];
+    char spare[1200];
+
+    vxc_identity_path(identity, name, path);
+    vxc_identity_path(identity, "spare", spare);
+    return rename(path, spare) == 0 || unlink(path) == 0;
+}
+
+static int write_from_spare(const struct vxc_identity *identity, const char *name, const char *text,
+                            bool durable, struct vxc_error *err)
+{
+    char path[1200];
+    char spare[1200];
+
+    vxc_identity_path(identity, name, path);
+    vxc_identity_path(identity, "spare", spare);
+    if (overwrite_file(spare, text, strlen(text), durable) && rename(spare, path) == 0) {
+        return durable ? vxc_identity_flush(identity, err) : 0;
+    }
+    (void)unlink(spare); /* missing or unusable */
+    return rewrite(identity, name, text, strlen(text), durable, err);
+}
+
+/* Must precede the log and the state, which may preallocate all free space. */
+static void create_spare(const struct vxc_identity *identity)
+{
+    char spare[1200];
+
+    vxc_identity_path(identity, "spare", spare);
+    if (access(spare, F_OK) != 0) {
+        (void)write_whole(identity, "spare", "\n", 1, false, NULL); /* the disk may be full */
+    }
+}
+
+/* The process that holds the lock, from the file's text; 0 when it cannot be read. */
+static long holder(int fd)
+{
+    char text[32] = {0};
+
+    return pread(fd, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
+}
+
+/* A killed process holds its lock until the kernel is done with its memory, and nobody outside can
+ * see that it is dying. So a lock is asked for again for a second before somebody is believed to
+ * hold it. */
+static bool lock_file(int fd)
+{
+    const struct timespec pause = {.tv_nsec = LOCK_RETRY_MS * 1000000};
+
+    for (int waited_ms = 0; flock(fd, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_RETRY_MS) {
+        if (errno != EWOULDBLOCK || waited_ms >= LOCK_WAIT_MS) {
+            return false;
+        }
+        (void)nanosleep(&pause, NULL); /* cut short is fine */
+    }
+    return true;
+}
+
+static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
+{
+    char path[1200];
+    char text[32];
+    int fd;
+    int size;
+
+    vxc_identity_path(identity, "lock", path);
+    fd = vxc_fork_safe_open(AT_FDCWD, path, O_RDWR | O_CREAT);
+    if (fd < 0) {
+        return failed(err, "cannot open the lock file", path);
+    }
+    if (!lock_file(fd)) {
+        int rv = errno == EWOULDBLOCK ? 0 : failed(err, "cannot lock", path);
+        long pid = holder(fd);
+
+        (void)close(fd);
+        if (rv != 0) {
+            return rv;
+        }
+        return vxc_error_set(err, VXC_ELOCKED,
+                             "data directory %s is in use by another node (pid %ld); stop it or "
+                             "choose another --data",
+                             identity->path, pid);
+    }
+    size = snprintf(text, sizeof text, "%ld\n", (long)getpid());
+    /* The process id only serves an error message. */
+    if (!overwrite(fd, text, (size_t)size) && vxc_error_from_errno(errno) != VXC_ENOSPC) {
+        int rv = failed(err, "cannot write", path);
+        (void)close(fd);
+        return rv;
+    }
+    identity->lock_descriptor = fd;
+    return 0;
+}
+
+uint64_t vxc_identity_new_incarnation(void)
+{
+    const struct vxc_clock *clock = vxc_clock_system();
+    uint64_t incarnation = 0;
+
+    while (incarnation == 0) {
+        clock->random(clock->data, &incarnation, sizeof incarnation);
+    }
+    return incarnation;
+}
+
+/* A life of this directory begins: nothing may leave the node before that is durable. */
+static int begin_life(struct vxc_identity *identity, struct vxc_error *err)
+{
+    uint8_t raw[NODE_FILE_SIZE];
+
+    if (identity->incarnation == 0) {
+        identity->incarnation = vxc_identity_new_incarnation();
+    }
+    identity->life++;
+    memcpy(raw, magic, sizeof magic);
+    vxc_store_u32(raw + AT_FORMAT, NODE_FORMAT);
+    vxc_store_u64(raw + AT_NODE_ID, identity->node_id);
+    vxc_store_u64(raw + AT_INCARNATION, identity->incarnation);
+    vxc_store_u64(raw + AT_LIFE, identity->life);
+    vxc_store_u32(raw + sizeof raw - 4, vxc_crc32(0, raw, sizeof raw - 4));
+    return rewrite(identity, "node", raw, sizeof raw, true, err);
+}
+
+/* A directory without its identity file must be new: else the file was lost. */
+static bool holds_data(const struct vxc_identity *identity)
+{
+    static const char *const names[] = {"log", "vote", "state"};
+    char path[1200];
+
+    for (size_t i = 0; i < 3; i++) {
+        vxc_identity_path(identity, names[i], path);
+        if (access(path, F_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_sound(const uint8_t *raw, ssize_t size)
+{
+    return size >= NODE_FILE_SIZE_1 && memcmp(raw, magic, sizeof magic) == 0 &&
+           vxc_load_u32(raw + size - 4) == vxc_crc32(0, raw, (size_t)size - 4);
+}
+
+/* What the file says: whose data this is, and how often it was started. */
+static int take_node_file(struct vxc_identity *identity, const char *path, const uint8_t *raw,
+                          ssize_t size, struct vxc_error *err)
+{
+    uint32_t format = is_sound(raw, size) ? vxc_load_u32(raw + AT_FORMAT) : 0;
+
+    if (format > NODE_FORMAT) {
+        return vxc_error_set(err, VXC_EVERSION, "%s was written by a newer version (format %u)",
+                             path, format);
+    }
+    if (format == 0 || size != (format == 1 ? NODE_FILE_SIZE_1 : NODE_FILE_SIZE)) {
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "%s is corrupt (offset 0, %zd of %d bytes): this file identifies the "
+                             "node that owns the data; restore it from a copy",
+                             path, size, NODE_FILE_SIZE);
+    }
+    identity->node_id = vxc_load_u64(raw + AT_NODE_ID);
+    if (format > 1) {
+        identity->incarnation = vxc_load_u64(raw + AT_INCARNATION);
+        identity->life = vxc_load_u64(raw + AT_LIFE);
+    }
+    return 0;
+}
+
+int vxc_identity_read_file(const struct vxc_identity *identity, const char *name, uint8_t *bytes,
+                           size_t *size, struct vxc_error *err)
+{
+    char path[1200];
+    ssize_t got;
+    int fd;
+    int rv;
+
+    vxc_identity_path(identity, name, path);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return errno == ENOENT ? VXC_ENOTFOUND : failed(err, "cannot read", path);
+    }
+    got = read(fd, bytes, *size);
+    rv = got < 0 ? failed(err, "cannot read", path) : 0;
+    (void)close(fd); /* only read from */
+    *size = got < 0 ? 0 : (size_t)got;
+    return rv;
+}
+
+int vxc_identity_write_file(const struct vxc_identity *identity, const char *name,
+                            struct vxc_slice bytes, struct vxc_error *err)
+{
+    return write_whole(identity, name, bytes.data, bytes.size, true, err);
+}
+
+static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
+{
+    uint8_t raw[256]; /* room for what a newer version may write */
+    size_t size = sizeof raw;
+    char path[1200];
+    const int rv = vxc_identity_read_file(identity, "node", raw, &size, err);
+
+    vxc_identity_path(identity, "node", path);
+    if (rv != VXC_ENOTFOUND) {
+        return rv != 0 ? rv : take_node_file(identity, path, raw, (ssize_t)size, err);
+    }
+    if (holds_data(identity)) {
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "%s is missing although a log, vote or state exists, as after an "
+                             "interrupted restore: move the contents of the directory away, "
+                             "then restore a snapshot or replace the member",
+                             path);
+    }
+    identity->fresh = true;
+    return 0;
+}
+
+int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vxc_error *err)
+{
+    int rv;
+
+    memset(identity, 0, sizeof *identity);
+    identity->lock_descriptor = -1;
+    (void)snprintf(identity->path, sizeof identity->path, "%s", path);
+    if (mkdir(path, 0700) != 0 && errno != EEXIST) {
+        return failed(err, "cannot create the data directory", path);
+    }
+    /* A path that cannot be resolved is used as given. */
+    (void)vxc_path_resolve_links(path, identity->path, sizeof identity->path);
+    rv = take_lock(identity, err);
+    rv = rv != 0 ? rv : check_node_file(identity, err);
+    if (rv != 0) {
+        vxc_identity_close(identity, false);
+    }
+    return rv;
+}
+
+int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct vxc_error *err)
+{
+    const unsigned long long owner = identity->node_id;
+    int rv;
+
+    if (owner != 0 && owner != node_id) {
+        rv = vxc_error_set(
+            err, VXC_EFOREIGN,
+            "%s belongs to node %llu, not to node %llu: pass --node-id %llu or another --data",
+            identity->path, owner, (unsigned long long)node_id, owner);
+    } else {
+        identity->node_id = node_id;
+        rv = begin_life(identity, err);
+    }
+    if (rv == 0) {
+        vxc_identity_remove_endpoint(identity); /* left by a killed process */
+        identity->clean = move_to_spare(identity, "clean");
+        create_spare(identity);
+    } else {
+        vxc_identity_close(identity, false);
+    }
+    return rv;
+}
+
+int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *identity,
+                      struct vxc_error *err)
+{
+    const int rv = vxc_identity_lock(path, identity, err);
+
+    return rv != 0 ? rv : vxc_identity_claim(identity, node_id, err);
+}
+
+void vxc_identity_close(struct vxc_identity *identity, bool clean)
+{
+    if (identity->lock_descriptor < 0) {
+        return;
+    }
+    if (clean) {
+        /* without it the state is walked */
+        (void)write_from_spare(identity, "clean", "clean\n", true, NULL);
+    }
+    vxc_fork_safe_unlock(identity->lock_descriptor);
+    identity->lock_descriptor = -1;
+}
+
+int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char *endpoint,
+                                struct vxc_error *err)
+{
+    char line[160];
+    char both[192];
+    int rv;
+
+    (void)snprintf(line, sizeof line, "%s\n", endpoint);
+    rv = write_from_spare(identity, "endpoint", line, false, err); /* obsolete after a crash */
+    if (rv == VXC_ENOSPC) {
+        /* The lock file has a block already. Without the address, no client could delete data. */
+        (void)snprintf(both, sizeof both, "%ld\n%s", (long)getpid(), line);
+        (void)overwrite(identity->lock_descriptor, both, strlen(both)); /* the caller retries */
+    }
+    return rv;
+}
+
+void vxc_identity_remove_endpoint(const struct vxc_identity *identity)
+{
+    (void)move_to_spare(identity, "endpoint"); /* it need not exist */
+}
+
+void vxc_identity_read_line(const struct vxc_identity *identity, const char *name, char *line,
+                            size_t size)
+{
+    size_t got = size - 1;
+
+    if (vxc_identity_read_file(identity, name, (uint8_t *)line, &got, NULL) != 0) {
+        got = 0;
+    }
+    line[got] = '\0';
+    line[strcspn(line, "\n")] = '\0';
+}
+
+void vxc_identity_write_line(const struct vxc_identity *identity, const char *name,
+                             const char *line)
+{
+    struct vxc_buffer bytes = {0};
+
+    if (vxc_buffer_append(&bytes, line, strlen(line)) == 0 &&
+        vxc_buffer_append(&bytes, "\n", 1) == 0) {
+        (void)rewrite(identity, name, bytes.data, bytes.size, false, NULL);
+    }
+    vxc_buffer_free(&bytes);
+}
+
+uint16_t vxc_identity_read_port(const struct vxc_identity *identity)
+{
+    char line[16];
+    unsigned long port;
+
+    vxc_identity_read_line(identity, "port", line, sizeof line);
+    port = strtoul(line, NULL, 10); /* 0 when it is none */
+    return port <= UINT16_MAX ? (uint16_t)port : 0;
+}
+
+void vxc_identity_write_port(const struct vxc_identity *identity, uint16_t port)
+{
+    char line[16];
+
+    (void)snprintf(line, sizeof line, "%u", port);
+    if (vxc_identity_read_port(identity) != port) {
+        vxc_identity_write_line(identity, "port", line);
+    }
+}
+
+void vxc_identity_write_peers(const struct vxc_identity *identity, const char *peers)
+{
+    vxc_identity_write_line(identity, "peers", peers);
+}
+
+void vxc_identity_read_peers(const struct vxc_identity *identity, char *peers, size_t size)
+{
+    vxc_identity_read_line(identity, "peers", peers, size);
+}
+
+void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t began_s)
+{
+    char path[1200];
+    char line[24];
+
+    if (began_s != 0) {
+        (void)snprintf(line, sizeof line, "%llu", (unsigned long long)began_s);
+        vxc_identity_write_line(identity, "alone", line);
+        return;
+    }
+    vxc_identity_path(identity, "alone", path);
+    (void)unlink(path); /* absent is as good */
+}
+
+uint64_t vxc_identity_read_alone(const struct vxc_identity *identity)
+{
+    char line[24];
+
+    vxc_identity_read_line(identity, "alone", line, sizeof line);
+    return strtoull(line, NULL, 10); /* 0 when it is none */
+}

@@ -1,0 +1,39 @@
+/* DATA/lost-writes: entries that a failover did not keep, saved by a member that stays in the
+ * cluster before it follows the new epoch. Nothing reads them but vxc site lost-writes, and only an
+ * operator removes them.
+ *
+ *   lost-writes/epoch-E-after-A-last-L/log     the entries after index A, as a Raft log
+ *   lost-writes/epoch-E-after-A-last-L/state   the old state, if some of them were compacted
+ *
+ * A directory gets its name when it is complete and durable. Loop thread only, except for
+ * vxc_lost_writes_find(). */
+#ifndef VXC_NODE_DATA_LOST_WRITES_H
+#define VXC_NODE_DATA_LOST_WRITES_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define VXC_LOST_WRITES_DIRECTORY "lost-writes"
+
+struct vxc_node;
+
+struct vxc_lost_writes {
+    uint64_t epoch;       /* that replaced them */
+    uint64_t after, last; /* indexes */
+    char name[96];
+};
+
+/* The replica's on_discard; data is the node. */
+int vxc_node_on_discard(void *node, uint64_t index, uint64_t epoch);
+
+/* Before the snapshot in DATA/incoming, which ends in `term`, replaces the log: saves the entries
+ * that its history lacks. After a failure it must not be installed. */
+int vxc_node_save_lost_writes(struct vxc_node *node, uint64_t term, struct vxc_error *err);
+
+/* Advances *found, which starts zeroed, to the next directory in the order of epochs.
+ * VXC_ENOTFOUND without a text if there is none. */
+int vxc_lost_writes_find(const char *data, struct vxc_lost_writes *found, struct vxc_error *err);
+
+#endif

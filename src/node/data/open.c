@@ -1,0 +1,182 @@
+/* Opening what lies in the data directory: state, log and vote, and what of it is damaged how. */
+#include "base/clock.h"
+#include "base/memory.h"
+#include "consensus/recovery.h"
+#include "fsm/history.h"
+#include "node/lifecycle/reopen.h"
+#include "node/node_internal.h"
+#include "storage/disk/capacity.h"
+#include "storage/image/image_folder.h"
+#include "storage/log/log_pending.h"
+#include "storage/state/verify.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { COMPACT_TELL_MS = 5000 }; /* between two lines about how far it is */
+
+/* ---- the state ---- */
+
+/* The state is walked before it is believed: LMDB does not notice damage. */
+static int verify_state(struct vxc_node *n, const char *path, struct vxc_error *err)
+{
+    struct vxc_verify_report report;
+    int rv;
+
+    if (n->identity.fresh) {
+        return 0;
+    }
+    rv = vxc_verify_state(path, &report, err);
+    if (rv == VXC_ENOTFOUND) {
+        n->repair.absent = true;
+        return 0; /* killed before the first commit: the log has it all */
+    }
+    if (rv == 0) {
+        n->verified_rows = report.rows;
+    }
+    return rv;
+}
+
+/* The file of a state that has shrunk becomes smaller. That takes a second per gigabyte of rows or
+ * so, and a start that takes long says how far it is. */
+static void on_compact(void *data, const struct vxc_store_compaction *news)
+{
+    struct vxc_node *n = data;
+    const uint64_t now_ms = vxc_clock_now_ms();
+
+    if (news->finished) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_STATE_COMPACTED,
+                         "bytes=%" PRIu64 " before=%" PRIu64, news->after, news->before);
+    } else if (n->compact_told_ms == 0) {
+        n->compact_told_ms = now_ms; /* the first step: it may be the last as well */
+    } else if (now_ms - n->compact_told_ms >= COMPACT_TELL_MS) {
+        n->compact_told_ms = now_ms;
+        vxc_logger_event(&n->logger, VXC_LOGGED_STATE_COMPACTING, "done=%" PRIu64 " of=%" PRIu64,
+                         news->done, news->after);
+    }
+}
+
+static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
+{
+    const struct vxc_capacity disk = vxc_capacity_of(n->identity.path);
+    const struct vxc_store_options options = {.reserve_bytes = vxc_capacity_reserve_bytes(disk),
+                                              .buffer_bytes_max = n->budget.commit,
+                                              .synchronous = n->options.apply_each,
+                                              .compacts = verify, /* not while clients wait */
+                                              .on_compact = on_compact,
+                                              .data_of_compact = n};
+    char path[1200];
+    int rv = 0;
+
+    vxc_identity_path(&n->identity, "state", path);
+    if (verify) {
+        rv = verify_state(n, path, err);
+    }
+    rv = rv != 0 ? rv : vxc_store_open(path, &options, &n->store, err);
+    n->repair.damaged = rv == VXC_ECORRUPT;
+    return rv;
+}
+
+/* ---- log and vote ---- */
+
+static bool on_pending_write(void *data, const char *name, bool report)
+{
+    struct vxc_node *n = data;
+
+    if (report) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_LOG_WRITE_AWAITED,
+                         "file=\"%s/log/%s\" why=\"an earlier process can still write to it\"",
+                         n->identity.path, name);
+    }
+    return atomic_load(&n->stops_asked) == 0;
+}
+
+int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err)
+{
+    char path[1200];
+
+    vxc_identity_path(&n->identity, "log", path);
+    return vxc_log_await_pending(path, err, n, on_pending_write);
+}
+
+int vxc_node_open_log(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error *err)
+{
+    const struct vxc_log_options options = {
+        .node_id = n->options.node_id,
+        .segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(n->identity.path))};
+    char path[1200];
+    int rv = 0;
+
+    if (n->log == NULL) {
+        vxc_identity_path(&n->identity, "log", path);
+        rv = vxc_log_open(path, &options, &n->log, err);
+    }
+    if (rv == 0 && n->vote == NULL) {
+        /* a vote that is gone beside a log is a forgotten vote */
+        vxc_identity_path(&n->identity, "vote", path);
+        rv = vxc_vote_open(path, vxc_log_last_index(n->log) == 0, n->options.node_id, &n->vote,
+                           vote, err);
+        if (rv == VXC_ENOTFOUND) {
+            rv = vxc_error_set(err, VXC_ECORRUPT,
+                               "%s: the vote is missing although the Raft log exists, so this node "
+                               "could vote twice in one term",
+                               path);
+        }
+    }
+    return rv;
+}
+
+/* ---- all of it ---- */
+
+/* A long replay asks for most rows of a state in no order; one that fits memory is read as a
+ * whole. */
+static void preload(struct vxc_node *n)
+{
+    const uint64_t applied_index = vxc_store_meta(n->store)->applied_index;
+    struct vxc_store_stats stats;
+
+    vxc_store_stats(n->store, &stats);
+    if (vxc_log_bytes_after(n->log, applied_index) >= VXC_PRELOAD_LOG_BYTES &&
+        stats.file_bytes / 2 <= n->budget.clean) { /* half is rows, about */
+        vxc_table_preload(n->table, n->verified_rows);
+    }
+}
+
+int vxc_node_open_storage(struct vxc_node *n, bool verify, struct vxc_vote *vote,
+                          struct vxc_error *err)
+{
+    int rv = open_state(n, verify, err);
+
+    rv = rv != 0 ? rv : vxc_node_open_log(n, vote, err);
+    if (rv == 0) { /* one that ends before the log is a loss that a peer can make good */
+        rv = vxc_recovery_check_state(n->log, vxc_store_meta(n->store), err);
+        n->repair.damaged = rv != 0;
+    }
+    if (rv == 0 && vxc_table_create(n->store, n->budget.clean, &n->table) != 0) {
+        rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    if (rv == 0) {
+        preload(n);
+        rv = vxc_fsm_create(n->table, &n->fsm, err);
+    }
+    if (rv == 0) {
+        vxc_history_set_limit(n->fsm, n->budget.history);
+    }
+    return rv;
+}
+
+int vxc_node_open_snapshots(struct vxc_node *n, struct vxc_error *err)
+{
+    struct vxc_snapshots_options options = {.store = n->store,
+                                            .clock = n->clock,
+                                            .logger = &n->logger,
+                                            .node_id = n->options.node_id,
+                                            .data = n,
+                                            .on_corrupt = vxc_node_on_corrupt_snapshot};
+    char path[1200];
+
+    vxc_identity_path(&n->identity, "snapshots", path);
+    options.folder = path;
+    options.origin = vxc_image_origin(n->identity.incarnation);
+    return vxc_snapshots_create(&options, &n->snapshots, err);
+}

@@ -1,0 +1,50 @@
+#include "node/data/state_format.h"
+
+#include "fsm/format.h"
+#include "node/node_internal.h"
+
+unsigned vxc_node_held_format(const struct vxc_node *n)
+{
+    return n->options.state_format < VXC_FORMAT_LATEST ? (unsigned)n->options.state_format : 0;
+}
+
+int vxc_node_check_format(struct vxc_node *n, struct vxc_error *err)
+{
+    const unsigned held = vxc_node_held_format(n);
+
+    n->logged_format = n->fsm != NULL ? vxc_fsm_format(n->fsm) : VXC_FORMAT_LISTS;
+    if (held == 0) {
+        return 0;
+    }
+    if (n->logged_format > held) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "state-format is %u, but %.200s already has state format %u, and a "
+                             "migration cannot be undone: remove the option, or restore a snapshot "
+                             "from before the migration (docs/upgrade.md)",
+                             held, n->identity.path, n->logged_format);
+    }
+    vxc_logger_event(&n->logger, VXC_LOGGED_STATE_FORMAT_HELD, "held=%u latest=%d", held,
+                     VXC_FORMAT_LATEST);
+    return 0;
+}
+
+void vxc_node_log_format(struct vxc_node *n)
+{
+    const unsigned format = n->fsm != NULL ? vxc_fsm_format(n->fsm) : 0;
+    const unsigned held = vxc_node_held_format(n);
+
+    if (format <= n->logged_format) {
+        return;
+    }
+    vxc_logger_event(&n->logger, VXC_LOGGED_STATE_FORMAT_MIGRATED,
+                     "from=%u to=%u oldest_release=%s", n->logged_format, format,
+                     vxc_format_oldest_release(format));
+    /* The node keeps running: the quorum may already depend on it. */
+    if (held != 0 && format > held) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_STATE_FORMAT_NOT_HELD,
+                         "held=%u format=%u; the cluster had already migrated: remove the option "
+                         "state-format before the next start",
+                         held, format);
+    }
+    n->logged_format = format;
+}

@@ -1,0 +1,85 @@
+/* The judgement of what comes to an end: room on the disk, bounds; and of the clock. */
+#include "node/health/internal.h"
+
+#include "base/limits.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* Little is a tenth of a small disk, and so much of a large one. Once told, it is over with a
+ * quarter more. */
+static bool is_low(const struct vxc_health *h, const struct vxc_health_sight *s)
+{
+    const uint64_t tenth = s->volume_bytes / 10;
+    const uint64_t little = tenth < VXC_HEALTH_ROOM_BYTES ? tenth : VXC_HEALTH_ROOM_BYTES;
+
+    return s->free_bytes < little + (h->low.told ? little / 4 : 0);
+}
+
+static void judge_room(struct vxc_health *h, const struct vxc_health_sight *s, uint64_t now_ms)
+{
+    if (s->volume_bytes == 0) {
+        return; /* not known */
+    }
+    switch (vxc_episode_follow(&h->low, is_low(h, s), now_ms, 0, VXC_HEALTH_QUIET_MS)) {
+    case VXC_NEWS_BEGINS:
+        vxc_logger_event(h->logger, VXC_LOGGED_DISK_LOW,
+                         "data=\"%s\" free_bytes=%" PRIu64 " of_bytes=%" PRIu64
+                         "; free disk space before writes are rejected",
+                         s->data, s->free_bytes, s->volume_bytes);
+        break;
+    case VXC_NEWS_ENDS:
+        vxc_logger_event(h->logger, VXC_LOGGED_DISK_ENOUGH,
+                         "data=\"%s\" free_bytes=%" PRIu64 " low_ms=%" PRIu64, s->data,
+                         s->free_bytes, vxc_episode_ms(&h->low, now_ms));
+        break;
+    default:
+        break;
+    }
+}
+
+static void judge_bound(struct vxc_health *h, size_t i, const struct vxc_health_bound *b,
+                        uint64_t now_ms)
+{
+    struct vxc_episode *e = &h->bounds[i];
+    const uint64_t tenths = e->told ? 8 : 9;
+
+    switch (
+        vxc_episode_follow(e, b->used * 10 >= b->limit * tenths, now_ms, 0, VXC_HEALTH_QUIET_MS)) {
+    case VXC_NEWS_BEGINS:
+        vxc_logger_event(h->logger, VXC_LOGGED_BOUND_NEAR,
+                         "bound=%s used=%" PRIu64 " limit=%" PRIu64, b->name, b->used, b->limit);
+        break;
+    case VXC_NEWS_ENDS:
+        vxc_logger_event(h->logger, VXC_LOGGED_BOUND_FAR,
+                         "bound=%s used=%" PRIu64 " limit=%" PRIu64 " near_ms=%" PRIu64, b->name,
+                         b->used, b->limit, vxc_episode_ms(e, now_ms));
+        break;
+    default:
+        break;
+    }
+}
+
+/* Both clocks go on while a process stands still; a machine that was suspended wakes with another
+ * time, too. */
+static void judge_clock(struct vxc_health *h, const struct vxc_health_sight *s)
+{
+    const int64_t by_ms = s->wall_ahead_ms - h->wall_ahead_ms;
+
+    if (h->looked && llabs(by_ms) >= VXC_HEALTH_CLOCK_MS) {
+        vxc_logger_event(h->logger, VXC_LOGGED_CLOCK_JUMPED, "by_ms=%" PRId64, by_ms);
+    }
+    h->wall_ahead_ms = s->wall_ahead_ms;
+}
+
+void vxc_health_judge_bounds(struct vxc_health *h, const struct vxc_health_sight *s,
+                             uint64_t now_ms)
+{
+    judge_room(h, s, now_ms);
+    for (size_t i = 0; i < VXC_HEALTH_BOUNDS_MAX; i++) {
+        if (s->bounds[i].limit > 0) {
+            judge_bound(h, i, &s->bounds[i], now_ms);
+        }
+    }
+    judge_clock(h, s);
+}

@@ -1,0 +1,74 @@
+/* What the files of the judgement share; nobody else includes this. */
+#ifndef VXC_NODE_HEALTH_INTERNAL_H
+#define VXC_NODE_HEALTH_INTERNAL_H
+
+#include "base/limits.h"
+#include "base/site.h"
+#include "node/health/health.h"
+
+/* Something that lasts. It is told once it has lasted for `after_ms`, and is over when it has not
+ * been seen for `quiet_ms`. */
+struct vxc_episode {
+    bool seen; /* since since_ms, with pauses shorter than quiet_ms */
+    bool told;
+    uint64_t since_ms;
+    uint64_t last_ms; /* when it was last seen */
+};
+
+enum vxc_news { VXC_NEWS_NONE, VXC_NEWS_BEGINS, VXC_NEWS_ENDS };
+
+enum vxc_news vxc_episode_follow(struct vxc_episode *episode, bool is, uint64_t now_ms,
+                                 uint64_t after_ms, uint64_t quiet_ms);
+
+/* How long it has been there, or was there when it is over. */
+static inline uint64_t vxc_episode_ms(const struct vxc_episode *e, uint64_t now_ms)
+{
+    return now_ms - e->since_ms;
+}
+
+enum { VXC_HEALTH_PAST = VXC_HEALTH_BEHIND_MS / VXC_HEALTH_LOOK_MS };
+
+struct vxc_health {
+    const struct vxc_logger *logger;
+    bool looked; /* at least once */
+    uint64_t lacks_total;
+    uint64_t flush_us;         /* as last seen */
+    uint64_t state_stalled_ms; /* likewise */
+    struct vxc_episode full, slow, low;
+    struct vxc_episode leaderless;
+    struct vxc_episode bounds[VXC_HEALTH_BOUNDS_MAX];
+    int64_t wall_ahead_ms; /* of the clock that never goes back */
+    struct {
+        struct vxc_episode episode;
+        int pid;
+        uint64_t state;
+        int process;
+    } reader;
+    /* What was decided, look by look: a member that lacks what was decided long ago is behind. */
+    uint64_t committed[VXC_HEALTH_PAST];
+    uint64_t looks; /* as the primary, without a pause */
+    uint32_t member_count;
+    struct {
+        uint64_t id;
+        struct vxc_episode silence, lag;
+    } members[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t site_count;
+    struct {
+        char name[VXC_SITE_TEXT_SIZE];
+        struct vxc_episode lag;
+    } sites[VXC_CONFIGURATION_MEMBERS_MAX];
+};
+
+/* members.c */
+void vxc_health_judge_members(struct vxc_health *health, const struct vxc_health_sight *sight,
+                              uint64_t now_ms);
+/* sites.c */
+void vxc_health_judge_sites(struct vxc_health *health, const struct vxc_health_sight *sight,
+                            uint64_t now_ms);
+/* True from site_behind until site_caught_up. `site` may be NULL. */
+bool vxc_health_site_is_behind(const struct vxc_health *health, const char *site);
+/* bounds.c */
+void vxc_health_judge_bounds(struct vxc_health *health, const struct vxc_health_sight *sight,
+                             uint64_t now_ms);
+
+#endif

@@ -1,0 +1,326 @@
+/* The start of a node until it has its id; see discover.h. */
+#include "base/limits.h"
+#include "base/memory.h"
+#include "base/order.h"
+#include "cluster/discovery/formation.h"
+#include "node/lifecycle/discover.h"
+#include "node/node_internal.h"
+#include "wire/message.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define RECORD_FILE "discovery"
+
+enum { RECORD_SIZE_MAX = 8192 }; /* bytes; 16 founders with the longest addresses take 5.2 KiB */
+
+struct candidate {
+    struct vxc_node *node;
+    struct vxc_formation formation;
+    uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
+    struct vxc_error failure; /* of saving the record; nothing is answered afterwards */
+    uint64_t began_ms;
+    uint64_t listen_ms; /* from then, in which it founds no cluster */
+    uint64_t pause_ms;
+    char logged[VXC_ERROR_TEXT_MAX]; /* the reason that was logged last */
+    uint64_t logged_ms;
+};
+
+/* ---- the record ---- */
+
+/* Leaves *record zero if there is none. */
+static int load(const struct vxc_node *n, struct vxc_formation_record *record,
+                struct vxc_error *err)
+{
+    uint8_t bytes[RECORD_SIZE_MAX];
+    size_t size = sizeof bytes;
+    int rv = vxc_identity_read_file(&n->identity, RECORD_FILE, bytes, &size, err);
+
+    if (rv != 0) {
+        return rv == VXC_ENOTFOUND ? 0 : rv;
+    }
+    rv = vxc_formation_record_decode(vxc_slice(bytes, size), record);
+    return rv == 0 ? 0
+                   : vxc_error_set(err, rv,
+                                   "%s/" RECORD_FILE " %s: restart the node with an empty data "
+                                   "directory",
+                                   n->options.data,
+                                   rv == VXC_EVERSION ? "was written by a newer version"
+                                                      : "is corrupt");
+}
+
+static int save(const struct candidate *c, struct vxc_error *err)
+{
+    struct vxc_buffer bytes = {0};
+    const int rv = vxc_formation_record_encode(&c->formation.record, &bytes) != 0
+                       ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+                       : vxc_identity_write_file(&c->node->identity, RECORD_FILE,
+                                                 vxc_buffer_slice(&bytes), err);
+
+    vxc_buffer_free(&bytes);
+    return rv;
+}
+
+void vxc_node_forget_discovery(struct vxc_node *n)
+{
+    char path[1200];
+
+    vxc_identity_path(&n->identity, RECORD_FILE, path);
+    (void)unlink(path); /* otherwise at the next start */
+}
+
+/* ---- connections ---- */
+
+static void *on_open(void *data, struct vxc_conn *conn)
+{
+    (void)conn;
+    return data;
+}
+
+/* The reason stays in the log, because this client is not authenticated. */
+static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
+{
+    static const char text[] = "this node has an empty data directory and has not joined a cluster "
+                               "yet; see 'discovery waiting' in its server log";
+    struct candidate *c = data;
+
+    if (frame->kind == VXC_KIND_PEER_HELLO && c->listen_ms != 0) {
+        c->listen_ms = VXC_DISCOVERY_LISTEN_MS_MAX; /* it proves nothing, so it only delays */
+    }
+    if (frame->kind == VXC_KIND_PEER_DISCOVER && c->failure.code == 0) {
+        vxc_discovery_accept(c->node->discovery, conn, frame);
+        return;
+    }
+    /* Clients retry the same endpoint after VXC_EBUSY, and the next one after VXC_ENOTPRIMARY. */
+    vxc_peer_send_error(conn, frame->request_id,
+                        frame->kind < VXC_KIND_PEER_HELLO ? VXC_ENOTPRIMARY : VXC_EBUSY, text);
+    vxc_conn_cut(conn, VXC_EBUSY, text, true);
+}
+
+static void on_close(void *data, struct vxc_conn *conn, int code, const char *reason)
+{
+    (void)data, (void)conn, (void)code, (void)reason;
+}
+
+static void request(void *data, struct vxc_discovery_request *out)
+{
+    vxc_formation_request(&((const struct candidate *)data)->formation, out);
+}
+
+static void respond(void *data, const struct vxc_discovery_request *asked,
+                    struct vxc_discovery_response *out)
+{
+    struct candidate *c = data;
+
+    vxc_formation_hear(&c->formation, asked);
+    vxc_formation_respond(&c->formation, out);
+}
+
+static void also_ask(void *data, struct vxc_cluster_spec *extra)
+{
+    const struct candidate *c = data;
+
+    memcpy(extra->members[extra->count++].address, c->formation.contact.address,
+           VXC_ADDRESS_TEXT_MAX);
+}
+
+/* ---- rounds ---- */
+
+/* A node on all interfaces is best reached where --discover leads to it. */
+static void find_own_address(struct candidate *c, const struct vxc_discovery_answer *answers,
+                             size_t count)
+{
+    bool spans_machines = false;
+
+    for (size_t i = 0; i < count; i++) {
+        spans_machines = spans_machines || !vxc_address_is_loopback(answers[i].address);
+    }
+    for (size_t i = count; c->node->reached_is_guess && i > 0; i--) {
+        if (answers[i - 1].error.code == 0 && answers[i - 1].response.life == c->formation.life &&
+            !(spans_machines && vxc_address_is_loopback(answers[i - 1].name))) {
+            memcpy(c->formation.address, answers[i - 1].name, sizeof c->formation.address);
+        }
+    }
+    if (c->formation.address[0] == '\0') {
+        memcpy(c->formation.address, c->node->reached, sizeof c->formation.address);
+    }
+}
+
+/* Reasons change quickly during a normal start, which needs no warnings. */
+static void log_reason(struct candidate *c, uint64_t now_ms)
+{
+    const bool is_new = strcmp(c->logged, c->formation.reason) != 0;
+
+    if (now_ms - c->logged_ms >= (is_new ? VXC_DISCOVERY_LOG_MS : VXC_DISCOVERY_LOG_REPEAT_MS)) {
+        memcpy(c->logged, c->formation.reason, sizeof c->logged);
+        c->logged_ms = now_ms;
+        vxc_logger_event(&c->node->logger, VXC_LOGGED_DISCOVERY_WAITING, "reason=\"%s\"",
+                         c->logged);
+    }
+}
+
+static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers, size_t count)
+{
+    struct candidate *c = data;
+    char before[sizeof c->formation.reason];
+
+    if (c->failure.code != 0 || c->formation.record.node_id != 0) {
+        return VXC_DISCOVERY_PAUSE_MS_MAX; /* the loop is about to stop */
+    }
+    memcpy(before, c->formation.reason, sizeof before);
+    find_own_address(c, answers, count);
+    c->formation.is_listening = vxc_clock_ms(c->node->clock) < c->began_ms + c->listen_ms;
+    if (vxc_formation_decide(&c->formation, answers, count) == VXC_FORMATION_WAIT) {
+        log_reason(c, vxc_clock_ms(c->node->clock));
+    } else {
+        (void)save(c, &c->failure); /* the turn checks it */
+    }
+    c->pause_ms = strcmp(before, c->formation.reason) != 0
+                      ? VXC_DISCOVERY_PAUSE_MS_MIN
+                      : vxc_min_u64(c->pause_ms + c->pause_ms / 4, VXC_DISCOVERY_PAUSE_MS_MAX);
+    return c->pause_ms;
+}
+
+static uint64_t on_turn(void *data)
+{
+    struct candidate *c = data;
+    struct vxc_node *n = c->node;
+    const uint64_t wait_ms = vxc_discovery_turn(n->discovery);
+
+    vxc_listener_flush(n->listener);
+    vxc_node_turn_tls(n);
+    if (c->failure.code != 0 || c->formation.record.node_id != 0 ||
+        atomic_load(&n->stops_asked) > 0) {
+        vxc_loop_stop(n->loop);
+    }
+    return wait_ms;
+}
+
+static int run_rounds(struct candidate *c, struct vxc_error *err)
+{
+    struct vxc_node *n = c->node;
+    const struct vxc_discovery_options hooks = {.data = c,
+                                                .request = request,
+                                                .respond = respond,
+                                                .also_ask = also_ask,
+                                                .on_round = on_round};
+    struct vxc_pipe_guard guard;
+    int rv = vxc_node_listen(
+        n,
+        &(struct vxc_conn_hooks){.data = c,
+                                 .on_open = on_open,
+                                 .on_frame = on_frame,
+                                 .on_close = on_close,
+                                 .frame_size_max = VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX},
+        err);
+
+    rv = rv != 0 ? rv : vxc_node_open_discovery(n, &hooks, err);
+    vxc_pipe_guard_begin(&guard);
+    if (rv == 0) {
+        if (!n->reached_is_guess) { /* a guess is the last resort, after the first round */
+            find_own_address(c, NULL, 0);
+        }
+        vxc_loop_on_turn(n->loop, on_turn, c);
+        vxc_loop_run(n->loop);
+        vxc_loop_on_turn(n->loop, NULL, NULL);
+    }
+    vxc_discovery_free(n->discovery);
+    n->discovery = NULL;
+    if (n->listener != NULL) { /* its remaining calls of on_close do not touch `c` */
+        vxc_listener_close(n->listener);
+        n->listener = NULL;
+    }
+    vxc_pipe_guard_end(&guard);
+    n->address[0] = '\0';
+    n->reached_is_guess = false;
+    return rv;
+}
+
+static int discover(struct candidate *c, struct vxc_error *err)
+{
+    struct vxc_node *n = c->node;
+    struct vxc_formation *f = &c->formation;
+    char id[VXC_CLUSTER_ID_TEXT_SIZE];
+    int rv = 0;
+
+    f->expect = (uint32_t)n->options.expect;
+    f->pinned_id = vxc_node_pinned_id(n, c->pinned_id) ? c->pinned_id : NULL;
+    vxc_site_copy(f->site, vxc_slice_of_string(n->options.site));
+    c->began_ms = c->logged_ms = vxc_clock_ms(n->clock);
+    c->listen_ms = n->secret.size > 0 ? VXC_DISCOVERY_LISTEN_MS : 0;
+    while (f->life == 0) {
+        n->clock->random(n->clock->data, &f->life, sizeof f->life);
+    }
+    if (f->record.incarnation == 0) {
+        f->record.incarnation = vxc_identity_new_incarnation();
+        rv = save(c, err);
+    }
+    rv = rv != 0 ? rv : run_rounds(c, err);
+    if (rv != 0) {
+        return rv;
+    }
+    if (c->failure.code != 0) {
+        return vxc_error_set(err, c->failure.code, "%s", c->failure.text);
+    }
+    if (f->record.node_id == 0) {
+        return vxc_error_set(err, VXC_ECANCELED, "the node was stopped before it found a cluster");
+    }
+    vxc_cluster_id_text(f->record.cluster_id, id);
+    n->logger.node_id = f->record.node_id;
+    vxc_logger_event(&n->logger, VXC_LOGGED_DISCOVERY_FINISHED, "cluster_id=%s founder=%s", id,
+                     f->record.promised.count > 0 ? "true" : "false");
+    return 0;
+}
+
+/* ---- the identity ---- */
+
+static int identify(struct candidate *c, struct vxc_error *err)
+{
+    struct vxc_node *n = c->node;
+    const struct vxc_formation_record *record = &c->formation.record;
+    const bool discovers = n->options.discover[0] != '\0';
+    int rv = load(n, &c->formation.record, err);
+
+    if (discovers && n->options.port == 0) {
+        const uint16_t recorded = vxc_identity_read_port(&n->identity);
+
+        n->options.port = recorded != 0 ? recorded : VXC_DISCOVERY_PORT;
+    }
+    rv = rv != 0 ? rv : vxc_config_discover(&n->options, &n->discover_names, err);
+    if (rv == 0 && discovers && n->identity.fresh && record->node_id == 0) {
+        rv = discover(c, err);
+    }
+    if (rv != 0) {
+        return rv;
+    }
+    if (record->node_id != 0 && n->identity.fresh) {
+        n->identity.node_id = record->node_id;
+        n->identity.incarnation = record->incarnation;
+    }
+    if (record->node_id != 0 && record->incarnation == n->identity.incarnation) {
+        n->discovered.has_cluster_id = true;
+        memcpy(n->discovered.cluster_id, record->cluster_id, sizeof record->cluster_id);
+        n->spec = record->addresses;
+    }
+    if (discovers) {
+        n->options.node_id = n->identity.node_id;
+        n->logger.node_id = n->identity.node_id;
+    }
+    return vxc_identity_claim(&n->identity, n->options.node_id, err);
+}
+
+int vxc_node_identify(struct vxc_node *n, struct vxc_error *err)
+{
+    struct candidate *c = vxc_calloc(1, sizeof *c);
+    int rv;
+
+    if (c == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    c->node = n;
+    rv = identify(c, err);
+    vxc_free(c);
+    return rv;
+}

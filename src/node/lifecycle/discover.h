@@ -1,0 +1,36 @@
+/* --discover in a node.
+ *
+ * With an empty data directory, the start first runs the node as a candidate (candidate.c): it
+ * listens, but opens no storage, until discovery has given it a node id and a cluster id. Both
+ * are saved in DATA/discovery, which stands in for the options --node-id and --initial-cluster
+ * or --join until the cluster id is in the vote. A node with data takes its id from the
+ * directory.
+ *
+ * A running node (discover.c) responds to candidates, and with --discover keeps asking the same
+ * names. That is how a standby is promoted, members with new addresses are found, and a second
+ * cluster is reported. */
+#ifndef VXC_NODE_LIFECYCLE_DISCOVER_H
+#define VXC_NODE_LIFECYCLE_DISCOVER_H
+
+#include "cluster/discovery/discovery.h"
+
+struct vxc_node;
+
+/* ---- candidate.c ---- */
+
+/* Part of the start, with the directory locked: determines the node id and begins the identity.
+ * With --discover and an empty directory it blocks until there is a cluster, or until the node is
+ * stopped (VXC_ECANCELED). */
+int vxc_node_identify(struct vxc_node *node, struct vxc_error *err);
+/* Deletes DATA/discovery, once the vote has the cluster id. */
+void vxc_node_forget_discovery(struct vxc_node *node);
+
+/* ---- discover.c ---- */
+
+/* Creates node->discovery on the open listener with these three callbacks of `hooks`. */
+int vxc_node_open_discovery(struct vxc_node *node, const struct vxc_discovery_options *hooks,
+                            struct vxc_error *err);
+/* The same for a member. */
+int vxc_node_open_member_discovery(struct vxc_node *node, struct vxc_error *err);
+
+#endif

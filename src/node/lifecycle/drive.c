@@ -1,0 +1,291 @@
+/* Who drives a node, and what a turn is. */
+#include "base/check.h"
+#include "base/order.h"
+#include "base/thread.h"
+#include "node/data/state_format.h"
+#include "node/lifecycle/discover.h"
+#include "node/lifecycle/reopen.h"
+#include "node/node_internal.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <time.h>
+#include <unistd.h>
+
+/* ---- one turn of the loop ---- */
+
+/* It cannot go on: whoever drives it is told by vxc_node_ended(). */
+static void end_because(struct vxc_node *n, int code, const char *text)
+{
+    (void)vxc_error_set(&n->ended, code, "%s", text);
+    vxc_logger_event(&n->logger, VXC_LOGGED_NODE_ENDS, "code=%s reason=\"%s\"",
+                     vxc_error_name(code), text);
+}
+
+/* The vote is bound to the cluster once that has an id; a node that its cluster refuses may have
+ * forgotten a vote, so it ends before it could vote again. */
+static bool must_end(struct vxc_node *n)
+{
+    const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
+    struct vxc_error err = {0};
+
+    vxc_node_record_fence(n);
+    if (refused != NULL && n->discover_names.count > 0) {
+        (void)vxc_error_set(&err, refused->code,
+                            "%.380s (with --discover, keep the options: the node joins again once "
+                            "its data directory is empty)",
+                            refused->text);
+        end_because(n, err.code, err.text);
+    } else if (refused != NULL) {
+        end_because(n, refused->code, refused->text);
+    } else if (!n->vote_bound && n->fsm != NULL && vxc_fsm_bootstrapped(n->fsm)) {
+        int rv = vxc_node_bind_vote(n, &err);
+
+        if (rv != 0 && rv != VXC_ENOSPC) { /* without space it is tried again */
+            end_because(n, rv, err.text);
+        }
+    }
+    return n->ended.code != 0;
+}
+
+/* A node whose state is being repaired has no replica, and nothing for clients. */
+static uint64_t turn_replica(struct vxc_node *n)
+{
+    if (n->replica == NULL) {
+        return UINT64_MAX;
+    }
+    vxc_snapshots_pace(n->snapshots, vxc_fsm_work(n->fsm));
+    return vxc_min_u64(vxc_snapshots_turn(n->snapshots, n->replica), vxc_replica_turn(n->replica));
+}
+
+/* Everything that was read in this turn is submitted, applied and answered here. */
+uint64_t vxc_node_on_turn(void *data)
+{
+    struct vxc_node *n = data;
+    uint64_t wait_ms;
+
+    vxc_mailbox_open(n->mailbox);
+    wait_ms = vxc_gateway_turn(n->gateway);
+    wait_ms = vxc_min_u64(wait_ms, turn_replica(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_endpoint(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_images(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_discovery_turn(n->discovery));
+    wait_ms = vxc_min_u64(wait_ms, vxc_cluster_turn(n->cluster));
+    vxc_listener_admit(n->listener, !vxc_node_takes_requests(n) || vxc_gateway_full(n->gateway) ? 0
+                                    : n->replica == NULL
+                                        ? 100
+                                        : vxc_replica_admission_percent(n->replica));
+    wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(n->gateway));
+    vxc_listener_flush(n->listener);
+    vxc_node_turn_tls(n);
+    vxc_node_warn_of_access(n);
+    vxc_node_log_failover(n);
+    vxc_backups_turn(n->backups);
+    vxc_node_log_format(n);
+    if (must_end(n) || vxc_node_stop_turn(n, &wait_ms)) {
+        atomic_store(&n->stopped, true);
+        vxc_backups_cancel(n->backups);
+        vxc_loop_stop(n->loop);
+    }
+    return wait_ms;
+}
+
+/* ---- on a thread ---- */
+
+bool vxc_node_is_inherited(const struct vxc_node *n)
+{
+    return n->pid != 0 && n->pid != getpid();
+}
+
+void vxc_pipe_guard_begin(struct vxc_pipe_guard *guard)
+{
+    sigset_t pending;
+    sigset_t pipe;
+
+    (void)sigpending(&pending); /* none of these can fail */
+    guard->pending = sigismember(&pending, SIGPIPE) == 1;
+    (void)sigemptyset(&pipe);
+    (void)sigaddset(&pipe, SIGPIPE);
+    (void)pthread_sigmask(SIG_BLOCK, &pipe, &guard->before);
+}
+
+void vxc_pipe_guard_end(const struct vxc_pipe_guard *guard)
+{
+    const struct timespec now = {0};
+    sigset_t pipe;
+
+    (void)sigemptyset(&pipe);
+    (void)sigaddset(&pipe, SIGPIPE);
+    while (!guard->pending && sigtimedwait(&pipe, NULL, &now) < 0 && errno == EINTR) {
+        /* another signal came in between */
+    }
+    (void)pthread_sigmask(SIG_SETMASK, &guard->before, NULL);
+}
+
+static void drive(struct vxc_node *n)
+{
+    struct vxc_pipe_guard guard;
+
+    vxc_pipe_guard_begin(&guard);
+    vxc_mailbox_drive(n->mailbox);
+    vxc_probe_set_driver(&n->probe);
+    if (!atomic_load(&n->stopped)) {
+        vxc_loop_run(n->loop);
+    }
+    vxc_snapshots_cancel(
+        n->snapshots); /* who waits for one need not wait for the end of the node */
+    vxc_mailbox_end_run(n->mailbox);
+    vxc_pipe_guard_end(&guard);
+}
+
+int vxc_node_run(struct vxc_node *n)
+{
+    if (!n->started || vxc_node_is_inherited(n) || n->dispatching ||
+        !vxc_mailbox_begin_run(n->mailbox)) {
+        return VXC_EINVAL;
+    }
+    drive(n);
+    return 0;
+}
+
+static void *run(void *data)
+{
+    struct vxc_node *n = data;
+
+    (void)pthread_setname_np(pthread_self(), "vxc-node"); /* for people who look at threads */
+    drive(n);
+    return NULL;
+}
+
+int vxc_node_spawn(struct vxc_node *n, struct vxc_error *err)
+{
+    int rv;
+
+    if (vxc_node_is_inherited(n)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "the node belongs to the parent process; start it after the fork");
+    }
+    if (!n->started || n->dispatching || n->spawned || !vxc_mailbox_begin_run(n->mailbox)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             n->started ? "the node is already driven by a thread"
+                                        : "the node is not started");
+    }
+    rv = vxc_thread_create(&n->thread, run, n);
+    if (rv != 0) {
+        vxc_mailbox_end_run(n->mailbox);
+        return vxc_error_set(err, vxc_error_from_errno(rv), "cannot start a thread for the node");
+    }
+    n->spawned = true;
+    return 0;
+}
+
+void vxc_node_join(struct vxc_node *n)
+{
+    if (n->spawned && !vxc_node_is_inherited(n)) {
+        (void)pthread_join(n->thread, NULL); /* fails for no thread of ours */
+        n->spawned = false;
+    }
+}
+
+/* ---- in somebody else's loop ---- */
+
+int vxc_node_fd(const struct vxc_node *n)
+{
+    return vxc_loop_fd(n->loop);
+}
+
+int vxc_node_timeout_ms(struct vxc_node *n)
+{
+    return vxc_loop_timeout_ms(n->loop);
+}
+
+bool vxc_node_dispatch(struct vxc_node *n)
+{
+    struct vxc_pipe_guard guard;
+
+    if (vxc_node_is_inherited(n)) {
+        return false;
+    }
+    vxc_check(!n->dispatching); /* not from a callback */
+    if (!n->started || atomic_load(&n->stopped)) {
+        return false;
+    }
+    vxc_probe_set_driver(&n->probe);
+    n->dispatching = true;
+    vxc_pipe_guard_begin(&guard);
+    vxc_loop_dispatch(n->loop);
+    vxc_pipe_guard_end(&guard);
+    n->dispatching = false;
+    if (atomic_load(&n->stopped)) {
+        vxc_snapshots_cancel(n->snapshots);
+        return false;
+    }
+    return true;
+}
+
+/* ---- the end ---- */
+
+void vxc_node_stop(struct vxc_node *n)
+{
+    char path[1200];
+
+    if (atomic_load(&n->has_path)) { /* a start on another thread may not have set it yet */
+        vxc_identity_path(&n->identity, "state", path);
+        vxc_store_wait_no_more(path);
+    }
+    atomic_fetch_add(&n->stops_asked, 1);
+    vxc_loop_wake(n->loop);
+}
+
+static void on_stop_signal(void *data)
+{
+    vxc_node_stop(data);
+}
+
+int vxc_node_handle_signals(struct vxc_node *n)
+{
+    int rv = vxc_loop_signal(n->loop, SIGTERM, on_stop_signal, n);
+
+    return rv != 0 ? rv : vxc_loop_signal(n->loop, SIGINT, on_stop_signal, n);
+}
+
+/* ---- time ---- */
+
+struct judgement {
+    struct vxc_node *node;
+    uint64_t cleaned;
+};
+
+static void judge(void *data)
+{
+    struct judgement *j = data;
+    struct vxc_node *n = j->node;
+    struct vxc_gateway_stats stats;
+    uint64_t silent;
+
+    if (!atomic_load(&n->stopped)) { /* a node that is driven no longer hears nobody */
+        vxc_listener_sweep(n->listener);
+        vxc_gateway_judge(n->gateway);
+        vxc_loop_wake(n->loop); /* what was proposed goes out with the next turn */
+    }
+    vxc_gateway_stats(n->gateway, &stats);
+    silent = vxc_listener_silent_total(n->listener) + stats.sessions_silent_total;
+    j->cleaned = silent - n->silent_told;
+    n->silent_told = silent;
+}
+
+uint64_t vxc_node_process_timeouts(struct vxc_node *n)
+{
+    struct judgement j = {.node = n};
+
+    if (!n->started) {
+        return 0;
+    }
+    /* within a turn the sockets were just read; a loop of the caller's has to get there first */
+    if (!vxc_mailbox_is_run(n->mailbox)) {
+        (void)vxc_node_dispatch(n);
+    }
+    vxc_mailbox_call(n->mailbox, judge, &j);
+    return j.cleaned;
+}

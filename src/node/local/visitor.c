@@ -1,0 +1,90 @@
+#include "node/local/visitor.h"
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/memory.h"
+#include "node/local/local_client.h"
+#include "node/monitor/probe.h"
+#include "node/node_internal.h"
+
+#include <stdio.h>
+
+int vxc_visitor_authenticate(struct vxc_node *node, const struct vxc_visitor *visitor,
+                             struct vxc_visitor_identity *identity, struct vxc_error *err)
+{
+    const struct vxc_connection_who who = {.shown = visitor->shown,
+                                           .address = visitor->address,
+                                           .source = VXC_SOURCE_ADMIN_PORT,
+                                           .takes_no_place = true};
+    struct vxc_local_client *client;
+    const struct vxc_reply *reply;
+    int number;
+    int rv;
+
+    /* Without either, the connection would be one of this program, which may do everything. */
+    vxc_check(visitor->shown != NULL || visitor->token[0] != '\0');
+    client = vxc_local_client_open(node, &who, NULL);
+    if (client == NULL) {
+        return vxc_error_set(err, VXC_ENOMEM, "out of memory");
+    }
+    number = vxc_local_client_hello(client, vxc_text(visitor->token), vxc_text(""));
+    (void)vxc_local_client_wait(client, vxc_clock_now_ms() + VXC_PROBE_TIMEOUT_MS);
+    reply = vxc_local_client_reply(client, number);
+    rv = reply->code == 0 ? 0 : vxc_error_set(err, reply->code, "%s", reply->message);
+    if (rv == 0) {
+        (void)snprintf(identity->user, sizeof identity->user, "%.*s", (int)reply->value.size,
+                       (const char *)reply->value.data);
+        identity->levels = (uint8_t)reply->number;
+    }
+    vxc_local_client_close(client);
+    return rv;
+}
+
+void vxc_visitor_on_tls_reload(struct vxc_node *node, void *data, void (*on_reload)(void *data))
+{
+    node->tls.on_reload_data = data;
+    node->tls.on_reload = on_reload;
+}
+
+/* ---- the audit log ---- */
+
+enum { TEXT_SIZE = 256 }; /* bytes of a path or cause: more than the log shows */
+
+struct denial_letter {
+    struct vxc_letter letter; /* first */
+    struct vxc_node *node;
+    char user[VXC_USER_NAME_SIZE_MAX + 1]; /* "" = not authenticated */
+    char address[VXC_CONNECTION_ADDRESS_SIZE];
+    char path[TEXT_SIZE];
+    char cause[TEXT_SIZE];
+};
+
+static void open_denial(struct vxc_letter *letter)
+{
+    struct denial_letter *d = (struct denial_letter *)(void *)letter;
+    const struct vxc_http_denial denial = {.user = d->user[0] != '\0' ? d->user : NULL,
+                                           .address = d->address,
+                                           .path = d->path,
+                                           .cause = d->cause};
+
+    vxc_gateway_audit_http(d->node->gateway, &denial);
+    vxc_free(d);
+}
+
+void vxc_visitor_audit(struct vxc_node *node, const struct vxc_http_denial *denial)
+{
+    struct denial_letter *d = vxc_calloc(1, sizeof *d);
+
+    if (d == NULL) {
+        return; /* the request is refused all the same */
+    }
+    d->letter.open = open_denial;
+    d->node = node;
+    (void)snprintf(d->user, sizeof d->user, "%s", denial->user != NULL ? denial->user : "");
+    (void)snprintf(d->address, sizeof d->address, "%s", denial->address);
+    (void)snprintf(d->path, sizeof d->path, "%s", denial->path);
+    (void)snprintf(d->cause, sizeof d->cause, "%s", denial->cause);
+    if (!vxc_mailbox_post(node->mailbox, &d->letter)) {
+        vxc_free(d);
+    }
+}

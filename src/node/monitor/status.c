@@ -1,0 +1,634 @@
+/* The status of a node as one JSON object: who it is, where it stands, and how full everything is.
+ */
+#include "consensus/remote.h"
+#include "node/node_internal.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/statvfs.h>
+
+#include "base/json_string.h"
+#include "base/limits.h"
+#include "base/order.h"
+#include "node/config/config.h"
+#include "node/data/state_format.h"
+#include "node/health/health.h"
+#include "tls/context.h"
+
+/* A JSON object under construction; keys and formats are ours, texts are escaped. */
+struct writer {
+    struct vxc_buffer *out;
+    bool first;
+};
+
+static void put(struct writer *w, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+static void put(struct writer *w, const char *format, ...)
+{
+    char text[512];
+    va_list args;
+    int size;
+
+    va_start(args, format);
+    size = vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    if (size > 0) {
+        (void)vxc_buffer_append(w->out, text, (size_t)size); /* out of memory shortens a status */
+    }
+}
+
+static void key(struct writer *w, const char *name)
+{
+    put(w, "%s\"%s\":", w->first ? "" : ",", name);
+    w->first = false;
+}
+
+static void number(struct writer *w, const char *name, uint64_t value)
+{
+    key(w, name);
+    put(w, "%" PRIu64, value);
+}
+
+/* null for UINT64_MAX */
+static void optional(struct writer *w, const char *name, uint64_t value)
+{
+    key(w, name);
+    if (value == UINT64_MAX) {
+        put(w, "null");
+    } else {
+        put(w, "%" PRIu64, value);
+    }
+}
+
+static void truth(struct writer *w, const char *name, bool value)
+{
+    key(w, name);
+    put(w, value ? "true" : "false");
+}
+
+static void text(struct writer *w, const char *name, const char *value)
+{
+    key(w, name);
+    (void)vxc_json_append_string(w->out, vxc_slice_of_string(value), VXC_JSON_ESCAPES_NUMERIC);
+}
+
+static void open_object(struct writer *w, const char *name)
+{
+    key(w, name);
+    put(w, "{");
+    w->first = true;
+}
+
+static void close_object(struct writer *w)
+{
+    put(w, "}");
+    w->first = false;
+}
+
+static void bound(struct writer *w, const char *name, const char *unit, uint64_t limit,
+                  uint64_t used)
+{
+    open_object(w, name);
+    number(w, "limit", limit);
+    number(w, "used", used);
+    text(w, "unit", unit);
+    close_object(w);
+}
+
+/* Until when the certificate is good, and who does not use it. */
+static void put_tls(struct writer *w, const struct vxc_node *n)
+{
+    const char *last = "";
+    const uint32_t count = n->listener == NULL ? 0 : vxc_listener_clear_count(n->listener, &last);
+    char until[VXC_UTC_TEXT];
+
+    truth(w, "tls", vxc_node_is_secure(n));
+    if (vxc_node_is_secure(n)) {
+        const struct vxc_tls_expiry *expiry = vxc_tls_context_expiry(n->tls.server);
+
+        vxc_node_certificate_until(n, until);
+        text(w, "certificate_until", until);
+        text(w, "certificate_name", expiry->name);
+        truth(w, "certificate_is_authority", expiry->is_authority);
+        number(w, "clear_connections", count);
+        text(w, "last_clear_address", last);
+    }
+}
+
+/* Whether all peers agree on which cluster this is. */
+static void put_conflicts(struct writer *w, const struct vxc_node *n)
+{
+    const char *reason;
+
+    truth(w, "cluster_id_pinned", n->options.cluster_id[0] != '\0');
+    number(w, "expected_voters", n->options.expect); /* 0 without --discover */
+    truth(w, "discover_misses_cluster", n->discover_misses_cluster);
+    number(w, "cluster_conflicts", vxc_cluster_conflicts(n->cluster, &reason));
+    text(w, "cluster_conflict", reason);
+}
+
+static void put_identity(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s)
+{
+    char hex[VXC_CLUSTER_ID_TEXT_SIZE];
+
+    vxc_cluster_id_text(s->cluster_id, hex);
+    text(w, "version", vxc_version());
+    number(w, "node_id", s->node_id);
+    text(w, "cluster_id", hex);
+    put_conflicts(w, n);
+    key(w, "start_id");
+    put(w, "\"%016" PRIx64 "\"", n->life);
+    text(w, "address", n->address);
+    text(w, "data", n->options.data);
+    number(w, "clock_ms", n->clock->wall_us(n->clock->data) / 1000);
+    text(w, "apply", n->options.apply_each ? "each" : "fast");
+    key(w, "plaintext_on");
+    put(w, vxc_config_is_plaintext(&n->options) ? "\"%s\"" : "null", n->options.host);
+    put_tls(w, n);
+    text(w, "admin_name", n->options.admin_name);
+    truth(w, "require_auth", n->options.require_auth);
+    truth(w, "secret", n->options.secret_file[0] != '\0');
+}
+
+static void put_replica(struct writer *w, const struct vxc_node_stats *s)
+{
+    text(w, "role", s->role);
+    number(w, "term", s->term);
+    number(w, "primary_id", s->primary_id);
+    number(w, "commit_index", s->commit_index);
+    number(w, "applied_index", s->applied_index);
+    number(w, "lmdb_applied_index", s->lmdb_applied_index);
+    number(w, "synced_index", s->synced_index);
+    number(w, "last_index", s->last_index);
+    number(w, "durable_index", s->durable_index);
+    number(w, "log_first_index", s->log_first_index);
+    key(w, "state_digest");
+    put(w, "\"%016" PRIx64 "\"", s->state_digest);
+    number(w, "digest_index", s->digest_index);
+    number(w, "entries_total", s->entries_total);
+    number(w, "commands_total", s->commands_total);
+    truth(w, "no_space", s->no_space);
+    number(w, "cluster_time_ms", s->cluster_time_ms);
+    number(w, "admission_percent", s->admission_percent);
+}
+
+/* Silence is judged by the primary alone, whom every member answers; whoever this node has no
+ * connection to is unreachable for it. */
+static const char *role_of(const struct vxc_node *n, const struct vxc_replica_member *m,
+                           uint64_t primary_id, bool we_are_primary)
+{
+    bool other = m->id != n->options.node_id;
+
+    if (!other && n->replica == NULL) {
+        return "repairing";
+    }
+    if (other && (!vxc_cluster_is_connected(n->cluster, m->id) ||
+                  (we_are_primary && m->heard_ms > n->options.election_timeout_ms))) {
+        return "unreachable";
+    }
+    if (m->id == primary_id) {
+        return "primary";
+    }
+    return m->role == VXC_MEMBER_VOTER ? "backup" : "standby";
+}
+
+/* While the state is repaired they are known from the log. */
+static uint32_t gather_members(const struct vxc_node *n,
+                               struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX])
+{
+    const struct vxc_configuration *c = &n->repair.configuration;
+
+    if (n->replica != NULL) {
+        return vxc_replica_members(n->replica, members);
+    }
+    for (uint32_t i = 0; i < c->count; i++) {
+        members[i] = (struct vxc_replica_member){.id = c->members[i].id,
+                                                 .role = c->members[i].role,
+                                                 .heard_ms = UINT64_MAX,
+                                                 .lag_ms = UINT64_MAX};
+    }
+    return c->count;
+}
+
+static void put_members(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t count = gather_members(n, members);
+    bool primary = n->replica != NULL && vxc_replica_is_primary(n->replica);
+    const struct vxc_health *health = vxc_health_of(n);
+
+    key(w, "members");
+    put(w, "[");
+    for (uint32_t i = 0; i < count; i++) {
+        const struct vxc_replica_member *m = &members[i];
+        bool own = m->id == n->options.node_id;
+
+        put(w, i == 0 ? "{" : ",{");
+        w->first = true;
+        number(w, "id", m->id);
+        text(w, "address", vxc_cluster_address(n->cluster, m->id));
+        text(w, "role", role_of(n, m, s->primary_id, primary));
+        truth(w, "voter", m->role == VXC_MEMBER_VOTER);
+        number(w, "match_index", m->match_index);
+        optional(w, "silent_ms", own ? UINT64_MAX : m->heard_ms);
+        text(w, "site", vxc_cluster_site(n->cluster, m->id));
+        optional(w, "lag_ms", m->lag_ms);
+        truth(w, "awaits_promotion",
+              primary && n->options.expect != 0 && vxc_cluster_expect_of(n->cluster, m->id) != 0 &&
+                  vxc_replica_has_vacancy(n->replica, m->id));
+        truth(w, "silent", health != NULL && vxc_health_is_silent(health, m->id));
+        close_object(w);
+    }
+    put(w, "]");
+}
+
+static void put_last_failover(struct writer *w, const struct vxc_failover *f)
+{
+    if (f == NULL) {
+        optional(w, "last_failover", UINT64_MAX);
+        return;
+    }
+    open_object(w, "last_failover");
+    number(w, "epoch", f->epoch);
+    text(w, "site", f->site);
+    number(w, "index", f->index);
+    number(w, "term", f->term);
+    number(w, "unix_ms", f->unix_ms);
+    optional(w, "lag_ms", f->lag_ms);
+    optional(w, "silent_ms", f->silent_ms);
+    number(w, "voters", f->voters);
+    number(w, "removed", f->removed_count);
+    close_object(w);
+}
+
+static void put_sites(struct writer *w, const struct vxc_node *n)
+{
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    struct vxc_site_summary sites[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_node_sites(n, members, gather_members(n, members), sites);
+    struct vxc_replica_status status = {0};
+
+    if (n->replica != NULL) {
+        vxc_replica_status(n->replica, &status);
+    }
+    text(w, "site", vxc_cluster_site(n->cluster, n->options.node_id));
+    number(w, "epoch",
+           n->replica != NULL ? vxc_replica_epoch(n->replica)
+                              : vxc_term_epoch(vxc_log_term(n->log, vxc_log_last_index(n->log))));
+    optional(w, "lag_ms", n->replica != NULL ? vxc_replica_lag_ms(n->replica) : UINT64_MAX);
+    number(w, "last_term", status.last_term);
+    number(w, "election_timeout_ms", n->options.election_timeout_ms);
+    truth(w, "failover_incomplete", status.failover_incomplete);
+    put_last_failover(w, n->fsm != NULL ? vxc_fsm_last_failover(n->fsm) : NULL);
+    key(w, "sites");
+    put(w, "[");
+    for (uint32_t i = 0; i < count; i++) {
+        put(w, i == 0 ? "{" : ",{");
+        w->first = true;
+        text(w, "name", sites[i].name);
+        text(w, "role", sites[i].role);
+        number(w, "members", sites[i].members);
+        number(w, "voters", sites[i].voters);
+        optional(w, "lag_ms", sites[i].lag_ms);
+        close_object(w);
+    }
+    put(w, "]");
+}
+
+/* The intended topology, and what the present voters lack of it. */
+static void put_topology(struct writer *w, const struct vxc_node *n)
+{
+    static const struct vxc_intended unknown;
+    const struct vxc_intended *t = n->replica != NULL ? vxc_replica_intended(n->replica) : &unknown;
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = gather_members(n, members);
+    uint32_t in_site[VXC_INTENDED_MAX + 1] = {0};
+    uint32_t voters = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const bool votes = members[i].role == VXC_MEMBER_VOTER;
+
+        voters += votes;
+        in_site[vxc_intended_find_site(t, vxc_cluster_site(n->cluster, members[i].id))] += votes;
+    }
+    const uint64_t total = t->voters != 0 ? t->voters : vxc_max_u64(voters, n->options.expect);
+
+    open_object(w, "topology");
+    number(w, "voters", total);
+    number(w, "missing_voters", total > voters ? total - voters : 0);
+    text(w, "switchover", t->target);
+    key(w, "sites");
+    put(w, "[");
+    for (uint32_t i = 0; i < t->site_count; i++) {
+        const uint32_t intended = t->sites[i].voters;
+
+        put(w, i == 0 ? "{" : ",{");
+        w->first = true;
+        text(w, "name", t->sites[i].name);
+        number(w, "voters", intended);
+        number(w, "missing_voters", intended > in_site[i] ? intended - in_site[i] : 0);
+        close_object(w);
+    }
+    put(w, "]");
+    close_object(w);
+}
+
+/* 0: it is not known. */
+static uint64_t disk_total_bytes(const char *path)
+{
+    struct statvfs fs;
+
+    return statvfs(path, &fs) == 0 ? (uint64_t)fs.f_blocks * fs.f_frsize : 0;
+}
+
+/* What of the disk has to be looked at. */
+static void put_disk(struct writer *w, const struct vxc_node *n)
+{
+    const struct vxc_health *health = vxc_health_of(n);
+    const uint64_t now_ms = vxc_clock_ms(n->clock);
+    struct vxc_log_stats log;
+    char trouble[128] = "";
+
+    if (health == NULL) {
+        return; /* the node ends */
+    }
+    vxc_log_stats(n->log, &log);
+    vxc_health_describe(health, trouble, sizeof trouble);
+    number(w, "no_space_ms", vxc_health_full_ms(health, now_ms));
+    number(w, "disk_free_bytes", vxc_health_free_bytes(n->identity.path));
+    number(w, "disk_total_bytes", disk_total_bytes(n->identity.path));
+    number(w, "flush_us_recent", log.flush_us_recent);
+    number(w, "flush_slow_ms", vxc_health_slow_ms(health, now_ms));
+    text(w, "trouble", trouble);
+}
+
+static void put_corruption(struct writer *w, const struct vxc_corruption *c)
+{
+    open_object(w, "corruption");
+    number(w, "state_total", c->totals[VXC_CORRUPTION_STATE]);
+    number(w, "log_total", c->totals[VXC_CORRUPTION_LOG]);
+    number(w, "snapshot_total", c->totals[VXC_CORRUPTION_SNAPSHOT]);
+    number(w, "last_unix_ms", c->last_unix_ms);
+    close_object(w);
+}
+
+static void put_decisions(struct writer *w, const char *name,
+                          const struct vxc_replica_status *status, bool waits)
+{
+    open_object(w, name);
+    for (enum vxc_admission decision = VXC_ACCEPT + 1; decision < VXC_ADMISSION_COUNT; decision++) {
+        if (vxc_admission_waits(decision) == waits) {
+            number(w, vxc_admissions[decision].reason, status->admissions_total[decision]);
+        }
+    }
+    close_object(w);
+}
+
+/* How far writes are from being refused. */
+static void put_admission(struct writer *w, struct vxc_node *n)
+{
+    struct vxc_replica_status status = {.headroom_bytes = UINT64_MAX};
+
+    if (n->replica != NULL) {
+        vxc_replica_status(n->replica, &status);
+    }
+    if (status.headroom_bytes != UINT64_MAX) {
+        number(w, "disk_headroom_bytes", status.headroom_bytes);
+        number(w, "disk_shortfall_bytes", status.shortfall_bytes);
+    }
+    number(w, "quota_refusals_total", status.admissions_total[VXC_REJECT_QUOTA]);
+    put_decisions(w, "write_stalls_total", &status, true);
+    put_decisions(w, "write_rejections_total", &status, false);
+}
+
+static void put_checkpoint(struct writer *w, struct vxc_node *n)
+{
+    struct vxc_replica_status status = {0};
+
+    if (n->replica != NULL) {
+        vxc_replica_status(n->replica, &status);
+    }
+    number(w, "checkpoint_index", status.checkpoint_index);
+    key(w, "checkpoint_digest");
+    put(w, "\"%016" PRIx64 "\"", status.checkpoint_digest);
+}
+
+/* Images between nodes: where the one ends that this node has for peers, how much of one has
+ * come. */
+static void put_image(struct writer *w, const struct vxc_node *n)
+{
+    uint64_t done;
+    uint64_t total;
+
+    vxc_fetch_progress(n->fetch, &done, &total);
+    open_object(w, "image");
+    number(w, "supplied_index", vxc_supply_index(n->supply));
+    number(w, "fetched_bytes", done);
+    number(w, "fetched_of_bytes", total);
+    number(w, "fetched_from", vxc_fetch_peer(n->fetch));
+    close_object(w);
+}
+
+static void put_wan(struct writer *w, const struct vxc_node *n)
+{
+    const struct vxc_wan_stats wan = vxc_cluster_wan_stats(n->cluster);
+
+    open_object(w, "wan");
+    number(w, "append_raw_bytes_total", wan.append_raw_bytes_total);
+    number(w, "append_sent_bytes_total", wan.append_sent_bytes_total);
+    number(w, "log_retained_bytes",
+           n->replica != NULL ? vxc_replica_retained_bytes(n->replica) : 0);
+    number(w, "log_retention_bytes", n->options.log_retention_mib * VXC_MIB);
+    close_object(w);
+}
+
+static void put_clients(struct writer *w, const struct vxc_node_stats *s)
+{
+    open_object(w, "nodes");
+    number(w, "legacy", s->nodes_legacy);
+    number(w, "managed", s->nodes_managed);
+    number(w, "active", s->active_connections);
+    close_object(w);
+    number(w, "sessions", s->sessions);
+    number(w, "sessions_connected", s->sessions_connected);
+    number(w, "sessions_silent_total", s->sessions_silent_total);
+    number(w, "connections", s->connections);
+    number(w, "connections_refused_total", s->connections_refused_total);
+    number(w, "connections_silent_total", s->connections_silent_total);
+}
+
+static void put_state(struct writer *w, const struct vxc_node_stats *s)
+{
+    number(w, "objects", s->objects);
+    number(w, "counters", s->counters);
+    number(w, "locks", s->locks);
+    number(w, "locks_held", s->locks_held);
+    number(w, "locks_waiting", s->locks_waiting);
+    number(w, "registrations", s->registrations);
+    number(w, "watches", s->watches);
+    number(w, "requests_total", s->requests_total);
+    number(w, "replies_total", s->replies_total);
+    number(w, "errors_total", s->errors_total);
+    number(w, "events_total", s->events_total);
+    number(w, "uptime_ms", s->uptime_ms);
+    number(w, "ready_ms", s->ready_ms);
+}
+
+/* What of the file waits for rows to come; a file that is mostly free is made smaller. */
+static void put_free_part(struct writer *w, const struct vxc_node *n)
+{
+    struct vxc_store_stats store = {0};
+
+    if (n->replica != NULL) {
+        vxc_store_stats(n->store, &store);
+    }
+    number(w, "free_bytes", store.free_bytes);
+    number(w, "compactions_total", store.compactions_total);
+}
+
+static void put_storage(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s)
+{
+    open_object(w, "log");
+    text(w, "io", s->log_io);
+    number(w, "segments", s->log_segments);
+    number(w, "bytes", s->log_bytes);
+    number(w, "units_total", s->log_units_total);
+    number(w, "flush_us_last", s->flush_us_last);
+    number(w, "flush_us_max", s->flush_us_max);
+    close_object(w);
+    open_object(w, "store");
+    number(w, "commits_total", s->lmdb_commits_total);
+    number(w, "rows_total", s->lmdb_rows_total);
+    number(w, "commit_us_last", s->lmdb_commit_us_last);
+    number(w, "commit_us_max", s->lmdb_commit_us_max);
+    number(w, "file_bytes", s->lmdb_bytes);
+    put_free_part(w, n);
+    number(w, "pinned_bytes", s->lmdb_pinned_bytes);
+    number(w, "pinned_by_pid", s->lmdb_pinned_by_pid);
+    truth(w, "no_space", s->lmdb_no_space);
+    close_object(w);
+    open_object(w, "table");
+    number(w, "clean_rows", s->clean_rows);
+    number(w, "dirty_rows", s->dirty_rows);
+    number(w, "frozen_rows", s->frozen_rows);
+    number(w, "hits_total", s->cache_hits_total);
+    number(w, "misses_total", s->cache_misses_total);
+    close_object(w);
+}
+
+static void latency(struct writer *w, const char *name, const struct vxc_latency *h)
+{
+    open_object(w, name);
+    key(w, "counts");
+    put(w, "[");
+    for (int i = 0; i <= VXC_LATENCY_STEPS; i++) {
+        put(w, "%s%" PRIu64, i == 0 ? "" : ",", h->counts[i]);
+    }
+    put(w, "]");
+    number(w, "sum_us", h->sum_us);
+    close_object(w);
+}
+
+/* How long things took since the start, in steps; the last count is of what took longer. */
+static void put_latencies(struct writer *w, const struct vxc_node *n)
+{
+    struct vxc_replica_status replica = {0};
+    struct vxc_gateway_stats gateway;
+    struct vxc_store_stats store = {0};
+    struct vxc_log_stats log;
+
+    vxc_gateway_stats(n->gateway, &gateway);
+    vxc_log_stats(n->log, &log);
+    if (n->replica != NULL) {
+        vxc_replica_status(n->replica, &replica);
+        vxc_store_stats(n->store, &store);
+    }
+    number(w, "slow_requests_total", gateway.slow_total);
+    open_object(w, "latency");
+    key(w, "steps_us");
+#define X(us) "," #us
+    put(w, "[%s]", &(VXC_LATENCY_MAP(X))[1]);
+#undef X
+    latency(w, "write", &gateway.writes);
+    latency(w, "apply", &replica.applies);
+    latency(w, "flush", &log.flushes);
+    latency(w, "commit", &store.commits);
+    close_object(w);
+}
+
+static void put_bounds(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s)
+{
+    const struct vxc_budget *budget = &n->budget;
+    struct vxc_replica_status replica = {0};
+    struct vxc_store_stats store = {0};
+
+    if (n->replica != NULL) {
+        vxc_replica_status(n->replica, &replica);
+        vxc_store_stats(n->store, &store);
+    }
+    open_object(w, "bounds");
+    bound(w, "connections", "connections", n->options.connections_max, s->connections);
+    bound(w, "sessions", "sessions", VXC_SESSIONS_MAX, s->sessions);
+    bound(w, "inflight", "bytes", budget->inflight, s->inflight_bytes);
+    bound(w, "held", "bytes", budget->held, s->held_bytes);
+    bound(w, "uncommitted_log", "bytes", VXC_LOG_UNCOMMITTED_MAX, s->uncommitted_bytes);
+    bound(w, "log_memory", "bytes", VXC_LOG_UNCOMMITTED_MAX + VXC_LOG_TRAILING_SIZE,
+          s->log_memory_bytes);
+    bound(w, "clean_rows", "bytes", budget->clean, s->clean_bytes);
+    bound(w, "dirty_rows", "bytes", budget->dirty, s->dirty_bytes + s->frozen_bytes);
+    bound(w, "lmdb_buffers", "bytes", vxc_min_u64(n->budget.commit, VXC_COMMIT_PAGES_BYTES_MAX),
+          store.kept_bytes);
+    bound(w, "unsynced_log", "bytes", budget->log, replica.unsynced_log_bytes);
+    bound(w, "event_history", "bytes", budget->history, s->event_history_bytes);
+    bound(w, "quota", "bytes", n->options.state_quota_mib * VXC_MIB, s->quota_bytes);
+    close_object(w);
+}
+
+static void put_backup(struct writer *w, const struct vxc_node *n)
+{
+    struct vxc_backup_status backup;
+
+    vxc_node_backup_status(n, &backup);
+    if (backup.every_ms == 0) {
+        return;
+    }
+    open_object(w, "backup");
+    number(w, "every_ms", backup.every_ms);
+    number(w, "last_unix_ms", backup.last_unix_ms);
+    number(w, "last_bytes", backup.last_bytes);
+    number(w, "made_total", backup.made_total);
+    number(w, "failed_total", backup.failed_total);
+    text(w, "trouble", backup.trouble);
+    close_object(w);
+}
+
+void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
+{
+    struct writer w = {.out = out, .first = true};
+    struct vxc_node_stats stats;
+
+    vxc_node_gather(n, &stats);
+    put(&w, "{");
+    put_identity(&w, n, &stats);
+    put_replica(&w, &stats);
+    text(&w, "primary_address", vxc_cluster_address(n->cluster, stats.primary_id));
+    put_checkpoint(&w, n);
+    put_disk(&w, n);
+    put_admission(&w, n);
+    put_corruption(&w, &n->corruption);
+    put_members(&w, n, &stats);
+    put_sites(&w, n);
+    put_topology(&w, n);
+    put_image(&w, n);
+    put_wan(&w, n);
+    put_clients(&w, &stats);
+    number(&w, "state_format", n->fsm != NULL ? vxc_fsm_format(n->fsm) : 0);
+    number(&w, "state_format_held", vxc_node_held_format(n));
+    put_state(&w, &stats);
+    put_storage(&w, n, &stats);
+    put_bounds(&w, n, &stats);
+    put_latencies(&w, n);
+    put_backup(&w, n);
+    put(&w, "}");
+}
