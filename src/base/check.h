@@ -19,11 +19,12 @@
 #define vxc_check(condition)                                                                       \
     ((condition) ? (void)0 : vxc_check_failed(#condition, __FILE__, __LINE__, __func__))
 
-/* A check that is too slow for release builds, such as a scan. */
-#ifdef VXC_DEBUG_CHECKS
-#define vxc_check_slow(condition) vxc_check(condition)
-#else
-#define vxc_check_slow(condition) ((void)sizeof(condition))
+/* Whether a node calls the vxc_<noun>_invariant() functions after every turn: 1 in sanitizer, fuzz
+ * and coverage builds. The functions exist in every build, because the simulator always calls them.
+ *
+ *     if (VXC_INVARIANTS) { vxc_replica_invariant(replica); } */
+#ifndef VXC_INVARIANTS
+#define VXC_INVARIANTS 0
 #endif
 
 /* Prints the expression, its place and a stack trace to stderr, then aborts. */

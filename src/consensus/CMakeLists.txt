@@ -8,4 +8,5 @@ vxc_layer(consensus
         placement.c replica_adopt.c replica_members.c replica_sites.c replica_time.c
         replica_topology.c space.c stamp.c
         engine_trail.c replica_remote.c replica_retention.c replica_admission.c write_class.c
+        replica_invariant.c
     LINK vxc_fsm vxc_log vxc_state vxc_base vxc_raft)

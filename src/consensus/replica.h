@@ -326,6 +326,10 @@ struct vxc_replica_status {
 };
 void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status);
 
+/* Aborts unless the replica, its log, its table and its session table are consistent. Call it
+ * between turns, never from a hook. It changes nothing and does no I/O. */
+void vxc_replica_invariant(const struct vxc_replica *replica);
+
 /* Proposes a checkpoint: every node commits to LMDB exactly there, and digests are compared. The
  * proposal's result->index says where. As propose(). */
 int vxc_replica_checkpoint(struct vxc_replica *replica, struct vxc_proposal *proposal);

@@ -1,9 +1,10 @@
 /* The table in front of a store, against a naive sorted array. */
+#include "base/check.h"
 #include "lib/environment.h"
 #include "state_model.h"
 #include "storage/state/table_internal.h"
 
-#ifdef VXC_DEBUG_CHECKS
+#if VXC_INVARIANTS
 enum { SEEDS = 20, STEPS = 3000 }; /* sanitizers take their time */
 #else
 enum { SEEDS = 60, STEPS = 3000 };
