@@ -196,9 +196,9 @@ int vxc_node_limit_memory(struct vxc_node *node, uint64_t mib, struct vxc_error 
  * invokes no callback except on_log. After a failure the node can only be freed.
  *
  * With the option `discover` and an empty data directory, it first waits without a timeout until
- * the node has a cluster. It also waits for disk writes that a killed process has left pending,
- * and for an LMDB tool that blocks the replay of the log. vxc_node_stop() from another thread makes
- * these waits fail with VXC_ECANCELED.
+ * the node has a cluster. It also waits for its address (option `address-wait`), for disk writes
+ * that a killed process has left pending, and for an LMDB tool that blocks the replay of the log.
+ * vxc_node_stop() from another thread makes these waits fail with VXC_ECANCELED.
  *
  * Errors: VXC_ELOCKED (another node is using the directory), VXC_EFOREIGN (the data belongs to
  * another node), VXC_EEXISTS (already started), VXC_EINVAL (the options do not match the data
@@ -398,8 +398,8 @@ int vxc_node_stats(struct vxc_node *node, struct vxc_node_stats *stats, size_t s
 int vxc_node_ready(struct vxc_node *node, struct vxc_error *err);
 
 enum vxc_readiness_format {
-    VXC_READINESS_BRIEF,   /* a line for each failed check, then "ready" or "not ready" */
-    VXC_READINESS_VERBOSE, /* also the checks that pass */
+    VXC_READINESS_BRIEF,   /* "ready", or the state, each failed check and "not ready" */
+    VXC_READINESS_VERBOSE, /* always the state and all checks */
     VXC_READINESS_JSON
 };
 

@@ -16,13 +16,41 @@ uint64_t vxc_cluster_now_ms(const struct vxc_cluster *c)
 
 struct vxc_slice vxc_cluster_id(const struct vxc_cluster *c)
 {
-    if (c->stands_in && c->stand_in.has_cluster_id) {
-        return vxc_slice(c->stand_in.cluster_id, VXC_CLUSTER_ID_SIZE);
+    const uint8_t *id = c->cluster_id(c->data);
+
+    return vxc_slice(id, id != NULL ? VXC_CLUSTER_ID_SIZE : 0);
+}
+
+bool vxc_cluster_read_member(const struct vxc_cluster *c, uint64_t id, struct vxc_member_view *row)
+{
+    return c->fsm != NULL && vxc_fsm_member(c->fsm, id, row) == 0;
+}
+
+uint32_t vxc_cluster_members(const struct vxc_cluster *c,
+                             struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX])
+{
+    const struct vxc_configuration *logged = &c->stand_in.members;
+
+    if (c->replica != NULL) {
+        return vxc_replica_members(c->replica, members);
     }
-    if (c->fsm == NULL || !vxc_fsm_bootstrapped(c->fsm)) {
-        return c->has_stored_id ? vxc_slice(c->stored_id, VXC_CLUSTER_ID_SIZE) : vxc_slice(NULL, 0);
+    for (uint32_t i = 0; i < logged->count; i++) {
+        members[i] = (struct vxc_replica_member){.id = logged->members[i].id,
+                                                 .role = logged->members[i].role,
+                                                 .heard_ms = UINT64_MAX,
+                                                 .lag_ms = UINT64_MAX};
     }
-    return vxc_slice(vxc_fsm_cluster_id(c->fsm), VXC_CLUSTER_ID_SIZE);
+    return logged->count;
+}
+
+uint64_t vxc_cluster_primary(const struct vxc_cluster *c)
+{
+    struct vxc_replica_status status = {0};
+
+    if (c->replica != NULL) {
+        vxc_replica_status(c->replica, &status);
+    }
+    return status.primary_id;
 }
 
 bool vxc_cluster_has_member(const struct vxc_cluster *c, uint64_t id)
@@ -39,7 +67,7 @@ static void look_at_self(struct vxc_cluster *c)
 {
     struct vxc_member_view member;
 
-    if (c->fsm != NULL && vxc_fsm_member(c->fsm, c->node_id, &member) == 0 && member.gone) {
+    if (vxc_cluster_read_member(c, c->node_id, &member) && member.gone) {
         vxc_cluster_take_refusal(
             c, VXC_EFOREIGN, "the cluster",
             "this node was removed and its id cannot be reused: start it with an empty --data, a "
@@ -108,9 +136,6 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *c)
     if (now_ms >= c->secrets_ms) {
         c->secrets_ms = now_ms + VXC_PEER_SECRET_LOOK_MS;
         vxc_cluster_look_at_secrets(c);
-    }
-    if (c->replica == NULL && !c->stands_in) {
-        return LOOK_MS;
     }
     vxc_cluster_share_id(c);
     if (now_ms >= c->look_ms) {
@@ -183,19 +208,28 @@ bool vxc_cluster_is_connected(const struct vxc_cluster *c, uint64_t id)
     return false;
 }
 
+uint32_t vxc_cluster_connected(const struct vxc_cluster *c,
+                               uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX])
+{
+    uint32_t count = 0;
+
+    for (int i = 0; i < PEERS_MAX && count < VXC_CONFIGURATION_MEMBERS_MAX; i++) {
+        const struct peer *peer = &c->peers[i];
+
+        if (peer->used && peer->out != NULL && peer->out->state == LINK_OPEN) {
+            ids[count++] = peer->id;
+        }
+    }
+    return count;
+}
+
 void vxc_cluster_count(const struct vxc_cluster *c, uint64_t *members, uint64_t *connected)
 {
     struct vxc_replica_member now[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX];
 
-    *members = c->replica != NULL ? vxc_replica_members(c->replica, now)
-               : c->stands_in     ? c->stand_in.configuration.count
-                                  : c->member_count;
-    *connected = 0;
-    for (int i = 0; i < PEERS_MAX; i++) {
-        const struct link *out = c->peers[i].used ? c->peers[i].out : NULL;
-
-        *connected += out != NULL && out->state == LINK_OPEN;
-    }
+    *members = vxc_cluster_members(c, now);
+    *connected = vxc_cluster_connected(c, ids);
 }
 
 uint32_t vxc_cluster_expect_of(struct vxc_cluster *c, uint64_t id)
@@ -207,11 +241,9 @@ uint32_t vxc_cluster_expect_of(struct vxc_cluster *c, uint64_t id)
 
 uint8_t vxc_cluster_version(const struct vxc_cluster *c)
 {
-    struct vxc_replica_member now[VXC_CONFIGURATION_MEMBERS_MAX];
     /* c->members lags behind the replica, and is empty before the first turn. */
-    const struct vxc_replica_member *members = c->replica != NULL ? now : c->members;
-    const uint32_t count =
-        c->replica != NULL ? vxc_replica_members(c->replica, now) : c->member_count;
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+    const uint32_t count = vxc_cluster_members(c, members);
     uint8_t lowest = vxc_cluster_version_max(c);
 
     for (uint32_t i = 0; i < count; i++) {
@@ -272,10 +304,7 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
     c->on_image_message = options->on_image_message;
     c->on_places = options->on_places;
     c->read_founders = options->read_founders;
-    c->has_stored_id = options->cluster_id != NULL;
-    if (c->has_stored_id) {
-        memcpy(c->stored_id, options->cluster_id, sizeof c->stored_id);
-    }
+    c->cluster_id = options->cluster_id;
     c->is_pinned = options->pinned_id != NULL;
     if (c->is_pinned) {
         memcpy(c->pinned_id, options->pinned_id, sizeof c->pinned_id);
@@ -320,11 +349,13 @@ void vxc_cluster_set_alone(struct vxc_cluster *c, uint64_t until_ms)
     c->alone_until_ms = until_ms;
 }
 
-void vxc_cluster_set_stand_in(struct vxc_cluster *c, const struct vxc_cluster_stand_in *stand_in)
+void vxc_cluster_set_stand_in(struct vxc_cluster *c, uint64_t last_index,
+                              const struct vxc_configuration *members)
 {
-    vxc_check(c->replica == NULL);
-    c->stand_in = *stand_in;
-    c->stands_in = true;
+    c->replica = NULL;
+    c->fsm = NULL;
+    c->stand_in.last_index = last_index;
+    c->stand_in.members = *members;
     c->look_ms = 0;
 }
 
@@ -333,9 +364,8 @@ void vxc_cluster_set_replica(struct vxc_cluster *c, struct vxc_replica *replica,
 {
     c->replica = replica;
     c->fsm = fsm;
-    c->stands_in = false;
     c->look_ms = 0;
-    for (int i = 0; replica != NULL && i < PEERS_MAX; i++) {
+    for (int i = 0; i < PEERS_MAX; i++) {
         /* it knows nothing of what the one before has sent */
         if (c->peers[i].used && c->peers[i].out != NULL && c->peers[i].out->state == LINK_OPEN) {
             vxc_replica_disconnected(replica, c->peers[i].id);

@@ -125,7 +125,6 @@ struct vxc_cluster_options {
     unsigned held_format;  /* the newest state format advertised to peers; 0 = no hold */
     const struct vxc_cluster_spec *spec; /* NULL = none; copied */
     const struct vxc_cluster_spec *kept; /* of an earlier life, by on_places; NULL = none; copied */
-    const uint8_t *cluster_id;           /* of the data directory; NULL = none yet; copied */
     const uint8_t *pinned_id;            /* --cluster-id; NULL = none; copied */
     struct vxc_slice secret;             /* size 0 = none; copied, wiped at the end */
     const char *secret_file; /* where it is looked for again; NULL = nowhere; borrowed */
@@ -135,6 +134,8 @@ struct vxc_cluster_options {
     const struct vxc_logger *logger;
 
     void *data;
+    /* The id of this node's cluster, valid until the next turn; NULL = it has none yet. */
+    const uint8_t *(*cluster_id)(void *data);
     /* Messages about images (kinds 320 to 323) of a peer that has proved itself. Slices are
      * borrowed during the call. */
     void (*on_image_message)(void *data, uint64_t peer, const struct vxc_message *message);
@@ -151,21 +152,13 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
 /* Closes all its connections. NULL is fine. */
 void vxc_cluster_free(struct vxc_cluster *cluster);
 
-/* The replica and the state change when an image was installed: NULL in between. */
+/* Both are borrowed until the next call of this function or the following one. */
 void vxc_cluster_set_replica(struct vxc_cluster *cluster, struct vxc_replica *replica,
                              struct vxc_fsm *fsm);
-
-/* What a node says of itself while its state is repaired and there is no replica: it is connected,
- * so that it can ask for an image, and that is all. */
-struct vxc_cluster_stand_in {
-    uint64_t last_index; /* of the log */
-    bool has_cluster_id;
-    uint8_t cluster_id[16];
-    struct vxc_configuration configuration; /* the newest in the log */
-};
-/* Until the next vxc_cluster_set_replica(). Copied. */
-void vxc_cluster_set_stand_in(struct vxc_cluster *cluster,
-                              const struct vxc_cluster_stand_in *stand_in);
+/* The node has no replica. It stays connected, so that it can fetch a snapshot, and introduces
+ * itself with the last index and the newest configuration of its log, which are copied. */
+void vxc_cluster_set_stand_in(struct vxc_cluster *cluster, uint64_t last_index,
+                              const struct vxc_configuration *members);
 
 /* This node has no list and no one to join, and its directory was empty, at latest a moment ago: it
  * begins a cluster of its own, or it is a member whose disk is not there. Until then a member of a
@@ -220,6 +213,14 @@ struct vxc_wan_stats {
 };
 struct vxc_wan_stats vxc_cluster_wan_stats(const struct vxc_cluster *cluster);
 
+/* The members of the newest configuration, with or without a replica; returns their number. */
+uint32_t vxc_cluster_members(const struct vxc_cluster *cluster,
+                             struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX]);
+/* The id of the primary; 0 = not known. */
+uint64_t vxc_cluster_primary(const struct vxc_cluster *cluster);
+/* The peers that can be sent to; returns their number. */
+uint32_t vxc_cluster_connected(const struct vxc_cluster *cluster,
+                               uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX]);
 /* Members of the newest configuration, and how many of the others can be sent to. */
 void vxc_cluster_count(const struct vxc_cluster *cluster, uint64_t *members, uint64_t *connected);
 

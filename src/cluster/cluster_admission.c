@@ -36,7 +36,7 @@ static int judge_by_table(struct vxc_cluster *c, const struct introduction *who,
 {
     struct vxc_member_view member;
 
-    if (c->fsm == NULL || vxc_fsm_member(c->fsm, who->id, &member) != 0) {
+    if (!vxc_cluster_read_member(c, who->id, &member)) {
         return 0;
     }
     if (member.gone) {
@@ -65,7 +65,7 @@ bool vxc_cluster_has_lost_disk(struct vxc_cluster *c, const struct introduction 
 {
     struct vxc_member_view member;
 
-    return c->fsm != NULL && vxc_fsm_member(c->fsm, who->id, &member) == 0 && !member.gone &&
+    return vxc_cluster_read_member(c, who->id, &member) && !member.gone &&
            member.incarnation != 0 && member.incarnation != who->incarnation;
 }
 
@@ -118,11 +118,7 @@ int vxc_cluster_admit(struct vxc_cluster *c, const struct introduction *who, boo
     struct introduction judged = *who;
     int rv;
 
-    if (c->replica == NULL && !c->stands_in) {
-        return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " is installing a snapshot",
-                             c->node_id);
-    }
-    if (c->stands_in && vxc_cluster_is_alone(c)) {
+    if (c->replica == NULL && vxc_cluster_is_alone(c)) {
         return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " is still starting", c->node_id);
     }
     if (!incoming) {

@@ -145,10 +145,6 @@ void vxc_link_greet(struct link *link)
         give_up(link, rv, err.text);
         return;
     }
-    if (c->replica == NULL && !c->stands_in) { /* the end of the log is not known at present */
-        vxc_link_end(link, VXC_EBUSY, "this node is installing a snapshot", false);
-        return;
-    }
     if (c->replica != NULL) {
         vxc_replica_status(c->replica, &status);
     }

@@ -13,52 +13,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-
-int vxc_cluster_parse_id(const char *text, uint8_t id[VXC_CLUSTER_ID_SIZE], struct vxc_error *err)
-{
-    const size_t digits = VXC_CLUSTER_ID_TEXT_SIZE - 1;
-
-    if (strspn(text, "0123456789abcdefABCDEF") != digits || text[digits] != '\0') {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "\"%.100s\": expected 32 hexadecimal digits, as cluster_id in vxc status", text);
-    }
-    if (strspn(text, "0") == digits) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "all zeros is not a valid cluster id: run vxc status again once the "
-                             "cluster has a primary");
-    }
-    for (size_t i = 0; i < VXC_CLUSTER_ID_SIZE; i++) {
-        const char pair[] = {text[2 * i], text[2 * i + 1], '\0'};
-
-        id[i] = (uint8_t)strtoul(pair, NULL, 16);
-    }
-    return 0;
-}
-
-void vxc_member_ids_text(const struct vxc_configuration *members,
-                         char text[VXC_MEMBER_IDS_TEXT_SIZE])
-{
-    size_t size = 0;
-
-    text[0] = '\0';
-    for (uint32_t i = 0; i < members->count; i++) {
-        size += (size_t)snprintf(text + size, VXC_MEMBER_IDS_TEXT_SIZE - size, "%s%" PRIu64,
-                                 i > 0 ? "," : "", members->members[i].id);
-    }
-}
-
-bool vxc_member_ids_equal(const struct vxc_configuration *a, const struct vxc_configuration *b)
-{
-    for (uint32_t i = 0; i < a->count; i++) {
-        if (vxc_configuration_find(b, a->members[i].id) < 0) {
-            return false;
-        }
-    }
-    return a->count == b->count;
-}
 
 /* ---- conflicts ---- */
 

@@ -157,12 +157,12 @@ struct vxc_cluster {
     const struct vxc_clock *clock;
     const struct vxc_logger *logger;
     void *data;
+    const uint8_t *(*cluster_id)(void *data);
     void (*on_image_message)(void *data, uint64_t peer, const struct vxc_message *message);
     void (*on_places)(void *data, const char *places);
     void (*read_founders)(void *data, struct vxc_configuration *founders);
 
-    bool has_stored_id, is_pinned;
-    uint8_t stored_id[VXC_CLUSTER_ID_SIZE]; /* the state may lack it until the log is replayed */
+    bool is_pinned;
     uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
     bool id_shared;                    /* with the peers that connected before there was one */
     struct vxc_configuration founders; /* count 0 = not known */
@@ -171,8 +171,10 @@ struct vxc_cluster {
 
     struct vxc_replica *replica; /* NULL: there is none at present */
     struct vxc_fsm *fsm;
-    bool stands_in; /* there is no replica, but this: */
-    struct vxc_cluster_stand_in stand_in;
+    struct {
+        uint64_t last_index;
+        struct vxc_configuration members;
+    } stand_in;                                                       /* without a replica */
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX]; /* as of the last look */
     uint32_t member_count;
     uint64_t look_ms; /* when configuration and member table are looked at again */
@@ -203,6 +205,8 @@ static inline uint8_t vxc_cluster_version_max(const struct vxc_cluster *c)
 struct vxc_slice vxc_cluster_id(const struct vxc_cluster *c);
 uint64_t vxc_cluster_now_ms(const struct vxc_cluster *c);
 bool vxc_cluster_has_member(const struct vxc_cluster *c, uint64_t id);
+/* Reads a row of the member table. False if there is none, or no state. */
+bool vxc_cluster_read_member(const struct vxc_cluster *c, uint64_t id, struct vxc_member_view *row);
 
 /* Reads the files of the secrets if they have changed, and logs that. */
 void vxc_cluster_look_at_secrets(struct vxc_cluster *c);

@@ -19,16 +19,6 @@ static const struct peer *find_peer(const struct vxc_cluster *c, uint64_t id)
     return id == c->node_id ? &c->self : NULL;
 }
 
-static bool knows_primary(const struct vxc_cluster *c)
-{
-    struct vxc_replica_status status = {0};
-
-    if (c->replica != NULL) {
-        vxc_replica_status(c->replica, &status);
-    }
-    return status.primary_id != 0;
-}
-
 /* What a peer said counts only while it is connected, since it may have moved, and only while a
  * primary can record it, since a failover goes by the recorded sites. */
 const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
@@ -40,7 +30,7 @@ const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
     if (peer == NULL || peer->said.site[0] == '\0' || strcmp(peer->said.site, recorded) == 0) {
         return recorded;
     }
-    return !is_recorded || ((peer == &c->self || peer->in != NULL) && knows_primary(c))
+    return !is_recorded || ((peer == &c->self || peer->in != NULL) && vxc_cluster_primary(c) != 0)
                ? peer->said.site
                : recorded;
 }

@@ -224,13 +224,8 @@ static void ask_for_pieces(struct vxc_fetch *f)
     }
 }
 
-void vxc_fetch_begin(struct vxc_fetch *f, uint64_t peer, uint64_t index, const uint8_t *cluster_id)
-{
-    vxc_fetch_begin_in_site(f, peer, index, 0, cluster_id);
-}
-
-void vxc_fetch_begin_in_site(struct vxc_fetch *f, uint64_t peer, uint64_t index, uint64_t term,
-                             const uint8_t *cluster_id)
+void vxc_fetch_begin(struct vxc_fetch *f, uint64_t peer, uint64_t index, uint64_t term,
+                     const uint8_t *cluster_id)
 {
     if (f->state != VXC_FETCH_NONE) {
         vxc_fetch_end(f);

@@ -64,15 +64,14 @@ int vxc_fetch_create(const struct vxc_fetch_options *options, struct vxc_fetch *
 /* Waits for its thread. What has arrived of an image stays for the next life. NULL is fine. */
 void vxc_fetch_free(struct vxc_fetch *fetch);
 
-/* Wants an image of `peer` that ends at entry `index` or later. `cluster_id` NULL: any will do,
- * this node belongs to none yet. What was there before is dropped. */
-void vxc_fetch_begin(struct vxc_fetch *fetch, uint64_t peer, uint64_t index,
+/* Requests a snapshot from `peer` that ends at entry `index` or later, and drops any earlier fetch.
+ * `cluster_id` is NULL if this node belongs to no cluster yet.
+ *
+ * `term` is 0 unless the peer is a member of this site, asked in place of the primary that
+ * announced entry `index` of `term`. The snapshot must then be of that term or a later one of its
+ * epoch. Such a fetch also fails if the member reports no progress, and does not log a refusal. */
+void vxc_fetch_begin(struct vxc_fetch *fetch, uint64_t peer, uint64_t index, uint64_t term,
                      const uint8_t *cluster_id);
-/* The same from a member of this site, in place of the primary that announced entry `index` of
- * `term`. The snapshot must be of that term or a later one of its epoch. The fetch also fails if
- * the member reports no progress, and does not log a refusal. */
-void vxc_fetch_begin_in_site(struct vxc_fetch *fetch, uint64_t peer, uint64_t index, uint64_t term,
-                             const uint8_t *cluster_id);
 /* Messages 320 and 323 of a peer; others, and those of somebody else, are ignored. */
 void vxc_fetch_on_message(struct vxc_fetch *fetch, uint64_t peer,
                           const struct vxc_message *message);

@@ -67,8 +67,7 @@ static void look_up(struct vxc_cluster *c, struct peer *peer)
     const char *listed = peer->id != 0 ? vxc_cluster_spec_address(&c->spec, peer->id) : NULL;
     const char *kept;
 
-    if (peer->id != 0 && c->fsm != NULL && vxc_fsm_member(c->fsm, peer->id, &member) == 0 &&
-        !member.gone) {
+    if (peer->id != 0 && vxc_cluster_read_member(c, peer->id, &member) && !member.gone) {
         vxc_address_copy(stored, member.address);
     }
     vxc_peer_place(peer, PLACE_STORED, stored);
@@ -88,25 +87,12 @@ static bool is_gone(struct vxc_cluster *c, uint64_t id)
 {
     struct vxc_member_view member;
 
-    return c->fsm != NULL && vxc_fsm_member(c->fsm, id, &member) == 0 && member.gone;
-}
-
-static uint32_t stand_in_members(struct vxc_cluster *c)
-{
-    const struct vxc_configuration *configuration = &c->stand_in.configuration;
-
-    for (uint32_t i = 0; i < configuration->count; i++) {
-        c->members[i] = (struct vxc_replica_member){.id = configuration->members[i].id,
-                                                    .role = configuration->members[i].role,
-                                                    .heard_ms = UINT64_MAX};
-    }
-    return configuration->count;
+    return vxc_cluster_read_member(c, id, &member) && member.gone;
 }
 
 void vxc_cluster_refresh_peers(struct vxc_cluster *c)
 {
-    c->member_count =
-        c->replica != NULL ? vxc_replica_members(c->replica, c->members) : stand_in_members(c);
+    c->member_count = vxc_cluster_members(c, c->members);
     for (int i = 0; vxc_cluster_knows_members(c) && i < PEERS_MAX; i++) {
         struct peer *peer = &c->peers[i];
 

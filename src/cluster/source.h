@@ -7,7 +7,7 @@
  * Having refused a lower id, it asks that member again before it turns to the primary. So of two
  * members that reach each other, the second always waits for the first, and waiting forms no cycle.
  *
- * No I/O; node/lifecycle/reopen.c sends the messages. */
+ * No I/O; node/lifecycle/install.c sends the messages. */
 #ifndef VXC_CLUSTER_SOURCE_H
 #define VXC_CLUSTER_SOURCE_H
 

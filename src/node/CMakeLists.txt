@@ -1,7 +1,7 @@
 # The node: one data directory and one port, assembled from all layers. node_internal.h describes the parts.
 vxc_layer(node
     SOURCES
-        access.c address.c greeting.c memory.c node.c secure.c site.c
+        access.c address.c assembly.c greeting.c memory.c node.c secure.c site.c
 
         backup/backup.c backup/directory.c backup/history.c backup/link.c backup/make.c backup/membership.c
         backup/record.c backup/report.c backup/retention.c backup/schedule.c backup/view.c
@@ -9,13 +9,14 @@ vxc_layer(node
         config/changes.c config/check.c config/config.c config/given.c config/load.c config/names.c config/paths.c
         config/struct.c config/view.c config/warnings.c
 
-        data/clock_file.c data/corruption.c data/endpoint_file.c data/identity.c data/lost_writes.c data/open.c
-        data/restore.c data/save.c data/state_format.c
+        data/clock_file.c data/corruption.c data/discard.c data/endpoint_file.c data/identity.c data/lost_writes.c
+        data/open.c data/restore.c data/save.c data/state_format.c data/stored.c
 
         health/bounds.c health/health.c health/look.c health/members.c health/sites.c
 
-        lifecycle/address_wait.c lifecycle/alone.c lifecycle/candidate.c lifecycle/discover.c lifecycle/drive.c
-        lifecycle/founding.c lifecycle/reopen.c lifecycle/repair.c lifecycle/snapshot_source.c lifecycle/stop.c
+        lifecycle/address_wait.c lifecycle/candidate.c lifecycle/discover.c lifecycle/drive.c lifecycle/founding.c
+        lifecycle/install.c lifecycle/installer.c lifecycle/invariant.c lifecycle/start.c lifecycle/state.c
+        lifecycle/stop.c
 
         local/call.c local/connection.c local/local_client.c local/mailbox.c local/visitor.c
 

@@ -4,7 +4,7 @@
 
 void vxc_node_warn_of_access(struct vxc_node *n)
 {
-    if (n->warned_of_access || n->replica == NULL || n->options.host == NULL) {
+    if (n->warned_of_access || n->options.host == NULL) {
         return;
     }
     if (!n->options.require_auth && vxc_fsm_has_users(n->fsm)) {

@@ -35,15 +35,12 @@ static bool read_own_entry(const struct vxc_node *n, struct vxc_endpoint *endpoi
 
 static bool has_others(const struct vxc_node *n)
 {
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-
-    return n->spec.count > 0 || n->repair.configuration.count > 1 ||
-           (n->replica != NULL && vxc_replica_members(n->replica, members) > 1);
+    return n->founding.spec.count > 0 || n->founding.stored.members.count > 1;
 }
 
 uint16_t vxc_node_port(const struct vxc_node *n)
 {
-    const char *told = vxc_cluster_spec_address(&n->spec, n->options.node_id);
+    const char *told = vxc_cluster_spec_address(&n->founding.spec, n->options.node_id);
     struct vxc_endpoint own;
     uint16_t port;
 
@@ -225,7 +222,7 @@ static void warn_if_hidden(struct vxc_node *n)
 void vxc_node_find_address(struct vxc_node *n)
 {
     const char *host = n->options.host;
-    const char *told = vxc_cluster_spec_address(&n->spec, n->options.node_id);
+    const char *told = vxc_cluster_spec_address(&n->founding.spec, n->options.node_id);
     const uint16_t port = vxc_listener_port(n->listener);
 
     (void)snprintf(n->address, sizeof n->address,

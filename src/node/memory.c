@@ -111,9 +111,6 @@ static uint64_t expire_history(struct vxc_node *n)
 
 uint64_t vxc_node_turn_memory(struct vxc_node *n)
 {
-    if (n->table == NULL || n->replica == NULL) {
-        return UINT64_MAX;
-    }
     const uint64_t wait_ms = expire_history(n);
 
     return vxc_min_u64(wait_ms, adjust_cache(n));

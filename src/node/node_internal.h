@@ -1,4 +1,5 @@
-/* The state that the parts of a node share. node.c assembles a node from them:
+/* The state that the parts of a node share. node.c creates a node, and assembly.c connects the
+ * layers in it.
  *
  *   config/     options and their validation       local/     access from the same process
  *   data/       the data directory                 monitor/   status, metrics and probes
@@ -17,7 +18,6 @@
 #include "cluster/cluster.h"
 #include "cluster/fetch.h"
 #include "cluster/snapshot.h"
-#include "cluster/source.h"
 #include "cluster/supply.h"
 #include "consensus/replica.h"
 #include "gateway/gateway.h"
@@ -28,12 +28,15 @@
 #include "node/data/clock_file.h"
 #include "node/data/corruption.h"
 #include "node/data/identity.h"
+#include "node/lifecycle/founding.h"
+#include "node/lifecycle/installer.h"
+#include "node/lifecycle/state.h"
 #include "node/local/mailbox.h"
 #include "node/monitor/probe.h"
 #include "node/site.h"
 #include "vxc/node.h"
 
-/* How far a node is that is asked to stop; see node/lifecycle/stop.c. */
+/* The steps of VXC_STATE_STOPPING; see lifecycle/stop.c. */
 enum vxc_stop_step { VXC_STOP_NOT, VXC_STOP_ANSWERS, VXC_STOP_HANDS_OVER, VXC_STOP_REFUSES };
 
 struct vxc_stop {
@@ -43,19 +46,31 @@ struct vxc_stop {
     uint64_t deadline_ms;
 };
 
-/* Of a state that is damaged, until another one is there; see node/lifecycle/repair.c. */
-struct vxc_repair {
-    bool active;                            /* there is no replica meanwhile */
-    bool damaged;                           /* what open() met concerns the state alone */
-    bool absent;                            /* there was no state at all */
-    uint64_t index;                         /* an image has to end there or later */
-    uint64_t ask_ms;                        /* nobody is asked before */
-    uint32_t asked;                         /* counts members, for who is next */
-    struct vxc_configuration configuration; /* as the log knows it */
-    char aside[64];                         /* where the damaged one is */
+/* Valid while the node starts; see lifecycle/start.c. */
+struct vxc_start {
+    struct vxc_error *err; /* of the caller */
+    int code;
+    uint64_t deadline_ms; /* of the current state */
+    const char *missing;  /* the option whose address was last logged as missing */
+    uint64_t work;        /* of the state machine, when the replay last progressed */
+    struct vxc_founding_plan plan;
+};
+
+/* Why the state has to be repaired. */
+struct vxc_damage {
+    bool is_in_state;            /* opening failed because of the state alone */
+    bool is_missing;             /* there was no state at all */
+    struct vxc_error divergence; /* the majority has another digest; code 0 = it does not */
+    char moved_to[64];           /* the directory that now holds the corrupt state */
 };
 
 struct vxc_node {
+    _Atomic enum vxc_state state; /* any thread may read it; see vxc_node_enter() */
+    struct vxc_start start;
+    struct vxc_founding founding;
+    struct vxc_candidate *candidate; /* in VXC_STATE_DISCOVERING */
+    struct vxc_installer installer;
+    struct vxc_damage damage;
     struct vxc_config options; /* the complete configuration; it owns its texts */
     struct vxc_logger logger;
     const struct vxc_clock *clock;
@@ -75,9 +90,8 @@ struct vxc_node {
     struct vxc_snapshots *snapshots;
     struct vxc_gateway *gateway;
     struct vxc_listener *listener;
-    uint64_t endpoint_retry_ms;   /* when to write DIR/endpoint again; 0 = not needed */
-    struct vxc_cluster_spec spec; /* --initial-cluster or --join; count 0 = neither */
-    struct vxc_budget budget;     /* from the start on */
+    uint64_t endpoint_retry_ms; /* when to write DIR/endpoint again; 0 = not needed */
+    struct vxc_budget budget;   /* from the start on */
     struct {
         bool evicts;          /* the cache has yet to shrink to cache_bytes */
         uint64_t cache_bytes; /* its present limit, at most that of the budget */
@@ -103,23 +117,9 @@ struct vxc_node {
     struct vxc_discovery *discovery;
     bool discover_misses_cluster;           /* in the last round, --discover led to no member */
     struct vxc_cluster_spec discover_names; /* count 0 = no --discover */
-    struct {
-        bool has_cluster_id; /* from DATA/discovery; `spec` then has the founders, or is empty */
-        uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
-    } discovered;
-    struct vxc_supply *supply; /* images for peers */
-    struct vxc_fetch *fetch;   /* an image of a peer for us */
-    struct {
-        bool asked; /* by the replica: fetch one */
-        uint64_t peer, index, term;
-        bool is_fetching; /* from `source`, or about to */
-        struct vxc_source source;
-        uint64_t begun_ms, again_ms; /* there was no room for it: tried again then; 0 = there was */
-        uint64_t damaged_index, ours,
-            theirs; /* the majority has another state there; 0 = it has not */
-    } install;
-    uint64_t lost_writes_retry_ms; /* 0 = the last attempt to save them succeeded */
-    struct vxc_repair repair;
+    struct vxc_supply *supply;              /* images for peers */
+    struct vxc_fetch *fetch;                /* an image of a peer for us */
+    uint64_t lost_writes_retry_ms;          /* 0 = the last attempt to save them succeeded */
     struct vxc_corruption corruption;
     char address[160];                  /* "" = listens nowhere */
     char reached[VXC_ADDRESS_TEXT_MAX]; /* where others find it; "" = that is not known */
@@ -130,44 +130,61 @@ struct vxc_node {
     uint64_t verified_rows;
     unsigned logged_format;   /* state_format.c */
     uint64_t compact_told_ms; /* when the log last said how far the copying of the state is */
-    uint64_t alone_wait_ms;   /* alone.c */
     uint64_t silent_told;     /* of those cleaned away, how many were told */
     struct {
         uint64_t term, primary_id, epoch;
-    } told;     /* by the last lines about roles and failovers in the log */
-    bool begun; /* start() was called */
-    bool started;
+    } told;          /* by the last lines about roles and failovers in the log */
     pid_t pid;       /* of the process that called start; 0 before that */
     bool vote_bound; /* the vote knows of which cluster it is */
     struct vxc_stop stop;
     struct vxc_error ended;      /* code 0 = it runs, or was stopped; else why it could not go on */
     struct vxc_backups *backups; /* NULL = it makes none */
     bool dispatching;
-    atomic_bool stopped;
     atomic_uint stops_asked; /* from any thread */
     unsigned stops_seen;
     bool spawned; /* and not yet joined */
     pthread_t thread;
 };
 
-/* ---- node.c ---- */
+static inline bool vxc_node_is_started(const struct vxc_node *node)
+{
+    return vxc_state_is_started(node->state);
+}
 
-/* Opens node->listener and finds the node's addresses. */
-int vxc_node_listen(struct vxc_node *node, const struct vxc_conn_hooks *hooks,
-                    struct vxc_error *err);
+/* True while replaying, serving and installing, and after a stop in one of these states. Hooks
+ * that run during a transition also see false. */
+static inline bool vxc_node_has_replica(const struct vxc_node *node)
+{
+    return node->replica != NULL;
+}
+
+/* ---- assembly.c ---- */
+
+/* The id of the node's cluster; NULL = it has none yet. */
+const uint8_t *vxc_node_cluster_id(const struct vxc_node *node);
+/* Binds the vote to the cluster of the state, if that has an id yet. VXC_EFOREIGN: the vote or
+ * --cluster-id names another cluster. */
+int vxc_node_bind_vote(struct vxc_node *node, struct vxc_error *err);
+
 /* For clients and peers alike. */
 bool vxc_node_refuses_anonymous(const struct vxc_node *node);
 /* Of a member; "" = not known. */
 const char *vxc_node_address_of(void *node, uint64_t node_id);
+int vxc_node_create_gateway(struct vxc_node *node, struct vxc_error *err);
 
-/* Ties the vote to the cluster of this state. VXC_EFOREIGN: the vote belongs to another cluster.
- * The cluster is known once the state is bootstrapped. */
-int vxc_node_bind_vote(struct vxc_node *node, struct vxc_error *err);
+/* Starts a replica on the open storage, and passes it to the gateway. */
+int vxc_node_start_replica(struct vxc_node *node, struct vxc_error *err);
+/* Passes it to the cluster, the supply and the snapshots. */
+void vxc_node_attach_replica(struct vxc_node *node);
+/* The caller then detaches the gateway. */
+void vxc_node_stop_replica(struct vxc_node *node);
+bool vxc_node_is_sole_voter(const struct vxc_node *node);
 
-/* Starts a replica on the open storage and gives it to the gateway. A node that is alone is then
- * ready. */
-int vxc_node_start_replica(struct vxc_node *node, const struct vxc_vote *vote,
-                           struct vxc_error *err);
+/* Opens node->listener and finds the node's addresses. */
+int vxc_node_listen(struct vxc_node *node, const struct vxc_conn_hooks *hooks,
+                    struct vxc_error *err);
+/* Listens for the gateway, and creates the cluster and its discovery. */
+int vxc_node_open_network(struct vxc_node *node, struct vxc_error *err);
 
 /* ---- address.c ---- */
 
@@ -175,33 +192,6 @@ int vxc_node_start_replica(struct vxc_node *node, const struct vxc_vote *vote,
 uint16_t vxc_node_port(const struct vxc_node *node);
 /* Notes where the node listens, and where others find it. */
 void vxc_node_find_address(struct vxc_node *node);
-
-/* ---- alone.c ---- */
-
-/* Is the directory empty, without log and state? */
-bool vxc_node_is_empty(const struct vxc_node *node);
-/* Did it begin so recently that a cluster may still miss it and tell it so? */
-bool vxc_node_may_be_missed(const struct vxc_node *node);
-/* Listens for a cluster that misses this node, before there is a replica. VXC_EFOREIGN: one did. */
-int vxc_node_await_the_others(struct vxc_node *node, struct vxc_error *err);
-/* Notes when the node began a cluster of its own, and how long it may still be ended for that. */
-void vxc_node_begin_alone(struct vxc_node *node, bool was_empty);
-
-/* ---- founding.c ---- */
-
-/* Part of a start, with the storage open. VXC_EINVAL: the directory contradicts --initial-cluster
- * or --join; VXC_EFOREIGN: --cluster-id. May reopen the storage, and then updates *vote. */
-int vxc_node_check_directory(struct vxc_node *node, struct vxc_vote *vote, struct vxc_error *err);
-/* VXC_EFOREIGN: the directory has another cluster id than --cluster-id. */
-int vxc_node_check_pin(const struct vxc_node *node, struct vxc_error *err);
-/* Sets what the replica does with an empty directory. *options borrows *initial. */
-void vxc_node_plan_founding(const struct vxc_node *node, struct vxc_configuration *initial,
-                            struct vxc_replica_options *options);
-/* The id of --cluster-id, and that of the data directory; false = there is none. */
-bool vxc_node_pinned_id(const struct vxc_node *node, uint8_t id[VXC_CLUSTER_ID_SIZE]);
-bool vxc_node_stored_id(const struct vxc_node *node, uint8_t id[VXC_CLUSTER_ID_SIZE]);
-/* Hook of the cluster. */
-void vxc_node_read_founders(void *node, struct vxc_configuration *founders);
 
 /* ---- secure.c ---- */
 
@@ -222,18 +212,38 @@ void vxc_node_share_memory(struct vxc_node *node);
 /* Adapts the row cache to what the process uses. Returns ms until it needs the next turn. */
 uint64_t vxc_node_turn_memory(struct vxc_node *node);
 
-/* ---- open.c ---- */
+/* ---- data/open.c ---- */
 
-/* Opens state, log, vote, table and state machine. `verify`: walks all rows of the state first. */
-int vxc_node_open_storage(struct vxc_node *node, bool verify, struct vxc_vote *vote,
-                          struct vxc_error *err);
+/* Opens state, log, vote, table and state machine, and reads node->founding.stored. `verify`: reads
+ * all rows of the state first. */
+int vxc_node_open_storage(struct vxc_node *node, bool verify, struct vxc_error *err);
+/* Closes whichever of them are open. */
+void vxc_node_close_storage(struct vxc_node *node);
 /* Opens log and vote, unless they are open. */
-int vxc_node_open_log(struct vxc_node *node, struct vxc_vote *vote, struct vxc_error *err);
+int vxc_node_open_log(struct vxc_node *node, struct vxc_error *err);
 int vxc_node_open_snapshots(struct vxc_node *node, struct vxc_error *err);
 /* Waits for the log writes of a killed predecessor. VXC_ECANCELED after vxc_node_stop(). */
 int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err);
 
-/* ---- drive.c ---- */
+/* ---- data/discard.c ---- */
+
+/* Deletes the log and the state, and opens empty ones. */
+int vxc_node_discard_storage(struct vxc_node *node, struct vxc_error *err);
+/* Closes the store and renames its directory, which replaces any earlier corrupt state. */
+int vxc_node_move_state_aside(struct vxc_node *node, struct vxc_error *err);
+
+/* ---- lifecycle/ ---- */
+
+/* Makes a transition, which the table in state.c must allow. Driver thread only. */
+void vxc_node_enter(struct vxc_node *node, enum vxc_state state);
+/* Aborts unless the node and its replica are consistent. Call it between turns. */
+void vxc_node_invariant(const struct vxc_node *node);
+
+/* A turn in any state for which vxc_state_is_starting() holds. */
+uint64_t vxc_node_turn_starting(struct vxc_node *node);
+/* VXC_STATE_AWAITING_ADDRESS: waits for up to address-wait until this machine has the addresses of
+ * host and admin. Any other problem with an address is reported when its port is opened. */
+int vxc_node_await_addresses(struct vxc_node *node, uint64_t *wait_ms, struct vxc_error *err);
 
 uint64_t vxc_node_on_turn(void *node);
 /* True in a forked child of the process that started the node. */
@@ -247,8 +257,6 @@ struct vxc_pipe_guard {
 };
 void vxc_pipe_guard_begin(struct vxc_pipe_guard *guard);
 void vxc_pipe_guard_end(const struct vxc_pipe_guard *guard);
-
-/* ---- stop.c ---- */
 
 /* Part of the end of each turn. True when the node has been asked to stop and has done so. It wants
  * to be called again within *wait_ms. */

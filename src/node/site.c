@@ -34,19 +34,16 @@ static void summarize(const struct vxc_node *n, const struct vxc_replica_member 
                       uint32_t count, struct vxc_site_summary *site)
 {
     uint64_t lags[VXC_CONFIGURATION_MEMBERS_MAX];
-    struct vxc_replica_status status = {0};
+    const uint64_t primary_id = vxc_cluster_primary(n->cluster);
     uint32_t voters = 0;
     bool has_primary = false;
 
-    if (n->replica != NULL) {
-        vxc_replica_status(n->replica, &status);
-    }
     for (uint32_t i = 0; i < count; i++) {
         voters += members[i].role == VXC_MEMBER_VOTER;
         if (strcmp(vxc_cluster_site(n->cluster, members[i].id), site->name) == 0) {
             lags[site->members++] = members[i].lag_ms;
             site->voters += members[i].role == VXC_MEMBER_VOTER;
-            has_primary = has_primary || members[i].id == status.primary_id;
+            has_primary = has_primary || members[i].id == primary_id;
         }
     }
     qsort(lags, site->members, sizeof lags[0], by_number);
@@ -79,7 +76,7 @@ void vxc_node_log_failover(struct vxc_node *n)
 {
     const struct vxc_failover *f;
 
-    if (n->fsm == NULL || vxc_fsm_epoch(n->fsm) == n->told.epoch) {
+    if (vxc_fsm_epoch(n->fsm) == n->told.epoch) {
         return;
     }
     f = vxc_fsm_last_failover(n->fsm);

@@ -14,7 +14,6 @@
 #include "base/logger.h"
 #include "base/say.h"
 #include "node/config/config.h"
-#include "node/lifecycle/address_wait.h"
 #include "vxc/node.h"
 
 #include <inttypes.h>
@@ -162,14 +161,16 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
     (void)vxc_say_rest(STDOUT_FILENO, ORDER_MS);
 }
 
-/* A missing address may still be assigned, so it is not reported as a configuration error, after
- * which a service manager would give up. */
-static int await_addresses(const struct vxc_config *config, struct vxc_error *err)
+/* The admin port opens first, so that probes are answered during the start. If it is in use, the
+ * start goes ahead, because a locked data directory is the better explanation. */
+static int start(struct vxc_node *node, const struct vxc_config *config, struct admin **admin,
+                 struct vxc_error *err)
 {
-    struct vxc_logger logger;
+    const int early = config->admin[0] != '\0' ? admin_start(node, config, admin, err) : 0;
+    const bool is_postponed = early == VXC_EADDRINUSE || early == VXC_EADDRESS;
+    const int rv = early != 0 && !is_postponed ? early : vxc_node_start(node, err);
 
-    vxc_config_logger(config, config->log_level, &logger);
-    return vxc_await_addresses(config, &logger, err) == 0 ? 0 : VXC_EIO;
+    return rv == 0 && is_postponed ? admin_start(node, config, admin, err) : rv;
 }
 
 static int run(const struct vxc_config *config, struct vxc_error *err)
@@ -180,11 +181,7 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
     int rv = vxc_node_create_from_config(config, &node, err);
 
     page_begin(config->tls);
-    rv = rv != 0 ? rv : await_addresses(config, err);
-    rv = rv != 0 ? rv : vxc_node_start(node, err);
-    if (rv == 0 && config->admin[0] != '\0') {
-        rv = admin_start(node, config, &admin, err);
-    }
+    rv = rv != 0 ? rv : start(node, config, &admin, err);
     if (rv == 0) {
         signals_stop(node);
         describe(node, config);

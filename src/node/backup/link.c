@@ -26,7 +26,7 @@ static void gather_stats(struct vxc_letter *letter)
     struct vxc_backup_link *link = (struct vxc_backup_link *)(void *)letter;
     struct vxc_node_stats stats;
 
-    if (!link->node->started) {
+    if (!vxc_node_is_started(link->node)) {
         return; /* the start has failed, and the node is being freed */
     }
     vxc_node_gather(link->node, &stats);

@@ -181,7 +181,7 @@ int vxc_node_name_admin(struct vxc_node *n, const char *name, struct vxc_error *
 {
     struct vxc_config next = n->options;
 
-    if (n->begun) {
+    if (n->state != VXC_STATE_CREATED) {
         return vxc_error_set(err, VXC_EINVAL,
                              "cannot set the administrator's name: the node is already started");
     }
@@ -202,7 +202,7 @@ int vxc_node_advertise(struct vxc_node *n, const char *address, struct vxc_error
     uint16_t port;
     int rv = 0;
 
-    if (n->begun) {
+    if (n->state != VXC_STATE_CREATED) {
         return vxc_error_set(err, VXC_EEXISTS,
                              "cannot set the advertised address: the node is already started");
     }
@@ -215,7 +215,7 @@ int vxc_node_advertise(struct vxc_node *n, const char *address, struct vxc_error
 
 int vxc_node_limit_memory(struct vxc_node *n, uint64_t mib, struct vxc_error *err)
 {
-    if (n->begun) {
+    if (n->state != VXC_STATE_CREATED) {
         return vxc_error_set(err, VXC_EEXISTS,
                              "cannot set the memory limit: the node is already started");
     }

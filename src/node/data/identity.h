@@ -7,7 +7,7 @@
  *   DIR/endpoint   host:port while the node listens
  *   DIR/port       the port it listened on last; stays
  *   DIR/peers      where the other members were last, as in --initial-cluster; stays
- *   DIR/alone      when it began a cluster of its own, in seconds since 1970 (alone.c)
+ *   DIR/alone      when it began a cluster of its own, in seconds since 1970 (founding.h)
  *   DIR/discovery  the state of --discover, until the node has data (discover.h)
  *   DIR/fenced     a site failover has removed this node (site.h)
  *   DIR/lost-writes/  entries that a site failover did not keep (lost_writes.h)

@@ -3,7 +3,6 @@
 #include "base/memory.h"
 #include "consensus/recovery.h"
 #include "fsm/history.h"
-#include "node/lifecycle/reopen.h"
 #include "node/node_internal.h"
 #include "storage/disk/capacity.h"
 #include "storage/image/image_folder.h"
@@ -28,7 +27,7 @@ static int verify_state(struct vxc_node *n, const char *path, struct vxc_error *
     }
     rv = vxc_verify_state(path, &report, err);
     if (rv == VXC_ENOTFOUND) {
-        n->repair.absent = true;
+        n->damage.is_missing = true;
         return 0; /* killed before the first commit: the log has it all */
     }
     if (rv == 0) {
@@ -73,7 +72,7 @@ static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
         rv = verify_state(n, path, err);
     }
     rv = rv != 0 ? rv : vxc_store_open(path, &options, &n->store, err);
-    n->repair.damaged = rv == VXC_ECORRUPT;
+    n->damage.is_in_state = rv == VXC_ECORRUPT;
     return rv;
 }
 
@@ -99,7 +98,7 @@ int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err)
     return vxc_log_await_pending(path, err, n, on_pending_write);
 }
 
-int vxc_node_open_log(struct vxc_node *n, struct vxc_vote *vote, struct vxc_error *err)
+int vxc_node_open_log(struct vxc_node *n, struct vxc_error *err)
 {
     const struct vxc_log_options options = {
         .node_id = n->options.node_id,
@@ -115,7 +114,7 @@ int vxc_node_open_log(struct vxc_node *n, struct vxc_vote *vote, struct vxc_erro
         /* a vote that is gone beside a log is a forgotten vote */
         vxc_identity_path(&n->identity, "vote", path);
         rv = vxc_vote_open(path, vxc_log_last_index(n->log) == 0, n->options.node_id, &n->vote,
-                           vote, err);
+                           &n->founding.stored.vote, err);
         if (rv == VXC_ENOTFOUND) {
             rv = vxc_error_set(err, VXC_ECORRUPT,
                                "%s: the vote is missing although the Raft log exists, so this node "
@@ -142,15 +141,14 @@ static void preload(struct vxc_node *n)
     }
 }
 
-int vxc_node_open_storage(struct vxc_node *n, bool verify, struct vxc_vote *vote,
-                          struct vxc_error *err)
+int vxc_node_open_storage(struct vxc_node *n, bool verify, struct vxc_error *err)
 {
     int rv = open_state(n, verify, err);
 
-    rv = rv != 0 ? rv : vxc_node_open_log(n, vote, err);
+    rv = rv != 0 ? rv : vxc_node_open_log(n, err);
     if (rv == 0) { /* one that ends before the log is a loss that a peer can make good */
         rv = vxc_recovery_check_state(n->log, vxc_store_meta(n->store), err);
-        n->repair.damaged = rv != 0;
+        n->damage.is_in_state = rv != 0;
     }
     if (rv == 0 && vxc_table_create(n->store, n->budget.clean, &n->table) != 0) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
@@ -161,8 +159,23 @@ int vxc_node_open_storage(struct vxc_node *n, bool verify, struct vxc_vote *vote
     }
     if (rv == 0) {
         vxc_history_set_limit(n->fsm, n->budget.history);
+        rv = vxc_stored_read(n->log, n->vote, n->fsm, &n->founding.stored, err);
     }
     return rv;
+}
+
+void vxc_node_close_storage(struct vxc_node *n)
+{
+    vxc_fsm_free(n->fsm);
+    vxc_table_free(n->table);
+    vxc_store_close(n->store);
+    vxc_log_close(n->log);
+    vxc_vote_close(n->vote);
+    n->fsm = NULL;
+    n->table = NULL;
+    n->store = NULL;
+    n->log = NULL;
+    n->vote = NULL;
 }
 
 int vxc_node_open_snapshots(struct vxc_node *n, struct vxc_error *err)

@@ -22,11 +22,11 @@ static void begin(void *data)
     struct order *o = data;
     struct vxc_node *n = o->node;
 
-    if (atomic_load(&n->stopped)) {
+    if (n->state == VXC_STATE_STOPPED) {
         o->code = vxc_error_set(o->err, VXC_ECLOSED, "the node has been stopped");
         return;
     }
-    if (n->replica == NULL) {
+    if (!vxc_node_has_replica(n)) {
         o->code = vxc_error_set(o->err, VXC_EBUSY, "the state of this node is being repaired");
         return;
     }
@@ -48,9 +48,10 @@ static int order(struct vxc_node *n, const char *path, int compression, void *da
                       .err = err};
     char *absolute;
 
-    if (!n->started || path == NULL || path[0] == '\0') {
+    if (!vxc_node_is_started(n) || path == NULL || path[0] == '\0') {
         return vxc_error_set(err, VXC_EINVAL,
-                             n->started ? "a snapshot needs a path" : "the node is not started");
+                             vxc_node_is_started(n) ? "a snapshot needs a path"
+                                                    : "the node is not started");
     }
     if (compression < 0 || compression >= VXC_IMAGE_COMPRESSIONS) {
         return vxc_error_set(err, VXC_EINVAL, "unknown compression type %d", compression);

@@ -30,7 +30,7 @@ int vxc_node_check_format(struct vxc_node *n, struct vxc_error *err)
 
 void vxc_node_log_format(struct vxc_node *n)
 {
-    const unsigned format = n->fsm != NULL ? vxc_fsm_format(n->fsm) : 0;
+    const unsigned format = vxc_fsm_format(n->fsm);
     const unsigned held = vxc_node_held_format(n);
 
     if (format <= n->logged_format) {

@@ -209,8 +209,8 @@ static void look(void *data)
     const uint64_t now_ms = vxc_clock_ms(n->clock);
     char program[32];
 
-    if (health == NULL || n->log == NULL) {
-        return; /* the node ends */
+    if (health == NULL || !vxc_node_is_started(n)) {
+        return; /* it is starting, or being freed */
     }
     look_at_log(n, &sight);
     if (n->store != NULL) {

@@ -1,12 +1,10 @@
-#include "node/lifecycle/address_wait.h"
-
-#include "base/clock.h"
+/* Waits for listen addresses that are assigned late, as by DHCP. */
 #include "base/endpoint.h"
+#include "node/node_internal.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <netdb.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -33,40 +31,39 @@ static bool is_missing(const char *host)
     return missing;
 }
 
-static int await_address(const char *option, const char *host, uint64_t deadline_ms,
-                         const struct vxc_logger *logger, struct vxc_error *err)
+int vxc_node_await_addresses(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
 {
-    for (bool logged = false; is_missing(host); logged = true) {
-        const uint64_t now_ms = vxc_clock_now_ms();
-
-        if (now_ms >= deadline_ms) {
-            return vxc_error_set(err, VXC_EADDRESS,
-                                 "cannot listen on %s: no network interface has this address; "
-                                 "correct --%s, or use --address-wait if it is assigned later",
-                                 host, option);
-        }
-        if (!logged) {
-            vxc_logger_event(logger, VXC_LOGGED_ADDRESS_AWAITED,
-                             "option=%s address=%s timeout_ms=%" PRIu64, option, host,
-                             deadline_ms - now_ms);
-        }
-        (void)poll(NULL, 0, PROBE_INTERVAL_MS);
-    }
-    return 0;
-}
-
-int vxc_await_addresses(const struct vxc_config *config, const struct vxc_logger *logger,
-                        struct vxc_error *err)
-{
-    const uint64_t deadline_ms = vxc_clock_now_ms() + config->address_wait_ms;
+    const uint64_t now_ms = vxc_clock_now_ms();
+    const char *option = "host";
+    const char *host = n->options.host;
     struct vxc_endpoint admin;
-    int rv = 0;
 
-    if (config->host != NULL) {
-        rv = await_address("host", config->host, deadline_ms, logger, err);
+    if (host == NULL || !is_missing(host)) {
+        if (vxc_endpoint_parse(n->options.admin, strlen(n->options.admin), &admin) != 0 ||
+            !is_missing(admin.host)) {
+            vxc_node_enter(n, VXC_STATE_OPENING);
+            return 0;
+        }
+        option = "admin";
+        host = admin.host;
     }
-    if (rv == 0 && vxc_endpoint_parse(config->admin, strlen(config->admin), &admin) == 0) {
-        rv = await_address("admin", admin.host, deadline_ms, logger, err);
+    /* For vxcd this is no configuration error, after which a service manager would give up. */
+    if (now_ms >= n->start.deadline_ms) {
+        return vxc_error_set(err, n->options.is_vxcd ? VXC_EIO : VXC_EADDRESS,
+                             "cannot listen on %s: no network interface has this address; "
+                             "correct --%s, or use --address-wait if it is assigned later",
+                             host, option);
     }
-    return rv;
+    if (atomic_load(&n->stops_asked) != 0) {
+        return vxc_error_set(err, VXC_ECANCELED, "the node was stopped while it waited for %s",
+                             host);
+    }
+    if (n->start.missing != option) {
+        n->start.missing = option;
+        vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_AWAITED,
+                         "option=%s address=%s timeout_ms=%" PRIu64, option, host,
+                         n->start.deadline_ms - now_ms);
+    }
+    *wait_ms = PROBE_INTERVAL_MS;
+    return 0;
 }

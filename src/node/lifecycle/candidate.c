@@ -1,4 +1,4 @@
-/* The start of a node until it has its id; see discover.h. */
+/* The identity of a starting node, and VXC_STATE_DISCOVERING; see discover.h. */
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/order.h"
@@ -16,7 +16,7 @@
 
 enum { RECORD_SIZE_MAX = 8192 }; /* bytes; 16 founders with the longest addresses take 5.2 KiB */
 
-struct candidate {
+struct vxc_candidate {
     struct vxc_node *node;
     struct vxc_formation formation;
     uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
@@ -51,7 +51,7 @@ static int load(const struct vxc_node *n, struct vxc_formation_record *record,
                                                       : "is corrupt");
 }
 
-static int save(const struct candidate *c, struct vxc_error *err)
+static int save(const struct vxc_candidate *c, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
     const int rv = vxc_formation_record_encode(&c->formation.record, &bytes) != 0
@@ -84,7 +84,7 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
 {
     static const char text[] = "this node has an empty data directory and has not joined a cluster "
                                "yet; see 'discovery waiting' in its server log";
-    struct candidate *c = data;
+    struct vxc_candidate *c = data;
 
     if (frame->kind == VXC_KIND_PEER_HELLO && c->listen_ms != 0) {
         c->listen_ms = VXC_DISCOVERY_LISTEN_MS_MAX; /* it proves nothing, so it only delays */
@@ -106,13 +106,13 @@ static void on_close(void *data, struct vxc_conn *conn, int code, const char *re
 
 static void request(void *data, struct vxc_discovery_request *out)
 {
-    vxc_formation_request(&((const struct candidate *)data)->formation, out);
+    vxc_formation_request(&((const struct vxc_candidate *)data)->formation, out);
 }
 
 static void respond(void *data, const struct vxc_discovery_request *asked,
                     struct vxc_discovery_response *out)
 {
-    struct candidate *c = data;
+    struct vxc_candidate *c = data;
 
     vxc_formation_hear(&c->formation, asked);
     vxc_formation_respond(&c->formation, out);
@@ -120,7 +120,7 @@ static void respond(void *data, const struct vxc_discovery_request *asked,
 
 static void also_ask(void *data, struct vxc_cluster_spec *extra)
 {
-    const struct candidate *c = data;
+    const struct vxc_candidate *c = data;
 
     memcpy(extra->members[extra->count++].address, c->formation.contact.address,
            VXC_ADDRESS_TEXT_MAX);
@@ -129,7 +129,7 @@ static void also_ask(void *data, struct vxc_cluster_spec *extra)
 /* ---- rounds ---- */
 
 /* A node on all interfaces is best reached where --discover leads to it. */
-static void find_own_address(struct candidate *c, const struct vxc_discovery_answer *answers,
+static void find_own_address(struct vxc_candidate *c, const struct vxc_discovery_answer *answers,
                              size_t count)
 {
     bool spans_machines = false;
@@ -149,7 +149,7 @@ static void find_own_address(struct candidate *c, const struct vxc_discovery_ans
 }
 
 /* Reasons change quickly during a normal start, which needs no warnings. */
-static void log_reason(struct candidate *c, uint64_t now_ms)
+static void log_reason(struct vxc_candidate *c, uint64_t now_ms)
 {
     const bool is_new = strcmp(c->logged, c->formation.reason) != 0;
 
@@ -163,11 +163,11 @@ static void log_reason(struct candidate *c, uint64_t now_ms)
 
 static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers, size_t count)
 {
-    struct candidate *c = data;
+    struct vxc_candidate *c = data;
     char before[sizeof c->formation.reason];
 
     if (c->failure.code != 0 || c->formation.record.node_id != 0) {
-        return VXC_DISCOVERY_PAUSE_MS_MAX; /* the loop is about to stop */
+        return VXC_DISCOVERY_PAUSE_MS_MAX; /* this turn ends the discovery */
     }
     memcpy(before, c->formation.reason, sizeof before);
     find_own_address(c, answers, count);
@@ -183,70 +183,24 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     return c->pause_ms;
 }
 
-static uint64_t on_turn(void *data)
-{
-    struct candidate *c = data;
-    struct vxc_node *n = c->node;
-    const uint64_t wait_ms = vxc_discovery_turn(n->discovery);
-
-    vxc_listener_flush(n->listener);
-    vxc_node_turn_tls(n);
-    if (c->failure.code != 0 || c->formation.record.node_id != 0 ||
-        atomic_load(&n->stops_asked) > 0) {
-        vxc_loop_stop(n->loop);
-    }
-    return wait_ms;
-}
-
-static int run_rounds(struct candidate *c, struct vxc_error *err)
+static int begin_rounds(struct vxc_candidate *c, struct vxc_error *err)
 {
     struct vxc_node *n = c->node;
+    struct vxc_formation *f = &c->formation;
+    const struct vxc_conn_hooks conn_hooks = {.data = c,
+                                              .on_open = on_open,
+                                              .on_frame = on_frame,
+                                              .on_close = on_close,
+                                              .frame_size_max = VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX};
     const struct vxc_discovery_options hooks = {.data = c,
                                                 .request = request,
                                                 .respond = respond,
                                                 .also_ask = also_ask,
                                                 .on_round = on_round};
-    struct vxc_pipe_guard guard;
-    int rv = vxc_node_listen(
-        n,
-        &(struct vxc_conn_hooks){.data = c,
-                                 .on_open = on_open,
-                                 .on_frame = on_frame,
-                                 .on_close = on_close,
-                                 .frame_size_max = VXC_PEER_HANDSHAKE_FRAME_SIZE_MAX},
-        err);
-
-    rv = rv != 0 ? rv : vxc_node_open_discovery(n, &hooks, err);
-    vxc_pipe_guard_begin(&guard);
-    if (rv == 0) {
-        if (!n->reached_is_guess) { /* a guess is the last resort, after the first round */
-            find_own_address(c, NULL, 0);
-        }
-        vxc_loop_on_turn(n->loop, on_turn, c);
-        vxc_loop_run(n->loop);
-        vxc_loop_on_turn(n->loop, NULL, NULL);
-    }
-    vxc_discovery_free(n->discovery);
-    n->discovery = NULL;
-    if (n->listener != NULL) { /* its remaining calls of on_close do not touch `c` */
-        vxc_listener_close(n->listener);
-        n->listener = NULL;
-    }
-    vxc_pipe_guard_end(&guard);
-    n->address[0] = '\0';
-    n->reached_is_guess = false;
-    return rv;
-}
-
-static int discover(struct candidate *c, struct vxc_error *err)
-{
-    struct vxc_node *n = c->node;
-    struct vxc_formation *f = &c->formation;
-    char id[VXC_CLUSTER_ID_TEXT_SIZE];
     int rv = 0;
 
     f->expect = (uint32_t)n->options.expect;
-    f->pinned_id = vxc_node_pinned_id(n, c->pinned_id) ? c->pinned_id : NULL;
+    f->pinned_id = vxc_founding_pinned_id(&n->founding, c->pinned_id) ? c->pinned_id : NULL;
     vxc_site_copy(f->site, vxc_slice_of_string(n->options.site));
     c->began_ms = c->logged_ms = vxc_clock_ms(n->clock);
     c->listen_ms = n->secret.size > 0 ? VXC_DISCOVERY_LISTEN_MS : 0;
@@ -257,70 +211,109 @@ static int discover(struct candidate *c, struct vxc_error *err)
         f->record.incarnation = vxc_identity_new_incarnation();
         rv = save(c, err);
     }
-    rv = rv != 0 ? rv : run_rounds(c, err);
+    rv = rv != 0 ? rv : vxc_node_listen(n, &conn_hooks, err);
+    rv = rv != 0 ? rv : vxc_node_open_discovery(n, &hooks, err);
     if (rv != 0) {
         return rv;
     }
-    if (c->failure.code != 0) {
-        return vxc_error_set(err, c->failure.code, "%s", c->failure.text);
+    if (!n->reached_is_guess) { /* a guess is the last resort, after the first round */
+        find_own_address(c, NULL, 0);
     }
-    if (f->record.node_id == 0) {
-        return vxc_error_set(err, VXC_ECANCELED, "the node was stopped before it found a cluster");
-    }
-    vxc_cluster_id_text(f->record.cluster_id, id);
-    n->logger.node_id = f->record.node_id;
-    vxc_logger_event(&n->logger, VXC_LOGGED_DISCOVERY_FINISHED, "cluster_id=%s founder=%s", id,
-                     f->record.promised.count > 0 ? "true" : "false");
+    vxc_node_enter(n, VXC_STATE_DISCOVERING);
     return 0;
+}
+
+void vxc_node_close_candidate(struct vxc_node *n)
+{
+    if (n->candidate == NULL) {
+        return;
+    }
+    vxc_discovery_free(n->discovery);
+    n->discovery = NULL;
+    if (n->listener != NULL) { /* its remaining calls of on_close do not use the candidate */
+        vxc_listener_close(n->listener);
+        n->listener = NULL;
+    }
+    n->address[0] = '\0';
+    n->reached_is_guess = false;
+    vxc_free(n->candidate);
+    n->candidate = NULL;
 }
 
 /* ---- the identity ---- */
 
-static int identify(struct candidate *c, struct vxc_error *err)
+static int claim_directory(struct vxc_node *n, struct vxc_error *err)
 {
-    struct vxc_node *n = c->node;
-    const struct vxc_formation_record *record = &c->formation.record;
-    const bool discovers = n->options.discover[0] != '\0';
-    int rv = load(n, &c->formation.record, err);
+    const struct vxc_formation_record *record = &n->candidate->formation.record;
+    int rv;
 
-    if (discovers && n->options.port == 0) {
-        const uint16_t recorded = vxc_identity_read_port(&n->identity);
-
-        n->options.port = recorded != 0 ? recorded : VXC_DISCOVERY_PORT;
-    }
-    rv = rv != 0 ? rv : vxc_config_discover(&n->options, &n->discover_names, err);
-    if (rv == 0 && discovers && n->identity.fresh && record->node_id == 0) {
-        rv = discover(c, err);
-    }
-    if (rv != 0) {
-        return rv;
-    }
     if (record->node_id != 0 && n->identity.fresh) {
         n->identity.node_id = record->node_id;
         n->identity.incarnation = record->incarnation;
     }
     if (record->node_id != 0 && record->incarnation == n->identity.incarnation) {
-        n->discovered.has_cluster_id = true;
-        memcpy(n->discovered.cluster_id, record->cluster_id, sizeof record->cluster_id);
-        n->spec = record->addresses;
+        n->founding.is_discovered = true;
+        memcpy(n->founding.discovered_id, record->cluster_id, sizeof record->cluster_id);
+        n->founding.spec = record->addresses;
     }
-    if (discovers) {
+    if (n->options.discover[0] != '\0') {
         n->options.node_id = n->identity.node_id;
         n->logger.node_id = n->identity.node_id;
     }
-    return vxc_identity_claim(&n->identity, n->options.node_id, err);
+    vxc_node_close_candidate(n);
+    rv = vxc_identity_claim(&n->identity, n->options.node_id, err);
+    if (rv == 0) {
+        vxc_node_enter(n, VXC_STATE_RECOVERING);
+    }
+    return rv;
 }
 
 int vxc_node_identify(struct vxc_node *n, struct vxc_error *err)
 {
-    struct candidate *c = vxc_calloc(1, sizeof *c);
+    const bool discovers = n->options.discover[0] != '\0';
+    struct vxc_candidate *c = n->candidate = vxc_calloc(1, sizeof *c);
     int rv;
 
     if (c == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     c->node = n;
-    rv = identify(c, err);
-    vxc_free(c);
-    return rv;
+    if (discovers && n->options.port == 0) {
+        const uint16_t recorded = vxc_identity_read_port(&n->identity);
+
+        n->options.port = recorded != 0 ? recorded : VXC_DISCOVERY_PORT;
+    }
+    rv = load(n, &c->formation.record, err);
+    rv = rv != 0 ? rv : vxc_config_discover(&n->options, &n->discover_names, err);
+    if (rv != 0) {
+        return rv;
+    }
+    return discovers && n->identity.fresh && c->formation.record.node_id == 0
+               ? begin_rounds(c, err)
+               : claim_directory(n, err);
+}
+
+int vxc_node_discover(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
+{
+    const struct vxc_candidate *c = n->candidate;
+    const struct vxc_formation_record *record = &c->formation.record;
+    char id[VXC_CLUSTER_ID_TEXT_SIZE];
+
+    *wait_ms = vxc_discovery_turn(n->discovery);
+    vxc_listener_flush(n->listener);
+    vxc_node_turn_tls(n);
+    if (c->failure.code != 0) {
+        return vxc_error_set(err, c->failure.code, "%s", c->failure.text);
+    }
+    if (record->node_id == 0) {
+        return atomic_load(&n->stops_asked) == 0
+                   ? 0
+                   : vxc_error_set(err, VXC_ECANCELED,
+                                   "the node was stopped before it found a cluster");
+    }
+    vxc_cluster_id_text(record->cluster_id, id);
+    n->logger.node_id = record->node_id;
+    vxc_logger_event(&n->logger, VXC_LOGGED_DISCOVERY_FINISHED, "cluster_id=%s founder=%s", id,
+                     record->promised.count > 0 ? "true" : "false");
+    return claim_directory(n, err);
 }

@@ -30,7 +30,7 @@ int vxc_node_open_discovery(struct vxc_node *n, const struct vxc_discovery_optio
 static bool is_standby(const struct vxc_node *n)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    const uint32_t count = n->replica == NULL ? 0 : vxc_replica_members(n->replica, members);
+    const uint32_t count = vxc_cluster_members(n->cluster, members);
 
     for (uint32_t i = 0; i < count; i++) {
         if (members[i].id == n->options.node_id) {
@@ -40,13 +40,23 @@ static bool is_standby(const struct vxc_node *n)
     return true; /* it has not received its configuration yet */
 }
 
+static bool copy_cluster_id(const struct vxc_node *n, uint8_t out[VXC_CLUSTER_ID_SIZE])
+{
+    const uint8_t *id = vxc_node_cluster_id(n);
+
+    if (id != NULL) {
+        memcpy(out, id, VXC_CLUSTER_ID_SIZE);
+    }
+    return id != NULL;
+}
+
 static void request(void *data, struct vxc_discovery_request *out)
 {
     const struct vxc_node *n = data;
 
     out->incarnation = n->identity.incarnation;
     out->node_id = n->options.node_id;
-    out->has_cluster_id = vxc_node_stored_id(n, out->cluster_id);
+    out->has_cluster_id = copy_cluster_id(n, out->cluster_id);
     (void)snprintf(out->address, sizeof out->address, "%s",
                    vxc_cluster_address(n->cluster, n->options.node_id));
 }
@@ -57,17 +67,14 @@ static void also_ask(void *data, struct vxc_cluster_spec *extra)
 {
     const struct vxc_node *n = data;
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    const uint32_t count = n->replica == NULL ? 0 : vxc_replica_members(n->replica, members);
-    struct vxc_replica_status status = {0};
+    const uint32_t count = vxc_cluster_members(n->cluster, members);
+    const uint64_t primary_id = is_standby(n) ? vxc_cluster_primary(n->cluster) : 0;
 
-    if (count > 0 && is_standby(n)) {
-        vxc_replica_status(n->replica, &status);
-    }
     for (uint32_t i = 0; i < count; i++) {
         const uint64_t id = members[i].id;
 
         if (id != n->options.node_id &&
-            (id == status.primary_id || !vxc_cluster_is_connected(n->cluster, id))) {
+            (id == primary_id || !vxc_cluster_is_connected(n->cluster, id))) {
             (void)snprintf(extra->members[extra->count++].address, VXC_ADDRESS_TEXT_MAX, "%s",
                            vxc_cluster_address(n->cluster, id));
         }
@@ -92,7 +99,7 @@ static void respond(void *data, const struct vxc_discovery_request *asked,
     out->incarnation = n->identity.incarnation;
     out->life = n->life;
     out->node_id = n->options.node_id;
-    out->has_cluster_id = vxc_node_stored_id(n, out->cluster_id);
+    out->has_cluster_id = copy_cluster_id(n, out->cluster_id);
     vxc_enroll(&enrollment, asked, out);
 }
 

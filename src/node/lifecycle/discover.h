@@ -18,10 +18,12 @@ struct vxc_node;
 
 /* ---- candidate.c ---- */
 
-/* Part of the start, with the directory locked: determines the node id and begins the identity.
- * With --discover and an empty directory it blocks until there is a cluster, or until the node is
- * stopped (VXC_ECANCELED). */
+/* Ends VXC_STATE_OPENING. Claims the locked directory for the node's id, or begins to discover. */
 int vxc_node_identify(struct vxc_node *node, struct vxc_error *err);
+/* A turn in VXC_STATE_DISCOVERING. VXC_ECANCELED: the node was stopped. */
+int vxc_node_discover(struct vxc_node *node, uint64_t *wait_ms, struct vxc_error *err);
+/* Closes the candidate and its listener, if there is one. */
+void vxc_node_close_candidate(struct vxc_node *node);
 /* Deletes DATA/discovery, once the vote has the cluster id. */
 void vxc_node_forget_discovery(struct vxc_node *node);
 

@@ -1,10 +1,10 @@
-/* Who drives a node, and what a turn is. */
+/* The event loop of a node: its turns, and the threads that drive it. */
 #include "base/check.h"
 #include "base/order.h"
 #include "base/thread.h"
 #include "node/data/state_format.h"
 #include "node/lifecycle/discover.h"
-#include "node/lifecycle/reopen.h"
+#include "node/lifecycle/install.h"
 #include "node/node_internal.h"
 
 #include <errno.h>
@@ -14,17 +14,16 @@
 
 /* ---- one turn of the loop ---- */
 
-/* It cannot go on: whoever drives it is told by vxc_node_ended(). */
-static void end_because(struct vxc_node *n, int code, const char *text)
+void vxc_node_enter(struct vxc_node *n, enum vxc_state state)
 {
-    (void)vxc_error_set(&n->ended, code, "%s", text);
-    vxc_logger_event(&n->logger, VXC_LOGGED_NODE_ENDS, "code=%s reason=\"%s\"",
-                     vxc_error_name(code), text);
+    vxc_check(vxc_state_may_enter(n->state, state));
+    vxc_logger_event(&n->logger, VXC_LOGGED_STATE_ENTERED, "state=%s", vxc_state_name(state));
+    n->state = state;
 }
 
-/* The vote is bound to the cluster once that has an id; a node that its cluster refuses may have
- * forgotten a vote, so it ends before it could vote again. */
-static bool must_end(struct vxc_node *n)
+/* Sets n->ended if the node cannot continue. A node that its cluster refuses may have lost a vote,
+ * so it stops before it could vote again. */
+static bool has_failed(struct vxc_node *n)
 {
     const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
     struct vxc_error err = {0};
@@ -35,58 +34,76 @@ static bool must_end(struct vxc_node *n)
                             "%.380s (with --discover, keep the options: the node joins again once "
                             "its data directory is empty)",
                             refused->text);
-        end_because(n, err.code, err.text);
     } else if (refused != NULL) {
-        end_because(n, refused->code, refused->text);
-    } else if (!n->vote_bound && n->fsm != NULL && vxc_fsm_bootstrapped(n->fsm)) {
-        int rv = vxc_node_bind_vote(n, &err);
-
-        if (rv != 0 && rv != VXC_ENOSPC) { /* without space it is tried again */
-            end_because(n, rv, err.text);
-        }
+        err = *refused;
+    } else if (!n->vote_bound && vxc_node_has_replica(n) &&
+               vxc_node_bind_vote(n, &err) == VXC_ENOSPC) {
+        return false; /* retried in the next turn */
     }
-    return n->ended.code != 0;
+    if (err.code != 0) {
+        n->ended = err;
+        vxc_logger_event(&n->logger, VXC_LOGGED_NODE_ENDS, "code=%s reason=\"%s\"",
+                         vxc_error_name(err.code), err.text);
+    }
+    return err.code != 0;
 }
 
-/* A node whose state is being repaired has no replica, and nothing for clients. */
+/* The part of a turn that needs the state. */
 static uint64_t turn_replica(struct vxc_node *n)
 {
-    if (n->replica == NULL) {
-        return UINT64_MAX;
-    }
+    uint64_t wait_ms;
+
     vxc_snapshots_pace(n->snapshots, vxc_fsm_work(n->fsm));
-    return vxc_min_u64(vxc_snapshots_turn(n->snapshots, n->replica), vxc_replica_turn(n->replica));
+    wait_ms = vxc_snapshots_turn(n->snapshots, n->replica);
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(n->replica));
+    vxc_node_warn_of_access(n);
+    vxc_node_log_failover(n);
+    vxc_node_log_format(n);
+    return vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
+}
+
+static int admission_percent(const struct vxc_node *n)
+{
+    if (!vxc_node_takes_requests(n) || vxc_gateway_full(n->gateway)) {
+        return 0;
+    }
+    return vxc_node_has_replica(n) ? vxc_replica_admission_percent(n->replica) : 100;
 }
 
 /* Everything that was read in this turn is submitted, applied and answered here. */
-uint64_t vxc_node_on_turn(void *data)
+static uint64_t turn_started(struct vxc_node *n)
 {
-    struct vxc_node *n = data;
     uint64_t wait_ms;
 
     vxc_mailbox_open(n->mailbox);
     wait_ms = vxc_gateway_turn(n->gateway);
-    wait_ms = vxc_min_u64(wait_ms, turn_replica(n));
-    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
+    if (vxc_node_has_replica(n)) {
+        wait_ms = vxc_min_u64(wait_ms, turn_replica(n));
+    }
     wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_endpoint(n));
-    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_images(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_transfers(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_discovery_turn(n->discovery));
     wait_ms = vxc_min_u64(wait_ms, vxc_cluster_turn(n->cluster));
-    vxc_listener_admit(n->listener, !vxc_node_takes_requests(n) || vxc_gateway_full(n->gateway) ? 0
-                                    : n->replica == NULL
-                                        ? 100
-                                        : vxc_replica_admission_percent(n->replica));
+    vxc_listener_admit(n->listener, admission_percent(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(n->gateway));
     vxc_listener_flush(n->listener);
     vxc_node_turn_tls(n);
-    vxc_node_warn_of_access(n);
-    vxc_node_log_failover(n);
     vxc_backups_turn(n->backups);
-    vxc_node_log_format(n);
-    if (must_end(n) || vxc_node_stop_turn(n, &wait_ms)) {
-        atomic_store(&n->stopped, true);
+    if (has_failed(n) || vxc_node_stop_turn(n, &wait_ms)) {
+        vxc_node_enter(n, VXC_STATE_STOPPED);
         vxc_backups_cancel(n->backups);
         vxc_loop_stop(n->loop);
+    }
+    return wait_ms;
+}
+
+uint64_t vxc_node_on_turn(void *data)
+{
+    struct vxc_node *n = data;
+    const uint64_t wait_ms = vxc_node_is_started(n) ? turn_started(n) : vxc_node_turn_starting(n);
+
+    if (VXC_INVARIANTS) {
+        vxc_node_invariant(n);
     }
     return wait_ms;
 }
@@ -130,7 +147,7 @@ static void drive(struct vxc_node *n)
     vxc_pipe_guard_begin(&guard);
     vxc_mailbox_drive(n->mailbox);
     vxc_probe_set_driver(&n->probe);
-    if (!atomic_load(&n->stopped)) {
+    if (n->state != VXC_STATE_STOPPED) {
         vxc_loop_run(n->loop);
     }
     vxc_snapshots_cancel(
@@ -141,7 +158,7 @@ static void drive(struct vxc_node *n)
 
 int vxc_node_run(struct vxc_node *n)
 {
-    if (!n->started || vxc_node_is_inherited(n) || n->dispatching ||
+    if (!vxc_node_is_started(n) || vxc_node_is_inherited(n) || n->dispatching ||
         !vxc_mailbox_begin_run(n->mailbox)) {
         return VXC_EINVAL;
     }
@@ -166,10 +183,11 @@ int vxc_node_spawn(struct vxc_node *n, struct vxc_error *err)
         return vxc_error_set(err, VXC_EINVAL,
                              "the node belongs to the parent process; start it after the fork");
     }
-    if (!n->started || n->dispatching || n->spawned || !vxc_mailbox_begin_run(n->mailbox)) {
+    if (!vxc_node_is_started(n) || n->dispatching || n->spawned ||
+        !vxc_mailbox_begin_run(n->mailbox)) {
         return vxc_error_set(err, VXC_EINVAL,
-                             n->started ? "the node is already driven by a thread"
-                                        : "the node is not started");
+                             vxc_node_is_started(n) ? "the node is already driven by a thread"
+                                                    : "the node is not started");
     }
     rv = vxc_thread_create(&n->thread, run, n);
     if (rv != 0) {
@@ -208,7 +226,7 @@ bool vxc_node_dispatch(struct vxc_node *n)
         return false;
     }
     vxc_check(!n->dispatching); /* not from a callback */
-    if (!n->started || atomic_load(&n->stopped)) {
+    if (!vxc_node_is_started(n) || n->state == VXC_STATE_STOPPED) {
         return false;
     }
     vxc_probe_set_driver(&n->probe);
@@ -217,7 +235,7 @@ bool vxc_node_dispatch(struct vxc_node *n)
     vxc_loop_dispatch(n->loop);
     vxc_pipe_guard_end(&guard);
     n->dispatching = false;
-    if (atomic_load(&n->stopped)) {
+    if (n->state == VXC_STATE_STOPPED) {
         vxc_snapshots_cancel(n->snapshots);
         return false;
     }
@@ -264,7 +282,7 @@ static void judge(void *data)
     struct vxc_gateway_stats stats;
     uint64_t silent;
 
-    if (!atomic_load(&n->stopped)) { /* a node that is driven no longer hears nobody */
+    if (n->state != VXC_STATE_STOPPED) { /* a node that is driven no longer hears nobody */
         vxc_listener_sweep(n->listener);
         vxc_gateway_judge(n->gateway);
         vxc_loop_wake(n->loop); /* what was proposed goes out with the next turn */
@@ -279,7 +297,7 @@ uint64_t vxc_node_process_timeouts(struct vxc_node *n)
 {
     struct judgement j = {.node = n};
 
-    if (!n->started) {
+    if (!vxc_node_is_started(n)) {
         return 0;
     }
     /* within a turn the sockets were just read; a loop of the caller's has to get there first */

@@ -1,11 +1,11 @@
-/* How a node ends that is asked to, in steps:
+/* VXC_STATE_STOPPING has three steps:
  *
- *   answers      takes nothing more, until everything that the log holds is decided and answered
- *   hands over   the primaryship, so that nobody has to miss it first
- *   refuses      reads what clients have sent meanwhile: they hear that it was not carried out and
- *                who is primary, and ask there; closed connections would leave them in doubt
+ *   answers      reads no requests until every proposal is decided and answered
+ *   hands over   transfers the primary role, so that no election timeout has to pass
+ *   refuses      reads the waiting requests and redirects them to the new primary; closing the
+ *                connections instead would leave their outcome unknown
  *
- * Asked again it ends at once, and so it does when all of this takes too long. */
+ * A second stop request, or STOP_MS, stops the node immediately. */
 #include "node/node_internal.h"
 
 enum {
@@ -26,6 +26,7 @@ static void step_to(struct vxc_node *n, enum vxc_stop_step step)
 
 static void begin(struct vxc_node *n)
 {
+    vxc_node_enter(n, VXC_STATE_STOPPING);
     step_to(n, VXC_STOP_ANSWERS);
     n->stop.deadline_ms = n->stop.since_ms + STOP_MS;
     vxc_listener_stop(n->listener);
@@ -33,21 +34,17 @@ static void begin(struct vxc_node *n)
                      vxc_listener_count(n->listener));
 }
 
-/* Somebody else is, or nobody is to be. */
+/* Whether another member is known to be the primary. */
 static bool has_handed_over(const struct vxc_node *n)
 {
-    struct vxc_replica_status status;
+    const uint64_t primary_id = vxc_cluster_primary(n->cluster);
 
-    if (n->replica == NULL) {
-        return true;
-    }
-    vxc_replica_status(n->replica, &status);
-    return !vxc_replica_is_primary(n->replica) && status.primary_id != 0;
+    return primary_id != 0 && primary_id != n->options.node_id;
 }
 
 static void hand_over(struct vxc_node *n)
 {
-    const bool other = n->replica != NULL && vxc_replica_is_primary(n->replica) &&
+    const bool other = vxc_node_has_replica(n) && vxc_replica_is_primary(n->replica) &&
                        vxc_replica_transfer(n->replica, 0, NULL) == 0;
 
     vxc_gateway_close(n->gateway);

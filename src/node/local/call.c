@@ -151,7 +151,7 @@ static int check(struct vxc_node *n, const struct vxc_request *request, struct v
     if (n == NULL || request == NULL) {
         return vxc_error_set(err, VXC_EINVAL, "the %s is NULL", n == NULL ? "node" : "request");
     }
-    if (!n->started) {
+    if (!vxc_node_is_started(n)) {
         return vxc_error_set(err, VXC_EINVAL, "the node is not started");
     }
     if (n->dispatching || vxc_mailbox_is_driver(n->mailbox)) {
@@ -254,7 +254,7 @@ static int ask(struct vxc_node *n, const struct vxc_request *request, struct vxc
     if (call->done) {
         *reply = call->reply;
         call->reply = (struct vxc_reply){.message = ""};
-    } else if (atomic_load(&n->stopped)) {
+    } else if (n->state == VXC_STATE_STOPPED) {
         (void)vxc_error_set(err, VXC_ECLOSED, "the node has been stopped");
     } else if (rv == 0 || rv == VXC_ECLOSED) {
         (void)vxc_error_set(

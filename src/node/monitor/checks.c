@@ -204,7 +204,6 @@ bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
     bool is_ready = true;
     bool is_first = true;
 
-    put(out, format == VXC_READINESS_JSON ? "{\"checks\":[" : "");
     for (const struct check *c = vxc_checks; c->name != NULL; c++) {
         char why[CHECK_WHY_SIZE] = "";
 
@@ -221,11 +220,6 @@ bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
         }
         put_check(out, format, is_first, c->name, why);
         is_first = false;
-    }
-    if (format == VXC_READINESS_JSON) {
-        put(out, is_ready ? "],\"ok\":true}\n" : "],\"ok\":false}\n");
-    } else {
-        put(out, is_ready ? "ready\n" : "not ready\n");
     }
     return is_ready;
 }

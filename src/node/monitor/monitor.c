@@ -1,4 +1,7 @@
 /* The public functions for readiness and metrics. */
+#include "node/monitor/monitor.h"
+
+#include "base/json_string.h"
 #include "base/memory.h"
 #include "node/monitor/checks.h"
 #include "node/monitor/metrics.h"
@@ -56,15 +59,69 @@ static int parse_excluded(const char *list, uint32_t *excluded, struct vxc_error
     return 0;
 }
 
+static void put(struct vxc_buffer *out, const char *text)
+{
+    (void)vxc_buffer_append(out, text, strlen(text)); /* the memory is reserved */
+}
+
+/* Runs the checks, or sets *why to the reason why the node has no status. */
+static int run_checks(struct vxc_node *n, enum vxc_readiness_format format, uint32_t excluded,
+                      struct vxc_buffer *checks, struct vxc_error *why)
+{
+    struct vxc_buffer status = {0};
+    char first[CHECK_WHY_SIZE];
+    double delay_s;
+    int rv = atomic_load(&n->stops_asked) > 0
+                 ? vxc_error_set(why, VXC_ECLOSED, "the node was stopped")
+                 : vxc_node_probe(n, &status, &delay_s, why);
+
+    rv = rv != 0 ? rv : reserve(checks, REPORT_RESERVE, why);
+    if (rv == 0 && !vxc_checks_ready(vxc_buffer_slice(&status), format, excluded, checks, first)) {
+        rv = vxc_error_set(why, VXC_EBUSY, "not ready: %s", first);
+    }
+    vxc_buffer_free(&status);
+    return rv;
+}
+
+int vxc_node_report_readiness(struct vxc_node *n, enum vxc_readiness_format format,
+                              const char *exclude, struct vxc_buffer *out, struct vxc_error *err)
+{
+    struct vxc_buffer checks = {0};
+    struct vxc_error why = {0};
+    uint32_t excluded = 0;
+    int rv = parse_excluded(exclude, &excluded, err);
+
+    rv = rv != 0 ? rv : reserve(out, 2 * (size_t)REPORT_RESERVE, err);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = run_checks(n, format, excluded, &checks, &why);
+    if (format != VXC_READINESS_BRIEF || rv != 0) {
+        put(out, format == VXC_READINESS_JSON ? "{\"state\":\"" : "state: ");
+        put(out, vxc_state_name(n->state));
+        put(out, format == VXC_READINESS_JSON ? "\",\"checks\":[" : "\n");
+    }
+    (void)vxc_buffer_append(out, checks.data, checks.size); /* see put() */
+    vxc_buffer_free(&checks);
+    if (format == VXC_READINESS_JSON) {
+        put(out, rv == 0 ? "],\"ok\":true" : "],\"ok\":false,\"why\":");
+        if (rv != 0) {
+            (void)vxc_json_append_string(out, vxc_slice_of_string(why.text),
+                                         VXC_JSON_ESCAPES_NUMERIC);
+        }
+        put(out, "}\n");
+    } else {
+        put(out, rv == 0 || rv == VXC_EBUSY ? "" : why.text);
+        put(out, rv == 0 ? "ready\n" : rv == VXC_EBUSY ? "not ready\n" : "\nnot ready\n");
+    }
+    return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", why.text);
+}
+
 int vxc_node_readiness(struct vxc_node *n, int format, const char *exclude, char **report,
                        struct vxc_error *err)
 {
-    struct vxc_buffer status = {0};
     struct vxc_buffer out = {0};
-    char why[CHECK_WHY_SIZE];
-    uint32_t excluded = 0;
-    double delay_s;
-    int rv = parse_excluded(exclude, &excluded, err);
+    int rv;
 
     *report = NULL;
     if (format < VXC_READINESS_BRIEF || format > VXC_READINESS_JSON) {
@@ -72,20 +129,11 @@ int vxc_node_readiness(struct vxc_node *n, int format, const char *exclude, char
                              "invalid readiness format %d; expected an enum vxc_readiness_format",
                              format);
     }
-    if (rv == 0 && atomic_load(&n->stops_asked) > 0) {
-        return vxc_error_set(err, VXC_ECLOSED, "the node was stopped");
-    }
-    rv = rv != 0 ? rv : vxc_node_probe(n, &status, &delay_s, err);
-    rv = rv != 0 ? rv : reserve(&out, REPORT_RESERVE, err);
-    if (rv == 0) {
-        const bool ready = vxc_checks_ready(vxc_buffer_slice(&status),
-                                            (enum vxc_readiness_format)format, excluded, &out, why);
-
-        rv = hand_over(&out, report, err);
-        rv = rv != 0 || ready ? rv : vxc_error_set(err, VXC_EBUSY, "not ready: %s", why);
+    rv = vxc_node_report_readiness(n, (enum vxc_readiness_format)format, exclude, &out, err);
+    if ((rv == 0 || rv == VXC_EBUSY) && hand_over(&out, report, err) != 0) {
+        rv = VXC_ENOMEM;
     }
     vxc_buffer_free(&out);
-    vxc_buffer_free(&status);
     return rv;
 }
 

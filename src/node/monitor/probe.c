@@ -97,8 +97,9 @@ int vxc_node_probe(struct vxc_node *n, struct vxc_buffer *status, double *delay_
     *delay_s = 0;
     (void)pthread_mutex_lock(&p->lock);
     if (!p->has_driver) {
-        rv = vxc_error_set(err, VXC_EINVAL, "the node was not started");
-    } else if (atomic_load(&n->stopped)) {
+        rv = vxc_error_set(err, VXC_EINVAL, "the node is not started yet (state: %s)",
+                           vxc_state_name(n->state));
+    } else if (n->state == VXC_STATE_STOPPED) {
         rv = vxc_error_set(err, VXC_ECLOSED, "the node has stopped");
     } else if (pthread_equal(p->driver, pthread_self())) {
         build_here(p, status);

@@ -131,7 +131,7 @@ void vxc_node_gather(struct vxc_node *n, struct vxc_node_stats *s)
     };
     of_connections(n, s);
     of_log_files(n, s);
-    if (n->replica == NULL) {
+    if (!vxc_node_has_replica(n)) {
         of_log(n, s);
         return;
     }
@@ -158,7 +158,7 @@ int vxc_node_stats(struct vxc_node *n, struct vxc_node_stats *stats, size_t size
 {
     struct question q = {.node = n};
 
-    if (!n->started) {
+    if (!vxc_node_is_started(n)) {
         return VXC_EINVAL;
     }
     vxc_mailbox_call(n->mailbox, answer, &q);

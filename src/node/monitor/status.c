@@ -16,6 +16,40 @@
 #include "node/health/health.h"
 #include "tls/context.h"
 
+/* What the replica and the state contribute; a repairing node has neither. */
+struct replicated {
+    struct vxc_replica_status replica;
+    struct vxc_store_stats store;
+    struct vxc_intended intended;
+    const struct vxc_failover *last_failover;
+    uint64_t epoch, lag_ms, retained_bytes;
+    unsigned format;
+    bool is_primary;
+    uint32_t member_count;
+    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
+};
+
+static void gather(const struct vxc_node *n, struct replicated *r)
+{
+    *r = (struct replicated){.replica.headroom_bytes = UINT64_MAX,
+                             .epoch =
+                                 vxc_term_epoch(vxc_log_term(n->log, vxc_log_last_index(n->log))),
+                             .lag_ms = UINT64_MAX};
+    r->member_count = vxc_cluster_members(n->cluster, r->members);
+    if (!vxc_node_has_replica(n)) {
+        return;
+    }
+    vxc_replica_status(n->replica, &r->replica);
+    vxc_store_stats(n->store, &r->store);
+    r->intended = *vxc_replica_intended(n->replica);
+    r->last_failover = vxc_fsm_last_failover(n->fsm);
+    r->epoch = vxc_replica_epoch(n->replica);
+    r->lag_ms = vxc_replica_lag_ms(n->replica);
+    r->retained_bytes = vxc_replica_retained_bytes(n->replica);
+    r->format = vxc_fsm_format(n->fsm);
+    r->is_primary = vxc_replica_is_primary(n->replica);
+}
+
 /* A JSON object under construction; keys and formats are ours, texts are escaped. */
 struct writer {
     struct vxc_buffer *out;
@@ -100,7 +134,7 @@ static void bound(struct writer *w, const char *name, const char *unit, uint64_t
 static void put_tls(struct writer *w, const struct vxc_node *n)
 {
     const char *last = "";
-    const uint32_t count = n->listener == NULL ? 0 : vxc_listener_clear_count(n->listener, &last);
+    const uint32_t count = vxc_listener_clear_count(n->listener, &last);
     char until[VXC_UTC_TEXT];
 
     truth(w, "tls", vxc_node_is_secure(n));
@@ -134,6 +168,7 @@ static void put_identity(struct writer *w, const struct vxc_node *n, const struc
 
     vxc_cluster_id_text(s->cluster_id, hex);
     text(w, "version", vxc_version());
+    text(w, "state", vxc_state_name(n->state));
     number(w, "node_id", s->node_id);
     text(w, "cluster_id", hex);
     put_conflicts(w, n);
@@ -180,7 +215,7 @@ static const char *role_of(const struct vxc_node *n, const struct vxc_replica_me
 {
     bool other = m->id != n->options.node_id;
 
-    if (!other && n->replica == NULL) {
+    if (!other && !vxc_node_has_replica(n)) {
         return "repairing";
     }
     if (other && (!vxc_cluster_is_connected(n->cluster, m->id) ||
@@ -193,49 +228,29 @@ static const char *role_of(const struct vxc_node *n, const struct vxc_replica_me
     return m->role == VXC_MEMBER_VOTER ? "backup" : "standby";
 }
 
-/* While the state is repaired they are known from the log. */
-static uint32_t gather_members(const struct vxc_node *n,
-                               struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX])
+static void put_members(struct writer *w, const struct vxc_node *n, const struct replicated *r)
 {
-    const struct vxc_configuration *c = &n->repair.configuration;
-
-    if (n->replica != NULL) {
-        return vxc_replica_members(n->replica, members);
-    }
-    for (uint32_t i = 0; i < c->count; i++) {
-        members[i] = (struct vxc_replica_member){.id = c->members[i].id,
-                                                 .role = c->members[i].role,
-                                                 .heard_ms = UINT64_MAX,
-                                                 .lag_ms = UINT64_MAX};
-    }
-    return c->count;
-}
-
-static void put_members(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s)
-{
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    uint32_t count = gather_members(n, members);
-    bool primary = n->replica != NULL && vxc_replica_is_primary(n->replica);
     const struct vxc_health *health = vxc_health_of(n);
 
     key(w, "members");
     put(w, "[");
-    for (uint32_t i = 0; i < count; i++) {
-        const struct vxc_replica_member *m = &members[i];
+    for (uint32_t i = 0; i < r->member_count; i++) {
+        const struct vxc_replica_member *m = &r->members[i];
         bool own = m->id == n->options.node_id;
 
         put(w, i == 0 ? "{" : ",{");
         w->first = true;
         number(w, "id", m->id);
         text(w, "address", vxc_cluster_address(n->cluster, m->id));
-        text(w, "role", role_of(n, m, s->primary_id, primary));
+        text(w, "role", role_of(n, m, r->replica.primary_id, r->is_primary));
         truth(w, "voter", m->role == VXC_MEMBER_VOTER);
         number(w, "match_index", m->match_index);
         optional(w, "silent_ms", own ? UINT64_MAX : m->heard_ms);
         text(w, "site", vxc_cluster_site(n->cluster, m->id));
         optional(w, "lag_ms", m->lag_ms);
         truth(w, "awaits_promotion",
-              primary && n->options.expect != 0 && vxc_cluster_expect_of(n->cluster, m->id) != 0 &&
+              r->is_primary && n->options.expect != 0 &&
+                  vxc_cluster_expect_of(n->cluster, m->id) != 0 &&
                   vxc_replica_has_vacancy(n->replica, m->id));
         truth(w, "silent", health != NULL && vxc_health_is_silent(health, m->id));
         close_object(w);
@@ -262,25 +277,18 @@ static void put_last_failover(struct writer *w, const struct vxc_failover *f)
     close_object(w);
 }
 
-static void put_sites(struct writer *w, const struct vxc_node *n)
+static void put_sites(struct writer *w, const struct vxc_node *n, const struct replicated *r)
 {
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     struct vxc_site_summary sites[VXC_CONFIGURATION_MEMBERS_MAX];
-    const uint32_t count = vxc_node_sites(n, members, gather_members(n, members), sites);
-    struct vxc_replica_status status = {0};
+    const uint32_t count = vxc_node_sites(n, r->members, r->member_count, sites);
 
-    if (n->replica != NULL) {
-        vxc_replica_status(n->replica, &status);
-    }
     text(w, "site", vxc_cluster_site(n->cluster, n->options.node_id));
-    number(w, "epoch",
-           n->replica != NULL ? vxc_replica_epoch(n->replica)
-                              : vxc_term_epoch(vxc_log_term(n->log, vxc_log_last_index(n->log))));
-    optional(w, "lag_ms", n->replica != NULL ? vxc_replica_lag_ms(n->replica) : UINT64_MAX);
-    number(w, "last_term", status.last_term);
+    number(w, "epoch", r->epoch);
+    optional(w, "lag_ms", r->lag_ms);
+    number(w, "last_term", r->replica.last_term);
     number(w, "election_timeout_ms", n->options.election_timeout_ms);
-    truth(w, "failover_incomplete", status.failover_incomplete);
-    put_last_failover(w, n->fsm != NULL ? vxc_fsm_last_failover(n->fsm) : NULL);
+    truth(w, "failover_incomplete", r->replica.failover_incomplete);
+    put_last_failover(w, r->last_failover);
     key(w, "sites");
     put(w, "[");
     for (uint32_t i = 0; i < count; i++) {
@@ -297,16 +305,14 @@ static void put_sites(struct writer *w, const struct vxc_node *n)
 }
 
 /* The intended topology, and what the present voters lack of it. */
-static void put_topology(struct writer *w, const struct vxc_node *n)
+static void put_topology(struct writer *w, const struct vxc_node *n, const struct replicated *r)
 {
-    static const struct vxc_intended unknown;
-    const struct vxc_intended *t = n->replica != NULL ? vxc_replica_intended(n->replica) : &unknown;
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    const uint32_t count = gather_members(n, members);
+    const struct vxc_intended *t = &r->intended;
+    const struct vxc_replica_member *members = r->members;
     uint32_t in_site[VXC_INTENDED_MAX + 1] = {0};
     uint32_t voters = 0;
 
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < r->member_count; i++) {
         const bool votes = members[i].role == VXC_MEMBER_VOTER;
 
         voters += votes;
@@ -386,32 +392,22 @@ static void put_decisions(struct writer *w, const char *name,
 }
 
 /* How far writes are from being refused. */
-static void put_admission(struct writer *w, struct vxc_node *n)
+static void put_admission(struct writer *w, const struct vxc_replica_status *status)
 {
-    struct vxc_replica_status status = {.headroom_bytes = UINT64_MAX};
-
-    if (n->replica != NULL) {
-        vxc_replica_status(n->replica, &status);
+    if (status->headroom_bytes != UINT64_MAX) {
+        number(w, "disk_headroom_bytes", status->headroom_bytes);
+        number(w, "disk_shortfall_bytes", status->shortfall_bytes);
     }
-    if (status.headroom_bytes != UINT64_MAX) {
-        number(w, "disk_headroom_bytes", status.headroom_bytes);
-        number(w, "disk_shortfall_bytes", status.shortfall_bytes);
-    }
-    number(w, "quota_refusals_total", status.admissions_total[VXC_REJECT_QUOTA]);
-    put_decisions(w, "write_stalls_total", &status, true);
-    put_decisions(w, "write_rejections_total", &status, false);
+    number(w, "quota_refusals_total", status->admissions_total[VXC_REJECT_QUOTA]);
+    put_decisions(w, "write_stalls_total", status, true);
+    put_decisions(w, "write_rejections_total", status, false);
 }
 
-static void put_checkpoint(struct writer *w, struct vxc_node *n)
+static void put_checkpoint(struct writer *w, const struct vxc_replica_status *status)
 {
-    struct vxc_replica_status status = {0};
-
-    if (n->replica != NULL) {
-        vxc_replica_status(n->replica, &status);
-    }
-    number(w, "checkpoint_index", status.checkpoint_index);
+    number(w, "checkpoint_index", status->checkpoint_index);
     key(w, "checkpoint_digest");
-    put(w, "\"%016" PRIx64 "\"", status.checkpoint_digest);
+    put(w, "\"%016" PRIx64 "\"", status->checkpoint_digest);
 }
 
 /* Images between nodes: where the one ends that this node has for peers, how much of one has
@@ -430,15 +426,14 @@ static void put_image(struct writer *w, const struct vxc_node *n)
     close_object(w);
 }
 
-static void put_wan(struct writer *w, const struct vxc_node *n)
+static void put_wan(struct writer *w, const struct vxc_node *n, const struct replicated *r)
 {
     const struct vxc_wan_stats wan = vxc_cluster_wan_stats(n->cluster);
 
     open_object(w, "wan");
     number(w, "append_raw_bytes_total", wan.append_raw_bytes_total);
     number(w, "append_sent_bytes_total", wan.append_sent_bytes_total);
-    number(w, "log_retained_bytes",
-           n->replica != NULL ? vxc_replica_retained_bytes(n->replica) : 0);
+    number(w, "log_retained_bytes", r->retained_bytes);
     number(w, "log_retention_bytes", n->options.log_retention_mib * VXC_MIB);
     close_object(w);
 }
@@ -475,19 +470,8 @@ static void put_state(struct writer *w, const struct vxc_node_stats *s)
     number(w, "ready_ms", s->ready_ms);
 }
 
-/* What of the file waits for rows to come; a file that is mostly free is made smaller. */
-static void put_free_part(struct writer *w, const struct vxc_node *n)
-{
-    struct vxc_store_stats store = {0};
-
-    if (n->replica != NULL) {
-        vxc_store_stats(n->store, &store);
-    }
-    number(w, "free_bytes", store.free_bytes);
-    number(w, "compactions_total", store.compactions_total);
-}
-
-static void put_storage(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s)
+static void put_storage(struct writer *w, const struct vxc_node_stats *s,
+                        const struct vxc_store_stats *store)
 {
     open_object(w, "log");
     text(w, "io", s->log_io);
@@ -503,7 +487,8 @@ static void put_storage(struct writer *w, const struct vxc_node *n, const struct
     number(w, "commit_us_last", s->lmdb_commit_us_last);
     number(w, "commit_us_max", s->lmdb_commit_us_max);
     number(w, "file_bytes", s->lmdb_bytes);
-    put_free_part(w, n);
+    number(w, "free_bytes", store->free_bytes);
+    number(w, "compactions_total", store->compactions_total);
     number(w, "pinned_bytes", s->lmdb_pinned_bytes);
     number(w, "pinned_by_pid", s->lmdb_pinned_by_pid);
     truth(w, "no_space", s->lmdb_no_space);
@@ -531,19 +516,13 @@ static void latency(struct writer *w, const char *name, const struct vxc_latency
 }
 
 /* How long things took since the start, in steps; the last count is of what took longer. */
-static void put_latencies(struct writer *w, const struct vxc_node *n)
+static void put_latencies(struct writer *w, const struct vxc_node *n, const struct replicated *r)
 {
-    struct vxc_replica_status replica = {0};
     struct vxc_gateway_stats gateway;
-    struct vxc_store_stats store = {0};
     struct vxc_log_stats log;
 
     vxc_gateway_stats(n->gateway, &gateway);
     vxc_log_stats(n->log, &log);
-    if (n->replica != NULL) {
-        vxc_replica_status(n->replica, &replica);
-        vxc_store_stats(n->store, &store);
-    }
     number(w, "slow_requests_total", gateway.slow_total);
     open_object(w, "latency");
     key(w, "steps_us");
@@ -551,22 +530,17 @@ static void put_latencies(struct writer *w, const struct vxc_node *n)
     put(w, "[%s]", &(VXC_LATENCY_MAP(X))[1]);
 #undef X
     latency(w, "write", &gateway.writes);
-    latency(w, "apply", &replica.applies);
+    latency(w, "apply", &r->replica.applies);
     latency(w, "flush", &log.flushes);
-    latency(w, "commit", &store.commits);
+    latency(w, "commit", &r->store.commits);
     close_object(w);
 }
 
-static void put_bounds(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s)
+static void put_bounds(struct writer *w, const struct vxc_node *n, const struct vxc_node_stats *s,
+                       const struct replicated *r)
 {
     const struct vxc_budget *budget = &n->budget;
-    struct vxc_replica_status replica = {0};
-    struct vxc_store_stats store = {0};
 
-    if (n->replica != NULL) {
-        vxc_replica_status(n->replica, &replica);
-        vxc_store_stats(n->store, &store);
-    }
     open_object(w, "bounds");
     bound(w, "connections", "connections", n->options.connections_max, s->connections);
     bound(w, "sessions", "sessions", VXC_SESSIONS_MAX, s->sessions);
@@ -578,8 +552,8 @@ static void put_bounds(struct writer *w, const struct vxc_node *n, const struct 
     bound(w, "clean_rows", "bytes", budget->clean, s->clean_bytes);
     bound(w, "dirty_rows", "bytes", budget->dirty, s->dirty_bytes + s->frozen_bytes);
     bound(w, "lmdb_buffers", "bytes", vxc_min_u64(n->budget.commit, VXC_COMMIT_PAGES_BYTES_MAX),
-          store.kept_bytes);
-    bound(w, "unsynced_log", "bytes", budget->log, replica.unsynced_log_bytes);
+          r->store.kept_bytes);
+    bound(w, "unsynced_log", "bytes", budget->log, r->replica.unsynced_log_bytes);
     bound(w, "event_history", "bytes", budget->history, s->event_history_bytes);
     bound(w, "quota", "bytes", n->options.state_quota_mib * VXC_MIB, s->quota_bytes);
     close_object(w);
@@ -607,28 +581,30 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
 {
     struct writer w = {.out = out, .first = true};
     struct vxc_node_stats stats;
+    struct replicated r;
 
     vxc_node_gather(n, &stats);
+    gather(n, &r);
     put(&w, "{");
     put_identity(&w, n, &stats);
     put_replica(&w, &stats);
     text(&w, "primary_address", vxc_cluster_address(n->cluster, stats.primary_id));
-    put_checkpoint(&w, n);
+    put_checkpoint(&w, &r.replica);
     put_disk(&w, n);
-    put_admission(&w, n);
+    put_admission(&w, &r.replica);
     put_corruption(&w, &n->corruption);
-    put_members(&w, n, &stats);
-    put_sites(&w, n);
-    put_topology(&w, n);
+    put_members(&w, n, &r);
+    put_sites(&w, n, &r);
+    put_topology(&w, n, &r);
     put_image(&w, n);
-    put_wan(&w, n);
+    put_wan(&w, n, &r);
     put_clients(&w, &stats);
-    number(&w, "state_format", n->fsm != NULL ? vxc_fsm_format(n->fsm) : 0);
+    number(&w, "state_format", r.format);
     number(&w, "state_format_held", vxc_node_held_format(n));
     put_state(&w, &stats);
-    put_storage(&w, n, &stats);
-    put_bounds(&w, n, &stats);
-    put_latencies(&w, n);
+    put_storage(&w, &stats, &r.store);
+    put_bounds(&w, n, &stats, &r);
+    put_latencies(&w, n, &r);
     put_backup(&w, n);
     put(&w, "}");
 }

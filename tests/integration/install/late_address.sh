@@ -34,6 +34,14 @@ ip address add 10.0.0.2/32 dev lo
 check 'the node starts when both are assigned' wait_until "$hang_seconds" grep -q 'listening on' "$work/waiting.log"
 node_stop
 
+vxcd "${options[@]}" --host 10.0.0.4 --i-accept-plaintext-on 10.0.0.4 --admin 127.0.0.1:7402 --address-wait 1h \
+    >"$work/probed.log" 2>&1 &
+node=$!
+wait_until "$hang_seconds" grep -qs address_awaited "$work/probed.log" || give_up 'the node waits'
+equal 'a waiting node is alive' alive "$(curl -fsS http://127.0.0.1:7402/livez)"
+equal 'and /readyz names its state' 'state: awaiting_address' "$(curl -sS http://127.0.0.1:7402/readyz | sed -n 1p)"
+node_stop
+
 vxcd "${options[@]}" --admin 10.0.0.3:7402 --address-wait 1h >"$work/stopped.log" 2>&1 &
 node=$!
 wait_until "$hang_seconds" grep -qs address_awaited "$work/stopped.log" || give_up 'the node waits'

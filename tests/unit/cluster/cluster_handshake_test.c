@@ -133,6 +133,20 @@ static void know(struct side *s, enum vxc_secret_of which, const char *secret)
     assert_int_equal(vxc_buffer_append(bytes, secret, strlen(secret)), 0);
 }
 
+static const uint8_t *no_cluster_id(void *data)
+{
+    (void)data;
+    return NULL;
+}
+
+static const uint8_t *some_cluster_id(void *data)
+{
+    static const uint8_t id[VXC_CLUSTER_ID_SIZE] = {1};
+
+    (void)data;
+    return id;
+}
+
 static void begin_side(struct side *s, uint64_t id, uint8_t binding)
 {
     *s = (struct side){.cluster = calloc(1, sizeof *s->cluster)};
@@ -140,7 +154,7 @@ static void begin_side(struct side *s, uint64_t id, uint8_t binding)
     s->cluster->node_id = id;
     s->cluster->incarnation = id;
     s->cluster->life = 1;
-    s->cluster->stands_in = true;
+    s->cluster->cluster_id = no_cluster_id;
     s->cluster->clock = &CLOCK;
     s->cluster->logger = &LOGGER;
     s->link.cluster = s->cluster;
@@ -314,7 +328,7 @@ static void a_refusal_before_any_proof_raises_no_conflict(void **state)
 
     (void)state;
     begin(0, 0);
-    dialer.cluster->has_stored_id = true;
+    dialer.cluster->cluster_id = some_cluster_id;
     vxc_link_greet(&dialer.link);
     assert_int_equal(__wrap_vxc_link_send(&acceptor.link, &m, 0), 0);
     pass_on();

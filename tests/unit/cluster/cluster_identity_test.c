@@ -45,6 +45,14 @@ static void drop_line(void *data, enum vxc_log_level level, const char *line)
     (void)data, (void)level, (void)line;
 }
 
+static const uint8_t *own_cluster_id;
+
+static const uint8_t *cluster_id(void *data)
+{
+    (void)data;
+    return own_cluster_id;
+}
+
 static int set_up(void **state)
 {
     static const struct vxc_clock clock = {.monotonic_ns = monotonic_ns};
@@ -54,6 +62,8 @@ static int set_up(void **state)
     c = calloc(1, sizeof *c);
     assert_non_null(c);
     c->node_id = 1;
+    c->cluster_id = cluster_id;
+    own_cluster_id = NULL;
     c->clock = &clock;
     c->logger = &logger;
     c->links = &links[0];
@@ -80,8 +90,7 @@ static uint32_t conflicts(void)
 
 static void own_id(const uint8_t *id)
 {
-    c->has_stored_id = true;
-    memcpy(c->stored_id, id, VXC_CLUSTER_ID_SIZE);
+    own_cluster_id = id;
 }
 
 /* The voters 1 to count. */

@@ -155,7 +155,7 @@ static void deinit(struct fixture *f)
 
 static void begin(struct fixture *f)
 {
-    vxc_fetch_begin(f->fetch, PEER, f->info.applied_index, cluster_id);
+    vxc_fetch_begin(f->fetch, PEER, f->info.applied_index, 0, cluster_id);
 }
 
 static void give_name(struct fixture *f, uint64_t name)
@@ -497,12 +497,12 @@ static void an_image_of_another_cluster_or_too_old_is_refused_by_its_header(void
 
     (void)state;
     init(&f, 3);
-    vxc_fetch_begin(f.fetch, PEER, 1, foreign);
+    vxc_fetch_begin(f.fetch, PEER, 1, 0, foreign);
     (void)go_on(&f, 1000);
     check_failed(&f, VXC_EFOREIGN, "a different cluster");
     assert_true(f.reads <= VXC_PEER_IMAGE_INFLIGHT);
     f.sent_count = 0;
-    vxc_fetch_begin(f.fetch, PEER, 1, NULL); /* a new member belongs to none yet */
+    vxc_fetch_begin(f.fetch, PEER, 1, 0, NULL); /* a new member belongs to none yet */
     (void)go_on(&f, 1000);
     check_ready(&f);
     f.sent_count = 0;
@@ -700,17 +700,17 @@ static void a_site_member_must_have_the_announced_term(void **state)
     term = f.info.applied_term;
     for (int header_only = 0; header_only < 2; header_only++) {
         f.info.applied_term = term + (uint64_t)header_only; /* what the peer claims */
-        vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, term + 1, cluster_id);
+        vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, term + 1, cluster_id);
         (void)go_on(&f, 1000);
         check_failed(&f, VXC_ENOTFOUND, "the primary announced term");
         f.sent_count = 0;
     }
     f.info.applied_term = term + (1ull << 44); /* of another epoch */
-    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, term, cluster_id);
+    vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, term, cluster_id);
     (void)go_on(&f, 1000);
     check_failed(&f, VXC_ENOTFOUND, "the primary announced term");
     f.info.applied_term = term;
-    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, term, cluster_id);
+    vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, term, cluster_id);
     (void)go_on(&f, 1000);
     check_ready(&f);
     deinit(&f);
@@ -722,7 +722,7 @@ static void a_site_member_is_awaited_only_while_it_makes_progress(void **state)
 
     (void)state;
     init(&f, 1);
-    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
+    vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
     for (uint64_t ms = 0; ms < 3 * VXC_SITE_IMAGE_STALL_MS; ms += 1000) {
         assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_ASKING);
         f.sent_count = 0;
@@ -730,7 +730,7 @@ static void a_site_member_is_awaited_only_while_it_makes_progress(void **state)
         pass_time(&f, 1000);
     }
     check_failed(&f, VXC_ETIMEOUT, "no progress");
-    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
+    vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
     pass_time(&f, VXC_SITE_IMAGE_SILENCE_MS);
     check_failed(&f, VXC_ETIMEOUT, "did not respond");
     deinit(&f);
@@ -746,7 +746,7 @@ static void a_refusal_in_the_site_keeps_an_interrupted_transfer(void **state)
     assert_int_equal(go_on(&f, 5), VXC_FETCH_FETCHING);
     vxc_fetch_free(f.fetch);
     create(&f);
-    vxc_fetch_begin_in_site(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
+    vxc_fetch_begin(f.fetch, PEER, f.info.applied_index, 1, cluster_id);
     give_bytes(&f, 0, 0, VXC_ENOTFOUND, NULL, 0);
     assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_FAILED);
     f.sent_count = 0;

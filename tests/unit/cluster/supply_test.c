@@ -247,7 +247,7 @@ static uint64_t applied(const struct world *w)
 
 static void fetch(struct world *w, size_t i, uint64_t index)
 {
-    vxc_fetch_begin(w->fetch[i], 1, index, vxc_fsm_cluster_id(w->place.node->fsm));
+    vxc_fetch_begin(w->fetch[i], 1, index, 0, vxc_fsm_cluster_id(w->place.node->fsm));
 }
 
 static void check_state(struct world *w, size_t i, uint64_t index)

@@ -1,6 +1,10 @@
 vxc_test(node address SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
 vxc_test(node clock_file LINK vxc_node Threads::Threads -Wl,--wrap=vxc_disk_write)
 vxc_test(node config SYSTEM LINK vxc_node)
+vxc_test(node founding LINK vxc_node)
+vxc_test(node installer LINK vxc_node)
+vxc_test(node lifecycle NO_TSAN SOURCES embedded_fixture.c
+    LINK vxc_node Threads::Threads -Wl,--wrap=vxc_replica_is_ready)
 vxc_test(node health LINK vxc_node)
 vxc_test(node identity LINK vxc_node)
 vxc_test(node caller SOURCES ${CALLER} LINK vxc_wire Threads::Threads)

@@ -104,6 +104,7 @@ static void an_engine_restart_cancels_the_snapshot_fetch(void **state)
 
     offer_snapshot(node);
     assert_int_equal(vxc_fetch_state(node->fetch), VXC_FETCH_ASKING);
+    assert_int_equal(node->state, VXC_STATE_INSTALLING);
 
     is_disk_full = true; /* the engine restarts because term 3 cannot be stored */
     deliver(node, append);
@@ -114,6 +115,8 @@ static void an_engine_restart_cancels_the_snapshot_fetch(void **state)
         deliver(node, append);
     }
     assert_int_equal(vxc_fetch_state(node->fetch), VXC_FETCH_NONE);
+    drive(node);
+    assert_int_equal(node->state, VXC_STATE_SERVING);
 }
 
 int main(void)

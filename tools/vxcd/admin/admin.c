@@ -8,6 +8,7 @@
 #include "listen.h"
 #include "node/local/visitor.h"
 #include "node/monitor/checks.h"
+#include "node/monitor/monitor.h"
 #include "node/monitor/probe.h"
 #include "page.h"
 #include "request.h"
@@ -65,7 +66,7 @@ static bool ask(struct admin *a)
 static unsigned say_silent(struct admin *a)
 {
     a->type = plain;
-    say(a, "the node is not responding: ");
+    say(a, a->why.code == VXC_EINVAL ? "" : "the node is not responding: ");
     say(a, a->why.text);
     say(a, "\n");
     return STATUS_SERVICE_UNAVAILABLE;
@@ -84,10 +85,11 @@ static unsigned write_metrics(struct admin *a, const struct request *request)
     return STATUS_OK;
 }
 
+/* A starting node is alive however long it takes, because a restart would only repeat the work. */
 static unsigned write_live(struct admin *a, const struct request *request)
 {
     (void)request;
-    if (!ask(a)) {
+    if (!ask(a) && a->why.code != VXC_EINVAL) {
         return say_silent(a);
     }
     say(a, "alive\n");
@@ -117,22 +119,16 @@ static bool wants_json(const struct request *request)
 static unsigned write_ready(struct admin *a, const struct request *request)
 {
     const bool is_verbose = request_has_flag(request, "verbose");
-    const int format = wants_json(request) ? VXC_READINESS_JSON
-                       : is_verbose        ? VXC_READINESS_VERBOSE
-                                           : VXC_READINESS_BRIEF;
+    const enum vxc_readiness_format format = wants_json(request) ? VXC_READINESS_JSON
+                                             : is_verbose        ? VXC_READINESS_VERBOSE
+                                                                 : VXC_READINESS_BRIEF;
     char excluded[256];
-    char *report;
-    int rv;
 
     list_excluded(request, excluded, sizeof excluded);
-    rv = vxc_node_readiness(a->node, format, excluded, &report, &a->why);
-    if (report == NULL) {
-        return say_silent(a);
-    }
     a->type = format == VXC_READINESS_JSON ? json : plain;
-    say(a, report);
-    vxc_node_free_text(report);
-    return rv == 0 ? STATUS_OK : STATUS_SERVICE_UNAVAILABLE;
+    return vxc_node_report_readiness(a->node, format, excluded, &a->out, &a->why) == 0
+               ? STATUS_OK
+               : STATUS_SERVICE_UNAVAILABLE;
 }
 
 /* A node serves before it has caught up with its cluster. Later it may fall behind as it likes. */

@@ -1,7 +1,7 @@
 /* The HTTP side of a node, for monitoring systems and people with curl.
  *
  *     GET /metrics     Prometheus' text format
- *     GET /livez       does the node's loop turn?
+ *     GET /livez       is the node starting, or does its loop turn?
  *     GET /readyz      should clients be sent here? ?verbose tells of each check, ?exclude=NAME
  *                      leaves one out
  *     GET /startupz    has it caught up with its cluster since it was started?

@@ -59,6 +59,8 @@ int listen_on(const char *address, bool has_tls, int backlog, int *out, struct v
         return rv;
     }
     fd = socket(place.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    /* The address may be assigned later; the start of the node waits for it, or fails. */
+    (void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &yes, sizeof yes); /* otherwise bind() fails */
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
         bind(fd, (const struct sockaddr *)&place,
              place.ss_family == AF_INET6 ? sizeof(struct sockaddr_in6)

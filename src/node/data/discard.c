@@ -1,0 +1,123 @@
+/* Removes a log or a state from the data directory. */
+#include "node/node_internal.h"
+#include "storage/image/image_folder.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static const char prefix[] = "state.damaged-";
+
+/* ---- the storage of a founder ---- */
+
+/* Renames it first, so that a crash leaves all of it or nothing. */
+static int discard(const struct vxc_node *n, const char *name, struct vxc_error *err)
+{
+    char path[1200];
+    char aside[1200];
+
+    vxc_identity_path(&n->identity, name, path);
+    vxc_identity_path(&n->identity, "discarded", aside);
+    vxc_image_remove_folder(aside);
+    if (rename(path, aside) != 0) {
+        return vxc_error_set(err, vxc_error_from_errno(errno), "cannot rename %s: %s", path,
+                             strerror(errno));
+    }
+    vxc_image_remove_folder(aside);
+    return vxc_identity_flush(&n->identity, err);
+}
+
+int vxc_node_discard_storage(struct vxc_node *n, struct vxc_error *err)
+{
+    int rv;
+
+    vxc_node_close_storage(n);
+    rv = discard(n, "state", err); /* first: a log without a state is valid */
+    rv = rv != 0 ? rv : discard(n, "log", err);
+    return rv != 0 ? rv : vxc_node_open_storage(n, false, err);
+}
+
+/* ---- a corrupt state ---- */
+
+/* The number of a state that was moved aside; 0 = the name is something else. */
+static unsigned long number_of(const char *name)
+{
+    return strncmp(name, prefix, sizeof prefix - 1) == 0
+               ? strtoul(name + sizeof prefix - 1, NULL, 10)
+               : 0;
+}
+
+static unsigned long highest_number(DIR *folder)
+{
+    const struct dirent *entry;
+    unsigned long highest = 0;
+
+    rewinddir(folder);
+    while ((entry = readdir(folder)) != NULL) {
+        unsigned long number = number_of(entry->d_name);
+
+        highest = number > highest ? number : highest;
+    }
+    return highest;
+}
+
+/* The newest one is kept for diagnosis. */
+static void remove_older(struct vxc_node *n, DIR *folder, unsigned long newest)
+{
+    const struct dirent *entry;
+    char path[1500];
+
+    rewinddir(folder);
+    while ((entry = readdir(folder)) != NULL) {
+        unsigned long number = number_of(entry->d_name);
+
+        if (number != 0 && number < newest &&
+            snprintf(path, sizeof path, "%.1200s/%.255s", n->identity.path, entry->d_name) > 0) {
+            vxc_image_remove_folder(path);
+        }
+    }
+}
+
+static int put_aside(struct vxc_node *n, struct vxc_error *err)
+{
+    DIR *folder = opendir(n->identity.path);
+    unsigned long number;
+    int rv = 0;
+
+    if (folder == NULL) {
+        return vxc_error_set(err, vxc_error_from_errno(errno), "%s: open: %s", n->options.data,
+                             strerror(errno));
+    }
+    number = highest_number(folder) + 1;
+    (void)snprintf(n->damage.moved_to, sizeof n->damage.moved_to, "%s%lu", prefix, number);
+    if ((renameat(dirfd(folder), "state", dirfd(folder), n->damage.moved_to) != 0 &&
+         errno != ENOENT) ||
+        fsync(dirfd(folder)) != 0) {
+        rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s/state: cannot rename to %s: %s",
+                           n->options.data, n->damage.moved_to, strerror(errno));
+    } else {
+        remove_older(n, folder, number);
+    }
+    (void)closedir(folder); /* only read from */
+    return rv;
+}
+
+int vxc_node_move_state_aside(struct vxc_node *n, struct vxc_error *err)
+{
+    char path[1200];
+
+    vxc_store_close(n->store);
+    n->store = NULL;
+    if (!n->damage.is_missing) {
+        return put_aside(n, err);
+    }
+    /* Opening has created an empty one, which is not worth keeping. */
+    (void)snprintf(n->damage.moved_to, sizeof n->damage.moved_to, "none");
+    vxc_identity_path(&n->identity, "state", path);
+    vxc_image_remove_folder(path);
+    return 0;
+}

@@ -1,0 +1,62 @@
+/* Decides which cluster a starting node founds, joins or continues, from its options and its data
+ * directory. The decisions precede the start of the replica, so a rejected node has served and
+ * promised nothing. No I/O; start.c carries them out.
+ *
+ * Probation. A node with an empty directory and no peers in its options founds its own cluster. It
+ * may instead be a member whose disk is not mounted, and would then serve an empty state. The other
+ * members keep dialing its address, and one that proves the secret makes it exit. So the node
+ *
+ *   - listens for VXC_ALONE_WAIT_MS before it serves, at each start during probation, if it has a
+ *     secret and a fixed port;
+ *   - exits on such a contact until it is VXC_ALONE_S old or has another member.
+ *
+ * After that, a peer that remembers another cluster cannot stop it. */
+#ifndef VXC_NODE_LIFECYCLE_FOUNDING_H
+#define VXC_NODE_LIFECYCLE_FOUNDING_H
+
+#include "node/config/config.h"
+#include "node/data/stored.h"
+
+struct vxc_founding {
+    const struct vxc_config *options; /* borrowed */
+    struct vxc_cluster_spec spec;     /* --initial-cluster, --join or the discovered founders */
+    bool is_discovered;               /* DATA/discovery has the id of the cluster */
+    uint8_t discovered_id[VXC_CLUSTER_ID_SIZE];
+    struct vxc_stored stored;
+    bool is_repairing;       /* the state is lost */
+    bool knows_peers;        /* DATA/peers is not empty */
+    uint64_t restored_index; /* of the first entry after a restore; 0 = not restored */
+    uint64_t founded_s;      /* Unix time in DATA/alone; 0 = none */
+};
+
+struct vxc_founding_plan {
+    bool ignores_spec;    /* the stored membership takes precedence over `spec` */
+    bool awaits_cluster;  /* it has no data yet of the cluster in --cluster-id */
+    bool awaits_peers;    /* it listens before it serves */
+    uint64_t probation_s; /* remaining; 0 = none */
+    uint64_t founded_s;   /* what DATA/alone has to contain */
+};
+
+/* The id of the node's cluster; NULL = it has none yet. */
+const uint8_t *vxc_founding_cluster_id(const struct vxc_founding *f);
+/* The id in --cluster-id; false = not set. */
+bool vxc_founding_pinned_id(const struct vxc_founding *f, uint8_t id[VXC_CLUSTER_ID_SIZE]);
+/* Whether `spec` lists founders, as opposed to addresses to join or nothing. */
+bool vxc_founding_lists_members(const struct vxc_founding *f);
+
+/* True if the log and the state must be deleted first. A founder that has neither voted nor
+ * received an entry has promised nothing. It drops its entry 1 when the operator corrects the list,
+ * or changes to --join or --cluster-id. */
+bool vxc_founding_must_discard(const struct vxc_founding *f);
+
+/* VXC_EINVAL: the directory contradicts the options; VXC_EFOREIGN: it contradicts --cluster-id. */
+int vxc_founding_decide(const struct vxc_founding *f, uint64_t now_s,
+                        struct vxc_founding_plan *plan, struct vxc_error *err);
+/* VXC_EFOREIGN: the cluster id differs from --cluster-id. */
+int vxc_founding_check_pin(const struct vxc_founding *f, struct vxc_error *err);
+
+/* Sets what the replica does with an empty directory. *options borrows *initial and *f. */
+void vxc_founding_configure(const struct vxc_founding *f, struct vxc_configuration *initial,
+                            struct vxc_replica_options *options);
+
+#endif

@@ -1,0 +1,360 @@
+#include "node/lifecycle/install.h"
+
+#include "base/check.h"
+#include "base/order.h"
+#include "base/site.h"
+#include "node/data/lost_writes.h"
+#include "node/node_internal.h"
+#include "storage/image/install.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* ---- hooks ---- */
+
+static int send_to_peer(void *data, uint64_t peer, const struct vxc_message *message)
+{
+    return vxc_cluster_send(((struct vxc_node *)data)->cluster, peer, message);
+}
+
+static bool is_full(void *data, uint64_t peer)
+{
+    return vxc_cluster_is_full(((struct vxc_node *)data)->cluster, peer);
+}
+
+static bool is_receiving(void *data, uint64_t peer)
+{
+    return vxc_cluster_is_receiving(((struct vxc_node *)data)->cluster, peer);
+}
+
+void vxc_node_on_image_wanted(void *data, uint64_t peer)
+{
+    struct vxc_node *n = data;
+
+    if (n->supply != NULL) { /* the replica outlives it in vxc_node_free() */
+        vxc_supply_on_wanted(n->supply, peer);
+    }
+    vxc_loop_wake(n->loop);
+}
+
+void vxc_node_on_install(void *data, uint64_t peer, const struct vxc_log_base *base)
+{
+    struct vxc_node *n = data;
+
+    vxc_installer_offer(&n->installer, n->options.node_id, peer, base);
+    vxc_loop_wake(n->loop);
+}
+
+void vxc_node_on_damaged(void *data, uint64_t index, uint64_t ours, uint64_t theirs)
+{
+    struct vxc_node *n = data;
+
+    (void)vxc_error_set(&n->damage.divergence, VXC_ECORRUPT,
+                        "%s/state: the digest at entry %" PRIu64 " is %016" PRIx64
+                        ", but the majority has %016" PRIx64,
+                        n->options.data, index, ours, theirs);
+    vxc_loop_wake(n->loop);
+}
+
+/* Whether this node lacks the entry, but is receiving the log that leads to it. */
+static bool is_catching_up(const struct vxc_node *n, uint64_t index)
+{
+    struct vxc_replica_status status;
+
+    vxc_replica_status(n->replica, &status);
+    return status.applied_index < index && !status.no_space && status.primary_id != 0 &&
+           vxc_cluster_is_remote(n->cluster, status.primary_id);
+}
+
+/* A peer wants a snapshot at `index`. True if it is in this site and was asked to wait or to try
+ * elsewhere, because this node is behind too (cluster/source.h). */
+static bool answer_neighbor(struct vxc_node *n, uint64_t peer, uint64_t index)
+{
+    struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
+
+    if (!vxc_node_has_replica(n) || vxc_cluster_is_remote(n->cluster, peer)) {
+        return false;
+    }
+    if (vxc_replica_awaits_image(n->replica)) {
+        if (!vxc_cluster_is_remote(n->cluster, n->installer.source.primary)) {
+            return false;
+        }
+        m.peer_image_bytes.offset = vxc_fetch_activity(n->fetch);
+        m.peer_image_bytes.code = n->installer.phase == VXC_INSTALLER_FETCHING &&
+                                          vxc_source_on_request(&n->installer.source, peer)
+                                      ? VXC_EBUSY
+                                      : VXC_ENOTFOUND;
+    } else if (is_catching_up(n, index)) {
+        m.peer_image_bytes.offset = vxc_fsm_applied_index(n->fsm);
+        m.peer_image_bytes.code = VXC_EBUSY;
+    } else {
+        return false;
+    }
+    (void)vxc_cluster_send(n->cluster, peer, &m); /* if it is lost, the peer asks again */
+    return true;
+}
+
+void vxc_node_on_image_message(void *data, uint64_t peer, const struct vxc_message *message)
+{
+    struct vxc_node *n = data;
+
+    if (message->kind != VXC_KIND_PEER_IMAGE_WANT ||
+        !answer_neighbor(n, peer, message->peer_image_want.index)) {
+        vxc_supply_on_message(n->supply, peer, message);
+    }
+    vxc_fetch_on_message(n->fetch, peer, message);
+    vxc_loop_wake(n->loop); /* the response is sent in the next turn */
+}
+
+/* ---- opening and closing ---- */
+
+int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
+{
+    char path[1200];
+    struct vxc_supply_options supply = {.folder = path,
+                                        .clock = n->clock,
+                                        .logger = &n->logger,
+                                        .node_id = n->options.node_id,
+                                        .retention_bytes = n->options.log_retention_mib * VXC_MIB,
+                                        .data = n,
+                                        .send = send_to_peer,
+                                        .is_full = is_full};
+    struct vxc_fetch_options fetch = {.folder = path,
+                                      .clock = n->clock,
+                                      .logger = &n->logger,
+                                      .data = n,
+                                      .send = send_to_peer,
+                                      .on_corrupt = vxc_node_on_corrupt_snapshot,
+                                      .is_receiving = is_receiving};
+    int rv;
+
+    vxc_identity_path(&n->identity, "outgoing", path);
+    rv = vxc_supply_create(&supply, &n->supply, err);
+    vxc_identity_path(&n->identity, "incoming", path);
+    return rv != 0 ? rv : vxc_fetch_create(&fetch, &n->fetch, err);
+}
+
+void vxc_node_close_transfers(struct vxc_node *n)
+{
+    if (n->supply != NULL) {
+        vxc_supply_set_replica(n->supply, NULL, NULL, NULL, NULL);
+    }
+    vxc_supply_free(n->supply);
+    vxc_fetch_free(n->fetch);
+    n->supply = NULL;
+    n->fetch = NULL;
+}
+
+/* Readers of the state stop first. The replica is next, and reports the outcome of its proposals to
+ * the gateway. */
+static void close_replica_and_storage(struct vxc_node *n)
+{
+    if (vxc_node_has_replica(n)) {
+        vxc_supply_set_replica(n->supply, NULL, NULL, NULL, NULL);
+        vxc_snapshots_set_store(n->snapshots, NULL);
+        vxc_node_stop_replica(n);
+        vxc_gateway_set_replica(n->gateway, NULL, NULL);
+    }
+    vxc_node_close_storage(n);
+}
+
+/* Installs the planned snapshot, if there is one, and starts a new replica. */
+static void restart_replica(struct vxc_node *n)
+{
+    struct vxc_error err = {0};
+    bool installed = false;
+    int rv;
+
+    close_replica_and_storage(n);
+    n->installer = (struct vxc_installer){0};
+    rv = vxc_install_finish(n->identity.path, n->options.node_id, NULL, &installed, &err);
+    rv = rv != 0 ? rv : vxc_node_open_storage(n, false, &err);
+    rv = rv != 0 ? rv : vxc_node_start_replica(n, &err);
+    rv = rv != 0 ? rv : vxc_node_bind_vote(n, &err);
+    if (rv == VXC_ECORRUPT) {
+        vxc_fatal_damage("cannot reopen the state: %s", err.text);
+    }
+    if (rv != 0) {
+        vxc_fatal("cannot reopen the state: %s", err.text);
+    }
+    vxc_node_attach_replica(n);
+    if (installed) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_IMAGE_INSTALLED,
+                         "index=%" PRIu64 " log_last_index=%" PRIu64,
+                         vxc_store_meta(n->store)->applied_index, vxc_log_last_index(n->log));
+    }
+    if (n->state == VXC_STATE_REPAIRING) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_STATE_REPAIRED,
+                         "index=%" PRIu64 " damaged_state=%s",
+                         vxc_store_meta(n->store)->applied_index, n->damage.moved_to);
+    }
+    vxc_node_enter(n, VXC_STATE_SERVING);
+}
+
+/* ---- repair ---- */
+
+int vxc_node_begin_repair(struct vxc_node *n, struct vxc_error *err)
+{
+    struct vxc_error ignored = {0};
+
+    vxc_node_record_corruption(n, VXC_CORRUPTION_STATE);
+    if (vxc_node_open_log(n, &ignored) != 0 ||
+        vxc_stored_read(n->log, n->vote, NULL, &n->founding.stored, &ignored) != 0 ||
+        !vxc_installer_repair(&n->installer, n->options.node_id, &n->founding.stored)) {
+        return err->code;
+    }
+    vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DAMAGED,
+                     "why=\"%s\" do=\"fetch a snapshot from another member\" index=%" PRIu64,
+                     err->text, n->installer.index);
+    return vxc_node_move_state_aside(n, err);
+}
+
+/* A stopping node moves the state aside too, so that its next start repairs it. */
+static void repair_divergence(struct vxc_node *n)
+{
+    struct vxc_error err = n->damage.divergence;
+
+    n->damage = (struct vxc_damage){0};
+    vxc_fetch_end(n->fetch);
+    close_replica_and_storage(n);
+    if (vxc_node_begin_repair(n, &err) != 0) {
+        vxc_fatal_damage("%s", err.text);
+    }
+    vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log), &n->founding.stored.members);
+    if (n->state != VXC_STATE_STOPPING) {
+        vxc_node_enter(n, VXC_STATE_REPAIRING);
+    }
+}
+
+/* ---- the installer's steps ---- */
+
+static int write_plan(struct vxc_node *n, struct vxc_error *err)
+{
+    const struct vxc_image_info *image = vxc_fetch_info(n->fetch);
+    const bool has_diverged =
+        n->state == VXC_STATE_INSTALLING && vxc_replica_has_diverged(n->replica);
+    struct vxc_install install = {
+        .base = {.index = image->applied_index,
+                 .term = image->applied_term,
+                 .configuration_index = image->configuration_index,
+                 .configuration = vxc_slice(image->configuration, image->configuration_size)},
+    };
+    int rv = vxc_installer_keeps_log(n->log, has_diverged, &install.base, &install.keep_log, err);
+
+    if (rv == 0 && !install.keep_log) {
+        rv = vxc_node_save_lost_writes(n, image->applied_term, err);
+    }
+    memcpy(install.cluster_id, image->cluster_id, sizeof install.cluster_id);
+    return rv != 0 ? rv : vxc_install_plan(n->identity.path, &install, NULL, err);
+}
+
+static void install(struct vxc_node *n)
+{
+    struct vxc_error err = {0};
+    const int rv = write_plan(n, &err);
+
+    if (rv == 0) {
+        restart_replica(n);
+        vxc_fetch_end(n->fetch);
+        return;
+    }
+    vxc_logger_event(&n->logger, VXC_LOGGED_IMAGE_NOT_INSTALLED, "why=\"%s\"", err.text);
+    vxc_fetch_end(n->fetch);
+    if (n->state == VXC_STATE_INSTALLING) {
+        restart_replica(n);
+        vxc_replica_lack_image(n->replica, vxc_is_lack(rv) ? rv : 0);
+    }
+}
+
+static void begin_fetch(struct vxc_node *n)
+{
+    const struct vxc_installer *i = &n->installer;
+    const uint8_t *id = vxc_node_cluster_id(n);
+    uint8_t pinned[VXC_CLUSTER_ID_SIZE];
+
+    vxc_fetch_begin(n->fetch, i->source.current, i->index,
+                    i->source.current == i->source.primary ? 0 : i->term,
+                    id == NULL && vxc_founding_pinned_id(&n->founding, pinned) ? pinned : id);
+}
+
+/* Only a term of the current epoch distinguishes a neighbor's snapshot from a diverged one. */
+static bool may_fetch_in_site(const struct vxc_node *n)
+{
+    struct vxc_replica_status status;
+
+    vxc_replica_status(n->replica, &status);
+    return vxc_cluster_is_remote(n->cluster, n->installer.source.primary) &&
+           !vxc_replica_has_diverged(n->replica) &&
+           vxc_terms_share_epoch(n->installer.term, status.term);
+}
+
+static void observe(struct vxc_node *n, struct vxc_installer_view *v)
+{
+    bool is_complete = true;
+
+    *v = (struct vxc_installer_view){.now_ms = vxc_clock_ms(n->clock),
+                                     .fetch = vxc_fetch_state(n->fetch),
+                                     .fetch_error = vxc_fetch_error(n->fetch)->code};
+    if (n->state == VXC_STATE_REPAIRING) {
+        v->peer_count = vxc_cluster_connected(n->cluster, v->peers);
+        return;
+    }
+    v->awaits_snapshot = vxc_replica_awaits_image(n->replica);
+    if (v->fetch == VXC_FETCH_NONE && may_fetch_in_site(n)) {
+        v->peer_count = vxc_cluster_neighbors(n->cluster, v->peers, &is_complete);
+    }
+    v->expects_peers = !is_complete;
+}
+
+/* Carries out one step; returns ms until the next one. */
+static uint64_t turn_installer(struct vxc_node *n)
+{
+    struct vxc_installer_view view;
+
+    observe(n, &view);
+    switch (vxc_installer_next(&n->installer, &view)) {
+    case VXC_INSTALLER_WAIT:
+        if (n->installer.phase == VXC_INSTALLER_IDLE) {
+            vxc_node_enter(n, VXC_STATE_SERVING);
+        } else if (n->state == VXC_STATE_INSTALLING && view.fetch == VXC_FETCH_FETCHING) {
+            vxc_replica_lack_image(n->replica, 0);
+        }
+        return VXC_INSTALLER_RETRY_MS / 4;
+    case VXC_INSTALLER_FETCH:
+        begin_fetch(n);
+        break;
+    case VXC_INSTALLER_CANCEL:
+        vxc_fetch_end(n->fetch);
+        break;
+    case VXC_INSTALLER_DEFER:
+        vxc_fetch_end(n->fetch);
+        vxc_replica_lack_image(n->replica, view.fetch_error);
+        break;
+    case VXC_INSTALLER_RESTART:
+        vxc_fetch_end(n->fetch);
+        restart_replica(n);
+        break;
+    case VXC_INSTALLER_INSTALL:
+        install(n);
+        break;
+    }
+    return 0;
+}
+
+uint64_t vxc_node_turn_transfers(struct vxc_node *n)
+{
+    const uint64_t supply_ms = vxc_supply_turn(n->supply);
+
+    if (n->damage.divergence.code != 0) {
+        repair_divergence(n);
+    }
+    if (n->state == VXC_STATE_STOPPING) {
+        return supply_ms;
+    }
+    if (n->state == VXC_STATE_SERVING && n->installer.phase != VXC_INSTALLER_IDLE) {
+        vxc_node_enter(n, VXC_STATE_INSTALLING);
+    }
+    const uint64_t wait_ms = vxc_min_u64(supply_ms, vxc_fetch_turn(n->fetch));
+
+    return n->state == VXC_STATE_SERVING ? wait_ms : vxc_min_u64(wait_ms, turn_installer(n));
+}

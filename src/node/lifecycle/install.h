@@ -1,0 +1,36 @@
+/* Snapshots between nodes: supplies them to peers, and replaces this node's state with one, as
+ * installer.h decides.
+ *
+ * An installation closes the replica, the state, the log and the vote, carries out the plan in
+ * DATA/install (storage/image/install.h), and reopens them, all within one turn. Connections stay
+ * open. If reopening fails, the process exits, and the next start completes the plan.
+ *
+ * Driver thread only. */
+#ifndef VXC_NODE_LIFECYCLE_INSTALL_H
+#define VXC_NODE_LIFECYCLE_INSTALL_H
+
+#include "consensus/replica.h"
+#include "wire/message.h"
+
+struct vxc_node;
+
+/* Creates node->supply and node->fetch. */
+int vxc_node_open_transfers(struct vxc_node *node, struct vxc_error *err);
+/* Call it before closing the replica and the store. */
+void vxc_node_close_transfers(struct vxc_node *node);
+
+/* Part of each turn, after the replica's. May replace the replica and change the state of the node.
+ * Returns ms until the next turn. */
+uint64_t vxc_node_turn_transfers(struct vxc_node *node);
+
+/* The state is unusable, and *err says why. If a peer can replace it, moves it aside and starts the
+ * repair. Otherwise returns the code of *err, which is unchanged. */
+int vxc_node_begin_repair(struct vxc_node *node, struct vxc_error *err);
+
+/* Hooks of the replica and of the cluster. */
+void vxc_node_on_image_wanted(void *node, uint64_t peer);
+void vxc_node_on_install(void *node, uint64_t peer, const struct vxc_log_base *base);
+void vxc_node_on_damaged(void *node, uint64_t index, uint64_t ours, uint64_t theirs);
+void vxc_node_on_image_message(void *node, uint64_t peer, const struct vxc_message *message);
+
+#endif

@@ -1,0 +1,131 @@
+#include "node/lifecycle/installer.h"
+
+#include "base/limits.h"
+#include "base/order.h"
+#include "base/planted.h"
+#include "base/site.h"
+#include "storage/image/install.h"
+
+/* ---- repair ---- */
+
+bool vxc_installer_can_repair(const struct vxc_configuration *members, uint64_t self)
+{
+    return vxc_configuration_find(members, self) >= 0 && vxc_configuration_voters(members) > 0 &&
+           !vxc_configuration_sole_voter(members, self);
+}
+
+bool vxc_installer_repair(struct vxc_installer *i, uint64_t self, const struct vxc_stored *stored)
+{
+    if (!vxc_installer_can_repair(&stored->members, self)) {
+        return false;
+    }
+    *i = (struct vxc_installer){
+        .phase = VXC_INSTALLER_REPAIRING,
+        .index = VXC_PLANTED(repair_below_log) ? 1 : vxc_max_u64(stored->first_index - 1, 1)};
+    return true;
+}
+
+/* Round robin by id. Members that the log does not list yet are asked too. 0 = none. */
+static uint64_t next_peer(const struct vxc_installer_view *v, uint64_t previous)
+{
+    uint64_t next = 0;
+
+    for (uint32_t i = 0; i < v->peer_count; i++) {
+        if (next == 0 || v->peers[i] - previous - 1 < next - previous - 1) { /* wraps around */
+            next = v->peers[i];
+        }
+    }
+    return next;
+}
+
+static enum vxc_installer_action continue_repair(struct vxc_installer *i,
+                                                 const struct vxc_installer_view *v)
+{
+    if (v->fetch == VXC_FETCH_READY) {
+        return VXC_INSTALLER_INSTALL;
+    }
+    if (v->fetch == VXC_FETCH_FAILED) {
+        return VXC_INSTALLER_CANCEL;
+    }
+    if (v->fetch != VXC_FETCH_NONE || v->now_ms < i->due_ms || v->peer_count == 0) {
+        return VXC_INSTALLER_WAIT;
+    }
+    i->due_ms = v->now_ms + VXC_INSTALLER_RETRY_MS;
+    i->source.current = next_peer(v, i->source.current);
+    return VXC_INSTALLER_FETCH;
+}
+
+/* ---- installation ---- */
+
+void vxc_installer_offer(struct vxc_installer *i, uint64_t self, uint64_t primary,
+                         const struct vxc_log_base *base)
+{
+    *i = (struct vxc_installer){
+        .phase = VXC_INSTALLER_PENDING, .index = base->index, .term = base->term};
+    vxc_source_init(&i->source, self, primary);
+}
+
+static enum vxc_installer_action continue_fetch(struct vxc_installer *i,
+                                                const struct vxc_installer_view *v)
+{
+    const uint64_t elapsed_ms = v->now_ms - i->begun_ms;
+
+    switch (v->fetch) {
+    case VXC_FETCH_NONE:
+        return vxc_source_next(&i->source, v->peers, v->peer_count,
+                               !v->expects_peers || elapsed_ms >= VXC_SITE_CONNECT_WAIT_MS) != 0
+                   ? VXC_INSTALLER_FETCH
+                   : VXC_INSTALLER_WAIT;
+    case VXC_FETCH_READY:
+        return VXC_INSTALLER_INSTALL;
+    case VXC_FETCH_FAILED:
+        if (!vxc_is_lack(v->fetch_error)) {
+            return i->source.current == i->source.primary ? VXC_INSTALLER_RESTART
+                                                          : VXC_INSTALLER_CANCEL;
+        }
+        /* A late failure is expensive for the peer, so the pause is as long as the attempt. */
+        i->phase = VXC_INSTALLER_PENDING;
+        i->due_ms = v->now_ms + vxc_max_u64(elapsed_ms, VXC_INSTALLER_RETRY_MS);
+        return VXC_INSTALLER_DEFER;
+    default:
+        return VXC_INSTALLER_WAIT;
+    }
+}
+
+enum vxc_installer_action vxc_installer_next(struct vxc_installer *i,
+                                             const struct vxc_installer_view *v)
+{
+    if (i->phase == VXC_INSTALLER_REPAIRING) {
+        return continue_repair(i, v);
+    }
+    /* A restarted engine catches up from the log, and may pass the offered snapshot. */
+    if (!v->awaits_snapshot && !VXC_PLANTED(obsolete_image)) {
+        i->phase = VXC_INSTALLER_IDLE;
+    }
+    if (i->phase == VXC_INSTALLER_FETCHING) {
+        return continue_fetch(i, v);
+    }
+    if (v->fetch != VXC_FETCH_NONE) {
+        return VXC_INSTALLER_CANCEL;
+    }
+    if (i->phase == VXC_INSTALLER_IDLE || v->now_ms < i->due_ms) {
+        return VXC_INSTALLER_WAIT;
+    }
+    i->phase = VXC_INSTALLER_FETCHING;
+    i->begun_ms = v->now_ms;
+    vxc_source_init(&i->source, i->source.self, i->source.primary);
+    return continue_fetch(i, v);
+}
+
+int vxc_installer_keeps_log(const struct vxc_log *log, bool has_diverged,
+                            const struct vxc_log_base *base, bool *keeps, struct vxc_error *err)
+{
+    if (!has_diverged &&
+        vxc_term_epoch(base->term) < vxc_term_epoch(vxc_log_term(log, vxc_log_last_index(log))) &&
+        vxc_log_term(log, base->index) != base->term) {
+        return vxc_error_set(err, VXC_ECONFLICT,
+                             "the snapshot has entries that a site failover did not keep");
+    }
+    *keeps = !has_diverged && vxc_install_keeps_log(log, base);
+    return 0;
+}

@@ -1,0 +1,79 @@
+/* Decides when a node fetches a snapshot, from whom, and what becomes of its Raft log.
+ *
+ * Installation. The primary offers a snapshot to a replica that needs compacted entries, and
+ * cluster/source.h chooses the member to fetch it from. If the primary cannot supply it, the
+ * replica restarts and is offered another one. Without disk space the fetch is retried.
+ *
+ * Repair. A node whose state is corrupt, missing or diverged keeps its id, because its log and its
+ * vote are intact. It runs no replica, which could be elected without being able to apply entries.
+ * Any peer can supply the state, since committed state is identical everywhere, but the snapshot
+ * must reach the start of the local log.
+ *
+ * No I/O; install.c carries out the steps. */
+#ifndef VXC_NODE_LIFECYCLE_INSTALLER_H
+#define VXC_NODE_LIFECYCLE_INSTALLER_H
+
+#include "cluster/fetch.h"
+#include "cluster/source.h"
+#include "node/data/stored.h"
+
+enum { VXC_INSTALLER_RETRY_MS = 1000 }; /* the shortest time between two attempts */
+
+enum vxc_installer_phase {
+    VXC_INSTALLER_IDLE,
+    VXC_INSTALLER_PENDING, /* a snapshot was offered; the attempt starts at due_ms */
+    VXC_INSTALLER_FETCHING,
+    VXC_INSTALLER_REPAIRING,
+};
+
+/* Zeroed, it is idle. */
+struct vxc_installer {
+    enum vxc_installer_phase phase;
+    uint64_t index, term;     /* where the snapshot must end, at least; term 0 in a repair */
+    struct vxc_source source; /* in a repair, only `current` is used */
+    uint64_t begun_ms;        /* of the current attempt */
+    uint64_t due_ms;          /* of the next one */
+};
+
+/* What the node observes at present. */
+struct vxc_installer_view {
+    uint64_t now_ms;
+    bool awaits_snapshot; /* the replica does */
+    enum vxc_fetch_state fetch;
+    int fetch_error; /* with VXC_FETCH_FAILED */
+    /* In a repair, the connected peers; otherwise those to ask before the primary. */
+    uint64_t peers[VXC_CONFIGURATION_MEMBERS_MAX];
+    uint32_t peer_count;
+    bool expects_peers; /* more of them may connect soon */
+};
+
+enum vxc_installer_action {
+    VXC_INSTALLER_WAIT,
+    VXC_INSTALLER_FETCH,   /* begin a fetch from source.current */
+    VXC_INSTALLER_CANCEL,  /* end the fetch */
+    VXC_INSTALLER_DEFER,   /* end the fetch, and report the lack of space to the primary */
+    VXC_INSTALLER_RESTART, /* end the fetch, and restart the replica */
+    VXC_INSTALLER_INSTALL, /* replace the state, and restart the replica */
+};
+
+/* The replica of node `self` waits for a snapshot that `primary` has offered. */
+void vxc_installer_offer(struct vxc_installer *installer, uint64_t self, uint64_t primary,
+                         const struct vxc_log_base *base);
+
+/* Whether `self` is a member, and another voter has all the committed entries. */
+bool vxc_installer_can_repair(const struct vxc_configuration *members, uint64_t self);
+/* Starts a repair if that is possible. */
+bool vxc_installer_repair(struct vxc_installer *installer, uint64_t self,
+                          const struct vxc_stored *stored);
+
+/* The next step. Call it again after carrying out any step but VXC_INSTALLER_WAIT. Zero the
+ * installer whenever a replica starts. */
+enum vxc_installer_action vxc_installer_next(struct vxc_installer *installer,
+                                             const struct vxc_installer_view *view);
+
+/* Decides whether the log survives the installation of a snapshot that ends at `base`.
+ * VXC_ECONFLICT: the snapshot must not be installed. */
+int vxc_installer_keeps_log(const struct vxc_log *log, bool has_diverged,
+                            const struct vxc_log_base *base, bool *keeps, struct vxc_error *err);
+
+#endif

@@ -1,0 +1,348 @@
+/* The states of a starting node (state.h). Each turn runs the function of the current state, which
+ * enters the next one or sets the time until it runs again. */
+#include "base/order.h"
+#include "cluster/secret.h"
+#include "node/data/state_format.h"
+#include "node/health/health.h"
+#include "node/lifecycle/discover.h"
+#include "node/lifecycle/install.h"
+#include "node/node_internal.h"
+#include "storage/image/install.h"
+#include "storage/log/beginning.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    REPLAY_POLL_MS = 10,
+    REPLAY_FULL_MS = 2000, /* on a full disk without progress; covers several retries */
+};
+
+static bool is_stop_requested(const struct vxc_node *n)
+{
+    return atomic_load(&n->stops_asked) != 0;
+}
+
+/* ---- replaying and serving ---- */
+
+/* Clients find the port closed until the node can serve them, unless it had to await peers. */
+static int serve(struct vxc_node *n, struct vxc_error *err)
+{
+    int rv = vxc_node_bind_vote(n, err);
+
+    rv = rv != 0 || n->start.plan.awaits_peers ? rv : vxc_node_open_network(n, err);
+    if (rv != 0) {
+        return rv;
+    }
+    vxc_node_attach_replica(n);
+    vxc_cluster_set_alone(n->cluster,
+                          n->start.plan.probation_s == 0
+                              ? 0
+                              : vxc_clock_ms(n->clock) + n->start.plan.probation_s * 1000);
+    vxc_node_enter(n, VXC_STATE_SERVING);
+    return 0;
+}
+
+/* Applies the log and writes the first entries of the term. On a full disk, those may fit only
+ * after the replayed entries are committed and truncated, however long that takes. */
+static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
+{
+    struct vxc_log_stats log;
+
+    *wait_ms = vxc_min_u64(vxc_replica_turn(n->replica), REPLAY_POLL_MS);
+    if (vxc_replica_is_ready(n->replica)) {
+        n->recovered_index = vxc_fsm_applied_index(n->fsm);
+        return serve(n, err);
+    }
+    if (is_stop_requested(n) && vxc_store_lock_holder(n->store) != 0) {
+        return vxc_error_set(err, VXC_ECANCELED,
+                             "%s/state: stopped while another process holds lock.mdb",
+                             n->options.data);
+    }
+    vxc_log_stats(n->log, &log);
+    if (!log.no_space || vxc_replica_is_committing(n->replica) ||
+        vxc_fsm_work(n->fsm) != n->start.work) {
+        n->start.work = vxc_fsm_work(n->fsm);
+        n->start.deadline_ms = vxc_clock_now_ms() + REPLAY_FULL_MS;
+    } else if (vxc_clock_now_ms() >= n->start.deadline_ms) {
+        return vxc_error_set(err, log.lack,
+                             "%s/log: %s while writing the first entries at startup; free disk "
+                             "space and restart the node",
+                             n->options.data, vxc_strerror(log.lack));
+    }
+    return 0;
+}
+
+/* A sole voter elects itself, and the start waits for that. Other nodes need their peers. */
+static int start_replica(struct vxc_node *n, struct vxc_error *err)
+{
+    int rv;
+
+    if (n->start.plan.founded_s != n->founding.founded_s) {
+        vxc_identity_write_alone(&n->identity, n->start.plan.founded_s);
+    }
+    rv = vxc_node_start_replica(n, err);
+    if (rv != 0) {
+        return rv;
+    }
+    if (!vxc_node_is_sole_voter(n)) {
+        n->recovered_index = vxc_log_last_index(n->log);
+        return serve(n, err);
+    }
+    n->start.deadline_ms = vxc_clock_now_ms() + REPLAY_FULL_MS;
+    vxc_node_enter(n, VXC_STATE_REPLAYING);
+    return 0;
+}
+
+/* ---- awaiting peers ---- */
+
+static int listen_for_peers(struct vxc_node *n, struct vxc_error *err)
+{
+    const int rv = vxc_node_open_network(n, err);
+
+    if (rv == 0) {
+        vxc_gateway_set_replica(n->gateway, NULL, NULL);
+        vxc_cluster_set_alone(n->cluster, UINT64_MAX);
+        n->start.deadline_ms = vxc_clock_ms(n->clock) + VXC_ALONE_WAIT_MS;
+        vxc_node_enter(n, VXC_STATE_AWAITING_PEERS);
+    }
+    return rv;
+}
+
+static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
+{
+    const uint64_t now_ms = vxc_clock_ms(n->clock);
+    const uint64_t gateway_ms = vxc_gateway_turn(n->gateway);
+    const uint64_t cluster_ms = vxc_cluster_turn(n->cluster);
+    const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
+
+    (void)vxc_gateway_end_turn(n->gateway); /* it has only refusals to send */
+    vxc_listener_flush(n->listener);
+    if (refused != NULL) {
+        return vxc_error_set(err, refused->code, "%s: %s", n->options.data, refused->text);
+    }
+    if (now_ms >= n->start.deadline_ms || is_stop_requested(n)) {
+        vxc_listener_admit(n->listener, 0); /* requests wait until the node is driven */
+        return start_replica(n, err);
+    }
+    *wait_ms = vxc_min_u64(vxc_min_u64(gateway_ms, cluster_ms), n->start.deadline_ms - now_ms + 1);
+    return 0;
+}
+
+/* ---- recovering ---- */
+
+static void read_history(struct vxc_node *n)
+{
+    uint8_t bytes[VXC_BEGINNING_SIZE_MAX];
+    size_t size = sizeof bytes;
+    struct vxc_beginning beginning;
+    char peers[16];
+
+    if (vxc_identity_read_file(&n->identity, VXC_BEGINNING_FILE, bytes, &size, NULL) == 0 &&
+        size > 0 && vxc_beginning_decode(vxc_slice(bytes, size), &beginning) == 0) {
+        n->founding.restored_index = beginning.index;
+    }
+    vxc_identity_read_peers(&n->identity, peers, sizeof peers);
+    n->founding.knows_peers = peers[0] != '\0';
+    n->founding.founded_s = vxc_identity_read_alone(&n->identity);
+    n->founding.is_repairing = n->installer.phase == VXC_INSTALLER_REPAIRING;
+}
+
+static int decide_founding(struct vxc_node *n, struct vxc_error *err)
+{
+    const struct vxc_founding *f = &n->founding;
+    struct vxc_founding_plan *plan = &n->start.plan;
+    int rv = 0;
+
+    read_history(n);
+    if (vxc_founding_must_discard(f)) {
+        rv = vxc_node_discard_storage(n, err);
+    }
+    rv = rv != 0 ? rv
+                 : vxc_founding_decide(f, n->clock->wall_us(n->clock->data) / 1000000, plan, err);
+    if (rv == 0 && plan->ignores_spec) {
+        const bool is_list = vxc_founding_lists_members(f);
+
+        vxc_logger_event(
+            &n->logger, is_list ? VXC_LOGGED_INITIAL_CLUSTER_IGNORED : VXC_LOGGED_JOIN_IGNORED,
+            "reason=\"the membership is stored in the data directory\" members=%u%s",
+            f->stored.members.count, is_list ? "; only the addresses in the list are used" : "");
+    }
+    if (rv == 0 && plan->awaits_cluster) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_AWAITING_CLUSTER, "cluster_id=%s data=\"%s\"",
+                         n->options.cluster_id, n->options.data);
+    }
+    return rv;
+}
+
+/* Completes an installation that a crash has interrupted, and then opens the storage. */
+static int open_storage(struct vxc_node *n, struct vxc_error *err)
+{
+    bool installed = false;
+    int rv = vxc_install_finish(n->identity.path, n->options.node_id, NULL, &installed, err);
+
+    if (installed) {
+        vxc_logger_event(&n->logger, VXC_LOGGED_IMAGE_INSTALLED, "after=\"an unclean stop\"");
+    }
+    rv = rv != 0 ? rv : vxc_node_open_storage(n, true, err);
+    if (rv != 0 && n->damage.is_in_state) {
+        rv = vxc_node_begin_repair(n, err);
+    }
+    vxc_node_record_repaired_copies(n);
+    return rv;
+}
+
+static int recover(struct vxc_node *n, struct vxc_error *err)
+{
+    uint32_t random; /* distinguishes copies of the directory that were started as often */
+    int rv = vxc_clock_file_open(&n->identity, &n->clock_file, err);
+
+    vxc_node_load_corruption(n);
+    n->clock->random(n->clock->data, &random, sizeof random);
+    n->life = n->identity.life << 32 | random;
+    rv = rv != 0 ? rv : open_storage(n, err);
+    rv = rv != 0 ? rv : decide_founding(n, err);
+    rv = rv != 0 ? rv : vxc_node_check_format(n, err);
+    rv = rv != 0 ? rv : vxc_node_open_snapshots(n, err);
+    rv = rv != 0 ? rv : vxc_node_open_transfers(n, err);
+    rv = rv != 0 ? rv : vxc_health_begin(n, err);
+    rv = rv != 0 ? rv : vxc_backups_start(n, err);
+    rv = rv != 0 ? rv : vxc_node_create_gateway(n, err);
+    if (rv != 0) {
+        return rv;
+    }
+    if (!n->founding.is_repairing) {
+        return n->start.plan.awaits_peers ? listen_for_peers(n, err) : start_replica(n, err);
+    }
+    rv = vxc_node_open_network(n, err);
+    if (rv == 0) {
+        vxc_node_enter(n, VXC_STATE_REPAIRING);
+    }
+    return rv;
+}
+
+/* ---- opening ---- */
+
+static int open_directory(struct vxc_node *n, struct vxc_error *err)
+{
+    int rv = vxc_identity_lock(n->options.data, &n->identity, err);
+
+    atomic_store(&n->has_path, true);
+    rv = rv != 0 ? rv : vxc_node_check_fence(n, err);
+    rv = rv != 0 ? rv : vxc_node_await_pending_writes(n, err);
+    return rv != 0 ? rv : vxc_node_identify(n, err);
+}
+
+static int prepare(struct vxc_node *n, struct vxc_error *err)
+{
+    int rv = vxc_config_check_own_address(&n->options, &n->founding.spec, err);
+
+    rv = rv != 0 ? rv : vxc_store_check_lmdb(err);
+    rv = rv != 0 ? rv : vxc_config_resolve_paths(&n->options, err);
+    if (rv == 0 && strlen(n->options.data) >= sizeof n->identity.path) {
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "option data: the path %.100s... is longer than %zu bytes; choose a shorter one",
+            n->options.data, sizeof n->identity.path - 1);
+    }
+    return rv != 0 || n->options.secret_file[0] == '\0'
+               ? rv
+               : vxc_secret_read(n->options.secret_file, &n->secret, err);
+}
+
+/* ---- the start ---- */
+
+/* The log or the vote is corrupt. Adds to *err how a member of a cluster comes back. */
+static void explain_corruption(struct vxc_node *n, struct vxc_error *err)
+{
+    struct vxc_configuration members = {0};
+    uint64_t index;
+
+    vxc_node_record_corruption(n, VXC_CORRUPTION_LOG);
+    if ((n->store == NULL ||
+         vxc_configuration_decode(vxc_store_meta(n->store)->configuration, &members) != 0) &&
+        (n->log == NULL ||
+         vxc_stored_members(n->log, vxc_log_last_index(n->log), &members, &index, NULL) != 0)) {
+        return;
+    }
+    if (vxc_installer_can_repair(&members, n->options.node_id)) {
+        const struct vxc_error cause = *err;
+
+        (void)vxc_error_set(
+            err, cause.code,
+            "%.250s; this node may have lost acknowledged writes and must rejoin under a new id: "
+            "run vxc member remove %" PRIu64 ", start it with an empty --data, a new --node-id "
+            "and --join, then run vxc member add with its address",
+            cause.text, n->options.node_id);
+    }
+}
+
+static int run_state(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
+{
+    switch (n->state) {
+    case VXC_STATE_AWAITING_ADDRESS:
+        return vxc_node_await_addresses(n, wait_ms, err);
+    case VXC_STATE_OPENING:
+        return open_directory(n, err);
+    case VXC_STATE_DISCOVERING:
+        return vxc_node_discover(n, wait_ms, err);
+    case VXC_STATE_RECOVERING:
+        return recover(n, err);
+    case VXC_STATE_AWAITING_PEERS:
+        return await_peers(n, wait_ms, err);
+    default:
+        return replay(n, wait_ms, err);
+    }
+}
+
+uint64_t vxc_node_turn_starting(struct vxc_node *n)
+{
+    const enum vxc_state state = n->state;
+    uint64_t wait_ms = 0;
+
+    n->start.code = run_state(n, &wait_ms, n->start.err);
+    if (n->start.code == VXC_ECORRUPT && n->identity.lock_descriptor >= 0 &&
+        !n->damage.is_in_state) {
+        explain_corruption(n, n->start.err);
+    }
+    if (n->start.code != 0) {
+        vxc_node_close_candidate(n);
+        vxc_node_enter(n, VXC_STATE_START_FAILED);
+    }
+    if (!vxc_state_is_starting(n->state)) {
+        vxc_loop_stop(n->loop);
+    }
+    return n->state == state ? wait_ms : 0;
+}
+
+int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
+{
+    struct vxc_error unwanted;
+    struct vxc_pipe_guard guard;
+
+    if (n->state != VXC_STATE_CREATED) {
+        return vxc_error_set(err, VXC_EEXISTS, "a node can be started only once; create a new one");
+    }
+    n->pid = getpid();
+    vxc_node_share_memory(n);
+    n->started_ns = n->clock->monotonic_ns(n->clock->data);
+    n->start.code = prepare(n, err);
+    if (n->start.code != 0) {
+        vxc_node_enter(n, VXC_STATE_START_FAILED);
+        return n->start.code;
+    }
+    n->start.err = err != NULL ? err : &unwanted;
+    n->start.deadline_ms = vxc_clock_now_ms() + n->options.address_wait_ms;
+    vxc_node_enter(n, VXC_STATE_AWAITING_ADDRESS);
+    vxc_loop_on_turn(n->loop, vxc_node_on_turn, n);
+    vxc_pipe_guard_begin(&guard);
+    vxc_loop_run(n->loop);
+    vxc_pipe_guard_end(&guard);
+    n->start.err = NULL;
+    if (n->start.code == 0) {
+        n->ready_ms = (n->clock->monotonic_ns(n->clock->data) - n->started_ns) / 1000000;
+        vxc_probe_set_driver(&n->probe);
+    }
+    return n->start.code;
+}

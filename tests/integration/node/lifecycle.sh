@@ -1,0 +1,92 @@
+#!/bin/bash
+# The health checks of vxcd in the states of its life cycle. node.lifecycle has the states that end by themselves.
+# shellcheck source=../../lib/node.sh
+. "$(dirname "$0")/../../lib/node.sh"
+# shellcheck source=../../lib/cluster.sh
+. "$repository/tests/lib/cluster.sh"
+# shellcheck source=../../lib/sites.sh
+. "$repository/tests/lib/sites.sh"
+use_hang_timeout
+
+mapfile -t spare < <(free_ports 3)
+admin=127.0.0.1:${spare[0]}
+
+# answers PATH STATUS TEXT [OPTION…]
+answers() {
+    local http
+    http=$(curl -sS --max-time "$hang_seconds" -o "$work/body" -w '%{http_code}' "${@:4}" "http://$admin$1") &&
+        cat "$work/body" && [ "$http" = "$2" ] && grep -qF -- "$3" "$work/body"
+}
+
+# is_unready_in STATE: three checks.
+is_unready_in() {
+    check "$1: /readyz names the state" wait_until "$hang_seconds" answers /readyz 503 "state: $1"
+    check "$1: also in JSON" wait_until "$hang_seconds" names_in_json "$1"
+    check "$1: /livez succeeds" wait_until "$hang_seconds" answers /livez 200 alive
+}
+
+names_in_json() {
+    answers /readyz 503 '{' -H 'Accept: application/json' &&
+        jq -e --arg state "$1" '.state == $state and .ok == false and (.checks | type) == "array"' "$work/body"
+}
+
+launch() { # DATA [OPTION…]: does not wait
+    vxcd --data "$1" --admin "$admin" "${@:2}" >"$node_log" 2>&1 &
+    node=$!
+}
+
+# ---- a single node ----
+
+node_start "$work/data" --admin "$admin"
+check 'a ready node answers as it always has' wait_until "$hang_seconds" answers /readyz 200 ready
+equal 'with one line' ready "$(cat "$work/body")"
+check 'the verbose report names the state' wait_until "$hang_seconds" answers '/readyz?verbose' 200 'state: serving'
+equal 'and so does the status' serving "$(vxc status -o json | jq -r .state)"
+status=0
+vxcd --data "$work/data" --port 0 --admin "$admin" 2>"$work/second.log" || status=$?
+equal 'a second start reports the locked directory, not the admin port' 5 "$status"
+status=0
+vxcd --data "$work/other" --port 0 --admin "$admin" 2>"$work/second.log" || status=$?
+equal 'with another directory it reports the admin port' '2 1' "$status $(grep -c -- '--admin' "$work/second.log")"
+node_stop
+
+# A FIFO in the place of a file blocks the start, as a hung disk does.
+for blocked in opening:fenced recovering:corruption; do
+    mkfifo "$work/data/${blocked#*:}"
+    launch "$work/data" --port 0
+    is_unready_in "${blocked%:*}"
+    check "${blocked%:*}: the metrics say that it is not up" answers /metrics 200 'vxc_up 0'
+    check "${blocked%:*}: the status names the state" answers /v1/status 503 "state: ${blocked%:*}"
+    node_stop
+    equal "${blocked%:*}: SIGTERM stops it" 0 "$node_status"
+    rm "$work/data/${blocked#*:}"
+done
+
+launch "$work/candidate" --port "${spare[1]}" --discover "127.0.0.1:${spare[1]},127.0.0.1:${spare[2]}" --expect 2
+is_unready_in discovering
+check 'discovering: /startupz fails' answers /startupz 503 discovering
+node_stop
+
+# ---- a member ----
+
+members_begin 3
+vxc map put m k v
+check 'all members have the entry' wait_until "$hang_seconds" members_agree
+for id in 1 2 3; do member_stop "$id"; done
+truncate -s 5000 "$work/3/state/data.mdb"
+member_start 3 --initial-cluster "$initial" --admin "$admin"
+is_unready_in repairing
+for id in 1 2; do member_start "$id" --initial-cluster "$initial"; done
+check 'after the repair it serves' wait_until "$hang_seconds" answers '/readyz?verbose' 200 'state: serving'
+
+# ---- a cluster that a failover has reduced to one member ----
+
+sites_add 1 b 4
+for id in 1 2 3; do member_kill "$id"; done
+export VERTX_CLUSTER_ENDPOINTS=127.0.0.1:${member_ports[4]}
+check 'the standby takes over' wait_until "$hang_seconds" vxc site failover b --yes
+vxc map put m k w
+member_stop 4
+member_start 4 --site b --join "$(sites_endpoints 1)"
+equal 'it restarts with its original options' w "$(vxc map get m k)"
+finish

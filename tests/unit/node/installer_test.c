@@ -1,0 +1,148 @@
+/* When a node fetches a snapshot, and from whom. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "base/limits.h"
+#include "node/lifecycle/installer.h"
+
+enum { SELF = 4, PRIMARY = 1, NEIGHBOR = 5 };
+
+static struct vxc_installer installer;
+static struct vxc_installer_view view;
+
+static int set_up(void **state)
+{
+    (void)state;
+    installer = (struct vxc_installer){0};
+    view = (struct vxc_installer_view){.now_ms = 1000};
+    return 0;
+}
+
+static void expect(enum vxc_fetch_state fetch, enum vxc_installer_action action)
+{
+    view.fetch = fetch;
+    assert_int_equal(vxc_installer_next(&installer, &view), action);
+}
+
+static void expect_fetch_from(uint64_t peer)
+{
+    expect(VXC_FETCH_NONE, VXC_INSTALLER_FETCH);
+    assert_int_equal(installer.source.current, peer);
+}
+
+static void offer(void)
+{
+    vxc_installer_offer(&installer, SELF, PRIMARY, &(struct vxc_log_base){.index = 70, .term = 3});
+    view.awaits_snapshot = true;
+}
+
+static void the_primary_is_asked_last_and_its_failure_restarts_the_replica(void **state)
+{
+    (void)state;
+    offer();
+    view.expects_peers = true;
+    expect(VXC_FETCH_NONE, VXC_INSTALLER_WAIT);
+    view.peers[view.peer_count++] = NEIGHBOR;
+    expect_fetch_from(NEIGHBOR);
+    view.fetch_error = VXC_ENOTFOUND;
+    expect(VXC_FETCH_FAILED, VXC_INSTALLER_CANCEL);
+    expect(VXC_FETCH_NONE, VXC_INSTALLER_WAIT);
+    view.now_ms += VXC_SITE_CONNECT_WAIT_MS;
+    expect_fetch_from(PRIMARY);
+    expect(VXC_FETCH_FAILED, VXC_INSTALLER_RESTART);
+}
+
+static void a_full_disk_delays_the_next_attempt_by_the_length_of_the_last(void **state)
+{
+    (void)state;
+    offer();
+    expect_fetch_from(PRIMARY);
+    view.now_ms += 9000;
+    view.fetch_error = VXC_ENOSPC;
+    expect(VXC_FETCH_FAILED, VXC_INSTALLER_DEFER);
+    view.now_ms += 8999;
+    expect(VXC_FETCH_NONE, VXC_INSTALLER_WAIT);
+    view.now_ms++;
+    expect_fetch_from(PRIMARY);
+    expect(VXC_FETCH_READY, VXC_INSTALLER_INSTALL);
+}
+
+static void a_snapshot_that_is_superseded_or_not_awaited_is_dropped(void **state)
+{
+    (void)state;
+    offer();
+    expect_fetch_from(PRIMARY);
+    offer();
+    expect(VXC_FETCH_READY, VXC_INSTALLER_CANCEL);
+    expect_fetch_from(PRIMARY);
+    view.awaits_snapshot = false;
+    expect(VXC_FETCH_READY, VXC_INSTALLER_CANCEL);
+    expect(VXC_FETCH_NONE, VXC_INSTALLER_WAIT);
+    assert_int_equal(installer.phase, VXC_INSTALLER_IDLE);
+}
+
+static struct vxc_stored stored_with(enum vxc_member_role own, enum vxc_member_role other)
+{
+    return (struct vxc_stored){.members = {2, {{SELF, own}, {PRIMARY, other}}}, .first_index = 40};
+}
+
+static void a_repair_needs_another_voter(void **state)
+{
+    const struct vxc_stored sole_voter = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_STANDBY);
+    const struct vxc_stored standby = stored_with(VXC_MEMBER_STANDBY, VXC_MEMBER_VOTER);
+
+    (void)state;
+    assert_false(vxc_installer_repair(&installer, SELF, &sole_voter));
+    assert_false(vxc_installer_repair(&installer, NEIGHBOR, &standby)); /* not a member */
+    assert_int_equal(installer.phase, VXC_INSTALLER_IDLE);
+    assert_true(vxc_installer_repair(&installer, SELF, &standby));
+}
+
+static void a_repair_needs_a_snapshot_that_reaches_the_log(void **state)
+{
+    struct vxc_stored stored = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_VOTER);
+
+    (void)state;
+    assert_true(vxc_installer_repair(&installer, SELF, &stored));
+    assert_int_equal(installer.index, 39);
+    stored.first_index = 1;
+    assert_true(vxc_installer_repair(&installer, SELF, &stored));
+    assert_int_equal(installer.index, 1);
+}
+
+/* The members in its log may all have been replaced while the node was down. */
+static void a_repair_asks_every_connected_peer_in_turn(void **state)
+{
+    static const uint64_t order[] = {7, 8, 9, 7};
+    const struct vxc_stored stored = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_VOTER);
+
+    (void)state;
+    assert_true(vxc_installer_repair(&installer, SELF, &stored));
+    expect(VXC_FETCH_NONE, VXC_INSTALLER_WAIT);
+    view = (struct vxc_installer_view){.peers = {9, 7, 8}, .peer_count = 3};
+    for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
+        expect_fetch_from(order[i]);
+        expect(VXC_FETCH_FAILED, VXC_INSTALLER_CANCEL);
+        expect(VXC_FETCH_NONE, VXC_INSTALLER_WAIT);
+        view.now_ms += VXC_INSTALLER_RETRY_MS;
+    }
+    expect(VXC_FETCH_READY, VXC_INSTALLER_INSTALL);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup(name, set_up)
+    const struct CMUnitTest tests[] = {
+        TEST(the_primary_is_asked_last_and_its_failure_restarts_the_replica),
+        TEST(a_full_disk_delays_the_next_attempt_by_the_length_of_the_last),
+        TEST(a_snapshot_that_is_superseded_or_not_awaited_is_dropped),
+        TEST(a_repair_needs_another_voter),
+        TEST(a_repair_needs_a_snapshot_that_reaches_the_log),
+        TEST(a_repair_asks_every_connected_peer_in_turn),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
