@@ -16,7 +16,8 @@ enum {
     FETCH_MS_MAX = 1500,
     HOLD_MS = 6000, /* the log behind an image */
     LOST_PER_MILLE = 150,
-    LIVES_MAX = 1024 * 1024,
+    NO_SPACE_PER_MILLE = 100,
+    POLL_MS = 100,
 };
 
 /* One that a node has made for a peer; never freed, as the peer may still ask for it. */
@@ -33,7 +34,7 @@ static void path_of(const struct world *world, const struct image *image, char *
     (void)snprintf(path, size, "%s/image-%" PRIu64, world->folder, image->number);
 }
 
-/* ---- the primary ---- */
+/* ---- the sender ---- */
 
 static void on_let_go(struct world *world, void *subject, uint64_t number)
 {
@@ -83,8 +84,7 @@ static struct image *make(struct node *node, uint64_t peer)
     char from[300];
     char to[300];
 
-    /* It need not be ready: with too few others that may take just this image. */
-    if (!node->up || !vxc_replica_is_primary(node->replica) || !vxc_fsm_bootstrapped(node->fsm)) {
+    if (!node->up || !vxc_fsm_bootstrapped(node->fsm)) {
         return NULL;
     }
     image = sim_must(calloc(1, sizeof *image));
@@ -117,7 +117,10 @@ static void on_make(struct world *world, void *subject, uint64_t number)
 {
     struct node *node = subject;
     const uint64_t peer = number % 16;
-    struct image *image = node->life == number / 16 ? make(node, peer) : NULL;
+    /* It need not be ready: with too few others that may take just this image. */
+    const bool is_primary =
+        node->up && node->life == number / 16 && vxc_replica_is_primary(node->replica);
+    struct image *image = is_primary ? make(node, peer) : NULL;
 
     (void)world;
     node->making[peer] = false;
@@ -137,37 +140,7 @@ void images_on_wanted(void *data, uint64_t peer)
     }
 }
 
-/* ---- who gets it ---- */
-
-static void plan(struct node *node, const struct image *image)
-{
-    struct vxc_install install = {.base = image->base,
-                                  .keep_log = !vxc_replica_has_diverged(node->replica) &&
-                                              vxc_install_keeps_log(node->log, &image->base)};
-    struct vxc_error err = {0};
-    int rv;
-
-    install.base.configuration = vxc_slice(image->configuration, image->base.configuration.size);
-    memcpy(install.cluster_id, image->cluster_id, sizeof install.cluster_id);
-    rv = vxc_install_plan(node->folder, &install, NULL, &err);
-    if (rv != 0 && !(rv == VXC_ENOSPC && (node->disk.full || node->disk.foreign != 0))) {
-        sim_violation(node->world, "node %" PRIu64 " cannot plan to install an image: %s", node->id,
-                      err.text);
-    }
-}
-
-/* Everything is closed and opened again, with an image in the place of the state if there is
- * one. */
-static void reopen(struct node *node, void *data)
-{
-    const struct image *image = data;
-
-    if (image != NULL) {
-        plan(node, image);
-    }
-    node_close(node);
-    node_open(node);
-}
+/* ---- the transfer ---- */
 
 static void bring(struct node *node, const struct image *image)
 {
@@ -183,55 +156,238 @@ static void bring(struct node *node, const struct image *image)
     files_copy(from, to);
 }
 
-/* The image that was offered. A diverged node was offered none, and asks for one. */
+static bool is_repairing(const struct node *node)
+{
+    return node->installer.phase == VXC_INSTALLER_REPAIRING;
+}
+
+static bool reaches(const struct node *node, uint64_t peer)
+{
+    const struct world *world = node->world;
+
+    return world->nodes[peer].up && !world->links[peer][node->id].severed;
+}
+
+/* The snapshot that was offered. A diverged or repairing node was offered none, and requests one. */
 static struct image *find(const struct node *node)
 {
+    const struct vxc_installer *installer = &node->installer;
     struct image *image = node->world->images;
 
-    if (vxc_replica_has_diverged(node->replica)) {
-        image = make(&node->world->nodes[node->install_from], node->id);
-        return image != NULL && image->base.index >= node->install_index ? image : NULL;
+    if (is_repairing(node) || vxc_replica_has_diverged(node->replica)) {
+        struct node *source = &node->world->nodes[installer->source.current];
+
+        image = make(source, node->id);
+        return image != NULL && image->base.index >= installer->index ? image : NULL;
     }
-    while (image != NULL && (image->peer != node->id || image->maker != node->install_from ||
-                             image->base.index != node->install_index)) {
+    while (image != NULL && (image->peer != node->id || image->maker != installer->source.current ||
+                             image->base.index != installer->index)) {
         image = image->next;
     }
     return image;
 }
+
+static void step(struct node *node);
 
 static void on_fetched(struct world *world, void *subject, uint64_t number)
 {
     struct node *node = subject;
     struct image *image;
 
-    if (!node->up || number != node->life * (uint64_t)LIVES_MAX + node->installs ||
-        !vxc_replica_awaits_image(node->replica)) {
+    if (number != node->fetch.number) {
         return;
     }
     image = find(node);
-    if (image != NULL &&
-        (!world->nodes[image->maker].up || world->links[image->maker][node->id].severed ||
-         (!world->healed && sim_chance(&world->faults, LOST_PER_MILLE)))) {
-        image = NULL; /* the fetch has failed for good */
+    node->fetch.state = VXC_FETCH_FAILED;
+    if (image == NULL || !reaches(node, image->maker) ||
+        (!world->healed && sim_chance(&world->faults, LOST_PER_MILLE))) {
+        node->fetch.error = VXC_ETIMEOUT;
+    } else if (!world->healed && sim_chance(&node->chance, NO_SPACE_PER_MILLE)) {
+        node->fetch.error = VXC_ENOSPC;
+    } else {
+        node->fetch.state = VXC_FETCH_READY;
+        node->fetch.image = image;
     }
-    if (image != NULL) {
-        world->counts.images++;
-        world->counts.diverged += vxc_replica_has_diverged(node->replica);
-        sim_trace(world, SIM_TRACE_INSTALL, node->id, image->base.index, 0, 0);
-        bring(node, image);
+    step(node);
+}
+
+static void begin_fetch(struct node *node)
+{
+    node->fetch.state = VXC_FETCH_FETCHING;
+    sim_after(node->world, sim_between(&node->chance, 10, FETCH_MS_MAX) * SIM_MS, on_fetched, node,
+              ++node->fetch.number);
+}
+
+static void end_fetch(struct node *node)
+{
+    node->fetch.state = VXC_FETCH_NONE;
+    node->fetch.image = NULL;
+    node->fetch.number++;
+}
+
+/* ---- the receiver ---- */
+
+static void plan(struct node *node, bool has_diverged)
+{
+    const struct image *image = node->fetch.image;
+    struct vxc_install install = {.base = image->base};
+    struct vxc_error err = {0};
+    int rv =
+        vxc_installer_keeps_log(node->log, has_diverged, &image->base, &install.keep_log, &err);
+
+    install.base.configuration = vxc_slice(image->configuration, image->base.configuration.size);
+    memcpy(install.cluster_id, image->cluster_id, sizeof install.cluster_id);
+    end_fetch(node);
+    rv = rv != 0 ? rv : vxc_install_plan(node->folder, &install, NULL, &err);
+    if (rv != 0 && rv != VXC_ECONFLICT &&
+        !(rv == VXC_ENOSPC && (node->disk.full || node->disk.foreign != 0))) {
+        sim_violation(node->world, "node %" PRIu64 " cannot plan to install an image: %s", node->id,
+                      err.text);
     }
-    if (node_run(node, reopen, image)) {
+}
+
+static void restart_replica(struct node *node, void *data)
+{
+    (void)data;
+    if (node->fetch.state == VXC_FETCH_READY) {
+        plan(node, vxc_replica_has_diverged(node->replica));
+    }
+    node_close(node);
+    node_open(node);
+}
+
+static void report_lack(struct node *node, void *data)
+{
+    vxc_replica_lack_image(node->replica, *(const int *)data);
+}
+
+static void install(struct node *node)
+{
+    struct world *world = node->world;
+
+    world->counts.images++;
+    sim_trace(world, SIM_TRACE_INSTALL, node->id, node->fetch.image->base.index, 0, 0);
+    bring(node, node->fetch.image);
+    if (is_repairing(node)) {
+        world->counts.repairs++;
+        node->installer = (struct vxc_installer){0};
+        node_boot(node);
+        return;
+    }
+    world->counts.diverged += vxc_replica_has_diverged(node->replica);
+    if (node_run(node, restart_replica, NULL)) {
         node_reopened(node);
     }
+}
+
+/* Carries out the installer's steps until it waits. */
+static void step(struct node *node)
+{
+    enum vxc_installer_action action;
+
+    do {
+        struct vxc_installer_view view = {.now_ms = node_clock_ms(node),
+                                          .awaits_snapshot =
+                                              node->up && vxc_replica_awaits_image(node->replica),
+                                          .fetch = node->fetch.state,
+                                          .fetch_error = node->fetch.error};
+        int lack = 0;
+
+        for (uint64_t id = 1; is_repairing(node) && id <= SIM_NODES_MAX; id++) {
+            if (reaches(node, id)) {
+                view.peers[view.peer_count++] = id;
+            }
+        }
+        switch (action = vxc_installer_next(&node->installer, &view)) {
+        case VXC_INSTALLER_WAIT:
+            break;
+        case VXC_INSTALLER_FETCH:
+            begin_fetch(node);
+            (void)node_run(node, report_lack, &lack);
+            break;
+        case VXC_INSTALLER_CANCEL:
+            end_fetch(node);
+            break;
+        case VXC_INSTALLER_DEFER:
+            end_fetch(node);
+            (void)node_run(node, report_lack, &view.fetch_error);
+            break;
+        case VXC_INSTALLER_RESTART:
+            end_fetch(node);
+            if (node_run(node, restart_replica, NULL)) {
+                node_reopened(node);
+            }
+            break;
+        case VXC_INSTALLER_INSTALL:
+            install(node);
+            break;
+        }
+    } while (action != VXC_INSTALLER_WAIT);
 }
 
 void images_on_install(void *data, uint64_t peer, const struct vxc_log_base *base)
 {
     struct node *node = data;
 
-    node->install_from = peer;
-    node->install_index = base->index;
-    node->installs++;
-    sim_after(node->world, sim_between(&node->chance, 10, FETCH_MS_MAX) * SIM_MS, on_fetched, node,
-              node->life * (uint64_t)LIVES_MAX + node->installs);
+    vxc_installer_offer(&node->installer, node->member_id, peer, base);
+}
+
+void images_on_turn(struct node *node)
+{
+    if (node->up && node->installer.phase != VXC_INSTALLER_IDLE) {
+        step(node);
+    }
+}
+
+void images_on_crash(struct node *node)
+{
+    end_fetch(node);
+    if (!is_repairing(node)) {
+        node->installer = (struct vxc_installer){0};
+    }
+}
+
+/* ---- repair ---- */
+
+void images_lose_state(struct node *node)
+{
+    char from[300];
+    char to[320];
+
+    node_crash(node, NODE_KILLED);
+    node->lacks_state = true;
+    (void)snprintf(from, sizeof from, "%s/state", node->folder);
+    (void)snprintf(to, sizeof to, "%s/state.lost-%u", node->folder, node->life);
+    (void)rename(from, to); /* an interrupted installation may have moved it already */
+}
+
+static void on_poll(struct world *world, void *subject, uint64_t life)
+{
+    struct node *node = subject;
+
+    if (node->life == life && is_repairing(node) && !node->removed) {
+        sim_after(world, POLL_MS * SIM_MS, on_poll, node, life);
+        step(node);
+    }
+}
+
+void images_begin_repair(struct node *node)
+{
+    sim_after(node->world, POLL_MS * SIM_MS, on_poll, node, node->life);
+}
+
+void images_on_boot(struct node *node)
+{
+    struct vxc_error err = {0};
+
+    if (node->fetch.state != VXC_FETCH_READY) {
+        return;
+    }
+    if (node_open_log(node, &err) != 0) {
+        node_end_now(NODE_KILLED); /* the next start reports it, unless the disk was full */
+    }
+    plan(node, false);
+    vxc_log_close(node->log);
+    node->device = NULL;
+    node->log = NULL;
 }

@@ -1,8 +1,8 @@
-/* Images between nodes: who is too far behind gets the state of the primary.
+/* Snapshots between nodes.
  *
- * What carries them is simulated (a copy of the committed LMDB file that arrives after a while, or
- * does not); what makes a state of it is the product's storage/image/install.h, with a crash at any
- * step. */
+ * The transfer is simulated: a copy of the committed LMDB file arrives after a while, or does not.
+ * The decisions are those of node/lifecycle/installer.h, and storage/image/install.h replaces the
+ * state, with a crash at any step. A repairing node counts as down until its snapshot arrives. */
 #ifndef VXC_TESTS_SIM_IMAGES_H
 #define VXC_TESTS_SIM_IMAGES_H
 
@@ -11,5 +11,15 @@
 /* Hooks of the replica. */
 void images_on_wanted(void *node, uint64_t peer);
 void images_on_install(void *node, uint64_t peer, const struct vxc_log_base *base);
+
+/* Hooks of a node. images_on_boot() runs within its code. */
+void images_on_turn(struct node *node);
+void images_on_crash(struct node *node);
+void images_on_boot(struct node *node);
+
+/* Kills the node and deletes its state. */
+void images_lose_state(struct node *node);
+/* The installer of the node has begun a repair. */
+void images_begin_repair(struct node *node);
 
 #endif

@@ -1,5 +1,6 @@
 #include "members.h"
 
+#include "images.h"
 #include "world.h"
 
 enum {
@@ -8,6 +9,7 @@ enum {
     VOTERS_MIN = 3,          /* nobody who lives is removed from so few */
     INTERRUPTED_MS_MAX = 20, /* from a change that was asked for to a crash in the middle of it */
     UNHEARD_MS_MAX = 1000,
+    STATE_LOSS_PER_MILLE = 400, /* of the losses: only the state, which a peer replaces */
 };
 
 enum change_kind { CHANGE_ADD = 1, CHANGE_PROMOTE, CHANGE_REMOVE, CHANGE_TRANSFER };
@@ -185,7 +187,7 @@ static struct voters voters(const struct node *node)
             continue;
         }
         found.count++;
-        found.well += !other->lost && !node_is_hung(other);
+        found.well += !other->lost && !other->lacks_state && !node_is_hung(other);
         found.lost = other->lost ? other->id : found.lost;
     }
     return found;
@@ -201,6 +203,10 @@ void members_lose(struct world *world, struct node *node)
     }
     now = voters(primary);
     if (now.well > now.count / 2 + 1) {
+        if (node->voted && sim_chance(&world->members, STATE_LOSS_PER_MILLE)) {
+            images_lose_state(node);
+            return;
+        }
         world->counts.losses++;
         node->lost = true;
         node_crash(node, NODE_KILLED);

@@ -9,6 +9,7 @@
 #include "check.h"
 #include "commits.h"
 #include "conn.h"
+#include "consensus/recovery.h"
 #include "consensus/replica_internal.h"
 #include "discovery/discovery.h"
 #include "files.h"
@@ -325,6 +326,7 @@ static void on_turn(struct world *world, void *subject, uint64_t number)
     if (world->sites != NULL) {
         sites_on_turn(node);
     }
+    images_on_turn(node);
 }
 
 static void plan_turn(struct node *node, uint64_t at_ns)
@@ -449,33 +451,76 @@ void node_init(struct node *node, uint64_t id, struct stream chance)
     (void)snprintf(node->folder, sizeof node->folder, "%s/%" PRIu64, sim_world->folder, id);
 }
 
-static int open_storage(struct node *node, struct vxc_vote *vote, struct vxc_error *err)
+int node_open_log(struct node *node, struct vxc_error *err)
 {
-    struct vxc_log_options log_options = {.node_id = node->member_id, .segment_size = SEGMENT_SIZE};
+    struct vxc_log_options options = {.node_id = node->member_id, .segment_size = SEGMENT_SIZE};
+    char path[300];
+
+    if (node->disk.size != 0) {
+        options.segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(node->folder));
+    }
+    (void)snprintf(path, sizeof path, "%s/log", node->folder);
+    node->device = device_create(node);
+    return vxc_log_open_on(path, &options, node->device, &node->log, err);
+}
+
+static int open_storage(struct node *node, struct vxc_error *err)
+{
     struct vxc_store_options store_options = {.map_size = MAP_SIZE, .synchronous = true};
+    struct vxc_stored *stored = &node->founding.stored;
     char path[300];
     int rv;
 
     if (node->disk.size != 0) {
-        log_options.segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(node->folder));
         store_options.reserve_bytes = vxc_capacity_reserve_bytes(vxc_capacity_of(node->folder));
     }
     (void)snprintf(path, sizeof path, "%s/state", node->folder);
     rv = vxc_store_open(path, &store_options, &node->store, err);
-    if (rv == 0) {
-        (void)snprintf(path, sizeof path, "%s/log", node->folder);
-        node->device = device_create(node);
-        rv = vxc_log_open_on(path, &log_options, node->device, &node->log, err);
-    }
+    rv = rv != 0 ? rv : node_open_log(node, err);
     if (rv == 0) {
         (void)snprintf(path, sizeof path, "%s/vote", node->folder);
         rv = vxc_vote_open(path, vxc_log_last_index(node->log) == 0, node->member_id, &node->vote,
-                           vote, err);
+                           &stored->vote, err);
     }
-    if (rv == 0) {
-        rv = vxc_table_create(node->store, CLEAN_BYTES, &node->table);
+    if (rv == 0 && node->lacks_state &&
+        vxc_recovery_check_state(node->log, vxc_store_meta(node->store), NULL) != 0 &&
+        vxc_stored_read(node->log, node->vote, NULL, stored, err) == 0 &&
+        vxc_installer_repair(&node->installer, node->member_id, stored)) {
+        images_begin_repair(node);
+        node_end_now(NODE_KILLED); /* for the other members, a repairing node is down */
     }
-    return rv == 0 ? vxc_fsm_create(node->table, &node->fsm, err) : rv;
+    rv = rv != 0 ? rv : vxc_table_create(node->store, CLEAN_BYTES, &node->table);
+    rv = rv != 0 ? rv : vxc_fsm_create(node->table, &node->fsm, err);
+    return rv != 0 ? rv : vxc_stored_read(node->log, node->vote, node->fsm, stored, err);
+}
+
+/* The node always starts with the options of its first start. */
+static int check_founding(struct node *node, struct vxc_error *err)
+{
+    struct vxc_founding *f = &node->founding;
+    struct vxc_founding_plan plan;
+
+    node->options = (struct vxc_config){.node_id = node->member_id,
+                                        .data = node->folder,
+                                        .initial_cluster = "",
+                                        .discover = "",
+                                        .cluster_id = "",
+                                        .secret_file = "",
+                                        .tls = ""};
+    f->options = &node->options;
+    f->spec.count = node->joins ? 1 : node->founders;
+    for (uint32_t i = 0; i < f->spec.count; i++) {
+        f->spec.members[i].id = node->joins ? 0 : i + 1;
+    }
+    f->is_discovered = node->cluster_id != NULL;
+    if (f->is_discovered) {
+        memcpy(f->discovered_id, node->cluster_id, sizeof f->discovered_id);
+    }
+    if (vxc_founding_must_discard(f)) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "it discards its log although its options are the same");
+    }
+    return vxc_founding_decide(f, wall(node) / 1000000, &plan, err);
 }
 
 static const char *address_of(void *data, uint64_t id)
@@ -526,18 +571,7 @@ static void give_status(void *data, struct vxc_buffer *out)
     (void)vxc_buffer_append(out, "{}", 2);
 }
 
-static struct vxc_configuration initial_configuration(const struct node *node)
-{
-    struct vxc_configuration initial = {.count = node->founders};
-
-    for (uint32_t i = 0; i < initial.count; i++) {
-        initial.members[i].id = i + 1;
-        initial.members[i].role = VXC_MEMBER_VOTER;
-    }
-    return initial;
-}
-
-static int start_replica(struct node *node, const struct vxc_vote *vote, struct vxc_error *err)
+static int start_replica(struct node *node, struct vxc_error *err)
 {
     struct vxc_gateway_options gateway_options = {
         .fsm = node->fsm,
@@ -555,15 +589,12 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
         .members_speak = members_speak,
         .site_of = node->world->sites != NULL ? sites_claimed : NULL,
     };
-    struct vxc_configuration initial = initial_configuration(node);
+    struct vxc_configuration initial;
     struct vxc_replica_options options = {
         .node_id = node->member_id,
-        .cluster_id = node->cluster_id,
-        .initial = &initial,
-        .joins = node->joins,
         .log = node->log,
         .vote = node->vote,
-        .initial_vote = *vote,
+        .initial_vote = node->founding.stored.vote,
         .store = node->store,
         .table = node->table,
         .fsm = node->fsm,
@@ -599,6 +630,8 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
     if (node->gateway == NULL) {
         vxc_need_memory(vxc_gateway_create(&gateway_options, &node->gateway) == 0, "the gateway");
     }
+    vxc_founding_configure(&node->founding, &initial, &options);
+    node->installer = (struct vxc_installer){0};
     rv = vxc_replica_start(&options, &node->replica, err);
     if (rv == 0) {
         vxc_gateway_set_replica(node->gateway, node->replica, node->fsm);
@@ -609,12 +642,12 @@ static int start_replica(struct node *node, const struct vxc_vote *vote, struct 
 void node_open(struct node *node)
 {
     struct vxc_error err = {0};
-    struct vxc_vote vote = {0};
     bool installed;
     int rv = vxc_install_finish(node->folder, node->member_id, NULL, &installed, &err);
 
-    rv = rv != 0 ? rv : open_storage(node, &vote, &err);
-    rv = rv != 0 ? rv : start_replica(node, &vote, &err);
+    rv = rv != 0 ? rv : open_storage(node, &err);
+    rv = rv != 0 ? rv : check_founding(node, &err);
+    rv = rv != 0 ? rv : start_replica(node, &err);
     if (rv == VXC_ENOSPC && node->disk.full) {
         node_end_now(NODE_KILLED); /* it says so and ends; somebody starts it again */
     }
@@ -625,6 +658,7 @@ void node_open(struct node *node)
         sim_violation(node->world, "node %" PRIu64 " does not start: %s: %s", node->id,
                       vxc_error_name(rv), err.text + skip);
     }
+    node->lacks_state = node->lacks_state && vxc_store_meta(node->store)->applied_index == 0;
 }
 
 void node_close(struct node *node)
@@ -648,6 +682,7 @@ static void boot(struct node *node, void *data)
 {
     (void)data;
     (void)mkdir(node->folder, 0700);
+    images_on_boot(node);
     node_open(node);
 }
 
@@ -662,6 +697,9 @@ void node_reopened(struct node *node)
 void node_boot(struct node *node)
 {
     vxc_check(!node->up);
+    if (node->installer.phase == VXC_INSTALLER_REPAIRING) {
+        return;
+    }
     node->born = node->up = true;
     node->life++;
     node->woken = 0;
@@ -694,6 +732,7 @@ void node_crash(struct node *node, enum node_end kind)
         return;
     }
     node->up = false;
+    images_on_crash(node);
     node->world->counts.crashes++;
     node->world->counts.power_cuts += kind == NODE_CUT;
     sim_trace(node->world, SIM_TRACE_CRASH, node->id, (uint64_t)kind, 0, 0);

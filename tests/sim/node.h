@@ -7,6 +7,8 @@
 #include "disk.h"
 #include "gateway/gateway.h"
 #include "net/conn.h"
+#include "node/lifecycle/founding.h"
+#include "node/lifecycle/installer.h"
 #include "sim.h"
 #include "tcp.h"
 
@@ -99,8 +101,16 @@ struct node {
     bool making[SIM_NODES_MAX + 1]; /* an image for a peer */
     unsigned holds;                 /* images that are of use, and the oldest one's end */
     uint64_t held_index;
-    uint64_t install_from, install_index; /* the image that is on its way here */
-    unsigned installs;                    /* asked for in this life */
+    struct vxc_config options;
+    struct vxc_founding founding;
+    struct vxc_installer installer; /* a repair outlives the life that began it */
+    struct {
+        enum vxc_fetch_state state;
+        int error;
+        uint64_t number;     /* events of other fetches are stale */
+        struct image *image; /* with VXC_FETCH_READY */
+    } fetch;
+    bool lacks_state; /* from the loss of its state until it starts with another */
 
     /* how the current call into it ends early */
     jmp_buf end;
@@ -119,11 +129,13 @@ struct node {
 extern struct node *node_current;
 
 void node_init(struct node *node, uint64_t id, struct stream chance);
-/* Starts a life. A start that fails is a violation. */
+/* Starts a life, unless a repair is in progress. A start that fails is a violation. */
 void node_boot(struct node *node);
 /* Within its code: closes all that is open but the gateway, and opens what is there. */
 void node_close(struct node *node);
 void node_open(struct node *node);
+/* Within its code: opens the log alone. */
+int node_open_log(struct node *node, struct vxc_error *err);
 /* Behind that: the witness looks at it anew, a turn follows. */
 void node_reopened(struct node *node);
 /* Ends it now, as `kind` says. */

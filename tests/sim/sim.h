@@ -146,6 +146,7 @@ struct sim_counts {
     X(losses, "losses")                                                                            \
     X(elections, "elections")                                                                      \
     X(images, "images")                                                                            \
+    X(repairs, "repairs")                                                                          \
     X(changes, "changes")                                                                          \
     X(checkpoints, "checkpoints")
 #define SIM_ACCESS_COUNTS(X)                                                                       \
