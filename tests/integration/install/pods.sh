@@ -148,9 +148,9 @@ render
 start_pod 0
 start_pod 1
 eventually 'two of three pods wait' grep -q 'discovery waiting' pod-0.log
-check 'and do not pass the startup probe' fails probe 0 startup
-check 'which allows them more than a year' \
-    jq -e '.containers[0].startupProbe | .periodSeconds * .failureThreshold > 366 * 86400' StatefulSet.json
+check 'they pass the startup probe' probe 0 startup
+check 'and the liveness probe' probe 0 liveness
+check 'but are not ready' fails probe 0 readiness
 start_pod 2
 await_pods 0 1 2
 eventually 'they are three voters' has_voters 3

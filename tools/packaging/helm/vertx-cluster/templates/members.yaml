@@ -102,13 +102,12 @@ spec:
         ports:
         - {name: client, containerPort: 7400}
         - {name: admin, containerPort: 7402}
-        # The admin port is closed while the node waits for the others or replays its Raft log. A restart helps with
-        # neither, so this probe never gives up.
+        # Passes immediately. Images up to 0.2.0 open the admin port only after they have started.
         startupProbe:
           httpGet: {path: /livez, port: admin, scheme: HTTPS}
           periodSeconds: 2
           timeoutSeconds: 2
-          failureThreshold: 2147483647
+          failureThreshold: 1800
         # Restarts a node whose event loop hangs for a minute.
         livenessProbe:
           httpGet: {path: /livez, port: admin, scheme: HTTPS}
