@@ -180,3 +180,14 @@ both_exit() { # STATUS LINES [FLAG…]
     # shellcheck disable=SC2016 # the row begins with a name in backticks
     diff rows <(grep '^| `[a-z-]*` | ' "$BATS_TEST_DIRNAME/../../docs/configuration.md")
 }
+
+@test "the Helm chart sets or accepts each option that applies to a pod" {
+    local chart=$BATS_TEST_DIRNAME/../../tools/packaging/helm/vertx-cluster
+    local omitted=(address-wait apply i-accept-plaintext-on initial-cluster join owner-lock trust-wall-clock)
+    local environment=(data node-id) # set by the image, and assigned by discovery
+    diff <(vxc config default -o json | jq -r '.[].option' | sort) <({
+        jq -r '.properties.config.properties | keys[]' "$chart/values.schema.json"
+        grep -oP '^ +- .*?--\K[a-z][a-z-]*' "$chart/templates/members.yaml"
+        printf '%s\n' "${omitted[@]}" "${environment[@]}"
+    } | sort)
+}

@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 /* Writes the names of the options that differ and need a restart, as "port,memory"; "" = none.
- * log-level, log-format and slow-request need none: whoever calls looks at them. */
+ * The caller applies the RELOADED options of options.def. */
 void vxc_config_changes(const struct vxc_config *before, const struct vxc_config *now, char *names,
                         size_t size);
 

@@ -275,17 +275,22 @@ static int check_heartbeat(const struct vxc_config *config, struct vxc_error *er
 
 int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err)
 {
-    if (is_given(config->admin) && !config->is_vxcd) {
-        return vxc_error_set(
-            err, VXC_EINVAL,
-            "option admin (VERTX_CLUSTER_ADMIN) is \"%.100s\", but only vxcd has an "
-            "HTTP admin port; unset it for an embedded node",
-            config->admin);
-    }
-    if (is_given(config->owner_lock) && !config->is_vxcd) {
-        return vxc_error_set(err, VXC_EINVAL,
-                             "option owner-lock (VERTX_CLUSTER_OWNER_LOCK) is set, but only vxcd "
-                             "supports it; unset it for an embedded node");
+    const struct vxc_config defaults = vxc_config_defaults();
+
+    for (size_t i = 0; !config->is_vxcd && i < vxc_option_count; i++) {
+        const struct vxc_option *o = &vxc_option_table[i];
+        char value[64];
+        char other[64];
+
+        if ((o->traits & VXCD_ONLY) != 0 &&
+            strcmp(vxc_option_text(config, o, value), vxc_option_text(&defaults, o, other)) != 0) {
+            vxc_option_variable(o, other);
+            return vxc_error_set(
+                err, VXC_EINVAL,
+                "option %s (%s) is \"%.100s\", but only vxcd supports it; unset it "
+                "for an embedded node",
+                o->name, other, vxc_option_text(config, o, value));
+        }
     }
     return 0;
 }

@@ -1,9 +1,8 @@
 /* Options of a node by name: flag > environment > file > default, for every option alike.
  *
- * One table (config.c) names each option once and yields its flag, its environment variables, its
- * key in the file, its bounds and its help text. Of each option the value of the highest rank
- * counts, and no other is looked at. An unknown flag or key, or a value out of range, is an error
- * that names the source, the value and the range. */
+ * The options are defined in options.def. Of each option the value of the highest rank counts, and
+ * no other is looked at. An unknown flag or key, or a value out of range, is an error that names
+ * the source, the value and the range. */
 #ifndef VXC_NODE_CONFIG_CONFIG_H
 #define VXC_NODE_CONFIG_CONFIG_H
 
@@ -19,57 +18,22 @@
 /* rows of the option table: sizes the arrays that have one element per option */
 #define VXC_OPTIONS_MAX 64
 
-/* The complete configuration of a node; opaque in the public header. To add an option, add a field
- * here and a row to the table in config.c. The node reads it from its own copy, node->options.
+/* The type of a field, by the kind of its option. */
+typedef const char *vxc_option_TEXT, *vxc_option_ADDRESS, *vxc_option_CHOICE;
+typedef uint64_t vxc_option_NUMBER, vxc_option_SIZE;
+typedef bool vxc_option_SWITCH, vxc_option_APPLY;
+typedef enum vxc_log_level vxc_option_LEVEL;
+
+/* The complete configuration of a node, with one field for each row of options.def; opaque in the
+ * public header. The node reads it from its own copy, node->options.
  *
- * Texts are never NULL, except host; "" = not given. They point into `texts` or at constants, so a
- * copy by assignment only borrows them: vxc_config_assign() makes an independent one. */
+ * Texts are never NULL, except that a NULL host means that the node does not listen; "" = not
+ * given. They point into `texts` or at constants, so a copy by assignment only borrows them:
+ * vxc_config_assign() makes an independent one. */
 struct vxc_config {
-    const char *data;
-    uint64_t node_id;
-    uint64_t memory_mib; /* 0 = not given */
-    uint64_t clean_cache_mib;
-    uint64_t state_quota_mib;
-    uint64_t state_format; /* 0 = not given */
-    uint64_t log_retention_mib;
-    bool apply_each;
-    const char *owner_lock;
-    bool trust_wall_clock;
-
-    const char *host; /* NULL = the node does not listen */
-    uint64_t port;
-    uint64_t address_wait_ms;
-    const char *advertise;
-    const char *accept_plaintext_on;
-    const char *admin; /* where vxcd serves HTTP */
-
-    const char *tls;
-    const char *admin_name;
-    bool require_auth;
-
-    const char *initial_cluster;
-    const char *join;
-    const char *discover;
-    uint64_t expect; /* 0 = not given */
-    const char *cluster_id;
-    const char *site;
-    const char *secret_file;
-    uint64_t election_timeout_ms;
-    uint64_t heartbeat_ms;
-
-    uint64_t timeout_ms;
-    uint64_t ping_interval_ms;
-    uint64_t connections_max;
-
-    enum vxc_log_level log_level;
-    const char *log_format;   /* "text" or "json" */
-    uint64_t slow_request_ms; /* 0 = no request is logged as slow */
-
-    const char *backup;
-    uint64_t backup_every_ms;
-    uint64_t backup_keep;
-    uint64_t backup_keep_daily;
-    uint64_t backup_keep_weekly;
+#define X(section, field, name, value, KIND, ...) vxc_option_##KIND field;
+#include "node/config/options.def"
+#undef X
 
     /* Not options. */
     char *texts;                       /* owned: one allocation with all text values */

@@ -76,7 +76,7 @@ void vxc_given_note_environment(struct vxc_given *given, bool embedded)
         const char *value;
         char name[64];
 
-        if (o->origin == NO_VARIABLE) {
+        if ((o->traits & NO_VARIABLE) != 0) {
             continue;
         }
         vxc_option_variable(o, name);

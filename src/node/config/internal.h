@@ -19,15 +19,22 @@ enum vxc_option_kind {
     KIND_SWITCH, /* true or false; its flag needs no value */
 };
 
-/* Where a value may come from besides the flag and the file. What opens a node to a network is no
- * variable: containers and shells hand those on to programs that nobody thought of. */
-enum vxc_option_origin { NO_VARIABLE = 0, ANYWHERE = 1 };
+enum vxc_option_trait {
+    PLAIN = 0,
+    PATH = 1 << 0,      /* names a file or directory */
+    SECRET = 1 << 1,    /* vxc debug omits the value */
+    RELOADED = 1 << 2,  /* SIGHUP applies it (tools/vxcd/reload.c); others need a restart */
+    VXCD_ONLY = 1 << 3, /* an embedded node rejects it */
+    /* It exposes the node to a network, and containers and shells pass variables on to programs
+     * for which they were not intended. */
+    NO_VARIABLE = 1 << 4,
+};
 
 struct vxc_option {
     const char *name;  /* --name; key in the file; VERTX_CLUSTER_NAME */
     const char *value; /* what stands for the value in the help */
     enum vxc_option_kind kind;
-    enum vxc_option_origin origin;
+    unsigned traits;    /* enum vxc_option_trait */
     size_t offset;      /* in struct vxc_config */
     uint64_t low, high; /* of numbers */
     const char *initial;

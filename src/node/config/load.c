@@ -258,7 +258,7 @@ void vxc_config_help(FILE *out)
                        o->kind == KIND_SWITCH ? "" : o->value);
         vxc_option_variable(o, name);
         print_help_row(out, flag, o->help);
-        if (o->origin == ANYWHERE) {
+        if ((o->traits & NO_VARIABLE) == 0) {
             (void)snprintf(source, sizeof source, "[%s, default %s]", name,
                            o->initial[0] != '\0' ? o->initial : "none");
             print_help_row(out, "", source);

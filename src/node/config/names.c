@@ -2,6 +2,7 @@
 #include "node/config/internal.h"
 
 #include "base/edit_distance.h"
+#include "node/config/view.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -78,6 +79,17 @@ const struct vxc_option *vxc_option_find_written(const char *name)
 
 /* ---- in the environment ---- */
 
+bool vxc_config_is_client_variable(const char *variable)
+{
+    for (size_t i = 0; i < sizeof of_clients / sizeof of_clients[0]; i++) {
+        if (strncmp(variable, PREFIX, sizeof PREFIX - 1) == 0 &&
+            strcmp(variable + sizeof PREFIX - 1, of_clients[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* "PORT_7400_TCP", "…_PORT_7400_TCP_ADDR": a port of a service of Kubernetes. */
 static bool is_port_of_service(const char *name)
 {
@@ -108,7 +120,7 @@ static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TE
     char names[VXC_OPTIONS_MAX][64];
     struct guess guess = begin_guess(name);
 
-    if (o != NULL && o->origin == NO_VARIABLE) {
+    if (o != NULL && (o->traits & NO_VARIABLE) != 0) {
         (void)snprintf(text, VXC_ERROR_TEXT_MAX,
                        PREFIX "%s is ignored: plaintext cannot be allowed by an environment "
                               "variable; pass --%s, or set it in the --config file",
@@ -119,7 +131,7 @@ static bool is_stray(const char *name, const char *value, char text[VXC_ERROR_TE
         consider(&guess, of_clients[i]);
     }
     for (size_t i = 0; i < vxc_option_count; i++) {
-        if (vxc_option_table[i].origin != NO_VARIABLE) {
+        if ((vxc_option_table[i].traits & NO_VARIABLE) == 0) {
             vxc_option_variable(&vxc_option_table[i], names[i]);
             consider(&guess, names[i] + sizeof PREFIX - 1);
         }

@@ -106,9 +106,10 @@ bool vxc_config_describe(size_t at, struct vxc_config_description *d)
     *d = (struct vxc_config_description){.name = o->name,
                                          .value = o->value,
                                          .is_switch = o->kind == KIND_SWITCH,
+                                         .is_secret = (o->traits & SECRET) != 0,
                                          .help = o->help,
                                          .section = o->section};
-    if (o->origin == ANYWHERE) {
+    if ((o->traits & NO_VARIABLE) == 0) {
         vxc_option_variable(o, d->variable);
     }
     (void)snprintf(d->initial, sizeof d->initial, "%s", value_of(&defaults, o, room).text);

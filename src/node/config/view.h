@@ -34,6 +34,7 @@ struct vxc_config_description {
     const char *name;
     const char *value; /* what stands for the value: "MS", "HOST:PORT" */
     bool is_switch;    /* its flag takes no value */
+    bool is_secret;    /* a bug report omits its value */
     const char *help;
     const char *section;
     char variable[64];
@@ -43,5 +44,8 @@ struct vxc_config_description {
 
 /* False: there are not so many. */
 bool vxc_config_describe(size_t at, struct vxc_config_description *description);
+
+/* Whether clients or vxc read this environment variable. */
+bool vxc_config_is_client_variable(const char *variable);
 
 #endif

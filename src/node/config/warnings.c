@@ -24,7 +24,7 @@ static bool warn_of_path(const struct vxc_config *config, const struct vxc_optio
     const char *path;
     const char *why;
 
-    if (strcmp(o->value, "DIR") != 0 && strcmp(o->value, "FILE") != 0) {
+    if ((o->traits & PATH) == 0) {
         return false;
     }
     path = *(const char *const *)vxc_option_field(config, o);
