@@ -53,6 +53,12 @@ has_no_word() {
     ! grep -rla -e "$WORD" -e "$(printf %s "$WORD" | base64 | head -c 10)" opened
 }
 
+stopped_directory() {
+    mkdir stopped
+    touch stopped/lock
+    echo stopped
+}
+
 # Fails if the node missed one of the fixed deadlines of vxc debug.
 saves_both_statuses() { # ARCHIVE
     rm -f "$1"
@@ -136,4 +142,57 @@ saves_both_statuses() { # ARCHIVE
     vxc debug - >/dev/full 2>errors || status=$?
     [ "$status" -eq 5 ]
     grep -q 'No space left on device' errors
+}
+
+# ---- what the archive shows is listed in vxc, and must keep up with the server ----
+
+@test "every option is listed by name, and a switch does not hide the next flag" {
+    vxc config default -o json | jq -r '.[].option' >names
+    local variables
+    mapfile -t variables < <(tr a-z- A-Z_ <names | sed 's/.*/VERTX_CLUSTER_&=x/')
+    exits 0 env "${variables[@]}" VERTX_CLUSTER_CLIENT_TLS= VERTX_CLUSTER_MISTAKE=$WORD \
+        vxc debug --data "$(stopped_directory)" all.tar.gz
+    opened all.tar.gz
+    has_no_word
+    diff <(grep -vx secret-file names | sort) <(awk '$2 == "x" { print $1 }' opened/options.txt | sort)
+    grep -qE '^secret-file +\(left out\) +environment$' opened/options.txt
+    grep -qE '^client-tls +\(left out\) +environment$' opened/options.txt
+    [ "$(grep -c '^(unknown option) ' opened/options.txt)" -eq 1 ]
+    rm -r opened
+
+    vxcd --trust-wall-clock --data other --port 0 --trust-wall-clock >other.log 2>&1 3>&- &
+    local node=$!
+    cli_wait_until grep -qw ready other.log
+    vxc -e "$(cat other/endpoint)" debug --data other flags.tar.gz || true
+    kill "$node"
+    opened flags.tar.gz
+    grep -qE '^data +other +flag$' opened/options.txt
+    [ "$(grep -cE '^trust-wall-clock +true +flag' opened/options.txt)" -eq 2 ]
+}
+
+@test "every file that the source or the manual names in a data directory is listed by name" {
+    local directory name
+    directory=$(stopped_directory)
+    python3 "$BATS_TEST_DIRNAME/source_names.py" files | grep -vx doctor.tmp >names # vxc removes that one
+    while read -r name; do touch "$directory/$name"; done <names
+    touch "$directory/7$WORD.log" "$directory/state.damaged-$WORD" "$directory/$WORD.part"
+    exits 0 vxc debug --data "$directory" files.tar.gz
+    opened files.tar.gz
+    has_no_word
+    # A name that appears here belongs in tools/vxc/debug/debug_files.c.
+    diff /dev/null <(comm -23 <(sort names) <(awk '{ print $NF }' opened/files.txt | sort))
+}
+
+@test "every text field of an event is either shown or known to be private" {
+    local private=' certificate name namespace node_id object user warning '
+    local field
+    python3 "$BATS_TEST_DIRNAME/source_names.py" fields >names
+    while read -r field; do
+        printf '2026-01-01T00:00:00.000Z info probe %s=text\n' "$field" >>"$BATS_FILE_TMPDIR/node.log"
+        if [[ $private = *" $field "* ]]; then echo "$field=(left out)"; else echo "$field=text"; fi
+    done <names >expected
+    exits 0 vxc debug fields.tar.gz
+    opened fields.tar.gz
+    # A field that differs belongs in tools/vxc/debug/debug_log.c, or in the list above.
+    diff expected <(sed -n 's/.* info probe //p' opened/log.txt)
 }

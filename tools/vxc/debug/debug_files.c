@@ -12,22 +12,39 @@
 
 enum { DEPTH_MAX = 3, FILES_MAX = 5000 };
 
-/* What a node makes. Names of other files are their owner's business. */
-static const char *const known[] = {"node",     "lock",      "endpoint", "port",       "peers",
-                                    "alone",    "restored",  "clean",    "log",        "vote",
-                                    "state",    "snapshots", "install",  "outgoing",   "incoming",
-                                    "data.mdb", "lock.mdb",  "base-a",   "base-b",     "spare",
-                                    "vote-a",   "vote-b",    "old",      "image.part", "clock"};
+/* The names that a node or vxc creates, with N for a number. Any of them may have the suffix
+ * ".part". Other names are private. tests/cli/debug.bats compares this list with the source. */
+static const char *const known[] = {
+    /* the data directory */
+    "alone", "clean", "clock", "corruption", "discarded", "discovery", "doctor.tmp", "endpoint",
+    "fenced", "incoming", "install", "lock", "log", "lost-writes", "node", "outgoing", "peers",
+    "port", "restored", "restoring", "snapshots", "spare", "state", "state.damaged-N", "state.new",
+    "vote",
+    /* its subdirectories */
+    "N-N.log", "base-a", "base-b", "compact", "data.mdb", "epoch-N-after-N-last-N", "image",
+    "image.source", "lock.mdb", "old", "part", "vote-a", "vote-b"};
+
+static bool matches(const char *pattern, const char *name)
+{
+    for (; *pattern != '\0'; pattern++) {
+        const size_t size = *pattern == 'N' ? strspn(name, "0123456789") : *pattern == *name;
+
+        if (size == 0) {
+            return false;
+        }
+        name += size;
+    }
+    return *name == '\0' || strcmp(name, ".part") == 0;
+}
 
 static bool is_known(const char *name)
 {
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        if (strcmp(known[i], name) == 0) {
+        if (matches(known[i], name)) {
             return true;
         }
     }
-    return strncmp(name, "state.damaged-", 14) == 0 ||
-           strcmp(name + strspn(name, "0123456789-"), ".log") == 0; /* a segment */
+    return false;
 }
 
 static void write_one(const char *folder, const char *name, const struct stat *st, FILE *out)

@@ -17,13 +17,18 @@ enum {
     FIELD_SIZE = 48,
 };
 
-/* Fields whose texts are ours: places, roles, codes. Of all others numbers are kept. */
+/* Fields whose texts are ours: places, roles, codes. Of all others numbers are kept.
+ * tests/cli/debug.bats compares this list with the events in the source. */
 static const char *const harmless[] = {
-    "address", "before", "code",    "data",    "digest",     "direction", "do",
-    "during",  "event",  "file",    "folder",  "its_digest", "known",     "level",
-    "node",    "result", "role",    "reason",  "signal",     "state",     "time",
-    "ts",      "type",   "unit",    "version", "what",       "why",       "damaged_state",
-    "after",   "go_on",  "program", "host",    "peer",       "member",
+    "action",    "address",    "admin",          "after",      "at_restart",    "before",
+    "beginning", "bound",      "cluster_id",     "code",       "damaged_state", "data",
+    "digest",    "direction",  "directory",      "do",         "during",        "event",
+    "file",      "folder",     "founder",        "go_on",      "host",          "its_digest",
+    "kind",      "known",      "level",          "limited_by", "log_format",    "log_level",
+    "member",    "node",       "oldest_release", "option",     "peer",          "plaintext_on",
+    "program",   "reason",     "result",         "role",       "signal",        "site",
+    "socket",    "state",      "time",           "ts",         "type",          "unit",
+    "version",   "waited_for", "what",           "why",
 };
 /* Fields that are somebody's name or key, also when that is a number. */
 static const char *const somebodys[] = {"name",  "user", "key",   "map",    "lock",     "object",

@@ -3,6 +3,8 @@
 #include "tools/vxc/debug/debug.h"
 
 #include "base/settings.h"
+#include "node/config/config.h"
+#include "node/config/view.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -16,58 +18,18 @@ enum {
 
 #define PREFIX "VERTX_CLUSTER_"
 
-/* Numbers, addresses and folders. Whatever else there is may be a secret, or name one. */
-static const char *const harmless[] = {
-    "data",
-    "host",
-    "port",
-    "node-id",
-    "address-wait",
-    "advertise",
-    "timeout",
-    "ping-interval",
-    "heartbeat",
-    "election-timeout",
-    "memory",
-    "apply",
-    "clean-cache-mib",
-    "log-level",
-    "log-format",
-    "connections-max",
-    "slow-request",
-    "tls",
-    "initial-cluster",
-    "join",
-    "admin",
-    "admin-name",
-    "require-auth",
-    "backup",
-    "backup-every",
-    "backup-keep",
-    "backup-keep-daily",
-    "backup-keep-weekly",
-    "config",
-    "endpoints",
-    "i-accept-plaintext-on",
-    "cluster-id",
-    "state-quota",
-    "state-format",
-    "trust-wall-clock",
-};
-
-enum { HARMLESS = sizeof harmless / sizeof harmless[0] };
-
 struct options {
     FILE *out;
-    bool given[HARMLESS]; /* by a place that counts more */
-    char file[PATH_MAX];  /* of --config */
+    bool given[VXC_OPTIONS_MAX]; /* by a source of higher precedence */
+    char file[PATH_MAX];         /* of --config */
 };
 
-static int find(const char *name)
+/* The option's row in the table, or -1. */
+static int find(const char *name, struct vxc_config_description *option)
 {
-    for (int i = 0; i < HARMLESS; i++) {
-        if (strcmp(harmless[i], name) == 0) {
-            return i;
+    for (size_t i = 0; vxc_config_describe(i, option); i++) {
+        if (strcmp(option->name, name) == 0) {
+            return (int)i;
         }
     }
     return -1;
@@ -95,23 +57,26 @@ static bool is_plain(const char *value)
     return size <= VALUE_SIZE_MAX && strcspn(value, "\r\n\t ") == size;
 }
 
-static void write_one(struct options *o, const char *from, size_t size, const char *value,
-                      const char *where)
+static void write_row(struct options *o, const char *name, bool is_shown, const char *value,
+                      const char *where, bool is_overridden)
 {
-    char name[NAME_SIZE];
-    int at;
+    (void)fprintf(o->out, "%-22s %-40s %s%s\n", name,
+                  is_shown && is_plain(value) ? value : VXC_DEBUG_LEFT_OUT, where,
+                  is_overridden ? ", overridden" : "");
+}
 
-    plain_name(from, size, name);
-    at = find(name);
-    (void)fprintf(o->out, "%-22s %-40s %s%s\n", at < 0 ? "(unknown option)" : name,
-                  at < 0 || !is_plain(value) ? VXC_DEBUG_LEFT_OUT : value, where,
-                  at >= 0 && o->given[at] ? ", overridden" : "");
-    if (at >= 0) {
-        o->given[at] = true;
+/* The name of an unknown option may be a secret too. */
+static void write_option(struct options *o, const char *name, const char *value, const char *where)
+{
+    struct vxc_config_description option;
+    const int at = find(name, &option);
+
+    if (at < 0) {
+        write_row(o, "(unknown option)", false, value, where, false);
+        return;
     }
-    if (strcmp(name, "config") == 0) {
-        (void)snprintf(o->file, sizeof o->file, "%s", value);
-    }
+    write_row(o, name, !option.is_secret, value, where, o->given[at]);
+    o->given[at] = true;
 }
 
 /* ---- the places ---- */
@@ -136,17 +101,25 @@ static size_t read_texts(int pid, const char *name, char *texts)
 static void write_flags(struct options *o, const char *texts, size_t size)
 {
     for (const char *at = texts; at < texts + size; at += strlen(at) + 1) {
-        if (strncmp(at, "--", 2) == 0) {
-            const char *name = at + 2;
-            const size_t length = strcspn(name, "=");
-            const char *next = at + strlen(at) + 1;
+        const size_t length = strcspn(at, "=");
+        struct vxc_config_description option;
+        const char *value = at + length + 1;
+        char name[NAME_SIZE];
 
-            if (name[length] == '=') {
-                write_one(o, name, length, name + length + 1, "flag");
-            } else if (next < texts + size) {
-                write_one(o, name, length, next, "flag");
-                at = next;
-            }
+        if (strncmp(at, "--", 2) != 0) {
+            continue;
+        }
+        plain_name(at + 2, length - 2, name);
+        if (at[length] != '=' && find(name, &option) >= 0 && option.is_switch) {
+            value = "true";
+        } else if (at[length] != '=') {
+            at = value = value < texts + size ? value : texts + size;
+        }
+        if (strcmp(name, "config") == 0) {
+            write_row(o, name, true, value, "flag", false);
+            (void)snprintf(o->file, sizeof o->file, "%s", value);
+        } else {
+            write_option(o, name, value, "flag");
         }
     }
 }
@@ -154,20 +127,31 @@ static void write_flags(struct options *o, const char *texts, size_t size)
 static void write_variable(struct options *o, const char *text)
 {
     const size_t length = strcspn(text, "=");
+    char variable[NAME_SIZE];
+    char name[NAME_SIZE];
 
-    if (strncmp(text, PREFIX, strlen(PREFIX)) == 0 && text[length] == '=') {
-        write_one(o, text, length, text + length + 1, "environment");
+    if (strncmp(text, PREFIX, strlen(PREFIX)) != 0 || text[length] != '=') {
+        return;
+    }
+    (void)snprintf(variable, sizeof variable, "%.*s", (int)length, text);
+    plain_name(text, length, name);
+    if (vxc_config_is_client_variable(variable)) {
+        write_row(o, name, strcmp(name, "endpoints") == 0, text + length + 1, "environment", false);
+    } else {
+        write_option(o, name, text + length + 1, "environment");
     }
 }
 
-static int on_setting(void *data, unsigned line, const char *name, const char *value,
+static int on_setting(void *data, unsigned line, const char *written, const char *value,
                       struct vxc_error *err)
 {
+    char name[NAME_SIZE];
     char where[32];
 
     (void)err;
+    plain_name(written, strlen(written), name);
     (void)snprintf(where, sizeof where, "file, line %u", line);
-    write_one(data, name, strlen(name), value, where);
+    write_option(data, name, value, where);
     return 0;
 }
 
@@ -181,12 +165,11 @@ static void write_file(struct options *o, int pid)
     if (o->file[0] == '\0') {
         return;
     }
-    if (o->file[0] == '/' || pid == 0) {
+    if (o->file[0] == '/') {
         (void)snprintf(path, sizeof path, "%s", o->file);
     } else {
         (void)snprintf(path, sizeof path, "/proc/%d/cwd/%s", pid, o->file);
     }
-    o->file[0] = '\0';
     if (vxc_settings_read(path, &text, on_setting, o, &err) != 0) {
         (void)fprintf(o->out, "cannot read the --config file\n"); /* err may quote a line */
     }
@@ -207,7 +190,6 @@ void vxc_debug_write_options(void *data, FILE *out)
         for (char **one = environ; *one != NULL; one++) {
             write_variable(&o, *one);
         }
-        write_file(&o, 0);
         return;
     }
     (void)fprintf(out, "Options of process %d; all others have their defaults:\n", d->pid);
