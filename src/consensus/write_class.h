@@ -4,21 +4,7 @@
 
 #include "fsm/command.h"
 
-enum vxc_write_class {
-    /* Anything that is not known to belong to another class. It uses no reserve. */
-    VXC_WRITE_GROWTH,
-    /* Adds state that ends with its session, which an application needs in order to start. It may
-     * use a bounded part of the state's reserve. */
-    VXC_WRITE_SESSION,
-    /* Adds a bounded amount, and is needed in order to delete. It may use the state's reserve. */
-    VXC_WRITE_HOUSEKEEPING,
-    /* Housekeeping whose result depends on a commit. */
-    VXC_WRITE_CHECKPOINT,
-    /* Removes or releases. It may also use the log's reserve. */
-    VXC_WRITE_REMOVAL,
-    VXC_WRITE_CLASSES,
-};
-
+/* The class of the operation, unless the arguments call for another one. */
 enum vxc_write_class vxc_write_class_of(const struct vxc_command *command);
 
 /* Whether only admission limits the space that writes of this class take. */

@@ -1,5 +1,7 @@
 #include "fsm/command.h"
 
+#include "fsm/format.h"
+
 enum {
     COMMAND_HEAD_SIZE = 2 + 2, /* op, present */
     U64_FIELD_COUNT = VXC_FIELD_NAME,
@@ -19,13 +21,13 @@ enum {
     RESULT_ALL = (1 << 7) - 1,
 };
 
-const char *vxc_op_name(uint16_t op)
+const char *vxc_op_format_error(uint16_t op)
 {
     switch (op) {
-#define X(name, number, text)                                                                      \
+#define X(NAME, number, text, OBJECT, PERMISSION, EFFECT, SPACE, AUDIT, NEST, format, traits)      \
     case number:                                                                                   \
-        return text;
-        VXC_OP_MAP(X)
+        return (format) > 1 ? text " needs state format " #format VXC_TEXT_FORMAT_REMEDY : NULL;
+#include "base/operation.def"
 #undef X
     default:
         return NULL;

@@ -1,7 +1,7 @@
 /* Commands: what the log carries and the state machine carries out. Queries have the same shape.
  *
- * Every operation uses a subset of one fixed set of fields, so one codec serves all. The table
- * below is the whole vocabulary. The file of each operation says in its header which fields it
+ * Every operation uses a subset of one fixed set of fields, so one codec serves all.
+ * base/operation.def lists the operations, and the file of each says in its header which fields it
  * reads (objects/map.c, sessions/session.c …). An entry of the log is a head with the primary's
  * time stamp, and any number of commands.
  *
@@ -18,117 +18,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/limits.h"
+#include "base/operation.h"
 
 #include <stdbool.h>
 #include <stdint.h>
-
-/* X(NAME, number, text). 1–199 change the state and travel through the log, 200 and up only read.
- */
-#define VXC_OP_MAP(X)                                                                              \
-    X(BOOTSTRAP, 1, "bootstrap")               /* value cluster id (16), a wall clock µs */       \
-    X(NAMESPACE_ENSURE, 2, "namespace ensure") /* name → number: namespace id */                 \
-    X(TRANSACTION, 3, "transaction")           /* key compares, value then, expect else */         \
-    X(CHECKPOINT, 4, "checkpoint")             /* every node freezes here and compares digests */  \
-    X(MEMBER_SET, 5, "member set")       /* a id, b incarnation, name address, value life u64 */   \
-    X(MEMBER_FORGET, 6, "member forget") /* a id: it never comes back */                           \
-    X(STATE_SYNC, 7, "state sync")       /* a sync id, value: list of encoded commands */          \
-    X(USER_SET, 8, "user set")           /* name, a flags, b guard, value (user.c) */              \
-    X(USER_REMOVE, 9, "user remove")     /* name */                                                \
-    X(SESSION_OPEN, 10,                                                                            \
-      "session open") /* value secret (16), a timeout ms, name, key legacy node, expect user */    \
-    X(SESSION_CLOSE, 11, "session close")   /* session */                                          \
-    X(SESSION_EXPIRE, 12, "session expire") /* a session id, b last-heard guard */                 \
-    X(UPGRADE, 13, "upgrade")               /* a state format to migrate to */                     \
-    X(LIMIT_SET, 14, "limit set")           /* a resource, name, b limit (limit.c) */              \
-    X(SITE_SET, 15, "site set")             /* a member id, name site */                           \
-    X(FAILOVER, 16, "failover")             /* value: site.c */                                    \
-    X(TOPOLOGY_SET, 17, "topology set")     /* value: intended.c */                                \
-    X(MAP_CREATE, 20, "map create")         /* name */                                             \
-    X(MAP_PUT, 21, "map put")               /* name key value, a ttl ms, flag WANT_OLD */          \
-    X(MAP_PUT_IF_ABSENT, 22, "map put-if-absent")                                                  \
-    X(MAP_REMOVE, 23, "map remove")                                                                \
-    X(MAP_REMOVE_IF, 24, "map remove-if") /* name key expect */                                    \
-    X(MAP_REPLACE, 25, "map replace")                                                              \
-    X(MAP_REPLACE_IF, 26, "map replace-if") /* name key expect value, a ttl ms */                  \
-    X(MAP_CLEAR, 27, "map clear")                                                                  \
-    X(MAP_DESTROY, 28, "map destroy")                                                              \
-    X(SET_CREATE, 30, "set create")                                                                \
-    X(SET_ADD, 31, "set add") /* name key */                                                       \
-    X(SET_REMOVE, 32, "set remove")                                                                \
-    X(SET_CLEAR, 33, "set clear")                                                                  \
-    X(SET_DESTROY, 34, "set destroy")                                                              \
-    X(MULTIMAP_CREATE, 40, "multimap create")                                                      \
-    X(MULTIMAP_PUT, 41, "multimap put")       /* name key value */                                 \
-    X(MULTIMAP_REMOVE, 42, "multimap remove") /* name key value */                                 \
-    X(MULTIMAP_REMOVE_KEY, 43, "multimap remove-key")                                              \
-    X(MULTIMAP_CLEAR, 44, "multimap clear")                                                        \
-    X(MULTIMAP_DESTROY, 45, "multimap destroy")                                                    \
-    X(COUNTER_CREATE, 50, "counter create")                                                        \
-    X(COUNTER_ADD, 51, "counter add")             /* name, a delta, flag WANT_OLD */               \
-    X(COUNTER_CAS, 52, "counter compare-and-set") /* name, a expect, b value */                    \
-    X(COUNTER_DESTROY, 53, "counter destroy")                                                      \
-    X(LOCK_CREATE, 60, "lock create")                                                              \
-    X(LOCK_ACQUIRE, 61, "lock acquire") /* name, a wait ms (-1 for ever), b ticket, flag LEGACY */ \
-    X(LOCK_CANCEL, 62, "lock cancel")   /* name, b ticket */                                       \
-    X(LOCK_RELEASE, 63, "lock release") /* name, b token (0 = whatever this session holds) */      \
-    X(LOCK_DESTROY, 64, "lock destroy") /* only when free and without waiters */                   \
-    X(NODE_JOIN, 70, "node join") /* key node id, value info, name, expect (node_registry.c) */    \
-    X(NODE_LEAVE, 71, "node leave")                                                                \
-    X(NODE_SET_INFO, 72, "node set-info")       /* value info */                                   \
-    X(REGISTRATION_ADD, 80, "registration add") /* name address, key node id, a seq, value data */ \
-    X(REGISTRATION_REMOVE, 81, "registration remove")                                              \
-    X(REGISTRATION_RESYNC, 82,                                                                     \
-      "registration resync") /* value: list of encoded ADD commands: the whole own set */          \
-    X(WATCH_ADD, 90,                                                                               \
-      "watch add") /* a enum vxc_watch_kind, name, key (optional) → number: watch id */          \
-    X(WATCH_REMOVE, 91, "watch remove") /* a watch id */                                           \
-    X(MAP_GET, 200, "map get")          /* name key */                                             \
-    X(MAP_CONTAINS, 201, "map contains")                                                           \
-    X(MAP_SIZE, 202, "map size")                                                                   \
-    X(MAP_SCAN, 203,                                                                               \
-      "map scan") /* name, key cursor, a enum vxc_scan_what, b limit rows << 32 | bytes */         \
-    X(MAP_LIST, 204, "map list") /* key cursor, b limits */                                        \
-    X(SET_CONTAINS, 210, "set contains")                                                           \
-    X(SET_SIZE, 211, "set size")                                                                   \
-    X(SET_SCAN, 212, "set scan")                                                                   \
-    X(SET_LIST, 213, "set list")                                                                   \
-    X(MULTIMAP_GET, 220, "multimap get") /* name key, expect cursor, b limits */                   \
-    X(MULTIMAP_CONTAINS_KEY, 221, "multimap contains-key")                                         \
-    X(MULTIMAP_CONTAINS_VALUE, 222, "multimap contains-value") /* name value */                    \
-    X(MULTIMAP_CONTAINS_ENTRY, 223, "multimap contains-entry")                                     \
-    X(MULTIMAP_SIZE, 224, "multimap size")                                                         \
-    X(MULTIMAP_KEY_SIZE, 225, "multimap key-size")                                                 \
-    X(MULTIMAP_SCAN, 226, "multimap scan") /* as MAP_SCAN; KEYS gives each key once */             \
-    X(MULTIMAP_LIST, 227, "multimap list")                                                         \
-    X(COUNTER_GET, 230, "counter get") /* absent = 0 with found false */                           \
-    X(COUNTER_LIST, 231, "counter list")                                                           \
-    X(LOCK_INFO, 240, "lock info")                                                                 \
-    X(LOCK_LIST, 241, "lock list")                                                                 \
-    X(LOCK_HELD, 242, "lock held") /* name: does this session hold it → truth, token */          \
-    X(NODE_GET, 250, "node get")   /* key node id */                                               \
-    X(NODE_LIST, 251, "node list") /* members in join order */                                     \
-    X(REGISTRATION_GET, 260, "registration get") /* name address */                                \
-    X(REGISTRATION_LIST, 261, "registration list")                                                 \
-    X(SESSION_GET, 270, "session get") /* a session id */                                          \
-    X(SESSION_LIST, 271, "session list")                                                           \
-    X(NAMESPACE_FIND, 280, "namespace find") /* name → found, number */                          \
-    X(NAMESPACE_LIST, 281, "namespace list")                                                       \
-    X(WATCH_LIST, 290, "watch list")                                                               \
-    X(DUMP, 300, "dump")             /* key cursor, b limits → pairs (database, JSON line) */    \
-    X(USER_LIST, 310, "user list")   /* key cursor, b limits → pairs (name, row) */              \
-    X(LIMIT_LIST, 311, "limit list") /* key cursor, b limits → pairs (name, record) */
-
-enum vxc_op {
-#define X(name, number, text) VXC_OP_##name = (number),
-    VXC_OP_MAP(X)
-#undef X
-};
-
-const char *vxc_op_name(uint16_t op); /* "map put"; NULL for a number that is not ours */
-static inline bool vxc_op_is_query(uint16_t op)
-{
-    return op >= 200;
-}
 
 /* State formats (docs/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
 enum {
@@ -158,11 +51,11 @@ enum vxc_scan_what {
 
 /* What a watch looks at; also the `kind` of an event's origin. */
 enum vxc_watch_kind {
-    VXC_WATCH_MAP = 1,
-    VXC_WATCH_SET = 2,
-    VXC_WATCH_MULTIMAP = 3,
-    VXC_WATCH_COUNTER = 4,
-    VXC_WATCH_LOCK = 5,
+    VXC_WATCH_MAP = VXC_OBJECT_MAP,
+    VXC_WATCH_SET = VXC_OBJECT_SET,
+    VXC_WATCH_MULTIMAP = VXC_OBJECT_MULTIMAP,
+    VXC_WATCH_COUNTER = VXC_OBJECT_COUNTER,
+    VXC_WATCH_LOCK = VXC_OBJECT_LOCK,
     VXC_WATCH_MEMBERS = 6,       /* of the watch's namespace */
     VXC_WATCH_REGISTRATIONS = 7, /* of the watch's namespace */
 };

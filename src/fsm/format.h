@@ -12,6 +12,9 @@
     ", but a member holds an older format with --state-format, runs an older release or is "       \
     "unreachable: remove the option, or upgrade or start the member (see vxc status)"
 
+/* The error for an operation in a state format below its own. */
+const char *vxc_op_format_error(uint16_t op);
+
 /* The highest peer protocol version of a member that supports this format and no later one. */
 static inline uint8_t vxc_format_peer_version(unsigned format)
 {

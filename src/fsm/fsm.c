@@ -7,6 +7,7 @@
 #include "base/planted.h"
 #include "fsm/deadline.h"
 #include "fsm/dump.h"
+#include "fsm/format.h"
 #include "fsm/memory.h"
 #include "fsm/meta.h"
 #include "fsm/objects/element.h"
@@ -112,6 +113,7 @@ static int check_damage(const struct vxc_fsm *fsm, struct vxc_error *err)
 
 /* ---- commands ---- */
 
+/* value: the cluster id; a: the wall clock in µs, which becomes the first fencing token. */
 static void bootstrap(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_result *result)
 {
@@ -132,53 +134,57 @@ static void bootstrap(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-static void carry_out(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      struct vxc_result *result)
+static void apply_to_cluster(struct vxc_fsm *fsm, const struct vxc_command *command,
+                             struct vxc_result *result)
 {
-    uint16_t op = command->op;
-
-    if (op >= VXC_OP_MAP_CREATE && op <= VXC_OP_MAP_DESTROY) {
-        vxc_map_apply(fsm, command, result);
-    } else if (op >= VXC_OP_SET_CREATE && op <= VXC_OP_SET_DESTROY) {
-        vxc_set_apply(fsm, command, result);
-    } else if (op >= VXC_OP_MULTIMAP_CREATE && op <= VXC_OP_MULTIMAP_DESTROY) {
-        vxc_multimap_apply(fsm, command, result);
-    } else if (op >= VXC_OP_COUNTER_CREATE && op <= VXC_OP_COUNTER_DESTROY) {
-        vxc_counter_apply(fsm, command, result);
-    } else if (op >= VXC_OP_LOCK_CREATE && op <= VXC_OP_LOCK_DESTROY) {
-        vxc_lock_apply(fsm, command, result);
-    } else if (op >= VXC_OP_NODE_JOIN && op <= VXC_OP_NODE_SET_INFO) {
-        vxc_node_registry_apply(fsm, command, result);
-    } else if (op >= VXC_OP_REGISTRATION_ADD && op <= VXC_OP_REGISTRATION_RESYNC) {
-        vxc_registration_apply(fsm, command, result);
-    } else if (op == VXC_OP_WATCH_ADD || op == VXC_OP_WATCH_REMOVE) {
-        vxc_watch_apply(fsm, command, result);
-    } else if (op >= VXC_OP_SESSION_OPEN && op <= VXC_OP_SESSION_EXPIRE) {
-        vxc_session_apply(fsm, command, result);
-    } else if (op == VXC_OP_TRANSACTION) {
-        vxc_transaction_apply(fsm, command, result);
-    } else if (op == VXC_OP_NAMESPACE_ENSURE) {
-        vxc_namespace_apply(fsm, command, result);
-    } else if (op == VXC_OP_MEMBER_SET || op == VXC_OP_MEMBER_FORGET) {
-        vxc_cluster_member_apply(fsm, command, result);
-    } else if (op == VXC_OP_SITE_SET || op == VXC_OP_FAILOVER) {
-        vxc_site_apply(fsm, command, result);
-    } else if (op == VXC_OP_TOPOLOGY_SET) {
-        vxc_intended_apply(fsm, command, result);
-    } else if (op == VXC_OP_STATE_SYNC) {
-        vxc_state_sync_apply(fsm, command, result);
-    } else if (op == VXC_OP_USER_SET || op == VXC_OP_USER_REMOVE) {
-        vxc_user_apply(fsm, command, result);
-    } else if (op == VXC_OP_LIMIT_SET) {
-        vxc_limit_apply(fsm, command, result);
-    } else if (op == VXC_OP_UPGRADE) {
-        vxc_upgrade_apply(fsm, command, result);
-    } else if (op == VXC_OP_BOOTSTRAP) {
+    if (command->op == VXC_OP_BOOTSTRAP) {
         bootstrap(fsm, command, result);
-    } else if (op == VXC_OP_CHECKPOINT) {
+    } else if (command->op == VXC_OP_CHECKPOINT) {
         fsm->checkpoint_index = fsm->index; /* changes nothing: the nodes freeze here */
     } else {
-        vxc_result_fail(result, VXC_EINVAL, "a query cannot be applied as a command");
+        vxc_result_unimplemented(result);
+    }
+}
+
+typedef void execute_cb(struct vxc_fsm *fsm, const struct vxc_command *command,
+                        struct vxc_result *result);
+
+static const struct {
+    execute_cb *apply;
+    execute_cb *query;
+} modules[VXC_OBJECTS] = {
+    [VXC_OBJECT_MAP] = {vxc_map_apply, vxc_map_query},
+    [VXC_OBJECT_SET] = {vxc_set_apply, vxc_set_query},
+    [VXC_OBJECT_MULTIMAP] = {vxc_multimap_apply, vxc_multimap_query},
+    [VXC_OBJECT_COUNTER] = {vxc_counter_apply, vxc_counter_query},
+    [VXC_OBJECT_LOCK] = {vxc_lock_apply, vxc_lock_query},
+    [VXC_OBJECT_TRANSACTION] = {vxc_transaction_apply, NULL},
+    [VXC_OBJECT_SYNC] = {vxc_state_sync_apply, NULL},
+    [VXC_OBJECT_SESSION] = {vxc_session_apply, vxc_session_query},
+    [VXC_OBJECT_NODE] = {vxc_node_registry_apply, vxc_node_registry_query},
+    [VXC_OBJECT_REGISTRATION] = {vxc_registration_apply, vxc_registration_query},
+    [VXC_OBJECT_WATCH] = {vxc_watch_apply, vxc_watch_query},
+    [VXC_OBJECT_NAMESPACE] = {vxc_namespace_apply, vxc_namespace_query},
+    [VXC_OBJECT_USER] = {vxc_user_apply, vxc_user_query},
+    [VXC_OBJECT_LIMIT] = {vxc_limit_apply, vxc_limit_query},
+    [VXC_OBJECT_CLUSTER] = {apply_to_cluster, vxc_dump_query},
+    [VXC_OBJECT_FORMAT] = {vxc_upgrade_apply, NULL},
+    [VXC_OBJECT_MEMBER] = {vxc_cluster_member_apply, NULL},
+    [VXC_OBJECT_SITE] = {vxc_site_apply, NULL},
+    [VXC_OBJECT_TOPOLOGY] = {vxc_intended_apply, NULL},
+};
+
+void vxc_fsm_execute(struct vxc_fsm *fsm, const struct vxc_command *command,
+                     struct vxc_result *result)
+{
+    const uint8_t object = vxc_op_info(command->op)->object;
+    execute_cb *execute =
+        vxc_op_is_query(command->op) ? modules[object].query : modules[object].apply;
+
+    if (execute == NULL) {
+        vxc_result_unimplemented(result);
+    } else {
+        execute(fsm, command, result);
     }
 }
 
@@ -217,7 +223,13 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
         result->index = fsm->index;
         return;
     }
-    carry_out(fsm, command, result);
+    if (vxc_op_is_query(command->op)) {
+        vxc_result_fail(result, VXC_EINVAL, "a query cannot be applied as a command");
+    } else if (fsm->format < vxc_op_info(command->op)->format) {
+        vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_error(command->op));
+    } else {
+        vxc_fsm_execute(fsm, command, result);
+    }
     complete(fsm, command, result);
 }
 
@@ -500,66 +512,17 @@ void vxc_fsm_pass(struct vxc_fsm *fsm, uint64_t index, uint64_t term)
 
 /* ---- queries ---- */
 
-static void answer(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)
-{
-    uint16_t op = query->op;
-
-    if (op >= VXC_OP_MAP_GET && op <= VXC_OP_MAP_LIST) {
-        vxc_map_query(fsm, query, result);
-    } else if (op >= VXC_OP_SET_CONTAINS && op <= VXC_OP_SET_LIST) {
-        vxc_set_query(fsm, query, result);
-    } else if (op >= VXC_OP_MULTIMAP_GET && op <= VXC_OP_MULTIMAP_LIST) {
-        vxc_multimap_query(fsm, query, result);
-    } else if (op == VXC_OP_COUNTER_GET || op == VXC_OP_COUNTER_LIST) {
-        vxc_counter_query(fsm, query, result);
-    } else if (op >= VXC_OP_LOCK_INFO && op <= VXC_OP_LOCK_HELD) {
-        vxc_lock_query(fsm, query, result);
-    } else if (op == VXC_OP_NODE_GET || op == VXC_OP_NODE_LIST) {
-        vxc_node_registry_query(fsm, query, result);
-    } else if (op == VXC_OP_REGISTRATION_GET || op == VXC_OP_REGISTRATION_LIST) {
-        vxc_registration_query(fsm, query, result);
-    } else if (op == VXC_OP_SESSION_GET || op == VXC_OP_SESSION_LIST) {
-        vxc_session_query(fsm, query, result);
-    } else if (op == VXC_OP_NAMESPACE_FIND || op == VXC_OP_NAMESPACE_LIST) {
-        vxc_namespace_query(fsm, query, result);
-    } else if (op == VXC_OP_WATCH_LIST) {
-        vxc_watch_query(fsm, query, result);
-    } else if (op == VXC_OP_DUMP) {
-        vxc_dump_query(fsm, query, result);
-    } else if (op == VXC_OP_USER_LIST) {
-        vxc_user_query(fsm, query, result);
-    } else if (op == VXC_OP_LIMIT_LIST) {
-        vxc_limit_query(fsm, query, result);
-    } else {
-        vxc_result_fail(result, VXC_EINVAL, "the operation is not a query");
-    }
-}
-
 void vxc_fsm_expect(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
-    switch (command->op) {
-    case VXC_OP_MAP_GET:
-    case VXC_OP_MAP_CONTAINS:
-    case VXC_OP_MAP_PUT:
-    case VXC_OP_MAP_PUT_IF_ABSENT:
-    case VXC_OP_MAP_REMOVE:
-    case VXC_OP_MAP_REMOVE_IF:
-    case VXC_OP_MAP_REPLACE:
-    case VXC_OP_MAP_REPLACE_IF:
-        vxc_element_expect(fsm, VXC_WATCH_MAP, command);
-        break;
-    case VXC_OP_SET_ADD:
-    case VXC_OP_SET_REMOVE:
-    case VXC_OP_SET_CONTAINS:
-        vxc_element_expect(fsm, VXC_WATCH_SET, command);
-        break;
-    case VXC_OP_COUNTER_GET:
-    case VXC_OP_COUNTER_ADD:
-    case VXC_OP_COUNTER_CAS:
+    const struct vxc_op_info *op = vxc_op_info(command->op);
+
+    if ((op->effect & (VXC_EFFECT_GET | VXC_EFFECTS_ITEM)) == 0) {
+        return; /* others are rare, or look at little */
+    }
+    if (op->object == VXC_OBJECT_MAP || op->object == VXC_OBJECT_SET) {
+        vxc_element_expect(fsm, op->object, command);
+    } else if (op->object == VXC_OBJECT_COUNTER) {
         vxc_counter_expect(fsm, command);
-        break;
-    default: /* others are rare, or look at little */
-        break;
     }
 }
 
@@ -567,7 +530,11 @@ void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
 {
     vxc_buffer_clear(&fsm->scratch);
     *result = (struct vxc_result){0};
-    answer(fsm, query, result);
+    if (vxc_op_is_query(query->op)) {
+        vxc_fsm_execute(fsm, query, result);
+    } else {
+        vxc_result_fail(result, VXC_EINVAL, "the operation is not a query");
+    }
     if (check_damage(fsm, NULL) != 0) {
         vxc_result_fail(result, VXC_ECORRUPT, "the state on this node is corrupt");
     }

@@ -158,9 +158,7 @@ void vxc_intended_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     struct vxc_intended next;
 
-    if (fsm->format < VXC_FORMAT_TOPOLOGY) {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "the intended topology requires state format 5");
-    } else if (!decode(command->value, &next)) {
+    if (!decode(command->value, &next)) {
         vxc_result_fail(result, VXC_EINVAL, "invalid topology record");
     } else {
         store(fsm, &next);

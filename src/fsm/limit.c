@@ -447,9 +447,7 @@ static void set_user(struct vxc_fsm *fsm, const struct vxc_command *command,
 void vxc_limit_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_result *result)
 {
-    if (fsm->format < VXC_FORMAT_ACCESS) {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, VXC_TEXT_NEEDS_FORMAT_3);
-    } else if (vxc_resource_name((uint64_t)command->a) == NULL) {
+    if (vxc_resource_name((uint64_t)command->a) == NULL) {
         vxc_result_fail(result, VXC_EINVAL,
                         "the resource must be 1 (namespace bytes), 2 (user connections) or 3 (user "
                         "sessions)");

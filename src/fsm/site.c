@@ -249,9 +249,7 @@ static void apply_failover(struct vxc_fsm *fsm, const struct vxc_command *comman
 void vxc_site_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                     struct vxc_result *result)
 {
-    if (fsm->format < VXC_FORMAT_SITES) {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "sites require state format 4");
-    } else if (command->op == VXC_OP_SITE_SET) {
+    if (command->op == VXC_OP_SITE_SET) {
         apply_set(fsm, command, result);
     } else {
         apply_failover(fsm, command, result);

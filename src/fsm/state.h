@@ -155,6 +155,12 @@ static inline void vxc_result_fail(struct vxc_result *result, int code, const ch
     *result = (struct vxc_result){.code = code, .text = text};
 }
 
+/* For an operation of the table that its module lacks. A unit test finds these. */
+static inline void vxc_result_unimplemented(struct vxc_result *result)
+{
+    vxc_result_fail(result, VXC_EUNSUPPORTED, "the operation is not implemented");
+}
+
 /* ---- what every module draws from (state.c) ---- */
 
 /* Gives out the next id (and marks the meta row dirty). */
@@ -378,7 +384,11 @@ void vxc_watch_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 void vxc_watch_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                      struct vxc_result *result);
 
-/* ---- the other modules: one apply and one query each, for their operations of VXC_OP_MAP ---- */
+/* ---- the other modules: one apply and one query each, for their rows of operation.def ---- */
+
+/* Passes a command or query to the module of its object. */
+void vxc_fsm_execute(struct vxc_fsm *fsm, const struct vxc_command *command,
+                     struct vxc_result *result);
 
 #define VXC_FSM_MODULE(name)                                                                       \
     void vxc_##name##_apply(struct vxc_fsm *fsm, const struct vxc_command *command,                \
@@ -391,13 +401,11 @@ VXC_FSM_MODULE(map)
 VXC_FSM_MODULE(set)
 VXC_FSM_MODULE(multimap)
 VXC_FSM_MODULE(counter)
-VXC_FSM_MODULE(transaction)
-/* Carries a list of encoded commands out as a transaction does, wholly or not at all: the
- * operations that `takes` lets through, which are writes to maps, sets, multimaps and counters,
- * LOCK_CREATE and LOCK_DESTROY. False: *result says why not, and nothing was changed. True: its
- * value is the list of the encoded results. */
-bool vxc_transaction_run(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct vxc_slice list, bool (*takes)(uint16_t op),
+void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                           struct vxc_result *result);
+/* Carries the list of a state sync out as a transaction does, wholly or not at all. False: *result
+ * says why not, and nothing was changed. True: its value is the list of the encoded results. */
+bool vxc_transaction_run(struct vxc_fsm *fsm, const struct vxc_command *sync,
                          struct vxc_result *result);
 /* What an operation of such a list would meet: found = the entry or key is there; an error is the
  * one that it would end in. */

@@ -76,15 +76,6 @@ void vxc_state_syncs_free(struct vxc_fsm *fsm)
 
 /* ---- work ---- */
 
-static bool takes(uint16_t op)
-{
-    return (op >= VXC_OP_MAP_CREATE && op <= VXC_OP_MAP_DESTROY) ||
-           (op >= VXC_OP_SET_CREATE && op <= VXC_OP_SET_DESTROY) ||
-           (op >= VXC_OP_MULTIMAP_CREATE && op <= VXC_OP_MULTIMAP_DESTROY) ||
-           (op >= VXC_OP_COUNTER_CREATE && op <= VXC_OP_COUNTER_DESTROY) ||
-           op == VXC_OP_LOCK_CREATE || op == VXC_OP_LOCK_DESTROY;
-}
-
 static bool was_applied(const struct vxc_state_syncs *syncs, uint64_t id)
 {
     for (uint64_t i = 1; i <= syncs->count; i++) { /* a retry is of a late one, mostly */
@@ -129,7 +120,7 @@ void vxc_state_sync_apply(struct vxc_fsm *fsm, const struct vxc_command *command
         result->number = count;
         return;
     }
-    if (!vxc_transaction_run(fsm, command, command->value, takes, result)) {
+    if (!vxc_transaction_run(fsm, command, result)) {
         return;
     }
     remember(fsm, id);

@@ -170,8 +170,11 @@ void vxc_counter_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     case VXC_OP_COUNTER_CAS:
         apply_cas(fsm, command, &place, result);
         break;
-    default:
+    case VXC_OP_COUNTER_DESTROY:
         apply_destroy(fsm, command, &place, result);
+        break;
+    default:
+        vxc_result_unimplemented(result);
         break;
     }
 }
@@ -218,6 +221,8 @@ void vxc_counter_query(struct vxc_fsm *fsm, const struct vxc_command *query,
 
     if (query->op == VXC_OP_COUNTER_LIST) {
         query_list(fsm, query, result);
+    } else if (query->op != VXC_OP_COUNTER_GET) {
+        vxc_result_unimplemented(result);
     } else if (locate(fsm, query, &place, result)) {
         result->found = place.found;
         result->number = (int64_t)place.value;

@@ -491,7 +491,7 @@ void vxc_lock_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
         apply_destroy(fsm, &lock, result);
         break;
     default:
-        vxc_result_fail(result, VXC_EUNSUPPORTED, "unknown lock operation");
+        vxc_result_unimplemented(result);
     }
 }
 

@@ -103,12 +103,11 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
 static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *result)
 {
-    bool removes = command->op == VXC_OP_MAP_REMOVE || command->op == VXC_OP_MAP_REMOVE_IF;
     VXC_UNINITIALIZED struct vxc_place place;
     uint64_t due_ms = 0;
     bool matches;
 
-    if (!removes && !vxc_map_due(fsm, command->a, &due_ms)) {
+    if (vxc_op_stores_entry(command->op) && !vxc_map_due(fsm, command->a, &due_ms)) {
         vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_TTL);
         return;
     }
@@ -134,13 +133,17 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
             write_entry(fsm, command, &place, due_ms, result);
         }
         break;
-    default: /* MAP_REMOVE, MAP_REMOVE_IF */
+    case VXC_OP_MAP_REMOVE:
+    case VXC_OP_MAP_REMOVE_IF:
         matches = command->op == VXC_OP_MAP_REMOVE ||
                   (place.found && vxc_slice_equal(place.old.value, command->expect));
         if (place.found && matches) {
             keep_old(fsm, command, &place, result);
             remove_entry(fsm, command, &place, VXC_EVENT_REMOVE);
         }
+        break;
+    default:
+        vxc_result_unimplemented(result);
         break;
     }
 }
@@ -239,13 +242,17 @@ void vxc_map_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
             vxc_element_scan(fsm, VXC_WATCH_MAP, query, (enum vxc_scan_what)query->a, result);
         }
         break;
-    default: /* MAP_GET, MAP_CONTAINS */
+    case VXC_OP_MAP_GET:
+    case VXC_OP_MAP_CONTAINS:
         if (vxc_element_locate(fsm, VXC_WATCH_MAP, query, &place, result) && place.found) {
             result->found = true;
             if (query->op == VXC_OP_MAP_GET) {
                 result->value = place.old.value;
             }
         }
+        break;
+    default:
+        vxc_result_unimplemented(result);
         break;
     }
 }

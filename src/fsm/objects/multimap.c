@@ -303,8 +303,13 @@ void vxc_multimap_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     case VXC_OP_MULTIMAP_DESTROY:
         vxc_object_apply_destroy(fsm, VXC_WATCH_MULTIMAP, command, result);
         break;
-    default:
+    case VXC_OP_MULTIMAP_PUT:
+    case VXC_OP_MULTIMAP_REMOVE:
+    case VXC_OP_MULTIMAP_REMOVE_KEY:
         apply_key(fsm, command, result);
+        break;
+    default:
+        vxc_result_unimplemented(result);
         break;
     }
 }
@@ -502,8 +507,14 @@ void vxc_multimap_query(struct vxc_fsm *fsm, const struct vxc_command *query,
     case VXC_OP_MULTIMAP_CONTAINS_VALUE:
         result->found = contains_value(fsm, query);
         break;
-    default:
+    case VXC_OP_MULTIMAP_GET:
+    case VXC_OP_MULTIMAP_CONTAINS_KEY:
+    case VXC_OP_MULTIMAP_CONTAINS_ENTRY:
+    case VXC_OP_MULTIMAP_KEY_SIZE:
         query_key(fsm, query, result);
+        break;
+    default:
+        vxc_result_unimplemented(result);
         break;
     }
 }

@@ -7,56 +7,9 @@
 
 #include <stdlib.h>
 
-enum effect {
-    NONE,
-    /* on the object */
-    CREATE,
-    CLEAR,
-    DESTROY,
-    /* on one item */
-    PUT,
-    PUT_IF_ABSENT,
-    MAYBE_PUT,
-    REPLACE,
-    MAYBE_REPLACE,
-    REMOVE,
-    MAYBE_REMOVE,
-};
-
-/* Counters and locks are single items without an object around them. */
-static const struct rule {
-    uint8_t kind; /* enum vxc_watch_kind */
-    uint8_t effect;
-} rules[] = {
-    [VXC_OP_MAP_CREATE] = {VXC_WATCH_MAP, CREATE},
-    [VXC_OP_MAP_PUT] = {VXC_WATCH_MAP, PUT},
-    [VXC_OP_MAP_PUT_IF_ABSENT] = {VXC_WATCH_MAP, PUT_IF_ABSENT},
-    [VXC_OP_MAP_REMOVE] = {VXC_WATCH_MAP, REMOVE},
-    [VXC_OP_MAP_REMOVE_IF] = {VXC_WATCH_MAP, MAYBE_REMOVE},
-    [VXC_OP_MAP_REPLACE] = {VXC_WATCH_MAP, REPLACE},
-    [VXC_OP_MAP_REPLACE_IF] = {VXC_WATCH_MAP, MAYBE_REPLACE},
-    [VXC_OP_MAP_CLEAR] = {VXC_WATCH_MAP, CLEAR},
-    [VXC_OP_MAP_DESTROY] = {VXC_WATCH_MAP, DESTROY},
-    [VXC_OP_SET_CREATE] = {VXC_WATCH_SET, CREATE},
-    [VXC_OP_SET_ADD] = {VXC_WATCH_SET, PUT},
-    [VXC_OP_SET_REMOVE] = {VXC_WATCH_SET, REMOVE},
-    [VXC_OP_SET_CLEAR] = {VXC_WATCH_SET, CLEAR},
-    [VXC_OP_SET_DESTROY] = {VXC_WATCH_SET, DESTROY},
-    [VXC_OP_MULTIMAP_CREATE] = {VXC_WATCH_MULTIMAP, CREATE},
-    [VXC_OP_MULTIMAP_PUT] = {VXC_WATCH_MULTIMAP, PUT},
-    [VXC_OP_MULTIMAP_REMOVE] = {VXC_WATCH_MULTIMAP, REMOVE},
-    [VXC_OP_MULTIMAP_CLEAR] = {VXC_WATCH_MULTIMAP, CLEAR},
-    [VXC_OP_MULTIMAP_DESTROY] = {VXC_WATCH_MULTIMAP, DESTROY},
-    [VXC_OP_COUNTER_CREATE] = {VXC_WATCH_COUNTER, PUT},
-    [VXC_OP_COUNTER_ADD] = {VXC_WATCH_COUNTER, PUT},
-    [VXC_OP_COUNTER_CAS] = {VXC_WATCH_COUNTER, MAYBE_PUT},
-    [VXC_OP_COUNTER_DESTROY] = {VXC_WATCH_COUNTER, REMOVE},
-    [VXC_OP_LOCK_CREATE] = {VXC_WATCH_LOCK, PUT},
-    [VXC_OP_LOCK_DESTROY] = {VXC_WATCH_LOCK, REMOVE},
-};
-
 struct write {
-    struct rule rule;
+    uint8_t kind;      /* enum vxc_watch_kind */
+    uint16_t effect;   /* enum vxc_op_effect */
     uint32_t position; /* in the list, from 1 */
     struct vxc_slice name;
     struct vxc_slice key;   /* of an element */
@@ -65,45 +18,50 @@ struct write {
     int64_t cost;           /* of the item as written */
 };
 
+/* Counters and locks are single items without an object around them. */
 static bool has_object(const struct write *write)
 {
-    return write->rule.kind <= VXC_WATCH_MULTIMAP;
+    return write->kind != VXC_WATCH_COUNTER && write->kind != VXC_WATCH_LOCK;
+}
+
+static bool is_on_item(const struct write *write)
+{
+    return (write->effect & VXC_EFFECTS_ITEM) != 0;
 }
 
 void vxc_net_growth_add(struct vxc_buffer *writes, const struct vxc_command *command,
                         const struct vxc_result *before)
 {
-    struct write write = {.position = (uint32_t)(writes->size / sizeof write) + 1,
+    struct write write = {.kind = vxc_op_info(command->op)->object,
+                          .effect = vxc_op_info(command->op)->effect,
+                          .position = (uint32_t)(writes->size / sizeof write) + 1,
                           .name = command->name};
     size_t size;
 
-    if (command->op >= sizeof rules / sizeof rules[0] || rules[command->op].effect == NONE) {
+    if (!vxc_op_does(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECTS_ITEM)) {
         return;
     }
-    write.rule = rules[command->op];
     if (has_object(&write)) {
         write.key = command->key;
-        write.value = write.rule.kind == VXC_WATCH_MULTIMAP ? command->value : vxc_slice(NULL, 0);
+        write.value = write.kind == VXC_WATCH_MULTIMAP ? command->value : vxc_slice(NULL, 0);
         size = write.key.size + write.value.size;
     } else {
-        size = write.name.size + (write.rule.kind == VXC_WATCH_COUNTER ? sizeof(uint64_t) : 0);
+        size = write.name.size + (write.kind == VXC_WATCH_COUNTER ? sizeof(uint64_t) : 0);
     }
-    write.cost =
-        vxc_usage_cost(size + (write.rule.kind == VXC_WATCH_MAP ? command->value.size : 0));
+    write.cost = vxc_usage_cost(size + (write.kind == VXC_WATCH_MAP ? command->value.size : 0));
     write.cost_before = before->found ? vxc_usage_cost(size + before->value.size) : 0;
     vxc_must(vxc_buffer_append(writes, &write, sizeof write));
 }
 
 static int compare_objects(const struct write *a, const struct write *b)
 {
-    return a->rule.kind != b->rule.kind ? a->rule.kind - b->rule.kind
-                                        : vxc_slice_compare(a->name, b->name);
+    return a->kind != b->kind ? a->kind - b->kind : vxc_slice_compare(a->name, b->name);
 }
 
 /* Within one object. The writes to the object itself sort first. */
 static int compare_items(const struct write *a, const struct write *b)
 {
-    int order = (a->rule.effect >= PUT) - (b->rule.effect >= PUT);
+    int order = is_on_item(a) - is_on_item(b);
 
     order = order != 0 ? order : vxc_slice_compare(a->key, b->key);
     return order != 0 ? order : vxc_slice_compare(a->value, b->value);
@@ -127,22 +85,22 @@ static int64_t replay(const struct write *w, const struct write *end, uint32_t a
     for (; w < end; w++) {
         const int64_t larger = w->cost > cost ? w->cost : cost;
 
-        switch (w->position > after ? w->rule.effect : NONE) {
-        case PUT:
-        case PUT_IF_ABSENT:
-            cost = w->rule.effect == PUT ? w->cost : maybe_absent ? larger : cost;
+        switch (w->position > after ? w->effect : 0) {
+        case VXC_EFFECT_PUT:
+        case VXC_EFFECT_PUT_IF_ABSENT:
+            cost = w->effect == VXC_EFFECT_PUT ? w->cost : maybe_absent ? larger : cost;
             maybe_absent = false;
             break;
-        case MAYBE_PUT:
+        case VXC_EFFECT_MAYBE_PUT:
             cost = larger;
             break;
-        case REPLACE:
-        case MAYBE_REPLACE:
-            cost = cost == 0 ? 0 : w->rule.effect == REPLACE ? w->cost : larger;
+        case VXC_EFFECT_REPLACE:
+        case VXC_EFFECT_MAYBE_REPLACE:
+            cost = cost == 0 ? 0 : w->effect == VXC_EFFECT_REPLACE ? w->cost : larger;
             break;
-        case REMOVE:
-        case MAYBE_REMOVE:
-            cost = w->rule.effect == REMOVE ? 0 : cost;
+        case VXC_EFFECT_REMOVE:
+        case VXC_EFFECT_MAYBE_REMOVE:
+            cost = w->effect == VXC_EFFECT_REMOVE ? 0 : cost;
             maybe_absent = true;
             break;
         default:
@@ -158,7 +116,7 @@ static int64_t growth_of_items(const struct write *first, const struct write *en
     int64_t growth = 0;
 
     for (const struct write *next = first; first < end; first = next) {
-        const int64_t before = emptied == 0 && first->rule.effect >= PUT ? first->cost_before : 0;
+        const int64_t before = emptied == 0 && is_on_item(first) ? first->cost_before : 0;
 
         while (next < end && compare_items(first, next) == 0) {
             next++;
@@ -176,14 +134,14 @@ static int64_t growth_of_object(struct vxc_fsm *fsm, uint64_t namespace_id,
     int64_t growth;
 
     for (const struct write *w = first; w < end; w++) {
-        const enum effect effect = w->rule.effect;
+        const enum vxc_op_effect effect = w->effect;
 
-        if (effect == CREATE || effect == PUT || effect == PUT_IF_ABSENT) {
+        if ((effect & (VXC_EFFECT_CREATE | VXC_EFFECTS_PUT)) != 0) {
             created = (uint32_t)vxc_max_u64(created, w->position);
-        } else if (effect == CLEAR || effect == DESTROY) {
+        } else if (effect == VXC_EFFECT_CLEAR || effect == VXC_EFFECT_DESTROY) {
             emptied = (uint32_t)vxc_max_u64(emptied, w->position);
-            destroyed =
-                effect == DESTROY ? (uint32_t)vxc_max_u64(destroyed, w->position) : destroyed;
+            destroyed = effect == VXC_EFFECT_DESTROY ? (uint32_t)vxc_max_u64(destroyed, w->position)
+                                                     : destroyed;
         }
     }
     growth = growth_of_items(first, end, emptied);
@@ -191,7 +149,7 @@ static int64_t growth_of_object(struct vxc_fsm *fsm, uint64_t namespace_id,
         return growth;
     }
     /* The survey has rejected names that collide. */
-    (void)vxc_object_find(fsm, first->rule.kind, namespace_id, first->name, &object);
+    (void)vxc_object_find(fsm, first->kind, namespace_id, first->name, &object);
     if (object != NULL && emptied != 0) {
         growth -= vxc_object_elements_cost(&object->header);
     }

@@ -68,8 +68,12 @@ void vxc_set_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     case VXC_OP_SET_DESTROY:
         vxc_object_apply_destroy(fsm, VXC_WATCH_SET, command, result);
         break;
-    default:
+    case VXC_OP_SET_ADD:
+    case VXC_OP_SET_REMOVE:
         apply_member(fsm, command, result);
+        break;
+    default:
+        vxc_result_unimplemented(result);
         break;
     }
 }
@@ -88,9 +92,12 @@ void vxc_set_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
     case VXC_OP_SET_SCAN:
         vxc_element_scan(fsm, VXC_WATCH_SET, query, VXC_SCAN_KEYS, result);
         break;
-    default: /* SET_CONTAINS */
+    case VXC_OP_SET_CONTAINS:
         result->found =
             vxc_element_locate(fsm, VXC_WATCH_SET, query, &place, result) && place.found;
+        break;
+    default:
+        vxc_result_unimplemented(result);
         break;
     }
 }

@@ -4,9 +4,9 @@
  *                found = all compares held
  *                value = list of the encoded results of the list that ran
  *
- * Compares see the state as of this command; each operation sees the ones before it. Nested
- * commands are those of maps, sets and counters (writes, GET, CONTAINS, SIZE); their namespace,
- * session and sequence are those of the transaction, whatever they say themselves.
+ * Compares see the state as of this command; each operation sees the ones before it. The column
+ * NEST of operation.def says which commands may be nested; their namespace, session and sequence
+ * are those of the transaction, whatever they say themselves.
  *
  * Wholly or not at all: everything that could refuse an operation is looked at before the first
  * write — kinds, times to live, the sum of what the writes add against the quota, their net growth
@@ -75,21 +75,14 @@ static bool walk_next(struct walk *walk, struct vxc_command *command)
 
 /* ---- kinds ---- */
 
-static bool is_operation(uint16_t op)
+static bool fits_transaction(uint16_t op)
 {
-    switch (op) {
-    case VXC_OP_MAP_GET:
-    case VXC_OP_MAP_CONTAINS:
-    case VXC_OP_MAP_SIZE:
-    case VXC_OP_SET_CONTAINS:
-    case VXC_OP_SET_SIZE:
-    case VXC_OP_COUNTER_GET:
-        return true;
-    default:
-        return (op >= VXC_OP_MAP_CREATE && op <= VXC_OP_MAP_DESTROY) ||
-               (op >= VXC_OP_SET_CREATE && op <= VXC_OP_SET_DESTROY) ||
-               (op >= VXC_OP_COUNTER_CREATE && op <= VXC_OP_COUNTER_DESTROY);
-    }
+    return vxc_op_info(op)->nest == VXC_NEST_ANY;
+}
+
+static bool fits_sync(uint16_t op)
+{
+    return vxc_op_info(op)->nest != VXC_NEST_NO && !vxc_op_is_query(op);
 }
 
 static bool is_compare(const struct vxc_command *compare)
@@ -149,32 +142,18 @@ static bool check_kinds(const struct vxc_command *transaction, struct vxc_result
             return false;
         }
     }
-    return check_operations(then, is_operation, text, result) &&
-           check_operations(otherwise, is_operation, text, result);
+    return check_operations(then, fits_transaction, text, result) &&
+           check_operations(otherwise, fits_transaction, text, result);
 }
 
 /* ---- compares ---- */
-
-static void run_query(struct vxc_fsm *fsm, const struct vxc_command *query,
-                      struct vxc_result *result)
-{
-    if (query->op >= VXC_OP_COUNTER_GET) {
-        vxc_counter_query(fsm, query, result);
-    } else if (query->op == VXC_OP_MULTIMAP_SIZE) {
-        vxc_multimap_query(fsm, query, result);
-    } else if (query->op >= VXC_OP_SET_CONTAINS) {
-        vxc_set_query(fsm, query, result);
-    } else {
-        vxc_map_query(fsm, query, result);
-    }
-}
 
 static bool compare_holds(struct vxc_fsm *fsm, const struct vxc_command *compare)
 {
     struct vxc_result answer = {0};
     bool equal;
 
-    run_query(fsm, compare, &answer); /* a key that collides is not there: found stays false */
+    vxc_fsm_execute(fsm, compare, &answer); /* a key that collides is not found */
     equal = compare->op == VXC_OP_COUNTER_GET
                 ? answer.number == (int64_t)compare->b
                 : answer.found && vxc_slice_equal(answer.value, compare->expect);
@@ -209,76 +188,38 @@ static bool compares_hold(struct vxc_fsm *fsm, const struct vxc_command *transac
 
 /* ---- the survey before the first write ---- */
 
-static bool is_of_locks(uint16_t op)
-{
-    return op == VXC_OP_LOCK_CREATE || op == VXC_OP_LOCK_DESTROY;
-}
-
-static bool is_of_multimaps(uint16_t op)
-{
-    return op >= VXC_OP_MULTIMAP_CREATE && op <= VXC_OP_MULTIMAP_DESTROY;
-}
-
-/* The query that shows what an operation will meet. */
-static uint16_t query_before(uint16_t op)
-{
-    switch (op) {
-    case VXC_OP_MULTIMAP_CREATE:
-    case VXC_OP_MULTIMAP_CLEAR:
-    case VXC_OP_MULTIMAP_DESTROY:
-        return VXC_OP_MULTIMAP_SIZE;
-    case VXC_OP_MAP_CREATE:
-    case VXC_OP_MAP_CLEAR:
-    case VXC_OP_MAP_DESTROY:
-    case VXC_OP_MAP_SIZE:
-        return VXC_OP_MAP_SIZE;
-    case VXC_OP_SET_CREATE:
-    case VXC_OP_SET_CLEAR:
-    case VXC_OP_SET_DESTROY:
-    case VXC_OP_SET_SIZE:
-        return VXC_OP_SET_SIZE;
-    case VXC_OP_SET_ADD:
-    case VXC_OP_SET_REMOVE:
-    case VXC_OP_SET_CONTAINS:
-        return VXC_OP_SET_CONTAINS;
-    case VXC_OP_COUNTER_CREATE:
-    case VXC_OP_COUNTER_ADD:
-    case VXC_OP_COUNTER_CAS:
-    case VXC_OP_COUNTER_DESTROY:
-    case VXC_OP_COUNTER_GET:
-        return VXC_OP_COUNTER_GET;
-    default:
-        return VXC_OP_MAP_GET;
-    }
-}
-
 /* What an operation will meet: found, the value that is there, or why it will be refused. */
 static void look_before(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *before)
 {
+    const bool is_whole = vxc_op_does(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE);
     struct vxc_command query = *command;
 
-    switch (command->op) {
-    case VXC_OP_LOCK_CREATE:
-    case VXC_OP_LOCK_DESTROY:
+    switch (vxc_op_info(command->op)->object) {
+    case VXC_OBJECT_MAP:
+        query.op = is_whole ? VXC_OP_MAP_SIZE : VXC_OP_MAP_GET;
+        break;
+    case VXC_OBJECT_SET:
+        query.op = is_whole ? VXC_OP_SET_SIZE : VXC_OP_SET_CONTAINS;
+        break;
+    case VXC_OBJECT_MULTIMAP:
+        if (!is_whole) {
+            vxc_multimap_probe(fsm, command, before);
+            return;
+        }
+        query.op = VXC_OP_MULTIMAP_SIZE;
+        break;
+    case VXC_OBJECT_COUNTER:
+        query.op = VXC_OP_COUNTER_GET;
+        break;
+    case VXC_OBJECT_LOCK:
         vxc_lock_probe(fsm, command, before);
-        break;
-    case VXC_OP_MULTIMAP_PUT:
-    case VXC_OP_MULTIMAP_REMOVE:
-    case VXC_OP_MULTIMAP_REMOVE_KEY:
-        vxc_multimap_probe(fsm, command, before);
-        break;
+        return;
     default:
-        query.op = query_before(command->op);
-        run_query(fsm, &query, before);
-        break;
+        vxc_result_unimplemented(before);
+        return;
     }
-}
-
-static bool puts_value(uint16_t op)
-{
-    return op == VXC_OP_MAP_PUT || op == VXC_OP_MAP_PUT_IF_ABSENT || op == VXC_OP_MAP_REPLACE ||
-           op == VXC_OP_MAP_REPLACE_IF;
+    vxc_fsm_execute(fsm, &query, before);
 }
 
 static uint64_t cost_of_name(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
@@ -298,49 +239,45 @@ static uint64_t cost_of_name(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 static uint64_t growth_of(struct vxc_fsm *fsm, const struct vxc_command *command,
                           const struct vxc_result *before)
 {
-    if (puts_value(command->op)) {
+    const uint8_t object = vxc_op_info(command->op)->object;
+
+    if (!vxc_op_does(command->op, VXC_EFFECTS_STORE | VXC_EFFECT_CREATE)) {
+        return 0;
+    }
+    if (vxc_op_stores_entry(command->op)) {
         uint64_t old_size = before->found ? before->value.size : 0;
         uint64_t growth = command->value.size > old_size ? command->value.size - old_size : 0;
         return growth + (before->found ? 0 : command->key.size) +
                cost_of_name(fsm, VXC_WATCH_MAP, command);
     }
-    if (command->op == VXC_OP_LOCK_CREATE) {
+    if (object == VXC_OBJECT_LOCK) {
         return (uint64_t)before->number;
     }
     if (before->found) {
         return 0;
     }
-    switch (command->op) {
-    case VXC_OP_MAP_CREATE:
-    case VXC_OP_SET_CREATE:
-    case VXC_OP_MULTIMAP_CREATE:
-        return vxc_object_cost(command->name);
-    case VXC_OP_MULTIMAP_PUT:
-        return command->key.size + command->value.size +
-               cost_of_name(fsm, VXC_WATCH_MULTIMAP, command);
-    case VXC_OP_SET_ADD:
-        return command->key.size + cost_of_name(fsm, VXC_WATCH_SET, command);
-    case VXC_OP_COUNTER_CREATE:
-    case VXC_OP_COUNTER_ADD:
-    case VXC_OP_COUNTER_CAS:
+    if (object == VXC_OBJECT_COUNTER) {
         return command->name.size + sizeof(uint64_t);
-    default:
-        return 0;
     }
+    if (vxc_op_does(command->op, VXC_EFFECT_CREATE)) {
+        return vxc_object_cost(command->name);
+    }
+    return command->key.size + (object == VXC_OBJECT_MULTIMAP ? command->value.size : 0) +
+           cost_of_name(fsm, object, command);
 }
 
-/* Operations that a transaction cannot contain add nothing. */
+/* Only data and explicitly created locks count toward the quota here. */
 static uint64_t growth_now(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
-    const bool replaces = command->op == VXC_OP_MAP_REPLACE || command->op == VXC_OP_MAP_REPLACE_IF;
     struct vxc_result before = {0};
 
-    if (!is_operation(command->op) && !is_of_multimaps(command->op) && !is_of_locks(command->op)) {
+    if (!vxc_op_is_on_data(command->op) && !fits_sync(command->op)) {
         return 0;
     }
     vxc_buffer_clear(&fsm->scratch);
     look_before(fsm, command, &before);
-    if (before.code != 0 || (before.found ? command->op == VXC_OP_MAP_PUT_IF_ABSENT : replaces)) {
+    if (before.code != 0 ||
+        vxc_op_does(command->op, before.found ? VXC_EFFECT_PUT_IF_ABSENT : VXC_EFFECTS_REPLACE)) {
         return 0;
     }
     return growth_of(fsm, command, &before);
@@ -355,7 +292,7 @@ static uint64_t growth_of_list(struct vxc_fsm *fsm, const struct vxc_command *co
 
     while (walk_next(&walk, &nested)) {
         /* An earlier operation of the list may have created or removed the entry. */
-        nested.op = puts_value(nested.op) ? VXC_OP_MAP_PUT : nested.op;
+        nested.op = vxc_op_stores_entry(nested.op) ? VXC_OP_MAP_PUT : nested.op;
         growth += growth_now(fsm, &nested);
     }
     return growth;
@@ -390,7 +327,7 @@ static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *comm
         *result = before; /* a collision of long keys or names */
         return false;
     }
-    if (puts_value(command->op) && !vxc_map_due(fsm, command->a, &due_ms)) {
+    if (vxc_op_stores_entry(command->op) && !vxc_map_due(fsm, command->a, &due_ms)) {
         vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_TTL);
         return false;
     }
@@ -403,7 +340,7 @@ static bool survey_operation(struct vxc_fsm *fsm, const struct vxc_command *comm
         survey->answer_size +=
             before.value.size > survey->value_size_max ? before.value.size : survey->value_size_max;
     }
-    if (puts_value(command->op) && command->value.size > survey->value_size_max) {
+    if (vxc_op_stores_entry(command->op) && command->value.size > survey->value_size_max) {
         survey->value_size_max = command->value.size;
     }
     return true;
@@ -454,7 +391,7 @@ static bool survey_operations(struct vxc_fsm *fsm, struct walk walk, struct surv
         }
         note_long_key(fsm, command.name, VXC_ROW_KEY_PLAIN_MAX);
         note_long_key(fsm, command.key, VXC_ROW_KEY_PLAIN_MAX);
-        if (is_of_multimaps(command.op)) {
+        if (vxc_op_info(command.op)->object == VXC_OBJECT_MULTIMAP) {
             note_long_key(fsm, command.value, HASH_SIZE); /* a long key leaves it little more */
         }
     }
@@ -494,26 +431,6 @@ static bool survey_list(struct vxc_fsm *fsm, const struct vxc_command *transacti
 
 /* ---- the writes ---- */
 
-static void run_operation(struct vxc_fsm *fsm, const struct vxc_command *command,
-                          struct vxc_result *result)
-{
-    vxc_buffer_clear(&fsm->scratch);
-    if (vxc_op_is_query(command->op)) {
-        run_query(fsm, command, result);
-    } else if (is_of_locks(command->op)) {
-        vxc_lock_apply(fsm, command, result);
-    } else if (is_of_multimaps(command->op)) {
-        vxc_multimap_apply(fsm, command, result);
-    } else if (command->op >= VXC_OP_COUNTER_CREATE) {
-        vxc_counter_apply(fsm, command, result);
-    } else if (command->op >= VXC_OP_SET_CREATE) {
-        vxc_set_apply(fsm, command, result);
-    } else {
-        vxc_map_apply(fsm, command, result);
-    }
-    vxc_check(result->code == 0); /* the survey has seen everything that could refuse it */
-}
-
 /* Runs the list; its results, encoded, go into fsm->work. */
 static void run_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
                      struct vxc_slice list, struct vxc_result *result)
@@ -530,7 +447,10 @@ static void run_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
     while (walk_next(&walk, &command)) {
         struct vxc_result outcome = {0};
         size_t start = out->size;
-        run_operation(fsm, &command, &outcome);
+
+        vxc_buffer_clear(&fsm->scratch);
+        vxc_fsm_execute(fsm, &command, &outcome);
+        vxc_check(outcome.code == 0); /* the survey has seen everything that could refuse it */
         if (vxc_buffer_put_u32(out, 0) != 0 || vxc_result_encode(&outcome, out) != 0) {
             vxc_fatal("out of memory for the results of a transaction");
         }
@@ -557,28 +477,19 @@ void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *comman
     }
 }
 
-bool vxc_transaction_run(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct vxc_slice list, bool (*takes)(uint16_t op),
+bool vxc_transaction_run(struct vxc_fsm *fsm, const struct vxc_command *sync,
                          struct vxc_result *result)
 {
-    struct walk walk = walk_of(command, list);
+    struct walk walk = walk_of(sync, sync->value);
 
     if (!check_count(walk.left, result) ||
-        !check_operations(walk, takes,
+        !check_operations(walk, fits_sync,
                           "a state sync can only write to maps, sets, multimaps and counters, and "
                           "create or destroy locks",
                           result) ||
-        !survey_list(fsm, command, list, result)) {
+        !survey_list(fsm, sync, sync->value, result)) {
         return false;
     }
-    run_list(fsm, command, list, result);
+    run_list(fsm, sync, sync->value, result);
     return true;
-}
-
-void vxc_transaction_query(struct vxc_fsm *fsm, const struct vxc_command *query,
-                           struct vxc_result *result)
-{
-    (void)fsm;
-    (void)query; /* a transaction writes: there is nothing to ask it */
-    vxc_result_fail(result, VXC_EINVAL, "a transaction cannot be run as a query");
 }
