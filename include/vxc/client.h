@@ -293,7 +293,7 @@ struct vxc_request {
     int64_t timeout_ms;   /* 0 = the client's timeout, -1 = no deadline */
     const struct vxc_condition_on *compares;
     size_t compares_count;
-    const struct vxc_request *then_calls; /* writes and MAP_GET, SET_CONTAINS, COUNTER_GET */
+    const struct vxc_request *then_calls; /* on maps, sets, counters; no scans or lists */
     size_t then_count;
     const struct vxc_request *else_calls;
     size_t else_count;

@@ -159,8 +159,8 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         reply = (struct vxc_reply){.message = "timed out waiting for the lock"};
     }
     vxc_core_note_life(core, p->end_offset,
-                       reply.code == 0 && !p->any_node && !vxc_message_is_local(p->kind) &&
-                           !core->leaving,
+                       reply.code == 0 && !p->any_node &&
+                           !vxc_message_has(p->kind, VXC_TRAIT_LOCAL) && !core->leaving,
                        now_ms);
     if (reply.code == 0) {
         note_seen(&core->session, p, reply.index);

@@ -1,64 +1,18 @@
 #include "client/payload.h"
 
 #include "base/limits.h"
+#include "base/order.h"
 #include "base/site.h"
 
 #include <assert.h>
 
 /* The public numbers are the protocol's. */
-#define SAME(NAME)                                                                                 \
-    static_assert((int)VXC_CALL_##NAME == (int)VXC_KIND_##NAME, "numbers of the wire");
-SAME(NAMESPACE_LIST)
-SAME(SESSION_LIST)
-SAME(SESSION_GET)
-SAME(SESSION_EXPIRE)
-SAME(MAP_GET)
-SAME(MAP_CREATE)
-SAME(SET_ADD)
-SAME(SET_CREATE)
-SAME(MULTIMAP_PUT)
-SAME(MULTIMAP_CREATE)
-SAME(COUNTER_GET)
-SAME(COUNTER_DESTROY)
-SAME(LOCK_ACQUIRE)
-SAME(LOCK_CANCEL)
-SAME(LOCK_RELEASE)
-SAME(LOCK_GET)
-SAME(LOCK_LIST)
-SAME(LOCK_DESTROY)
-SAME(REGISTRATION_ADD)
-SAME(REGISTRATION_REMOVE)
-SAME(REGISTRATION_GET)
-SAME(REGISTRATION_LIST)
-SAME(NODE_JOIN)
-SAME(NODE_SET_INFO)
-SAME(NODE_GET)
-SAME(NODE_LIST)
-SAME(NODE_LEAVE)
-SAME(WATCH_ADD)
-SAME(WATCH_REMOVE)
-SAME(TRANSACTION)
-SAME(STATUS)
-SAME(DUMP)
-SAME(SNAPSHOT_BEGIN)
-SAME(SNAPSHOT_GET)
-SAME(SNAPSHOT_READ)
-SAME(SNAPSHOT_END)
-SAME(MEMBER_LIST)
-SAME(MEMBER_ADD)
-SAME(MEMBER_PROMOTE)
-SAME(MEMBER_DEMOTE)
-SAME(MEMBER_REMOVE)
-SAME(MEMBER_TRANSFER)
-SAME(CHECKPOINT)
-SAME(SITE_SWITCHOVER)
-SAME(SITE_FAILOVER)
-SAME(USER_LIST)
-SAME(USER_SET)
-SAME(USER_REMOVE)
-SAME(LIMIT_SET)
-SAME(LIMIT_LIST)
-#undef SAME
+#define C(NAME, ...) static_assert((int)VXC_CALL_##NAME == (int)VXC_KIND_##NAME, #NAME);
+#define SKIP(...)
+VXC_REQUEST_MAP(C, SKIP, SKIP, SKIP)
+C(TRANSACTION, )
+C(USER_SET, )
+#undef C
 static_assert((int)VXC_SITE_DRY_RUN == (int)VXC_FAILOVER_DRY_RUN &&
                   (int)VXC_SITE_IGNORE_ACTIVE == (int)VXC_FAILOVER_IGNORE_ACTIVE &&
                   (int)VXC_SITE_WITHOUT_MAJORITY == (int)VXC_FAILOVER_WITHOUT_MAJORITY,
@@ -66,16 +20,13 @@ static_assert((int)VXC_SITE_DRY_RUN == (int)VXC_FAILOVER_DRY_RUN &&
 
 bool vxc_operation_is_read(int operation)
 {
-    /* Safe to retry: an extra checkpoint changes no data, and a switchover only converges. */
-    return vxc_message_is_read((uint16_t)operation) || operation == VXC_CALL_CHECKPOINT ||
-           operation == VXC_CALL_SITE_SWITCHOVER;
+    return vxc_message_is_read((uint16_t)operation) ||
+           vxc_message_has((uint16_t)operation, VXC_TRAIT_REPEATABLE);
 }
 
 bool vxc_operation_is_of_members(int operation)
 {
-    return (operation >= VXC_CALL_MEMBER_ADD && operation <= VXC_CALL_MEMBER_TRANSFER) ||
-           operation == VXC_CALL_MEMBER_DEMOTE || operation == VXC_CALL_SITE_SWITCHOVER ||
-           operation == VXC_CALL_SITE_FAILOVER;
+    return vxc_message_has((uint16_t)operation, VXC_TRAIT_MEMBERSHIP);
 }
 
 static struct vxc_opt_bytes optional(struct vxc_bytes bytes)
@@ -83,378 +34,61 @@ static struct vxc_opt_bytes optional(struct vxc_bytes bytes)
     return (struct vxc_opt_bytes){.present = bytes.data != NULL, .bytes = vxc_slice_of(bytes)};
 }
 
-static bool fill_map(const struct vxc_request *r, struct vxc_message *m)
-{
-    const struct vxc_slice name = vxc_slice_of(r->name), key = vxc_slice_of(r->key);
-    const struct vxc_slice value = vxc_slice_of(r->value), expected = vxc_slice_of(r->expected);
-    const bool want_old = (r->flags & VXC_REQUEST_WANT_OLD) != 0;
+/* Where each argument of message.def comes from in the request. A `what` that exceeds its field
+ * becomes the highest value, which the server rejects. */
+#define GET_name(r)         vxc_slice_of((r)->name)
+#define GET_key(r)          vxc_slice_of((r)->key)
+#define GET_value(r)        vxc_slice_of((r)->value)
+#define GET_expected(r)     vxc_slice_of((r)->expected)
+#define GET_element(r)      vxc_slice_of((r)->value)
+#define GET_cursor(r)       optional((r)->cursor)
+#define GET_value_cursor(r) optional((r)->cursor)
+#define GET_optional_key(r) optional((r)->key)
+#define GET_map_to_clear(r) optional((r)->expected)
+#define GET_want_old(r)     (((r)->flags & VXC_REQUEST_WANT_OLD) != 0)
+#define GET_ttl(r)          ((r)->ttl_ms)
+#define GET_id(r)           ((r)->id)
+#define GET_number(r)       ((r)->number)
+#define GET_old_number(r)   ((r)->expected_number)
+#define GET_what(r)         ((uint8_t)vxc_min_u64((uint64_t)(r)->what, UINT8_MAX))
+#define GET_resource(r)     ((uint8_t)(r)->id)
+#define GET_flags(r)        ((uint32_t)(r)->id)
+#define GET_new_number(r)   ((r)->number)
+#define GET_token(r)        ((r)->id)
+#define GET_amount(r)       ((uint64_t)(r)->number)
+#define GET_rows(r)         ((r)->limit_rows)
+#define GET_bytes(r)        ((r)->limit_bytes)
 
-    switch (r->operation) {
-    case VXC_CALL_MAP_GET:
-        m->map_get = (struct vxc_msg_map_get){.map = name, .key = key};
-        return true;
-    case VXC_CALL_MAP_CONTAINS:
-        m->map_contains = (struct vxc_msg_map_contains){.map = name, .key = key};
-        return true;
-    case VXC_CALL_MAP_PUT:
-        m->map_put = (struct vxc_msg_map_put){
-            .map = name, .key = key, .value = value, .ttl_ms = r->ttl_ms, .want_old = want_old};
-        return true;
-    case VXC_CALL_MAP_PUT_IF_ABSENT:
-        m->map_put_if_absent = (struct vxc_msg_map_put_if_absent){
-            .map = name, .key = key, .value = value, .ttl_ms = r->ttl_ms};
-        return true;
-    case VXC_CALL_MAP_REMOVE:
-        m->map_remove = (struct vxc_msg_map_remove){.map = name, .key = key, .want_old = want_old};
-        return true;
-    case VXC_CALL_MAP_REMOVE_IF:
-        m->map_remove_if =
-            (struct vxc_msg_map_remove_if){.map = name, .key = key, .expected = expected};
-        return true;
-    case VXC_CALL_MAP_REPLACE:
-        m->map_replace = (struct vxc_msg_map_replace){
-            .map = name, .key = key, .value = value, .ttl_ms = r->ttl_ms};
-        return true;
-    case VXC_CALL_MAP_REPLACE_IF:
-        m->map_replace_if = (struct vxc_msg_map_replace_if){
-            .map = name, .key = key, .expected = expected, .value = value, .ttl_ms = r->ttl_ms};
-        return true;
-    case VXC_CALL_MAP_SIZE:
-        m->map_size = (struct vxc_msg_map_size){.map = name};
-        return true;
-    case VXC_CALL_MAP_CLEAR:
-        m->map_clear = (struct vxc_msg_map_clear){.map = name};
-        return true;
-    case VXC_CALL_MAP_SCAN:
-        m->map_scan = (struct vxc_msg_map_scan){.map = name,
-                                                .what = (uint8_t)r->what,
-                                                .cursor = optional(r->cursor),
-                                                .limit_rows = r->limit_rows,
-                                                .limit_bytes = r->limit_bytes};
-        return true;
-    case VXC_CALL_MAP_DESTROY:
-        m->map_destroy = (struct vxc_msg_map_destroy){.map = name};
-        return true;
-    case VXC_CALL_MAP_LIST:
-        m->map_list =
-            (struct vxc_msg_map_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
-    case VXC_CALL_MAP_CREATE:
-        m->map_create = (struct vxc_msg_map_create){.map = name};
-        return true;
-    default:
-        return false;
-    }
+static bool read_items(struct vxc_bytes encoded, struct vxc_list *list)
+{
+    return encoded.size == 0 || vxc_list_read_items(vxc_slice_of(encoded), list) == 0;
 }
 
-static bool fill_set(const struct vxc_request *r, struct vxc_message *m)
+/* False for an unknown operation or a malformed argument. */
+static bool fill_fields(const struct vxc_request *r, struct vxc_message *m)
 {
-    const struct vxc_slice name = vxc_slice_of(r->name), value = vxc_slice_of(r->value);
-
-    switch (r->operation) {
-    case VXC_CALL_SET_ADD:
-        m->set_add = (struct vxc_msg_set_add){.set = name, .value = value};
-        return true;
-    case VXC_CALL_SET_REMOVE:
-        m->set_remove = (struct vxc_msg_set_remove){.set = name, .value = value};
-        return true;
-    case VXC_CALL_SET_CONTAINS:
-        m->set_contains = (struct vxc_msg_set_contains){.set = name, .value = value};
-        return true;
-    case VXC_CALL_SET_SIZE:
-        m->set_size = (struct vxc_msg_set_size){.set = name};
-        return true;
-    case VXC_CALL_SET_CLEAR:
-        m->set_clear = (struct vxc_msg_set_clear){.set = name};
-        return true;
-    case VXC_CALL_SET_SCAN:
-        m->set_scan = (struct vxc_msg_set_scan){.set = name,
-                                                .cursor = optional(r->cursor),
-                                                .limit_rows = r->limit_rows,
-                                                .limit_bytes = r->limit_bytes};
-        return true;
-    case VXC_CALL_SET_DESTROY:
-        m->set_destroy = (struct vxc_msg_set_destroy){.set = name};
-        return true;
-    case VXC_CALL_SET_LIST:
-        m->set_list =
-            (struct vxc_msg_set_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
-    case VXC_CALL_SET_CREATE:
-        m->set_create = (struct vxc_msg_set_create){.set = name};
-        return true;
-    default:
+    if ((r->operation == VXC_CALL_LIMIT_SET && r->id > UINT8_MAX) ||
+        (r->operation == VXC_CALL_SITE_FAILOVER && r->id > UINT32_MAX)) {
         return false;
     }
-}
-
-static bool fill_multimap(const struct vxc_request *r, struct vxc_message *m)
-{
-    const struct vxc_slice name = vxc_slice_of(r->name), key = vxc_slice_of(r->key);
-    const struct vxc_slice value = vxc_slice_of(r->value);
-
     switch (r->operation) {
-    case VXC_CALL_MULTIMAP_PUT:
-        m->multimap_put =
-            (struct vxc_msg_multimap_put){.multimap = name, .key = key, .value = value};
-        return true;
-    case VXC_CALL_MULTIMAP_REMOVE:
-        m->multimap_remove =
-            (struct vxc_msg_multimap_remove){.multimap = name, .key = key, .value = value};
-        return true;
-    case VXC_CALL_MULTIMAP_REMOVE_KEY:
-        m->multimap_remove_key = (struct vxc_msg_multimap_remove_key){.multimap = name, .key = key};
-        return true;
-    case VXC_CALL_MULTIMAP_GET:
-        m->multimap_get = (struct vxc_msg_multimap_get){.multimap = name,
-                                                        .key = key,
-                                                        .cursor = optional(r->cursor),
-                                                        .limit_rows = r->limit_rows,
-                                                        .limit_bytes = r->limit_bytes};
-        return true;
-    case VXC_CALL_MULTIMAP_CONTAINS_KEY:
-        m->multimap_contains_key =
-            (struct vxc_msg_multimap_contains_key){.multimap = name, .key = key};
-        return true;
-    case VXC_CALL_MULTIMAP_CONTAINS_VALUE:
-        m->multimap_contains_value =
-            (struct vxc_msg_multimap_contains_value){.multimap = name, .value = value};
-        return true;
-    case VXC_CALL_MULTIMAP_CONTAINS_ENTRY:
-        m->multimap_contains_entry =
-            (struct vxc_msg_multimap_contains_entry){.multimap = name, .key = key, .value = value};
-        return true;
-    case VXC_CALL_MULTIMAP_SIZE:
-        m->multimap_size = (struct vxc_msg_multimap_size){.multimap = name};
-        return true;
-    case VXC_CALL_MULTIMAP_KEY_SIZE:
-        m->multimap_key_size = (struct vxc_msg_multimap_key_size){.multimap = name, .key = key};
-        return true;
-    case VXC_CALL_MULTIMAP_SCAN:
-        m->multimap_scan = (struct vxc_msg_multimap_scan){.multimap = name,
-                                                          .what = (uint8_t)r->what,
-                                                          .cursor = optional(r->cursor),
-                                                          .limit_rows = r->limit_rows,
-                                                          .limit_bytes = r->limit_bytes};
-        return true;
-    case VXC_CALL_MULTIMAP_CLEAR:
-        m->multimap_clear = (struct vxc_msg_multimap_clear){.multimap = name};
-        return true;
-    case VXC_CALL_MULTIMAP_DESTROY:
-        m->multimap_destroy = (struct vxc_msg_multimap_destroy){.multimap = name};
-        return true;
-    case VXC_CALL_MULTIMAP_LIST:
-        m->multimap_list =
-            (struct vxc_msg_multimap_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
-    case VXC_CALL_MULTIMAP_CREATE:
-        m->multimap_create = (struct vxc_msg_multimap_create){.multimap = name};
-        return true;
-    default:
-        return false;
+#define A(field, argument) fields->field = GET_##argument(r);
+#define C(NAME, name, arguments)                                                                   \
+    case VXC_CALL_##NAME: {                                                                        \
+        struct vxc_msg_##name *fields = &m->name;                                                  \
+        (void)fields; /* there may be none */                                                      \
+        arguments return true;                                                                     \
     }
-}
-
-static bool fill_counter(const struct vxc_request *r, struct vxc_message *m)
-{
-    const struct vxc_slice name = vxc_slice_of(r->name);
-
-    switch (r->operation) {
-    case VXC_CALL_COUNTER_GET:
-        m->counter_get = (struct vxc_msg_counter_get){.counter = name};
-        return true;
-    case VXC_CALL_COUNTER_ADD:
-        m->counter_add =
-            (struct vxc_msg_counter_add){.counter = name,
-                                         .delta = r->number,
-                                         .want_old = (r->flags & VXC_REQUEST_WANT_OLD) != 0};
-        return true;
-    case VXC_CALL_COUNTER_COMPARE_AND_SET:
-        m->counter_compare_and_set = (struct vxc_msg_counter_compare_and_set){
-            .counter = name, .expected = r->expected_number, .value = r->number};
-        return true;
-    case VXC_CALL_COUNTER_LIST:
-        m->counter_list =
-            (struct vxc_msg_counter_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
-    case VXC_CALL_COUNTER_DESTROY:
-        m->counter_destroy = (struct vxc_msg_counter_destroy){.counter = name};
-        return true;
-    default:
-        return false;
-    }
-}
-
-static bool fill_lock(const struct vxc_request *r, struct vxc_message *m)
-{
-    const struct vxc_slice name = vxc_slice_of(r->name);
-
-    switch (r->operation) {
-    case VXC_CALL_LOCK_ACQUIRE:
-        m->lock_acquire = (struct vxc_msg_lock_acquire){.lock = name, .wait_ms = r->number};
-        return true;
-    case VXC_CALL_LOCK_CANCEL:
-        m->lock_cancel = (struct vxc_msg_lock_cancel){.lock = name, .acquire_sequence = r->id};
-        return true;
-    case VXC_CALL_LOCK_RELEASE:
-        m->lock_release = (struct vxc_msg_lock_release){.lock = name, .token = r->id};
-        return true;
-    case VXC_CALL_LOCK_GET:
-        m->lock_get = (struct vxc_msg_lock_get){.lock = name};
-        return true;
-    case VXC_CALL_LOCK_LIST:
-        m->lock_list =
-            (struct vxc_msg_lock_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
-    case VXC_CALL_LOCK_DESTROY:
-        m->lock_destroy = (struct vxc_msg_lock_destroy){.lock = name};
-        return true;
-    default:
-        return false;
-    }
-}
-
-static bool fill_member(const struct vxc_request *r, struct vxc_message *m)
-{
-    const struct vxc_slice name = vxc_slice_of(r->name), key = vxc_slice_of(r->key);
-    const struct vxc_slice value = vxc_slice_of(r->value);
-
-    switch (r->operation) {
-    case VXC_CALL_REGISTRATION_ADD:
-        m->registration_add = (struct vxc_msg_registration_add){
-            .address = name, .node_id = key, .seq = r->id, .data = value};
-        return true;
-    case VXC_CALL_REGISTRATION_REMOVE:
-        m->registration_remove =
-            (struct vxc_msg_registration_remove){.address = name, .node_id = key, .seq = r->id};
-        return true;
-    case VXC_CALL_REGISTRATION_GET:
-        m->registration_get = (struct vxc_msg_registration_get){.address = name};
-        return true;
-    case VXC_CALL_REGISTRATION_LIST:
-        m->registration_list = (struct vxc_msg_registration_list){.cursor = optional(r->cursor),
-                                                                  .limit = r->limit_rows};
-        return true;
-    case VXC_CALL_NODE_JOIN:
-        m->node_join = (struct vxc_msg_node_join){
-            .node_id = key, .info = value, .clear_map_if_first = optional(r->expected)};
-        return true;
-    case VXC_CALL_NODE_SET_INFO:
-        m->node_set_info = (struct vxc_msg_node_set_info){.info = value};
-        return true;
-    case VXC_CALL_NODE_GET:
-        m->node_get = (struct vxc_msg_node_get){.node_id = key};
-        return true;
-    case VXC_CALL_NODE_LIST:
-    case VXC_CALL_NODE_LEAVE:
-        return true;
-    default:
-        return false;
-    }
-}
-
-static bool fill_other(const struct vxc_request *r, struct vxc_message *m)
-{
-    switch (r->operation) {
-    case VXC_CALL_SESSION_LIST:
-        m->session_list =
-            (struct vxc_msg_session_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
-    case VXC_CALL_SESSION_GET:
-        m->session_get = (struct vxc_msg_session_get){.session = r->id};
-        return true;
-    case VXC_CALL_SESSION_EXPIRE:
-        m->session_expire = (struct vxc_msg_session_expire){.session = r->id};
-        return true;
-    case VXC_CALL_WATCH_ADD:
-        m->watch_add = (struct vxc_msg_watch_add){
-            .kind = (uint8_t)r->what, .name = vxc_slice_of(r->name), .key = optional(r->key)};
-        return true;
-    case VXC_CALL_WATCH_REMOVE:
-        m->watch_remove = (struct vxc_msg_watch_remove){.watch = r->id};
-        return true;
-    case VXC_CALL_DUMP:
-        m->dump = (struct vxc_msg_dump){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
-    case VXC_CALL_NAMESPACE_LIST:
-        m->namespace_list =
-            (struct vxc_msg_namespace_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
-    case VXC_CALL_STATUS:
-        return true;
-    case VXC_CALL_SNAPSHOT_BEGIN:
-        m->snapshot_begin = (struct vxc_msg_snapshot_begin){.compression = (uint8_t)r->what};
-        return true;
-    case VXC_CALL_SNAPSHOT_GET:
-        m->snapshot_get = (struct vxc_msg_snapshot_get){.id = r->id};
-        return true;
-    case VXC_CALL_SNAPSHOT_READ:
-        m->snapshot_read = (struct vxc_msg_snapshot_read){
-            .id = r->id, .offset = (uint64_t)r->number, .size = r->limit_bytes};
-        return true;
-    case VXC_CALL_SNAPSHOT_END:
-        m->snapshot_end = (struct vxc_msg_snapshot_end){.id = r->id};
-        return true;
-    case VXC_CALL_MEMBER_LIST:
-    case VXC_CALL_CHECKPOINT:
-        return true;
-    case VXC_CALL_MEMBER_ADD:
-        m->member_add = (struct vxc_msg_member_add){.id = r->id, .address = vxc_slice_of(r->name)};
-        return true;
-    case VXC_CALL_MEMBER_PROMOTE:
-        m->member_promote = (struct vxc_msg_member_promote){.id = r->id};
-        return true;
-    case VXC_CALL_MEMBER_DEMOTE:
-        m->member_demote = (struct vxc_msg_member_demote){.id = r->id};
-        return true;
-    case VXC_CALL_MEMBER_REMOVE:
-        m->member_remove = (struct vxc_msg_member_remove){.id = r->id};
-        return true;
-    case VXC_CALL_MEMBER_TRANSFER:
-        m->member_transfer = (struct vxc_msg_member_transfer){.id = r->id};
-        return true;
-    case VXC_CALL_USER_LIST:
-        m->user_list =
-            (struct vxc_msg_user_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
+        VXC_REQUEST_MAP(C, SKIP, SKIP, A)
+#undef C
+#undef A
     case VXC_CALL_USER_SET:
         m->user_set = (struct vxc_msg_user_set){.name = vxc_slice_of(r->name),
                                                 .flags = (uint32_t)r->id,
                                                 .if_index = (uint64_t)r->expected_number};
-        return (r->key.size == 0 ||
-                vxc_list_read_items(vxc_slice_of(r->key), &m->user_set.grants) == 0) &&
-               (r->value.size == 0 ||
-                vxc_list_read_items(vxc_slice_of(r->value), &m->user_set.tokens) == 0) &&
-               (r->expected.size == 0 ||
-                vxc_list_read_items(vxc_slice_of(r->expected), &m->user_set.certificates) == 0);
-    case VXC_CALL_USER_REMOVE:
-        m->user_remove = (struct vxc_msg_user_remove){.name = vxc_slice_of(r->name)};
-        return true;
-    case VXC_CALL_LIMIT_SET:
-        m->limit_set = (struct vxc_msg_limit_set){.resource = (uint8_t)r->id,
-                                                  .name = vxc_slice_of(r->name),
-                                                  .limit = (uint64_t)r->number};
-        return r->id <= UINT8_MAX;
-    case VXC_CALL_LIMIT_LIST:
-        m->limit_list =
-            (struct vxc_msg_limit_list){.cursor = optional(r->cursor), .limit = r->limit_rows};
-        return true;
-    default:
-        return false;
-    }
-}
-
-static bool fill_site(const struct vxc_request *r, struct vxc_message *m)
-{
-    const struct vxc_slice site = vxc_slice_of(r->name);
-
-    switch (r->operation) {
-    case VXC_CALL_SITE_SWITCHOVER:
-        m->site_switchover = (struct vxc_msg_site_switchover){.site = site};
-        return true;
-    case VXC_CALL_SITE_FAILOVER:
-        m->site_failover = (struct vxc_msg_site_failover){.site = site, .flags = (uint32_t)r->id};
-        return r->id <= UINT32_MAX;
+        return read_items(r->key, &m->user_set.grants) &&
+               read_items(r->value, &m->user_set.tokens) &&
+               read_items(r->expected, &m->user_set.certificates);
     default:
         return false;
     }
@@ -471,7 +105,8 @@ static int check_sizes(const struct vxc_request *r, struct vxc_error *err)
                              r->key.size, VXC_KEY_SIZE_MAX);
     }
     /* What stands in a set is a key to it, sent in the field `value`. */
-    const bool element = r->operation >= VXC_CALL_SET_ADD && r->operation <= VXC_CALL_SET_CONTAINS;
+    const bool element =
+        vxc_op_info(vxc_message_op((uint16_t)r->operation))->object == VXC_OBJECT_SET;
     const size_t value_max = element ? VXC_KEY_SIZE_MAX : VXC_VALUE_SIZE_MAX;
     if (r->value.size > value_max || r->expected.size > VXC_VALUE_SIZE_MAX) {
         return vxc_error_set(err, VXC_ETOOBIG, "the value has %zu bytes; the limit is %zu",
@@ -490,8 +125,7 @@ static int fill(const struct vxc_request *r, struct vxc_message *m, struct vxc_e
     }
     memset(m, 0, sizeof *m);
     m->kind = (uint16_t)r->operation;
-    if (fill_map(r, m) || fill_set(r, m) || fill_multimap(r, m) || fill_counter(r, m) ||
-        fill_lock(r, m) || fill_member(r, m) || fill_site(r, m) || fill_other(r, m)) {
+    if (fill_fields(r, m)) {
         return 0;
     }
     return vxc_error_set(err, VXC_EINVAL, "unknown operation %d", r->operation);

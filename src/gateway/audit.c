@@ -10,6 +10,7 @@
 #include <string.h>
 
 enum {
+    WHAT_SIZE = 32,           /* bytes: more than the name of any request */
     DETAILS_SIZE = 1150,      /* bytes that a log line has left besides two user names */
     GRANT_NAME_SIZE_MAX = 128 /* bytes of a namespace or prefix: one escaped grant fits into that */
 };
@@ -19,7 +20,7 @@ enum branch { ALWAYS, THEN, ELSE, DESTROYED /* a join destroyed ephemeral object
 struct line {
     struct line *next;
     enum branch branch;
-    const char *what;
+    char what[WHAT_SIZE];
     const char *details; /* further fields, each behind a space; in `name`'s allocation */
     char name[];
 };
@@ -88,7 +89,10 @@ static int add_line(struct vxc_audit_record *record, enum branch branch, const c
     if (line == NULL) {
         return VXC_ENOMEM;
     }
-    *line = (struct line){.branch = branch, .what = what};
+    *line = (struct line){.branch = branch};
+    for (size_t i = 0; what[i] != '\0' && i < WHAT_SIZE - 1; i++) { /* "map clear" is map_clear */
+        line->what[i] = what[i] == ' ' || what[i] == '-' ? '_' : what[i];
+    }
     memcpy(line->name, name, name_size);
     line->details = memcpy(line->name + name_size, details, details_size);
     *record->end = line;
@@ -244,17 +248,15 @@ static void put_session(struct details *d, struct vxc_pending *r, uint64_t sessi
 
 int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
 {
-    const struct vxc_message_schema *schema = vxc_message_schema(m->kind);
     VXC_UNINITIALIZED struct details d;
 
-    if (schema->right != VXC_LEVEL_BIT(VXC_LEVEL_ADMIN) &&
-        schema->right != VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) {
+    if (vxc_op_info(vxc_message_op(m->kind))->audit != VXC_AUDIT_REQUEST) {
         return 0;
     }
     if (begin_record(r) != 0) {
         return VXC_ENOMEM;
     }
-    d = (struct details){.record = r->audit, .what = schema->name};
+    d = (struct details){.record = r->audit, .what = vxc_message_schema(m->kind)->name};
     vxc_audit_object(m, d.name);
     switch (m->kind) {
     case VXC_KIND_USER_SET:
@@ -290,37 +292,12 @@ void vxc_audit_name_member(struct vxc_pending *r, uint64_t id)
 
 /* ---- clears and destroys ---- */
 
-/* NULL for an operation that is not audited. */
-static const char *removal_name(uint16_t op)
-{
-    switch (op) {
-    case VXC_OP_MAP_CLEAR:
-        return "map_clear";
-    case VXC_OP_MAP_DESTROY:
-        return "map_destroy";
-    case VXC_OP_SET_CLEAR:
-        return "set_clear";
-    case VXC_OP_SET_DESTROY:
-        return "set_destroy";
-    case VXC_OP_MULTIMAP_CLEAR:
-        return "multimap_clear";
-    case VXC_OP_MULTIMAP_DESTROY:
-        return "multimap_destroy";
-    case VXC_OP_COUNTER_DESTROY:
-        return "counter_destroy";
-    case VXC_OP_LOCK_DESTROY:
-        return "lock_destroy";
-    default:
-        return NULL;
-    }
-}
-
 static int add_removal(struct vxc_pending *r, uint64_t namespace_id,
                        const struct vxc_command *command, enum branch branch)
 {
-    const char *what = branch == DESTROYED ? "ephemeral_destroy" : removal_name(command->op);
+    const struct vxc_op_info *op = vxc_op_info(command->op);
 
-    if (what == NULL) {
+    if (branch != DESTROYED && op->audit != VXC_AUDIT_OBJECT) {
         return 0;
     }
     if (r->audit == NULL) {
@@ -332,7 +309,8 @@ static int add_removal(struct vxc_pending *r, uint64_t namespace_id,
     char name[VXC_AUDIT_TEXT_SIZE];
 
     vxc_audit_escape(command->name, VXC_AUDIT_NAME_SIZE_MAX, name);
-    return add_line(r->audit, branch, what, name, "");
+    return add_line(r->audit, branch, branch == DESTROYED ? "ephemeral_destroy" : op->name, name,
+                    "");
 }
 
 static bool next_command(struct vxc_slice *rest, struct vxc_command *command)
@@ -364,7 +342,9 @@ static int add_list(struct vxc_pending *r, uint64_t namespace_id, struct vxc_sli
         return 0;
     }
     while (rv == 0 && next_command(&rest, &command)) {
-        rv = sets_counter(&command, rest) ? 0 : add_removal(r, namespace_id, &command, branch);
+        if (branch != ALWAYS || !sets_counter(&command, rest)) {
+            rv = add_removal(r, namespace_id, &command, branch);
+        }
     }
     return rv;
 }
@@ -489,14 +469,11 @@ static bool is_audited(struct vxc_caller *caller, const struct vxc_message *m, i
         return code != 0 || begins_listing(&caller->has_dumped, m->dump.cursor.present);
     case VXC_KIND_USER_LIST:
         return code != 0 || begins_listing(&caller->has_listed_users, m->user_list.cursor.present);
-    case VXC_KIND_SNAPSHOT_BEGIN:
-    case VXC_KIND_SNAPSHOT_END:
-        return true;
     case VXC_KIND_SNAPSHOT_GET:
     case VXC_KIND_SNAPSHOT_READ: /* only the connection that began it can read it */
         return code != 0 && code != VXC_EBUSY;
     default:
-        return false;
+        return vxc_op_info(vxc_message_op(m->kind))->audit != VXC_AUDIT_NO;
     }
 }
 

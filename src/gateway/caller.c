@@ -288,15 +288,14 @@ bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write
             vxc_replica_write_must_wait(g->options.replica, write_class, size));
 }
 
-/* A request that has no command of its own, or an invalid one, counts as growth. */
+/* A state sync, whose list is not built yet, and an invalid request count as growth. */
 static enum vxc_write_class class_of(struct vxc_gateway *g, const struct vxc_message *m)
 {
     struct vxc_command command;
     const char *ignored;
 
-    return m->kind >= VXC_KIND_ERROR_REPLY && vxc_route(m, &g->scratch, &command, &ignored) == 0
-               ? vxc_write_class_of(&command)
-               : VXC_WRITE_GROWTH;
+    return vxc_route(m, &g->scratch, &command, &ignored) == 0 ? vxc_write_class_of(&command)
+                                                              : VXC_WRITE_GROWTH;
 }
 
 bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message *m, uint64_t size)

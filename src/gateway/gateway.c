@@ -194,6 +194,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
                      const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
+    const unsigned format = vxc_fsm_format(g->options.fsm);
     struct vxc_command command;
     const char *text = NULL;
     struct vxc_pending *r = vxc_pending_add(caller, frame);
@@ -204,6 +205,10 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     rv = vxc_audit_request(r, m);
     rv = rv != 0 ? rv : vxc_route(m, &g->scratch, &command, &text);
+    if (rv == 0 && format < VXC_FORMAT_LATEST) {
+        text = vxc_route_format_error(m, format);
+        rv = text != NULL ? VXC_EUNSUPPORTED : 0;
+    }
     if (rv == 0 && m->kind == VXC_KIND_TRANSACTION) {
         struct vxc_buffer kinds = {0};
         rv = vxc_route_transaction_kinds(m, &kinds);
@@ -214,8 +219,9 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         text = unsupported_user_change(g, m, &command);
         rv = text != NULL ? VXC_EUNSUPPORTED : 0;
     }
-    if (rv == 0 && m->kind == VXC_KIND_LIMIT_SET) {
-        rv = vxc_limit_prepare(g, &command, &text);
+    if (rv == 0 && m->kind == VXC_KIND_LIMIT_SET && g->options.client_name != NULL) {
+        /* That user authenticates without having been added. */
+        command.key = vxc_slice_of_string(g->options.client_name);
     }
     if (rv == 0 && m->kind == VXC_KIND_NODE_START) {
         rv = vxc_node_start_admit(caller, &text);
@@ -262,16 +268,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
 
 bool vxc_pending_begins(uint16_t kind)
 {
-    switch (kind) {
-    case VXC_KIND_JOIN:
-    case VXC_KIND_HELLO:
-    case VXC_KIND_USE_NAMESPACE:
-    case VXC_KIND_SESSION_OPEN:
-    case VXC_KIND_SESSION_RESUME:
-        return true;
-    default:
-        return vxc_membership_is_change(kind);
-    }
+    return vxc_message_has(kind, VXC_TRAIT_BLOCKS);
 }
 
 void vxc_pending_begin(struct vxc_pending *r, const struct vxc_message *m)

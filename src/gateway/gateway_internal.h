@@ -547,10 +547,12 @@ uint64_t vxc_backlog_turn(struct vxc_gateway *gateway);
 
 /* ---- route.c ---- */
 
-/* Fills *command from an extension request. 0; VXC_EKIND when the kind has no operation of its own;
- * VXC_EINVAL / VXC_ETOOBIG with *text. Nested lists are encoded into `scratch`. */
+/* Fills *command from a request. 0; VXC_EKIND for any other message; VXC_EINVAL / VXC_ETOOBIG with
+ * *text. Nested lists are encoded into `scratch`. */
 int vxc_route(const struct vxc_message *message, struct vxc_buffer *scratch,
               struct vxc_command *command, const char **text);
+/* The error if the request, or an operation in it, needs a later state format; else NULL. */
+const char *vxc_route_format_error(const struct vxc_message *message, unsigned format);
 /* Kinds of the operations of a transaction, so that its reply can be encoded later. */
 int vxc_route_transaction_kinds(const struct vxc_message *message, struct vxc_buffer *kinds);
 int vxc_reply_transaction(const struct vxc_pending *request, const struct vxc_result *result,
@@ -607,7 +609,7 @@ void vxc_topology_subscribe(struct vxc_caller *caller);
 void vxc_topology_unsubscribe(struct vxc_caller *caller);
 void vxc_topology_turn(struct vxc_gateway *gateway, uint64_t now_ms);
 
-/* ---- membership.c: kinds 270–278 ---- */
+/* ---- membership.c ---- */
 
 /* True for the kinds that change the members. They begin when their turn has come. */
 bool vxc_membership_is_change(uint16_t kind);

@@ -20,39 +20,6 @@ static bool is_operators_hello(const struct vxc_frame *frame)
            (is_named(&m.hello, "vxc") || is_named(&m.hello, "vxc status"));
 }
 
-static bool is_operators_work(const struct vxc_frame *frame)
-{
-    switch (frame->kind) {
-    case VXC_KIND_PING:
-    case VXC_KIND_NAMESPACE_LIST:
-    case VXC_KIND_SESSION_LIST:
-    case VXC_KIND_SESSION_GET:
-    case VXC_KIND_SESSION_EXPIRE:
-    case VXC_KIND_STATUS:
-    case VXC_KIND_SNAPSHOT_BEGIN:
-    case VXC_KIND_SNAPSHOT_GET:
-    case VXC_KIND_SNAPSHOT_READ:
-    case VXC_KIND_SNAPSHOT_END:
-    case VXC_KIND_MEMBER_LIST:
-    case VXC_KIND_MEMBER_ADD:
-    case VXC_KIND_MEMBER_PROMOTE:
-    case VXC_KIND_MEMBER_DEMOTE:
-    case VXC_KIND_MEMBER_REMOVE:
-    case VXC_KIND_MEMBER_TRANSFER:
-    case VXC_KIND_CHECKPOINT:
-    case VXC_KIND_SITE_SWITCHOVER:
-    case VXC_KIND_SITE_FAILOVER:
-    case VXC_KIND_USER_LIST:
-    case VXC_KIND_USER_SET:
-    case VXC_KIND_USER_REMOVE:
-    case VXC_KIND_LIMIT_SET:
-    case VXC_KIND_LIMIT_LIST:
-        return true;
-    default:
-        return (frame->flags & VXC_FRAME_PING) != 0;
-    }
-}
-
 bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     static const char reason[] = "this node has reached its connection limit (--connections-max)";
@@ -60,7 +27,8 @@ bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *fram
     if (is_operators_hello(frame)) {
         caller->operates = true;
     }
-    if (caller->operates && (frame->kind == VXC_KIND_HELLO || is_operators_work(frame))) {
+    if (caller->operates &&
+        (vxc_message_has(frame->kind, VXC_TRAIT_GUEST) || (frame->flags & VXC_FRAME_PING) != 0)) {
         return true;
     }
     if (caller->operates) { /* it asks again, and has a place as soon as one is free */

@@ -17,60 +17,16 @@
 
 enum { SECRET_SIZE = 16 };
 
-/* ---- writes ---- */
-
-/* The plain ones: one command each. */
-static bool route(const struct vxc_message *m, struct vxc_command *c)
+static struct vxc_command command_of(const struct vxc_message *m)
 {
-#define PLAIN(KIND, operation, message, name_field)                                                \
-    case VXC_KIND_##KIND:                                                                          \
-        c->op = VXC_OP_##operation;                                                                \
-        c->name = m->message.name_field;
-    switch (m->kind) {
-        PLAIN(CREATE_MAP, MAP_CREATE, create_map, name)
-        return true;
-        PLAIN(LEGACY_MAP_PUT, MAP_PUT, legacy_map_put, map_name)
-        c->key = m->legacy_map_put.key;
-        c->value = m->legacy_map_put.value;
-        return true;
-        PLAIN(LEGACY_MAP_REMOVE, MAP_REMOVE, legacy_map_remove, map_name)
-        c->key = m->legacy_map_remove.key;
-        return true;
-        PLAIN(CREATE_SET, SET_CREATE, create_set, name)
-        return true;
-        PLAIN(LEGACY_SET_ADD, SET_ADD, legacy_set_add, set_name)
-        c->key = m->legacy_set_add.value;
-        return true;
-        PLAIN(LEGACY_SET_REMOVE, SET_REMOVE, legacy_set_remove, set_name)
-        c->key = m->legacy_set_remove.value;
-        return true;
-        PLAIN(CREATE_COUNTER, COUNTER_CREATE, create_counter, name)
-        return true;
-        PLAIN(COUNTER_INCREMENT, COUNTER_ADD, counter_increment, counter_name)
-        c->a = m->counter_increment.delta;
-        return true;
-        PLAIN(CREATE_LOCK, LOCK_CREATE, create_lock, name)
-        return true;
-        PLAIN(CREATE_MULTIMAP, MULTIMAP_CREATE, create_multimap, name)
-        return true;
-        PLAIN(LEGACY_MULTIMAP_PUT, MULTIMAP_PUT, legacy_multimap_put, multimap_name)
-        c->key = m->legacy_multimap_put.key;
-        c->value = m->legacy_multimap_put.value;
-        return true;
-        PLAIN(LEGACY_MULTIMAP_REMOVE, MULTIMAP_REMOVE_KEY, legacy_multimap_remove, multimap_name)
-        c->key = m->legacy_multimap_remove.key;
-        return true;
-        PLAIN(MULTIMAP_REMOVE_VALUE, MULTIMAP_REMOVE, multimap_remove_value, multimap_name)
-        c->key = m->multimap_remove_value.key;
-        c->value = m->multimap_remove_value.value;
-        return true;
-        PLAIN(LEGACY_CLEAR, MULTIMAP_CLEAR, legacy_clear, multimap_name)
-        return true;
-    default:
-        return false;
-    }
-#undef PLAIN
+    struct vxc_command command;
+    const char *text;
+
+    vxc_check(vxc_route(m, NULL, &command, &text) == 0); /* these kinds have nothing to validate */
+    return command;
 }
+
+/* ---- writes ---- */
 
 static void refuse(struct vxc_pending *r, const char *text)
 {
@@ -100,26 +56,21 @@ void vxc_legacy_join(struct vxc_pending *r, struct vxc_slice node_id)
 }
 
 /* A lock needs a node that owns it: this connection must have joined. */
-static void lock_command(struct vxc_pending *r, const struct vxc_message *m)
+static void lock_command(struct vxc_pending *r, struct vxc_command *c)
 {
     struct vxc_caller *caller = r->caller;
-    struct vxc_command c = {.flags = VXC_COMMAND_LEGACY};
 
     if (caller->lease == NULL || !caller->lease->legacy) {
         refuse(r, "locks require an application node: send Join on this connection first");
         return;
     }
-    c.session = caller->lease->session;
-    if (m->kind == VXC_KIND_LEGACY_LOCK_ACQUIRE) {
-        c.op = VXC_OP_LOCK_ACQUIRE;
-        c.name = m->legacy_lock_acquire.lock_name;
-        c.a = -1;
-        c.b = (uint64_t)caller->id << 32 | r->request_id;
-    } else {
-        c.op = VXC_OP_LOCK_RELEASE;
-        c.name = m->legacy_lock_release.lock_name;
+    c->flags = VXC_COMMAND_LEGACY;
+    c->session = caller->lease->session;
+    if (c->op == VXC_OP_LOCK_ACQUIRE) {
+        c->a = -1;
+        c->b = (uint64_t)caller->id << 32 | r->request_id;
     }
-    vxc_pending_propose(r, &c);
+    vxc_pending_propose(r, c);
 }
 
 static void leave(struct vxc_pending *r, struct vxc_slice node_id)
@@ -157,7 +108,7 @@ static void state_sync(struct vxc_pending *r, const struct vxc_msg_state_sync *s
 void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame,
                         const struct vxc_message *m)
 {
-    struct vxc_command c = {0};
+    struct vxc_command c = command_of(m);
     struct vxc_pending *r = vxc_pending_add(caller, frame);
 
     if (r == NULL) {
@@ -166,18 +117,13 @@ void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame
     if (m->kind == VXC_KIND_LEAVE) {
         leave(r, m->leave.node_id);
     } else if (m->kind == VXC_KIND_LEGACY_LOCK_ACQUIRE || m->kind == VXC_KIND_LEGACY_LOCK_RELEASE) {
-        lock_command(r, m);
+        lock_command(r, &c);
     } else if (m->kind == VXC_KIND_STATE_SYNC) {
         state_sync(r, &m->state_sync);
-    } else if (route(m, &c)) {
-        /* Create answers with the name that was asked for */
-        if (vxc_pending_keep(r, c.name) != 0) {
-            refuse(r, "out of memory");
-        } else {
-            vxc_pending_propose(r, &c);
-        }
+    } else if (vxc_pending_keep(r, c.name) != 0) { /* Create answers with the name */
+        refuse(r, "out of memory");
     } else {
-        refuse(r, "the message is not a request");
+        vxc_pending_propose(r, &c);
     }
     vxc_caller_drain(caller);
 }
@@ -295,14 +241,6 @@ bool vxc_legacy_result(struct vxc_pending *r, const struct vxc_result *result)
 
 /* ---- reads ---- */
 
-static void ask(struct vxc_caller *caller, uint16_t op, struct vxc_slice name, struct vxc_slice key,
-                struct vxc_slice value, struct vxc_result *result)
-{
-    struct vxc_command query = {.op = op, .name = name, .key = key, .value = value};
-
-    vxc_fsm_query(caller->gateway->options.fsm, &query, result);
-}
-
 /* A whole multimap or a whole key of it, page by page. `out` gets the items one after the other;
  * pairs stay pairs. */
 struct whole {
@@ -387,29 +325,14 @@ static void answer_whole(struct vxc_caller *caller, uint32_t request_id,
     struct vxc_message reply = vxc_message_of((uint16_t)(m->kind + 1));
     struct vxc_buffer bytes = {0};
     struct vxc_buffer grouped = {0};
-    struct whole w = {.query = {.op = VXC_OP_MULTIMAP_SCAN}};
+    struct whole w = {.query = command_of(m), .pairs = m->kind == VXC_KIND_LEGACY_ENTRIES};
     struct vxc_list list;
     int rv;
 
-    switch (m->kind) {
-    case VXC_KIND_LEGACY_MULTIMAP_GET:
-        w.query.op = VXC_OP_MULTIMAP_GET;
-        w.query.name = m->legacy_multimap_get.multimap_name;
-        w.query.key = m->legacy_multimap_get.key;
-        break;
-    case VXC_KIND_LEGACY_KEYS:
-        w.query.name = m->legacy_keys.multimap_name;
-        w.query.a = VXC_SCAN_KEYS;
-        break;
-    case VXC_KIND_LEGACY_VALUES:
-        w.query.name = m->legacy_values.multimap_name;
-        w.query.a = VXC_SCAN_VALUES;
-        break;
-    default:
-        w.query.name = m->legacy_entries.multimap_name;
-        w.query.a = VXC_SCAN_ENTRIES;
-        w.pairs = true;
-        break;
+    if (w.query.op == VXC_OP_MULTIMAP_SCAN) {
+        w.query.a = w.pairs                           ? VXC_SCAN_ENTRIES
+                    : m->kind == VXC_KIND_LEGACY_KEYS ? VXC_SCAN_KEYS
+                                                      : VXC_SCAN_VALUES;
     }
     rv = read_whole(caller, &w, &bytes);
     list = (struct vxc_list){.count = w.count, .raw = vxc_buffer_slice(&bytes)};
@@ -440,14 +363,14 @@ static void answer_nodes(struct vxc_caller *caller, uint32_t request_id)
 {
     struct vxc_message reply = vxc_message_of(VXC_KIND_GET_NODES_REPLY);
     struct vxc_buffer names = {0};
-    struct vxc_slice none = {0};
+    const struct vxc_command query = {.op = VXC_OP_NODE_LIST};
     struct vxc_slice node_id;
     struct vxc_slice info;
     struct vxc_result result;
     struct vxc_list pairs = {0};
     int rv;
 
-    ask(caller, VXC_OP_NODE_LIST, none, none, none, &result);
+    vxc_fsm_query(caller->gateway->options.fsm, &query, &result);
     rv = result.code;
     if (rv == 0 && result.value.size > 0) {
         rv = vxc_state_pairs(result.value, &pairs);
@@ -500,77 +423,70 @@ static void answer_lock_sync(struct vxc_caller *caller, uint32_t request_id,
     vxc_buffer_free(&lists[1]);
 }
 
-void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+/* The response to a read of one value, number or truth. */
+static void answer_simple(struct vxc_caller *caller, uint32_t request_id,
+                          const struct vxc_message *m)
 {
     struct vxc_message reply = vxc_message_of((uint16_t)(m->kind + 1));
-    struct vxc_slice none = {0};
-    struct vxc_result result = {0};
+    const struct vxc_command query = command_of(m);
+    struct vxc_result result;
 
-#define ASK(operation, name, key, value)                                                           \
-    ask(caller, VXC_OP_##operation, m->name, key, value, &result)
+    vxc_fsm_query(caller->gateway->options.fsm, &query, &result);
+    if (result.code != 0) {
+        vxc_reply_error(caller, m->kind, request_id, result.code, result.text);
+        return;
+    }
     switch (m->kind) {
-    case VXC_KIND_GET_NODES:
-        answer_nodes(caller, request_id);
-        return;
-    case VXC_KIND_LOCK_SYNC:
-        answer_lock_sync(caller, request_id, &m->lock_sync);
-        return;
-    case VXC_KIND_LEGACY_MULTIMAP_GET:
-    case VXC_KIND_LEGACY_KEYS:
-    case VXC_KIND_LEGACY_VALUES:
-    case VXC_KIND_LEGACY_ENTRIES:
-        answer_whole(caller, request_id, m);
-        return;
     case VXC_KIND_LEGACY_MAP_GET:
-        ASK(MAP_GET, legacy_map_get.map_name, m->legacy_map_get.key, none);
         reply.legacy_map_get_reply.value.present = result.found;
         reply.legacy_map_get_reply.value.bytes = result.value;
         break;
     case VXC_KIND_LEGACY_MAP_SIZE:
-        ASK(MAP_SIZE, legacy_map_size.map_name, none, none);
         reply.legacy_map_size_reply.size = (uint64_t)result.number;
         break;
     case VXC_KIND_LEGACY_SET_CONTAINS:
-        ASK(SET_CONTAINS, legacy_set_contains.set_name, m->legacy_set_contains.value, none);
         reply.legacy_set_contains_reply.contains = result.found;
         break;
     case VXC_KIND_LEGACY_SET_SIZE:
-        ASK(SET_SIZE, legacy_set_size.set_name, none, none);
         reply.legacy_set_size_reply.size = (uint64_t)result.number;
         break;
     case VXC_KIND_LEGACY_COUNTER_GET:
-        ASK(COUNTER_GET, legacy_counter_get.counter_name, none, none);
         reply.legacy_counter_get_reply.value = result.number;
         break;
     case VXC_KIND_LEGACY_MULTIMAP_SIZE:
-        ASK(MULTIMAP_SIZE, legacy_multimap_size.multimap_name, none, none);
         reply.legacy_multimap_size_reply.size = (uint64_t)result.number;
         break;
     case VXC_KIND_LEGACY_MULTIMAP_KEY_SIZE:
-        ASK(MULTIMAP_KEY_SIZE, legacy_multimap_key_size.multimap_name,
-            m->legacy_multimap_key_size.key, none);
         reply.legacy_multimap_key_size_reply.size = (uint64_t)result.number;
         break;
     case VXC_KIND_LEGACY_CONTAINS_KEY:
-        ASK(MULTIMAP_CONTAINS_KEY, legacy_contains_key.multimap_name, m->legacy_contains_key.key,
-            none);
         reply.legacy_contains_key_reply.contains = result.found;
         break;
     case VXC_KIND_LEGACY_CONTAINS_VALUE:
-        ASK(MULTIMAP_CONTAINS_VALUE, legacy_contains_value.multimap_name, none,
-            m->legacy_contains_value.value);
         reply.legacy_contains_value_reply.contains = result.found;
         break;
     default:
-        ASK(MULTIMAP_CONTAINS_ENTRY, legacy_contains_entry.multimap_name,
-            m->legacy_contains_entry.key, m->legacy_contains_entry.value);
         reply.legacy_contains_entry_reply.contains = result.found;
         break;
     }
-#undef ASK
-    if (result.code != 0) {
-        vxc_reply_error(caller, m->kind, request_id, result.code, result.text);
-    } else {
-        vxc_reply_message(caller, request_id, 0, &reply);
+    vxc_reply_message(caller, request_id, 0, &reply);
+}
+
+void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+{
+    switch (vxc_message_op(m->kind)) {
+    case VXC_OP_NODE_LIST:
+        answer_nodes(caller, request_id);
+        break;
+    case VXC_OP_LOCK_HELD:
+        answer_lock_sync(caller, request_id, &m->lock_sync);
+        break;
+    case VXC_OP_MULTIMAP_GET:
+    case VXC_OP_MULTIMAP_SCAN:
+        answer_whole(caller, request_id, m);
+        break;
+    default:
+        answer_simple(caller, request_id, m);
+        break;
     }
 }

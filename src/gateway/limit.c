@@ -172,20 +172,13 @@ static bool inherit_slot(struct vxc_caller *caller, uint64_t session)
     return oldest != NULL;
 }
 
-/* What a client needs to find the primary, and an operator to undo a limit on itself. */
-static bool is_always_served(uint16_t kind)
-{
-    return kind == VXC_KIND_HELLO || kind == VXC_KIND_PING || kind == VXC_KIND_MEMBER_LIST ||
-           kind == VXC_KIND_STATUS || kind == VXC_KIND_LIMIT_LIST || kind == VXC_KIND_LIMIT_SET;
-}
-
 bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
                     const struct vxc_message *m)
 {
     uint64_t session;
 
     vxc_slot_take(caller);
-    if (!caller->slot.is_excess || is_always_served(m->kind) ||
+    if (!caller->slot.is_excess || vxc_message_has(m->kind, VXC_TRAIT_UNLIMITED) ||
         resumes_ended_session(caller->gateway->options.fsm, m)) {
         return true;
     }
@@ -200,20 +193,6 @@ bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
     vxc_pending_refuse_frame(caller, frame, needs_busy ? VXC_EBUSY : VXC_ELIMIT,
                              text_user_connections);
     return false;
-}
-
-/* ---- limit_set ---- */
-
-int vxc_limit_prepare(const struct vxc_gateway *g, struct vxc_command *command, const char **text)
-{
-    if (vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS) {
-        *text = VXC_TEXT_NEEDS_FORMAT_3;
-        return VXC_EUNSUPPORTED;
-    }
-    if (g->options.client_name != NULL) { /* it authenticates without having been added */
-        command->key = vxc_slice_of_string(g->options.client_name);
-    }
-    return 0;
 }
 
 /* ---- errors ---- */

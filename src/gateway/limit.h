@@ -33,9 +33,6 @@ void vxc_slot_release(struct vxc_caller *caller);
 bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
                     const struct vxc_message *message);
 
-/* Completes the command of a limit_set. Returns 0, or a code with *text. */
-int vxc_limit_prepare(const struct vxc_gateway *gateway, struct vxc_command *command,
-                      const char **text);
 /* If `text` says that a limit rejected the caller's request, counts and audits that, and returns a
  * text with the name and the figures, written to `buffer`. Otherwise returns `text`. */
 const char *vxc_limit_explain(struct vxc_caller *caller, uint16_t kind, const char *text,

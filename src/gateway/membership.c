@@ -16,7 +16,6 @@
 #include "base/check.h"
 #include "base/endpoint.h"
 #include "cluster/cluster.h"
-#include "fsm/format.h"
 #include "gateway/gateway_internal.h"
 
 #include <inttypes.h>
@@ -120,8 +119,7 @@ void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t
 
 bool vxc_membership_is_change(uint16_t kind)
 {
-    return (kind >= VXC_KIND_MEMBER_ADD && kind <= VXC_KIND_SITE_FAILOVER) ||
-           kind == VXC_KIND_MEMBER_DEMOTE;
+    return vxc_message_has(kind, VXC_TRAIT_MEMBERSHIP) || kind == VXC_KIND_CHECKPOINT;
 }
 
 /* It was answered, one way or the other; its caller's frames are taken again. */
@@ -313,15 +311,13 @@ static void begin_remove(struct vxc_pending *r, uint64_t id)
     (void)stepped(r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
 }
 
-/* Without the topology record, discovery would undo it. */
+/* It needs the state format with the topology record, without which discovery would undo it. */
 static void begin_demote(struct vxc_pending *r, uint64_t id)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
 
-    if (vxc_fsm_format(g->options.fsm) < VXC_FORMAT_TOPOLOGY) {
-        fail(r, VXC_EUNSUPPORTED, "a demotion needs state format 5" VXC_TEXT_FORMAT_REMEDY);
-    } else if (keep_id(r, id)) {
+    if (keep_id(r, id)) {
         (void)stepped(r, vxc_replica_demote(g->options.replica, id, &r->proposal, &err), &err);
     }
 }
@@ -382,6 +378,7 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
+    const char *text;
     int rv = vxc_audit_request(r, m);
 
     if (rv == 0 && m->kind == VXC_KIND_SITE_FAILOVER) { /* needs no primary */
@@ -392,8 +389,9 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
         return;
     }
     rv = rv != 0 ? rv : vxc_gateway_serves(g);
-    if (rv != 0) {
-        fail(r, rv, NULL);
+    text = rv == 0 ? vxc_route_format_error(m, vxc_fsm_format(g->options.fsm)) : NULL;
+    if (rv != 0 || text != NULL) {
+        fail(r, rv != 0 ? rv : VXC_EUNSUPPORTED, text);
         return;
     }
     if (m->kind == VXC_KIND_CHECKPOINT) {
@@ -426,8 +424,11 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
     case VXC_KIND_SITE_SWITCHOVER:
         begin_switchover(r, m->site_switchover.site);
         break;
-    default:
+    case VXC_KIND_MEMBER_TRANSFER:
         begin_transfer(r, m->member_transfer.id);
+        break;
+    default:
+        fail(r, VXC_EKIND, NULL);
         break;
     }
 }

@@ -9,7 +9,6 @@
  *
  * Conversely, a partition or a site failover expires the sessions of live nodes, which rejoin as
  * soon as the new node can connect. It gives them VXC_EPHEMERAL_REJOIN_MS to do so. */
-#include "fsm/format.h"
 #include "gateway/gateway_internal.h"
 
 static bool is_alive(void *data, uint64_t session)
@@ -26,10 +25,6 @@ int vxc_node_start_admit(struct vxc_caller *caller, const char **text)
     const struct vxc_gateway *g = caller->gateway;
     enum vxc_presence presence;
 
-    if (vxc_fsm_format(g->options.fsm) < VXC_FORMAT_EPHEMERAL) {
-        *text = "ephemeral maps and counters need state format 5" VXC_TEXT_FORMAT_REMEDY;
-        return VXC_EUNSUPPORTED;
-    }
     if (caller->lease == NULL) {
         return 0; /* the state machine rejects a join without a session */
     }

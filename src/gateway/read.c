@@ -10,7 +10,7 @@ enum { CHEAP_READS_PER_TURN = 1024 };
  * node answers them at once. */
 static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
 {
-    return vxc_message_is_local(kind) ||
+    return vxc_message_has(kind, VXC_TRAIT_LOCAL) ||
            ((flags & VXC_FRAME_STALE) != 0 && kind >= VXC_KIND_ERROR_REPLY);
 }
 
@@ -25,29 +25,10 @@ static bool needs_round(const struct vxc_caller *caller, uint16_t kind, uint8_t 
     return !is_answered_anywhere(kind, flags);
 }
 
-/* True for reads whose cost grows with the number of rows. */
-static bool is_scan(uint16_t kind)
-{
-    switch (kind) {
-    case VXC_KIND_GET_NODES:
-    case VXC_KIND_LOCK_SYNC:
-    case VXC_KIND_LEGACY_MULTIMAP_GET:
-    case VXC_KIND_LEGACY_CONTAINS_VALUE:
-    case VXC_KIND_LEGACY_KEYS:
-    case VXC_KIND_LEGACY_VALUES:
-    case VXC_KIND_LEGACY_ENTRIES:
-    case VXC_KIND_MULTIMAP_CONTAINS_VALUE:
-    case VXC_KIND_LOCK_GET:
-        return true;
-    default:
-        return vxc_message_schema(kind)->reply == VXC_KIND_PAGE_REPLY;
-    }
-}
-
 bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind)
 {
     struct vxc_gateway *g = caller->gateway;
-    const bool is_data = kind >= VXC_KIND_MAP_GET && kind <= VXC_KIND_COUNTER_LIST;
+    const bool is_data = vxc_op_is_on_data(vxc_message_op(kind));
 
     if (is_answered_anywhere(kind, 0)) {
         return true;
@@ -97,7 +78,7 @@ static void answer(struct vxc_caller *caller, uint32_t request_id, const struct 
     query.namespace_id = caller->namespace_id;
     query.session = vxc_caller_session(caller);
     vxc_fsm_query(g->options.fsm, &query, &result);
-    if (m->kind == VXC_KIND_DUMP) {
+    if (vxc_op_info(query.op)->audit != VXC_AUDIT_NO) {
         vxc_audit_read(caller, m, 0, result.code);
     }
     asked.kind = m->kind;
@@ -149,28 +130,16 @@ void vxc_read_answer(struct vxc_pending *r)
 void vxc_read_expect(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
 {
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
-    struct vxc_reader reader = vxc_reader(payload);
-    struct vxc_command query = {.namespace_id = caller->namespace_id};
+    const uint16_t op = vxc_message_op(kind);
 
-    switch (fsm == NULL ? 0 : kind) {
-    case VXC_KIND_MAP_GET:
-        query.op = VXC_OP_MAP_GET;
-        break;
-    case VXC_KIND_MAP_CONTAINS:
-        query.op = VXC_OP_MAP_CONTAINS;
-        break;
-    case VXC_KIND_SET_CONTAINS:
-        query.op = VXC_OP_SET_CONTAINS;
-        break;
-    case VXC_KIND_COUNTER_GET:
-        query.op = VXC_OP_COUNTER_GET;
-        break;
-    default:
-        return;
+    if (fsm != NULL && vxc_op_does(op, VXC_EFFECT_GET) && vxc_op_is_on_data(op)) {
+        struct vxc_reader reader = vxc_reader(payload);
+        struct vxc_command query = {.op = op, .namespace_id = caller->namespace_id};
+
+        query.name = vxc_reader_bytes(&reader); /* all begin with name and key; a counter's ends */
+        query.key = vxc_reader_bytes(&reader);
+        vxc_fsm_expect(fsm, &query);
     }
-    query.name = vxc_reader_bytes(&reader); /* all four begin with name and key; a counter's ends */
-    query.key = vxc_reader_bytes(&reader);
-    vxc_fsm_expect(fsm, &query);
 }
 
 /* A stale read that exceeds the connection's limit becomes a linearizable one. */
@@ -213,7 +182,7 @@ bool vxc_read_request(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     r->flags = flags;
     r->round = round;
-    caller->scans += caller->proposed > 0 && is_scan(m->kind);
+    caller->scans += caller->proposed > 0 && vxc_op_does(vxc_message_op(m->kind), VXC_EFFECT_SCAN);
     if (rv != 0) {
         vxc_pending_refuse(r, rv, NULL);
     }

@@ -355,14 +355,8 @@ static void answer_record(struct vxc_caller *caller, uint32_t request_id,
     struct vxc_command query = {0};
     struct vxc_result result;
     const char *text = NULL;
-    int rv = 0;
+    int rv = vxc_route(m, &g->scratch, &query, &text);
 
-    if (m->kind == VXC_KIND_SESSION_GET) {
-        query.op = VXC_OP_SESSION_GET;
-        query.a = (int64_t)m->session_get.session;
-    } else {
-        rv = vxc_route(m, &g->scratch, &query, &text);
-    }
     query.namespace_id = caller->namespace_id;
     if (rv == 0) {
         vxc_fsm_query(g->options.fsm, &query, &result);

@@ -219,9 +219,8 @@ static bool may_with(struct vxc_caller *caller, bool legacy, struct vxc_slice na
 static bool name_of(const struct vxc_message *m, const struct vxc_message_schema *schema,
                     struct vxc_slice *name)
 {
-    const bool is_of_object =
-        (m->kind >= VXC_KIND_CREATE_MAP && m->kind <= VXC_KIND_LEGACY_CLEAR) ||
-        (m->kind >= VXC_KIND_MAP_GET && m->kind <= VXC_KIND_LOCK_DESTROY);
+    const uint16_t op = vxc_message_op(m->kind);
+    const bool is_of_object = vxc_op_is_on_data(op) || vxc_op_info(op)->object == VXC_OBJECT_LOCK;
 
     if (!is_of_object || schema->fields_count == 0 || schema->fields[0].type != VXC_TYPE_BYTES) {
         return false;

@@ -88,7 +88,8 @@ static size_t name_of(const struct vxc_pending *r, char name[VXC_SLOW_NAME_SIZE]
     memcpy(name, r->name, size);
     if (size == 0 && r->state == VXC_PENDING_WAITING && r->payload != NULL &&
         vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0 &&
-        vxc_route(&m, &r->caller->gateway->scratch, &command, &text) == 0) {
+        vxc_route(&m, &r->caller->gateway->scratch, &command, &text) == 0 &&
+        command.name.size > 0) {
         size = command.name.size < VXC_SLOW_NAME_SIZE ? command.name.size : VXC_SLOW_NAME_SIZE;
         memcpy(name, command.name.data, size);
     }

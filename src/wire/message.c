@@ -19,17 +19,49 @@ enum kind_of {
 #undef M
 };
 
-/* A request has a row in VXC_MESSAGE_LEVELS; what is none needs no right. */
-enum right_of {
-#define L(name, level) RIGHT_OF_##name = VXC_LEVEL_BIT(VXC_LEVEL_##level),
-    VXC_MESSAGE_LEVELS(L)
-#undef L
+#define R(NAME, name, OP, arguments) S(NAME, OP)
+#define C(NAME, name, arguments)     S(NAME, NAME)
+
+#define S(NAME, OP) [VXC_KIND_##NAME] = VXC_OP_##OP,
+const uint16_t vxc_request_ops[VXC_KIND_NUMBERS] = {VXC_REQUEST_MAP(C, R, S, A)};
+#undef S
+
+/* The permission of each operation, and from it that of each request. */
+enum {
+#define X(NAME, number, text, OBJECT, PERMISSION, ...)                                             \
+    PERMISSION_OF_##NAME = VXC_PERMISSION_##PERMISSION,
+#include "base/operation.def"
+#undef X
+    PERMISSION_OF_COUNTER_COMPARE_AND_SET = PERMISSION_OF_COUNTER_CAS,
+    PERMISSION_OF_LOCK_GET = PERMISSION_OF_LOCK_INFO,
+#define S(NAME, OP) RIGHT_OF_##NAME = PERMISSION_OF_##OP,
+    VXC_REQUEST_MAP(C, R, S, A)
+#undef S
 };
-#define RIGHT_READ(name)   RIGHT_OF_##name
-#define RIGHT_WRITE(name)  RIGHT_OF_##name
-#define RIGHT_REPLY(name)  0
-#define RIGHT_EVENT(name)  0
-#define RIGHT_RECORD(name) 0
+#undef C
+#undef R
+
+#define RIGHT_READ(NAME)   RIGHT_OF_##NAME
+#define RIGHT_WRITE(NAME)  RIGHT_OF_##NAME
+#define RIGHT_REPLY(NAME)  0
+#define RIGHT_EVENT(NAME)  0
+#define RIGHT_RECORD(NAME) 0
+
+/* Every field of a regular request has an argument. */
+#define F(owner, TYPE, name) 0,
+#define A(field, argument)   0,
+#define S(NAME, OP)
+#define R(NAME, name, OP, arguments) C(NAME, name, arguments)
+#define C(NAME, name, ...)                                                                         \
+    static_assert(sizeof((char[]){__VA_ARGS__ 0}) ==                                               \
+                      sizeof((char[]){VXC_FIELDS_##name(F, name) 0}),                              \
+                  #name ": a field has no argument");
+VXC_REQUEST_MAP(C, R, S, A)
+#undef C
+#undef R
+#undef S
+#undef A
+#undef F
 
 /* Each list ends with a row that is not counted, because a list may be empty. */
 #define F(owner, TYPE, name) {#name, VXC_TYPE_##TYPE, offsetof(struct vxc_msg_##owner, name)},
@@ -43,7 +75,7 @@ VXC_MESSAGE_MAP(M)
 
 #define M(kind, NAME, name, role, reply)                                                           \
     {(kind),          #name,                                                                       \
-     VXC_ROLE_##role, RIGHT_##role(name),                                                          \
+     VXC_ROLE_##role, RIGHT_##role(NAME),                                                          \
      KIND_OF_##reply, sizeof fields_of_##name / sizeof fields_of_##name[0] - 1,                    \
      fields_of_##name},
 static const struct vxc_message_schema schemas[] = {VXC_MESSAGE_MAP(M)};
@@ -79,21 +111,6 @@ bool vxc_message_is_read(uint16_t kind)
     const struct vxc_message_schema *schema = vxc_message_schema(kind);
 
     return schema != NULL && schema->role == VXC_ROLE_READ;
-}
-
-bool vxc_message_is_local(uint16_t kind)
-{
-    switch (kind) {
-    case VXC_KIND_PING:
-    case VXC_KIND_STATUS:
-    case VXC_KIND_MEMBER_LIST:
-    case VXC_KIND_SNAPSHOT_GET: /* of the node's own file */
-    case VXC_KIND_SNAPSHOT_READ:
-    case VXC_KIND_SNAPSHOT_END:
-        return true;
-    default:
-        return false;
-    }
 }
 
 bool vxc_message_is_request(uint16_t kind)

@@ -5,16 +5,14 @@
  *
  * Decoded slices and lists borrow from the payload. Lists are validated by decode (every length
  * checked, counts bounded by the bytes that are there) and walked with the iterators of codec.h and
- * operations.h; nothing is allocated. To add a message: a row and a list of fields in message.def,
- * a row in tests/vectors/semantics.def, a vector in tests/vectors/cases.c; then
- * tests/vectors/generate.
+ * operations.h; nothing is allocated. docs/contributing.md describes how to add a message.
  */
 #ifndef VXC_WIRE_MESSAGE_H
 #define VXC_WIRE_MESSAGE_H
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/right.h"
+#include "base/operation.h"
 #include "wire/codec.h"
 #include "wire/message.def"
 
@@ -27,6 +25,10 @@ enum vxc_message_kind {
 #undef M
         VXC_KIND_PEER_LAST = 399, /* of what nodes say to each other, now or ever */
 };
+
+/* Two calls are not named after their operations. */
+#define VXC_OP_COUNTER_COMPARE_AND_SET VXC_OP_COUNTER_CAS
+#define VXC_OP_LOCK_GET                VXC_OP_LOCK_INFO
 
 #define F(owner, TYPE, name) vxc_field_##TYPE name;
 #define M(kind, NAME, name, role, reply)                                                           \
@@ -98,9 +100,23 @@ const struct vxc_message_schema *vxc_message_schema(uint16_t kind); /* NULL when
 /* The kind is one of this release, with this role. */
 bool vxc_message_is_read(uint16_t kind);
 bool vxc_message_is_request(uint16_t kind);
-/* True for the reads that a node in any role serves. */
-bool vxc_message_is_local(uint16_t kind);
 const struct vxc_message_schema *vxc_message_schemas(size_t *count);
+
+enum { VXC_KIND_NUMBERS = VXC_KIND_PEER_LAST + 1 };
+
+extern const uint16_t vxc_request_ops[VXC_KIND_NUMBERS];
+
+/* The operation of a request; 0 for any other kind. */
+static inline uint16_t vxc_message_op(uint16_t kind)
+{
+    return kind < VXC_KIND_NUMBERS ? vxc_request_ops[kind] : 0;
+}
+
+/* Whether the kind is a request whose operation has one of these traits. */
+static inline bool vxc_message_has(uint16_t kind, unsigned traits)
+{
+    return (vxc_op_table[vxc_message_op(kind)].traits & traits) != 0;
+}
 
 /* Absent for UINT64_MAX. */
 static inline vxc_field_OPT_U64 vxc_optional_number(uint64_t number)

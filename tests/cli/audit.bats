@@ -23,7 +23,9 @@ logged() { # PATTERN
 
 @test "of a transaction only the branch that ran is logged" {
     exits 4 vxc txn - <<<'{"if": [{"counter": "c", "greater": 0}], "then": [{"op": "map clear", "map": "skipped"}],
-        "else": [{"op": "map clear", "map": "first"}, {"op": "set clear", "set": "second"}]}'
+        "else": [{"op": "map clear", "map": "first"}, {"op": "set clear", "set": "second"},
+                 {"op": "counter destroy", "counter": "third"}, {"op": "counter add", "counter": "third", "delta": 1}]}'
+    logged '.* what=counter_destroy name=third result=ok'
     logged '.* what=map_clear name=first result=ok namespace=""'
     logged '.* what=set_clear name=second result=ok'
     exits 1 grep name=skipped "$BATS_FILE_TMPDIR/node.log"

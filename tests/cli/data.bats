@@ -278,6 +278,24 @@ JSON
     exits 4 vxc txn - <<<'{"if":[{"set":"between","value":"k","exists":true,"absent":true}]}'
 }
 
+@test "txn: objects can be created and destroyed, and pages are rejected" {
+    vxc map put txn-old k v
+    vxc set add txn-old v
+    vxc counter add txn-old 7
+    exits 0 vxc txn - <<'JSON'
+{"then": [{"op": "map destroy", "map": "txn-old"}, {"op": "set destroy", "set": "txn-old"},
+          {"op": "counter destroy", "counter": "txn-old"}, {"op": "map create", "map": "txn-new"},
+          {"op": "set create", "set": "txn-new"}, {"op": "map put", "map": "txn-old", "key": "n", "value": "w"}]}
+JSON
+    jq -e '[.replies[:5][].found] | all' <<<"$output"
+    exits 0 vxc map keys txn-old -o json
+    jq -e 'length == 1' <<<"$output"
+    exits 1 vxc set contains txn-old v
+    exits 0 vxc set list -o json
+    jq -e 'any(.name == "txn-new") and all(.name != "txn-old")' <<<"$output"
+    exits 2 vxc txn - <<<'{"then": [{"op": "map keys", "map": "txn-old"}]}'
+}
+
 @test "txn: a member without effect is refused, with its line and what was meant" {
     exits 2 vxc txn - <<'JSON'
 {"then": [

@@ -260,6 +260,7 @@ static void a_delayed_write_costs_no_session_and_delays_no_other_delete(void **s
     struct world *w = *state;
     struct vxc_message put = message_of(VXC_KIND_MAP_PUT);
     struct vxc_message clear = message_of(VXC_KIND_MAP_CLEAR);
+    struct vxc_message legacy_remove = message_of(VXC_KIND_LEGACY_MAP_REMOVE);
     struct client writer, deleter;
 
     (void)open_session(w, &writer, PARKING);
@@ -271,6 +272,9 @@ static void a_delayed_write_costs_no_session_and_delays_no_other_delete(void **s
     assert_int_equal(w->replica.proposal_count, 0); /* neither the write nor an expiry */
     (void)client_send(&deleter, &clear);
     assert_int_equal(w->replica.proposal_count, 1);
+    legacy_remove.legacy_map_remove.map_name = put.map_put.map;
+    (void)client_send(&deleter, &legacy_remove);
+    assert_int_equal(w->replica.proposal_count, 2);
     w->replica.growth_waits = false;
     pass(w, 100);
     world_commit(w);

@@ -1,5 +1,4 @@
-/* Which operation a request becomes: every request kind from 100 up has one, or is answered
- * elsewhere. */
+/* Which operation a request becomes, and that message.def agrees with operation.def. */
 #include "gateway/gateway_internal.h"
 
 #include <setjmp.h>
@@ -8,30 +7,6 @@
 #include <stdlib.h>
 
 #include <cmocka.h>
-
-/* Answered by the gateway itself (src/gateway/session.c, record.c, gateway.c). */
-static bool has_no_operation(uint16_t kind)
-{
-    switch (kind) {
-    case VXC_KIND_HELLO:
-    case VXC_KIND_USE_NAMESPACE:
-    case VXC_KIND_SESSION_OPEN:
-    case VXC_KIND_SESSION_RESUME:
-    case VXC_KIND_SESSION_GET:
-    case VXC_KIND_STATUS:
-    case VXC_KIND_SNAPSHOT_BEGIN:
-    case VXC_KIND_SNAPSHOT_GET:
-    case VXC_KIND_SNAPSHOT_READ:
-    case VXC_KIND_SNAPSHOT_END:
-    case VXC_KIND_MEMBER_LIST:
-    case VXC_KIND_PEER_HELLO: /* between nodes */
-    case VXC_KIND_PEER_PROOF:
-    case VXC_KIND_PEER_DISCOVER:
-        return true;
-    default:
-        return vxc_membership_is_change(kind);
-    }
-}
 
 /* A request whose numeric choices are valid and whose texts are empty. */
 static struct vxc_message plain(uint16_t kind)
@@ -48,29 +23,67 @@ static struct vxc_message plain(uint16_t kind)
     return m;
 }
 
-static void every_request_has_an_operation(void **state)
+static void every_request_agrees_with_its_operation(void **state)
 {
     size_t count;
     const struct vxc_message_schema *all = vxc_message_schemas(&count);
     struct vxc_buffer scratch = {0};
 
     (void)state;
-    for (size_t i = 0; i < count; i++) {
-        struct vxc_message m = plain(all[i].kind);
+    for (const struct vxc_message_schema *schema = all; schema < all + count; schema++) {
+        const uint16_t op = vxc_message_op(schema->kind);
+        const uint16_t reply = schema->reply;
+        struct vxc_message m = plain(schema->kind);
+        struct vxc_command c;
+        const char *text = NULL;
+        const char *fault = NULL;
+
+        if (!vxc_message_is_request(schema->kind)) {
+            assert_int_equal(vxc_route(&m, &scratch, &c, &text), VXC_EKIND);
+            continue;
+        }
+        if (vxc_route(&m, &scratch, &c, &text) != 0 || reply == 0) {
+            fault = "has no command or no reply";
+        } else if (schema->right == 0) {
+            fault = "has no permission";
+        } else if (vxc_message_is_read(schema->kind) != vxc_op_is_query(op)) {
+            fault = "has a role that contradicts its effect";
+        } else if (reply == VXC_KIND_PAGE_REPLY && !vxc_op_does(op, VXC_EFFECT_SCAN)) {
+            fault = "returns a page, but its effect is not SCAN";
+        } else if (vxc_op_info(op)->nest == VXC_NEST_ANY && schema->kind >= VXC_KIND_ERROR_REPLY &&
+                   (reply < VXC_KIND_DONE_REPLY || reply > VXC_KIND_TRUTH_REPLY)) {
+            fault = "has a reply that a transaction cannot return";
+        }
+        if (fault != NULL) {
+            fail_msg("%s %s", schema->name, fault);
+        }
+    }
+    vxc_buffer_free(&scratch);
+}
+
+/* A grant for a prefix is compared with the first field. */
+static void a_request_about_an_object_begins_with_its_name(void **state)
+{
+    static const struct vxc_slice first = {(const uint8_t *)"first", 5};
+    size_t count;
+    const struct vxc_message_schema *all = vxc_message_schemas(&count);
+
+    (void)state;
+    for (const struct vxc_message_schema *schema = all; schema < all + count; schema++) {
+        const uint16_t op = vxc_message_op(schema->kind);
+        struct vxc_message m = plain(schema->kind);
         struct vxc_command c;
         const char *text = NULL;
 
-        if (all[i].kind < VXC_KIND_ERROR_REPLY || !vxc_message_is_request(all[i].kind) ||
-            has_no_operation(all[i].kind)) {
-            continue;
+        if ((vxc_op_is_on_data(op) || vxc_op_info(op)->object == VXC_OBJECT_LOCK) &&
+            schema->fields_count > 0 && schema->fields[0].type == VXC_TYPE_BYTES) {
+            memcpy((char *)&m.join + schema->fields[0].offset, &first, sizeof first);
+            assert_int_equal(vxc_route(&m, NULL, &c, &text), 0);
+            if (!vxc_slice_equal(c.name, first)) {
+                fail_msg("%s does not begin with the name", schema->name);
+            }
         }
-        if (vxc_route(&m, &scratch, &c, &text) != 0) {
-            fail_msg("%s has no operation", all[i].name);
-        }
-        assert_non_null(vxc_op_name(c.op));
-        assert_int_not_equal(all[i].reply, 0);
     }
-    vxc_buffer_free(&scratch);
 }
 
 static void fields_land_where_the_operation_reads_them(void **state)
@@ -138,13 +151,36 @@ static void transactions_take_data_operations_only(void **state)
     vxc_buffer_free(&scratch);
 }
 
+/* A list of one request without a payload. */
+static struct vxc_list list_of(uint16_t kind, uint8_t raw[6])
+{
+    memset(raw, 0, 6);
+    vxc_store_u16(raw, kind);
+    return (struct vxc_list){.count = 1, .raw = vxc_slice(raw, 6)};
+}
+
+static void the_format_is_also_checked_inside_a_transaction(void **state)
+{
+    struct vxc_message m = vxc_message_of(VXC_KIND_TRANSACTION);
+    uint8_t raw[2][6];
+
+    (void)state;
+    m.transaction.then_operations = list_of(VXC_KIND_MAP_PUT, raw[0]);
+    assert_null(vxc_route_format_error(&m, VXC_FORMAT_LISTS));
+    m.transaction.else_operations = list_of(VXC_KIND_LIMIT_SET, raw[1]);
+    assert_non_null(strstr(vxc_route_format_error(&m, VXC_FORMAT_DELTAS), "state format 3"));
+    assert_null(vxc_route_format_error(&m, VXC_FORMAT_ACCESS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_request_has_an_operation),
+        cmocka_unit_test(every_request_agrees_with_its_operation),
+        cmocka_unit_test(a_request_about_an_object_begins_with_its_name),
         cmocka_unit_test(fields_land_where_the_operation_reads_them),
         cmocka_unit_test(choices_out_of_range_are_refused_with_a_text),
         cmocka_unit_test(transactions_take_data_operations_only),
+        cmocka_unit_test(the_format_is_also_checked_inside_a_transaction),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
