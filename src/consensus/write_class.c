@@ -34,6 +34,7 @@ enum vxc_write_class vxc_write_class_of(const struct vxc_command *command)
     case VXC_OP_NAMESPACE_ENSURE: /* without a name, it orders a session's resume in the log */
         return command->name.size == 0 ? VXC_WRITE_HOUSEKEEPING : VXC_WRITE_GROWTH;
     case VXC_OP_TRANSACTION:
+    case VXC_OP_STATE_SYNC:
         return command->value.size + command->expect.size == 0 || list_grows(command->value) ||
                        list_grows(command->expect)
                    ? VXC_WRITE_GROWTH

@@ -1,5 +1,6 @@
 /* Which operation a request becomes, and that message.def agrees with operation.def. */
 #include "gateway/gateway_internal.h"
+#include "wire/operations.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -172,6 +173,40 @@ static void the_format_is_also_checked_inside_a_transaction(void **state)
     assert_null(vxc_route_format_error(&m, VXC_FORMAT_ACCESS));
 }
 
+static enum vxc_write_class class_of_sync(const struct vxc_sync_operation *operations, size_t count)
+{
+    static struct vxc_gateway gateway;
+    struct vxc_buffer raw = {0};
+    struct vxc_msg_state_sync sync = {0};
+    struct vxc_command c;
+    const char *text = NULL;
+    enum vxc_write_class write_class;
+
+    for (size_t i = 0; i < count; i++) {
+        assert_int_equal(vxc_sync_encode(&operations[i], &raw), 0);
+    }
+    sync.operations = (struct vxc_list){(uint32_t)count, vxc_buffer_slice(&raw)};
+    assert_int_equal(vxc_sync_route(&gateway, &sync, &c, &text), 0);
+    write_class = vxc_write_class_of(&c);
+    vxc_buffer_free(&gateway.scratch);
+    vxc_buffer_free(&raw);
+    return write_class;
+}
+
+static void a_state_sync_that_only_deletes_is_allowed_on_a_full_disk(void **state)
+{
+    const struct vxc_slice name = vxc_slice_of_string("name");
+    const struct vxc_sync_operation operations[] = {
+        {.tag = VXC_SYNC_MAP_DELETED, .map_deleted = {name}},
+        {.tag = VXC_SYNC_MULTIMAP_KEY_CLEARED, .multimap_key_cleared = {name, name}},
+        {.tag = VXC_SYNC_COUNTER_UPDATED, .counter_updated = {name, 1}},
+    };
+
+    (void)state;
+    assert_int_equal(class_of_sync(operations, 2), VXC_WRITE_REMOVAL);
+    assert_int_equal(class_of_sync(operations, 3), VXC_WRITE_GROWTH);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +216,7 @@ int main(void)
         cmocka_unit_test(choices_out_of_range_are_refused_with_a_text),
         cmocka_unit_test(transactions_take_data_operations_only),
         cmocka_unit_test(the_format_is_also_checked_inside_a_transaction),
+        cmocka_unit_test(a_state_sync_that_only_deletes_is_allowed_on_a_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
