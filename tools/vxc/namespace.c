@@ -2,47 +2,21 @@
 
 #include "base/error.h"
 #include "tools/vxc/text/text.h"
+#include "wire/message.h"
 
 #include <stdlib.h>
 
 #define SUGGESTED_FROM_MAX 64u   /* names that a mistyped one is compared with */
 #define CURSOR_SIZE_MAX    4096u /* bytes */
 
-static bool is_word(const char *word, const char *const *words)
-{
-    while (*words != NULL && strcmp(word, *words) != 0) {
-        words++;
-    }
-    return *words != NULL;
-}
-
-/* The command only reads or removes. */
+/* The command only reads or removes, so it must not create the namespace. */
 static bool only_looks(const struct vxc_cli *cli)
 {
-    static const char *const looking[] = {/* look */ "get",
-                                          "contains",
-                                          "contains-key",
-                                          "contains-value",
-                                          "contains-entry",
-                                          "size",
-                                          "key-size",
-                                          "keys",
-                                          "values",
-                                          "entries",
-                                          "list",
-                                          "info",
-                                          "export",
-                                          /* take away */ "remove",
-                                          "remove-if",
-                                          "remove-key",
-                                          "replace",
-                                          "replace-if",
-                                          "clear",
-                                          "destroy",
-                                          "release",
-                                          NULL};
+    const struct vxc_cli_command *c = cli->command;
 
-    return is_word(cli->command->name, looking);
+    return c->only_reads ||
+           vxc_op_does(vxc_message_op((uint16_t)c->operation),
+                       VXC_EFFECTS_READ | VXC_EFFECTS_DELETE | VXC_EFFECTS_REPLACE);
 }
 
 /* ---- is it there? ---- */

@@ -262,13 +262,6 @@ static int fail_entry(struct offline *o, uint64_t index, int code, const char *w
                         o->log_path, index, what);
 }
 
-static bool is_internal(uint16_t op)
-{
-    return op == VXC_OP_BOOTSTRAP || op == VXC_OP_CHECKPOINT || op == VXC_OP_MEMBER_SET ||
-           op == VXC_OP_MEMBER_FORGET || op == VXC_OP_UPGRADE || op == VXC_OP_SITE_SET ||
-           op == VXC_OP_FAILOVER || op == VXC_OP_TOPOLOGY_SET;
-}
-
 /* Appends the command as a JSON object, with the name of its namespace if the state is open. */
 static int describe(struct offline *o, const struct vxc_command *command, struct vxc_buffer *out)
 {
@@ -304,7 +297,8 @@ static int show_commands(struct offline *o, const struct vxc_log_entry *entry, u
         rv = vxc_entry_next(&rest, &bytes);
         rv = rv != VXC_OK ? rv : vxc_command_decode(bytes, &command);
         rv = rv != VXC_OK ? rv : describe(o, &command, &described);
-        if (rv == VXC_OK && !(o->only_writes && is_internal(command.op))) {
+        if (rv == VXC_OK &&
+            !(o->only_writes && (vxc_op_info(command.op)->traits & VXC_TRAIT_INTERNAL) != 0)) {
             show_line(o, entry, "command", &head, i, vxc_buffer_slice(&described));
             (*left)--;
         }

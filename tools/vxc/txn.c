@@ -15,6 +15,7 @@
 #include "tools/vxc/namespace.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/text/txn_text.h"
+#include "wire/message.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -33,9 +34,7 @@ static int put_reply(struct vxc_buffer *out, const struct vxc_request *call,
         return rv != VXC_OK ? rv : vxc_buffer_put_u8(out, '}');
     }
     const bool counts =
-        call->operation == VXC_CALL_MAP_SIZE || call->operation == VXC_CALL_SET_SIZE ||
-        call->operation == VXC_CALL_MAP_CLEAR || call->operation == VXC_CALL_SET_CLEAR ||
-        call->operation == VXC_CALL_COUNTER_GET || call->operation == VXC_CALL_COUNTER_ADD;
+        vxc_message_schema((uint16_t)call->operation)->reply == VXC_KIND_NUMBER_REPLY;
     const int size =
         counts ? snprintf(text, sizeof text, "{\"number\":%" PRId64 "}", reply->number)
                : snprintf(text, sizeof text, "{\"found\":%s}", reply->found ? "true" : "false");
@@ -76,17 +75,9 @@ static int show(struct vxc_txn *t, struct vxc_reply *reply, bool nowhere)
 /* A transaction of nothing but reads makes no namespace either (namespace.h). */
 static bool only_looks(const struct vxc_txn *t)
 {
-    static const int reads[] = {VXC_CALL_MAP_GET,      VXC_CALL_MAP_CONTAINS, VXC_CALL_MAP_SIZE,
-                                VXC_CALL_SET_CONTAINS, VXC_CALL_SET_SIZE,     VXC_CALL_COUNTER_GET};
-
     for (size_t branch = 0; branch < 2; branch++) {
         for (size_t i = 0; i < t->counts[branch]; i++) {
-            size_t r = 0;
-            while (r < sizeof reads / sizeof reads[0] &&
-                   reads[r] != t->calls[branch][i].operation) {
-                r++;
-            }
-            if (r == sizeof reads / sizeof reads[0]) {
+            if (!vxc_message_is_read((uint16_t)t->calls[branch][i].operation)) {
                 return false;
             }
         }

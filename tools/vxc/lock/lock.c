@@ -292,6 +292,7 @@ const struct vxc_cli_command vxc_lock_commands[] = {
                 "vxc lock release deploy \"$handle\"",
      .args_min = 2,
      .args_max = 2,
+     .operation = VXC_CALL_LOCK_RELEASE,
      .run = run_release},
     {.name = "destroy",
      .arguments = "LOCK",

@@ -6,6 +6,7 @@
 #include "tools/vxc/text/json_place.h"
 #include "tools/vxc/text/remedy.h"
 #include "tools/vxc/text/text.h"
+#include "wire/message.h"
 
 #include <stdlib.h>
 
@@ -262,8 +263,11 @@ static const struct vxc_cli_command *find_operation(const char *op,
     }
     *family = vxc_family_find(name);
     found = vxc_command_find(*family, op + size + 1);
-    /* Pages do not fit a transaction. */
-    return found == NULL || found->operation == 0 || found->show >= VXC_SHOW_KEYS ? NULL : found;
+    if (found == NULL) {
+        return NULL;
+    }
+    return vxc_op_info(vxc_message_op((uint16_t)found->operation))->nest == VXC_NEST_ANY ? found
+                                                                                         : NULL;
 }
 
 /* The names of the member that an argument of the command becomes: as text or number, and as base64
