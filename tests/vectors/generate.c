@@ -2,7 +2,8 @@
  * files are what would be made:
  *
  *     generate write ROOT    writes tests/vectors/v1.txt, tests/vectors/v1-edges.txt, the marked
- *                            sections of docs/protocol.md and the seed corpora of tests/fuzz/corpus
+ *                            sections of docs/protocol.md and Kind.java, and the seed corpora of
+ *                            tests/fuzz/corpus
  *     generate check ROOT    compares (all but the corpora); 1 when a file is not current
  */
 #include "cases.h"
@@ -147,16 +148,19 @@ static bool begins_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* What stands between "<!-- begin NAME -->" and "<!-- end NAME -->" is made anew. */
-static void print_document(FILE *out, const char *old)
+/* What stands between the comments "begin NAME" and "end NAME" is made anew. */
+static void print_document(FILE *out, const char *old, const char *comment)
 {
-    static const char begin[] = "<!-- begin ";
+    char begin[32];
+    char end[32];
 
+    (void)snprintf(begin, sizeof begin, "%s begin ", comment);
+    (void)snprintf(end, sizeof end, "%s end ", comment);
     while (*old != '\0') {
         bool made = begins_with(old, begin);
         char name[64] = "";
         if (made) {
-            (void)sscanf(old + sizeof begin - 1, "%63[^ ]", name); /* no name is an unknown one */
+            (void)sscanf(old + strlen(begin), "%63s", name); /* no name is an unknown one */
         }
         copy_line(out, &old);
         if (!made) {
@@ -164,9 +168,9 @@ static void print_document(FILE *out, const char *old)
         }
         if (!print_table(out, name)) {
             errno = ENOENT;
-            fail("docs/protocol.md asks for a table", name);
+            fail("a marker asks for the table", name);
         }
-        while (*old != '\0' && !begins_with(old, "<!-- end ")) {
+        while (*old != '\0' && !begins_with(old, end)) {
             old = strchr(old, '\n') == NULL ? "" : strchr(old, '\n') + 1;
         }
     }
@@ -394,9 +398,9 @@ static struct file_text made_by(void (*print)(FILE *out))
     return text;
 }
 
-static struct file_text made_document(const char *root)
+static struct file_text made_document(const char *root, const char *name, const char *comment)
 {
-    char *path = path_of(root, "docs/protocol.md");
+    char *path = path_of(root, name);
     struct file_text old = read_file(path);
     struct file_text text = {NULL, 0};
     FILE *out = open_memstream(&text.data, &text.size);
@@ -404,7 +408,7 @@ static struct file_text made_document(const char *root)
     if (out == NULL) {
         fail("allocate for", path);
     }
-    print_document(out, old.data);
+    print_document(out, old.data, comment);
     if (fclose(out) != 0) {
         fail("cannot make", path);
     }
@@ -415,6 +419,8 @@ static struct file_text made_document(const char *root)
 
 int main(int argc, char **argv)
 {
+    static const char manual[] = "docs/protocol.md";
+    static const char java[] = "src/vertx/vxc-client/src/main/java/io/bop/vxc/wire/Kind.java";
     bool check = argc == 3 && strcmp(argv[1], "check") == 0;
     bool current = true;
 
@@ -424,7 +430,8 @@ int main(int argc, char **argv)
     }
     current &= settle(check, argv[2], "tests/vectors/v1.txt", made_by(print_vectors));
     current &= settle(check, argv[2], "tests/vectors/v1-edges.txt", made_by(print_edges));
-    current &= settle(check, argv[2], "docs/protocol.md", made_document(argv[2]));
+    current &= settle(check, argv[2], manual, made_document(argv[2], manual, "<!--"));
+    current &= settle(check, argv[2], java, made_document(argv[2], java, "    //"));
     if (!check) {
         write_corpora(argv[2]);
     }

@@ -135,6 +135,91 @@ static void print_errors(FILE *out)
 #include "base/error.def"
 }
 
+/* ---- the constants of Kind.java ---- */
+
+enum { JAVA_COLUMNS = 120, JAVA_ROW_SIZE = 1024 };
+
+static void format_java_fields(const struct vxc_message_schema *schema, char text[JAVA_ROW_SIZE])
+{
+    static const char *const types[] = {[VXC_TYPE_U8] = "U8",
+                                        [VXC_TYPE_U16] = "U16",
+                                        [VXC_TYPE_U32] = "U32",
+                                        [VXC_TYPE_U64] = "U64",
+                                        [VXC_TYPE_I64] = "I64",
+                                        [VXC_TYPE_BOOL] = "BOOL",
+                                        [VXC_TYPE_CODE] = "CODE",
+                                        [VXC_TYPE_BYTES] = "BYTES",
+                                        [VXC_TYPE_OPT_BYTES] = "OPT_BYTES",
+                                        [VXC_TYPE_OPT_U64] = "OPT_U64",
+                                        [VXC_TYPE_ITEMS] = "ITEMS",
+                                        [VXC_TYPE_PAIRS] = "PAIRS",
+                                        [VXC_TYPE_MULTI] = "MULTI",
+                                        [VXC_TYPE_MESSAGES] = "MESSAGES",
+                                        [VXC_TYPE_OPERATIONS] = "OPERATIONS"};
+
+    text[0] = '\0';
+    for (size_t i = 0; i < schema->fields_count; i++) {
+        const size_t used = strlen(text);
+
+        (void)snprintf(text + used, JAVA_ROW_SIZE - used, "%s%s:%s", i > 0 ? " " : "",
+                       schema->fields[i].name, types[schema->fields[i].type]);
+    }
+}
+
+static void print_java_kind(FILE *out, uint16_t kind, const char *name, const char *role,
+                            char separator)
+{
+    const struct vxc_message_schema *schema = vxc_message_schema(kind);
+    char fields[JAVA_ROW_SIZE];
+    char tail[64];
+    const char *rest = fields;
+    int column = fprintf(out, "    %s(%u, %s, ", name, kind, role);
+
+    column += schema->reply == 0 ? fprintf(out, "null,")
+                                 : fprintf(out, "\"%s\",", vxc_message_schema(schema->reply)->name);
+    format_java_fields(schema, fields);
+    (void)snprintf(tail, sizeof tail, "\"%s%s%s)%c",
+                   vxc_message_has(kind, VXC_TRAIT_LOCAL) ? ", LOCAL" : "",
+                   vxc_message_has(kind, VXC_TRAIT_REPEATABLE) ? ", REPEATABLE" : "",
+                   vxc_message_has(kind, VXC_TRAIT_MEMBERSHIP) ? ", MEMBERSHIP" : "", separator);
+    if ((size_t)column + 2 + strlen(fields) + strlen(tail) <= JAVA_COLUMNS) {
+        fprintf(out, " \"%s%s\n", fields, tail);
+        return;
+    }
+    for (const char *plus = "";; plus = "+ ") {
+        const size_t width = JAVA_COLUMNS - strlen("            \"") - strlen(plus);
+        size_t size = width - 1;
+
+        fprintf(out, "\n            %s\"", plus);
+        if (strlen(rest) + strlen(tail) <= width) {
+            break;
+        }
+        while (size > strlen(rest) || rest[size - 1] != ' ') {
+            size--;
+        }
+        fprintf(out, "%.*s\"", (int)size, rest);
+        rest += size;
+    }
+    fprintf(out, "%s%s\n", rest, tail);
+}
+
+static void print_java_kinds(FILE *out)
+{
+    static const struct {
+        uint16_t kind;
+        const char *name, *role;
+    } rows[] = {
+#define M(kind, NAME, name, role, reply) {kind, #NAME, #role},
+        VXC_MESSAGE_MAP(M)
+#undef M
+    };
+    const size_t count = sizeof rows / sizeof rows[0];
+
+    for (size_t i = 0; i < count; i++) {
+        print_java_kind(out, rows[i].kind, rows[i].name, rows[i].role, i + 1 < count ? ',' : ';');
+    }
+}
+
 bool print_table(FILE *out, const char *name)
 {
     if (strcmp(name, "legacy-requests") == 0) {
@@ -159,6 +244,8 @@ bool print_table(FILE *out, const char *name)
         print_operations(out);
     } else if (strcmp(name, "errors") == 0) {
         print_errors(out);
+    } else if (strcmp(name, "kinds") == 0) {
+        print_java_kinds(out);
     } else {
         return false;
     }

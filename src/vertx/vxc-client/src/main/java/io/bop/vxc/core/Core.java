@@ -8,6 +8,7 @@ import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
 import io.bop.vxc.wire.Pair;
+import io.bop.vxc.wire.Trait;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -377,8 +378,8 @@ public final class Core {
     // ---- work ----
 
     public void submit(Call call, long nowMs) {
-        boolean read = Operations.isRead(call.kind);
-        boolean writes = !read && !Operations.isOfMembers(call.kind);
+        boolean read = call.kind.isRepeatable();
+        boolean writes = !read && !call.kind.has(Trait.MEMBERSHIP);
         VxcException rejection = writes ? session.writeRejection() : null;
         if (rejection != null) {
             call.failed(isDenied() ? denial.reason() : rejection);

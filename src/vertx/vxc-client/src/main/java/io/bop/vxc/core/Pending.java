@@ -4,6 +4,7 @@ import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Frame;
 import io.bop.vxc.wire.Kind;
+import io.bop.vxc.wire.Trait;
 
 /** A call that has not ended. */
 final class Pending {
@@ -41,7 +42,7 @@ final class Pending {
         this.kind = call.kind;
         this.sequence = sequence;
         this.deadlineMs = deadlineMs;
-        this.read = Operations.isRead(kind);
+        this.read = kind.isRepeatable();
         this.anyNode = read && (call.stale || kind == Kind.STATUS);
         // Closing a session twice closes it once.
         this.repeatable = read || sequence != 0 || kind == Kind.SESSION_CLOSE;
@@ -54,7 +55,7 @@ final class Pending {
 
     /** Whether a successful response proves that a primary with a quorum has received the request. */
     boolean renewsLease() {
-        return !anyNode && !Operations.needsNoQuorum(kind);
+        return !anyNode && !kind.has(Trait.LOCAL) && kind != Kind.SITE_FAILOVER;
     }
 
     VxcException outOfMemory(String step, boolean sent, OutOfMemoryError cause) {

@@ -4,6 +4,7 @@ import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Kind;
 import io.bop.vxc.wire.Message;
+import io.bop.vxc.wire.Trait;
 import java.util.EnumSet;
 import java.util.Set;
 
@@ -141,7 +142,7 @@ final class Refusals {
                 }
                 break;
             case EBUSY: // what it means to a change of the membership is for its caller to read
-                if (Operations.isOfMembers(p.kind)) {
+                if (p.kind.has(Trait.MEMBERSHIP)) {
                     fail(p, error, text);
                 } else {
                     p.busyText = text;

@@ -5,16 +5,22 @@ import static io.bop.vxc.wire.Role.READ;
 import static io.bop.vxc.wire.Role.RECORD;
 import static io.bop.vxc.wire.Role.REPLY;
 import static io.bop.vxc.wire.Role.WRITE;
+import static io.bop.vxc.wire.Trait.LOCAL;
+import static io.bop.vxc.wire.Trait.MEMBERSHIP;
+import static io.bop.vxc.wire.Trait.REPEATABLE;
 
+import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 
 /**
- * The message kinds of the protocol, each with its number, role, usual reply and fields.
+ * The message kinds of the protocol, each with its number, role, usual reply, fields and traits.
  *
- * <p>This is a copy of {@code src/wire/message.def}. {@code KindTest} compares the two and reports any row that
- * differs.
+ * <p>{@code tests/vectors/generate.c} writes the constants from {@code src/wire/message.def} and
+ * {@code src/base/operation.def}. Do not edit them.
  */
 public enum Kind {
+    // begin kinds
     JOIN(1, WRITE, "join_reply", "node_id:BYTES"),
     JOIN_REPLY(2, REPLY, null, "code:CODE connection_id:U64"),
     LEAVE(3, WRITE, "leave_reply", "node_id:BYTES"),
@@ -57,27 +63,23 @@ public enum Kind {
     LOCK_SYNC_REPLY(40, REPLY, null, "code:CODE synchronized_locks:ITEMS failed_locks:ITEMS"),
     CREATE_MULTIMAP(41, WRITE, "create_multimap_reply", "name:BYTES"),
     CREATE_MULTIMAP_REPLY(42, REPLY, null, "code:CODE multimap_name:BYTES"),
-    LEGACY_MULTIMAP_PUT(43, WRITE, "legacy_multimap_put_reply",
-            "multimap_name:BYTES key:BYTES value:BYTES"),
+    LEGACY_MULTIMAP_PUT(43, WRITE, "legacy_multimap_put_reply", "multimap_name:BYTES key:BYTES value:BYTES"),
     LEGACY_MULTIMAP_PUT_REPLY(44, REPLY, null, "code:CODE"),
     LEGACY_MULTIMAP_GET(45, READ, "legacy_multimap_get_reply", "multimap_name:BYTES key:BYTES"),
     LEGACY_MULTIMAP_GET_REPLY(46, REPLY, null, "code:CODE values:ITEMS"),
     LEGACY_MULTIMAP_REMOVE(47, WRITE, "legacy_multimap_remove_reply", "multimap_name:BYTES key:BYTES"),
     LEGACY_MULTIMAP_REMOVE_REPLY(48, REPLY, null, "code:CODE"),
-    MULTIMAP_REMOVE_VALUE(49, WRITE, "multimap_remove_value_reply",
-            "multimap_name:BYTES key:BYTES value:BYTES"),
+    MULTIMAP_REMOVE_VALUE(49, WRITE, "multimap_remove_value_reply", "multimap_name:BYTES key:BYTES value:BYTES"),
     MULTIMAP_REMOVE_VALUE_REPLY(50, REPLY, null, "code:CODE"),
     LEGACY_MULTIMAP_SIZE(51, READ, "legacy_multimap_size_reply", "multimap_name:BYTES"),
     LEGACY_MULTIMAP_SIZE_REPLY(52, REPLY, null, "code:CODE size:U64"),
-    LEGACY_MULTIMAP_KEY_SIZE(53, READ, "legacy_multimap_key_size_reply",
-            "multimap_name:BYTES key:BYTES"),
+    LEGACY_MULTIMAP_KEY_SIZE(53, READ, "legacy_multimap_key_size_reply", "multimap_name:BYTES key:BYTES"),
     LEGACY_MULTIMAP_KEY_SIZE_REPLY(54, REPLY, null, "code:CODE size:U64"),
     LEGACY_CONTAINS_KEY(55, READ, "legacy_contains_key_reply", "multimap_name:BYTES key:BYTES"),
     LEGACY_CONTAINS_KEY_REPLY(56, REPLY, null, "code:CODE contains:BOOL"),
     LEGACY_CONTAINS_VALUE(57, READ, "legacy_contains_value_reply", "multimap_name:BYTES value:BYTES"),
     LEGACY_CONTAINS_VALUE_REPLY(58, REPLY, null, "code:CODE contains:BOOL"),
-    LEGACY_CONTAINS_ENTRY(59, READ, "legacy_contains_entry_reply",
-            "multimap_name:BYTES key:BYTES value:BYTES"),
+    LEGACY_CONTAINS_ENTRY(59, READ, "legacy_contains_entry_reply", "multimap_name:BYTES key:BYTES value:BYTES"),
     LEGACY_CONTAINS_ENTRY_REPLY(60, REPLY, null, "code:CODE contains:BOOL"),
     LEGACY_KEYS(61, READ, "legacy_keys_reply", "multimap_name:BYTES"),
     LEGACY_KEYS_REPLY(62, REPLY, null, "code:CODE keys:ITEMS"),
@@ -89,7 +91,7 @@ public enum Kind {
     LEGACY_CLEAR_REPLY(68, REPLY, null, "code:CODE"),
     LEGACY_ERROR(69, REPLY, null, "code:CODE error:BYTES"),
     LEADER_REDIRECT(70, REPLY, null, "code:CODE leader_address:OPT_BYTES"),
-    PING(71, READ, "pong", ""),
+    PING(71, READ, "pong", "", LOCAL),
     PONG(72, REPLY, null, ""),
     STATE_SYNC(73, WRITE, "state_sync_ack", "sync_id:U64 operations:OPERATIONS"),
     STATE_SYNC_ACK(74, REPLY, null, "code:CODE sync_id:U64"),
@@ -104,23 +106,20 @@ public enum Kind {
             "version_min:U8 version_max:U8 features:U64 client_name:BYTES namespace_name:BYTES token:BYTES "
             + "max_staleness_ms:U32"),
     HELLO_REPLY(111, REPLY, null,
-            "version:U8 features:U64 node_id:U64 cluster_id:BYTES connection_id:U64 "
-            + "server_version:BYTES primary:BOOL primary_address:BYTES frame_size_max:U64 "
-            + "refusal:BYTES user:BYTES levels:U8 epoch:U64 site:BYTES"),
+            "version:U8 features:U64 node_id:U64 cluster_id:BYTES connection_id:U64 server_version:BYTES primary:BOOL "
+            + "primary_address:BYTES frame_size_max:U64 refusal:BYTES user:BYTES levels:U8 epoch:U64 site:BYTES"),
     USE_NAMESPACE(112, WRITE, "done_reply", "namespace_name:BYTES"),
     NAMESPACE_LIST(113, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     SESSION_OPEN(120, WRITE, "session_reply", "timeout_ms:U32 name:BYTES close_grace_ms:U32"),
-    SESSION_REPLY(121, REPLY, null,
-            "index:U64 session:U64 secret:BYTES timeout_ms:U32 resumed:BOOL resync:BOOL"),
-    SESSION_RESUME(122, WRITE, "session_reply",
-            "session:U64 secret:BYTES last_event_index:U64 close_grace_ms:U32"),
+    SESSION_REPLY(121, REPLY, null, "index:U64 session:U64 secret:BYTES timeout_ms:U32 resumed:BOOL resync:BOOL"),
+    SESSION_RESUME(122, WRITE, "session_reply", "session:U64 secret:BYTES last_event_index:U64 close_grace_ms:U32"),
     SESSION_CLOSE(123, WRITE, "done_reply", ""),
     SESSION_LIST(124, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     SESSION_GET(125, READ, "value_reply", "session:U64"),
     SESSION_INFO(126, RECORD, null,
-            "session:U64 name:BYTES namespace_name:BYTES timeout_ms:U32 legacy:BOOL node_id:BYTES "
-            + "opened_index:U64 locks_held:U64 locks_waiting:U64 registrations:U64 watches:U64 "
-            + "connected:BOOL idle_ms:U64 address:BYTES user:BYTES"),
+            "session:U64 name:BYTES namespace_name:BYTES timeout_ms:U32 legacy:BOOL node_id:BYTES opened_index:U64 "
+            + "locks_held:U64 locks_waiting:U64 registrations:U64 watches:U64 connected:BOOL idle_ms:U64 address:BYTES "
+            + "user:BYTES"),
     SESSION_EXPIRE(127, WRITE, "truth_reply", "session:U64"),
     MAP_GET(130, READ, "value_reply", "map:BYTES key:BYTES"),
     MAP_CONTAINS(131, READ, "truth_reply", "map:BYTES key:BYTES"),
@@ -129,12 +128,10 @@ public enum Kind {
     MAP_REMOVE(134, WRITE, "value_reply", "map:BYTES key:BYTES want_old:BOOL"),
     MAP_REMOVE_IF(135, WRITE, "truth_reply", "map:BYTES key:BYTES expected:BYTES"),
     MAP_REPLACE(136, WRITE, "value_reply", "map:BYTES key:BYTES value:BYTES ttl_ms:U64"),
-    MAP_REPLACE_IF(137, WRITE, "truth_reply",
-            "map:BYTES key:BYTES expected:BYTES value:BYTES ttl_ms:U64"),
+    MAP_REPLACE_IF(137, WRITE, "truth_reply", "map:BYTES key:BYTES expected:BYTES value:BYTES ttl_ms:U64"),
     MAP_SIZE(138, READ, "number_reply", "map:BYTES"),
     MAP_CLEAR(139, WRITE, "number_reply", "map:BYTES"),
-    MAP_SCAN(140, READ, "page_reply",
-            "map:BYTES what:U8 cursor:OPT_BYTES limit_rows:U32 limit_bytes:U32"),
+    MAP_SCAN(140, READ, "page_reply", "map:BYTES what:U8 cursor:OPT_BYTES limit_rows:U32 limit_bytes:U32"),
     MAP_DESTROY(141, WRITE, "truth_reply", "map:BYTES"),
     MAP_LIST(142, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     MAP_CREATE(143, WRITE, "truth_reply", "map:BYTES"),
@@ -150,15 +147,13 @@ public enum Kind {
     MULTIMAP_PUT(160, WRITE, "truth_reply", "multimap:BYTES key:BYTES value:BYTES"),
     MULTIMAP_REMOVE(161, WRITE, "truth_reply", "multimap:BYTES key:BYTES value:BYTES"),
     MULTIMAP_REMOVE_KEY(162, WRITE, "number_reply", "multimap:BYTES key:BYTES"),
-    MULTIMAP_GET(163, READ, "page_reply",
-            "multimap:BYTES key:BYTES cursor:OPT_BYTES limit_rows:U32 limit_bytes:U32"),
+    MULTIMAP_GET(163, READ, "page_reply", "multimap:BYTES key:BYTES cursor:OPT_BYTES limit_rows:U32 limit_bytes:U32"),
     MULTIMAP_CONTAINS_KEY(164, READ, "truth_reply", "multimap:BYTES key:BYTES"),
     MULTIMAP_CONTAINS_VALUE(165, READ, "truth_reply", "multimap:BYTES value:BYTES"),
     MULTIMAP_CONTAINS_ENTRY(166, READ, "truth_reply", "multimap:BYTES key:BYTES value:BYTES"),
     MULTIMAP_SIZE(167, READ, "number_reply", "multimap:BYTES"),
     MULTIMAP_KEY_SIZE(168, READ, "number_reply", "multimap:BYTES key:BYTES"),
-    MULTIMAP_SCAN(169, READ, "page_reply",
-            "multimap:BYTES what:U8 cursor:OPT_BYTES limit_rows:U32 limit_bytes:U32"),
+    MULTIMAP_SCAN(169, READ, "page_reply", "multimap:BYTES what:U8 cursor:OPT_BYTES limit_rows:U32 limit_bytes:U32"),
     MULTIMAP_CLEAR(170, WRITE, "number_reply", "multimap:BYTES"),
     MULTIMAP_DESTROY(171, WRITE, "truth_reply", "multimap:BYTES"),
     MULTIMAP_LIST(172, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
@@ -175,8 +170,7 @@ public enum Kind {
     LOCK_GET(194, READ, "value_reply", "lock:BYTES"),
     LOCK_LIST(195, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     LOCK_INFO(196, RECORD, null,
-            "name:BYTES held:BOOL session:U64 owner:BYTES token:U64 since_ms:U64 waiting:U64 "
-            + "waiters:ITEMS"),
+            "name:BYTES held:BOOL session:U64 owner:BYTES token:U64 since_ms:U64 waiting:U64 waiters:ITEMS"),
     LOCK_WAITER(197, RECORD, null, "session:U64 owner:BYTES since_ms:U64 wait_ms:I64"),
     LOCK_DESTROY(198, WRITE, "truth_reply", "lock:BYTES"),
     REGISTRATION_ADD(200, WRITE, "done_reply", "address:BYTES node_id:BYTES seq:U64 data:BYTES"),
@@ -195,44 +189,38 @@ public enum Kind {
     WATCH_ADD(220, WRITE, "number_reply", "kind:U8 name:BYTES key:OPT_BYTES"),
     WATCH_REMOVE(221, WRITE, "truth_reply", "watch:U64"),
     EVENT_DATA(230, EVENT, null,
-            "index:U64 ordinal:U32 watch:U64 kind:U8 type:U8 name:BYTES key:OPT_BYTES "
-            + "value:OPT_BYTES number:I64 token:U64"),
+            "index:U64 ordinal:U32 watch:U64 kind:U8 type:U8 name:BYTES key:OPT_BYTES value:OPT_BYTES number:I64 "
+            + "token:U64"),
     EVENT_MEMBERS(231, EVENT, null,
-            "index:U64 ordinal:U32 watch:U64 type:U8 epoch:U64 node_id:BYTES info:BYTES "
-            + "view:ITEMS"),
-    EVENT_REGISTRATIONS(232, EVENT, null,
-            "index:U64 ordinal:U32 watch:U64 address:BYTES registrations:PAIRS"),
-    EVENT_LOCK(233, EVENT, null,
-            "index:U64 ordinal:U32 acquire_sequence:U64 type:U8 lock:BYTES token:U64"),
+            "index:U64 ordinal:U32 watch:U64 type:U8 epoch:U64 node_id:BYTES info:BYTES view:ITEMS"),
+    EVENT_REGISTRATIONS(232, EVENT, null, "index:U64 ordinal:U32 watch:U64 address:BYTES registrations:PAIRS"),
+    EVENT_LOCK(233, EVENT, null, "index:U64 ordinal:U32 acquire_sequence:U64 type:U8 lock:BYTES token:U64"),
     EVENT_SESSION(234, EVENT, null, "index:U64 ordinal:U32 session:U64 type:U8"),
     EVENT_RESYNC(235, EVENT, null, "index:U64"),
-    EVENT_MEMBERS_DELTA(236, EVENT, null,
-            "index:U64 ordinal:U32 watch:U64 type:U8 epoch:U64 node_id:BYTES info:BYTES"),
+    EVENT_MEMBERS_DELTA(236, EVENT, null, "index:U64 ordinal:U32 watch:U64 type:U8 epoch:U64 node_id:BYTES info:BYTES"),
     EVENT_REGISTRATIONS_DELTA(237, EVENT, null,
             "index:U64 ordinal:U32 watch:U64 address:BYTES removed:PAIRS added:PAIRS"),
-    TRANSACTION(240, WRITE, "transaction_reply",
-            "compares:MESSAGES then_operations:MESSAGES else_operations:MESSAGES"),
+    TRANSACTION(240, WRITE, "transaction_reply", "compares:MESSAGES then_operations:MESSAGES else_operations:MESSAGES"),
     TRANSACTION_REPLY(241, REPLY, null, "index:U64 succeeded:BOOL replies:MESSAGES"),
     COMPARE(242, RECORD, null, "target:U16 operator:U8 name:BYTES key:BYTES expected:BYTES number:I64"),
-    STATUS(250, READ, "value_reply", ""),
+    STATUS(250, READ, "value_reply", "", LOCAL),
     DUMP(251, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     SNAPSHOT_BEGIN(260, READ, "value_reply", "compression:U8"),
     SNAPSHOT_INFO(261, RECORD, null,
-            "id:U64 ready:BOOL step:U8 done:U64 total:U64 index:U64 term:U64 file_bytes:U64 "
-            + "sha256:BYTES"),
-    SNAPSHOT_GET(262, READ, "value_reply", "id:U64"),
-    SNAPSHOT_READ(263, READ, "value_reply", "id:U64 offset:U64 size:U32"),
-    SNAPSHOT_END(264, READ, "truth_reply", "id:U64"),
-    MEMBER_LIST(270, READ, "page_reply", ""),
+            "id:U64 ready:BOOL step:U8 done:U64 total:U64 index:U64 term:U64 file_bytes:U64 sha256:BYTES"),
+    SNAPSHOT_GET(262, READ, "value_reply", "id:U64", LOCAL),
+    SNAPSHOT_READ(263, READ, "value_reply", "id:U64 offset:U64 size:U32", LOCAL),
+    SNAPSHOT_END(264, READ, "truth_reply", "id:U64", LOCAL),
+    MEMBER_LIST(270, READ, "page_reply", "", LOCAL),
     MEMBER_INFO(271, RECORD, null,
             "id:U64 role:U8 address:BYTES match_index:U64 silent_ms:OPT_U64 site:BYTES lag_ms:OPT_U64"),
-    MEMBER_ADD(272, WRITE, "number_reply", "id:U64 address:BYTES"),
-    MEMBER_PROMOTE(273, WRITE, "done_reply", "id:U64"),
-    MEMBER_REMOVE(274, WRITE, "done_reply", "id:U64"),
-    MEMBER_TRANSFER(275, WRITE, "done_reply", "id:U64"),
-    CHECKPOINT(276, WRITE, "done_reply", ""),
-    SITE_SWITCHOVER(277, WRITE, "number_reply", "site:BYTES"),
-    SITE_FAILOVER(278, WRITE, "value_reply", "site:BYTES flags:U32"),
+    MEMBER_ADD(272, WRITE, "number_reply", "id:U64 address:BYTES", MEMBERSHIP),
+    MEMBER_PROMOTE(273, WRITE, "done_reply", "id:U64", MEMBERSHIP),
+    MEMBER_REMOVE(274, WRITE, "done_reply", "id:U64", MEMBERSHIP),
+    MEMBER_TRANSFER(275, WRITE, "done_reply", "id:U64", MEMBERSHIP),
+    CHECKPOINT(276, WRITE, "done_reply", "", REPEATABLE),
+    SITE_SWITCHOVER(277, WRITE, "number_reply", "site:BYTES", REPEATABLE, MEMBERSHIP),
+    SITE_FAILOVER(278, WRITE, "value_reply", "site:BYTES flags:U32", MEMBERSHIP),
     FAILOVER_INFO(279, RECORD, null,
             "epoch:U64 site:BYTES index:U64 term:U64 unix_ms:U64 lag_ms:OPT_U64 silent_ms:OPT_U64 voters:U32 "
             + "removed:U32"),
@@ -245,27 +233,23 @@ public enum Kind {
     LIMIT_SET(285, WRITE, "number_reply", "resource:U8 name:BYTES limit:U64"),
     LIMIT_LIST(286, READ, "page_reply", "cursor:OPT_BYTES limit:U32"),
     LIMIT_INFO(287, RECORD, null, "resource:U8 limit:U64 used:U64"),
-    MEMBER_DEMOTE(290, WRITE, "done_reply", "id:U64"),
+    MEMBER_DEMOTE(290, WRITE, "done_reply", "id:U64", MEMBERSHIP),
     PEER_HELLO(300, WRITE, "peer_challenge",
-            "version_min:U8 version_max:U8 cluster_id:BYTES node_id:U64 target_id:U64 "
-            + "incarnation:U64 life:U64 last_index:U64 address:BYTES nonce:BYTES"),
+            "version_min:U8 version_max:U8 cluster_id:BYTES node_id:U64 target_id:U64 incarnation:U64 life:U64 "
+            + "last_index:U64 address:BYTES nonce:BYTES"),
     PEER_CHALLENGE(301, REPLY, null,
-            "version:U8 cluster_id:BYTES node_id:U64 incarnation:U64 life:U64 nonce:BYTES "
-            + "proof:BYTES"),
+            "version:U8 cluster_id:BYTES node_id:U64 incarnation:U64 life:U64 nonce:BYTES proof:BYTES"),
     PEER_PROOF(302, WRITE, "peer_welcome",
             "proof:BYTES founders:BYTES site:BYTES expect:U32 knows_other_directory:BOOL"),
     PEER_WELCOME(303, REPLY, null, ""),
     PEER_DISCOVER(304, WRITE, "peer_discover_reply",
             "nonce:BYTES incarnation:U64 node_id:U64 cluster_id:BYTES address:BYTES proof:BYTES"),
     PEER_DISCOVER_REPLY(305, REPLY, null,
-            "incarnation:U64 life:U64 node_id:U64 expect:U32 attempt:U64 founders:BYTES address:BYTES "
-            + "cluster_id:BYTES is_primary:BOOL primary:BYTES admitted_id:U64 reason:BYTES proof:BYTES "
-            + "site:BYTES choice:U64"),
-    PEER_APPEND(310, EVENT, null,
-            "term:U64 prev_index:U64 prev_term:U64 commit_index:U64 count:U32 entries:BYTES"),
+            "incarnation:U64 life:U64 node_id:U64 expect:U32 attempt:U64 founders:BYTES address:BYTES cluster_id:BYTES "
+            + "is_primary:BOOL primary:BYTES admitted_id:U64 reason:BYTES proof:BYTES site:BYTES choice:U64"),
+    PEER_APPEND(310, EVENT, null, "term:U64 prev_index:U64 prev_term:U64 commit_index:U64 count:U32 entries:BYTES"),
     PEER_APPEND_RESULT(311, EVENT, null, "term:U64 rejected:U64 last_index:U64"),
-    PEER_VOTE(312, EVENT, null,
-            "term:U64 last_index:U64 last_term:U64 disrupt_leader:BOOL pre_vote:BOOL"),
+    PEER_VOTE(312, EVENT, null, "term:U64 last_index:U64 last_term:U64 disrupt_leader:BOOL pre_vote:BOOL"),
     PEER_VOTE_RESULT(313, EVENT, null, "term:U64 granted:BOOL pre_vote:BOOL"),
     PEER_TIMEOUT_NOW(314, EVENT, null, "term:U64 last_index:U64 last_term:U64"),
     PEER_PROBE(315, EVENT, null, "round:U64 term:U64"),
@@ -274,8 +258,7 @@ public enum Kind {
     PEER_MEMBERS(318, EVENT, null, "members:PAIRS cluster_id:BYTES"),
     PEER_LACK(319, EVENT, null, "code:I64"),
     PEER_IMAGE(320, EVENT, null,
-            "term:U64 image:U64 file_bytes:U64 index:U64 index_term:U64 configuration_index:U64 "
-            + "configuration:BYTES"),
+            "term:U64 image:U64 file_bytes:U64 index:U64 index_term:U64 configuration_index:U64 configuration:BYTES"),
     PEER_IMAGE_WANT(321, EVENT, null, "index:U64"),
     PEER_IMAGE_READ(322, EVENT, null, "image:U64 offset:U64 size:U32"),
     PEER_IMAGE_BYTES(323, EVENT, null, "image:U64 offset:U64 code:I64 bytes:BYTES"),
@@ -290,9 +273,9 @@ public enum Kind {
     PEER_FAILOVER(335, EVENT, null, "term:U64 unix_ms:U64 lag_ms:OPT_U64 silent_ms:OPT_U64 voters:BYTES"),
     PEER_FENCE(336, EVENT, null, "epoch:U64 site:BYTES index:U64 term:U64 removed:BYTES"),
     PEER_LOG_WANT(337, EVENT, null, "prev_index:U64"),
-    PEER_LOG(338, EVENT, null,
-            "term:U64 prev_index:U64 prev_term:U64 commit_index:U64 count:U32 entries:BYTES"),
+    PEER_LOG(338, EVENT, null, "term:U64 prev_index:U64 prev_term:U64 commit_index:U64 count:U32 entries:BYTES"),
     PEER_APPEND_LZ4(340, EVENT, null, "raw_size:U32 block:BYTES");
+    // end kinds
 
     /** The first extensible kind. Lower numbers belong to the original protocol, whose fields never change. */
     public static final int EXTENSION_FIRST = 100;
@@ -305,12 +288,14 @@ public enum Kind {
     private final String replyName;
     private Kind reply;
     final Field[] fields;
+    private final List<Trait> traits;
 
-    Kind(int number, Role role, String replyName, String fields) {
+    Kind(int number, Role role, String replyName, String fields, Trait... traits) {
         this.number = number;
         this.role = role;
         this.replyName = replyName;
         this.fields = Field.parse(fields);
+        this.traits = Arrays.asList(traits);
     }
 
     /** Returns the kind with this number, or {@code null} if there is none. */
@@ -330,6 +315,16 @@ public enum Kind {
     /** Returns the kind of the usual reply, or {@code null} if there is none. */
     public Kind reply() {
         return reply;
+    }
+
+    /** Returns whether this is a request that is safe to repeat, as any read is. */
+    public boolean isRepeatable() {
+        return role == READ || has(REPEATABLE);
+    }
+
+    /** Returns whether this is a request with the given trait. */
+    public boolean has(Trait trait) {
+        return traits.contains(trait);
     }
 
     boolean isExtension() {
