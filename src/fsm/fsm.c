@@ -174,18 +174,24 @@ static const struct {
     [VXC_OBJECT_TOPOLOGY] = {vxc_intended_apply, NULL},
 };
 
+static inline void execute(struct vxc_fsm *fsm, const struct vxc_command *command,
+                           struct vxc_result *result)
+{
+    const uint8_t object = vxc_op_info(command->op)->object;
+    execute_cb *function =
+        vxc_op_is_query(command->op) ? modules[object].query : modules[object].apply;
+
+    if (function == NULL) {
+        vxc_result_unimplemented(result);
+    } else {
+        function(fsm, command, result);
+    }
+}
+
 void vxc_fsm_execute(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_result *result)
 {
-    const uint8_t object = vxc_op_info(command->op)->object;
-    execute_cb *execute =
-        vxc_op_is_query(command->op) ? modules[object].query : modules[object].apply;
-
-    if (execute == NULL) {
-        vxc_result_unimplemented(result);
-    } else {
-        execute(fsm, command, result);
-    }
+    execute(fsm, command, result);
 }
 
 /* Completes a command that was admitted, unless its task has paused. */
@@ -228,7 +234,7 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
     } else if (fsm->format < vxc_op_info(command->op)->format) {
         vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_error(command->op));
     } else {
-        vxc_fsm_execute(fsm, command, result);
+        execute(fsm, command, result);
     }
     complete(fsm, command, result);
 }
@@ -531,7 +537,7 @@ void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
     vxc_buffer_clear(&fsm->scratch);
     *result = (struct vxc_result){0};
     if (vxc_op_is_query(query->op)) {
-        vxc_fsm_execute(fsm, query, result);
+        execute(fsm, query, result);
     } else {
         vxc_result_fail(result, VXC_EINVAL, "the operation is not a query");
     }

@@ -86,8 +86,8 @@ static int registration_resync(const struct vxc_message *m, struct vxc_buffer *s
             *text = "resync: every item must be a registration_add";
             return VXC_EINVAL;
         }
-        fill(&item, &add);
-        rv = vxc_command_encode(&add, &encoded);
+        rv = vxc_route(&item, NULL, &add, text);
+        rv = rv != 0 ? rv : vxc_command_encode(&add, &encoded);
         rv = rv != 0 ? rv : vxc_buffer_put_bytes(scratch, vxc_buffer_slice(&encoded));
         vxc_buffer_free(&encoded);
     }

@@ -89,28 +89,15 @@ enum position_of {
 #undef M
 };
 
-/* By kind: one more than the position in schemas, 0 for a kind that is not ours. */
-static const uint8_t positions[] = {
-#define M(kind, NAME, name, role, reply) [kind] = POSITION_OF_##name + 1,
+static const struct vxc_message_schema *const by_kind[VXC_KIND_NUMBERS] = {
+#define M(kind, NAME, name, role, reply) [kind] = &schemas[POSITION_OF_##name],
     VXC_MESSAGE_MAP(M)
 #undef M
 };
 
-static_assert(SCHEMAS_COUNT < UINT8_MAX, "positions fit a byte");
-
 const struct vxc_message_schema *vxc_message_schema(uint16_t kind)
 {
-    if (kind >= sizeof positions || positions[kind] == 0) {
-        return NULL;
-    }
-    return &schemas[positions[kind] - 1];
-}
-
-bool vxc_message_is_read(uint16_t kind)
-{
-    const struct vxc_message_schema *schema = vxc_message_schema(kind);
-
-    return schema != NULL && schema->role == VXC_ROLE_READ;
+    return kind < VXC_KIND_NUMBERS ? by_kind[kind] : NULL;
 }
 
 bool vxc_message_is_request(uint16_t kind)

@@ -97,8 +97,7 @@ struct vxc_message_schema {
 };
 
 const struct vxc_message_schema *vxc_message_schema(uint16_t kind); /* NULL when unknown */
-/* The kind is one of this release, with this role. */
-bool vxc_message_is_read(uint16_t kind);
+/* The kind is a request of this release. */
 bool vxc_message_is_request(uint16_t kind);
 const struct vxc_message_schema *vxc_message_schemas(size_t *count);
 
@@ -110,6 +109,11 @@ extern const uint16_t vxc_request_ops[VXC_KIND_NUMBERS];
 static inline uint16_t vxc_message_op(uint16_t kind)
 {
     return kind < VXC_KIND_NUMBERS ? vxc_request_ops[kind] : 0;
+}
+
+static inline bool vxc_message_is_read(uint16_t kind)
+{
+    return (vxc_op_table[vxc_message_op(kind)].effect & VXC_EFFECTS_READ) != 0;
 }
 
 /* Whether the kind is a request whose operation has one of these traits. */

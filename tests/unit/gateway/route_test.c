@@ -47,7 +47,7 @@ static void every_request_agrees_with_its_operation(void **state)
             fault = "has no command or no reply";
         } else if (schema->right == 0) {
             fault = "has no permission";
-        } else if (vxc_message_is_read(schema->kind) != vxc_op_is_query(op)) {
+        } else if ((schema->role == VXC_ROLE_READ) != vxc_op_is_query(op)) {
             fault = "has a role that contradicts its effect";
         } else if (reply == VXC_KIND_PAGE_REPLY && !vxc_op_does(op, VXC_EFFECT_SCAN)) {
             fault = "returns a page, but its effect is not SCAN";
