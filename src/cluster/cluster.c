@@ -23,7 +23,7 @@ struct vxc_slice vxc_cluster_id(const struct vxc_cluster *c)
 
 bool vxc_cluster_read_member(const struct vxc_cluster *c, uint64_t id, struct vxc_member_view *row)
 {
-    return c->fsm != NULL && vxc_fsm_member(c->fsm, id, row) == 0;
+    return vxc_cluster_has_replica(c) && vxc_fsm_member(c->fsm, id, row) == 0;
 }
 
 uint32_t vxc_cluster_members(const struct vxc_cluster *c,
@@ -31,7 +31,7 @@ uint32_t vxc_cluster_members(const struct vxc_cluster *c,
 {
     const struct vxc_configuration *logged = &c->stand_in.members;
 
-    if (c->replica != NULL) {
+    if (vxc_cluster_has_replica(c)) {
         return vxc_replica_members(c->replica, members);
     }
     for (uint32_t i = 0; i < logged->count; i++) {
@@ -47,7 +47,7 @@ uint64_t vxc_cluster_primary(const struct vxc_cluster *c)
 {
     struct vxc_replica_status status = {0};
 
-    if (c->replica != NULL) {
+    if (vxc_cluster_has_replica(c)) {
         vxc_replica_status(c->replica, &status);
     }
     return status.primary_id;
@@ -118,7 +118,7 @@ static uint64_t turn_of_peer(struct vxc_cluster *c, struct peer *peer, uint64_t 
     if (peer->out->state == LINK_OPEN && peer->out->told != c->moves) {
         vxc_link_tell_members(peer->out);
     }
-    if (peer->out->state == LINK_OPEN && c->replica != NULL) {
+    if (peer->out->state == LINK_OPEN && vxc_cluster_has_replica(c)) {
         vxc_link_pump(peer->out);
     }
     if (peer->out != NULL && peer->out->state == LINK_OPEN) {
@@ -163,7 +163,8 @@ int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_messag
 {
     struct peer *peer = vxc_cluster_peer(c, id);
 
-    if (peer != NULL && peer->out != NULL && peer->out->is_asynchronous && c->replica != NULL) {
+    if (peer != NULL && peer->out != NULL && peer->out->is_asynchronous &&
+        vxc_cluster_has_replica(c)) {
         vxc_link_pump(peer->out); /* or a snapshot would keep heartbeats off a slow link */
     }
     if (peer == NULL || peer->out == NULL || peer->out->state != LINK_OPEN) {

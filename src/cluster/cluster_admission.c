@@ -94,7 +94,7 @@ static int judge_by_memory(struct vxc_cluster *c, const struct introduction *who
             return rv;
         }
     }
-    if (c->replica != NULL && vxc_replica_is_primary(c->replica)) {
+    if (vxc_cluster_has_replica(c) && vxc_replica_is_primary(c->replica)) {
         count = vxc_replica_members(c->replica, members); /* at this moment */
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -118,7 +118,7 @@ int vxc_cluster_admit(struct vxc_cluster *c, const struct introduction *who, boo
     struct introduction judged = *who;
     int rv;
 
-    if (c->replica == NULL && vxc_cluster_is_alone(c)) {
+    if (!vxc_cluster_has_replica(c) && vxc_cluster_is_alone(c)) {
         return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " is still starting", c->node_id);
     }
     if (!incoming) {
@@ -286,7 +286,7 @@ bool vxc_cluster_announce(struct vxc_cluster *c, uint64_t now_ms)
     bool proposed;
 
     /* a node alone need not be found by others */
-    if (c->member_count < 2 || c->replica == NULL || !vxc_replica_is_ready(c->replica)) {
+    if (c->member_count < 2 || !vxc_cluster_has_replica(c) || !vxc_replica_is_ready(c->replica)) {
         return false;
     }
     proposed = announce(c, &c->self, now_ms);

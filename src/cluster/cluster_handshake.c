@@ -145,7 +145,7 @@ void vxc_link_greet(struct link *link)
         give_up(link, rv, err.text);
         return;
     }
-    if (c->replica != NULL) {
+    if (vxc_cluster_has_replica(c)) {
         vxc_replica_status(c->replica, &status);
     }
     c->clock->random(c->clock->data, nonce, sizeof nonce);
@@ -419,7 +419,7 @@ static void end_alone(struct link *link)
     char taken[64] = "";
     char text[VXC_ERROR_TEXT_MAX];
 
-    if (c->replica != NULL) {
+    if (vxc_cluster_has_replica(c)) {
         vxc_replica_status(c->replica, &status);
         (void)snprintf(taken, sizeof taken, " (its %llu log entries are kept)",
                        (unsigned long long)status.last_index);

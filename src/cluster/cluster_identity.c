@@ -205,7 +205,7 @@ void vxc_cluster_take_history_refusal(struct vxc_cluster *c, const struct introd
     char by[32];
 
     vxc_cluster_report_conflict(c, who->id, text);
-    if (c->fsm != NULL &&
+    if (vxc_cluster_has_replica(c) &&
         (vxc_fsm_member(c->fsm, c->node_id, &self) != 0 || self.incarnation != c->incarnation)) {
         (void)snprintf(by, sizeof by, "node %" PRIu64, who->id);
         vxc_cluster_take_refusal(c, VXC_EFOREIGN, by, text);

@@ -201,6 +201,12 @@ static inline uint8_t vxc_cluster_version_max(const struct vxc_cluster *c)
     return c->held_format != 0 ? vxc_format_peer_version(c->held_format) : VXC_PEER_VERSION_MAX;
 }
 
+/* False while the node awaits peers or repairs its state; there is then no state either. */
+static inline bool vxc_cluster_has_replica(const struct vxc_cluster *c)
+{
+    return c->replica != NULL;
+}
+
 /* 16 bytes, or none when the cluster has no id yet. */
 struct vxc_slice vxc_cluster_id(const struct vxc_cluster *c);
 uint64_t vxc_cluster_now_ms(const struct vxc_cluster *c);

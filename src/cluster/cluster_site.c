@@ -24,7 +24,7 @@ static const struct peer *find_peer(const struct vxc_cluster *c, uint64_t id)
 const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = find_peer(c, id);
-    const bool is_recorded = c->replica != NULL && vxc_replica_has_sites(c->replica);
+    const bool is_recorded = vxc_cluster_has_replica(c) && vxc_replica_has_sites(c->replica);
     const char *recorded = is_recorded ? vxc_replica_site(c->replica, id) : VXC_SITE_DEFAULT;
 
     if (peer == NULL || peer->said.site[0] == '\0' || strcmp(peer->said.site, recorded) == 0) {
@@ -46,8 +46,8 @@ bool vxc_cluster_announce_sites(struct vxc_cluster *c, uint64_t now_ms)
 {
     bool proposed = false;
 
-    if (now_ms < c->sites_due_ms || c->replica == NULL || !vxc_replica_is_ready(c->replica) ||
-        vxc_fsm_format(c->fsm) < VXC_FORMAT_SITES) {
+    if (now_ms < c->sites_due_ms || !vxc_cluster_has_replica(c) ||
+        !vxc_replica_is_ready(c->replica) || vxc_fsm_format(c->fsm) < VXC_FORMAT_SITES) {
         return false;
     }
     for (uint32_t i = 0; i < c->member_count; i++) {
@@ -68,7 +68,7 @@ bool vxc_link_fence_dialer(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     const struct vxc_failover *f =
-        c->fsm != NULL ? vxc_fsm_failover_that_removed(c->fsm, link->other.id) : NULL;
+        vxc_cluster_has_replica(c) ? vxc_fsm_failover_that_removed(c->fsm, link->other.id) : NULL;
     struct vxc_message m = {.kind = VXC_KIND_PEER_FENCE};
     uint8_t ids[VXC_MEMBERS_MAX * 4];
     char text[VXC_ERROR_TEXT_MAX];
@@ -116,7 +116,7 @@ void vxc_link_take_fence(struct link *link, struct vxc_slice payload)
         return;
     }
     /* Two failovers can remove each other's site. Stopping both would leave no cluster. */
-    if (c->fsm != NULL && vxc_fsm_epoch(c->fsm) >= m.peer_fence.epoch) {
+    if (vxc_cluster_has_replica(c) && vxc_fsm_epoch(c->fsm) >= m.peer_fence.epoch) {
         (void)vxc_link_on_other_epoch(link, VXC_ECONFLICT);
         return;
     }

@@ -38,7 +38,7 @@ static void leave_peer(struct link *link, int code, const char *reason)
             vxc_peer_was_tried(peer, code, vxc_cluster_now_ms(c));
         }
         vxc_peer_plan_dial(c, peer);
-        if (was_open && c->replica != NULL) {
+        if (was_open && vxc_cluster_has_replica(c)) {
             vxc_replica_disconnected(c->replica, peer->id);
         }
     } else if (peer->in == link) {
@@ -106,7 +106,8 @@ static void on_close(void *data, struct vxc_conn *conn, int code, const char *re
             log_unreached(c, link->peer, code, reason);
         }
         if (link->state == LINK_OPEN && !link->outgoing && code == VXC_ECLOSED &&
-            c->replica != NULL) { /* not by us: a process that ends closes what it has open */
+            vxc_cluster_has_replica(
+                c)) { /* not by us: a process that ends closes what it has open */
             vxc_replica_peer_gone(c->replica, link->peer->id);
         }
         vxc_link_log_unproved(link, code);
@@ -268,7 +269,7 @@ void vxc_link_opened(struct link *link)
         vxc_conn_suit_distance(link->conn);
         vxc_cluster_classify_links(c);
         peer->delay_ms = 0;
-        if (c->replica != NULL) {
+        if (vxc_cluster_has_replica(c)) {
             vxc_replica_disconnected(c->replica, peer->id);
         }
         found(link, peer);

@@ -136,7 +136,7 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
         frame->kind <= VXC_KIND_PEER_LAST) {
         return; /* of a later release; and whatever it is, it might have been lost */
     }
-    if (rv == 0 && c->replica != NULL && !vxc_link_blocks_election(link, frame->kind)) {
+    if (rv == 0 && vxc_cluster_has_replica(c) && !vxc_link_blocks_election(link, frame->kind)) {
         rv = vxc_link_on_other_epoch(link, vxc_replica_receive(c->replica, &message));
     }
     if (rv != 0 && link->state == LINK_OPEN) {

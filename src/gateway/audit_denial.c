@@ -268,7 +268,7 @@ void vxc_audit_refused(struct vxc_caller *caller, uint16_t kind, uint64_t sessio
     x.cause = cause;
     if (session != 0) {
         (void)snprintf(name, sizeof name, "%" PRIu64, session);
-        if (g->options.fsm != NULL && vxc_fsm_session(g->options.fsm, session, &view) == 0) {
+        if (vxc_gateway_has_state(g) && vxc_fsm_session(g->options.fsm, session, &view) == 0) {
             x.namespace_id = view.namespace_id;
         }
     }

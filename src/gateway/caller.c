@@ -283,7 +283,7 @@ static bool look_early(struct vxc_pending *r)
 bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write_class,
                          uint64_t size)
 {
-    return g->options.replica != NULL &&
+    return vxc_gateway_has_replica(g) &&
            (vxc_replica_prepares_successor(g->options.replica) ||
             vxc_replica_write_must_wait(g->options.replica, write_class, size));
 }

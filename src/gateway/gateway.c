@@ -78,7 +78,7 @@ int vxc_gateway_serves(const struct vxc_gateway *g)
     if (g->closed) {
         return VXC_ENOTPRIMARY;
     }
-    if (g->options.replica == NULL) {
+    if (!vxc_gateway_has_replica(g)) {
         return VXC_EBUSY;
     }
     return vxc_replica_is_primary(g->options.replica) ? 0 : VXC_ENOTPRIMARY;
@@ -105,7 +105,7 @@ void vxc_gateway_work(const struct vxc_gateway *g, struct vxc_gateway_work *work
 
 uint64_t vxc_gateway_applied_index(const struct vxc_gateway *g)
 {
-    return g->options.fsm != NULL ? vxc_fsm_applied_index(g->options.fsm) : 0;
+    return vxc_gateway_has_state(g) ? vxc_fsm_applied_index(g->options.fsm) : 0;
 }
 
 /* ---- who asks ---- */
@@ -132,7 +132,7 @@ enum { USERS_VERSION = 2 };
 bool vxc_gateway_namespace_name(const struct vxc_gateway *g, uint64_t id, struct vxc_slice *name)
 {
     *name = vxc_slice(NULL, 0);
-    return g->options.fsm != NULL ? vxc_fsm_namespace_name(g->options.fsm, id, name) : id == 0;
+    return vxc_gateway_has_state(g) ? vxc_fsm_namespace_name(g->options.fsm, id, name) : id == 0;
 }
 
 enum { UPGRADE_RETRY_MS = 5000 };
@@ -568,7 +568,7 @@ void vxc_gateway_on_role(void *data)
     struct vxc_gateway *g = data;
     struct vxc_replica *replica = g->options.replica;
 
-    if (replica == NULL) {
+    if (!vxc_gateway_has_replica(g)) {
         return;
     }
     vxc_site_update_epoch(g);

@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "fsm/feed.h"
 #include "fsm/session_access.h"
+#include "fsm/user.h"
 #include "gateway/audit.h"
 #include "gateway/gateway.h"
 #include "gateway/limit.h"
@@ -339,6 +340,25 @@ uint64_t vxc_caller_limit_index(const struct vxc_caller *caller, uint64_t index)
 void vxc_caller_close(struct vxc_caller *caller);
 
 /* ---- gateway.c ---- */
+
+/* False while the node awaits peers or repairs its state (node/lifecycle/state.h). */
+static inline bool vxc_gateway_has_state(const struct vxc_gateway *gateway)
+{
+    return gateway->options.fsm != NULL;
+}
+
+/* Likewise, and also after vxc_gateway_forget_replica(). */
+static inline bool vxc_gateway_has_replica(const struct vxc_gateway *gateway)
+{
+    return gateway->options.replica != NULL;
+}
+
+/* False if there is no such user, or no state. */
+static inline bool vxc_gateway_find_user(const struct vxc_gateway *gateway, struct vxc_slice name,
+                                         struct vxc_user_view *view)
+{
+    return vxc_gateway_has_state(gateway) && vxc_fsm_user(gateway->options.fsm, name, view) == 0;
+}
 
 uint64_t vxc_gateway_now_ms(const struct vxc_gateway *gateway);
 /* Logs how many events were left out, once no other one has come for a while. */

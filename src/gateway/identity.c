@@ -54,10 +54,9 @@ static void enlist(struct vxc_caller *caller)
 /* The log index at which the caller's user was changed last; 0 = there is no such user. */
 static uint64_t user_index(const struct vxc_caller *caller)
 {
-    struct vxc_fsm *fsm = caller->gateway->options.fsm;
     struct vxc_user_view view;
 
-    return fsm != NULL && vxc_fsm_user(fsm, vxc_slice_of_string(caller->user), &view) == 0
+    return vxc_gateway_find_user(caller->gateway, vxc_slice_of_string(caller->user), &view)
                ? view.index
                : 0;
 }
@@ -132,7 +131,7 @@ static void take_token(struct vxc_caller *caller, struct vxc_slice token)
         return;
     }
     secret = vxc_slice(token.data + name.size + 1, VXC_TOKEN_SECRET_SIZE);
-    if (fsm == NULL) {
+    if (!vxc_gateway_has_state(caller->gateway)) {
         become(
             caller, name,
             "this node cannot authenticate clients until it has received a snapshot from a peer");
@@ -179,12 +178,11 @@ static struct vxc_name_owner owner_of(const struct vxc_gateway *g, struct vxc_sl
     struct vxc_name_owner owner = {0};
     struct vxc_user_view view;
 
-    if (g->options.fsm != NULL) {
+    if (vxc_gateway_has_state(g)) {
         owner = vxc_fsm_name_owner(g->options.fsm, name);
     }
     if (owner.user.size == 0 &&
-        (is_named(name, g->options.client_name) ||
-         (g->options.fsm != NULL && vxc_fsm_user(g->options.fsm, name, &view) == 0))) {
+        (is_named(name, g->options.client_name) || vxc_gateway_find_user(g, name, &view))) {
         owner.user = name;
     }
     return vxc_user_is_refusal(owner.user) ? (struct vxc_name_owner){0} : owner;
@@ -239,7 +237,7 @@ static bool is_refused(const struct vxc_caller *caller)
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
     struct vxc_user_view view;
 
-    return fsm != NULL && c != NULL &&
+    return vxc_gateway_has_state(caller->gateway) && c != NULL &&
            (vxc_fsm_user(fsm, vxc_slice_of_string(c->refused_as), &view) == 0 ||
             vxc_user_is_refusal(vxc_fsm_name_owner(fsm, vxc_slice_of_string(c->key_name)).user));
 }

@@ -41,7 +41,7 @@ static bool user_limit(const struct vxc_caller *caller, enum vxc_resource resour
 {
     const struct vxc_gateway *g = caller->gateway;
 
-    if (g->options.fsm == NULL || caller->user == NULL ||
+    if (!vxc_gateway_has_state(g) || caller->user == NULL ||
         !vxc_fsm_user_limit(g->options.fsm, resource, vxc_slice_of_string(caller->user), view)) {
         return false;
     }
@@ -213,8 +213,9 @@ static bool explain_bytes(const struct vxc_caller *caller, uint16_t kind, char *
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
     struct vxc_limit_view view;
 
-    if (fsm == NULL || !vxc_fsm_namespace_limit(
-                           fsm, kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id, &view)) {
+    if (!vxc_gateway_has_state(caller->gateway) ||
+        !vxc_fsm_namespace_limit(fsm, kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id,
+                                 &view)) {
         return false;
     }
     (void)snprintf(buffer, size,
@@ -289,7 +290,7 @@ void vxc_gateway_each_limit(struct vxc_gateway *g,
 {
     struct visit visit = {g, each, data};
 
-    if (g->options.fsm != NULL) {
+    if (vxc_gateway_has_state(g)) {
         vxc_fsm_each_limit(g->options.fsm, visit_limit, &visit);
     }
 }

@@ -36,7 +36,7 @@ struct vxc_slice vxc_membership_address(const struct vxc_gateway *g, uint64_t id
         known = g->options.address_of != NULL ? g->options.address_of(g->options.data, id) : "";
         return vxc_slice_of_string(known[0] != '\0' ? known : g->options.address);
     }
-    if (g->options.fsm != NULL && vxc_fsm_member(g->options.fsm, id, &view) == 0 &&
+    if (vxc_gateway_has_state(g) && vxc_fsm_member(g->options.fsm, id, &view) == 0 &&
         view.address.size != 0) {
         return view.address;
     }
@@ -456,7 +456,7 @@ static bool removed(struct vxc_pending *r, const struct vxc_result *result)
     struct vxc_gateway *g = r->caller->gateway;
     int rv = VXC_ENOTPRIMARY;
 
-    if (r->stage == 0 && g->options.replica != NULL) {
+    if (r->stage == 0 && vxc_gateway_has_replica(g)) {
         r->stage = 1;
         rv = propose_forget(g, vxc_load_u64(r->payload), &r->proposal);
     }
@@ -506,7 +506,7 @@ static void end_transfer(struct vxc_gateway *g, int code)
     struct vxc_pending *r = g->change;
 
     if (code == 0) {
-        answer_done(r, g->options.fsm != NULL ? vxc_fsm_applied_index(g->options.fsm) : 0);
+        answer_done(r, vxc_gateway_applied_index(g));
     } else {
         fail(r, code,
              "the transfer of the primary role timed out; this node remains the primary; check "

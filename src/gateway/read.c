@@ -33,7 +33,7 @@ bool vxc_read_may_look(struct vxc_caller *caller, uint16_t kind)
     if (is_answered_anywhere(kind, 0)) {
         return true;
     }
-    if (g->options.fsm != NULL && !vxc_fsm_can_read(g->options.fsm, is_data)) {
+    if (vxc_gateway_has_state(g) && !vxc_fsm_can_read(g->options.fsm, is_data)) {
         return false;
     }
     /* A read with a write behind it cannot yield: it shows the state before that write. */
@@ -58,7 +58,7 @@ static void answer(struct vxc_caller *caller, uint32_t request_id, const struct 
         vxc_reply_message(caller, request_id, VXC_FRAME_PONG, &pong);
         return;
     }
-    if (g->options.replica == NULL && m->kind != VXC_KIND_STATUS) {
+    if (!vxc_gateway_has_replica(g) && m->kind != VXC_KIND_STATUS) {
         vxc_reply_error(caller, m->kind, request_id, VXC_EBUSY, NULL);
         return;
     }
@@ -90,7 +90,7 @@ static void answer(struct vxc_caller *caller, uint32_t request_id, const struct 
 
 static uint64_t state_work(const struct vxc_gateway *g)
 {
-    return g->options.fsm == NULL ? 0 : vxc_fsm_work(g->options.fsm);
+    return !vxc_gateway_has_state(g) ? 0 : vxc_fsm_work(g->options.fsm);
 }
 
 static void read_now(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
@@ -132,7 +132,8 @@ void vxc_read_expect(const struct vxc_caller *caller, uint16_t kind, struct vxc_
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
     const uint16_t op = vxc_message_op(kind);
 
-    if (fsm != NULL && vxc_op_does(op, VXC_EFFECT_GET) && vxc_op_is_on_data(op)) {
+    if (vxc_gateway_has_state(caller->gateway) && vxc_op_does(op, VXC_EFFECT_GET) &&
+        vxc_op_is_on_data(op)) {
         struct vxc_reader reader = vxc_reader(payload);
         struct vxc_command query = {.op = op, .namespace_id = caller->namespace_id};
 
@@ -148,7 +149,8 @@ static uint8_t flags_of(const struct vxc_caller *caller, const struct vxc_frame 
     const struct vxc_replica *replica = caller->gateway->options.replica;
 
     if (caller->max_staleness_ms == 0 || VXC_PLANTED(sites_staleness_ignored) ||
-        (replica != NULL && vxc_replica_lag_ms(replica) <= caller->max_staleness_ms)) {
+        (vxc_gateway_has_replica(caller->gateway) &&
+         vxc_replica_lag_ms(replica) <= caller->max_staleness_ms)) {
         return frame->flags;
     }
     return frame->flags & (uint8_t)~VXC_FRAME_STALE;
@@ -201,7 +203,7 @@ int vxc_rounds_ask(struct vxc_gateway *g, uint64_t *round)
 {
     int rv;
 
-    if (g->options.replica == NULL) {
+    if (!vxc_gateway_has_replica(g)) {
         return VXC_EBUSY;
     }
     rv = vxc_replica_read(g->options.replica, round);

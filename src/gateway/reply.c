@@ -80,7 +80,7 @@ static void refuse_as_backup(struct vxc_caller *caller, uint16_t kind, struct vx
     struct vxc_replica_status status = {0};
     struct vxc_slice address = {0};
 
-    if (g->options.replica != NULL) {
+    if (vxc_gateway_has_replica(g)) {
         const uint64_t successor = vxc_replica_successor(g->options.replica);
 
         vxc_replica_status(g->options.replica, &status);
@@ -120,7 +120,7 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
         refuse_as_backup(caller, kind, &m, refusal, sizeof refusal);
         text = refusal;
     } else if (text == NULL) {
-        text = code == VXC_EBUSY && g->options.replica == NULL
+        text = code == VXC_EBUSY && !vxc_gateway_has_replica(g)
                    ? "this node is receiving a snapshot from a peer; retry later"
                    : vxc_strerror(code);
     } else {

@@ -210,7 +210,7 @@ static void review_callers(struct vxc_gateway *g, const struct vxc_user_change *
 
 void vxc_user_changes_review(struct vxc_gateway *g)
 {
-    if (g->options.fsm != NULL &&
+    if (vxc_gateway_has_state(g) &&
         vxc_fsm_user_changes(g->options.fsm) != g->access.applied_changes) {
         review_callers(g, NULL);
     }
@@ -224,7 +224,7 @@ void vxc_user_change_returned(const struct vxc_pending *r)
     while (change->request != r) {
         change = TAILQ_NEXT(change, link);
     }
-    if (g->options.fsm != NULL &&
+    if (vxc_gateway_has_state(g) &&
         vxc_fsm_user_changes(g->options.fsm) - g->access.applied_changes == 1 && g->leading) {
         review_callers(g, change);
     }

@@ -35,12 +35,11 @@ static bool next_grant(struct grants *grants, struct vxc_grant *grant)
 /* The grants of the caller's user; none when there is no such user any more. */
 static struct grants grants_of(const struct vxc_caller *caller)
 {
-    struct vxc_fsm *fsm = caller->gateway->options.fsm;
     struct grants grants = {.count = 0};
     struct vxc_user_view view;
 
-    if (fsm != NULL && caller->refusal == NULL &&
-        vxc_fsm_user(fsm, vxc_slice_of_string(caller->user), &view) == 0 &&
+    if (caller->refusal == NULL &&
+        vxc_gateway_find_user(caller->gateway, vxc_slice_of_string(caller->user), &view) &&
         vxc_list_read_head(view.lists.grants, &grants.count, &grants.rest) != 0) {
         grants.count = 0;
     }

@@ -20,14 +20,14 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id)
     struct vxc_message m = vxc_message_of(VXC_KIND_HELLO_REPLY);
     struct vxc_replica_status status = {0};
 
-    if (g->options.replica != NULL) {
+    if (vxc_gateway_has_replica(g)) {
         vxc_replica_status(g->options.replica, &status);
     }
     m.hello_reply.version = VXC_PROTOCOL_VERSION;
     m.hello_reply.features = caller->features;
     m.hello_reply.node_id = g->options.node_id;
     m.hello_reply.cluster_id =
-        vxc_slice(g->options.fsm != NULL ? vxc_fsm_cluster_id(g->options.fsm) : no_cluster, 16);
+        vxc_slice(vxc_gateway_has_state(g) ? vxc_fsm_cluster_id(g->options.fsm) : no_cluster, 16);
     m.hello_reply.connection_id = caller->id;
     m.hello_reply.server_version = vxc_slice_of_string(vxc_version());
     m.hello_reply.primary = vxc_gateway_serves(g) == 0;
@@ -57,7 +57,7 @@ bool vxc_session_find_namespace(struct vxc_caller *caller, struct vxc_slice name
     struct vxc_command query = {.op = VXC_OP_NAMESPACE_FIND, .name = name};
     struct vxc_result result = {0};
 
-    if (caller->gateway->options.fsm == NULL) {
+    if (!vxc_gateway_has_state(caller->gateway)) {
         return false;
     }
     vxc_fsm_query(caller->gateway->options.fsm, &query, &result);

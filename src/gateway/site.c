@@ -10,13 +10,13 @@ const char *vxc_site_of(const struct vxc_gateway *g, uint64_t id)
     if (g->options.site_of != NULL) {
         return g->options.site_of(g->options.data, id);
     }
-    return g->options.fsm != NULL ? vxc_fsm_member_site(g->options.fsm, id) : VXC_SITE_DEFAULT;
+    return vxc_gateway_has_state(g) ? vxc_fsm_member_site(g->options.fsm, id) : VXC_SITE_DEFAULT;
 }
 
 /* A primary's writes take effect in the epoch of its term, even if they wait for it to be ready. */
 void vxc_site_update_epoch(struct vxc_gateway *g)
 {
-    if (g->options.replica != NULL) {
+    if (vxc_gateway_has_replica(g)) {
         g->epoch = vxc_replica_epoch(g->options.replica);
     }
 }
@@ -106,7 +106,7 @@ int vxc_site_failover(struct vxc_pending *r, const struct vxc_msg_site_failover 
     char site[VXC_SITE_TEXT_SIZE];
     int rv;
 
-    if (g->options.replica == NULL || g->closed) {
+    if (!vxc_gateway_has_replica(g) || g->closed) {
         return vxc_error_set(err, VXC_ELIMIT,
                              "this node is stopping or repairing its state: send the failover to "
                              "another node of the site");

@@ -29,7 +29,7 @@ static enum vxc_wait look(const struct vxc_gateway *g)
     struct vxc_replica_status status;
     uint64_t next;
 
-    if (g->options.replica == NULL) {
+    if (!vxc_gateway_has_replica(g)) {
         return VXC_WAIT_NOTHING;
     }
     if (g->proposed == 0) {

@@ -48,7 +48,7 @@ void vxc_topology_turn(struct vxc_gateway *g, uint64_t now_ms)
     struct vxc_caller *next;
     uint32_t checksum;
 
-    if (now_ms < g->topology.due_ms || g->options.replica == NULL || g->options.fsm == NULL) {
+    if (now_ms < g->topology.due_ms || !vxc_gateway_has_replica(g)) {
         return;
     }
     g->topology.due_ms = now_ms + CHECK_MS;
