@@ -4,6 +4,9 @@
 
 #include "error.h"
 
+#include <stdarg.h>
+#include <stdio.h>
+
 enum { BUFFER_SIZE_FIRST = 256 };
 
 struct vxc_slice vxc_slice_trim(struct vxc_slice s, const char *set)
@@ -74,4 +77,18 @@ int vxc_buffer_put_bytes(struct vxc_buffer *b, struct vxc_slice bytes)
     }
     (void)vxc_buffer_put_u32(b, (uint32_t)bytes.size); /* room was just made */
     return vxc_buffer_append(b, bytes.data, bytes.size);
+}
+
+void vxc_buffer_format(struct vxc_buffer *b, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    const int size = vsnprintf(NULL, 0, format, args);
+    va_end(args);
+    if (size > 0 && vxc_buffer_reserve(b, (size_t)size + 1) == 0) {
+        va_start(args, format);
+        b->size += (size_t)vsnprintf((char *)b->data + b->size, (size_t)size + 1, format, args);
+        va_end(args);
+    }
 }

@@ -149,6 +149,10 @@ static inline struct vxc_slice vxc_buffer_slice(const struct vxc_buffer *b)
     return vxc_slice(b->data, b->size);
 }
 
+/* Appends formatted text without a NUL, or nothing if there is no memory for it. */
+void vxc_buffer_format(struct vxc_buffer *b, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 /* Appends; on VXC_ENOMEM nothing is appended. `data` must not point into b. */
 static inline int vxc_buffer_append(struct vxc_buffer *b, const void *data, size_t size)
 {
