@@ -299,6 +299,10 @@ int vxc_replica_admission_percent(const struct vxc_replica *replica);
 bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_class write_class,
                                  uint64_t size);
 
+/* The decision for a write that adds `size` bytes, without recording it. VXC_ACCEPT unless this is
+ * a ready primary. */
+enum vxc_admission vxc_replica_preview_write(struct vxc_replica *replica, uint64_t size);
+
 /* Cluster time now on the primary; elsewhere, that of the last applied entry. */
 uint64_t vxc_replica_time_ms(const struct vxc_replica *replica);
 

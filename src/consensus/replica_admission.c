@@ -292,6 +292,17 @@ bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_cla
     return true;
 }
 
+enum vxc_admission vxc_replica_preview_write(struct vxc_replica *replica, uint64_t size)
+{
+    if (!replica->ready) {
+        return VXC_ACCEPT;
+    }
+    const struct vxc_admission_facts facts = all_facts(replica);
+    const struct vxc_admission_request request = request_of(replica, VXC_WRITE_GROWTH, size);
+
+    return vxc_admission_decide(&facts, &request);
+}
+
 enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
                                            enum vxc_write_class write_class, uint64_t size)
 {
