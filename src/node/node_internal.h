@@ -3,8 +3,8 @@
  *
  *   config/     options and their validation       local/     access from the same process
  *   data/       the data directory                 monitor/   status, metrics and probes
- *   lifecycle/  startup, repair and shutdown       health/    health findings
- *   backup/     scheduled backups
+ *   lifecycle/  startup, repair and shutdown       health/    health log events
+ *   backup/     scheduled backups                  diagnosis/ health rules
  */
 #ifndef VXC_NODE_NODE_INTERNAL_H
 #define VXC_NODE_NODE_INTERNAL_H
@@ -121,6 +121,7 @@ struct vxc_node {
     struct vxc_fetch *fetch;                /* an image of a peer for us */
     uint64_t lost_writes_retry_ms;          /* 0 = the last attempt to save them succeeded */
     struct vxc_corruption corruption;
+    struct vxc_health *health;          /* NULL while the node starts or stops */
     char address[160];                  /* "" = listens nowhere */
     char reached[VXC_ADDRESS_TEXT_MAX]; /* where others find it; "" = that is not known */
     bool reached_is_guess;
