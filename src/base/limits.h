@@ -151,15 +151,11 @@
 #define VXC_HEALTH_QUIET_MS 5000u
 /* ms without a word of a member until it counts as silent: a restart takes less */
 #define VXC_HEALTH_SILENCE_MS 3000u
-/* ms that a member lacks what was decided until it counts as being behind, and ms that this lasts:
- * a restart, or the image that a new member gets, takes less of both */
+/* ms that a member lags until it is logged: catching up after a restart takes less */
 #define VXC_HEALTH_BEHIND_MS 10000u
 /* ms of replication lag above which a standby site is reported: twenty times the lag of a loaded
- * intercontinental link, and more than a leader election or a restart causes. The alert rules and
- * the web UI use the same value. */
+ * intercontinental link, and more than a leader election or a restart causes. */
 #define VXC_HEALTH_SITE_LAG_MS 10000u
-/* bytes that are enough on a large disk: the log at its bound */
-#define VXC_HEALTH_ROOM_BYTES (4096ull * VXC_MIB)
 /* ms by which the clock is set between two looks; time services correct less step by step */
 #define VXC_HEALTH_CLOCK_MS 1000
 /* a reader of the state that stands still for so long (ms) and keeps so many bytes from being used

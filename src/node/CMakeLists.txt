@@ -12,6 +12,9 @@ vxc_layer(node
         data/clock_file.c data/corruption.c data/discard.c data/endpoint_file.c data/identity.c data/lost_writes.c
         data/open.c data/restore.c data/save.c data/state_format.c data/stored.c
 
+        diagnosis/diagnosis.c diagnosis/rules_cluster.c diagnosis/rules_node.c diagnosis/rules_sites.c
+        diagnosis/status.c diagnosis/topology.c
+
         health/bounds.c health/health.c health/look.c health/members.c health/sites.c
 
         lifecycle/address_wait.c lifecycle/candidate.c lifecycle/discover.c lifecycle/drive.c lifecycle/founding.c

@@ -17,7 +17,7 @@ answered() {
 # finds_only [CHECK…]: there are no other findings, except those due to load or to TMPDIR.
 finds_only() {
     jq -e 'all(.findings[]; IN(.check; $ARGS.positional[], "flushes", "processor", "swap") or
-        (.what | test("in memory .tmpfs|reports: (slow disk|little room)")))' --args "$@" <<<"$report" >/dev/null ||
+        (.what | test("in memory .tmpfs|slow or unresponsive|low disk space")))' --args "$@" <<<"$report" >/dev/null ||
         { echo "$report" >&2; return 1; }
 }
 

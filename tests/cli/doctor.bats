@@ -138,7 +138,7 @@ names_lost_member() {
     unset VERTX_CLUSTER_ENDPOINTS
     cli_wait_until vxc -e "127.0.0.1:${ports% *}" map put m k v
     cli_wait_until answered --data one
-    finds voters 'has two voters' warning
+    finds voters 'has two voters' notice
     finds clocks 'member 2 is (8[7-9]|9[0-2])\.[0-9] s behind that of member 1' warning
     end_another "$one"
     cli_wait_until names_lost_member # the other one is known from there
@@ -156,7 +156,7 @@ is_asked_for_tls() {
     start_another sure --tls certs/node
     unset VERTX_CLUSTER_ENDPOINTS
     cli_wait_until answered --data sure --tls certs/admin
-    finds certificates 'the certificate of member 1 expires in (9|10) days' warning
+    finds certificates 'member 1 at .*: the certificate .*expires in (9|10) days' warning
     finds certificates 'the client certificate \(admin.vxc.internal\)' warning
     finds certificates 'the CA certificate' warning
     cli_wait_until is_asked_for_tls # without a certificate: the machine alone

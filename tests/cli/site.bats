@@ -175,7 +175,7 @@ served_by() { # ID COMMAND…: the command's last response came from that node
     says 'of site b is unreachable'
     says 'nothing was changed'
     await_sites '.sites[1] | .reachable == 1 and .lag_ms > 2000'
-    eventually_prints 1 'any(.findings[]; .what | contains("it is a standby, so the quorum is not affected"))' \
+    eventually_prints 1 'any(.findings[]; .advice | contains("a standby does not affect the quorum"))' \
         vxc doctor -o json
     eventually_prints 1 'any(.findings[]; .check == "sites" and (.why | startswith("site b lags")))' vxc check -o json
     restart_b 5 6

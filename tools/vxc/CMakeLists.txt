@@ -6,27 +6,27 @@ vxc_layer(cli
         cert.c cli.c counter.c credentials.c dump.c explain.c export.c help.c installed.c keep.c
         limit.c map.c member.c member_add.c members.c multimap.c namespace.c node.c offline.c
         parse.c pending_writes.c replace.c session.c set.c simple.c source.c transfer.c txn.c wait.c watch.c
-        check/check.c check/check_cluster.c
+        check/check.c
         completion/candidates.c completion/completion.c completion/live_names.c
         config/config.c config/config_page.c
         context/context.c context/context_commands.c context/context_file.c
         debug/debug.c debug/debug_archive.c debug/debug_files.c debug/debug_log.c
         debug/debug_machine.c debug/debug_options.c debug/redact.c
         doctor/doctor.c doctor/doctor_apart.c doctor/doctor_ask.c doctor/doctor_cluster.c
-        doctor/doctor_disk.c doctor/doctor_flush.c doctor/doctor_limits.c doctor/doctor_members.c
-        doctor/doctor_memory.c doctor/doctor_place.c doctor/doctor_sites.c
+        doctor/doctor_disk.c doctor/doctor_flush.c doctor/doctor_limits.c
+        doctor/doctor_memory.c doctor/doctor_place.c
         import/capacity.c import/input.c import/permission.c import/size_table.c
         kubernetes/https.c kubernetes/provision.c kubernetes/secrets.c
         load/bench.c load/load.c load/load_conn.c load/load_ops.c load/load_tls.c
         lock/descendants.c lock/lock.c lock/lock_keeper.c lock/lock_run.c lock/lock_wait.c
         shell/shell.c shell/shell_history.c shell/shell_line.c shell/shell_place.c
         shell/shell_words.c shell/shell_worker.c
-        site/diagnosis.c site/failover.c site/lost_writes.c site/site.c
+        site/failover.c site/lost_writes.c site/site.c
         site/site_status.c site/switchover.c site/topology.c
         snapshot/restore_owner.c snapshot/restore_target.c snapshot/snapshot.c
         snapshot/snapshot_input.c snapshot/snapshot_offline.c snapshot/snapshot_pipe.c
         snapshot/snapshot_restore.c snapshot/snapshot_save.c snapshot/snapshot_show.c
-        status/census.c status/census_poll.c status/status.c status/trouble.c
+        status/census.c status/census_poll.c status/findings.c status/status.c
         text/encoding.c text/entry_line.c text/json_place.c text/lines.c text/output.c
         text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/txn_text.c
         top/top.c top/top_figures.c top/top_frame.c top/top_json.c top/top_lists.c top/top_look.c

@@ -6,7 +6,6 @@
 #include "base/order.h"
 
 #include "tools/vxc/site/topology.h"
-#include "tools/vxc/status/trouble.h"
 #include "tools/vxc/text/text.h"
 
 #include <inttypes.h>
@@ -285,16 +284,14 @@ static void put_site(struct vxc_cli *cli, const struct vxc_member *member)
     put_optional(cli, member->lag_ms);
 }
 
-static void put_trouble(struct vxc_cli *cli, const struct vxc_census *census, uint64_t id)
+static const char *trouble_of(const struct vxc_diagnosis *diagnosis, uint64_t id)
 {
-    char text[VXC_TROUBLE_SIZE] = "";
-
-    for (size_t i = 0; i < census->count; i++) {
-        if (census->rows[i].id == id) {
-            vxc_trouble_text(census, &census->rows[i], text);
+    for (size_t i = 0; i < diagnosis->node_count; i++) {
+        if (diagnosis->nodes[i].id == id) {
+            return diagnosis->troubles[i];
         }
     }
-    vxc_out_text(&cli->out, text);
+    return "";
 }
 
 /* JSON always has the site and the lag; the other formats only when sites are in use. A table also
@@ -305,6 +302,7 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
                                                 "silent_ms"};
     const bool is_table = cli->out.mode == VXC_OUT_TABLE;
     struct vxc_census census = {.count = 0};
+    struct vxc_diagnosis diagnosis;
     struct vxc_topology topology;
     size_t count = 5;
     const int rv = is_table ? vxc_census_take(cli, members, &census) : 0;
@@ -313,6 +311,7 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
         vxc_census_free(&census);
         return rv;
     }
+    vxc_census_diagnose(&census, &diagnosis);
     vxc_topology_of_members(members, &topology);
     const bool has_sites =
         vxc_topology_has_sites(&topology) || (!is_table && cli->out.mode != VXC_OUT_RAW);
@@ -332,11 +331,12 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
             put_site(cli, m);
         }
         if (is_table) {
-            put_trouble(cli, &census, m->id);
+            vxc_out_text(&cli->out, trouble_of(&diagnosis, m->id));
         }
         vxc_out_end_row(&cli->out);
     }
     vxc_out_end(&cli->out);
+    (void)vxc_findings_warn(&diagnosis, "one_cluster"); /* the list is valid all the same */
     vxc_census_free(&census);
     return 0;
 }

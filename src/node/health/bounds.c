@@ -6,14 +6,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* Little is a tenth of a small disk, and so much of a large one. Once told, it is over with a
- * quarter more. */
+enum { BOUND_HYSTERESIS_PERCENT = 5 }; /* so that usage around the threshold is logged once */
+
+/* A reported shortage ends at a quarter more than the threshold. */
 static bool is_low(const struct vxc_health *h, const struct vxc_health_sight *s)
 {
-    const uint64_t tenth = s->volume_bytes / 10;
-    const uint64_t little = tenth < VXC_HEALTH_ROOM_BYTES ? tenth : VXC_HEALTH_ROOM_BYTES;
-
-    return s->free_bytes < little + (h->low.told ? little / 4 : 0);
+    return vxc_health_is_disk_low(h->low.told ? s->free_bytes / 5 * 4 : s->free_bytes,
+                                  s->volume_bytes);
 }
 
 static void judge_room(struct vxc_health *h, const struct vxc_health_sight *s, uint64_t now_ms)
@@ -42,10 +41,10 @@ static void judge_bound(struct vxc_health *h, size_t i, const struct vxc_health_
                         uint64_t now_ms)
 {
     struct vxc_episode *e = &h->bounds[i];
-    const uint64_t tenths = e->told ? 8 : 9;
+    const unsigned percent = VXC_HEALTH_BOUND_PERCENT - (e->told ? BOUND_HYSTERESIS_PERCENT : 0);
 
-    switch (
-        vxc_episode_follow(e, b->used * 10 >= b->limit * tenths, now_ms, 0, VXC_HEALTH_QUIET_MS)) {
+    switch (vxc_episode_follow(e, vxc_health_exceeds(b->used, b->limit, percent), now_ms, 0,
+                               VXC_HEALTH_QUIET_MS)) {
     case VXC_NEWS_BEGINS:
         vxc_logger_event(h->logger, VXC_LOGGED_BOUND_NEAR,
                          "bound=%s used=%" PRIu64 " limit=%" PRIu64, b->name, b->used, b->limit);

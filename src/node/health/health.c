@@ -137,6 +137,7 @@ void vxc_health_judge(struct vxc_health *h, const struct vxc_health_sight *sight
     vxc_health_judge_sites(h, sight, now_ms);
     vxc_health_judge_members(h, sight, now_ms);
     vxc_health_judge_bounds(h, sight, now_ms);
+    h->fullest_limit = sight->fullest_limit;
     h->looked = true;
 }
 
@@ -150,6 +151,16 @@ uint64_t vxc_health_full_ms(const struct vxc_health *h, uint64_t now_ms)
 uint64_t vxc_health_slow_ms(const struct vxc_health *h, uint64_t now_ms)
 {
     return vxc_max_u64(h->slow.told ? vxc_episode_ms(&h->slow, now_ms) : 0, h->state_stalled_ms);
+}
+
+uint64_t vxc_health_write_delay_ms(const struct vxc_health *h, uint64_t now_ms)
+{
+    return h->write_delay.told ? vxc_episode_ms(&h->write_delay, now_ms) : 0;
+}
+
+const struct vxc_health_bound *vxc_health_fullest_limit(const struct vxc_health *h)
+{
+    return &h->fullest_limit;
 }
 
 bool vxc_health_is_silent(const struct vxc_health *h, uint64_t member_id)

@@ -14,7 +14,8 @@
  *   clock_jumped   somebody has set the clock of the machine
  *
  * Somebody looks every VXC_HEALTH_LOOK_MS (vxc_health_look) and says what there is to see; the
- * judgement is made of that and of the time that is given with it, and of nothing else.
+ * judgement is made of that and of the time that is given with it, and of nothing else. The thresholds
+ * are those of the health rules (node/diagnosis/thresholds.h).
  *
  * Private to src/node; loop thread only.
  */
@@ -38,7 +39,9 @@ struct vxc_health_member {
     uint64_t id;
     bool absent;          /* not connected, or without an answer for longer than it should need */
     uint64_t match_index; /* how far its log goes, as the primary knows */
-    const char *site;     /* borrowed; NULL = unknown */
+    uint64_t lag_ms;      /* likewise; UINT64_MAX = unknown */
+    bool is_voter;
+    const char *site; /* borrowed; NULL = unknown */
 };
 
 struct vxc_health_site {
@@ -69,10 +72,13 @@ struct vxc_health_sight {
     int reader_process;      /* which process that is here; 0 = one of another container */
     const char *reader_name; /* its program; "" = not known */
     struct vxc_health_bound bounds[VXC_HEALTH_BOUNDS_MAX];
+    struct vxc_health_bound fullest_limit; /* of a tenant */
     int64_t wall_ahead_ms; /* the clock on the wall, seen from the one that never goes back */
     bool leaderless;       /* there are others, and none is known to be the primary */
     uint64_t primary_id;
     uint64_t commit_index; /* of the primary; 0 on others */
+    bool has_uncommitted;  /* it is the primary, and has entries that are not committed */
+    bool writes_wait;      /* it is the primary, and delays new writes */
     uint32_t member_count;
     struct vxc_health_member members[VXC_CONFIGURATION_MEMBERS_MAX]; /* the others */
     uint32_t site_count;                                             /* 0 except on the primary */
@@ -94,6 +100,10 @@ void vxc_health_judge(struct vxc_health *health, const struct vxc_health_sight *
 uint64_t vxc_health_full_ms(const struct vxc_health *health, uint64_t now_ms);
 /* Slow flushes of the log, or a state file that hangs. */
 uint64_t vxc_health_slow_ms(const struct vxc_health *health, uint64_t now_ms);
+/* The primary has delayed writes or committed none of its entries. */
+uint64_t vxc_health_write_delay_ms(const struct vxc_health *health, uint64_t now_ms);
+/* The tenant limit with the highest usage; known only on the primary. */
+const struct vxc_health_bound *vxc_health_fullest_limit(const struct vxc_health *health);
 bool vxc_health_is_silent(const struct vxc_health *health, uint64_t member_id);
 /* All that is wrong with the disk, in a few words for a table; "" = nothing. */
 void vxc_health_describe(const struct vxc_health *health, char *text, size_t size);
@@ -103,9 +113,10 @@ void vxc_health_describe(const struct vxc_health *health, char *text, size_t siz
 /* Looks at the node from now on, every VXC_HEALTH_LOOK_MS. */
 int vxc_health_begin(struct vxc_node *node, struct vxc_error *err);
 void vxc_health_end(struct vxc_node *node); /* one that was not begun is fine */
-/* NULL: nobody looks, for the node begins or ends. */
-struct vxc_health *vxc_health_of(const struct vxc_node *node);
-/* Bytes that this user can still write beside `path`; 0 when that is not known. */
-uint64_t vxc_health_free_bytes(const char *path);
+
+struct vxc_health_volume {
+    uint64_t free_bytes, total_bytes; /* for this user; 0 = not known */
+};
+struct vxc_health_volume vxc_health_volume(const char *path);
 
 #endif

@@ -2,8 +2,8 @@
 #ifndef VXC_NODE_HEALTH_INTERNAL_H
 #define VXC_NODE_HEALTH_INTERNAL_H
 
-#include "base/limits.h"
 #include "base/site.h"
+#include "node/diagnosis/thresholds.h"
 #include "node/health/health.h"
 
 /* Something that lasts. It is told once it has lasted for `after_ms`, and is over when it has not
@@ -26,29 +26,28 @@ static inline uint64_t vxc_episode_ms(const struct vxc_episode *e, uint64_t now_
     return now_ms - e->since_ms;
 }
 
-enum { VXC_HEALTH_PAST = VXC_HEALTH_BEHIND_MS / VXC_HEALTH_LOOK_MS };
-
 struct vxc_health {
     const struct vxc_logger *logger;
-    bool looked; /* at least once */
+    bool is_disk_local; /* its free space can be queried without waiting for a network */
+    bool looked;        /* at least once */
     uint64_t lacks_total;
     uint64_t flush_us;         /* as last seen */
     uint64_t state_stalled_ms; /* likewise */
     struct vxc_episode full, slow, low;
     struct vxc_episode leaderless;
     struct vxc_episode bounds[VXC_HEALTH_BOUNDS_MAX];
-    int64_t wall_ahead_ms; /* of the clock that never goes back */
+    struct vxc_health_bound fullest_limit; /* as last seen */
+    int64_t wall_ahead_ms;                 /* of the clock that never goes back */
     struct {
         struct vxc_episode episode;
         int pid;
         uint64_t state;
         int process;
     } reader;
-    /* What was decided, look by look: a member that lacks what was decided long ago is behind. */
-    uint64_t committed[VXC_HEALTH_PAST];
-    uint64_t looks; /* as the primary, without a pause */
+    struct vxc_episode write_delay;
+    uint64_t commit_index; /* as last seen */
     uint32_t member_count;
-    struct {
+    struct vxc_health_peer {
         uint64_t id;
         struct vxc_episode silence, lag;
     } members[VXC_CONFIGURATION_MEMBERS_MAX];

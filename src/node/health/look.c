@@ -1,94 +1,31 @@
 /* The look: what a running node has to show for the judgement of health.c. */
-#include "node/health/health.h"
+#include "node/health/internal.h"
 
 #include "base/limits.h"
-#include "base/memory.h"
+#include "gateway/limit.h"
 #include "node/node_internal.h"
 #include "node/site.h"
 #include "storage/disk/volume.h"
 
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-uint64_t vxc_health_free_bytes(const char *path)
+struct vxc_health_volume vxc_health_volume(const char *path)
 {
     struct statvfs fs;
 
-    return statvfs(path, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : 0;
-}
-
-/* ---- who is looked at ---- */
-
-/* The nodes of this process: several may be embedded, each with a thread of its own. */
-struct watched {
-    const struct vxc_node *node;
-    struct vxc_health *health;
-    bool is_local; /* its disk: the question for room can be asked without waiting for others */
-    struct watched *next;
-};
-
-static struct watched *all_watched;
-static pthread_mutex_t all_watched_mutex = PTHREAD_MUTEX_INITIALIZER;
-
-/* It ends on the thread that asks, so it is there for as long as that needs it. */
-static const struct watched *find(const struct vxc_node *node)
-{
-    const struct watched *w;
-
-    (void)pthread_mutex_lock(&all_watched_mutex);
-    for (w = all_watched; w != NULL && w->node != node; w = w->next) {
-    }
-    (void)pthread_mutex_unlock(&all_watched_mutex);
-    return w;
-}
-
-struct vxc_health *vxc_health_of(const struct vxc_node *node)
-{
-    const struct watched *w = find(node);
-
-    return w == NULL ? NULL : w->health;
-}
-
-static int add(const struct vxc_node *node, const struct vxc_logger *logger, bool is_local)
-{
-    struct watched *w = vxc_malloc(sizeof *w);
-    struct vxc_health *health = vxc_health_create(logger);
-
-    if (w == NULL || health == NULL) {
-        vxc_free(w);
-        vxc_health_free(health);
-        return VXC_ENOMEM;
-    }
-    (void)pthread_mutex_lock(&all_watched_mutex);
-    *w =
-        (struct watched){.node = node, .health = health, .is_local = is_local, .next = all_watched};
-    all_watched = w;
-    (void)pthread_mutex_unlock(&all_watched_mutex);
-    return 0;
+    return statvfs(path, &fs) == 0 ? (struct vxc_health_volume){(uint64_t)fs.f_bavail * fs.f_frsize,
+                                                                (uint64_t)fs.f_blocks * fs.f_frsize}
+                                   : (struct vxc_health_volume){0};
 }
 
 void vxc_health_end(struct vxc_node *n)
 {
-    struct watched **link = &all_watched;
-    struct watched *w;
-
-    (void)pthread_mutex_lock(&all_watched_mutex);
-    while (*link != NULL && (*link)->node != n) {
-        link = &(*link)->next;
-    }
-    w = *link;
-    if (w != NULL) {
-        *link = w->next;
-    }
-    (void)pthread_mutex_unlock(&all_watched_mutex);
-    if (w != NULL) {
-        vxc_health_free(w->health);
-        vxc_free(w);
-    }
+    vxc_health_free(n->health);
+    n->health = NULL;
 }
 
 /* ---- what there is to see ---- */
@@ -122,16 +59,6 @@ static void look_at_state(const struct vxc_node *n, const struct vxc_health *hea
     }
 }
 
-static void look_at_volume(const struct vxc_node *n, struct vxc_health_sight *s)
-{
-    struct statvfs fs;
-
-    if (statvfs(n->identity.path, &fs) == 0) {
-        s->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
-        s->volume_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
-    }
-}
-
 /* Those of the status at whose end something is refused. Others are full as soon as there is work,
  * for they make it wait. */
 static void look_at_bounds(const struct vxc_node *n, const struct vxc_replica_status *replica,
@@ -147,6 +74,29 @@ static void look_at_bounds(const struct vxc_node *n, const struct vxc_replica_st
                                              n->options.state_quota_mib * VXC_MIB};
     s->bounds[3] =
         (struct vxc_health_bound){"unsynced_log", replica->unsynced_log_bytes, n->budget.log};
+}
+
+static void keep_fullest(void *data, const struct vxc_limit_view *view)
+{
+    struct vxc_health_bound *b = data;
+
+    if ((double)view->used * (double)b->limit >= (double)b->used * (double)view->limit) {
+        *b = (struct vxc_health_bound){vxc_resource_name(view->resource), view->used, view->limit};
+    }
+}
+
+/* On the primary. */
+static void look_at_writes(const struct vxc_node *n, const struct vxc_replica_status *replica,
+                           struct vxc_health_sight *s)
+{
+    s->commit_index = replica->commit_index;
+    s->has_uncommitted = replica->last_index > replica->commit_index;
+    s->writes_wait =
+        !vxc_replica_is_ready(n->replica) ||
+        vxc_admission_waits(vxc_replica_preview_write(n->replica, VXC_HEALTH_WRITE_BYTES));
+    if (n->gateway != NULL) {
+        vxc_gateway_each_limit(n->gateway, keep_fullest, &s->fullest_limit);
+    }
 }
 
 static void look_at_sites(const struct vxc_node *n, const struct vxc_replica_member *members,
@@ -174,6 +124,8 @@ static void look_at_members(const struct vxc_node *n, struct vxc_health_sight *s
             s->members[s->member_count++] = (struct vxc_health_member){
                 .id = members[i].id,
                 .match_index = members[i].match_index,
+                .lag_ms = members[i].lag_ms,
+                .is_voter = members[i].role == VXC_MEMBER_VOTER,
                 .site = vxc_cluster_site(n->cluster, members[i].id),
                 .absent = !vxc_cluster_is_connected(n->cluster, members[i].id) ||
                           (primary && members[i].heard_ms > n->options.election_timeout_ms)};
@@ -204,7 +156,7 @@ static void name_program(int pid, char *name, int size)
 static void look(void *data)
 {
     const struct vxc_node *n = data;
-    struct vxc_health *health = vxc_health_of(n);
+    struct vxc_health *health = n->health;
     struct vxc_health_sight sight = {.data = n->options.data, .reader_name = ""};
     const uint64_t now_ms = vxc_clock_ms(n->clock);
     char program[32];
@@ -227,7 +179,9 @@ static void look(void *data)
         sight.state_stalled_ms = replica.state_stalled_ms;
         sight.primary_id = replica.primary_id;
         sight.leaderless = sight.member_count > 0 && replica.primary_id == 0;
-        sight.commit_index = vxc_replica_is_primary(n->replica) ? replica.commit_index : 0;
+        if (vxc_replica_is_primary(n->replica)) {
+            look_at_writes(n, &replica, &sight);
+        }
     }
     sight.wall_ahead_ms = (int64_t)(n->clock->wall_us(n->clock->data) / 1000 - now_ms);
     if (sight.pinned_bytes > 0) {
@@ -235,10 +189,11 @@ static void look(void *data)
         name_program(sight.reader_process, program, sizeof program);
         sight.reader_name = program;
     }
-    if (find(n)->is_local) {
-        look_at_volume(n, &sight);
-    } else if (sight.no_space || vxc_health_full_ms(health, now_ms) > 0) {
-        sight.free_bytes = vxc_health_free_bytes(n->identity.path);
+    if (health->is_disk_local || sight.no_space || vxc_health_full_ms(health, now_ms) > 0) {
+        const struct vxc_health_volume volume = vxc_health_volume(n->identity.path);
+
+        sight.free_bytes = volume.free_bytes;
+        sight.volume_bytes = health->is_disk_local ? volume.total_bytes : 0;
     }
     vxc_health_judge(health, &sight, now_ms);
 }
@@ -266,9 +221,13 @@ static bool judge_volume(const struct vxc_node *n)
 
 int vxc_health_begin(struct vxc_node *n, struct vxc_error *err)
 {
-    int rv = add(n, &n->logger, judge_volume(n));
+    int rv = VXC_ENOMEM;
 
-    rv = rv != 0 ? rv : vxc_loop_every(n->loop, VXC_HEALTH_LOOK_MS, look, n);
+    n->health = vxc_health_create(&n->logger);
+    if (n->health != NULL) {
+        n->health->is_disk_local = judge_volume(n);
+        rv = vxc_loop_every(n->loop, VXC_HEALTH_LOOK_MS, look, n);
+    }
     return rv == 0 ? 0
                    : vxc_error_set(err, rv, "cannot start the disk monitor: %s", vxc_strerror(rv));
 }

@@ -6,40 +6,24 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Who has left is forgotten without a word: its removal is news enough. */
-static void forget_who_left(struct vxc_health *h, const struct vxc_health_sight *s)
+/* Puts the episodes in the order of the sight. Removed members are dropped without an event. */
+static void follow_membership(struct vxc_health *h, const struct vxc_health_sight *s)
 {
-    uint32_t kept = 0;
+    struct vxc_health_peer peers[VXC_CONFIGURATION_MEMBERS_MAX] = {0};
 
-    for (uint32_t i = 0; i < h->member_count; i++) {
-        bool there = false;
-
-        for (uint32_t j = 0; j < s->member_count; j++) {
-            there = there || s->members[j].id == h->members[i].id;
-        }
-        if (there) {
-            h->members[kept++] = h->members[i];
+    for (uint32_t i = 0; i < s->member_count; i++) {
+        peers[i].id = s->members[i].id;
+        for (uint32_t j = 0; j < h->member_count; j++) {
+            peers[i] = h->members[j].id == peers[i].id ? h->members[j] : peers[i];
         }
     }
-    h->member_count = kept;
+    memcpy(h->members, peers, sizeof peers);
+    h->member_count = s->member_count;
 }
 
-static size_t place_of(struct vxc_health *h, uint64_t id)
+static void judge_silence(struct vxc_health *h, const struct vxc_health_member *m,
+                          struct vxc_episode *e, uint64_t now_ms)
 {
-    for (uint32_t i = 0; i < h->member_count; i++) {
-        if (h->members[i].id == id) {
-            return i;
-        }
-    }
-    memset(&h->members[h->member_count], 0, sizeof h->members[0]);
-    h->members[h->member_count].id = id; /* there is room: those that left are forgotten */
-    return h->member_count++;
-}
-
-static void judge_silence(struct vxc_health *h, const struct vxc_health_member *m, uint64_t now_ms)
-{
-    struct vxc_episode *e = &h->members[place_of(h, m->id)].silence;
-
     switch (vxc_episode_follow(e, m->absent, now_ms, VXC_HEALTH_SILENCE_MS, 0)) {
     case VXC_NEWS_BEGINS:
         vxc_logger_event(h->logger, VXC_LOGGED_MEMBER_SILENT,
@@ -54,14 +38,14 @@ static void judge_silence(struct vxc_health *h, const struct vxc_health_member *
     }
 }
 
-/* Only the primary knows how far each is, and only once it has been that for a while. */
+/* Only the primary knows how far each is. */
 static void judge_lag(struct vxc_health *h, const struct vxc_health_sight *s,
-                      const struct vxc_health_member *m, uint64_t now_ms)
+                      const struct vxc_health_member *m, struct vxc_episode *e, uint64_t now_ms)
 {
-    const uint64_t long_ago = h->committed[h->looks % VXC_HEALTH_PAST];
-    struct vxc_episode *e = &h->members[place_of(h, m->id)].lag;
+    const uint64_t entries =
+        s->commit_index > m->match_index ? s->commit_index - m->match_index : 0;
 
-    if (h->looks < VXC_HEALTH_PAST) {
+    if (s->commit_index == 0) {
         *e = (struct vxc_episode){0};
         return;
     }
@@ -72,11 +56,12 @@ static void judge_lag(struct vxc_health *h, const struct vxc_health_sight *s,
         *e = (struct vxc_episode){0}; /* site_behind covers the site's members */
         return;
     }
-    switch (vxc_episode_follow(e, m->match_index < long_ago, now_ms, VXC_HEALTH_BEHIND_MS, 0)) {
+    switch (vxc_episode_follow(e, vxc_health_is_behind(entries, m->lag_ms, m->is_voter), now_ms,
+                               VXC_HEALTH_BEHIND_MS, 0)) {
     case VXC_NEWS_BEGINS:
         vxc_logger_event(h->logger, VXC_LOGGED_MEMBER_BEHIND,
                          "member=%" PRIu64 " entries=%" PRIu64 " behind_ms=%" PRIu64, m->id,
-                         s->commit_index - m->match_index, vxc_episode_ms(e, now_ms));
+                         entries, vxc_episode_ms(e, now_ms));
         break;
     case VXC_NEWS_ENDS:
         vxc_logger_event(h->logger, VXC_LOGGED_MEMBER_CAUGHT_UP,
@@ -111,14 +96,14 @@ static void judge_primary(struct vxc_health *h, const struct vxc_health_sight *s
 void vxc_health_judge_members(struct vxc_health *h, const struct vxc_health_sight *s,
                               uint64_t now_ms)
 {
-    forget_who_left(h, s);
-    h->looks = s->commit_index == 0 ? 0 : h->looks;
+    follow_membership(h, s);
     for (uint32_t i = 0; i < s->member_count; i++) {
-        judge_silence(h, &s->members[i], now_ms);
-        judge_lag(h, s, &s->members[i], now_ms);
+        judge_silence(h, &s->members[i], &h->members[i].silence, now_ms);
+        judge_lag(h, s, &s->members[i], &h->members[i].lag, now_ms);
     }
-    if (s->commit_index > 0) {
-        h->committed[h->looks++ % VXC_HEALTH_PAST] = s->commit_index;
-    }
+    (void)vxc_episode_follow(
+        &h->write_delay,
+        s->writes_wait || (s->has_uncommitted && s->commit_index == h->commit_index), now_ms, 0, 0);
+    h->commit_index = s->commit_index;
     judge_primary(h, s, now_ms);
 }

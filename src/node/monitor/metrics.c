@@ -8,8 +8,6 @@
 
 #include <inttypes.h>
 #include <locale.h>
-#include <string.h>
-#include <time.h>
 
 /* ---- single numbers ---- */
 
@@ -102,142 +100,76 @@ static void put_metrics(struct vxc_buffer *out, const struct metric *list, size_
             m->object == NULL ? status : vxc_json_member(status, m->object);
 
         vxc_metrics_head(out, m->name, m->type, m->help);
-        vxc_metrics_put(out, "vxc_%s %.15g\n", m->name,
-                        (double)vxc_json_get_integer(from, m->member) * m->unit);
+        vxc_buffer_format(out, "vxc_%s %.15g\n", m->name,
+                          (double)vxc_json_get_integer(from, m->member) * m->unit);
     }
 }
 
 /* ---- families ---- */
 
-static bool is_primary(struct vxc_slice status)
+static void put_node(struct vxc_buffer *out, const struct vxc_status *s)
 {
-    return vxc_json_member_is(status, "role", "\"primary\"");
-}
-
-static bool is_reachable(struct vxc_slice member)
-{
-    return !vxc_json_member_is(member, "role", "\"unreachable\"");
-}
-
-static void put_cluster_id(struct vxc_buffer *out, struct vxc_slice status)
-{
-    char id[64];
-
-    (void)vxc_json_get_string(status, "cluster_id", id, sizeof id);
+    vxc_metrics_head(out, "build_info", "gauge", "Always 1; the label is the version.");
+    vxc_buffer_format(out, "vxc_build_info{version=\"%s\"} 1\n", s->version);
+    vxc_metrics_head(out, "is_primary", "gauge", "1 on the primary.");
+    vxc_buffer_format(out, "vxc_is_primary %d\n", s->is_primary);
+    vxc_metrics_head(out, "has_primary", "gauge", "1 if this node knows the primary.");
+    vxc_buffer_format(out, "vxc_has_primary %d\n", s->primary_id != 0);
     vxc_metrics_head(out, "cluster_info", "gauge",
                      "Always 1; the label is the cluster id. Absent until the node has one.");
-    if (id[strspn(id, "0")] != '\0') {
-        vxc_metrics_put(out, "vxc_cluster_info{cluster_id=\"%s\"} 1\n", id);
+    if (s->cluster_id[0] != '\0') {
+        vxc_buffer_format(out, "vxc_cluster_info{cluster_id=\"%s\"} 1\n", s->cluster_id);
     }
-}
-
-static void put_role(struct vxc_buffer *out, struct vxc_slice status)
-{
-    char version[128];
-
-    vxc_metrics_head(out, "build_info", "gauge", "Always 1; the label is the version.");
-    vxc_metrics_put(out, "vxc_build_info{version=\"%s\"} 1\n",
-                    vxc_json_get_string(status, "version", version, sizeof version));
-    vxc_metrics_head(out, "is_primary", "gauge", "1 on the primary.");
-    vxc_metrics_put(out, "vxc_is_primary %d\n", is_primary(status));
-    vxc_metrics_head(out, "has_primary", "gauge", "1 if this node knows the primary.");
-    vxc_metrics_put(out, "vxc_has_primary %d\n", vxc_json_get_integer(status, "primary_id") != 0);
-}
-
-static void put_certificate(struct vxc_buffer *out, struct vxc_slice status)
-{
-    char until[32];
-    struct tm parts = {0};
-
-    (void)vxc_json_get_string(status, "certificate_until", until, sizeof until);
-    if (strptime(until, "%Y-%m-%dT%H:%M:%SZ", &parts) != NULL) {
+    if (s->certificate.until_s != VXC_UNKNOWN) {
         vxc_metrics_head(out, "certificate_expiry_timestamp_seconds", "gauge",
                          "Unix time of the earliest expiry in the certificate chain.");
-        vxc_metrics_put(out, "vxc_certificate_expiry_timestamp_seconds %" PRId64 "\n",
-                        (int64_t)timegm(&parts));
+        vxc_buffer_format(out, "vxc_certificate_expiry_timestamp_seconds %" PRId64 "\n",
+                          s->certificate.until_s);
     }
 }
 
-/* One family: a number of each other member that has it. */
-static void put_members(struct vxc_buffer *out, struct vxc_slice status, const char *name,
-                        const char *help,
-                        bool (*read)(struct vxc_slice, struct vxc_slice, double *))
+/* One series for each other member. Only the primary knows how far they have replicated. */
+static void put_members(struct vxc_buffer *out, const struct vxc_status *s)
 {
-    const int64_t own = vxc_json_get_integer(status, "node_id");
-    struct vxc_slice members = vxc_json_member(status, "members");
-    struct vxc_slice m;
-    struct vxc_slice key;
+    static const char *const families[][2] = {
+        {"member_reachable", "1 if this node can reach the member."},
+        {"member_silent_seconds", "Time since the last message from the member."},
+        {"member_behind_entries", "Replication lag of the member (primary only)."},
+        {"member_lag_seconds", "Upper bound of the member's replication lag (primary only)."},
+        {"member_voter", "1 for a voter, 0 for a standby (primary only)."},
+    };
 
-    vxc_metrics_head(out, name, "gauge", help);
-    while (vxc_json_next(&members, &key, &m)) {
-        const int64_t id = vxc_json_get_integer(m, "id");
-        double value;
+    for (size_t f = 0; f < sizeof families / sizeof families[0]; f++) {
+        vxc_metrics_head(out, families[f][0], "gauge", families[f][1]);
+        for (size_t i = 0; i < s->member_count; i++) {
+            const struct vxc_status_member *m = &s->members[i];
+            /* In the order of the families; negative = not known. */
+            const double values[] = {!m->is_unreachable, (double)m->silent_ms * 1e-3,
+                                     (double)vxc_status_behind(s, m->id),
+                                     s->is_primary ? vxc_metrics_lag_seconds(m->lag_ms) : -1,
+                                     s->is_primary ? m->is_voter : -1};
 
-        if (id != own && read(status, m, &value)) {
-            vxc_metrics_put(out, "vxc_%s{member=\"%" PRId64 "\"}", name, id);
-            vxc_metrics_value(out, value);
+            if (m->id != s->node_id && values[f] >= 0) {
+                vxc_buffer_format(out, "vxc_%s{member=\"%" PRIu64 "\"}", families[f][0], m->id);
+                vxc_metrics_value(out, values[f]);
+            }
         }
     }
 }
 
-static bool read_reachable(struct vxc_slice status, struct vxc_slice member, double *value)
+static void put_voters(struct vxc_buffer *out, const struct vxc_status *s)
 {
-    (void)status;
-    *value = is_reachable(member);
-    return true;
-}
+    int voters = 0, reachable = 0;
 
-static bool read_voter(struct vxc_slice status, struct vxc_slice member, double *value)
-{
-    *value = vxc_json_member_is(member, "voter", "true");
-    return is_primary(status);
-}
-
-static bool read_silence(struct vxc_slice status, struct vxc_slice member, double *value)
-{
-    const struct vxc_slice silent = vxc_json_member(member, "silent_ms");
-
-    (void)status;
-    *value = (double)vxc_json_integer(silent) * 1e-3;
-    return silent.size > 0 && !vxc_json_member_is(member, "silent_ms", "null");
-}
-
-/* The primary alone knows what the others have. */
-static bool read_lag(struct vxc_slice status, struct vxc_slice member, double *value)
-{
-    const int64_t last = vxc_json_get_integer(status, "last_index");
-    const int64_t has = vxc_json_get_integer(member, "match_index");
-
-    *value = last > has ? (double)(last - has) : 0;
-    return is_primary(status);
-}
-
-static bool read_lag_seconds(struct vxc_slice status, struct vxc_slice member, double *value)
-{
-    *value = vxc_metrics_lag_seconds(member);
-    return is_primary(status);
-}
-
-/* A voter that is silent is missing in a majority. */
-static void put_voters(struct vxc_buffer *out, struct vxc_slice status)
-{
-    struct vxc_slice members = vxc_json_member(status, "members");
-    struct vxc_slice m;
-    int voters = 0, heard = 0;
-    struct vxc_slice key;
-
+    for (size_t i = 0; i < s->member_count; i++) {
+        voters += s->members[i].is_voter;
+        reachable += s->members[i].is_voter && !s->members[i].is_unreachable;
+    }
     vxc_metrics_head(out, "voters_to_lose", "gauge",
                      "Voters that can still fail without quorum loss (primary only).");
-    if (!is_primary(status)) {
-        return;
+    if (s->is_primary) {
+        vxc_buffer_format(out, "vxc_voters_to_lose %d\n", reachable - (voters / 2 + 1));
     }
-    while (vxc_json_next(&members, &key, &m)) {
-        if (vxc_json_member_is(m, "voter", "true")) {
-            voters++;
-            heard += is_reachable(m);
-        }
-    }
-    vxc_metrics_put(out, "vxc_voters_to_lose %d\n", heard - (voters / 2 + 1));
 }
 
 static void put_bounds(struct vxc_buffer *out, struct vxc_slice status)
@@ -254,9 +186,9 @@ static void put_bounds(struct vxc_buffer *out, struct vxc_slice status)
 
         vxc_metrics_head(out, kinds[i][0], "gauge", kinds[i][2]);
         while (vxc_json_next(&bounds, &name, &bound)) {
-            vxc_metrics_put(out, "vxc_%s{bound=\"%.*s\"} %" PRId64 "\n", kinds[i][0],
-                            (int)name.size, (const char *)name.data,
-                            vxc_json_get_integer(bound, kinds[i][1]));
+            vxc_buffer_format(out, "vxc_%s{bound=\"%.*s\"} %" PRId64 "\n", kinds[i][0],
+                              (int)name.size, (const char *)name.data,
+                              vxc_json_get_integer(bound, kinds[i][1]));
         }
     }
 }
@@ -271,8 +203,8 @@ static void put_reasons(struct vxc_buffer *out, struct vxc_slice status, const c
 
     vxc_metrics_head(out, name, "counter", help);
     while (vxc_json_next(&counts, &reason, &count)) {
-        vxc_metrics_put(out, "vxc_%s{reason=\"%.*s\"} %" PRId64 "\n", name, (int)reason.size,
-                        (const char *)reason.data, vxc_json_integer(count));
+        vxc_buffer_format(out, "vxc_%s{reason=\"%.*s\"} %" PRId64 "\n", name, (int)reason.size,
+                          (const char *)reason.data, vxc_json_integer(count));
     }
 }
 
@@ -293,14 +225,14 @@ static void put_latency(struct vxc_buffer *out, struct vxc_slice latency, const 
     while (vxc_json_next(&counts, &key, &count)) {
         sum += vxc_json_integer(count);
         if (vxc_json_next(&steps, &key, &step)) {
-            vxc_metrics_put(out, "vxc_%s_bucket{le=\"%g\"} %" PRId64 "\n", name,
-                            (double)vxc_json_integer(step) * 1e-6, sum);
+            vxc_buffer_format(out, "vxc_%s_bucket{le=\"%g\"} %" PRId64 "\n", name,
+                              (double)vxc_json_integer(step) * 1e-6, sum);
         }
     }
-    vxc_metrics_put(out, "vxc_%s_bucket{le=\"+Inf\"} %" PRId64 "\n", name, sum);
-    vxc_metrics_put(out, "vxc_%s_sum %.15g\n", name,
-                    (double)vxc_json_get_integer(one, "sum_us") * 1e-6);
-    vxc_metrics_put(out, "vxc_%s_count %" PRId64 "\n", name, sum);
+    vxc_buffer_format(out, "vxc_%s_bucket{le=\"+Inf\"} %" PRId64 "\n", name, sum);
+    vxc_buffer_format(out, "vxc_%s_sum %.15g\n", name,
+                      (double)vxc_json_get_integer(one, "sum_us") * 1e-6);
+    vxc_buffer_format(out, "vxc_%s_count %" PRId64 "\n", name, sum);
 }
 
 static void put_latencies(struct vxc_buffer *out, struct vxc_slice latency)
@@ -317,35 +249,27 @@ static void put_latencies(struct vxc_buffer *out, struct vxc_slice latency)
 
 static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *out)
 {
+    struct vxc_status parsed;
+
     vxc_metrics_head(out, "up", "gauge",
                      "1 if the event loop responds; if 0, most other metrics are absent.");
-    vxc_metrics_put(out, "vxc_up %d\n", status.size > 0);
+    vxc_buffer_format(out, "vxc_up %d\n", status.size > 0);
     vxc_metrics_put_process(out);
     if (status.size == 0) {
         return;
     }
     vxc_metrics_head(out, "loop_delay_seconds", "gauge",
                      "Time the event loop took to respond to this scrape.");
-    vxc_metrics_put(out, "vxc_loop_delay_seconds %.6f\n", delay_s);
-    put_role(out, status);
-    put_cluster_id(out, status);
+    vxc_buffer_format(out, "vxc_loop_delay_seconds %.6f\n", delay_s);
+    vxc_status_parse(status, &parsed);
+    put_node(out, &parsed);
     put_metrics(out, metrics, sizeof metrics / sizeof metrics[0], status);
     if (vxc_json_member(status, "backup").size > 0) {
         put_metrics(out, backups, sizeof backups / sizeof backups[0], status);
     }
-    put_certificate(out, status);
-    put_members(out, status, "member_reachable", "1 if this node can reach the member.",
-                read_reachable);
-    put_members(out, status, "member_silent_seconds",
-                "Time since the last message from the member.", read_silence);
-    put_members(out, status, "member_behind_entries",
-                "Replication lag of the member (primary only).", read_lag);
-    put_members(out, status, "member_lag_seconds",
-                "Upper bound of the member's replication lag (primary only).", read_lag_seconds);
-    put_members(out, status, "member_voter", "1 for a voter, 0 for a standby (primary only).",
-                read_voter);
-    put_voters(out, status);
-    vxc_metrics_put_sites(out, status);
+    put_members(out, &parsed);
+    put_voters(out, &parsed);
+    vxc_metrics_put_sites(out, status, &parsed);
     put_bounds(out, status);
     put_reasons(out, status, "write_stalls_total", "Times that the primary began to delay writes.");
     put_reasons(out, status, "write_rejections_total",

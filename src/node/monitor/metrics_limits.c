@@ -85,15 +85,15 @@ static void gather_resource(struct vxc_gateway *gateway, enum vxc_resource resou
     if (vxc_buffer_reserve(out, (fullest.count + 1) * ITEM_SIZE) != 0) {
         fullest.count = 0;
     }
-    vxc_metrics_put(out, "\"%s\":{\"rejections_total\":%" PRIu64 ",\"fullest\":{",
-                    vxc_resource_name(resource), vxc_gateway_limit_rejections(gateway, resource));
+    vxc_buffer_format(out, "\"%s\":{\"rejections_total\":%" PRIu64 ",\"fullest\":{",
+                      vxc_resource_name(resource), vxc_gateway_limit_rejections(gateway, resource));
     for (size_t i = 0; i < fullest.count; i++) {
         const struct vxc_limit_view *view = &fullest.views[i];
 
-        vxc_metrics_put(out, "%s\"%s\":{\"limit\":%" PRIu64 ",\"used\":%" PRIu64 "}",
-                        i > 0 ? "," : "", label_of(view->name, label), view->limit, view->used);
+        vxc_buffer_format(out, "%s\"%s\":{\"limit\":%" PRIu64 ",\"used\":%" PRIu64 "}",
+                          i > 0 ? "," : "", label_of(view->name, label), view->limit, view->used);
     }
-    vxc_metrics_put(out, "}}");
+    vxc_buffer_format(out, "}}");
 }
 
 void vxc_metrics_gather_limits(struct vxc_gateway *gateway, struct vxc_buffer *status)
@@ -103,10 +103,10 @@ void vxc_metrics_gather_limits(struct vxc_gateway *gateway, struct vxc_buffer *s
         return;
     }
     status->size--;
-    vxc_metrics_put(status, ",\"limits\":{");
+    vxc_buffer_format(status, ",\"limits\":{");
     for (enum vxc_resource r = VXC_RESOURCE_NAMESPACE_BYTES; r < VXC_RESOURCE_END; r++) {
         gather_resource(gateway, r, status);
-        vxc_metrics_put(status, "%s", r + 1 < VXC_RESOURCE_END ? "," : "}}");
+        vxc_buffer_format(status, "%s", r + 1 < VXC_RESOURCE_END ? "," : "}}");
     }
 }
 
@@ -122,9 +122,9 @@ static void put_gauges(struct vxc_buffer *out, struct vxc_slice resources, const
         struct vxc_slice fullest = vxc_json_member(of_resource, "fullest");
 
         while (vxc_json_next(&fullest, &name, &limit)) {
-            vxc_metrics_put(out, "vxc_%s{resource=\"%.*s\",name=\"%.*s\"} %" PRId64 "\n", metric,
-                            (int)resource.size, (const char *)resource.data, (int)name.size,
-                            (const char *)name.data, vxc_json_get_integer(limit, member));
+            vxc_buffer_format(out, "vxc_%s{resource=\"%.*s\",name=\"%.*s\"} %" PRId64 "\n", metric,
+                              (int)resource.size, (const char *)resource.data, (int)name.size,
+                              (const char *)name.data, vxc_json_get_integer(limit, member));
         }
     }
 }
@@ -140,8 +140,8 @@ void vxc_metrics_put_limits(struct vxc_buffer *out, struct vxc_slice status)
     vxc_metrics_head(out, "limit_rejections_total", "counter",
                      "Requests that this node rejected because of a tenant limit.");
     while (vxc_json_next(&resources, &resource, &of_resource)) {
-        vxc_metrics_put(out, "vxc_limit_rejections_total{resource=\"%.*s\"} %" PRId64 "\n",
-                        (int)resource.size, (const char *)resource.data,
-                        vxc_json_get_integer(of_resource, "rejections_total"));
+        vxc_buffer_format(out, "vxc_limit_rejections_total{resource=\"%.*s\"} %" PRId64 "\n",
+                          (int)resource.size, (const char *)resource.data,
+                          vxc_json_get_integer(of_resource, "rejections_total"));
     }
 }

@@ -14,8 +14,8 @@
 static void put(struct vxc_buffer *out, const char *name, const char *type, const char *help,
                 double value)
 {
-    vxc_metrics_put(out, "# HELP process_%s %s\n# TYPE process_%s %s\nprocess_%s %.15g\n", name,
-                    help, name, type, name, value);
+    vxc_buffer_format(out, "# HELP process_%s %s\n# TYPE process_%s %s\nprocess_%s %.15g\n", name,
+                      help, name, type, name, value);
 }
 
 /* The word at this place of a file of /proc, counted from 0, behind the last `after` if there is

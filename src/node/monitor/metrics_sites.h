@@ -2,12 +2,12 @@
 #ifndef VXC_NODE_MONITOR_METRICS_SITES_H
 #define VXC_NODE_MONITOR_METRICS_SITES_H
 
-#include "base/bytes.h"
+#include "node/diagnosis/status.h"
 
-void vxc_metrics_put_sites(struct vxc_buffer *out, struct vxc_slice status);
+void vxc_metrics_put_sites(struct vxc_buffer *out, struct vxc_slice status,
+                           const struct vxc_status *parsed);
 
-/* The "lag_ms" of a node, a member or a site, in seconds. A lag is an upper bound, so an unknown
- * one is infinite: it exceeds every threshold of an alert. */
-double vxc_metrics_lag_seconds(struct vxc_slice object);
+/* A lag is an upper bound, so an unknown one is infinite: it exceeds every alert threshold. */
+double vxc_metrics_lag_seconds(uint64_t lag_ms);
 
 #endif

@@ -4,8 +4,6 @@
 
 #include "base/bytes.h"
 
-void vxc_metrics_put(struct vxc_buffer *out, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
 /* What vxc_NAME means; `type` is gauge, counter or histogram. */
 void vxc_metrics_head(struct vxc_buffer *out, const char *name, const char *type, const char *help);
 /* Ends the line of a series with its value, which may be positive infinity. */

@@ -6,13 +6,13 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <sys/statvfs.h>
 
 #include "base/json_string.h"
 #include "base/limits.h"
 #include "base/order.h"
 #include "node/config/config.h"
 #include "node/data/state_format.h"
+#include "node/diagnosis/thresholds.h"
 #include "node/health/health.h"
 #include "tls/context.h"
 
@@ -23,6 +23,7 @@ struct replicated {
     struct vxc_intended intended;
     const struct vxc_failover *last_failover;
     uint64_t epoch, lag_ms, retained_bytes;
+    enum vxc_admission write; /* what would become of an ordinary one */
     unsigned format;
     bool is_primary;
     uint32_t member_count;
@@ -34,6 +35,7 @@ static void gather(const struct vxc_node *n, struct replicated *r)
     *r = (struct replicated){.replica.headroom_bytes = UINT64_MAX,
                              .epoch =
                                  vxc_term_epoch(vxc_log_term(n->log, vxc_log_last_index(n->log))),
+                             .write = VXC_ACCEPT,
                              .lag_ms = UINT64_MAX};
     r->member_count = vxc_cluster_members(n->cluster, r->members);
     if (!vxc_node_has_replica(n)) {
@@ -46,6 +48,7 @@ static void gather(const struct vxc_node *n, struct replicated *r)
     r->epoch = vxc_replica_epoch(n->replica);
     r->lag_ms = vxc_replica_lag_ms(n->replica);
     r->retained_bytes = vxc_replica_retained_bytes(n->replica);
+    r->write = vxc_replica_preview_write(n->replica, VXC_HEALTH_WRITE_BYTES);
     r->format = vxc_fsm_format(n->fsm);
     r->is_primary = vxc_replica_is_primary(n->replica);
 }
@@ -230,7 +233,7 @@ static const char *role_of(const struct vxc_node *n, const struct vxc_replica_me
 
 static void put_members(struct writer *w, const struct vxc_node *n, const struct replicated *r)
 {
-    const struct vxc_health *health = vxc_health_of(n);
+    const struct vxc_health *health = n->health;
 
     key(w, "members");
     put(w, "[");
@@ -340,19 +343,12 @@ static void put_topology(struct writer *w, const struct vxc_node *n, const struc
     close_object(w);
 }
 
-/* 0: it is not known. */
-static uint64_t disk_total_bytes(const char *path)
-{
-    struct statvfs fs;
-
-    return statvfs(path, &fs) == 0 ? (uint64_t)fs.f_blocks * fs.f_frsize : 0;
-}
-
 /* What of the disk has to be looked at. */
 static void put_disk(struct writer *w, const struct vxc_node *n)
 {
-    const struct vxc_health *health = vxc_health_of(n);
+    const struct vxc_health *health = n->health;
     const uint64_t now_ms = vxc_clock_ms(n->clock);
+    const struct vxc_health_volume volume = vxc_health_volume(n->identity.path);
     struct vxc_log_stats log;
     char trouble[128] = "";
 
@@ -362,10 +358,11 @@ static void put_disk(struct writer *w, const struct vxc_node *n)
     vxc_log_stats(n->log, &log);
     vxc_health_describe(health, trouble, sizeof trouble);
     number(w, "no_space_ms", vxc_health_full_ms(health, now_ms));
-    number(w, "disk_free_bytes", vxc_health_free_bytes(n->identity.path));
-    number(w, "disk_total_bytes", disk_total_bytes(n->identity.path));
+    number(w, "disk_free_bytes", volume.free_bytes);
+    number(w, "disk_total_bytes", volume.total_bytes);
     number(w, "flush_us_recent", log.flush_us_recent);
     number(w, "flush_slow_ms", vxc_health_slow_ms(health, now_ms));
+    number(w, "write_delay_ms", vxc_health_write_delay_ms(health, now_ms));
     text(w, "trouble", trouble);
 }
 
@@ -392,8 +389,13 @@ static void put_decisions(struct writer *w, const char *name,
 }
 
 /* How far writes are from being refused. */
-static void put_admission(struct writer *w, const struct vxc_replica_status *status)
+static void put_admission(struct writer *w, const struct replicated *r)
 {
+    const struct vxc_replica_status *status = &r->replica;
+
+    text(w, "write_rejection",
+         vxc_admission_waits(r->write) || r->write == VXC_ACCEPT ? ""
+                                                                 : vxc_admissions[r->write].text);
     if (status->headroom_bytes != UINT64_MAX) {
         number(w, "disk_headroom_bytes", status->headroom_bytes);
         number(w, "disk_shortfall_bytes", status->shortfall_bytes);
@@ -559,6 +561,17 @@ static void put_bounds(struct writer *w, const struct vxc_node *n, const struct 
     close_object(w);
 }
 
+/* Without the tenant's name, because every user can read the status. */
+static void put_fullest_limit(struct writer *w, const struct vxc_node *n)
+{
+    const struct vxc_health_bound *b =
+        n->health != NULL ? vxc_health_fullest_limit(n->health) : NULL;
+
+    if (b != NULL && b->limit != 0) {
+        bound(w, "fullest_limit", b->name, b->limit, b->used);
+    }
+}
+
 static void put_backup(struct writer *w, const struct vxc_node *n)
 {
     struct vxc_backup_status backup;
@@ -591,7 +604,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     text(&w, "primary_address", vxc_cluster_address(n->cluster, stats.primary_id));
     put_checkpoint(&w, &r.replica);
     put_disk(&w, n);
-    put_admission(&w, &r.replica);
+    put_admission(&w, &r);
     put_corruption(&w, &n->corruption);
     put_members(&w, n, &r);
     put_sites(&w, n, &r);
@@ -604,6 +617,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_state(&w, &stats);
     put_storage(&w, &stats, &r.store);
     put_bounds(&w, n, &stats, &r);
+    put_fullest_limit(&w, n);
     put_latencies(&w, n, &r);
     put_backup(&w, n);
     put(&w, "}");

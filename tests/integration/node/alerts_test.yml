@@ -283,6 +283,15 @@ tests:
       - {expr: 'count(ALERTS{alertname="VertxClusterMemberBehind",alertstate="firing"})', eval_time: 9m, exp_samples: []}
       - {expr: 'count(ALERTS{alertname="VertxClusterMemberBehind",alertstate="firing"})', eval_time: 19m, exp_samples: [{labels: '{}', value: 1}]}
       - {expr: 'count(ALERTS{alertname="VertxClusterMemberBehind",alertstate="firing"})', eval_time: 29m, exp_samples: [{labels: '{}', value: 1}]}
+  # A voter stays a few entries behind on a quiet cluster, and is then lost.
+  - interval: 1m
+    input_series:
+      - {series: 'vxc_member_behind_entries{job="vertx-cluster",instance="a",member="2"}', values: '5x19'}
+      - {series: 'vxc_member_lag_seconds{job="vertx-cluster",instance="a",member="2"}', values: '20+60x19'}
+      - {series: 'vxc_member_reachable{job="vertx-cluster",instance="a",member="2"}', values: '1x9 0x9'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VertxClusterMemberBehind",alertstate="firing"})', eval_time: 9m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VertxClusterMemberBehind",alertstate="firing"})', eval_time: 19m, exp_samples: []}
   # A failover is interrupted and repeated. The old site keeps running until it is fenced.
   - interval: 1m
     input_series:

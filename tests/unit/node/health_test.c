@@ -219,10 +219,10 @@ static void little_room_is_told_before_there_is_none(void **state)
     sight.free_bytes = 200ull * VXC_MIB;
     see(health, &sight, 60000, &now_ms);
     assert_string_equal(events, "disk_low disk_enough ");
-    sight.volume_bytes *= 1000; /* of a large disk a tenth is much */
-    sight.free_bytes = 2 * VXC_HEALTH_ROOM_BYTES;
+    sight.volume_bytes *= 1000; /* as in vxc check, a tenth of a large disk counts too */
+    sight.free_bytes = sight.volume_bytes / 11;
     see(health, &sight, 5000, &now_ms);
-    assert_string_equal(events, "disk_low disk_enough ");
+    assert_string_equal(events, "disk_low disk_enough disk_low ");
     vxc_health_free(health);
 }
 
@@ -233,17 +233,17 @@ static void a_bound_is_told_before_it_is_reached(void **state)
     uint64_t now_ms = 5000;
 
     (void)state;
-    sight.bounds[1] = (struct vxc_health_bound){"sessions", 89, 100};
+    sight.bounds[1] = (struct vxc_health_bound){"sessions", 85, 100};
     see(health, &sight, 5000, &now_ms);
     assert_string_equal(events, "");
     for (int i = 0; i < 5; i++) {
-        sight.bounds[1].used = 90;
+        sight.bounds[1].used = 86;
         see(health, &sight, 60000, &now_ms);
-        sight.bounds[1].used = 85;
+        sight.bounds[1].used = 81;
         see(health, &sight, 60000, &now_ms);
     }
     assert_string_equal(events, "bound_near ");
-    assert_non_null(strstr(last_line, "bound=sessions used=90 limit=100"));
+    assert_non_null(strstr(last_line, "bound=sessions used=86 limit=100"));
     sight.bounds[1].used = 79;
     see(health, &sight, 60000, &now_ms);
     assert_string_equal(events, "bound_near bound_far ");
@@ -298,6 +298,7 @@ static void lag(struct vxc_health *health, struct vxc_health_sight *sight, uint6
     for (uint64_t at = 0; at < ms; at += VXC_HEALTH_LOOK_MS) {
         sight->commit_index += 100;
         sight->members[0].match_index = sight->commit_index - entries;
+        sight->members[0].lag_ms = entries / 100 * VXC_HEALTH_LOOK_MS;
         see(health, sight, VXC_HEALTH_LOOK_MS, now_ms);
     }
 }
@@ -321,6 +322,25 @@ static void a_member_that_does_not_keep_up_is_told(void **state)
     assert_non_null(strstr(last_line, "member=2 entries=5000 "));
     lag(health, &sight, 0, 5000, &now_ms);
     assert_string_equal(events, "member_behind member_caught_up ");
+    vxc_health_free(health);
+}
+
+static void writes_are_delayed_while_nothing_is_committed(void **state)
+{
+    struct vxc_health_sight sight = {.data = "/d", .reader_name = "", .has_uncommitted = true};
+    struct vxc_health *health = begin();
+    uint64_t now_ms = 5000;
+
+    (void)state;
+    lag(health, &sight, 0, 60000, &now_ms); /* under load, entries are always in flight */
+    assert_int_equal(vxc_health_write_delay_ms(health, now_ms), 0);
+    see(health, &sight, 5000, &now_ms);
+    assert_int_equal(vxc_health_write_delay_ms(health, now_ms), 5000);
+    lag(health, &sight, 0, 1000, &now_ms);
+    assert_int_equal(vxc_health_write_delay_ms(health, now_ms), 0);
+    sight.writes_wait = true; /* deletes are still committed */
+    lag(health, &sight, 0, 5000, &now_ms);
+    assert_int_equal(vxc_health_write_delay_ms(health, now_ms), 5000);
     vxc_health_free(health);
 }
 
@@ -411,6 +431,7 @@ int main(void)
         cmocka_unit_test(a_clock_that_is_set_is_told),
         cmocka_unit_test(a_cluster_without_primary_is_told_unless_it_elects_one),
         cmocka_unit_test(a_member_that_does_not_keep_up_is_told),
+        cmocka_unit_test(writes_are_delayed_while_nothing_is_committed),
         cmocka_unit_test(a_lagging_site_is_reported_once_and_so_is_its_recovery),
         cmocka_unit_test(an_unknown_site_lag_is_reported_if_it_lasts),
         cmocka_unit_test(members_of_a_lagging_site_are_not_reported_again),

@@ -1,7 +1,6 @@
 /* The metrics of a node that has everything stand in docs/monitoring.md, word by word, and no
- * others do. What makes a node unwell is found in its status. */
+ * others do. */
 #include "base/site.h"
-#include "node/monitor/checks.h"
 #include "node/monitor/metrics.h"
 
 #include <inttypes.h>
@@ -10,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include <cmocka.h>
 
@@ -147,76 +145,6 @@ static void a_failover_does_not_count_as_many_elections(void **state)
     }
 }
 
-/* ---- checks ---- */
-
-static void judged(const char *name, const char *text, enum check_level expected)
-{
-    const struct check *c = vxc_checks;
-    char why[CHECK_WHY_SIZE] = "";
-
-    while (c->name != NULL && strcmp(c->name, name) != 0) {
-        c++;
-    }
-    assert_non_null(c->name);
-    if (c->judge(vxc_slice_of_string(text), why) != expected) {
-        fail_msg("%s of %s is not %d: \"%s\"", name, text, (int)expected, why);
-    }
-    assert_int_equal(why[0] == '\0', expected == CHECK_OK);
-}
-
-/* `format` has a place for a number of ms or a date. */
-static void judged_at(const char *name, const char *format, int64_t in_s, enum check_level expected)
-{
-    const time_t at = time(NULL) + (time_t)in_s;
-    char text[256], when[40];
-    struct tm parts;
-
-    if (strstr(format, "%s") != NULL) {
-        (void)gmtime_r(&at, &parts);
-        assert_true(strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &parts) > 0);
-    } else {
-        (void)snprintf(when, sizeof when, "%" PRId64, (int64_t)at * 1000);
-    }
-    const char *hole = strchr(format, '%');
-    (void)snprintf(text, sizeof text, "%.*s%s%s", (int)(hole - format), format, when, hole + 2);
-    judged(name, text, expected);
-}
-
-static void what_is_wrong_is_found(void **state)
-{
-    static const char backup[] =
-        "{\"uptime_ms\":99999999,\"backup\":{\"every_ms\":3600000,\"last_unix_ms\":%d,"
-        "\"trouble\":\"\"}}";
-    static const char certificate[] = "{\"certificate_until\":\"%s\"}";
-
-    (void)state;
-    judged("primary", "{\"primary_id\":3}", CHECK_OK);
-    judged("primary", "{\"primary_id\":0}", CHECK_CRITICAL);
-    judged("caught_up", "{\"commit_index\":90000,\"applied_index\":85000}", CHECK_OK);
-    judged("caught_up", "{\"commit_index\":90000,\"applied_index\":70000}", CHECK_CRITICAL);
-    judged("caught_up", "{\"role\":\"repairing\"}", CHECK_CRITICAL);
-    judged("disk_room", "{\"no_space\":true}", CHECK_CRITICAL);
-    judged("disk_room", "{\"disk_free_bytes\":5000000000,\"disk_total_bytes\":100000000000}",
-           CHECK_WARNING);
-    judged("disk_room", "{\"disk_free_bytes\":50000000000,\"disk_total_bytes\":100000000000}",
-           CHECK_OK);
-    judged("disk_room", "{}", CHECK_OK); /* an older node does not tell */
-    judged("disk_flushes", "{\"flush_slow_ms\":1}", CHECK_CRITICAL);
-    judged("disk_flushes", "{\"flush_slow_ms\":0}", CHECK_OK);
-    judged("certificate", "{}", CHECK_OK);
-    judged_at("certificate", certificate, 40 * 86400, CHECK_OK);
-    judged_at("certificate", certificate, 20 * 86400, CHECK_WARNING);
-    judged_at("certificate", certificate, -1, CHECK_CRITICAL);
-    judged("corruption", "{\"clock_ms\":5}", CHECK_OK);
-    judged("corruption", "{\"clock_ms\":86400000,\"corruption\":{\"last_unix_ms\":1}}",
-           CHECK_WARNING);
-    judged("corruption", "{\"clock_ms\":86400001,\"corruption\":{\"last_unix_ms\":1}}", CHECK_OK);
-    judged("backup", "{}", CHECK_OK);
-    judged("backup", "{\"backup\":{\"trouble\":\"no room\"}}", CHECK_WARNING);
-    judged_at("backup", backup, -2 * 3600, CHECK_OK);
-    judged_at("backup", backup, -4 * 3600, CHECK_WARNING);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,7 +152,6 @@ int main(void)
         cmocka_unit_test(numbers_have_the_units_of_their_names),
         cmocka_unit_test(an_unknown_lag_is_infinite),
         cmocka_unit_test(a_failover_does_not_count_as_many_elections),
-        cmocka_unit_test(what_is_wrong_is_found),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

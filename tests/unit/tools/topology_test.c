@@ -2,7 +2,6 @@
 #include "tools/vxc/site/topology.h"
 
 #include "base/clock.h"
-#include "tools/vxc/site/diagnosis.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,16 +11,17 @@
 
 /* Node 1 is the primary in site a, and knows the lag of two of the three members of site b. */
 #define PRIMARY                                                                                    \
-    "{'role':'primary','epoch':1,'term':2,'last_term':2,'primary_id':1,'commit_index':100,"        \
+    "{'role':'primary','node_id':1,'epoch':1,'term':2,'last_term':2,'primary_id':1,'commit_index'" \
+    ":100,"                                                                                        \
     "'members':[{'id':1,'voter':true,'site':'a'},"                                                 \
     "{'id':2,'site':'b','lag_ms':1000,'match_index':90},"                                          \
     "{'id':3,'site':'b','lag_ms':9000000,'match_index':40},{'id':4,'site':'b','lag_ms':null}]}"
 
 struct fixture {
     struct vxc_census census;
-    struct vxc_topology topology;
+    struct vxc_diagnosis diagnosis;
     uint64_t began_ms;
-    struct vxc_site_problem problems[8];
+    struct vxc_finding problems[VXC_FINDINGS_MAX];
     size_t problems_count;
 };
 
@@ -54,26 +54,22 @@ static struct vxc_census_row *respond(struct fixture *f, uint64_t id, const char
     for (char *quote = strchr(text, '\''); quote != NULL; quote = strchr(quote, '\'')) {
         *quote = '"';
     }
-    row->status = json_loads(text, 0, NULL);
     row->requested_ms = f->began_ms;
-    assert_non_null(row->status);
+    assert_true(vxc_census_set_status(row, vxc_slice_of_string(text)));
     return row;
 }
 
-static void on_problem(void *data, const struct vxc_site_problem *problem)
-{
-    struct fixture *f = data;
-
-    assert_true(f->problems_count < sizeof f->problems / sizeof f->problems[0]);
-    f->problems[f->problems_count++] = *problem;
-}
-
+/* Also collects the findings about sites. */
 static const struct vxc_site *site_b(struct fixture *f)
 {
+    vxc_census_diagnose(&f->census, &f->diagnosis);
     f->problems_count = 0;
-    vxc_topology_of_census(&f->census, &f->topology);
-    vxc_site_diagnose(&f->census, &f->topology, f, on_problem);
-    return vxc_topology_find(&f->topology, "b");
+    for (size_t i = 0; i < f->diagnosis.count; i++) {
+        if (strcmp(f->diagnosis.findings[i].rule->check, "sites") == 0) {
+            f->problems[f->problems_count++] = f->diagnosis.findings[i];
+        }
+    }
+    return vxc_topology_find(&f->diagnosis.topology, "b");
 }
 
 static void assert_lag(struct fixture *f, uint64_t lag_ms)
@@ -91,9 +87,9 @@ static void lag_is_that_of_the_majority(void **state)
     assert_lag(f, 9000000);
     assert_int_equal(site_b(f)->lag_entries, 60);
     assert_int_equal(site_b(f)->reachable, 0);
-    assert_int_equal(vxc_topology_find(&f->topology, "a")->lag_ms, 0);
+    assert_int_equal(vxc_topology_find(&f->diagnosis.topology, "a")->lag_ms, 0);
     assert_int_equal(f->problems_count, 1);
-    assert_int_equal(f->problems[0].severity, VXC_SITE_WARNING);
+    assert_int_equal(f->problems[0].severity, VXC_WARNING);
 }
 
 static void lag_is_the_smaller_of_both_bounds(void **state)
@@ -111,7 +107,7 @@ static void lag_includes_the_age_of_the_response(void **state)
 {
     struct fixture *f = *state;
 
-    respond(f, 1, PRIMARY)->requested_ms -= 700;
+    respond(f, 1, PRIMARY)->sampled_ms -= 700;
     assert_lag(f, 9000700);
 }
 
@@ -125,7 +121,7 @@ static void a_deposed_primary_is_not_the_source(void **state)
                   "'members':[{'id':2,'voter':true,'site':'b'}]}");
     assert_int_equal(site_b(f)->voters, 1);
     assert_int_equal(site_b(f)->lag_entries, VXC_LAG_UNKNOWN);
-    assert_int_equal(f->topology.primary_id, 3);
+    assert_int_equal(f->diagnosis.topology.primary_id, 3);
 }
 
 static void the_highest_epoch_wins_even_without_a_primary(void **state)
@@ -137,14 +133,14 @@ static void the_highest_epoch_wins_even_without_a_primary(void **state)
                   "{'role':'candidate','epoch':2,'primary_id':0,"
                   "'members':[{'id':2,'voter':true,'site':'b'},{'id':5,'site':'c'}]}");
     (void)respond(f, 5, "{'role':'standby','epoch':1,'lag_ms':5}");
-    assert_string_equal(vxc_site_role(&f->topology, site_b(f)), "active");
-    assert_int_equal(f->topology.epoch, 2);
-    assert_int_equal(f->topology.primary_id, 0);
-    assert_null(vxc_topology_find(&f->topology, "a"));
-    assert_int_equal(vxc_topology_find(&f->topology, "c")->lag_ms, VXC_LAG_UNKNOWN);
+    assert_string_equal(vxc_site_role(&f->diagnosis.topology, site_b(f)), "active");
+    assert_int_equal(f->diagnosis.topology.epoch, 2);
+    assert_int_equal(f->diagnosis.topology.primary_id, 0);
+    assert_null(vxc_topology_find(&f->diagnosis.topology, "a"));
+    assert_int_equal(vxc_topology_find(&f->diagnosis.topology, "c")->lag_ms, VXC_LAG_UNKNOWN);
     assert_int_equal(f->problems_count, 2);
-    assert_int_equal(f->problems[0].severity, VXC_SITE_CRITICAL);
-    assert_int_equal(f->problems[1].severity, VXC_SITE_WARNING);
+    assert_int_equal(f->problems[0].severity, VXC_CRITICAL);
+    assert_int_equal(f->problems[1].severity, VXC_WARNING);
 }
 
 static void members_that_missed_a_failover_should_be_promoted(void **state)
@@ -160,7 +156,7 @@ static void members_that_missed_a_failover_should_be_promoted(void **state)
     (void)respond(f, 4, "{'role':'standby','epoch':2}");
     (void)site_b(f);
     assert_int_equal(f->problems_count, 1);
-    assert_string_equal(f->problems[0].command, "site switchover b");
+    assert_string_equal(f->problems[0].command, "vxc site switchover b");
 }
 
 static void split_voters_without_a_primary_need_a_failover(void **state)
@@ -172,7 +168,7 @@ static void split_voters_without_a_primary_need_a_failover(void **state)
                   "{'id':1,'voter':true,'site':'a'},{'id':2,'voter':true,'site':'b'}]}");
     (void)site_b(f);
     assert_int_equal(f->problems_count, 1);
-    assert_string_equal(f->problems[0].command, "site failover SITE");
+    assert_string_equal(f->problems[0].command, "vxc site failover SITE");
 }
 
 static void an_incomplete_failover_must_be_repeated(void **state)
@@ -182,10 +178,10 @@ static void an_incomplete_failover_must_be_repeated(void **state)
     (void)respond(f, 2,
                   "{'role':'standby','epoch':1,'site':'b','failover_incomplete':true,"
                   "'members':[{'id':1,'voter':true,'site':'a'},{'id':2,'site':'b'}]}");
-    assert_ptr_equal(site_b(f), &f->topology.sites[1]);
+    assert_ptr_equal(site_b(f), &f->diagnosis.topology.sites[1]);
     assert_int_equal(f->problems_count, 1);
-    assert_int_equal(f->problems[0].severity, VXC_SITE_CRITICAL);
-    assert_string_equal(f->problems[0].command, "site failover b");
+    assert_int_equal(f->problems[0].severity, VXC_CRITICAL);
+    assert_string_equal(f->problems[0].command, "vxc site failover b");
 }
 
 static void an_older_primary_knows_no_sites(void **state)
@@ -195,16 +191,56 @@ static void an_older_primary_knows_no_sites(void **state)
         f, 1, "{'role':'primary','primary_id':1,'members':[{'id':1,'voter':true},{'id':2}]}");
 
     (void)respond(f, 2, "{'role':'standby','epoch':1,'site':'b','lag_ms':null}");
-    assert_true(vxc_status_predates_sites(old->status));
+    assert_true(old->parsed->predates_sites);
     assert_int_equal(site_b(f)->lag_ms, VXC_LAG_UNKNOWN);
-    assert_int_equal(vxc_topology_find(&f->topology, VXC_SITE_DEFAULT)->voters, 1);
+    assert_int_equal(vxc_topology_find(&f->diagnosis.topology, VXC_SITE_DEFAULT)->voters, 1);
     assert_int_equal(f->problems_count, 0);
+}
+
+static void trouble_keeps_its_released_words(void **state)
+{
+    struct fixture *f = *state;
+
+    (void)respond(f, 1,
+                  "{'role':'primary','primary_id':1,'no_space':true,'flush_slow_ms':5,"
+                  "'trouble':'no space; slow disk: 1.0 s a flush','cluster_conflicts':1,"
+                  "'backup':{'trouble':'full'},'state_format':4,'state_format_held':4,'members':["
+                  "{'id':1},{'id':2,'silent':false,'silent_ms':40},{'id':3,'silent_ms':7000}]}");
+    for (uint64_t id = 2; id <= 4; id++) {
+        (void)vxc_census_add(&f->census, id, "127.0.0.1:7400");
+    }
+    (void)site_b(f);
+    assert_string_equal(f->diagnosis.troubles[0],
+                        "cluster conflict; no space; slow disk: 1.0 s a flush; no backups; "
+                        "holds state format 4");
+    assert_string_equal(f->diagnosis.troubles[1], "no answer");
+    assert_string_equal(f->diagnosis.troubles[2], "silent for 7 s");
+    assert_string_equal(f->diagnosis.troubles[3], "no answer");
+}
+
+static void a_full_list_of_findings_keeps_the_critical_ones(void **state)
+{
+    struct fixture *f = *state;
+    char status[256];
+
+    for (uint64_t id = 1; id <= VXC_CENSUS_MAX; id++) {
+        (void)snprintf(status, sizeof status,
+                       "{'primary_id':1,'disk_free_bytes':%d,'disk_total_bytes':9000000000%s}",
+                       (int)id << 20,
+                       id == VXC_CENSUS_MAX ? ",'certificate_until':'2001-01-01T00:00:00Z'" : "");
+        (void)respond(f, id, status);
+    }
+    (void)site_b(f);
+    assert_int_equal(f->diagnosis.count, VXC_FINDINGS_MAX);
+    assert_string_equal(f->diagnosis.findings[0].rule->name, "certificate_expired");
 }
 
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
+        TEST(trouble_keeps_its_released_words),
+        TEST(a_full_list_of_findings_keeps_the_critical_ones),
         TEST(lag_is_that_of_the_majority),
         TEST(lag_is_the_smaller_of_both_bounds),
         TEST(lag_includes_the_age_of_the_response),

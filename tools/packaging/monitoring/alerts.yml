@@ -1,6 +1,7 @@
 # Prometheus alert rules for vertx-cluster. The runbook is in docs/recovery.md, "Alert runbook".
 #
 # The rules assume that the scrape job is named vertx-cluster; edit them if yours has another name.
+# A test compares the thresholds with those of vxc check, in src/node/diagnosis/thresholds.h.
 # Severity: critical = page the on-call operator; warning = handle within a day.
 groups:
   - name: vertx-cluster
@@ -72,7 +73,9 @@ groups:
           description: 'Start a node in a voting site, or run vxc member promote. vxc check names the site.'
       # Under load, a distant standby always has many entries in flight, so its lag in seconds decides.
       - alert: VertxClusterMemberBehind
-        expr: vxc_member_behind_entries > 10000 unless (vxc_member_voter == 0 and vxc_member_lag_seconds <= 10)
+        expr: >
+          (vxc_member_behind_entries > 10000 unless (vxc_member_voter == 0 and vxc_member_lag_seconds <= 10))
+          or (vxc_member_behind_entries > 0 and vxc_member_lag_seconds > 10 < +Inf and vxc_member_reachable == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -186,7 +189,7 @@ groups:
           summary: '{{ $labels.instance }} detected corrupt data in the last 24 hours.'
           description: 'Check its disk and memory, even if it has repaired itself. See docs/recovery.md, Corruption.'
       - alert: VertxClusterStatePinned
-        expr: vxc_state_pinned_bytes > 1e9
+        expr: vxc_state_pinned_bytes > 16777216
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -1,11 +1,10 @@
 /* check: one line and an exit status, as monitoring systems read them. */
-#include "tools/vxc/check/check_cluster.h"
-
+#include "node/monitor/checks.h"
+#include "tools/vxc/status/findings.h"
 #include "tools/vxc/text/text.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
-#include <stdlib.h>
+#include <time.h>
 
 /* As the plugins of Nagios and Icinga have them. */
 enum { EXIT_OK, EXIT_WARNING, EXIT_CRITICAL, EXIT_UNKNOWN };
@@ -14,21 +13,23 @@ static const struct level {
     const char *name, *loud;
     int exit;
 } levels[] = {
-    [CHECK_OK] = {"ok", "OK", EXIT_OK},
-    [CHECK_WARNING] = {"warning", "WARNING", EXIT_WARNING},
-    [CHECK_CRITICAL] = {"critical", "CRITICAL", EXIT_CRITICAL},
+    [VXC_NOTICE] = {"ok", "OK", EXIT_OK},
+    [VXC_WARNING] = {"warning", "WARNING", EXIT_WARNING},
+    [VXC_CRITICAL] = {"critical", "CRITICAL", EXIT_CRITICAL},
 };
 
-/* Without a node's status. */
-static const struct check_report no_report = {
-    .members = 0, .behind = -1, .disk_free_percent = -1, .sessions = -1};
+/* The performance data; -1 = not known. */
+struct figures {
+    uint64_t primary_id;
+    int64_t behind;            /* entries that the last reachable member lacks */
+    int64_t disk_free_percent; /* of the fullest disk */
+    int64_t sessions;
+};
 
 /* ---- what is asked ---- */
 
-static bool excludes(const void *data, const char *name)
+static bool excludes(const struct vxc_cli *cli, const char *name)
 {
-    const struct vxc_cli *cli = data;
-
     for (int i = 0; i < cli->all_count; i++) {
         if (cli->all[i].id == VXC_OPTION_EXCLUDE && strcmp(cli->all[i].value, name) == 0) {
             return true;
@@ -37,214 +38,183 @@ static bool excludes(const void *data, const char *name)
     return false;
 }
 
-/* The names in the order in which they are shown; NULL ends them. */
-static const char *name_at(size_t at, const char **help)
-{
-    const struct check *c = vxc_checks;
-    const struct check_name *more = check_cluster_names;
-
-    for (; c->name != NULL; c++) {
-        if (at-- == 0) {
-            *help = c->help;
-            return c->name;
-        }
-    }
-    for (; more->name != NULL; more++) {
-        if (at-- == 0) {
-            *help = more->help;
-            return more->name;
-        }
-    }
-    return NULL;
-}
-
 /* ---- the answer ---- */
 
-static void put(struct vxc_buffer *out, const char *text)
+/* Some of it is a server's text, which must not begin the performance data. */
+static void put_finding(struct vxc_buffer *out, const struct vxc_finding *f)
 {
-    (void)vxc_buffer_append(out, text, strlen(text)); /* without memory there is less */
-}
+    struct vxc_finding_text line = vxc_finding_text(f);
 
-static void put_number(struct vxc_buffer *out, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-static void put_number(struct vxc_buffer *out, const char *format, ...)
-{
-    char text[96];
-    va_list args;
-
-    va_start(args, format);
-    (void)vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    put(out, text);
-}
-
-/* Some of it is a server's text: it neither rules a terminal nor begins the numbers. */
-static void put_finding(struct vxc_buffer *out, const struct check_finding *f)
-{
-    const size_t from = out->size;
-
-    if (f->members[0] != '\0') {
-        put(out, strchr(f->members, ',') == NULL ? "member " : "members ");
-        put(out, f->members);
-        put(out, ": ");
+    for (char *at = line.text; (at = strchr(at, '|')) != NULL;) {
+        *at = '/';
     }
-    (void)vxc_text_escape(out, vxc_slice_of_string(f->why));
-    for (size_t i = from; i < out->size; i++) {
-        if (out->data[i] == '|') {
-            out->data[i] = '/';
-        }
-    }
+    (void)vxc_text_escape(out, vxc_slice_of_string(line.text));
 }
 
-static void put_findings(struct vxc_buffer *out, const struct check_report *r)
+static struct figures measure(const struct vxc_diagnosis *d)
 {
-    const char *between = "";
+    const struct vxc_status *source = d->topology.source;
+    struct figures r = {.behind = -1, .disk_free_percent = -1, .sessions = -1};
 
-    for (int level = CHECK_CRITICAL; level > CHECK_OK; level--) {
-        for (size_t i = 0; i < r->count; i++) {
-            if ((int)r->list[i].level == level) {
-                put(out, between);
-                put_finding(out, &r->list[i]);
-                between = "; ";
+    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+        const struct vxc_status_member *member = vxc_status_member(source, n->id);
+        const int64_t behind = vxc_status_behind(source, n->id);
+
+        r.behind =
+            member != NULL && !member->is_unreachable && behind > r.behind ? behind : r.behind;
+        if (n->status != NULL && n->status->disk_total_bytes > 0) {
+            const int64_t percent = n->status->disk_free_bytes * 100 / n->status->disk_total_bytes;
+
+            if (r.disk_free_percent < 0 || percent < r.disk_free_percent) {
+                r.disk_free_percent = percent;
             }
         }
     }
+    if (source != NULL) {
+        r.primary_id = source->primary_id;
+        r.sessions = source->sessions;
+    }
+    return r;
 }
 
-/* name=value;warning;critical;least;most, with the bounds by which the checks judge. */
-static void put_numbers(struct vxc_buffer *out, const struct check_report *r)
+/* name=value;warning;critical;least;most, with the thresholds of the rules. */
+static void put_numbers(struct vxc_buffer *out, const struct vxc_diagnosis *d)
 {
-    if (r->sessions < 0) {
+    const struct figures r = measure(d);
+
+    if (r.sessions < 0) {
         return; /* nobody answered */
     }
-    put(out, " |");
-    if (r->members > 0) {
-        put_number(out, " members=%zu;;;0 silent=%zu;0;;0", r->members, r->silent);
+    vxc_buffer_format(out, " |");
+    if (d->topology.members > 0) {
+        vxc_buffer_format(out, " members=%zu;;;0 silent=%zu;0;;0", d->topology.members, d->lost);
     }
-    if (r->behind >= 0) {
-        put_number(out, " behind=%" PRId64 ";%d;;0", r->behind, CHECK_BEHIND_MAX);
+    if (r.behind >= 0) {
+        vxc_buffer_format(out, " behind=%" PRId64 ";%d;;0", r.behind, VXC_HEALTH_BEHIND_ENTRIES);
     }
-    if (r->disk_free_percent >= 0) {
-        put_number(out, " disk_free=%" PRId64 "%%;10:;;0;100", r->disk_free_percent);
+    if (r.disk_free_percent >= 0) {
+        vxc_buffer_format(out, " disk_free=%" PRId64 "%%;%d:;;0;100", r.disk_free_percent,
+                          VXC_HEALTH_DISK_FREE_PERCENT);
     }
-    if (r->sessions >= 0) {
-        put_number(out, " sessions=%" PRId64 ";;;0", r->sessions);
-    }
+    vxc_buffer_format(out, " sessions=%" PRId64 ";;;0", r.sessions);
 }
 
-/* Why a check without findings has not passed either; NULL = it has passed. */
-static const char *not_applicable(const struct check_report *r, const char *name)
+/* Why the backup check has not passed, although it has no finding; NULL = it has passed. */
+static const char *backup_caveat(const struct vxc_diagnosis *d)
 {
-    static const char *const reasons[] = {
-        [CHECK_BACKUPS_NOT_CHECKED] = "not checked",
-        [CHECK_BACKUPS_OFF] = "not configured on any reachable member (see vxcd --backup)",
-        [CHECK_BACKUPS_PENDING] = "configured, but there is no recent backup yet",
-        [CHECK_BACKUPS_RECENT] = NULL,
-    };
+    const char *caveat = "not configured on any reachable member (see vxcd --backup)";
 
-    return strcmp(name, "backup") == 0 ? reasons[r->backups] : NULL;
+    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+        if (n->status != NULL && vxc_status_has_recent_backup(n->status, d->now_ms)) {
+            return NULL;
+        }
+        if (n->status != NULL && n->status->backup.every_ms > 0) {
+            caveat = "configured, but there is no recent backup yet";
+        }
+    }
+    return caveat;
 }
 
-/* With -v each check has a line of its own below. */
-static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct check_report *r)
+/* With -v each check has a line of its own below, and each finding its remedy. */
+static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct vxc_diagnosis *d)
 {
-    const char *name;
-    const char *help;
+    for (const struct check *c = vxc_checks; c->name != NULL; c++) {
+        const char *caveat = strcmp(c->name, "backup") == 0 ? backup_caveat(d) : NULL;
+        bool has_passed = !excludes(cli, c->name);
 
-    for (size_t at = 0; (name = name_at(at, &help)) != NULL; at++) {
-        bool is_well = true;
-
-        for (size_t i = 0; i < r->count; i++) {
-            if (r->list[i].name == name) {
-                is_well = false;
-                put(out, "\n[-] ");
-                put(out, name);
-                put(out, ": ");
-                put_finding(out, &r->list[i]);
+        for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
+            if (strcmp(f->rule->check, c->name) == 0) {
+                has_passed = has_passed && f->severity == VXC_NOTICE;
+                vxc_buffer_format(out, "\n[%c] %s: ", f->severity == VXC_NOTICE ? ' ' : '-',
+                                  c->name);
+                put_finding(out, f);
+                vxc_buffer_format(out, "\n    %s: %s", f->advice, f->command);
             }
         }
-        if (is_well && !excludes(cli, name)) {
-            const char *reason = not_applicable(r, name);
-
-            put(out, reason == NULL ? "\n[+] " : "\n[ ] ");
-            put(out, name);
-            put(out, ": ");
-            put(out, reason == NULL ? help : reason);
+        if (cli->argc > 0 && !c->is_of_readiness) {
+            caveat = "not checked";
+        }
+        if (has_passed) {
+            vxc_buffer_format(out, "\n[%c] %s: %s", caveat == NULL ? '+' : ' ', c->name,
+                              caveat == NULL ? c->help : caveat);
         }
     }
 }
 
-static void put_json(struct vxc_buffer *out, const struct check_report *r)
+static json_t *report_json(const struct vxc_diagnosis *d, const struct level *level)
 {
-    const struct level *level = &levels[check_worst(r)];
-    json_t *all =
-        json_pack("{s:s,s:i,s:I,s:I,s:I,s:I,s:I,s:I}", "status", level->name, "exit", level->exit,
-                  "members", (json_int_t)r->members, "silent", (json_int_t)r->silent, "primary_id",
-                  (json_int_t)r->primary_id, "behind", (json_int_t)r->behind, "disk_free_percent",
-                  (json_int_t)r->disk_free_percent, "sessions", (json_int_t)r->sessions);
-    json_t *findings = json_array();
-    char *text;
+    const struct figures r = measure(d);
 
-    for (size_t i = 0; i < r->count; i++) {
-        const struct check_finding *f = &r->list[i];
-
-        (void)json_array_append_new(findings, json_pack("{s:s,s:s,s:s,s:s}", "check", f->name,
-                                                        "level", levels[f->level].name, "members",
-                                                        f->members, "why", f->why));
-    }
-    (void)json_object_set_new(all, "findings", findings); /* without memory there is less */
-    text = json_dumps(all, JSON_COMPACT);
-    put(out, text == NULL ? "{\"status\":\"unknown\",\"exit\":3}" : text);
-    free(text);
-    json_decref(all);
+    return json_pack("{s:s,s:i,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o}", "status", level->name, "exit",
+                     level->exit, "members", (json_int_t)d->topology.members, "silent",
+                     (json_int_t)d->lost, "primary_id", (json_int_t)r.primary_id, "behind",
+                     (json_int_t)r.behind, "disk_free_percent", (json_int_t)r.disk_free_percent,
+                     "sessions", (json_int_t)r.sessions, "findings",
+                     vxc_findings_json(d, VXC_WARNING, VXC_CRITICAL), "notices",
+                     vxc_findings_json(d, VXC_NOTICE, VXC_NOTICE));
 }
 
-static int show(struct vxc_cli *cli, const struct check_report *r, const char *well)
+/* Drops the excluded findings and prints the rest, or `well` if none is more than a notice. */
+static int show(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *well)
 {
-    const struct level *level = &levels[check_worst(r)];
     struct vxc_buffer out = {0};
+    size_t kept = 0;
 
-    if (cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL) {
-        put_json(&out, r);
-    } else {
-        put(&out, "vertx-cluster ");
-        put(&out, level->loud);
-        put(&out, ": ");
-        if (r->count > 0) {
-            put_findings(&out, r);
-        } else {
-            (void)vxc_text_escape(&out, vxc_slice_of_string(well)); /* it may quote a server */
-        }
-        put_numbers(&out, r);
-        if (cli->verbose && r != &no_report) {
-            put_checks(cli, &out, r);
+    for (size_t i = 0; i < d->count; i++) {
+        if (!excludes(cli, d->findings[i].rule->check)) {
+            d->findings[kept++] = d->findings[i];
         }
     }
-    put(&out, "\n");
+    d->count = kept;
+    const struct level *level = &levels[d->count > 0 ? d->findings[0].severity : VXC_NOTICE];
+    if (cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL) {
+        return vxc_print_json(cli, report_json(d, level)) == 0 ? level->exit : EXIT_UNKNOWN;
+    }
+    vxc_buffer_format(&out, "vertx-cluster %s: ", level->loud);
+    for (size_t i = 0; i < d->count && d->findings[i].severity > VXC_NOTICE; i++) {
+        vxc_buffer_format(&out, "%s", i == 0 ? "" : "; ");
+        put_finding(&out, &d->findings[i]);
+    }
+    if (level->exit == EXIT_OK) {
+        (void)vxc_text_escape(&out, vxc_slice_of_string(well)); /* it may quote a server */
+    }
+    put_numbers(&out, d);
+    if (cli->verbose && d->topology.source != NULL) {
+        put_checks(cli, &out, d);
+    }
+    vxc_buffer_format(&out, "\n");
     vxc_out_plain(&cli->out, vxc_buffer_slice(&out));
     vxc_buffer_free(&out);
     return level->exit;
 }
 
-/* No verdict on the cluster: one on the check, or on who asks. */
-static int give_up(struct vxc_cli *cli, enum check_level level, const char *why)
+/* There is no status to apply the rules to. */
+static int show_no_response(struct vxc_cli *cli, const char *why)
 {
-    struct check_report none = no_report;
+    static const struct vxc_rule rule = {.name = "no_response", .check = "answer"};
+    struct vxc_diagnosis d = {.count = 1};
+
+    d.findings[0] = (struct vxc_finding){.rule = &rule,
+                                         .severity = VXC_CRITICAL,
+                                         .advice = "on its host, run",
+                                         .command = "vxc doctor"};
+    (void)snprintf(d.findings[0].cause, sizeof d.findings[0].cause, "%s", why);
+    return show(cli, &d, "");
+}
+
+/* The check could not run. */
+static int give_up(struct vxc_cli *cli, const char *why)
+{
     struct vxc_buffer out = {0};
 
-    if (level == CHECK_CRITICAL) {
-        none.list[none.count++] = (struct check_finding){.name = "answer", .level = level};
-        (void)snprintf(none.list[0].why, sizeof none.list[0].why, "%s", why);
-        return show(cli, &none, "");
-    }
     if (cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL) {
-        put(&out, "{\"status\":\"unknown\",\"exit\":3,\"why\":");
+        vxc_buffer_format(&out, "{\"status\":\"unknown\",\"exit\":3,\"why\":");
         (void)vxc_text_json_string(&out, vxc_slice_of_string(why));
-        put(&out, "}\n");
+        vxc_buffer_format(&out, "}\n");
     } else {
-        put(&out, "vertx-cluster UNKNOWN: ");
+        vxc_buffer_format(&out, "vertx-cluster UNKNOWN: ");
         (void)vxc_text_escape(&out, vxc_slice_of_string(why));
-        put(&out, "\n");
+        vxc_buffer_format(&out, "\n");
     }
     vxc_out_plain(&cli->out, vxc_buffer_slice(&out));
     vxc_buffer_free(&out);
@@ -257,54 +227,51 @@ static int give_up(struct vxc_cli *cli, enum check_level level, const char *why)
 static int check_node(struct vxc_cli *cli, bool is_ready_asked)
 {
     const uint64_t timeout_ms = cli->timeout_ms < VXC_CENSUS_MS ? cli->timeout_ms : VXC_CENSUS_MS;
-    struct vxc_census_failure failure;
-    struct check_report report;
+    struct vxc_census_response response;
+    struct vxc_diagnosis d = {.now_ms = (int64_t)time(NULL) * 1000};
     char why[400];
-    json_t *status;
-    int rv;
 
     if (strchr(cli->endpoints, ',') != NULL) {
-        return give_up(cli, CHECK_OK,
-                       "ready and live check one node, but several endpoints are set; select one "
-                       "with -e HOST:PORT");
+        return give_up(cli, "ready and live check one node, but several endpoints are set; select "
+                            "one with -e HOST:PORT");
     }
-    status = vxc_census_ask(cli, cli->endpoints, timeout_ms, &failure);
-    if (failure.err.code == VXC_EDENIED) {
-        return give_up(cli, CHECK_OK, failure.err.text);
+    json_t *status = vxc_census_ask(cli, cli->endpoints, timeout_ms, &response);
+    const bool has_status = status != NULL;
+    json_decref(status);
+    if (response.err.code == VXC_EDENIED) {
+        return give_up(cli, response.err.text);
     }
     /* A restart does not fix a certificate, and it closes the connections that still work. */
-    if (status == NULL && failure.cause == VXC_FAILURE_CERTIFICATE && !is_ready_asked) {
-        (void)snprintf(why, sizeof why, "the node is alive, but: %.360s", failure.err.text);
-        return show(cli, &no_report, why);
+    if (!has_status && response.cause == VXC_FAILURE_CERTIFICATE && !is_ready_asked) {
+        (void)snprintf(why, sizeof why, "the node is alive, but: %.360s", response.err.text);
+        return show(cli, &d, why);
     }
-    if (status == NULL &&
-        (failure.cause == VXC_FAILURE_CERTIFICATE || failure.cause == VXC_FAILURE_HANDSHAKE)) {
-        return give_up(cli, CHECK_CRITICAL, failure.err.text);
+    if (!has_status &&
+        (response.cause == VXC_FAILURE_CERTIFICATE || response.cause == VXC_FAILURE_HANDSHAKE)) {
+        return show_no_response(cli, response.err.text);
     }
-    if (status == NULL) {
+    if (!has_status) {
         (void)snprintf(why, sizeof why, "the node at %.300s is not responding", cli->endpoints);
-        return give_up(cli, CHECK_CRITICAL, why);
+        return show_no_response(cli, why);
     }
-    check_ready(status, excludes, cli, &report);
-    if (!is_ready_asked) {
-        report.count = 0; /* it answers, and that was the question */
+    d.nodes[d.node_count++].status = d.topology.source = &response.parsed;
+    for (const struct check *c = vxc_checks; is_ready_asked && c->name != NULL; c++) {
+        d.count +=
+            !vxc_diagnose_readiness(&response.parsed, d.now_ms, c->name, &d.findings[d.count]);
     }
-    rv = show(cli, &report, is_ready_asked ? "the node is ready" : "the node is alive");
-    json_decref(status);
-    return rv;
+    return show(cli, &d, is_ready_asked ? "the node is ready" : "the node is alive");
 }
 
 static int check_all(struct vxc_cli *cli)
 {
     struct vxc_census census = {.count = 0};
-    struct check_report report;
+    struct vxc_diagnosis d;
     struct vxc_members members;
     char text[400];
-    size_t answers = 0;
     int rv = vxc_members_ask(cli, true, VXC_CENSUS_MS, &members);
 
     if (rv == VXC_EDENIED) {
-        return give_up(cli, CHECK_OK, vxc_client_message(cli->client));
+        return give_up(cli, vxc_client_message(cli->client));
     }
     if (rv != VXC_OK) {
         members.count = 0; /* an older node, or none any more: the endpoints are left */
@@ -312,18 +279,15 @@ static int check_all(struct vxc_cli *cli)
     (void)snprintf(text, sizeof text, "no node is reachable: %.300s",
                    vxc_client_message(cli->client));
     rv = vxc_census_take(cli, &members, &census);
-    for (size_t i = 0; i < census.count; i++) {
-        answers += census.rows[i].status != NULL;
+    vxc_census_diagnose(&census, &d);
+    if (rv != 0 || d.topology.source == NULL) {
+        rv = rv != 0 ? give_up(cli, "out of memory") : show_no_response(cli, text);
+    } else {
+        (void)snprintf(text, sizeof text, "%zu member%s, node %" PRIu64 " is the primary",
+                       d.topology.members, d.topology.members == 1 ? "" : "s",
+                       d.topology.primary_id);
+        rv = show(cli, &d, text);
     }
-    if (rv != 0 || answers == 0) {
-        vxc_census_free(&census);
-        return rv != 0 ? give_up(cli, CHECK_OK, "out of memory")
-                       : give_up(cli, CHECK_CRITICAL, text);
-    }
-    check_cluster(&census, &members, excludes, cli, &report);
-    (void)snprintf(text, sizeof text, "%zu member%s, node %" PRIu64 " is the primary",
-                   report.members, report.members == 1 ? "" : "s", report.primary_id);
-    rv = show(cli, &report, text);
     vxc_census_free(&census);
     return rv;
 }
@@ -333,24 +297,22 @@ static bool knows_exclusions(struct vxc_cli *cli, char *why, size_t size)
 {
     for (int i = 0; i < cli->all_count; i++) {
         const char *given = cli->all[i].value;
-        const char *name;
-        const char *help;
-        size_t used = 0;
-        size_t at = 0;
+        const struct check *c = vxc_checks;
 
         if (cli->all[i].id != VXC_OPTION_EXCLUDE) {
             continue;
         }
-        while ((name = name_at(at, &help)) != NULL && strcmp(name, given) != 0) {
-            at++;
+        while (c->name != NULL && strcmp(c->name, given) != 0) {
+            c++;
         }
-        if (name != NULL) {
+        if (c->name != NULL) {
             continue;
         }
-        used = (size_t)snprintf(why, size, "--exclude \"%.40s\": unknown check; expected one of",
-                                given);
-        for (at = 0; (name = name_at(at, &help)) != NULL && used < size; at++) {
-            used += (size_t)snprintf(why + used, size - used, "%s %s", at == 0 ? "" : ",", name);
+        size_t used = (size_t)snprintf(
+            why, size, "--exclude \"%.40s\": unknown check; expected one of", given);
+        for (c = vxc_checks; c->name != NULL && used < size; c++) {
+            used += (size_t)snprintf(why + used, size - used, "%s %s", c == vxc_checks ? "" : ",",
+                                     c->name);
         }
         return false;
     }
@@ -363,14 +325,14 @@ static int run_check(struct vxc_cli *cli)
     char why[400];
 
     if (!knows_exclusions(cli, why, sizeof why)) {
-        return give_up(cli, CHECK_OK, why);
+        return give_up(cli, why);
     }
     if (what[0] != '\0' && strcmp(what, "ready") != 0 && strcmp(what, "live") != 0) {
-        return give_up(cli, CHECK_OK,
+        return give_up(cli,
                        "expected \"ready\", \"live\", or no argument to check the whole cluster");
     }
     if (vxc_cli_client(cli) != 0) {
-        return give_up(cli, CHECK_OK,
+        return give_up(cli,
                        "the endpoints or credentials are missing or invalid; see standard error");
     }
     return what[0] == '\0' ? check_all(cli) : check_node(cli, strcmp(what, "ready") == 0);

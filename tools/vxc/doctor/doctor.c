@@ -8,8 +8,6 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-static const char *const weights[] = {"notice", "warning", "critical"};
-
 /* ---- what checks say ---- */
 
 /* Paths and what servers say may have any bytes; a report has lines of text. */
@@ -42,7 +40,7 @@ static json_t *add(json_t *list, const char *check, json_t *what)
     return json_array_append_new(list, one) == 0 ? one : NULL;
 }
 
-void vxc_doctor_find(struct vxc_doctor *d, enum vxc_doctor_weight weight, const char *check,
+void vxc_doctor_find(struct vxc_doctor *d, enum vxc_severity weight, const char *check,
                      const char *format, ...)
 {
     va_list args;
@@ -50,7 +48,7 @@ void vxc_doctor_find(struct vxc_doctor *d, enum vxc_doctor_weight weight, const 
     va_start(args, format);
     d->last = add(d->findings, check, formatted(format, args));
     va_end(args);
-    (void)json_object_set_new(d->last, "weight", json_string(weights[weight]));
+    (void)json_object_set_new(d->last, "weight", json_string(vxc_severity_names[weight]));
 }
 
 void vxc_doctor_do(struct vxc_doctor *d, const char *advice, const char *command, ...)
@@ -120,8 +118,6 @@ int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli)
         vxc_doctor_check_limits(d);
         vxc_doctor_check_memory(d);
         vxc_doctor_check_cluster(d);
-        vxc_doctor_check_members(d);
-        vxc_doctor_check_sites(d);
     }
     return rv;
 }
@@ -141,14 +137,14 @@ static json_t *in_order(json_t *findings)
 {
     json_t *sorted = json_array();
 
-    for (int weight = VXC_DOCTOR_CRITICAL; weight >= VXC_DOCTOR_NOTICE; weight--) {
+    for (int weight = VXC_CRITICAL; weight >= VXC_NOTICE; weight--) {
         json_t *one;
         size_t at;
 
         json_array_foreach(findings, at, one)
         {
             const char *own = json_string_value(json_object_get(one, "weight"));
-            if (own != NULL && strcmp(own, weights[weight]) == 0) {
+            if (own != NULL && strcmp(own, vxc_severity_names[weight]) == 0) {
                 (void)json_array_append(sorted, one);
             }
         }
@@ -206,15 +202,6 @@ static void show_lists(struct vxc_cli *cli, const json_t *report)
     }
 }
 
-static void put_json(struct vxc_cli *cli, const json_t *value)
-{
-    char *text = json_dumps(value, JSON_COMPACT);
-
-    vxc_out_plain(&cli->out, vxc_slice_of_string(text == NULL ? "null" : text));
-    vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
-    free(text);
-}
-
 /* A line for each thing that was looked at. */
 static void show_lines(struct vxc_cli *cli, json_t *report)
 {
@@ -229,7 +216,7 @@ static void show_lines(struct vxc_cli *cli, json_t *report)
             if (json_object_get(one, "weight") == NULL) {
                 (void)json_object_set_new(one, "weight", json_string(kind));
             }
-            put_json(cli, one);
+            (void)vxc_print_json(cli, json_incref(one));
         }
     }
 }
@@ -247,7 +234,7 @@ static int run(struct vxc_cli *cli)
     if (rv == 0) {
         report = vxc_doctor_json(d);
         if (cli->out.mode == VXC_OUT_JSON) {
-            put_json(cli, report);
+            (void)vxc_print_json(cli, json_incref(report));
         } else if (cli->out.mode == VXC_OUT_JSONL) {
             show_lines(cli, report);
         } else {

@@ -11,15 +11,9 @@
 #define VXC_TOOLS_DOCTOR_DOCTOR_H
 
 #include "client/failure.h"
-#include "tools/vxc/site/topology.h"
+#include "tools/vxc/status/findings.h"
 
 #include <limits.h>
-
-enum vxc_doctor_weight {
-    VXC_DOCTOR_NOTICE,   /* it costs speed, or will be worse one day */
-    VXC_DOCTOR_WARNING,  /* a failure away from harm */
-    VXC_DOCTOR_CRITICAL, /* data or service are in danger now */
-};
 
 struct vxc_doctor {
     struct vxc_cli *cli;
@@ -40,9 +34,8 @@ struct vxc_doctor {
     char endpoints[1024];         /* found in a data directory */
     struct vxc_members members;
     struct vxc_census census;
-    struct vxc_topology topology; /* of the census */
-    unsigned patience_ms;         /* with a disk */
-    uint64_t asked_ms; /* how long the members were asked: clocks cannot be told apart closer */
+    struct vxc_diagnosis diagnosis; /* of the census */
+    unsigned patience_ms;           /* with a disk */
 };
 
 /* Looks at everything. 0 or an exit status, said. To be freed in any case. */
@@ -55,7 +48,7 @@ json_t *vxc_doctor_json(const struct vxc_doctor *d);
 
 /* ---- what a check says ---- */
 
-void vxc_doctor_find(struct vxc_doctor *d, enum vxc_doctor_weight weight, const char *check,
+void vxc_doctor_find(struct vxc_doctor *d, enum vxc_severity weight, const char *check,
                      const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* What to do about the last finding: in words, and as a command for a shell. */
 void vxc_doctor_do(struct vxc_doctor *d, const char *advice, const char *command, ...)
@@ -91,8 +84,6 @@ void vxc_doctor_check_flushes(struct vxc_doctor *d); /* doctor_flush.c */
 void vxc_doctor_check_limits(struct vxc_doctor *d);  /* doctor_limits.c */
 void vxc_doctor_check_memory(struct vxc_doctor *d);  /* doctor_memory.c */
 void vxc_doctor_check_cluster(struct vxc_doctor *d); /* doctor_cluster.c */
-void vxc_doctor_check_members(struct vxc_doctor *d); /* doctor_members.c: each of them */
-void vxc_doctor_check_sites(struct vxc_doctor *d);   /* doctor_sites.c */
 
 /* ---- in a process of its own (doctor_apart.c) ---- */
 

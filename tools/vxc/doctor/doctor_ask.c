@@ -1,11 +1,9 @@
 /* Which cluster vxc doctor asks, and how it is asked. */
 #include "tools/vxc/doctor/doctor.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "tools/vxc/context/context.h"
-#include "tools/vxc/status/trouble.h"
 #include "tools/vxc/text/start_line.h"
 
 #include <poll.h>
@@ -99,22 +97,15 @@ static int name_vxc(struct vxc_doctor *d)
 
 static int take_census(struct vxc_doctor *d)
 {
-    const uint64_t began_ms = vxc_clock_now_ms();
     const int rv = vxc_census_take(d->cli, &d->members, &d->census);
 
-    d->asked_ms = vxc_clock_now_ms() - began_ms;
-    vxc_topology_of_census(&d->census, &d->topology);
+    vxc_census_diagnose(&d->census, &d->diagnosis);
     return rv;
 }
 
 static bool anybody_answers(const struct vxc_doctor *d)
 {
-    for (size_t i = 0; i < d->census.count; i++) {
-        if (d->census.rows[i].status != NULL) {
-            return true;
-        }
-    }
-    return false;
+    return d->diagnosis.topology.source != NULL;
 }
 
 int vxc_doctor_ask_cluster(struct vxc_doctor *d)
@@ -145,7 +136,7 @@ int vxc_doctor_ask_cluster(struct vxc_doctor *d)
     (void)vxc_error_set(&d->answer, code, "%s", vxc_client_message(cli->client));
     d->cause = vxc_client_failure_cause(cli->client, code);
     rv = take_census(d);
-    if (rv == 0 && anybody_answers(d) && !vxc_trouble_has_primary(&d->census, &d->members)) {
+    if (rv == 0 && anybody_answers(d) && !d->diagnosis.has_primary) {
         (void)poll(NULL, 0, ELECTION_MS);
         vxc_census_free(&d->census);
         rv = take_census(d);

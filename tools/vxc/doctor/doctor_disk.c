@@ -121,20 +121,20 @@ static void judge_kind(struct vxc_doctor *d, const struct sight *s)
 {
     if (s->kind == VXC_VOLUME_REMOTE) {
         vxc_doctor_find(
-            d, VXC_DOCTOR_CRITICAL, "file system",
+            d, VXC_CRITICAL, "file system",
             "%s is on a network file system (%s), which lacks the guarantees that a node needs",
             d->data, s->type);
     } else if (is_type(s, "tmpfs ramfs")) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
                         "%s is in memory (%s): the data is lost when the host restarts", d->data,
                         s->type);
     } else if (is_type(s, "overlay aufs fuse.fuse-overlayfs")) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
                         "%s is in a container's writable layer (%s): the data is deleted with the "
                         "container; mount a volume there",
                         d->data, s->type);
     } else if (s->kind == VXC_VOLUME_DOUBTFUL) {
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "file system",
+        vxc_doctor_find(d, VXC_WARNING, "file system",
                         "%s is on %s, which may lose data even after fsync", d->data, s->type);
     } else {
         vxc_doctor_well(d, "file system", "%s", s->type[0] != '\0' ? s->type : "local");
@@ -146,13 +146,13 @@ static void judge_kind(struct vxc_doctor *d, const struct sight *s)
 static void judge_mount(struct vxc_doctor *d, const struct sight *s)
 {
     if (s->read_only) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
                         "%s is mounted read-only, possibly because of disk errors", d->data);
         vxc_doctor_do(d, "check the kernel log",
                       "dmesg | grep -i -e error -e remount | tail -n 30");
     }
     if (strstr(s->options, ",nobarrier,") != NULL || strstr(s->options, ",barrier=0,") != NULL) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
                         "the volume of %s is mounted without write barriers: a power failure can "
                         "lose acknowledged writes",
                         d->data);
@@ -186,21 +186,19 @@ static void judge_room(struct vxc_doctor *d, const struct sight *s)
     }
     if (s->free_bytes < ROOM_CRITICAL) {
         vxc_doctor_find(
-            d, VXC_DOCTOR_CRITICAL, "room",
+            d, VXC_CRITICAL, "room",
             "%s free for %s: writes that need disk space are rejected, or will be soon%s",
             room.text, d->data, lasts);
     } else if (s->free_bytes < ROOM_LOW || (days >= 0 && days < LASTS_DAYS_MIN)) {
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "room", "only %s free for %s%s", room.text, d->data,
-                        lasts);
+        vxc_doctor_find(d, VXC_WARNING, "room", "only %s free for %s%s", room.text, d->data, lasts);
     } else if (d->members.count > 1 && s->free_bytes < 2 * s->state_bytes) {
         vxc_doctor_find(
-            d, VXC_DOCTOR_WARNING, "room",
+            d, VXC_WARNING, "room",
             "%s free for %s: a repair by snapshot transfer needs twice the size of the state (%s)",
             room.text, d->data, vxc_doctor_size(s->state_bytes).text);
     } else if (s->files > 0 && s->free_files < INODES_MIN) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "room",
-                        "the volume of %s has only %llu free inodes", d->data,
-                        (unsigned long long)s->free_files);
+        vxc_doctor_find(d, VXC_CRITICAL, "room", "the volume of %s has only %llu free inodes",
+                        d->data, (unsigned long long)s->free_files);
     } else {
         vxc_doctor_well(d, "room", "%s free%s", room.text, lasts);
         return;
@@ -221,7 +219,7 @@ void vxc_doctor_check_disk(struct vxc_doctor *d)
     }
     vxc_buffer_free(&got);
     if (end == VXC_APART_HANGS) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "file system",
+        vxc_doctor_find(d, VXC_CRITICAL, "file system",
                         "the volume of %s did not respond within %d s", d->data,
                         PATIENCE_MS / 1000);
         vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");

@@ -136,8 +136,7 @@ static void judge(struct vxc_doctor *d, const struct figures *f)
                         vxc_doctor_size(FILE_SIZE + f->count * VXC_LOG_BLOCK_SIZE).text, d->data);
         return;
     }
-    vxc_doctor_find(d, f->p50_us < USUAL_SLOW_US ? VXC_DOCTOR_NOTICE : VXC_DOCTOR_WARNING,
-                    "flushes",
+    vxc_doctor_find(d, f->p50_us < USUAL_SLOW_US ? VXC_NOTICE : VXC_WARNING, "flushes",
                     "the disk of %s is slow: fsync p50 %.1f ms, p99 %.1f ms, max %.1f ms; every "
                     "write waits for an fsync",
                     d->data, p50, p99, (double)f->max_us / 1000);
@@ -179,14 +178,14 @@ void vxc_doctor_check_flushes(struct vxc_doctor *d)
     }
     vxc_buffer_free(&got);
     if (end == VXC_APART_HANGS) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "flushes",
+        vxc_doctor_find(d, VXC_CRITICAL, "flushes",
                         "the disk of %s is unresponsive: fsync did not complete within %.1f s",
                         d->data, d->patience_ms / 1000.0);
         vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
     } else if (f.error == ENOSPC || f.error == EDQUOT || f.error == EROFS) {
         vxc_doctor_unknown(d, "flushes", "%s: %s", d->data, strerror(f.error));
     } else if (f.error != 0 && f.error != EACCES && f.error != EPERM) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "flushes", "a test write to %s failed: %s", d->data,
+        vxc_doctor_find(d, VXC_CRITICAL, "flushes", "a test write to %s failed: %s", d->data,
                         strerror(f.error));
         vxc_doctor_do(d, "check the kernel log", "dmesg | tail -n 30");
     } else if (f.error != 0 || f.count == 0) {

@@ -76,7 +76,7 @@ static void check_files(struct vxc_doctor *d)
         return;
     }
     vxc_doctor_find(
-        d, VXC_DOCTOR_WARNING, "open files",
+        d, VXC_WARNING, "open files",
         "the limit is only %llu, so the node accepts at most %llu connections instead of %u",
         (unsigned long long)soft,
         (unsigned long long)(soft > VXC_DESCRIPTORS_RESERVED ? soft - VXC_DESCRIPTORS_RESERVED : 0),
@@ -90,14 +90,14 @@ static void check_sizes(struct vxc_doctor *d)
     uint64_t soft, hard;
 
     if (limit_of(d, "Max address space", &soft, &hard) && soft < VXC_LMDB_MAP_SIZE) {
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "address space",
+        vxc_doctor_find(d, VXC_WARNING, "address space",
                         "the limit is %s; the whole state is memory-mapped, so it can grow to only "
                         "a part of that",
                         vxc_doctor_size(soft).text);
         advise(d, "LimitAS", "v", "unlimited");
     }
     if (limit_of(d, "Max file size", &soft, &hard) && soft != UINT64_MAX) {
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "file size",
+        vxc_doctor_find(d, VXC_WARNING, "file size",
                         "the limit is %s; the node exits when its state file reaches that size",
                         vxc_doctor_size(soft).text);
         advise(d, "LimitFSIZE", "f", "unlimited");
@@ -120,7 +120,7 @@ static void check_processor(struct vxc_doctor *d)
     throttled =
         vxc_apart_line(path, "nr_throttled", value, sizeof value) ? strtoull(value, NULL, 10) : 0;
     if (d->pid != 0 && periods >= PERIODS_MIN && throttled * 100 > periods * THROTTLED_PERCENT) {
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "processor",
+        vxc_doctor_find(d, VXC_WARNING, "processor",
                         "the node was throttled by its CPU quota in %llu%% of the scheduling "
                         "periods; other members may consider it failed",
                         throttled * 100 / periods);

@@ -36,7 +36,7 @@ static void check_share(struct vxc_doctor *d)
     const uint64_t takes = 2 * vxc_census_number(rows, "limit"), there_is = memory_there_is(d);
 
     if (d->pid != 0 && takes > there_is / 100 * SHARE_PERCENT && takes > 2ull * VXC_MIB) {
-        vxc_doctor_find(d, VXC_DOCTOR_CRITICAL, "memory",
+        vxc_doctor_find(d, VXC_CRITICAL, "memory",
                         "the node may use %s, but only %s is available; it risks being killed by "
                         "the OOM killer",
                         vxc_doctor_size(takes).text, vxc_doctor_size(there_is).text);
@@ -71,7 +71,7 @@ static void check_swap(struct vxc_doctor *d)
     }
     swapped = strtoull(value, NULL, 10) * 1024; /* "0 kB" */
     if (swapped >= SWAPPED_BYTES) {
-        vxc_doctor_find(d, VXC_DOCTOR_WARNING, "swap",
+        vxc_doctor_find(d, VXC_WARNING, "swap",
                         "%s of the node's memory is swapped out; it stalls while paging in, and "
                         "other members may consider it failed",
                         vxc_doctor_size(swapped).text);
@@ -94,7 +94,7 @@ static void check_pages(struct vxc_doctor *d)
     if (used >= ROWS_BYTES &&
         vxc_apart_line("/sys/kernel/mm/transparent_hugepage/enabled", "", value, sizeof value) &&
         strstr(value, "[never]") != NULL) {
-        vxc_doctor_find(d, VXC_DOCTOR_NOTICE, "huge pages",
+        vxc_doctor_find(d, VXC_NOTICE, "huge pages",
                         "transparent huge pages are disabled; they would speed up reads of the "
                         "node's %s of cached rows by about a third",
                         vxc_doctor_size(used).text);

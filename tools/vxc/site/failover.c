@@ -21,38 +21,38 @@ struct failover {
 /* A node cannot coordinate if it was never added to the cluster, or while it repairs its state. */
 static bool is_in_site(const struct vxc_census_row *row, const void *name)
 {
-    const char *role = json_string_value(json_object_get(row->status, "role"));
+    const struct vxc_status *status = row->parsed;
 
-    return role != NULL && strcmp(role, "repairing") != 0 &&
-           strcmp(vxc_status_site(row->status), name) == 0 &&
-           vxc_status_member(row->status, vxc_census_number(row->status, "node_id")) != NULL;
+    return status != NULL && !status->is_repairing && strcmp(status->site, name) == 0 &&
+           vxc_status_member(status, status->node_id) != NULL;
 }
 
 static int refuse(const struct failover *f, const struct vxc_census *census)
 {
-    struct vxc_topology t;
+    struct vxc_diagnosis diagnosis;
+    const struct vxc_topology *t = &diagnosis.topology;
     char names[VXC_SITE_LIST_SIZE];
 
     for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
-        if (vxc_status_predates_sites(r->status)) {
+        if (r->parsed != NULL && r->parsed->predates_sites) {
             return vxc_cli_fail(f->cli, VXC_EXIT_REFUSED,
                                 "member %" PRIu64 " runs a release without sites: upgrade all "
                                 "members first; nothing was changed",
                                 r->id);
         }
     }
-    vxc_topology_of_census(census, &t);
-    const struct vxc_site *site = vxc_topology_find(&t, f->target);
+    vxc_census_diagnose(census, &diagnosis);
+    const struct vxc_site *site = vxc_topology_find(t, f->target);
     if (site == NULL) {
-        vxc_topology_names(&t, names);
+        vxc_topology_names(t, names);
         return vxc_cli_fail(f->cli, VXC_EXIT_FALSE,
                             "unknown site \"%s\"; the sites are %s; nothing was changed", f->target,
-                            t.count > 0 ? names : "not known to any reachable node");
+                            t->count > 0 ? names : "not known to any reachable node");
     }
     (void)vxc_cli_fail(f->cli, VXC_EXIT_UNREACHED,
                        "no member of site %s is reachable; nothing was changed", f->target);
     for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
-        if (r->status == NULL && strcmp(vxc_topology_site_of(&t, r), f->target) == 0) {
+        if (r->status == NULL && strcmp(vxc_topology_site_of(t, r), f->target) == 0) {
             vxc_site_print_error(r);
         }
     }

@@ -53,7 +53,7 @@ int vxc_site_survey(struct vxc_cli *cli, struct vxc_census *census, vxc_census_d
 {
     const uint64_t timeout_ms =
         vxc_cli_has(cli, VXC_OPTION_TIMEOUT) ? cli->timeout_ms : VXC_CENSUS_MS;
-    char split[VXC_ERROR_TEXT_MAX];
+    struct vxc_diagnosis diagnosis;
     int rv = vxc_cli_client(cli); /* validates the endpoints and credentials */
 
     *census = (struct vxc_census){.count = 0};
@@ -61,16 +61,13 @@ int vxc_site_survey(struct vxc_cli *cli, struct vxc_census *census, vxc_census_d
     if (rv != 0) {
         return rv;
     }
-    if (vxc_census_find_split(census, split, sizeof split)) {
+    vxc_census_diagnose(census, &diagnosis);
+    const struct vxc_finding *split = vxc_diagnosis_find(&diagnosis, "split_brain");
+    if (split != NULL) {
         return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "%s (see docs/recovery.md, Split brain)",
-                            split);
+                            split->cause);
     }
-    for (size_t i = 0; i < census->count; i++) {
-        if (census->rows[i].status != NULL) {
-            return 0;
-        }
-    }
-    return fail_unreachable(cli, census);
+    return diagnosis.topology.source != NULL ? 0 : fail_unreachable(cli, census);
 }
 
 /* ---- interruptible requests ---- */

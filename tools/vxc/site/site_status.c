@@ -2,7 +2,6 @@
 #include "tools/vxc/site/site.h"
 
 #include "base/clock.h"
-#include "tools/vxc/site/diagnosis.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -28,27 +27,20 @@ static json_t *site_json(const struct vxc_topology *t, const struct vxc_site *si
                      "member_ids", ids);
 }
 
-static int show_json(struct vxc_cli *cli, const struct vxc_topology *t)
+static int show_json(struct vxc_cli *cli, const struct vxc_topology *t, json_t *last_failover)
 {
     json_t *sites = json_array();
 
     for (size_t i = 0; i < t->count; i++) {
         (void)json_array_append_new(sites, site_json(t, &t->sites[i]));
     }
-    const bool is_complete = json_array_size(sites) == t->count;
-    json_t *all = json_pack("{s:I,s:I,s:o,s:O?}", "epoch", (json_int_t)t->epoch, "primary_id",
-                            (json_int_t)t->primary_id, "sites", sites, "last_failover",
-                            json_object_get(t->source, "last_failover"));
-    char *text = is_complete ? json_dumps(all, JSON_COMPACT) : NULL;
-
-    json_decref(all);
-    if (text == NULL) {
+    if (json_array_size(sites) != t->count) {
+        json_decref(sites);
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
-    vxc_out_plain(&cli->out, vxc_slice_of_string(text));
-    vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
-    free(text);
-    return 0;
+    return vxc_print_json(cli, json_pack("{s:I,s:I,s:o,s:O?}", "epoch", (json_int_t)t->epoch,
+                                         "primary_id", (json_int_t)t->primary_id, "sites", sites,
+                                         "last_failover", last_failover));
 }
 
 static void put_lag(struct vxc_cli *cli, uint64_t lag)
@@ -104,9 +96,8 @@ static int64_t optional_ms(const json_t *object, const char *name)
     return json_is_integer(value) ? json_integer_value(value) : -1;
 }
 
-static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t)
+static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t, const json_t *last)
 {
-    const json_t *last = json_object_get(t->source, "last_failover");
     const struct vxc_failover_record failover = {.unix_ms = vxc_census_number(last, "unix_ms"),
                                                  .lag_ms = optional_ms(last, "lag_ms"),
                                                  .silent_ms = optional_ms(last, "silent_ms")};
@@ -126,7 +117,7 @@ static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t)
         vxc_utc_text((int64_t)(failover.unix_ms / 1000), when);
         (void)snprintf(text, sizeof text,
                        "last failover: to site %s at %s, continued from index %" PRIu64,
-                       vxc_status_site(last), when, vxc_census_number(last, "index"));
+                       t->source->failover_site, when, vxc_census_number(last, "index"));
         show_line(cli, text);
         vxc_site_describe_loss(&failover, text);
         show_line(cli, text);
@@ -135,46 +126,41 @@ static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t)
 
 /* ---- warnings ---- */
 
-static int warn(const struct vxc_census *census, const struct vxc_topology *t)
+static int warn(const struct vxc_diagnosis *d)
 {
-    const struct vxc_site *survivor = vxc_site_find_survivor(t);
-
-    for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
-        const char *version = json_string_value(json_object_get(r->status, "version"));
-
-        if (vxc_status_predates_sites(r->status)) {
+    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+        if (n->status != NULL && n->status->predates_sites) {
             vxc_cli_warn("member %" PRIu64 " runs a release without sites (%s); switchover and "
                          "failover are refused until it is upgraded",
-                         r->id, version == NULL ? "unknown" : version);
+                         n->id, n->status->version);
         }
     }
-    if (t->primary_id == 0 && survivor != NULL) {
-        vxc_cli_warn("no reachable node knows a primary\n  if the active site is lost, run: vxc "
-                     "site failover %s",
-                     survivor->name);
-    } else if (t->primary_id == 0) {
-        vxc_cli_warn("no reachable node knows a primary (see docs/recovery.md, No primary)");
-    }
-    return vxc_site_warn(census, t);
+    return vxc_findings_warn(d, "primary sites");
 }
 
 static int report(struct vxc_cli *cli, const struct vxc_census *census)
 {
-    struct vxc_topology t;
+    struct vxc_diagnosis diagnosis;
+    const struct vxc_topology *t = &diagnosis.topology;
+    const struct vxc_census_row *source = census->rows;
     int rv = 0;
 
-    vxc_topology_of_census(census, &t);
-    if (t.source == NULL) {
+    vxc_census_diagnose(census, &diagnosis);
+    if (t->source == NULL) {
         return vxc_cli_fail(cli, VXC_EXIT_UNREACHED, "the nodes stopped responding");
     }
+    while (source->parsed != t->source) {
+        source++;
+    }
+    json_t *last_failover = json_object_get(source->status, "last_failover");
     if (cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL) {
-        rv = show_json(cli, &t);
+        rv = show_json(cli, t, last_failover);
     } else {
-        show_rows(cli, &t);
-        show_summary(cli, &t);
+        show_rows(cli, t);
+        show_summary(cli, t, last_failover);
     }
     (void)fflush(cli->out.file); /* the warnings follow the table */
-    return rv != 0 ? rv : warn(census, &t);
+    return rv != 0 ? rv : warn(&diagnosis);
 }
 
 int vxc_run_site_status(struct vxc_cli *cli)

@@ -4,14 +4,6 @@
 #include "base/error.h"
 #include "base/order.h"
 
-/* What is said of each member, in this order: numbers, then texts. */
-static const char *const fields[] = {
-    "term",         "commit_index",     "applied_index", "last_index",   "lmdb_applied_index",
-    "digest_index", "checkpoint_index", "uptime_ms",     "state_digest", "checkpoint_digest",
-    "version",      "cluster_id",       "epoch",         "lag_ms"};
-
-#define FIELDS_COUNT (sizeof fields / sizeof fields[0])
-
 uint64_t vxc_census_number(const json_t *status, const char *name)
 {
     const json_t *value = json_object_get(status, name);
@@ -19,54 +11,6 @@ uint64_t vxc_census_number(const json_t *status, const char *name)
 }
 
 /* ---- identity ---- */
-
-/* False if either status lacks the field, or has zeros in it: a node without a cluster id yet. */
-static bool differ_in(const json_t *a, const json_t *b, const char *name)
-{
-    const char *x = json_string_value(json_object_get(a, name));
-    const char *y = json_string_value(json_object_get(b, name));
-
-    return x != NULL && y != NULL && x[strspn(x, "0")] != '\0' && y[strspn(y, "0")] != '\0' &&
-           strcmp(x, y) != 0;
-}
-
-/* Copies of one data directory have the same cluster id and node id, but not the same start. */
-static bool are_split(const struct vxc_census_row *a, const struct vxc_census_row *b)
-{
-    return differ_in(a->status, b->status, "cluster_id") ||
-           (a->id == b->id && differ_in(a->status, b->status, "start_id"));
-}
-
-bool vxc_census_find_split(const struct vxc_census *census, char *text, size_t size)
-{
-    for (const struct vxc_census_row *b = census->rows; b < census->rows + census->count; b++) {
-        if (b->is_other_cluster) {
-            (void)snprintf(text, size,
-                           "%.100s, the address of member %llu, belongs to a different cluster",
-                           b->address, (unsigned long long)b->id);
-            return true;
-        }
-        for (const struct vxc_census_row *a = census->rows; a < b; a++) {
-            if (differ_in(a->status, b->status, "cluster_id")) {
-                (void)snprintf(
-                    text, size,
-                    "the endpoints belong to different clusters: %.60s to %.32s, %.60s to %.32s",
-                    a->address, json_string_value(json_object_get(a->status, "cluster_id")),
-                    b->address, json_string_value(json_object_get(b->status, "cluster_id")));
-                return true;
-            }
-            if (are_split(a, b)) {
-                (void)snprintf(
-                    text, size,
-                    "%.60s and %.60s are different nodes with the id %llu: a data directory "
-                    "was copied or restored twice",
-                    a->address, b->address, (unsigned long long)b->id);
-                return true;
-            }
-        }
-    }
-    return false;
-}
 
 /* Merges the rows of a node that has two addresses. The id that a node reports takes precedence
  * over the member list, and the address in the member list over an endpoint. */
@@ -76,9 +20,10 @@ static void merge_aliases(struct vxc_census *census)
         struct vxc_census_row *row = &census->rows[i], *first = census->rows;
 
         if (row->status != NULL) {
-            row->id = vxc_census_number(row->status, "node_id");
+            row->id = row->parsed->node_id;
         }
-        while (first < row && (row->id == 0 || first->id != row->id || are_split(first, row))) {
+        while (first < row && (row->id == 0 || first->id != row->id ||
+                               vxc_statuses_are_split(first->parsed, row->parsed))) {
             first++;
         }
         if (first == row) {
@@ -88,8 +33,10 @@ static void merge_aliases(struct vxc_census *census)
         if (first->status == NULL && row->status != NULL) {
             vxc_census_disconnect(first);
             first->status = json_incref(row->status);
-            first->requested_ms = row->requested_ms;
+            first->parsed = row->parsed;
+            first->requested_ms = first->sampled_ms = row->requested_ms;
             first->client = row->client;
+            row->parsed = NULL;
             row->client = NULL;
         }
         vxc_census_remove(census, i);
@@ -151,6 +98,17 @@ static int poll_once(struct vxc_cli *cli, struct vxc_census *census, uint64_t ti
     return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
 }
 
+static void complete_voter_flags(struct vxc_status *status, const struct vxc_members *members)
+{
+    for (size_t i = 0; status != NULL && status->lacks_voter_flags && i < status->member_count;
+         i++) {
+        const struct vxc_member *member = vxc_members_find(members, status->members[i].id);
+
+        status->members[i].is_voter =
+            member != NULL ? member->rank != VXC_RANK_STANDBY : status->members[i].is_voter;
+    }
+}
+
 int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
                     struct vxc_census *census)
 {
@@ -166,12 +124,9 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
     const int rv = poll_once(cli, census, vxc_min_u64(cli->timeout_ms, VXC_CENSUS_MS));
     for (size_t i = 0; i < census->count; i++) {
         has_response = has_response || census->rows[i].status != NULL;
+        complete_voter_flags(census->rows[i].parsed, members);
     }
     for (const struct vxc_census_row *r = census->rows; r < census->rows + census->count; r++) {
-        if (r->is_other_cluster) {
-            vxc_cli_say(cli, "%s, the address of member %llu, belongs to a different cluster",
-                        r->address, (unsigned long long)r->id);
-        }
         if (r->err.code == VXC_EDENIED && has_response) {
             vxc_cli_say(cli, "%s denies access: %s", r->address, r->err.text);
         }
@@ -182,14 +137,15 @@ int vxc_census_take(struct vxc_cli *cli, const struct vxc_members *members,
 }
 
 json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
-                       struct vxc_census_failure *failure)
+                       struct vxc_census_response *response)
 {
     struct vxc_census census = {.endpoints = address};
     const struct vxc_census_row *row = &census.rows[0];
 
     (void)poll_once(cli, &census, timeout_ms); /* a failure leaves the row without a status */
-    if (failure != NULL) {
-        *failure = (struct vxc_census_failure){.err = row->err, .cause = row->cause};
+    if (response != NULL) {
+        *response = (struct vxc_census_response){.err = row->err, .cause = row->cause};
+        response->parsed = row->parsed != NULL ? *row->parsed : response->parsed;
     }
     json_t *status = json_incref(row->status);
     vxc_census_free(&census);
@@ -288,35 +244,4 @@ int vxc_census_refresh(struct vxc_cli *cli, struct vxc_census *census)
         await_all(census);
     }
     return 0;
-}
-
-/* ---- showing ---- */
-
-static const char *role_of(const struct vxc_census_row *row)
-{
-    const char *role = json_string_value(json_object_get(row->status, "role"));
-    return role == NULL ? "unreachable" : role;
-}
-
-json_t *vxc_census_json(const struct vxc_census *census)
-{
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < census->count; i++) {
-        const struct vxc_census_row *row = &census->rows[i];
-        json_t *member = json_object();
-        (void)json_object_set_new(member, "id",
-                                  row->id == 0 ? json_null() : json_integer((json_int_t)row->id));
-        (void)json_object_set_new(member, "address", json_string(row->address));
-        (void)json_object_set_new(member, "role", json_string(role_of(row)));
-        for (size_t f = 0; f < FIELDS_COUNT; f++) {
-            json_t *value = json_object_get(row->status, fields[f]);
-            if (value != NULL || row->status == NULL) {
-                (void)json_object_set_new(member, fields[f],
-                                          value == NULL ? json_null() : json_incref(value));
-            }
-        }
-        (void)json_array_append_new(list, member); /* out of memory shortens a status */
-    }
-    return list;
 }

@@ -9,6 +9,7 @@
 #include "client/endpoint.h"
 #include "client/failure.h"
 #include "client/pin.h"
+#include "node/diagnosis/diagnosis.h"
 #include "tools/vxc/members.h"
 
 #include <jansson.h>
@@ -23,9 +24,11 @@ struct vxc_census_row {
     uint64_t id; /* 0 = not known: an endpoint without an answer, in no list of members */
     char address[VXC_MEMBER_ADDRESS_SIZE];
     json_t *status;               /* owned; NULL = no response yet, or the last request failed */
+    struct vxc_status *parsed;    /* owned; the same for the health rules, and NULL with it */
+    uint64_t sampled_ms;          /* when that status was requested, by vxc_clock_now_ms() */
     struct vxc_error err;         /* why the last request failed */
     enum vxc_failure_cause cause; /* of that error */
-    uint64_t requested_ms;        /* when the last request was sent, by vxc_clock_now_ms() */
+    uint64_t requested_ms;        /* when the last request was sent */
     bool is_other_cluster;        /* the address of a member leads to a node of another cluster */
     uint64_t responses;           /* received from the node so far, hellos included */
     struct vxc_client *client;    /* owned; NULL = not connected */
@@ -60,6 +63,9 @@ void vxc_census_remove(struct vxc_census *census, size_t index);
 void vxc_census_sort(struct vxc_census *census);
 /* Removes all rows. */
 void vxc_census_free(struct vxc_census *census);
+
+/* Replaces the row's status with a response. Returns false and leaves none if it is invalid. */
+bool vxc_census_set_status(struct vxc_census_row *row, struct vxc_slice json);
 
 /* Whether the user specified this address. */
 bool vxc_census_is_endpoint(const struct vxc_census *census, const char *address);
@@ -97,23 +103,18 @@ int vxc_census_explore(struct vxc_cli *cli, uint64_t timeout_ms, struct vxc_cens
  * one round trip old. */
 int vxc_census_refresh(struct vxc_cli *cli, struct vxc_census *census);
 
-/* Whether the nodes that answered are not all of one cluster. If so, `text` names two of them. */
-bool vxc_census_find_split(const struct vxc_census *census, char *text, size_t size);
-
-struct vxc_census_failure {
+struct vxc_census_response {
+    struct vxc_status parsed; /* valid if there is a status */
     struct vxc_error err;
     enum vxc_failure_cause cause;
 };
 
 /* The status of the node at this address, to be freed by json_decref(); NULL without an answer.
- * Then *failure says why (may be NULL). */
+ * Then *response says why (may be NULL). */
 json_t *vxc_census_ask(struct vxc_cli *cli, const char *address, uint64_t timeout_ms,
-                       struct vxc_census_failure *failure);
+                       struct vxc_census_response *response);
 
-/* The rows as a JSON list; a member that did not answer has the role "unreachable" and nulls. */
-json_t *vxc_census_json(const struct vxc_census *census);
-
-/* A number of a status; 0 when it is not there. */
+/* A number of a status, for display; 0 when it is not there. */
 uint64_t vxc_census_number(const json_t *status, const char *name);
 
 #endif

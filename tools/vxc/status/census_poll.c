@@ -57,12 +57,34 @@ bool vxc_census_is_endpoint(const struct vxc_census *census, const char *address
     return false;
 }
 
+static void clear_status(struct vxc_census_row *row)
+{
+    json_decref(row->status);
+    free(row->parsed);
+    row->status = NULL;
+    row->parsed = NULL;
+}
+
+bool vxc_census_set_status(struct vxc_census_row *row, struct vxc_slice json)
+{
+    clear_status(row);
+    row->status = json_loadb((const char *)json.data, json.size, JSON_ALLOW_NUL, NULL);
+    row->parsed = malloc(sizeof *row->parsed);
+    if (!json_is_object(row->status) || row->parsed == NULL) {
+        clear_status(row);
+        return false;
+    }
+    vxc_status_parse(json, row->parsed);
+    row->sampled_ms = row->requested_ms;
+    return true;
+}
+
 void vxc_census_remove(struct vxc_census *census, size_t index)
 {
     struct vxc_census_row *row = &census->rows[index];
 
     vxc_census_disconnect(row);
-    json_decref(row->status);
+    clear_status(row);
     if (census->free_data != NULL) {
         census->free_data(row->data);
     }
@@ -95,8 +117,7 @@ void vxc_census_sort(struct vxc_census *census)
 
 static void fail(struct vxc_census_row *row, int code, const char *text)
 {
-    json_decref(row->status);
-    row->status = NULL;
+    clear_status(row);
     row->err.code = code;
     if (text[0] != '\0') {
         (void)vxc_error_set(&row->err, code, "%s", text);
@@ -130,13 +151,11 @@ static void on_status(void *data, const struct vxc_reply *reply)
         }
         return;
     }
-    json_decref(row->status);
-    row->status = json_loadb(reply->value.data, reply->value.size, JSON_ALLOW_NUL, NULL);
     row->err = (struct vxc_error){0};
     row->responded_ms = vxc_clock_now_ms();
     row->responses += row->has_new_hello ? 2 : 1;
     row->has_new_hello = false;
-    if (!json_is_object(row->status)) {
+    if (!vxc_census_set_status(row, vxc_slice(reply->value.data, reply->value.size))) {
         fail(row, VXC_EPROTO, "the status response is not valid JSON");
     }
 }

@@ -2,9 +2,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 
-#include "tools/vxc/site/diagnosis.h"
-#include "tools/vxc/status/census.h"
-#include "tools/vxc/status/trouble.h"
+#include "tools/vxc/site/topology.h"
 #include "tools/vxc/text/text.h"
 
 #include <inttypes.h>
@@ -110,29 +108,19 @@ static void put_number(struct vxc_cli *cli, const json_t *status, const char *na
 }
 
 static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
-                         const struct vxc_topology *topology)
+                         const struct vxc_diagnosis *diagnosis)
 {
-    static const char *const all[] = {
-        "id",           "address",      "site",          "role",
-        "term",         "commit_index", "applied_index", "digest_index",
-        "state_digest", "version",      "trouble",       NULL};
-    static const char *const plain[] = {"id",
-                                        "address",
-                                        "role",
-                                        "term",
-                                        "commit_index",
-                                        "applied_index",
-                                        "digest_index",
-                                        "state_digest",
-                                        "version",
-                                        "trouble",
-                                        NULL};
-    const bool has_sites = vxc_topology_has_sites(topology);
+    const bool has_sites = vxc_topology_has_sites(&diagnosis->topology);
+    const char *columns[] = {"id",           "address",      "site",          "role",
+                             "term",         "commit_index", "applied_index", "digest_index",
+                             "state_digest", "version",      "trouble",       NULL};
 
-    vxc_out_begin(&cli->out, has_sites ? all : plain);
+    if (!has_sites) {
+        memmove(&columns[2], &columns[3], sizeof columns - 3 * sizeof columns[0]);
+    }
+    vxc_out_begin(&cli->out, columns);
     for (size_t i = 0; i < census->count; i++) {
         const struct vxc_census_row *row = &census->rows[i];
-        char trouble[VXC_TROUBLE_SIZE];
         if (row->id != 0) {
             vxc_out_u64(&cli->out, row->id);
         } else {
@@ -140,7 +128,7 @@ static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
         }
         vxc_out_text(&cli->out, row->address);
         if (has_sites) {
-            vxc_out_text(&cli->out, vxc_topology_site_of(topology, row));
+            vxc_out_text(&cli->out, vxc_topology_site_of(&diagnosis->topology, row));
         }
         if (row->status == NULL) {
             vxc_out_text(&cli->out, "unreachable");
@@ -153,32 +141,43 @@ static void show_members(struct vxc_cli *cli, const struct vxc_census *census,
         put_number(cli, row->status, "digest_index");
         put_text(cli, row->status, "state_digest");
         put_text(cli, row->status, "version");
-        vxc_trouble_text(census, row, trouble);
-        vxc_out_text(&cli->out, trouble);
+        vxc_out_text(&cli->out, diagnosis->troubles[i]);
         vxc_out_end_row(&cli->out);
     }
     vxc_out_end(&cli->out);
 }
 
-/* The members as JSON, with what is wrong with each. */
-static json_t *members_json(const struct vxc_census *census, const struct vxc_topology *topology)
+/* The members as JSON. One that did not respond has the role "unreachable" and nulls. */
+static json_t *members_json(const struct vxc_census *census, const struct vxc_diagnosis *diagnosis)
 {
-    json_t *list = vxc_census_json(census);
+    static const char *const fields[] = {
+        "term",         "commit_index",     "applied_index", "last_index",   "lmdb_applied_index",
+        "digest_index", "checkpoint_index", "uptime_ms",     "state_digest", "checkpoint_digest",
+        "version",      "cluster_id",       "epoch",         "lag_ms"};
+    json_t *list = json_array();
 
     for (size_t i = 0; i < census->count; i++) {
-        const char *site = vxc_topology_site_of(topology, &census->rows[i]);
-        char trouble[VXC_TROUBLE_SIZE];
-        vxc_trouble_text(census, &census->rows[i], trouble);
-        /* out of memory shortens a status */
-        (void)json_object_set_new(json_array_get(list, i), "site",
-                                  site[0] == '\0' ? json_null() : json_string(site));
-        (void)json_object_set_new(json_array_get(list, i), "trouble", json_string(trouble));
+        const struct vxc_census_row *row = &census->rows[i];
+        const char *site = vxc_topology_site_of(&diagnosis->topology, row);
+        const char *role = json_string_value(json_object_get(row->status, "role"));
+        json_t *member =
+            json_pack("{s:o?,s:s,s:s,s:s?,s:s}", "id",
+                      row->id == 0 ? NULL : json_integer((json_int_t)row->id), "address",
+                      row->address, "role", role == NULL ? "unreachable" : role, "site",
+                      site[0] == '\0' ? NULL : site, "trouble", diagnosis->troubles[i]);
+
+        for (size_t f = 0; f < sizeof fields / sizeof fields[0]; f++) {
+            (void)json_object_set(member, fields[f],
+                                  row->status == NULL ? json_null()
+                                                      : json_object_get(row->status, fields[f]));
+        }
+        (void)json_array_append_new(list, member); /* out of memory shortens a status */
     }
     return list;
 }
 
 static void show_friendly(struct vxc_cli *cli, const struct vxc_census *census,
-                          const struct vxc_topology *topology, json_t *status)
+                          const struct vxc_diagnosis *diagnosis, json_t *status)
 {
     static const char *const columns[] = {"what", "value", NULL};
     const bool table = cli->out.mode == VXC_OUT_TABLE;
@@ -186,7 +185,7 @@ static void show_friendly(struct vxc_cli *cli, const struct vxc_census *census,
     json_t *value;
 
     if (table) {
-        show_members(cli, census, topology);
+        show_members(cli, census, diagnosis);
         vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
     }
     vxc_out_begin(&cli->out, columns);
@@ -204,19 +203,6 @@ static void show_friendly(struct vxc_cli *cli, const struct vxc_census *census,
         vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
         show_bounds(cli, value);
     }
-}
-
-static int show_json(struct vxc_cli *cli, const json_t *status)
-{
-    char *text = json_dumps(status, JSON_COMPACT);
-
-    if (text == NULL) {
-        return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
-    }
-    vxc_out_plain(&cli->out, vxc_slice_of_string(text));
-    vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
-    free(text);
-    return VXC_EXIT_DONE;
 }
 
 /* ---- a checkpoint, and whether all members have the same state there ---- */
@@ -355,42 +341,13 @@ static int ask_first(struct vxc_cli *cli, json_t **status)
     return 0;
 }
 
-static int show(struct vxc_cli *cli, const struct vxc_census *census,
-                const struct vxc_topology *topology, json_t *status)
-{
-    (void)json_object_set_new(status, "members", members_json(census, topology));
-    if (cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL) {
-        return show_json(cli, status);
-    }
-    show_friendly(cli, census, topology, status);
-    return VXC_EXIT_DONE;
-}
-
-/* Prints the conflicts that nodes report, and fails if the endpoints are not one cluster. */
-static int judge_identity(struct vxc_cli *cli, const struct vxc_census *census)
-{
-    char split[VXC_ERROR_TEXT_MAX];
-
-    for (size_t i = 0; i < census->count; i++) {
-        const char *conflict =
-            json_string_value(json_object_get(census->rows[i].status, "cluster_conflict"));
-
-        if (conflict != NULL && conflict[0] != '\0') {
-            vxc_cli_say(cli, "%s reports a conflict: %s", census->rows[i].address, conflict);
-        }
-    }
-    return vxc_census_find_split(census, split, sizeof split)
-               ? vxc_cli_fail(cli, VXC_EXIT_INTEGRITY, "%s (see docs/recovery.md, Split brain)",
-                              split)
-               : VXC_EXIT_DONE;
-}
-
 static int run_status(struct vxc_cli *cli)
 {
+    const bool is_json = cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL;
     const bool checkpoint = vxc_cli_has(cli, VXC_OPTION_CHECKPOINT);
     struct vxc_census census = {.count = 0};
     struct vxc_members members;
-    struct vxc_topology topology;
+    struct vxc_diagnosis diagnosis;
     struct checkpoint c = {.index = 0};
     json_t *status = NULL;
     int rv = checkpoint ? make_checkpoint(cli, &c) : 0;
@@ -410,19 +367,22 @@ static int run_status(struct vxc_cli *cli)
         (void)json_object_set_new(status, "checkpoint", checkpoint_json(&c));
     }
     if (rv == 0) {
-        vxc_topology_of_census(&census, &topology);
-        rv = show(cli, &census, &topology, status);
-    }
-    if (rv == 0) {
-        rv = judge_identity(cli, &census);
-    }
-    if (rv == 0) {
-        rv = vxc_site_warn(&census, &topology);
+        vxc_census_diagnose(&census, &diagnosis);
+        (void)json_object_set_new(status, "members", members_json(&census, &diagnosis));
+        if (is_json) {
+            (void)json_object_set_new(status, "findings",
+                                      vxc_findings_json(&diagnosis, VXC_NOTICE, VXC_CRITICAL));
+            rv = vxc_print_json(cli, json_incref(status));
+        } else {
+            show_friendly(cli, &census, &diagnosis, status);
+        }
+        /* A program finds the other findings in the JSON. */
+        rv = rv != 0 ? rv : vxc_findings_warn(&diagnosis, is_json ? "one_cluster sites" : NULL);
     }
     if (rv == 0 && checkpoint) {
         rv = judge_checkpoint(cli, &census, &c);
     }
-    if (rv == 0 && !vxc_trouble_has_primary(&census, &members)) {
+    if (rv == 0 && !diagnosis.has_primary) {
         rv = vxc_cli_fail(cli, VXC_EXIT_UNREACHED,
                           "the cluster has no primary: reads and writes are rejected");
     }
@@ -436,7 +396,8 @@ const struct vxc_cli_command vxc_status_commands[] = {
      .arguments = "",
      .help = "show the role, indexes and health of every member",
      .details = "Polls all members concurrently, for at most 2 seconds. The list of members is "
-                "followed by the details and limits of the first node reached.\n"
+                "followed by the details and limits of the first node reached, and by a warning "
+                "for each finding.\n"
                 "Exits with 3 if there is no primary, and with 6 if the endpoints belong to "
                 "different clusters.",
      .example = "vxc status\n"

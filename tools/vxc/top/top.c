@@ -90,29 +90,13 @@ static void look_once(struct top *t)
 
 /* ---- showing ---- */
 
-static int show_json(struct top *t)
-{
-    const struct vxc_top_view view = view_of(t);
-    json_t *object = vxc_top_json(&view);
-    char *text = json_dumps(object, JSON_COMPACT);
-
-    json_decref(object);
-    if (text == NULL) {
-        return vxc_cli_fail_code(t->cli, VXC_ENOMEM, "");
-    }
-    vxc_out_plain(&t->cli->out, vxc_slice_of_string(text));
-    vxc_out_plain(&t->cli->out, vxc_slice_of_string("\n"));
-    free(text);
-    return VXC_EXIT_DONE;
-}
-
 static int show(struct top *t)
 {
     const enum vxc_out_mode mode = t->cli->out.mode;
     const struct vxc_top_view view = view_of(t);
 
     if (mode == VXC_OUT_JSON || mode == VXC_OUT_JSONL) {
-        return show_json(t);
+        return vxc_print_json(t->cli, vxc_top_json(&view));
     }
     t->frame.lines = SIZE_MAX;
     t->frame.columns = t->cli->out.terminal ? (size_t)vxc_terminal_columns(stdout) : SIZE_MAX;
@@ -267,7 +251,7 @@ static int show_once(struct top *t)
     }
     look_once(t);
     rv = show(t);
-    if (rv == 0 && vxc_top_primary(&t->look) == NULL) {
+    if (rv == 0 && !t->look.diagnosis.has_primary) {
         rv = vxc_cli_fail(t->cli, VXC_EXIT_UNREACHED,
                           "the cluster has no primary: reads and writes are rejected");
     }

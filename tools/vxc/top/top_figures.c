@@ -11,21 +11,6 @@ static const char *text_of(const json_t *status, const char *name)
     return text == NULL ? "" : text;
 }
 
-const struct vxc_census_row *vxc_top_primary(const struct vxc_top_look *look)
-{
-    const struct vxc_census_row *primary = NULL;
-
-    for (size_t i = 0; i < look->census.count; i++) {
-        const struct vxc_census_row *m = &look->census.rows[i];
-        if (m->status != NULL && strcmp(text_of(m->status, "role"), "primary") == 0 &&
-            (primary == NULL ||
-             vxc_census_number(m->status, "term") > vxc_census_number(primary->status, "term"))) {
-            primary = m;
-        }
-    }
-    return primary;
-}
-
 size_t vxc_top_answering(const struct vxc_top_look *look)
 {
     size_t count = 0;

@@ -1,7 +1,6 @@
 /* `vxc top -o json`: what the screen shows, as one object. */
 #include "base/error.h"
 
-#include "tools/vxc/status/trouble.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/top/top_view.h"
 
@@ -64,10 +63,11 @@ static void put_figures(json_t *object, const struct vxc_top_look *look,
     put_number(object, "fullest_percent", percent);
 }
 
-static json_t *member_json(const struct vxc_top_look *look, const struct vxc_census_row *m)
+static json_t *member_json(const struct vxc_top_look *look, const struct vxc_census_row *m,
+                           const char *summary)
 {
     const char *role = json_string_value(json_object_get(m->status, "role"));
-    char trouble[VXC_TROUBLE_DETAIL_SIZE];
+    char trouble[VXC_TROUBLE_SIZE + VXC_ERROR_TEXT_MAX + 2];
     json_t *object = json_object();
 
     put(object, "id", m->id == 0 ? json_null() : json_integer((json_int_t)m->id));
@@ -77,7 +77,11 @@ static json_t *member_json(const struct vxc_top_look *look, const struct vxc_cen
     if (m->status != NULL) {
         put_figures(object, look, m);
     }
-    vxc_trouble_detail(&look->census, m, trouble);
+    /* The error of a failed request replaces "no answer", but follows what the primary reports. */
+    const char *error = m->status == NULL ? m->err.text : "";
+    summary = error[0] != '\0' && strcmp(summary, "no answer") == 0 ? "" : summary;
+    (void)snprintf(trouble, sizeof trouble, "%s%s%s", summary,
+                   summary[0] != '\0' && error[0] != '\0' ? "; " : "", error);
     put(object, "trouble", json_string(trouble));
     return object;
 }
@@ -134,9 +138,11 @@ json_t *vxc_top_json(const struct vxc_top_view *view)
     put_number(object, "locks_held", vxc_census_number(status, "locks_held"));
     put_number(object, "locks_waiting", vxc_census_number(status, "locks_waiting"));
     for (size_t i = 0; i < view->look->census.count; i++) {
-        (void)json_array_append_new(members, member_json(view->look, &view->look->census.rows[i]));
+        (void)json_array_append_new(members, member_json(view->look, &view->look->census.rows[i],
+                                                         view->look->diagnosis.troubles[i]));
     }
     put(object, "members", members);
+    put(object, "findings", vxc_findings_json(&view->look->diagnosis, VXC_NOTICE, VXC_CRITICAL));
     put(object, "locks", locks_json(page));
     put(object, "sessions", sessions_json(page));
     put(object, "lists_are_part", json_boolean(page->is_part));

@@ -73,41 +73,39 @@ static void merge(struct vxc_census *census, size_t at)
     const struct vxc_census_row *m = &census->rows[at];
 
     for (size_t i = 0; m->id != 0 && i < census->count; i++) {
-        if (i != at && census->rows[i].id == m->id) {
+        if (i != at && census->rows[i].id == m->id &&
+            !vxc_statuses_are_split(m->parsed, census->rows[i].parsed)) {
             vxc_census_remove(census, m->status != NULL && census->rows[i].status == NULL ? i : at);
             return;
         }
     }
 }
 
-/* Whose list of members counts: the primary's, else that of the node that knows most. */
-static json_t *best_list(const struct vxc_top_look *look)
+/* The row with the most current member list; NULL = no node answers. */
+static const struct vxc_census_row *source_row(const struct vxc_top_look *look)
 {
-    const struct vxc_census_row *primary = vxc_top_primary(look);
-    const json_t *best = primary == NULL ? NULL : primary->status;
-
-    for (size_t i = 0; primary == NULL && i < look->census.count; i++) {
-        const json_t *status = look->census.rows[i].status;
-        if (best == NULL ||
-            vxc_census_number(status, "commit_index") > vxc_census_number(best, "commit_index")) {
-            best = status;
-        }
-    }
-    return json_object_get(best, "members");
-}
-
-static const json_t *listed(const json_t *list, uint64_t id)
-{
-    const json_t *member;
-    size_t at;
-
-    json_array_foreach(list, at, member)
-    {
-        if (vxc_census_number(member, "id") == id) {
-            return member;
+    for (size_t i = 0; i < look->census.count; i++) {
+        const struct vxc_census_row *m = &look->census.rows[i];
+        if (m->parsed != NULL && m->parsed == look->diagnosis.topology.source) {
+            return m;
         }
     }
     return NULL;
+}
+
+const struct vxc_census_row *vxc_top_primary(const struct vxc_top_look *look)
+{
+    const struct vxc_census_row *source = source_row(look);
+
+    return source != NULL && source->parsed->is_primary ? source : NULL;
+}
+
+/* A node of another cluster or of an old epoch stays, so that its findings are shown. */
+static bool was_removed(const struct vxc_census_row *m, const struct vxc_status *best)
+{
+    return m->id != 0 && m->parsed != best && vxc_status_member(best, m->id) == NULL &&
+           !vxc_statuses_are_split(m->parsed, best) &&
+           (m->parsed == NULL || m->parsed->epoch == best->epoch);
 }
 
 static struct vxc_census_row *find(struct vxc_census *census, uint64_t id, const char *address)
@@ -144,13 +142,12 @@ static void meet(struct vxc_census *census, uint64_t id, const char *address)
 static void settle(struct vxc_top_look *look)
 {
     struct vxc_census *census = &look->census;
-    json_t *list;
     const json_t *member;
     size_t at;
 
     for (struct vxc_census_row *m = census->rows; m < census->rows + census->count; m++) {
         if (m->status != NULL) {
-            m->id = vxc_census_number(m->status, "node_id");
+            m->id = m->parsed->node_id;
             vxc_census_learn_cluster(census, m);
         }
     }
@@ -159,18 +156,20 @@ static void settle(struct vxc_top_look *look)
             merge(census, i - 1);
         }
     }
-    list = json_incref(best_list(look)); /* its owner may go meanwhile */
+    vxc_census_diagnose(census, &look->diagnosis);
+    const struct vxc_census_row *row = source_row(look);
+    const struct vxc_status *best = row == NULL ? NULL : row->parsed; /* rows move, but not this */
+    const json_t *list = row == NULL ? NULL : json_object_get(row->status, "members");
     json_array_foreach(list, at, member)
     {
         const char *address = json_string_value(json_object_get(member, "address"));
         meet(census, vxc_census_number(member, "id"), address == NULL ? "" : address);
     }
-    for (size_t i = census->count; list != NULL && i > 0; i--) {
-        if (census->rows[i - 1].id != 0 && listed(list, census->rows[i - 1].id) == NULL) {
-            vxc_census_remove(census, i - 1); /* it was removed from the cluster */
+    for (size_t i = census->count; best != NULL && i > 0; i--) {
+        if (was_removed(&census->rows[i - 1], best)) {
+            vxc_census_remove(census, i - 1);
         }
     }
-    json_decref(list);
     vxc_census_sort(census);
 }
 
@@ -204,5 +203,6 @@ bool vxc_top_look_turn(struct vxc_top_look *look)
     if (has_news) {
         settle(look);
     }
+    vxc_census_diagnose(&look->census, &look->diagnosis);
     return !vxc_census_is_waiting(&look->census);
 }

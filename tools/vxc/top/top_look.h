@@ -4,7 +4,7 @@
 #ifndef VXC_TOOLS_TOP_TOP_LOOK_H
 #define VXC_TOOLS_TOP_TOP_LOOK_H
 
-#include "tools/vxc/status/census.h"
+#include "tools/vxc/status/findings.h"
 
 #define VXC_TOP_WINDOW_MS 60000u /* over which flush latency is measured */
 
@@ -21,7 +21,8 @@ struct vxc_top_history {
 
 struct vxc_top_look {
     struct vxc_census census;
-    uint64_t others; /* answers that the primary gave to other questions of ours */
+    struct vxc_diagnosis diagnosis; /* of the census, as of the last turn */
+    uint64_t others;                /* answers that the primary gave to other questions of ours */
 };
 
 /* What two answers say together. */
@@ -37,7 +38,7 @@ void vxc_top_look_ask(struct vxc_top_look *look);
 /* Handles what has come; true when nobody is waited for any more. */
 bool vxc_top_look_turn(struct vxc_top_look *look);
 
-/* The answering member that is primary in the latest term; NULL = there is none. */
+/* The primary, if it answers; else NULL. */
 const struct vxc_census_row *vxc_top_primary(const struct vxc_top_look *look);
 size_t vxc_top_answering(const struct vxc_top_look *look);
 struct vxc_top_rates vxc_top_rates_of(const struct vxc_census_row *member);

@@ -3,7 +3,6 @@
 #include "base/error.h"
 #include "client/payload.h"
 #include "tools/vxc/site/topology.h"
-#include "tools/vxc/status/trouble.h"
 
 #include <inttypes.h>
 #include <time.h>
@@ -75,7 +74,8 @@ static void draw_summary(const struct vxc_top_view *view, struct vxc_top_frame *
         (void)strftime(clock, sizeof clock, "%H:%M:%S", &tm);
     }
     if (primary == NULL) {
-        (void)snprintf(line, sizeof line, "%s  NO PRIMARY  %zu of %zu members reachable%s", clock,
+        (void)snprintf(line, sizeof line, "%s  %s  %zu of %zu members reachable%s", clock,
+                       view->look->diagnosis.has_primary ? "PRIMARY UNREACHABLE" : "NO PRIMARY",
                        vxc_top_answering(view->look), view->look->census.count,
                        view->paused ? "  (paused)" : "");
         vxc_top_frame_line(frame, VXC_TOP_RED, line);
@@ -140,10 +140,8 @@ static void put_member(struct vxc_top_table *t, const struct vxc_top_look *look,
 
 static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *frame)
 {
-    struct vxc_topology topology;
-
-    vxc_topology_of_census(&look->census, &topology);
-    const bool has_sites = vxc_topology_has_sites(&topology);
+    const struct vxc_topology *topology = &look->diagnosis.topology;
+    const bool has_sites = vxc_topology_has_sites(topology);
     const char *const site = has_sites ? "SITE" : "";
     const struct vxc_top_column columns[] = {
         {"ID", false, 0},    {"ADDRESS", true, 4},  {site, true, 1},        {"ROLE", true, 0},
@@ -160,7 +158,7 @@ static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *
                                     : m == primary    ? VXC_TOP_BOLD
                                                       : VXC_TOP_PLAIN);
         put_place(&t, m);
-        vxc_top_table_cell(&t, "%s", has_sites ? vxc_topology_site_of(&topology, m) : "");
+        vxc_top_table_cell(&t, "%s", has_sites ? vxc_topology_site_of(topology, m) : "");
         if (m->status != NULL) {
             put_member(&t, look, m);
         } else {
@@ -174,22 +172,20 @@ static void draw_members(const struct vxc_top_look *look, struct vxc_top_frame *
 
 static void draw_troubles(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
-    char trouble[VXC_TROUBLE_DETAIL_SIZE], line[sizeof trouble + 64];
+    const struct vxc_diagnosis *d = &view->look->diagnosis;
+    char line[VXC_ERROR_TEXT_MAX + 64];
     const char *why = vxc_top_lists_why(view->lists);
 
-    if (vxc_top_primary(view->look) == NULL) {
-        vxc_top_frame_line(frame, VXC_TOP_RED,
-                           "the cluster has no primary: reads and writes are rejected");
+    for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
+        vxc_top_frame_line(frame, f->severity == VXC_NOTICE ? VXC_TOP_DIM : VXC_TOP_RED,
+                           vxc_finding_text(f).text);
     }
     for (size_t i = 0; i < view->look->census.count; i++) {
         const struct vxc_census_row *m = &view->look->census.rows[i];
-        vxc_trouble_detail(&view->look->census, m, trouble);
-        if (trouble[0] != '\0' && m->id == 0) {
-            (void)snprintf(line, sizeof line, "endpoint %.40s: %s", m->address, trouble);
-            vxc_top_frame_line(frame, VXC_TOP_RED, line);
-        } else if (trouble[0] != '\0') {
-            (void)snprintf(line, sizeof line, "member %" PRIu64 ": %s", m->id, trouble);
-            vxc_top_frame_line(frame, VXC_TOP_RED, line);
+        if (m->status == NULL && m->err.text[0] != '\0') {
+            (void)snprintf(line, sizeof line, "%.40s: %s", m->address, m->err.text);
+            vxc_top_frame_line(frame, VXC_TOP_RED,
+                               strstr(m->err.text, m->address) != NULL ? m->err.text : line);
         }
     }
     if (why[0] != '\0' && vxc_top_primary(view->look) != NULL) {

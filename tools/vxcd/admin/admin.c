@@ -182,19 +182,14 @@ static unsigned write_page_script(struct admin *a, const struct request *request
 /* What the page shows, once a second. */
 static unsigned write_page_data(struct admin *a, const struct request *request)
 {
-    json_t *status;
-
     (void)request;
     if (!ask(a)) {
         return say_silent(a);
     }
-    status = json_loadb((const char *)a->status.data, a->status.size, 0, NULL);
-    if (status == NULL) {
+    if (!page_write_data(a->node, vxc_buffer_slice(&a->status), a->decision.token, &a->out)) {
         (void)vxc_error_set(&a->why, VXC_ENOMEM, "out of memory");
         return say_silent(a);
     }
-    page_write_data(a->node, status, a->decision.token, &a->out);
-    json_decref(status);
     return STATUS_OK;
 }
 

@@ -1,7 +1,6 @@
 #include "page.h"
 
 #include "base/recent.h"
-#include "node/backup/backup.h"
 #include "page_figures.h"
 #include "page_files.h"
 #include "page_lists.h"
@@ -13,10 +12,12 @@
 #include <string.h>
 #include <time.h>
 
-enum {
-    EVENTS_MAX = 50,       /* lines: the log has the rest */
-    LIMITS_MAX = 3,        /* per resource: vxc limit list has the rest */
-    LIMIT_PERCENT_MIN = 90 /* as in the alert; a write that does not fit is rejected below 100 */
+enum { EVENTS_MAX = 50 }; /* lines: the log has the rest */
+
+/* Too large for a thread's stack. */
+struct survey {
+    struct vxc_status own, others[VXC_MEMBERS_MAX];
+    struct vxc_diagnosis diagnosis;
 };
 
 /* ---- the files ---- */
@@ -43,58 +44,43 @@ void page_write_script(struct vxc_buffer *out)
 
 /* ---- the data ---- */
 
-/* All members as this node knows them, each with what it says of itself. */
-static json_t *members_json(const json_t *status, const char *token)
+/* All members as this node knows them, each with what it says of itself. Member i becomes node i
+ * of the diagnosis. */
+static json_t *members_json(const json_t *status, const char *token, struct survey *s)
 {
-    const json_int_t own = json_integer_value(json_object_get(status, "node_id"));
+    struct vxc_diagnosis *d = &s->diagnosis;
     json_t *members = json_deep_copy(json_object_get(status, "members"));
-    json_t *m;
-    size_t i;
+    size_t own = s->own.member_count; /* unless it is a member */
 
-    page_others_look(members, own, token);
-    json_array_foreach(members, i, m)
-    {
-        if (json_integer_value(json_object_get(m, "id")) == own) {
-            (void)json_object_set_new(m, "figures", page_figures(status));
-        }
+    page_others_look(members, (json_int_t)s->own.node_id, token, s->others, d->nodes);
+    for (size_t i = 0; i < s->own.member_count; i++) {
+        d->nodes[i].id = s->own.members[i].id;
+        d->nodes[i].address =
+            json_string_value(json_object_get(json_array_get(members, i), "address"));
+        own = d->nodes[i].id == s->own.node_id ? i : own;
     }
+    d->nodes[own] =
+        (struct vxc_observation){.id = s->own.node_id,
+                                 .address = json_string_value(json_object_get(status, "address")),
+                                 .status = &s->own,
+                                 .is_local = true};
+    d->node_count = s->own.member_count + (own == s->own.member_count);
+    (void)json_object_set_new(json_array_get(members, own), "figures",
+                              page_figures(status, &s->own));
     return members;
 }
 
-/* As in the status of members that tell of their backups there. */
-static json_t *backup_json(const struct vxc_node *node)
-{
-    struct vxc_backup_status look;
-
-    vxc_node_backup_status(node, &look);
-    if (look.every_ms == 0) {
-        return json_null();
-    }
-    return json_pack("{s:I,s:I,s:o}", "last_unix_ms", (json_int_t)look.last_unix_ms, "last_bytes",
-                     (json_int_t)look.last_bytes, "trouble", page_line(look.trouble));
-}
-
-/* The tenant limits that are reached or nearly so. The status lists the fullest first. */
-static json_t *limits_json(const json_t *status)
+/* The tenant limits that are reached or nearly so. */
+static json_t *limits_json(const struct vxc_status *status)
 {
     json_t *limits = json_array();
-    const char *resource, *name;
-    json_t *of_resource, *one;
 
-    json_object_foreach(json_object_get(status, "limits"), resource, of_resource)
-    {
-        size_t count = 0;
-
-        json_object_foreach(json_object_get(of_resource, "fullest"), name, one)
-        {
-            const double limit = json_number_value(json_object_get(one, "limit"));
-            const double used = json_number_value(json_object_get(one, "used"));
-
-            if (count++ < LIMITS_MAX && used * 100 >= limit * LIMIT_PERCENT_MIN) {
-                (void)json_array_append_new(limits,
-                                            json_pack("{s:s,s:s,s:f,s:f}", "resource", resource,
-                                                      "name", name, "used", used, "limit", limit));
-            }
+    for (const struct vxc_status_usage *u = status->limits;
+         u < status->limits + status->limit_count; u++) {
+        if (vxc_health_exceeds(u->used, u->limit, VXC_HEALTH_TENANT_PERCENT)) {
+            (void)json_array_append_new(
+                limits, json_pack("{s:s,s:s,s:f,s:f}", "resource", u->resource, "name", u->tenant,
+                                  "used", (double)u->used, "limit", (double)u->limit));
         }
     }
     return limits;
@@ -123,27 +109,40 @@ static int append(const char *text, size_t size, void *data)
     return vxc_buffer_append(data, text, size);
 }
 
-void page_write_data(struct vxc_node *node, const json_t *status, const char *token,
+bool page_write_data(struct vxc_node *node, struct vxc_slice text, const char *token,
                      struct vxc_buffer *out)
 {
     static const char *const fields[][2] = {
         {"node_id", "node_id"},   {"primary_id", "primary_id"}, {"total_sessions", "sessions"},
         {"total_locks", "locks"}, {"locks_held", "locks_held"}, {"locks_waiting", "locks_waiting"},
         {"epoch", "epoch"},       {"sites", "sites"},           {"last_failover", "last_failover"},
-        {"topology", "topology"}};
-    json_t *data = json_object();
+        {"topology", "topology"}, {"backup", "backup"}};
+    json_t *status = json_loadb((const char *)text.data, text.size, 0, NULL);
+    struct survey *s = status != NULL ? calloc(1, sizeof *s) : NULL;
 
-    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
-        (void)json_object_set(data, fields[i][0], json_object_get(status, fields[i][1]));
+    if (s == NULL) {
+        json_decref(status);
+        return false;
     }
-    (void)json_object_set_new(data, "now_ms", json_integer((json_int_t)time(NULL) * 1000));
-    (void)json_object_set_new(data, "members", members_json(status, token));
-    (void)json_object_set_new(data, "backup", backup_json(node));
-    (void)json_object_set_new(data, "limits", limits_json(status));
+    json_t *data = json_object();
+    vxc_status_parse(text, &s->own);
+    s->diagnosis.now_ms = (int64_t)time(NULL) * 1000;
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        json_t *value = json_object_get(status, fields[i][1]);
+        (void)json_object_set(data, fields[i][0], value != NULL ? value : json_null());
+    }
+    (void)json_object_set_new(data, "now_ms", json_integer(s->diagnosis.now_ms));
+    (void)json_object_set_new(data, "members", members_json(status, token, s));
+    vxc_diagnose(&s->diagnosis);
+    page_add_diagnosis(data, &s->diagnosis);
+    (void)json_object_set_new(data, "limits", limits_json(&s->own));
     (void)json_object_set_new(data, "events", events_json());
     page_lists_add(node, status, data);
     (void)json_dump_callback(data, append, out, JSON_COMPACT);
     json_decref(data);
+    json_decref(status);
+    free(s);
+    return true;
 }
 
 /* ---- birth and death ---- */

@@ -6,8 +6,6 @@
 #include "base/bytes.h"
 #include "vxc/node.h"
 
-#include <jansson.h>
-
 /* A browser loads the page's own files and asks this address, and does nothing else for it. */
 #define PAGE_POLICY                                                                                \
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " \
@@ -22,9 +20,9 @@ void page_write(struct vxc_buffer *out);
 void page_write_style(struct vxc_buffer *out);
 void page_write_script(struct vxc_buffer *out);
 
-/* Appends what the page shows as JSON. `status`: of the node, of now. `token`: of the
- * viewer, "" = none. From one thread at a time. */
-void page_write_data(struct vxc_node *node, const json_t *status, const char *token,
+/* Appends what the page shows as JSON. `text`: the node's current status. `token`: of the
+ * viewer, "" = none. From one thread at a time. False: out of memory. */
+bool page_write_data(struct vxc_node *node, struct vxc_slice text, const char *token,
                      struct vxc_buffer *out);
 
 #endif

@@ -30,27 +30,20 @@ static void take(json_t *out, const char *name, json_t *value)
     }
 }
 
-/* The bound that is nearly reached, if there is one. Those of buffers are full on every busy
- * node; these end in refusals. */
-static void take_bound(json_t *out, const json_t *bounds)
+/* The bound that is nearly reached, if there is one. */
+static void take_bound(json_t *out, const struct vxc_status *status)
 {
-    static const char *const told[] = {"connections", "sessions", "quota"};
-    enum { PERCENT_MIN = 90 };
-
-    for (size_t i = 0; i < sizeof told / sizeof told[0]; i++) {
-        const json_t *bound = json_object_get(bounds, told[i]);
-        const double limit = json_number_value(json_object_get(bound, "limit"));
-        const double used = json_number_value(json_object_get(bound, "used"));
-
-        if (limit > 0 && used / limit * 100 >= PERCENT_MIN) {
-            (void)json_object_set_new(
-                out, "full",
-                json_pack("{s:s,s:i}", "bound", told[i], "percent", (int)(used / limit * 100)));
+    for (const struct vxc_status_usage *b = status->bounds; b < status->bounds + VXC_STATUS_BOUNDS;
+         b++) {
+        if (vxc_health_exceeds(b->used, b->limit, VXC_HEALTH_BOUND_PERCENT)) {
+            (void)json_object_set_new(out, "full",
+                                      json_pack("{s:s,s:I}", "bound", b->resource, "percent",
+                                                (json_int_t)(b->used * 100 / b->limit)));
         }
     }
 }
 
-json_t *page_figures(const json_t *status)
+json_t *page_figures(const json_t *status, const struct vxc_status *parsed)
 {
     const json_t *latency = json_object_get(status, "latency");
     json_t *out = json_object();
@@ -61,9 +54,48 @@ json_t *page_figures(const json_t *status)
     take(out, "flush_us_last", json_object_get(json_object_get(status, "log"), "flush_us_last"));
     take(out, "state_bytes", json_object_get(json_object_get(status, "store"), "file_bytes"));
     take(out, "writes", json_object_get(json_object_get(latency, "write"), "counts"));
-    take_bound(out, json_object_get(status, "bounds"));
-    if (json_equal(json_object_get(status, "primary_id"), json_object_get(status, "node_id"))) {
+    take_bound(out, parsed);
+    if (parsed->is_primary) {
         take(out, "members", json_object_get(status, "members")); /* it knows how far each is */
     }
     return out;
+}
+
+/* ---- the diagnosis ---- */
+
+static json_t *optional(int64_t number)
+{
+    return number < 0 ? json_null() : json_integer(number);
+}
+
+static void put(json_t *object, const char *name, json_t *value)
+{
+    (void)json_object_set_new(object, name, value); /* see take() */
+}
+
+void page_add_diagnosis(json_t *data, const struct vxc_diagnosis *d)
+{
+    json_t *findings = json_array(), *lags = json_object(), *member;
+    size_t i;
+
+    for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
+        (void)json_array_append_new(
+            findings,
+            json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:s}", "name", f->rule->name, "level",
+                      vxc_severity_names[f->severity], "members", f->members, "title", f->title,
+                      "why", f->cause, "advice", f->advice, "command", f->command));
+    }
+    json_array_foreach(json_object_get(data, "members"), i, member)
+    {
+        put(member, "lost", json_boolean(vxc_diagnosis_is_lost(d, d->nodes[i].id)));
+        put(member, "behind", optional(vxc_status_behind(d->topology.source, d->nodes[i].id)));
+    }
+    for (const struct vxc_site *s = d->topology.sites; s < d->topology.sites + d->topology.count;
+         s++) {
+        put(lags, s->name,
+            json_pack("{s:o,s:b}", "lag_ms", optional((int64_t)s->lag_ms), "lagging",
+                      vxc_site_is_lagging(s)));
+    }
+    put(data, "findings", findings);
+    put(data, "site_lags", lags);
 }

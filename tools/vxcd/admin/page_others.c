@@ -25,12 +25,14 @@ struct other {
     bool is_primary;
     struct vxc_client *client;
     char client_address[VXC_MEMBER_ADDRESS_SIZE_MAX + 1]; /* where that one goes */
-    int token_fd;      /* the token file of that client, in memory; -1 = none */
-    bool may_not_list; /* that client was denied the sessions, and does not ask again */
-    uint64_t asked_ms; /* 0 = never */
-    bool is_asked;     /* and has not answered yet */
-    json_t *status;    /* what it answered last; owned */
-    json_t *sessions;  /* the same, of the primary; NULL = it was not asked, or does not tell us */
+    int token_fd;             /* the token file of that client, in memory; -1 = none */
+    bool may_not_list;        /* that client was denied the sessions, and does not ask again */
+    uint64_t asked_ms;        /* 0 = never */
+    bool is_asked;            /* and has not answered yet */
+    json_t *status;           /* what it answered last; owned */
+    struct vxc_status parsed; /* the same, for the health rules */
+    uint64_t sampled_ms;      /* when that was requested */
+    json_t *sessions; /* the same, of the primary; NULL = it was not asked, or does not tell us */
     uint64_t answered_ms;
     char why[VXC_ERROR_TEXT_MAX];
 };
@@ -71,6 +73,8 @@ static void on_status(void *data, const struct vxc_reply *reply)
     if (status != NULL) {
         json_decref(o->status);
         o->status = status;
+        vxc_status_parse(vxc_slice(reply->value.data, reply->value.size), &o->parsed);
+        o->sampled_ms = o->asked_ms;
         o->answered_ms = vxc_clock_now_ms();
         o->why[0] = '\0';
     } else {
@@ -355,12 +359,16 @@ static bool start(void)
     return all.has_thread;
 }
 
-static void add(json_t *member, const struct other *o)
+static void add(json_t *member, const struct other *o, struct vxc_status *status,
+                struct vxc_observation *node)
 {
     const uint64_t age_ms = vxc_clock_now_ms() - o->answered_ms;
 
-    if (o->status != NULL && age_ms < PAGE_OTHERS_FRESH_MS) {
-        (void)json_object_set_new(member, "figures", page_figures(o->status));
+    if (o->status != NULL && age_ms < PAGE_OTHERS_FRESH_MS && o->why[0] == '\0') {
+        *status = o->parsed;
+        node->status = status;
+        node->age_ms = vxc_clock_now_ms() - o->sampled_ms;
+        (void)json_object_set_new(member, "figures", page_figures(o->status, status));
         if (o->is_primary && o->sessions != NULL) {
             (void)json_object_set(member, "sessions", o->sessions);
         }
@@ -370,7 +378,8 @@ static void add(json_t *member, const struct other *o)
     }
 }
 
-void page_others_look(json_t *members, json_int_t own, const char *token)
+void page_others_look(json_t *members, json_int_t own, const char *token,
+                      struct vxc_status *statuses, struct vxc_observation *nodes)
 {
     json_t *m;
     size_t i;
@@ -396,7 +405,7 @@ void page_others_look(json_t *members, json_int_t own, const char *token)
         const struct other *o = id == own ? NULL : find(id);
 
         if (o != NULL) {
-            add(m, o);
+            add(m, o, &statuses[i], &nodes[i]);
         }
     }
     (void)pthread_mutex_unlock(&all.lock);

@@ -7,6 +7,8 @@
 #ifndef VXC_TOOLS_VXCD_PAGE_OTHERS_H
 #define VXC_TOOLS_VXCD_PAGE_OTHERS_H
 
+#include "node/diagnosis/diagnosis.h"
+
 #include <jansson.h>
 
 enum {
@@ -26,7 +28,8 @@ void page_others_end(void); /* waits for the thread */
 /* Adds to each member of `members`, which have "id" and "address", what it answered last as
  * "figures" (page_figures.h), or "why" there are none; to the primary also its "sessions". `own`:
  * the id of this node, which is left out. `token`: of the viewer, "" = none. From one thread at a
- * time. */
-void page_others_look(json_t *members, json_int_t own, const char *token);
+ * time. For member i, a current response is also copied to statuses[i] and set in nodes[i]. */
+void page_others_look(json_t *members, json_int_t own, const char *token,
+                      struct vxc_status *statuses, struct vxc_observation *nodes);
 
 #endif

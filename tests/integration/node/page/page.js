@@ -153,58 +153,21 @@ async function keyboard(page) {
     });
 }
 
-/* What a healthy cluster cannot show: the page judges figures of members that are in trouble. */
+/* The banner renders what the server found; findings.sh covers the rules. */
 async function troubles(page) {
-    await check("each trouble has its sentence, and the worst stands first", async () => {
-        const titles = await page.evaluate(() => {
-            const member = (id, role, figures, more) => ({ id, role, voter: true, figures, ...more });
-            const judge = (primary_id, members, backup) =>
-                findings({ primary_id }, members, backup, []).map((f) => f.title);
-            const soon = new Date(Date.now() + 5.5 * 86400e3).toISOString();
+    await check("findings are shown in the server's order, and a notice is no alarm", async () => {
+        const shown = await page.evaluate(() => {
+            const finding = (level, members, title) => ({ level, members, title, why: "w", advice: "a", command: "c" });
+            const banner = (...findings) => bannerOf({ members: [{}], findings }).map((f) => f.look + ": " + f.title);
             return [
-                judge(1, [member(1, "primary", {}), member(2, "backup", {}), member(3, "backup", {})]),
-                judge(
-                    1,
-                    [
-                        member(1, "primary", { certificate_until: soon }),
-                        member(2, "backup", { flush_slow_ms: 1, flush_us_recent: 9e5 }),
-                        member(3, "backup", { no_space: true, trouble: "no space", disk_free_bytes: 1 }),
-                    ],
-                    { trouble: "full" },
-                ),
-                judge(0, [member(1, "backup", {}), member(2, "unreachable"), member(3, "unreachable")]),
-                judge(0, [member(1, "candidate", {}), member(2, "backup", {}), member(3, "unreachable")]),
-                judge(
-                    1,
-                    [
-                        member(1, "primary", { full: { bound: "connections", percent: 95 } }),
-                        member(2, "backup", {}, { behind: 2e5 }),
-                    ],
-                    { last_unix_ms: 1, every_ms: 36e5, age_ms: 9e6 },
-                ),
+                banner(finding("critical", "", "no primary"), finding("warning", "1, 2", "unreachable")),
+                banner(finding("notice", "", "the clocks differ")),
             ];
         });
-        equal(titles, [
-            [],
-            [
-                "Node 3 is out of disk space",
-                "The certificate of node 1 expires in 5 d",
-                "Node 2 has a slow or unresponsive disk",
-                "The last backup failed",
-            ],
-            ["No quorum: writes are rejected"],
-            ["No primary"],
-            ["Node 1 is near a limit", "Node 2 is lagging", "Backups are overdue"],
+        equal(shown, [
+            ["bad: No primary", "warn: Nodes 1 and 2: unreachable"],
+            ["well: The cluster is healthy", "well: The clocks differ"],
         ]);
-    });
-}
-
-async function stalledStateFile(page) {
-    await check("a stalled state file is described in the member's own words", async () => {
-        const texts = await page.evaluate(() =>
-            diskTroubles("Node 1", { flush_slow_ms: 12000, trouble: "state file hangs for 12 s" }).map((f) => f.text),
-        );
-        equal(texts, ["It reports: state file hangs for 12 s. To diagnose it, run this on its host:"]);
     });
 }
 
@@ -233,7 +196,7 @@ async function failover(page) {
         await until(page, shown, primary.id);
         measure("page.failover_ms", Date.now() - began);
     });
-    await check("it says who is missing", () => says(page, `Node ${primary.id} is unreachable`));
+    await check("it says who is missing", () => says(page, `Node ${primary.id}: unreachable`));
 }
 
 async function rest(page) {
@@ -287,7 +250,6 @@ async function main(browser) {
     });
     await size(page);
     await troubles(page);
-    await stalledStateFile(page);
     await tenantLimit(page);
     await locksAndNames(page, clients);
     await accessibility(page, "well");

@@ -23,42 +23,6 @@ const shows = (page, selector, pattern) =>
     );
 const row = (number) => `#sites tbody tr:nth-child(${number})`;
 
-/* States that are hard to hold in a real cluster. */
-async function troubles(page) {
-    await check("each trouble of sites has its finding, and distance alone is none", async () => {
-        const found = await page.evaluate(() => {
-            const member = (id, site, role, more) => ({ id, site, role, voter: site === "a", lag_ms: 200, ...more });
-            const site = (name, role, voters) => ({ name, role, voters });
-            const two = [site("a", "active", 1), site("b", "standby", 0)];
-            const judge = (sites, ...others) => {
-                const members = [member(1, "a", "primary", { figures: { epoch: 1 } }), ...others];
-                return findings({ primary_id: 1 }, members, undefined, sitesOf({ sites }, members)).map(
-                    (f) => f.title + (f.text.includes("stops writes") ? "!" : ""),
-                );
-            };
-            const standby = (id, more) => member(id, "b", "standby", more);
-            return [
-                judge(two, standby(2, { behind: 5e5 })),
-                judge(two, standby(2, { lag_ms: Infinity })),
-                judge(two, member(2, "b", "unreachable"), member(3, "b", "unreachable")),
-                judge(two, standby(2), standby(3), member(4, "b", "unreachable", { lag_ms: Infinity })),
-                judge(two, standby(2, { figures: { epoch: 1, failover_incomplete: true } })),
-                judge(two, standby(2, { figures: { epoch: 2 } })),
-                judge([site("a", "voting", 1), site("b", "voting", 1)], member(2, "b", "backup", { voter: true })),
-            ];
-        });
-        equal(found, [
-            [],
-            ["Standby site b is lagging"],
-            ["Standby site b is unreachable"],
-            ["Node 4 is unreachable"],
-            ["The failover to site b is incomplete"],
-            ["Node 1 missed the failover to epoch 2"],
-            ["The voters are spread over sites a and b"],
-        ]);
-    });
-}
-
 drive(async (browser) => {
     const page = await open(browser, cluster);
     await check("two healthy sites are shown with role, members and lag", async () => {
@@ -67,12 +31,11 @@ drive(async (browser) => {
         await shows(page, "#sites-name", /epoch 1$/);
         await says(page, "The cluster is healthy");
     });
-    await troubles(page);
     await accessibility(page, "sites-well");
 
     await check("a site whose majority stalls is lagging", async () => {
         signal(cluster.others, "SIGSTOP");
-        await shows(page, "#verdict", /standbys do not affect its quorum[^]*Standby site west is lagging/);
+        await shows(page, "#verdict", /standby does not affect the quorum[^]*Standby site west is lagging/);
         await shows(page, row(2), /\|1 of 3\|0\|\d+ s$/);
     });
     await accessibility(page, "sites-lagging");
@@ -83,8 +46,8 @@ drive(async (browser) => {
 
     await check("without the active site, the page shows the lag and suggests a failover", async () => {
         signal(cluster.east, "SIGKILL");
-        await says(page, "Active site east is unreachable");
-        await shows(page, "#verdict-run", /^vxc site failover west$/);
+        await says(page, "No quorum: writes are rejected");
+        await shows(page, "#verdict-run", /^vxc site failover west --dry-run$/);
         await shows(page, row(1), /\|active, unreachable\|0 of 3\|/);
         await shows(page, row(2), /\|3 of 3\|0\|\d+ s$/);
     });

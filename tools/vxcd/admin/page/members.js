@@ -2,23 +2,14 @@
 
 const SILENT_MS = 2000; // then it is said for how long
 
-/* The members with all that is known of them: the primary alone knows how far each is. */
+/* The primary knows best how long a member has been silent. */
 function membersOf(data) {
     const primary = data.members.find((m) => m.id === data.primary_id)?.figures;
-    return data.members.map((m) => {
-        const seen = primary?.members?.find((other) => other.id === m.id);
-        const isPrimary = m.id === data.primary_id;
-        const isLost = m.role === "unreachable" || seen?.role === "unreachable" || seen?.silent === true;
-        const role = isPrimary ? "primary" : isLost ? "unreachable" : (m.figures?.role ?? m.role);
-        return {
-            ...m,
-            role,
-
-            behind: isPrimary ? 0 : seen && Math.max(0, primary.last_index - seen.match_index),
-            silent_ms: seen?.silent_ms ?? m.silent_ms,
-            lag_ms: seen?.lag_ms ?? m.figures?.lag_ms ?? Infinity,
-        };
-    });
+    return data.members.map((m) => ({
+        ...m,
+        role: m.lost ? "unreachable" : (m.figures?.role ?? m.role),
+        silent_ms: primary?.members?.find((other) => other.id === m.id)?.silent_ms ?? m.silent_ms,
+    }));
 }
 
 function roleOf(m) {
@@ -41,7 +32,7 @@ function memberCells(m, isOwn, hasSites) {
     return [
         [where + why, who],
         [role, () => [make("span", "role " + look, role)]],
-        m.behind === undefined ? "–" : number(m.behind),
+        m.behind === null ? "–" : number(m.behind),
         short(f.flush_us_recent || f.flush_us_last),
         bytes(f.disk_free_bytes),
         duration(f.uptime_ms),
@@ -64,7 +55,6 @@ function backupOf(data) {
     return {
         ...newest,
         trouble: all.find((b) => b.trouble)?.trouble ?? "",
-        every_ms: Math.max(...all.map((b) => b.every_ms ?? 0)),
         age_ms: data.now_ms - newest.last_unix_ms,
     };
 }

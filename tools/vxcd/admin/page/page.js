@@ -36,7 +36,7 @@ function show(data) {
     const now = Math.max(...members.map((m) => m.figures?.cluster_time_ms ?? 0)); // the primary's clock
     const among = sites.length > 0 ? "in site " + own?.site : "of " + members.length;
     say("who", `node ${data.node_id} ${among}, ${own?.address ?? ""}`);
-    showVerdict(findings(data, members, backup, sites), wellness(data, members));
+    showVerdict(bannerOf(data));
     record(members, performance.now());
     showFigures();
     showBackup(backup);

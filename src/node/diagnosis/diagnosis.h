@@ -1,0 +1,124 @@
+/* The health model: a table of rules turns the statuses of a cluster's nodes into findings.
+ *
+ *   status JSON -> struct vxc_status -> rules -> findings -> vxc check, doctor, status and top,
+ *                                                            the web UI, /readyz and /startupz
+ *
+ * The consumers only render findings. Nothing here does I/O, allocates or reads a clock. The table
+ * is in rules_*.c, and docs/monitoring.md lists it. */
+#ifndef VXC_NODE_DIAGNOSIS_DIAGNOSIS_H
+#define VXC_NODE_DIAGNOSIS_DIAGNOSIS_H
+
+#include "node/diagnosis/topology.h"
+
+enum {
+    VXC_DIAGNOSIS_NODES_MAX = 112, /* the largest census of vxc, and the members that it lacks */
+    VXC_FINDINGS_MAX = 64,         /* beyond it, the least severe ones are dropped */
+    VXC_CAUSE_SIZE = 640,          /* bytes with NUL; it may quote a server's message */
+    VXC_TROUBLE_SIZE = 256,        /* bytes with NUL */
+};
+
+enum vxc_severity {
+    VXC_NOTICE,   /* advice; the cluster counts as healthy */
+    VXC_WARNING,  /* the cluster works, but needs attention */
+    VXC_CRITICAL, /* writes fail, or data or service are in danger now */
+};
+
+extern const char *const vxc_severity_names[VXC_CRITICAL + 1];
+
+/* What a rule is evaluated for. */
+enum vxc_rule_scope {
+    VXC_PER_CLUSTER,
+    VXC_PER_NODE,   /* that has responded */
+    VXC_PER_MEMBER, /* of the most current member list */
+    VXC_PER_SITE,
+    VXC_PER_BOUND, /* of each node that has responded */
+    VXC_PER_LIMIT, /* of a tenant */
+};
+
+enum {
+    VXC_RULE_READINESS = 1,  /* the node is not ready while the condition holds */
+    VXC_RULE_ON_PRIMARY = 2, /* only a warning on other nodes: the cluster works without them */
+    VXC_RULE_SPLIT = 4,      /* the nodes no longer form one cluster */
+    VXC_RULE_ON_HOST = 8,    /* the command runs on a member's host, not against the endpoints */
+};
+
+/* Shared with the check of vxc's own certificates. */
+#define VXC_ADVICE_ROTATE_CA "follow docs/security.md, Rotate the CA, starting with"
+#define VXC_ADVICE_RENEW                                                                           \
+    "renew it on the host that has ca.key, and deploy the new files; no restart is needed"
+
+struct vxc_subject;
+struct vxc_finding;
+
+struct vxc_rule {
+    const char *name;
+    const char *check;        /* its group in vxc check and /readyz; see node/monitor/checks.h */
+    const char *doctor_check; /* its group in vxc doctor */
+    enum vxc_severity severity;
+    enum vxc_rule_scope scope;
+    unsigned flags;
+    /* Returns whether the condition holds, and if so writes the cause. It may also replace the
+     * texts that the finding takes from the remaining fields. */
+    bool (*holds)(const struct vxc_subject *subject, struct vxc_finding *finding);
+    const char *title;
+    const char *advice; /* leads into the command */
+    const char *command;
+};
+
+/* The rules in the order of evaluation; NULL after the last. */
+const struct vxc_rule *vxc_rule_at(size_t index);
+
+/* Nodes with the same cause share a finding. The texts are valid UTF-8 without control characters,
+ * even if they quote a server. */
+struct vxc_finding {
+    const struct vxc_rule *rule;
+    enum vxc_severity severity;
+    char members[128];   /* "1, 3"; "" = it concerns the cluster or a site */
+    const char *address; /* borrowed; of the member if there is only one, else NULL */
+    char title[160];     /* a few words */
+    char cause[VXC_CAUSE_SIZE];
+    const char *advice; /* static */
+    char command[160];
+    /* private */
+    char trouble[VXC_TROUBLE_SIZE / 2]; /* replaces the title in the node's trouble */
+    uint64_t last_member;
+};
+
+struct vxc_diagnosis {
+    /* Input. vxc_diagnose() appends the members that have no observation. */
+    struct vxc_observation nodes[VXC_DIAGNOSIS_NODES_MAX];
+    size_t node_count;
+    int64_t now_ms; /* Unix time */
+    /* Output. */
+    struct vxc_topology topology;
+    bool has_primary;         /* even if the observer cannot reach it */
+    size_t lost, lost_voters; /* members that are unreachable for the cluster */
+    /* For each node, its findings in a few words. Released values must not be reworded. */
+    char troubles[VXC_DIAGNOSIS_NODES_MAX][VXC_TROUBLE_SIZE];
+    struct vxc_finding findings[VXC_FINDINGS_MAX]; /* the most severe first */
+    size_t count;
+};
+
+void vxc_diagnose(struct vxc_diagnosis *diagnosis);
+
+/* Evaluates the readiness rules of one check for a single node. Returns false and the finding if
+ * the node is not ready. */
+bool vxc_diagnose_readiness(const struct vxc_status *status, int64_t now_ms, const char *check,
+                            struct vxc_finding *finding);
+
+/* The first finding of the rule, or NULL. */
+const struct vxc_finding *vxc_diagnosis_find(const struct vxc_diagnosis *diagnosis,
+                                             const char *rule);
+
+/* Whether the cluster, and not only the observer, has lost contact with the member. */
+bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *diagnosis, uint64_t id);
+
+/* Whether two responses come from different clusters, or from two copies of one node. */
+bool vxc_statuses_are_split(const struct vxc_status *a, const struct vxc_status *b);
+
+bool vxc_status_has_recent_backup(const struct vxc_status *status, int64_t now_ms);
+
+/* Whether a site is a standby site whose lag is too high or unknown. */
+bool vxc_site_is_lagging(const struct vxc_site *site);
+
+#endif

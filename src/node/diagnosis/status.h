@@ -1,0 +1,107 @@
+/* The fields of a node's status (node/monitor/status.c) that the health rules use.
+ *
+ * Older releases lack many of them. A missing number is VXC_UNKNOWN, which exceeds no threshold; a
+ * missing lag is VXC_LAG_UNKNOWN, a missing id 0, a missing text "" and a missing flag false. */
+#ifndef VXC_NODE_DIAGNOSIS_STATUS_H
+#define VXC_NODE_DIAGNOSIS_STATUS_H
+
+#include "base/site.h"
+#include "node/diagnosis/thresholds.h"
+
+#define VXC_UNKNOWN INT64_C(-1)
+
+enum {
+    VXC_STATUS_WORD_SIZE = 40,  /* bytes with NUL of a resource, a date or a hex id */
+    VXC_STATUS_TEXT_SIZE = 256, /* bytes with NUL of a message; longer ones are truncated */
+    VXC_STATUS_BOUNDS = 3,      /* connections, sessions and quota, at which requests fail */
+    VXC_STATUS_LIMITS_PER_RESOURCE = 3, /* tenant limits; vxc limit list has the rest */
+    VXC_STATUS_LIMITS_MAX = 4 * VXC_STATUS_LIMITS_PER_RESOURCE,
+};
+
+/* A member, as the reporting node sees it. */
+struct vxc_status_member {
+    uint64_t id;
+    char site[VXC_SITE_TEXT_SIZE];
+    bool is_voter;
+    bool is_unreachable; /* at this moment */
+    bool is_silent;      /* for VXC_HEALTH_SILENCE_MS */
+    int64_t silent_ms;
+    int64_t match_index; /* valid on the primary */
+    uint64_t lag_ms;
+};
+
+/* The usage of a node limit or a tenant limit. */
+struct vxc_status_usage {
+    char resource[VXC_STATUS_WORD_SIZE];
+    char tenant[VXC_STATUS_TEXT_SIZE]; /* percent-encoded; "" is the default namespace */
+    bool has_tenant;                   /* only the admin port reveals the names */
+    uint64_t used, limit;              /* limit 0 = none, or unknown */
+};
+
+/* Fields without a comment have the name and meaning of their JSON key. */
+struct vxc_status {
+    uint64_t node_id, primary_id;
+    bool is_primary, is_repairing;
+    char version[VXC_STATUS_TEXT_SIZE / 2];
+    char cluster_id[VXC_STATUS_WORD_SIZE], start_id[VXC_STATUS_WORD_SIZE]; /* "" = none yet */
+    int64_t cluster_conflicts;
+    char cluster_conflict[2 * VXC_STATUS_TEXT_SIZE];
+    int64_t clock_ms, uptime_ms, state_format, state_format_held;
+
+    int64_t term, last_term, last_index, commit_index, applied_index, checkpoint_index;
+    char checkpoint_digest[VXC_STATUS_WORD_SIZE];
+    char write_rejection[VXC_STATUS_TEXT_SIZE];
+    int64_t write_delay_ms;
+
+    bool no_space;
+    char trouble[VXC_STATUS_TEXT_SIZE / 2];
+    int64_t disk_free_bytes, disk_total_bytes, flush_slow_ms, pinned_bytes, pinned_by_pid;
+    struct {
+        int64_t last_unix_ms, state_total, log_total, snapshot_total;
+    } corruption;
+    struct {
+        int64_t every_ms, last_unix_ms;
+        char trouble[VXC_STATUS_TEXT_SIZE];
+    } backup;
+    struct {
+        int64_t until_s; /* Unix time */
+        char until[VXC_STATUS_WORD_SIZE], name[VXC_STATUS_TEXT_SIZE / 2];
+        bool is_authority;
+    } certificate;
+
+    int64_t sessions;
+    struct vxc_status_usage bounds[VXC_STATUS_BOUNDS];
+    struct vxc_status_usage limits[VXC_STATUS_LIMITS_MAX]; /* the fullest tenant limits */
+    size_t limit_count;
+
+    bool predates_sites; /* a release before 0.2.0 */
+    uint64_t epoch;      /* 1 in such a release */
+    uint64_t lag_ms;
+    char site[VXC_SITE_TEXT_SIZE];
+    char failover_site[VXC_SITE_TEXT_SIZE]; /* the target of the last failover */
+    bool failover_incomplete, discover_misses_cluster;
+    int64_t expected_voters;
+    struct {
+        int64_t voters; /* before 0.3.0, the value of --expect */
+        bool is_switching;
+        char vacant_sites[VXC_MEMBERS_MAX][VXC_SITE_TEXT_SIZE]; /* that lack a voter */
+        size_t vacant_count;
+    } intended;
+    bool lacks_voter_flags; /* the first release: an unreachable standby looks like a voter */
+    struct vxc_status_member members[VXC_MEMBERS_MAX];
+    size_t member_count;
+};
+
+/* Accepts any text; what it cannot read is missing. */
+void vxc_status_parse(struct vxc_slice json, struct vxc_status *status);
+
+/* The field lag_ms of a JSON object. */
+uint64_t vxc_status_lag_ms(struct vxc_slice object);
+
+/* NULL if `status` is NULL or does not list the member. */
+const struct vxc_status_member *vxc_status_member(const struct vxc_status *status, uint64_t id);
+
+/* The entries that a member lacks; VXC_UNKNOWN unless the status is that of a primary. */
+int64_t vxc_status_behind(const struct vxc_status *status, uint64_t id);
+
+#endif

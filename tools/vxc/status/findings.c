@@ -1,0 +1,89 @@
+#include "tools/vxc/status/findings.h"
+
+#include "base/clock.h"
+#include "base/order.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+static_assert(VXC_CENSUS_MAX + VXC_MEMBERS_MAX <= VXC_DIAGNOSIS_NODES_MAX, "every row is a node");
+
+void vxc_census_diagnose(const struct vxc_census *census, struct vxc_diagnosis *d)
+{
+    const struct vxc_clock *clock = vxc_clock_system();
+    /* A continuous census is shown as of its last poll, however long ago that was. */
+    uint64_t now_ms = census->is_continuous ? 0 : vxc_clock_now_ms();
+
+    for (size_t i = 0; i < census->count; i++) {
+        now_ms = vxc_max_u64(now_ms, census->rows[i].sampled_ms);
+    }
+    for (size_t i = 0; i < census->count; i++) {
+        const struct vxc_census_row *row = &census->rows[i];
+
+        d->nodes[i] = (struct vxc_observation){.id = row->id,
+                                               .address = row->address,
+                                               .status = row->parsed,
+                                               .age_ms = now_ms - row->sampled_ms,
+                                               .is_other_cluster = row->is_other_cluster};
+    }
+    d->node_count = census->count;
+    d->now_ms = (int64_t)(clock->wall_us(clock->data) / 1000);
+    vxc_diagnose(d);
+}
+
+struct vxc_finding_text vxc_finding_text(const struct vxc_finding *f)
+{
+    struct vxc_finding_text line;
+
+    if (f->members[0] == '\0') {
+        (void)snprintf(line.text, sizeof line.text, "%s", f->cause);
+    } else {
+        (void)snprintf(line.text, sizeof line.text, "member%s %s: %s",
+                       strchr(f->members, ',') != NULL ? "s" : "", f->members, f->cause);
+    }
+    return line;
+}
+
+json_t *vxc_findings_json(const struct vxc_diagnosis *d, enum vxc_severity min,
+                          enum vxc_severity max)
+{
+    json_t *list = json_array();
+
+    for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
+        if (f->severity >= min && f->severity <= max) { /* out of memory shortens the list */
+            (void)json_array_append_new(
+                list,
+                json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:s}", "check", f->rule->check, "level",
+                          vxc_severity_names[f->severity], "members", f->members, "why", f->cause,
+                          "name", f->rule->name, "advice", f->advice, "command", f->command));
+        }
+    }
+    return list;
+}
+
+int vxc_findings_warn(const struct vxc_diagnosis *d, const char *checks)
+{
+    int status = 0;
+
+    for (const struct vxc_finding *f = d->findings; f < d->findings + d->count; f++) {
+        if (checks == NULL || strstr(checks, f->rule->check) != NULL) {
+            vxc_cli_warn("%s\n  %s: %s", vxc_finding_text(f).text, f->advice, f->command);
+        }
+        status = (f->rule->flags & VXC_RULE_SPLIT) != 0 ? VXC_EXIT_INTEGRITY : status;
+    }
+    return status;
+}
+
+int vxc_print_json(struct vxc_cli *cli, json_t *value)
+{
+    char *text = json_dumps(value, JSON_COMPACT);
+
+    json_decref(value);
+    if (text == NULL) {
+        return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
+    }
+    vxc_out_plain(&cli->out, vxc_slice_of_string(text));
+    vxc_out_plain(&cli->out, vxc_slice_of_string("\n"));
+    free(text);
+    return 0;
+}
