@@ -13,6 +13,8 @@ if(VXC_TESTS)
     target_link_libraries(sites_client PRIVATE vxc_node vxc_client)
     add_executable(stop_client node/stop_client.c)
     target_link_libraries(stop_client PRIVATE vxc_client)
+    add_executable(findings_page node/findings_page.c)
+    target_link_libraries(findings_page PRIVATE vxc_page)
     add_executable(start_embedded disk/start_embedded.c)
     target_link_libraries(start_embedded PRIVATE vxc_node)
     # Preloaded into a program: a loader that takes a variable away and a clock that jumps (process.sh), a

@@ -416,6 +416,7 @@ def full_followers_block_writes_only_as_a_majority_and_recover():
         keys = fill(members[0], 1_000_000, text=b"too many members")
         assert members[2].status()["applied_index"] < members[0].status()["applied_index"]
         until(lambda: members[2].status()["no_space"])
+        until(lambda: '"writes_rejected"' in vxc(members[2].endpoint, "check", "-o", "json", check=False).stdout)
         await_commit(members[2])
         with application(members[0]) as connection:
             assert register_until_rejected(connection) < 8 << 20
