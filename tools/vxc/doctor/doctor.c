@@ -166,40 +166,34 @@ static const char *member(const json_t *one, const char *name)
     return text == NULL ? "" : text;
 }
 
-static void put(struct vxc_cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void put(struct vxc_cli *cli, const char *format, ...)
-{
-    char line[3 * PATH_MAX];
-    va_list args;
-
-    va_start(args, format);
-    (void)vsnprintf(line, sizeof line, format, args);
-    va_end(args);
-    vxc_out_plain(&cli->out, vxc_slice_of_string(line));
-}
-
 static void show_lists(struct vxc_cli *cli, const json_t *report)
 {
     static const char *const rest[] = {"unknown", "well"};
     const json_t *findings = json_object_get(report, "findings");
+    struct vxc_buffer out = {0};
     const json_t *one;
     size_t at;
 
     json_array_foreach(findings, at, one)
     {
-        put(cli, "%-8s  %s: %s\n", member(one, "weight"), member(one, "check"),
-            member(one, "what"));
+        vxc_buffer_format(&out, "%-8s  %s: %s\n", member(one, "weight"), member(one, "check"),
+                          member(one, "what"));
         if (member(one, "advice")[0] != '\0') {
-            put(cli, "          %s:\n              %s\n", member(one, "advice"),
-                member(one, "command"));
+            vxc_buffer_format(&out, "          %s:\n              %s\n", member(one, "advice"),
+                              member(one, "command"));
         }
     }
     for (size_t i = 0; i < sizeof rest / sizeof rest[0]; i++) {
         json_array_foreach(json_object_get(report, rest[i]), at, one)
         {
-            put(cli, "%-8s  %s: %s\n", rest[i], member(one, "check"), member(one, "what"));
+            vxc_buffer_format(&out, "%-8s  %s: %s\n", rest[i], member(one, "check"),
+                              member(one, "what"));
         }
     }
+    if (out.size > 0) {
+        vxc_out_plain(&cli->out, vxc_buffer_slice(&out));
+    }
+    vxc_buffer_free(&out);
 }
 
 /* A line for each thing that was looked at. */

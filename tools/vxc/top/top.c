@@ -44,8 +44,7 @@ static struct vxc_top_view view_of(const struct top *t)
 static void ask(struct top *t)
 {
     const struct vxc_census_row *primary = vxc_top_primary(&t->look);
-    const bool is_upgraded =
-        primary == NULL || vxc_census_number(primary->status, "state_format") >= VXC_FORMAT_ACCESS;
+    const bool is_upgraded = primary == NULL || primary->parsed->state_format >= VXC_FORMAT_ACCESS;
 
     t->asked_ms = vxc_clock_now_ms();
     vxc_top_look_ask(&t->look);

@@ -5,12 +5,6 @@
 
 #include <stdlib.h>
 
-static const char *text_of(const json_t *status, const char *name)
-{
-    const char *text = json_string_value(json_object_get(status, name));
-    return text == NULL ? "" : text;
-}
-
 size_t vxc_top_answering(const struct vxc_top_look *look)
 {
     size_t count = 0;
@@ -30,9 +24,8 @@ bool vxc_top_lag_of(const struct vxc_top_look *look, const struct vxc_census_row
     if (primary == NULL || member->status == NULL) {
         return false;
     }
-    const uint64_t there = vxc_census_number(primary->status, "commit_index"),
-                   here = vxc_census_number(member->status, "applied_index");
-    *entries = there > here ? there - here : 0; /* it may have answered later */
+    const int64_t lag = primary->parsed->commit_index - member->parsed->applied_index;
+    *entries = lag > 0 ? (uint64_t)lag : 0; /* it may have answered later */
     return true;
 }
 
@@ -70,7 +63,7 @@ struct vxc_top_rates vxc_top_rates_of(const struct vxc_census_row *m)
     const double seconds = h == NULL || h->before == NULL ? 0 : grown(h, "uptime_ms") / 1000;
 
     if (m->status == NULL || seconds < SECONDS_MIN ||
-        strcmp(text_of(m->status, "role"), text_of(h->before, "role")) != 0) {
+        !json_equal(json_object_get(m->status, "role"), json_object_get(h->before, "role"))) {
         return rates;
     }
     const double writes = (double)counted(m->status, h->before, "write", SIZE_MAX);

@@ -42,8 +42,6 @@ static void move_window(struct vxc_top_history *h, uint64_t now_ms)
 /* Returns whether the member has a new status. */
 static bool record_status(const struct vxc_top_look *look, struct vxc_census_row *m)
 {
-    const char *role = json_string_value(json_object_get(m->status, "role"));
-
     if (m->data == NULL) {
         m->data = calloc(1, sizeof(struct vxc_top_history));
     }
@@ -59,7 +57,7 @@ static bool record_status(const struct vxc_top_look *look, struct vxc_census_row
     h->now = json_incref(m->status);
     /* Our own requests are not load. A node counts a response after building the status in it. */
     h->own_before = h->own_now;
-    h->own_now = h->own + (role != NULL && strcmp(role, "primary") == 0 ? look->others : 0);
+    h->own_now = h->own + (m->parsed->is_primary ? look->others : 0);
     h->own = m->responses;
     move_window(h, vxc_clock_now_ms());
     return true;

@@ -1,7 +1,5 @@
 /* The members of the cluster, and their backups. */
 
-const SILENT_MS = 2000; // then it is said for how long
-
 /* The primary knows best how long a member has been silent. */
 function membersOf(data) {
     const primary = data.members.find((m) => m.id === data.primary_id)?.figures;
@@ -15,7 +13,7 @@ function membersOf(data) {
 function roleOf(m) {
     const usual = { primary: ["★ primary", "primary"], backup: ["follower", ""], standby: ["standby", ""] };
     if (m.role !== "unreachable") return usual[m.role] ?? [m.role, "warn"];
-    return [m.silent_ms > SILENT_MS ? "unreachable for " + duration(m.silent_ms) : "unreachable", "bad"];
+    return [m.silent_ms >= 1000 ? "unreachable for " + duration(m.silent_ms) : "unreachable", "bad"];
 }
 
 function memberCells(m, isOwn, hasSites) {
