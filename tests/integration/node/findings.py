@@ -295,7 +295,8 @@ def check_commands(vxc, expected, text):
     code, out, _ = vxc("top", "--once", "--every", "100ms", "-o", "json")
     expect("top", (code, levels(json.loads(out)["findings"])), (3 if "no_primary" in expected else 0, expected))
     out = vxc("top", "--once", "--every", "100ms", "-o", "table")[1]
-    assert all(f["why"][:25] in out for f in findings), out
+    # Numbers, and the order of the nodes that a cause lists, can change between two polls.
+    assert all(re.sub(r"\d+", "", f["why"].partition(":")[0]) in re.sub(r"\d+", "", out) for f in findings), out
 
 
 def check_case(names, cluster, text=""):
