@@ -1,5 +1,6 @@
 #include "say.h"
 
+#include "clock.h"
 #include "limits.h"
 #include "thread.h"
 
@@ -138,16 +139,7 @@ static bool write_all(int descriptor, const char *bytes, size_t size)
 /* False after `wait_ms`. */
 static bool await(pthread_cond_t *condition, pthread_mutex_t *lock, unsigned wait_ms)
 {
-    struct timespec until;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &until); /* there always is one */
-    until.tv_sec += wait_ms / 1000;
-    until.tv_nsec += (long)(wait_ms % 1000) * 1000000;
-    if (until.tv_nsec >= 1000000000) {
-        until.tv_sec++;
-        until.tv_nsec -= 1000000000;
-    }
-    return pthread_cond_clockwait(condition, lock, CLOCK_MONOTONIC, &until) != ETIMEDOUT;
+    return vxc_thread_wait(condition, lock, vxc_clock_now_ms() + wait_ms);
 }
 
 /* With the lock, which is given up meanwhile. */

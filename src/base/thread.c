@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -25,6 +26,17 @@ int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data)
     rv = pthread_create(thread, NULL, run, data);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     return rv;
+}
+
+bool vxc_thread_wait(pthread_cond_t *condition, pthread_mutex_t *lock, uint64_t deadline_ms)
+{
+    const struct timespec at = {.tv_sec = (time_t)(deadline_ms / 1000),
+                                .tv_nsec = (long)(deadline_ms % 1000) * 1000000};
+
+    if (deadline_ms == UINT64_MAX) {
+        return pthread_cond_wait(condition, lock) == 0;
+    }
+    return pthread_cond_clockwait(condition, lock, CLOCK_MONOTONIC, &at) == 0;
 }
 
 void vxc_thread_stand_back(void)

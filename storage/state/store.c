@@ -279,8 +279,6 @@ static int find_or_create(struct vxc_store *store, struct vxc_error *err)
 
 static int init_sync(struct vxc_store *store, struct vxc_error *err)
 {
-    pthread_condattr_t attr;
-
     store->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (store->event_fd < 0) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "eventfd: %s", strerror(errno));
@@ -288,11 +286,8 @@ static int init_sync(struct vxc_store *store, struct vxc_error *err)
     /* These cannot fail on Linux with these arguments. */
     (void)pthread_mutex_init(&store->mutex, NULL);
     (void)pthread_mutex_init(&store->gate, NULL);
-    (void)pthread_condattr_init(&attr);
-    (void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(&store->work, &attr);
+    (void)pthread_cond_init(&store->work, NULL);
     (void)pthread_cond_init(&store->done, NULL);
-    (void)pthread_condattr_destroy(&attr);
     return 0;
 }
 

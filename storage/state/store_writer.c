@@ -221,16 +221,7 @@ static void drop_commit(struct vxc_store *store)
 /* Waits for work at most `ms`; true when the time has run out. */
 static bool wait_for_work(struct vxc_store *store, uint64_t ms)
 {
-    struct timespec until;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += (time_t)(ms / 1000);
-    until.tv_nsec += (long)(ms % 1000) * 1000000;
-    if (until.tv_nsec >= 1000000000) {
-        until.tv_sec++;
-        until.tv_nsec -= 1000000000;
-    }
-    return pthread_cond_timedwait(&store->work, &store->mutex, &until) == ETIMEDOUT;
+    return !vxc_thread_wait(&store->work, &store->mutex, vxc_clock_now_ms() + ms);
 }
 
 void vxc_store_wake_loop(struct vxc_store *store, uint64_t ms)

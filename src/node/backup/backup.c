@@ -21,7 +21,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 
 enum {
     TICK_MS_MIN = 50,        /* between looks at what the others do: a twentieth of the time … */
@@ -245,16 +244,6 @@ static uint64_t turn(struct vxc_backups *b)
 
 /* ---- the worker ---- */
 
-/* With the lock. Until it is signaled, or so long. */
-static void wait_for(struct vxc_backups *b, uint64_t ms)
-{
-    const uint64_t until_ms = vxc_clock_now_ms() + ms;
-    const struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
-                                   .tv_nsec = (long)(until_ms % 1000) * 1000000};
-
-    (void)pthread_cond_timedwait(&b->changed, &b->lock, &until);
-}
-
 static void free_backups(struct vxc_backups *b)
 {
     vxc_backup_report_free(&b->report);
@@ -310,7 +299,6 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
 {
     const struct vxc_config *options = &node->options;
     struct vxc_backups *b = vxc_calloc(1, sizeof *b);
-    pthread_condattr_t attributes;
 
     if (b == NULL) {
         return NULL;
@@ -328,11 +316,7 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
                                        .watched_ms = vxc_clock_now_ms()};
     vxc_backup_link_init(&b->link, node);
     vxc_backup_report_init(&b->report, &b->link, b->path, options->backup_every_ms);
-    /* None of these can fail on Linux for a valid argument. */
-    (void)pthread_condattr_init(&attributes);
-    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(&b->changed, &attributes);
-    (void)pthread_condattr_destroy(&attributes);
+    (void)pthread_cond_init(&b->changed, NULL); /* neither can fail on Linux */
     (void)pthread_mutex_init(&b->lock, NULL);
     if (b->path == NULL || b->data == NULL) {
         free_backups(b);
@@ -348,8 +332,7 @@ static int await_first_look(struct vxc_backups *b, struct vxc_error *err)
     struct vxc_error first;
 
     (void)pthread_mutex_lock(&b->lock);
-    while (!b->has_looked && vxc_clock_now_ms() < give_up_ms) {
-        wait_for(b, FIRST_LOOK_MS);
+    while (!b->has_looked && vxc_thread_wait(&b->changed, &b->lock, give_up_ms)) {
     }
     first = b->first;
     (void)pthread_mutex_unlock(&b->lock);
@@ -415,8 +398,7 @@ void vxc_backups_free(struct vxc_backups *b)
     vxc_backups_cancel(b);
     vxc_backup_report_stop_watching(&b->report);
     (void)pthread_mutex_lock(&b->lock);
-    while (!b->has_ended && vxc_clock_now_ms() < give_up_ms) {
-        wait_for(b, LAST_WAIT_MS);
+    while (!b->has_ended && vxc_thread_wait(&b->changed, &b->lock, give_up_ms)) {
     }
     has_ended = b->has_ended;
     b->is_abandoned = !has_ended;
