@@ -15,18 +15,17 @@
 #include <pthread.h>
 
 struct vxc_backup_link {
-    struct vxc_letter letter;     /* first: asks the driver for the statistics */
-    struct vxc_letter corruption; /* has the driver count a corrupt backup */
-    struct vxc_node *node;        /* borrowed until `canceled` */
-    atomic_bool canceled;         /* set under the lock */
+    struct vxc_node *node;          /* borrowed until `canceled` */
+    struct vxc_mailbox *mailbox;    /* kept */
+    struct vxc_mailbox_call gather; /* asks the driver for the statistics */
+    struct vxc_letter corruption;   /* has the driver count a corrupt backup */
+    atomic_bool canceled;           /* set under the lock */
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    /* under the lock: */
-    bool is_answered;
-    bool has_change; /* of the members, since the last wait for one */
+    bool has_change; /* of the members, since the last wait for one; under the lock */
+    /* Written during vxc_backup_link_stats(); its caller may read them after a success. */
     int code;
     struct vxc_node_stats stats;
-    /* Written during vxc_backup_link_stats(); its caller may read them after a success. */
     struct vxc_backup_history history;
     struct vxc_backup_membership membership;
 };

@@ -1,7 +1,10 @@
 #include "node/local/mailbox.h"
 
+#include "base/clock.h"
 #include "base/memory.h"
+#include "base/thread.h"
 
+#include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
 
@@ -113,22 +116,64 @@ void vxc_mailbox_close(struct vxc_mailbox *m)
 
 /* ---- calls ---- */
 
-struct call {
-    struct vxc_letter letter; /* first */
-    struct vxc_mailbox *mailbox;
-    void (*work)(void *data);
-    void *data;
-    bool done; /* under the lock */
-};
-
 static void open_call(struct vxc_letter *letter)
 {
-    struct call *call = (struct call *)(void *)letter;
+    struct vxc_mailbox_call *call = (struct vxc_mailbox_call *)(void *)letter;
     struct vxc_mailbox *m = call->mailbox;
 
     call->work(call->data);
     (void)pthread_mutex_lock(&m->lock);
-    call->done = true; /* whoever waits may be gone as soon as the lock is */
+    call->done_total++; /* the caller may free the call as soon as the lock is released */
+    (void)pthread_cond_broadcast(&m->done);
+    (void)pthread_mutex_unlock(&m->lock);
+}
+
+static int await_locked(struct vxc_mailbox *m, struct vxc_mailbox_call *call, uint64_t timeout_ms,
+                        struct vxc_error *err)
+{
+    uint64_t awaited, posted_ms, deadline_ms;
+
+    if (call->done_total == call->posted_total) {
+        call->letter.open = open_call;
+        call->mailbox = m;
+        call->posted_us = vxc_clock_now_us();
+        if (call->is_canceled || !post_locked(m, &call->letter)) {
+            return vxc_error_set(err, VXC_ECLOSED, "the node has been stopped");
+        }
+        call->posted_total++;
+    }
+    /* Another caller may post the call again before this one wakes up. */
+    awaited = call->posted_total;
+    posted_ms = call->posted_us / 1000;
+    deadline_ms = timeout_ms == UINT64_MAX ? UINT64_MAX : posted_ms + timeout_ms;
+    while (call->done_total < awaited && !call->is_canceled &&
+           vxc_thread_wait(&m->done, &m->lock, deadline_ms)) {
+    }
+    if (call->done_total >= awaited) {
+        return 0;
+    }
+    if (call->is_canceled) {
+        return vxc_error_set(err, VXC_ECLOSED, "the node has been stopped");
+    }
+    return vxc_error_set(err, VXC_ETIMEOUT, "the event loop has been stalled for %" PRIu64 " ms",
+                         vxc_clock_now_ms() - posted_ms);
+}
+
+int vxc_mailbox_await(struct vxc_mailbox *m, struct vxc_mailbox_call *call, uint64_t timeout_ms,
+                      struct vxc_error *err)
+{
+    int rv;
+
+    (void)pthread_mutex_lock(&m->lock);
+    rv = await_locked(m, call, timeout_ms, err);
+    (void)pthread_mutex_unlock(&m->lock);
+    return rv;
+}
+
+void vxc_mailbox_cancel(struct vxc_mailbox *m, struct vxc_mailbox_call *call)
+{
+    (void)pthread_mutex_lock(&m->lock);
+    call->is_canceled = true;
     (void)pthread_cond_broadcast(&m->done);
     (void)pthread_mutex_unlock(&m->lock);
 }
@@ -140,18 +185,15 @@ static bool is_driver(const struct vxc_mailbox *m)
 
 void vxc_mailbox_call(struct vxc_mailbox *m, void (*work)(void *data), void *data)
 {
-    struct call call = {.letter = {.open = open_call}, .mailbox = m, .work = work, .data = data};
-    bool posted;
+    struct vxc_mailbox_call call = {.work = work, .data = data};
+    bool is_done;
     bool running;
 
     (void)pthread_mutex_lock(&m->lock);
     running = m->running;
-    posted = running && !is_driver(m) && post_locked(m, &call.letter);
-    while (posted && !call.done) {
-        (void)pthread_cond_wait(&m->done, &m->lock);
-    }
+    is_done = running && !is_driver(m) && await_locked(m, &call, UINT64_MAX, NULL) == 0;
     (void)pthread_mutex_unlock(&m->lock);
-    if (posted) {
+    if (is_done) {
         return;
     }
     if (running) {

@@ -11,9 +11,11 @@
 #ifndef VXC_NODE_LOCAL_MAILBOX_H
 #define VXC_NODE_LOCAL_MAILBOX_H
 
+#include "base/error.h"
 #include "net/loop.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct vxc_mailbox;
 
@@ -21,6 +23,19 @@ struct vxc_letter {
     void (*open)(struct vxc_letter *letter); /* on the driver */
     struct vxc_letter *next;
     bool posted;
+};
+
+/* Work for the driver that other threads wait for. Set `work` and `data`, and zero the rest. A call
+ * can still be pending when its callers have given up, so keep it until the mailbox is closed. */
+struct vxc_mailbox_call {
+    struct vxc_letter letter; /* first; private */
+    void (*work)(void *data);
+    void *data;
+    uint64_t posted_us; /* by vxc_clock_now_us(); `work` may read it */
+    /* private, under the mailbox's lock: */
+    struct vxc_mailbox *mailbox;
+    uint64_t posted_total, done_total;
+    bool is_canceled;
 };
 
 /* NULL without memory. The loop is borrowed until close. */
@@ -35,6 +50,15 @@ bool vxc_mailbox_post(struct vxc_mailbox *mailbox, struct vxc_letter *letter);
 /* Runs `work` on the driver and waits for its end. Any thread may call. On the driver, or when
  * nobody runs the node, it runs right here. */
 void vxc_mailbox_call(struct vxc_mailbox *mailbox, void (*work)(void *data), void *data);
+
+/* Posts the call, unless it is pending already, and waits until the driver has done it. The timeout
+ * (UINT64_MAX = none) counts from the posting, so once it has expired, all callers fail immediately
+ * until the loop responds. VXC_ETIMEOUT; VXC_ECLOSED: the mailbox is closed or the call canceled.
+ * Any thread but the driver may call. */
+int vxc_mailbox_await(struct vxc_mailbox *mailbox, struct vxc_mailbox_call *call,
+                      uint64_t timeout_ms, struct vxc_error *err);
+/* Fails all current and future waits for the call. Its work still runs if it is pending. */
+void vxc_mailbox_cancel(struct vxc_mailbox *mailbox, struct vxc_mailbox_call *call);
 
 /* Notes that some thread begins to run the node: this one, or one about to be created. False:
  * another one runs it already. */

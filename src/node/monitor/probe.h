@@ -21,15 +21,15 @@ enum {
 struct vxc_node;
 
 struct vxc_probe {
-    struct vxc_letter letter; /* first */
+    struct vxc_mailbox_call call; /* has the driver renew `status` */
     struct vxc_node *node;
     pthread_mutex_t lock; /* guards all below; never held while the status is built */
-    pthread_cond_t changed;
+    pthread_cond_t built;
     bool has_driver;  /* the node has started */
     pthread_t driver; /* the last thread that started, ran or dispatched the node */
     bool building;    /* that thread is building a status for itself */
-    bool pending;     /* the letter is unanswered */
-    uint64_t asked_ns, answered_ns;
+    uint64_t fresh_until_ms;
+    double delay_s;           /* from the last request to its answer */
     struct vxc_buffer status; /* of the last answer; empty = out of memory */
 };
 

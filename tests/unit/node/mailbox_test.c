@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -173,6 +174,69 @@ static void a_call_is_done_by_the_driver_or_by_who_asks(void **state)
     destroy(w.mailbox, w.loop);
 }
 
+static void a_call_that_timed_out_stays_pending_and_runs_once(void **state)
+{
+    struct work w = {0};
+    struct vxc_mailbox_call call = {.work = do_work, .data = &w};
+    struct vxc_error err = {0};
+    uint64_t posted_us;
+
+    (void)state;
+    w.mailbox = create(&w.loop);
+    assert_int_equal(vxc_mailbox_await(w.mailbox, &call, 5, &err), VXC_ETIMEOUT);
+    assert_non_null(strstr(err.text, "stalled"));
+    posted_us = call.posted_us;
+    assert_int_equal(vxc_mailbox_await(w.mailbox, &call, 5, NULL), VXC_ETIMEOUT);
+    assert_int_equal(call.posted_us, posted_us);
+    vxc_mailbox_open(w.mailbox);
+    assert_int_equal(w.done, 1);
+    assert_int_equal(vxc_mailbox_await(w.mailbox, &call, 0, NULL), VXC_ETIMEOUT);
+    vxc_mailbox_close(w.mailbox);
+    assert_int_equal(w.done, 2);
+    assert_int_equal(vxc_mailbox_await(w.mailbox, &call, UINT64_MAX, NULL), VXC_ECLOSED);
+    destroy(w.mailbox, w.loop);
+}
+
+struct caller {
+    struct vxc_mailbox *mailbox;
+    struct vxc_mailbox_call *call;
+    pthread_t thread;
+    int code;
+};
+
+static void *await_call(void *data)
+{
+    struct caller *c = data;
+
+    c->code = vxc_mailbox_await(c->mailbox, c->call, UINT64_MAX, NULL);
+    return NULL;
+}
+
+static void canceling_a_call_fails_all_its_callers(void **state)
+{
+    struct work w = {0};
+    struct vxc_mailbox_call call = {.work = do_work, .data = &w};
+    struct caller callers[4];
+
+    (void)state;
+    w.mailbox = create(&w.loop);
+    assert_int_equal(vxc_mailbox_await(w.mailbox, &call, 0, NULL), VXC_ETIMEOUT);
+    for (int i = 0; i < 4; i++) {
+        callers[i] = (struct caller){.mailbox = w.mailbox, .call = &call};
+        assert_int_equal(pthread_create(&callers[i].thread, NULL, await_call, &callers[i]), 0);
+    }
+    assert_int_equal(vxc_mailbox_await(w.mailbox, &call, 20, NULL), VXC_ETIMEOUT);
+    vxc_mailbox_cancel(w.mailbox, &call);
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(pthread_join(callers[i].thread, NULL), 0);
+        assert_int_equal(callers[i].code, VXC_ECLOSED);
+    }
+    vxc_mailbox_open(w.mailbox);
+    assert_int_equal(vxc_mailbox_await(w.mailbox, &call, UINT64_MAX, NULL), VXC_ECLOSED);
+    destroy(w.mailbox, w.loop);
+    assert_int_equal(w.done, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +244,8 @@ int main(void)
         cmocka_unit_test(a_letter_posted_while_being_opened_waits_for_the_next_turn),
         cmocka_unit_test(a_closed_mailbox_opens_what_it_has_and_takes_nothing_more),
         cmocka_unit_test(a_call_is_done_by_the_driver_or_by_who_asks),
+        cmocka_unit_test(a_call_that_timed_out_stays_pending_and_runs_once),
+        cmocka_unit_test(canceling_a_call_fails_all_its_callers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
