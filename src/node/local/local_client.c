@@ -2,87 +2,70 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
+#include "base/order.h"
+#include "base/thread.h"
 #include "client/payload.h"
 #include "wire/frame.h"
 
-#include <pthread.h>
-#include <time.h>
-
 enum {
-    PATIENCE_MS = 15000, /* of vxc_local_client_await(): a cluster elects a primary in less */
-    SLICE_MS = 100,      /* between looks whether the node stops */
+    AWAIT_MS = 15000,    /* a cluster elects a primary in less */
+    CANCEL_POLL_MS = 100 /* between checks of `canceled` */
 };
 
-/* Two have it, its owner and the connection; the last of them frees it. */
+struct slot {
+    int operation;
+    bool has_reply; /* which then stays as it is until the next batch */
+    struct vxc_reply reply;
+};
+
+/* Its owner and the connection each hold a reference. */
 struct vxc_local_client {
-    struct vxc_connection *connection; /* NULL = there is none */
-    const atomic_bool *stops;
-    struct vxc_buffer out; /* questions that were not sent yet */
-    int asked;
-    bool is_over; /* the next question begins a new round */
+    struct vxc_connection *connection; /* NULL = it could not be opened */
+    const atomic_bool *canceled;
+    struct vxc_buffer out; /* requests that were not sent yet */
+    bool starts_batch;     /* the next request does */
     pthread_mutex_t lock;
     pthread_cond_t changed;
     /* under the lock: */
-    int users;
-    uint32_t first_id; /* of this round; what answers an earlier one is late */
-    int answered;
-    uint64_t heard_ns;
-    struct vxc_reply end; /* why no more answers come; code 0 = they do */
-    struct vxc_reply replies
-        [VXC_LOCAL_CLIENT_REQUESTS_MAX]; /* without a message: not there; else it stays as it is */
+    int references;
+    uint32_t first_id; /* of this batch; responses to earlier batches are dropped */
+    uint32_t count, replies_count;
+    struct vxc_reply closed; /* why the connection closed; code 0 = it is open */
+    struct slot slots[VXC_LOCAL_CLIENT_REQUESTS_MAX];
 };
 
-static uint64_t now_ns(void)
-{
-    const struct vxc_clock *clock = vxc_clock_system();
+/* ---- with the lock ---- */
 
-    return clock->monotonic_ns(clock->data);
+static void start_batch(struct vxc_local_client *c)
+{
+    for (uint32_t i = 0; i < c->count; i++) {
+        vxc_reply_free(&c->slots[i].reply);
+        c->slots[i].has_reply = false;
+    }
+    c->first_id += c->count;
+    c->count = c->replies_count = 0;
 }
 
-static void forget(struct vxc_local_client *t)
+static void set_closed(struct vxc_local_client *c, int code, const char *reason)
 {
-    for (int i = 0; i < VXC_LOCAL_CLIENT_REQUESTS_MAX; i++) {
-        vxc_reply_free(&t->replies[i]);
-        t->replies[i].message = NULL;
+    if (c->closed.code == 0) {
+        vxc_reply_fail(&c->closed, code, reason);
+        (void)pthread_cond_signal(&c->changed);
     }
 }
 
-/* With the lock, which is gone afterwards. */
-static void let_go(struct vxc_local_client *t)
+static void unlock_and_release(struct vxc_local_client *c)
 {
-    const bool is_last = --t->users == 0;
+    const bool is_last = --c->references == 0;
 
-    (void)pthread_mutex_unlock(&t->lock);
+    (void)pthread_mutex_unlock(&c->lock);
     if (is_last) {
-        forget(t);
-        vxc_reply_free(&t->end);
-        vxc_buffer_free(&t->out);
-        (void)pthread_cond_destroy(&t->changed);
-        (void)pthread_mutex_destroy(&t->lock);
-        vxc_free(t);
-    }
-}
-
-static void take_answer(struct vxc_local_client *t, uint32_t id, const struct vxc_reply *reply)
-{
-    (void)pthread_mutex_lock(&t->lock);
-    if (id - t->first_id < VXC_LOCAL_CLIENT_REQUESTS_MAX &&
-        t->replies[id - t->first_id].message == NULL) {
-        vxc_reply_copy(&t->replies[id - t->first_id], reply);
-        t->answered++;
-        t->heard_ns = now_ns();
-        (void)pthread_cond_signal(&t->changed);
-    }
-    (void)pthread_mutex_unlock(&t->lock);
-}
-
-/* With the lock. */
-static void end(struct vxc_local_client *t, int code, const char *why)
-{
-    if (t->end.code == 0) {
-        vxc_reply_fail(&t->end, code, why);
-        t->heard_ns = t->answered > 0 ? t->heard_ns : now_ns();
-        (void)pthread_cond_signal(&t->changed);
+        start_batch(c);
+        vxc_reply_free(&c->closed);
+        vxc_buffer_free(&c->out);
+        (void)pthread_cond_destroy(&c->changed);
+        (void)pthread_mutex_destroy(&c->lock);
+        vxc_free(c);
     }
 }
 
@@ -106,104 +89,112 @@ static void read_hello(struct vxc_slice payload, struct vxc_reply *reply, struct
 
 static void on_frame(void *data, const void *bytes, size_t size)
 {
+    struct vxc_local_client *c = data;
     struct vxc_reply reply = {.message = ""};
     struct vxc_error text = {0};
     struct vxc_frame frame;
-    uint32_t need;
+    uint32_t need, number;
 
     if (vxc_frame_decode(vxc_slice(bytes, size), VXC_FRAME_SIZE_MAX, &frame, &need) != 0 ||
         (frame.flags & VXC_FRAME_RESPONSE) == 0) {
-        return; /* an event: nobody asked for one */
+        return; /* an event, which no request of this client asks for */
     }
     if (frame.kind == VXC_KIND_HELLO_REPLY) {
         read_hello(frame.payload, &reply, &text);
     } else {
         vxc_payload_read_reply(frame.kind, frame.payload, &reply, &text);
     }
-    take_answer(data, frame.request_id, &reply);
+    (void)pthread_mutex_lock(&c->lock);
+    number = frame.request_id - c->first_id;
+    if (number < c->count && !c->slots[number].has_reply) {
+        vxc_reply_copy_result(&c->slots[number].reply, &reply, c->slots[number].operation);
+        c->slots[number].has_reply = true;
+        c->replies_count++;
+        (void)pthread_cond_signal(&c->changed);
+    }
+    (void)pthread_mutex_unlock(&c->lock);
 }
 
 static void on_close(void *data, int code, const char *reason)
 {
-    struct vxc_local_client *t = data;
+    struct vxc_local_client *c = data;
 
-    (void)pthread_mutex_lock(&t->lock);
-    end(t, code, reason);
-    let_go(t);
+    (void)pthread_mutex_lock(&c->lock);
+    set_closed(c, code, reason);
+    unlock_and_release(c);
 }
 
-/* ---- on the owner's ---- */
+/* ---- on the owner's thread ---- */
 
 struct vxc_local_client *vxc_local_client_open(struct vxc_node *node,
                                                const struct vxc_connection_who *who,
-                                               const atomic_bool *stops)
+                                               const atomic_bool *canceled)
 {
     struct vxc_connection_options options = vxc_connection_options();
-    struct vxc_local_client *t = vxc_calloc(1, sizeof *t);
-    pthread_condattr_t attributes;
+    struct vxc_local_client *c = vxc_calloc(1, sizeof *c);
     struct vxc_error err;
-    int rv;
 
-    if (t == NULL) {
+    if (c == NULL) {
         return NULL;
     }
-    /* None of these can fail on Linux for a valid argument. */
-    (void)pthread_condattr_init(&attributes);
-    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(&t->changed, &attributes);
-    (void)pthread_condattr_destroy(&attributes);
-    (void)pthread_mutex_init(&t->lock, NULL);
-    t->stops = stops;
-    t->first_id = 1;
-    t->users = 2;
-    options.data = t;
+    (void)pthread_cond_init(&c->changed, NULL); /* neither can fail on Linux */
+    (void)pthread_mutex_init(&c->lock, NULL);
+    c->canceled = canceled;
+    c->first_id = 1;
+    c->references = 2;
+    options.data = c;
     options.on_frame = on_frame;
     options.on_close = on_close;
-    rv = vxc_node_connect_for(node, &options, who, &t->connection, &err);
-    if (rv != 0) { /* on_close does not come */
-        t->connection = NULL;
-        t->users = 1;
-        end(t, rv, err.text);
+    if (vxc_node_connect_for(node, &options, who, &c->connection, &err) != 0) {
+        c->references--; /* on_close is not called */
+        set_closed(c, err.code, err.text);
     }
-    return t;
+    return c;
 }
 
-void vxc_local_client_close(struct vxc_local_client *t)
+void vxc_local_client_close(struct vxc_local_client *c)
 {
-    if (t != NULL) {
-        vxc_node_disconnect(t->connection);
-        (void)pthread_mutex_lock(&t->lock);
-        let_go(t);
+    if (c != NULL) {
+        vxc_node_disconnect(c->connection);
+        (void)pthread_mutex_lock(&c->lock);
+        unlock_and_release(c);
     }
 }
 
-/* The id of the next question; 0: there is no room. */
-static uint32_t next_id(struct vxc_local_client *t)
+/* The id of the next request; 0 = the batch is full. */
+static uint32_t next_id(struct vxc_local_client *c)
 {
-    if (t->is_over) {
-        (void)pthread_mutex_lock(&t->lock);
-        forget(t);
-        t->first_id += (uint32_t)t->asked;
-        t->asked = t->answered = 0;
-        (void)pthread_mutex_unlock(&t->lock);
-        t->is_over = false;
+    if (c->starts_batch) {
+        (void)pthread_mutex_lock(&c->lock);
+        start_batch(c);
+        (void)pthread_mutex_unlock(&c->lock);
+        c->starts_batch = false;
     }
-    return t->asked < VXC_LOCAL_CLIENT_REQUESTS_MAX ? t->first_id + (uint32_t)t->asked : 0;
+    return c->count < VXC_LOCAL_CLIENT_REQUESTS_MAX ? c->first_id + c->count : 0;
 }
 
-/* One that cannot be sent is answered already. */
-static int count(struct vxc_local_client *t, uint32_t id, int rv, const char *why)
+/* A request that could not be encoded gets that error as its reply. */
+static int add_slot(struct vxc_local_client *c, int operation, int code, const char *text)
 {
-    if (rv != 0) {
-        take_answer(t, id, &(struct vxc_reply){.code = rv, .message = why});
+    struct slot *slot = &c->slots[c->count];
+
+    (void)pthread_mutex_lock(&c->lock);
+    slot->operation = operation;
+    if (code != 0) {
+        vxc_reply_fail(&slot->reply, code, text[0] != '\0' ? text : vxc_strerror(code));
+        slot->has_reply = true;
+        c->replies_count++;
     }
-    return t->asked++;
+    c->count++;
+    (void)pthread_mutex_unlock(&c->lock);
+    return (int)(slot - c->slots);
 }
 
-int vxc_local_client_request(struct vxc_local_client *t, const struct vxc_request *request)
+static int add_request(struct vxc_local_client *c, const struct vxc_request *request, bool is_stale)
 {
-    const uint8_t stale = vxc_operation_is_read(request->operation) ? VXC_FRAME_STALE : 0;
-    const uint32_t id = next_id(t);
+    const uint8_t stale =
+        is_stale && vxc_operation_is_read(request->operation) ? VXC_FRAME_STALE : 0;
+    const uint32_t id = next_id(c);
     struct vxc_error err = {0};
     size_t offset;
     int rv;
@@ -211,88 +202,127 @@ int vxc_local_client_request(struct vxc_local_client *t, const struct vxc_reques
     if (id == 0) {
         return -1;
     }
-    offset = vxc_frame_begin(&t->out, VXC_FRAME_REQUEST | stale, (uint16_t)request->operation, id);
-    rv = vxc_payload_write(request, &t->out, &err);
+    offset = vxc_frame_begin(&c->out, VXC_FRAME_REQUEST | stale, (uint16_t)request->operation, id);
+    rv = vxc_payload_write(request, &c->out, &err);
     if (rv != 0) {
-        vxc_frame_cancel(&t->out, offset);
+        vxc_frame_cancel(&c->out, offset);
     } else {
-        rv = vxc_frame_finish(&t->out, offset);
+        rv = vxc_frame_finish(&c->out, offset);
     }
-    return count(t, id, rv, err.text);
+    return add_slot(c, request->operation, rv, err.text);
 }
 
-int vxc_local_client_hello(struct vxc_local_client *t, struct vxc_bytes token,
+int vxc_local_client_request(struct vxc_local_client *c, const struct vxc_request *request)
+{
+    return add_request(c, request, true);
+}
+
+int vxc_local_client_add(struct vxc_local_client *c, const struct vxc_request *request)
+{
+    return add_request(c, request, (request->flags & VXC_REQUEST_STALE) != 0);
+}
+
+static int add_hello(struct vxc_local_client *c, struct vxc_msg_hello hello)
+{
+    struct vxc_message m = {.kind = VXC_KIND_HELLO, .hello = hello};
+    const uint32_t id = next_id(c);
+
+    if (id == 0) {
+        return -1;
+    }
+    m.hello.version_min = m.hello.version_max = VXC_PROTOCOL_VERSION;
+    return add_slot(c, m.kind, vxc_message_frame(&m, VXC_FRAME_REQUEST, id, &c->out), "");
+}
+
+int vxc_local_client_hello(struct vxc_local_client *c, struct vxc_bytes token,
                            struct vxc_bytes namespace_name)
 {
-    const struct vxc_message hello = {.kind = VXC_KIND_HELLO,
-                                      .hello = {.version_min = VXC_PROTOCOL_VERSION,
-                                                .version_max = VXC_PROTOCOL_VERSION,
-                                                .client_name = vxc_slice_of_string("node"),
-                                                .token = vxc_slice_of(token),
-                                                .namespace_name = vxc_slice_of(namespace_name)}};
-    const uint32_t id = next_id(t);
-
-    return id == 0 ? -1
-                   : count(t, id, vxc_message_frame(&hello, VXC_FRAME_REQUEST, id, &t->out), "");
+    return add_hello(c, (struct vxc_msg_hello){.client_name = vxc_slice_of_string("node"),
+                                               .token = vxc_slice_of(token),
+                                               .namespace_name = vxc_slice_of(namespace_name)});
 }
 
-static bool has_stopped(const struct vxc_local_client *t)
+int vxc_local_client_limit_staleness(struct vxc_local_client *c, uint32_t max_staleness_ms)
 {
-    return t->stops != NULL && atomic_load(t->stops);
+    return add_hello(c, (struct vxc_msg_hello){.max_staleness_ms = max_staleness_ms});
 }
 
-uint64_t vxc_local_client_wait(struct vxc_local_client *t, uint64_t until_ms)
+bool vxc_local_client_send(struct vxc_local_client *c)
 {
-    int rv = t->out.size == 0 || t->connection == NULL
-                 ? 0
-                 : vxc_node_process(t->connection, t->out.data, t->out.size);
-    uint64_t now_ms, heard_ns;
+    int rv = c->connection == NULL ? VXC_ECLOSED : 0;
+
+    if (rv == 0 && c->out.size > 0) {
+        rv = vxc_node_process(c->connection, c->out.data, c->out.size);
+    }
+    vxc_buffer_clear(&c->out);
+    if (rv != 0) {
+        (void)pthread_mutex_lock(&c->lock);
+        set_closed(c, rv, vxc_strerror(rv));
+        (void)pthread_mutex_unlock(&c->lock);
+    }
+    return rv == 0;
+}
+
+static bool is_canceled(const struct vxc_local_client *c)
+{
+    return c->canceled != NULL && atomic_load(c->canceled);
+}
+
+bool vxc_local_client_wait(struct vxc_local_client *c, uint64_t deadline_ms)
+{
+    uint64_t now_ms;
     bool is_done;
 
-    vxc_buffer_clear(&t->out);
-    (void)pthread_mutex_lock(&t->lock);
-    if (rv != 0) {
-        end(t, rv, vxc_strerror(rv));
+    (void)vxc_local_client_send(c); /* the replies report a failure */
+    (void)pthread_mutex_lock(&c->lock);
+    while (!(is_done = c->replies_count == c->count || c->closed.code != 0) && !is_canceled(c) &&
+           (now_ms = vxc_clock_now_ms()) < deadline_ms) {
+        (void)vxc_thread_wait(&c->changed, &c->lock,
+                              vxc_min_u64(deadline_ms, now_ms + CANCEL_POLL_MS));
     }
-    while (!(is_done = t->answered == t->asked || t->end.code != 0) && !has_stopped(t) &&
-           (now_ms = vxc_clock_now_ms()) < until_ms) {
-        const uint64_t at_ms = until_ms < now_ms + SLICE_MS ? until_ms : now_ms + SLICE_MS;
-        const struct timespec at = {.tv_sec = (time_t)(at_ms / 1000),
-                                    .tv_nsec = (long)(at_ms % 1000) * 1000000};
-
-        (void)pthread_cond_timedwait(&t->changed, &t->lock, &at);
-    }
-    heard_ns = is_done ? t->heard_ns : 0;
-    (void)pthread_mutex_unlock(&t->lock);
-    return heard_ns;
+    (void)pthread_mutex_unlock(&c->lock);
+    return is_done;
 }
 
-const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *t, int number)
+const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *c, int number)
 {
     static const struct vxc_reply stopped = {.code = VXC_ECLOSED,
                                              .message = "the node is stopping"};
     static const struct vxc_reply silent = {.code = VXC_ETIMEOUT,
                                             .message = "the node does not respond"};
-    const struct vxc_reply *reply = has_stopped(t) ? &stopped : &silent;
+    const struct vxc_reply *reply = is_canceled(c) ? &stopped : &silent;
 
-    (void)pthread_mutex_lock(&t->lock); /* one that is late may just come */
-    if (number >= 0 && t->replies[number].message != NULL) {
-        reply = &t->replies[number];
-    } else if (t->end.code != 0) {
-        reply = &t->end;
+    (void)pthread_mutex_lock(&c->lock); /* a late response may be arriving */
+    if (number >= 0 && c->slots[number].has_reply) {
+        reply = &c->slots[number].reply;
+    } else if (c->closed.code != 0) {
+        reply = &c->closed;
     }
-    (void)pthread_mutex_unlock(&t->lock);
+    (void)pthread_mutex_unlock(&c->lock);
     return reply;
 }
 
-int vxc_local_client_await(struct vxc_local_client *t, int number, const struct vxc_reply **out,
+bool vxc_local_client_take(struct vxc_local_client *c, int number, struct vxc_reply *reply)
+{
+    const struct vxc_reply *own = vxc_local_client_reply(c, number);
+
+    if (number < 0 || own != &c->slots[number].reply) {
+        (void)vxc_reply_copy(reply, own); /* or it reports the lack of memory */
+        return false;
+    }
+    *reply = *own;
+    c->slots[number].reply = (struct vxc_reply){.message = ""};
+    return true;
+}
+
+int vxc_local_client_await(struct vxc_local_client *c, int number, const struct vxc_reply **out,
                            struct vxc_error *err)
 {
     const struct vxc_reply *reply;
 
-    (void)vxc_local_client_wait(t, vxc_clock_now_ms() + PATIENCE_MS);
-    t->is_over = true;
-    reply = vxc_local_client_reply(t, number);
+    (void)vxc_local_client_wait(c, vxc_clock_now_ms() + AWAIT_MS);
+    c->starts_batch = true;
+    reply = vxc_local_client_reply(c, number);
     if (out != NULL) {
         *out = reply;
     }

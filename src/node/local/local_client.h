@@ -1,10 +1,8 @@
-/* Questions to the node of this process, from a thread that the node does not know, over a
- * connection without a socket.
+/* A client of the node in the same process, over a connection without a socket.
  *
- * They are letters to the node's loop, which turns once for all that were asked together. Nobody
- * waits in a lock that the loop holds, and a loop that does not answer is left alone when patience
- * ends. Reads are answered from the node's own state, whatever its role is. One thread at a time
- * uses a client. */
+ * Requests are added to a batch, which the node's loop handles in one turn. The caller never waits
+ * for a lock that the loop holds, and can stop waiting for a loop that hangs. Requests are neither
+ * retried nor redirected. One thread at a time uses a client. */
 #ifndef VXC_NODE_LOCAL_LOCAL_CLIENT_H
 #define VXC_NODE_LOCAL_LOCAL_CLIENT_H
 
@@ -16,35 +14,46 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-enum { VXC_LOCAL_CLIENT_REQUESTS_MAX = 64 }; /* questions of one round: what a page needs fits */
+enum { VXC_LOCAL_CLIENT_REQUESTS_MAX = 64 }; /* per batch: enough for a page of the web UI */
 
 struct vxc_local_client;
 
-/* `stops` becomes true when nobody drives the node any more: whoever waits then ends; NULL: others
- * see to that. NULL: no memory. Whatever else fails is an answer. */
+/* Waits end early once `canceled` (borrowed; may be NULL) is true. Returns NULL if out of memory;
+ * any other failure is reported in the replies. */
 struct vxc_local_client *vxc_local_client_open(struct vxc_node *node,
                                                const struct vxc_connection_who *who,
-                                               const atomic_bool *stops);
-/* What belonged to the connection ends. NULL is fine; so is a node that was freed. */
+                                               const atomic_bool *canceled);
+/* Releases what belonged to the connection. Accepts NULL, and a client whose node was freed. */
 void vxc_local_client_close(struct vxc_local_client *client);
 
-/* Adds a question and returns its number; -1: there are VXC_LOCAL_CLIENT_REQUESTS_MAX. */
+/* ---- adding to the batch: each returns the request's number, or -1 if the batch is full ---- */
+
+/* A read is served from the node's own state, whatever its role is. */
 int vxc_local_client_request(struct vxc_local_client *client, const struct vxc_request *request);
-/* The same; what is asked behind it is about this namespace, and for whoever has the token (size 0:
- * for the same as before). The reply has the user as `value` and its VXC_LEVEL_BIT set as `number`,
- * or VXC_EDENIED and the reason if authentication failed. */
+/* A read is linearizable, unless the request has VXC_REQUEST_STALE. */
+int vxc_local_client_add(struct vxc_local_client *client, const struct vxc_request *request);
+/* Sets the namespace and the token (size 0: the same user as before) of later requests. The reply
+ * has the user as `value` and its VXC_LEVEL_BIT set as `number`, or VXC_EDENIED and the reason if
+ * authentication failed. */
 int vxc_local_client_hello(struct vxc_local_client *client, struct vxc_bytes token,
                            struct vxc_bytes namespace_name);
+/* Sets the staleness limit of later stale reads. */
+int vxc_local_client_limit_staleness(struct vxc_local_client *client, uint32_t max_staleness_ms);
 
-/* Sends what was added and waits for all answers, at most until this time of vxc_clock_now_ms().
- * Returns when the last one came, in ns of the same clock; 0: some are missing. */
-uint64_t vxc_local_client_wait(struct vxc_local_client *client, uint64_t until_ms);
-/* The answer, after a wait; it lives as long as the client. Without one it says why, by its
- * code. */
+/* ---- replies ---- */
+
+/* Sends what was added. False: the node has certainly not received it. */
+bool vxc_local_client_send(struct vxc_local_client *client);
+/* Also waits, at most until this time of vxc_clock_now_ms(). True: every request has a response, or
+ * the connection is closed. */
+bool vxc_local_client_wait(struct vxc_local_client *client, uint64_t deadline_ms);
+/* The response, or an error that says why there is none. It is borrowed from the client. */
 const struct vxc_reply *vxc_local_client_reply(struct vxc_local_client *client, int number);
+/* The same, but *reply is the caller's. Returns whether it is a response. */
+bool vxc_local_client_take(struct vxc_local_client *client, int number, struct vxc_reply *reply);
 
-/* For one question after the other: waits for the answer as long as a cluster needs to elect a
- * primary, and returns its code. The next question frees it. `reply` may be NULL. */
+/* For one request at a time: waits as long as a cluster needs to elect a primary, and returns the
+ * reply's code. The next request starts a new batch and frees the reply. `reply` may be NULL. */
 int vxc_local_client_await(struct vxc_local_client *client, int number,
                            const struct vxc_reply **reply, struct vxc_error *err);
 

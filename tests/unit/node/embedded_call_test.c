@@ -1,8 +1,10 @@
 /* Requests of the program to its own node, whoever drives it. */
 #include "embedded_fixture.h"
 
+#include "node/node_internal.h"
 #include "vxc/client.h"
 
+#include <poll.h>
 #include <string.h>
 
 #include "lib/environment.h"
@@ -91,6 +93,38 @@ static void what_cannot_be_asked_is_refused_with_a_reason(void **state)
     remove_place(&p);
 }
 
+static atomic_bool is_hanging;
+
+static void hang(struct vxc_letter *letter)
+{
+    (void)letter;
+    while (atomic_load(&is_hanging)) {
+        (void)poll(NULL, 0, 1);
+    }
+}
+
+static void a_timeout_says_whether_the_request_may_take_effect(void **state)
+{
+    static struct vxc_letter letter = {.open = hang};
+    struct vxc_request size = vxc_request(VXC_CALL_MAP_SIZE), put = vxc_request(VXC_CALL_MAP_PUT);
+    struct place p;
+
+    (void)state;
+    size.name = put.name = put.key = put.value = vxc_text("x");
+    size.timeout_ms = put.timeout_ms = 10;
+    make_place(&p);
+    spawn(&p);
+    atomic_store(&is_hanging, true);
+    assert_true(vxc_mailbox_post(p.node->mailbox, &letter));
+    expect(p.node, &size, VXC_ETIMEOUT, "timed out waiting for a response");
+    expect(p.node, &put, VXC_ETIMEOUT, "may still take effect");
+    atomic_store(&is_hanging, false);
+    size.timeout_ms = -1;
+    size.flags = VXC_REQUEST_STALE;
+    assert_int_equal(vxc_node_call_within(p.node, &size, 60000, NULL), 0);
+    remove_place(&p);
+}
+
 static void no_options_are_no_crash(void **state)
 {
     struct vxc_connection *connection;
@@ -126,6 +160,7 @@ int main(void)
         cmocka_unit_test(a_node_that_nobody_drives_is_driven_meanwhile),
         cmocka_unit_test(a_node_on_a_thread_answers_all_others),
         cmocka_unit_test(what_cannot_be_asked_is_refused_with_a_reason),
+        cmocka_unit_test(a_timeout_says_whether_the_request_may_take_effect),
         cmocka_unit_test(no_options_are_no_crash),
         cmocka_unit_test(localhost_is_an_address),
     };

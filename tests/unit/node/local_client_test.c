@@ -25,9 +25,9 @@ static void a_loop_that_stands_still_is_left_alone(void **state)
     start(&p);
     talk = vxc_local_client_open(p.node, &anybody, NULL);
     number = ask_status(talk);
-    assert_int_equal(vxc_local_client_wait(talk, vxc_clock_now_ms() + 20), 0);
+    assert_false(vxc_local_client_wait(talk, vxc_clock_now_ms() + 20));
     assert_int_equal(vxc_local_client_reply(talk, number)->code, VXC_ETIMEOUT);
-    while (vxc_local_client_wait(talk, 0) == 0) {
+    while (!vxc_local_client_wait(talk, 0)) {
         drive(p.node);
     }
     assert_int_equal(vxc_local_client_reply(talk, number)->code, 0);
@@ -74,7 +74,7 @@ static void questions_have_a_bound(void **state)
     }
     assert_int_equal(ask_status(talk), -1);
     assert_int_equal(vxc_local_client_hello(talk, vxc_text(""), vxc_text("")), -1);
-    assert_int_not_equal(vxc_local_client_wait(talk, UINT64_MAX), 0);
+    assert_true(vxc_local_client_wait(talk, UINT64_MAX));
     assert_int_equal(vxc_local_client_reply(talk, VXC_LOCAL_CLIENT_REQUESTS_MAX - 1)->code, 0);
     assert_int_not_equal(vxc_local_client_reply(talk, -1)->code, 0);
     vxc_local_client_close(talk);
