@@ -3,6 +3,9 @@
 #ifndef VXC_BASE_CHECK_H
 #define VXC_BASE_CHECK_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 /* Marks a large local that is filled before it is read, in a place so hot that the zeroing of all
  * locals (-ftrivial-auto-var-init) would show in a profile. */
 #if defined(__has_attribute)
@@ -26,6 +29,23 @@
 #ifndef VXC_INVARIANTS
 #define VXC_INVARIANTS 0
 #endif
+
+enum {
+    VXC_SCAN_PERIOD_MIN = 16, /* steps; even a scan of few items costs more than the other checks */
+    VXC_SCAN_ITEMS_PER_STEP = 2, /* on average, which is a few percent of a simulated turn */
+    VXC_SCAN_ITEMS_MAX = 32768,  /* a longer scan under a sanitizer would delay heartbeats */
+};
+
+/* Whether an invariant function scans a structure of so many items at this step. Larger ones are
+ * scanned less often, so that the cost per step is constant. Tests pass step 0 to force a scan. */
+static inline bool vxc_scan_is_due(uint64_t step, uint64_t items)
+{
+    /* A power of two, so that a scan is not missed because the size changes. */
+    const uint64_t steps = (items / VXC_SCAN_ITEMS_PER_STEP) | (VXC_SCAN_PERIOD_MIN - 1);
+    const uint64_t mask = UINT64_MAX >> __builtin_clzll(steps);
+
+    return step == 0 || ((step & mask) == 0 && items <= VXC_SCAN_ITEMS_MAX);
+}
 
 /* Prints the expression, its place and a stack trace to stderr, then aborts. */
 _Noreturn void vxc_check_failed(const char *condition, const char *file, int line,

@@ -352,6 +352,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     uint64_t timeout_ms;
 
     vxc_check(!replica->applying);
+    replica->turns_total++;
     stop_on_damage(replica);
     vxc_replica_count_time(replica);
     if (vxc_log_durable_index(log) < vxc_log_last_index(log)) {

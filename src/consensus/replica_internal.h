@@ -17,6 +17,7 @@
  *   replica_epoch.c    messages of other epochs
  *   replica_sites.c    sites in entries that are not applied yet
  *   replica_switchover.c, replica_failover.c, replica_promise.c   changes of the active site
+ *   replica_invariant.c  what holds between calls
  *   replica_adopt.c    a failover copies a more recent log
  */
 #ifndef VXC_CONSENSUS_REPLICA_INTERNAL_H
@@ -307,7 +308,7 @@ struct vxc_replica {
     uint64_t checkpoint_ms;   /* when the primary proposes the next */
     uint64_t checkpoint_seen; /* what was applied when it proposed the last */
 
-    uint64_t entries_total, commands_total;
+    uint64_t turns_total, entries_total, commands_total;
     struct vxc_latency applies; /* of a turn each */
 };
 

@@ -10,6 +10,7 @@ vxc_layer(fsm
         sessions/feed.c sessions/feed_lists.c sessions/format1_registration.c sessions/format1_resync.c
         sessions/history.c sessions/node_list.c sessions/node_registry.c sessions/registration.c
         sessions/registration_resync.c sessions/registration_upgrade.c sessions/session.c
+        sessions/session_invariant.c
         sessions/session_owned.c sessions/session_query.c sessions/session_reply.c sessions/session_row.c
         sessions/session_access.c sessions/topic.c sessions/watch.c sessions/watch_notify.c sessions/watch_replay.c
     LINK vxc_state vxc_log vxc_base PkgConfig::XXHASH)

@@ -175,6 +175,10 @@ int vxc_fsm_session(struct vxc_fsm *fsm, uint64_t session, struct vxc_session_vi
 /* Calls `each` for every live session, by id. */
 void vxc_fsm_each_session(struct vxc_fsm *fsm,
                           void (*each)(void *data, const struct vxc_session_view *), void *data);
+/* Aborts unless the sessions are consistent with each other and with their locks, waiters and
+ * watches. Not while an entry is being applied, unless it is paused. `step` is for
+ * vxc_scan_is_due(). */
+void vxc_sessions_invariant(const struct vxc_fsm *fsm, uint64_t step);
 /* The name of a namespace, borrowed until the next apply. False: there is none with this id. */
 bool vxc_fsm_namespace_name(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice *name);
 /* The legacy session of a node id in a namespace, 0 when there is none. */

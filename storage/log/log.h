@@ -191,4 +191,7 @@ bool vxc_log_base_was_repaired(const struct vxc_log *log);
 /* About how many bytes the entries behind index take. */
 uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index);
 
+/* Aborts unless a writable log is consistent. `step` is for vxc_scan_is_due(). */
+void vxc_log_invariant(const struct vxc_log *log, uint64_t step);
+
 #endif

@@ -8,6 +8,7 @@
  *   log_spare.c    the next segment: a new file or a recycled one
  *   log_read.c     entries back from disk
  *   log_prefetch.c the same in the background
+ *   log_invariant.c what holds between calls
  *
  * A unit's life: OPEN (entries are added) → ISSUED (placed, header written, in flight) → durable
  * (its sequence ≤ durable_sequence) → gone (all its entries released). Units live in one ring in

@@ -1,6 +1,7 @@
 #include "storage/state/table_internal.h"
 
 #include "base/memory.h"
+#include "base/planted.h"
 
 enum {
     MISS_WORK = 4,               /* units of work for a read from LMDB */
@@ -311,7 +312,7 @@ static void uncount(struct vxc_table *table, struct vxc_row *row)
 {
     if (row->epoch == 0) {
         table->clean_rows--;
-        table->clean_bytes -= vxc_row_bytes(row);
+        table->clean_bytes -= VXC_PLANTED(invariant_cache_bytes_leak) ? 0 : vxc_row_bytes(row);
     } else if (row->epoch == table->dirty->epoch) {
         table->dirty->bytes -= vxc_row_bytes(row);
     } else {

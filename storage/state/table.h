@@ -104,4 +104,17 @@ struct vxc_table_stats {
 };
 void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stats);
 
+/* ---- invariants (table_invariant.c): these change nothing and never read the store ---- */
+
+/* Aborts unless the table is consistent. No scan may be open. `step` is for vxc_scan_is_due(). */
+void vxc_table_invariant(const struct vxc_table *table, uint64_t step);
+
+/* Like get, but returns VXC_EUNKNOWN for a row that is not in memory. */
+int vxc_table_peek(const struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
+                   struct vxc_slice *body);
+/* Visits the keys of all dirty and frozen rows, including deleted ones. */
+void vxc_table_each_change(const struct vxc_table *table, const void *data,
+                           void (*visit)(const void *data, enum vxc_database db,
+                                         struct vxc_slice key));
+
 #endif

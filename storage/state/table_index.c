@@ -16,7 +16,7 @@
 #include <xxhash.h>
 
 enum {
-    SLOTS = 7,
+    SLOTS = VXC_INDEX_SLOTS,
     CACHE_LINE_SIZE = 64, /* bytes */
     SHARD_BITS = 12,
     FULL_PERCENT = 82,   /* of the slots: the shard grows */
@@ -26,12 +26,6 @@ enum {
 };
 
 static_assert(VXC_INDEX_SHARDS == 1 << SHARD_BITS, "the low bits of a hash select the shard");
-
-struct vxc_index_bucket {
-    uint8_t tags[SLOTS]; /* 0 = the slot is free */
-    uint8_t passed;      /* rows that found it full and are in a later one; stays at UINT8_MAX */
-    struct vxc_row *rows[SLOTS];
-};
 
 static_assert(sizeof(struct vxc_index_bucket) <= CACHE_LINE_SIZE, "a lookup reads one line");
 

@@ -73,6 +73,14 @@ uint64_t vxc_row_bytes(struct vxc_row *row);
 
 enum { VXC_INDEX_SHARDS = 4096 }; /* with 100 million rows, resizing one takes about 1 ms */
 
+enum { VXC_INDEX_SLOTS = 7 }; /* rows per bucket */
+
+struct vxc_index_bucket {
+    uint8_t tags[VXC_INDEX_SLOTS]; /* 0 = the slot is free */
+    uint8_t passed; /* rows that found it full and are in a later one; stays at UINT8_MAX */
+    struct vxc_row *rows[VXC_INDEX_SLOTS];
+};
+
 struct vxc_index_shard {
     struct vxc_index_bucket *buckets;
     uint32_t bucket_count;

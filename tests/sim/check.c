@@ -43,6 +43,25 @@ struct check *check_create(struct world *world)
     return check;
 }
 
+/* Other planted bugs must be found from the outside, to prove that those checks work. */
+static bool has_other_planted_bug(void)
+{
+    static const char *bug;
+
+    if (bug == NULL) {
+        bug = getenv("VXC_PLANTED");
+        bug = bug == NULL || strstr(bug, "invariant_") == bug ? "" : bug;
+    }
+    return bug[0] != '\0';
+}
+
+void check_invariants(const struct node *node)
+{
+    if (node->replica != NULL && !has_other_planted_bug()) {
+        vxc_replica_invariant(node->replica);
+    }
+}
+
 void check_elected(struct world *world, uint64_t term, uint64_t id)
 {
     struct check *check = world->check;

@@ -8,6 +8,9 @@
 
 struct check *check_create(struct world *world);
 
+/* The product's own invariant functions, after every call into a node. */
+void check_invariants(const struct node *node);
+
 /* Election safety. */
 void check_elected(struct world *world, uint64_t term, uint64_t id);
 

@@ -1,5 +1,4 @@
-/* Inside the sessions: what session.c, session_row.c, session_owned.c and session_query.c share.
- * Nobody else includes this. */
+/* Inside the sessions: what session*.c share. Nobody else includes this. */
 #ifndef VXC_FSM_SESSIONS_SESSION_INTERNAL_H
 #define VXC_FSM_SESSIONS_SESSION_INTERNAL_H
 
@@ -65,6 +64,9 @@ void vxc_session_attach(struct vxc_fsm *fsm, struct vxc_session *session);
 /* ---- rows (session_row.c) ---- */
 
 void vxc_session_row_key(struct vxc_row_key *key, uint8_t kind, uint64_t id);
+/* The 'o' row of what has the row key `key` (session_owned.c). */
+void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_owned_kind kind,
+                           struct vxc_slice key);
 void vxc_session_lease_dirty(struct vxc_fsm *fsm, struct vxc_session *session);
 void vxc_session_replies_dirty(struct vxc_fsm *fsm, struct vxc_session *session);
 /* Fills fsm->sessions from the rows. VXC_ECORRUPT. */

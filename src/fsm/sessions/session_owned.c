@@ -6,8 +6,8 @@
 
 enum { OWNED_BATCH_SIZE = 16 * 1024 }; /* bytes of keys that a cursor copies per scan */
 
-static void owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_owned_kind kind,
-                      struct vxc_slice key)
+void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_owned_kind kind,
+                           struct vxc_slice key)
 {
     vxc_check(key.size <= VXC_OWNED_KEY_SIZE_MAX);
     vxc_session_row_key(row, 'o', session);
@@ -57,7 +57,7 @@ void vxc_session_own(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
 
     vxc_check(session != NULL);
     vxc_check(!session->ending);
-    owned_key(&row, id, kind, key);
+    vxc_session_owned_key(&row, id, kind, key);
     vxc_table_put(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row), vxc_slice(NULL, 0),
                   vxc_slice(NULL, 0));
     count_owned(fsm, session, kind, 1);
@@ -71,7 +71,7 @@ void vxc_session_disown(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind ki
 
     vxc_check(session != NULL);
     vxc_check(session->owned[kind] > 0);
-    owned_key(&row, id, kind, key);
+    vxc_session_owned_key(&row, id, kind, key);
     vxc_table_del(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row));
     count_owned(fsm, session, kind, (uint64_t)-1);
 }
@@ -82,7 +82,7 @@ bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind
     struct vxc_row_key row;
     struct vxc_slice body;
 
-    owned_key(&row, id, kind, key);
+    vxc_session_owned_key(&row, id, kind, key);
     return vxc_table_get(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row), &body) == 0;
 }
 
@@ -133,7 +133,7 @@ void vxc_session_set_node(struct vxc_fsm *fsm, struct vxc_session *session, uint
 void vxc_owned_open(struct vxc_owned_cursor *cursor, uint64_t session, enum vxc_owned_kind kind,
                     struct vxc_slice prefix)
 {
-    owned_key(&cursor->prefix, session, kind, prefix);
+    vxc_session_owned_key(&cursor->prefix, session, kind, prefix);
     cursor->last.size = 0;
     vxc_buffer_clear(&cursor->keys);
     cursor->offset = 0;

@@ -7,9 +7,7 @@
 #include "fsm/memory.h"
 
 enum {
-    SLOT_SIZE = 128,      /* two cache lines */
-    SLOT_SMALL_SIZE = 72, /* bytes of value and cursor kept inside */
-    SLOT_WEIGHT = 48,     /* bytes each result counts beside its value and cursor */
+    SLOT_SIZE = 128, /* two cache lines */
     SLOTS_FIRST = 8,
     SLOTS_KEPT = 64, /* a ring this small is not given back */
     WINDOW_HEAD_SIZE = 8 + 8 + 4,
@@ -21,23 +19,6 @@ enum {
     SLOT_VALUE = 2, /* value.data was not NULL */
     SLOT_NEXT = 4,
     SLOT_BLOCK = 8, /* value and cursor are in a block of their own */
-};
-
-struct vxc_reply_slot {
-    uint64_t sequence;
-    uint64_t index;
-    uint64_t token;
-    int64_t number;
-    const char *text;
-    int32_t code;
-    uint32_t value_size;
-    uint32_t next_size;
-    uint16_t op; /* of the command that this answers */
-    uint8_t flags;
-    union {
-        uint8_t small[SLOT_SMALL_SIZE]; /* value, then cursor */
-        uint8_t *block;
-    } data;
 };
 
 static_assert(sizeof(struct vxc_reply_slot) <= SLOT_SIZE + 8, "a slot stays small");
@@ -53,7 +34,7 @@ static struct vxc_reply_slot *slot_at(const struct vxc_reply_window *window, uin
 
 static uint64_t slot_weight(const struct vxc_reply_slot *slot)
 {
-    return (uint64_t)SLOT_WEIGHT + slot->value_size + slot->next_size;
+    return (uint64_t)VXC_REPLY_WEIGHT + slot->value_size + slot->next_size;
 }
 
 static void slot_write(struct vxc_reply_slot *slot, uint64_t sequence,
@@ -74,7 +55,7 @@ static void slot_write(struct vxc_reply_slot *slot, uint64_t sequence,
     slot->flags =
         (uint8_t)((result->found ? SLOT_FOUND : 0) | (result->value.data != NULL ? SLOT_VALUE : 0) |
                   (result->next.data != NULL ? SLOT_NEXT : 0));
-    if (size > SLOT_SMALL_SIZE) {
+    if (size > VXC_REPLY_SMALL_SIZE) {
         at = vxc_must_calloc(1, size);
         slot->data.block = at;
         slot->flags |= SLOT_BLOCK;

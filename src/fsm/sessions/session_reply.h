@@ -20,7 +20,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct vxc_reply_slot;
+enum {
+    VXC_REPLY_SMALL_SIZE = 72, /* bytes of value and cursor kept inside a slot */
+    VXC_REPLY_WEIGHT = 48,     /* bytes each result counts beside its value and cursor */
+};
+
+struct vxc_reply_slot {
+    uint64_t sequence;
+    uint64_t index;
+    uint64_t token;
+    int64_t number;
+    const char *text;
+    int32_t code;
+    uint32_t value_size;
+    uint32_t next_size;
+    uint16_t op; /* of the command that this answers */
+    uint8_t flags;
+    union {
+        uint8_t small[VXC_REPLY_SMALL_SIZE]; /* value, then cursor */
+        uint8_t *block;
+    } data;
+};
 
 /* Zero-initialise; free with vxc_reply_window_deinit(). */
 struct vxc_reply_window {

@@ -2,6 +2,7 @@
 #include "world.h"
 
 #include "base/budget.h"
+#include "base/check.h"
 #include "base/limits.h"
 
 #include <glob.h>
@@ -428,6 +429,9 @@ void world_turn(struct world *world, uint64_t ms)
     struct pollfd ready[] = {{.fd = vxc_log_fd(world->log), .events = POLLIN},
                              {.fd = vxc_store_fd(world->store), .events = POLLIN}};
 
+    if (VXC_INVARIANTS) {
+        vxc_replica_invariant(world->replica);
+    }
     if (world->options.lockstep) {
         vxc_log_sync(world->log);
         vxc_replica_on_log(world->replica);

@@ -1,5 +1,7 @@
 #include "fixture.h"
 
+#include "base/check.h"
+
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -175,6 +177,8 @@ void fixture_reopen(struct fixture *f)
     open_state(f);
 }
 
+enum { SCANNED_ENTRIES = 100 }; /* each is followed by a full scan, and later ones only at times */
+
 static void apply(struct fixture *f, uint32_t count)
 {
     struct vxc_error err = {0};
@@ -183,6 +187,9 @@ static void apply(struct fixture *f, uint32_t count)
     if (vxc_fsm_apply(f->fsm, f->index++, f->term != 0 ? f->term : 1, vxc_buffer_slice(&f->entry),
                       false, 0, NULL, NULL, &err) != 0) {
         fail_msg("%s", err.text);
+    }
+    if (VXC_INVARIANTS) {
+        vxc_sessions_invariant(f->fsm, f->index < SCANNED_ENTRIES ? 0 : f->index);
     }
 }
 

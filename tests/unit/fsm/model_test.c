@@ -193,8 +193,10 @@ static void node_apply(struct node *node, uint64_t index, struct vxc_slice entry
     }
     while (vxc_fsm_is_paused(node->fsm)) {
         vxc_table_end_turn(node->table);
+        vxc_sessions_invariant(node->fsm, index);
         assert_int_equal(vxc_fsm_continue(node->fsm, &err), 0);
     }
+    vxc_sessions_invariant(node->fsm, index);
 }
 
 /* ---- the world ---- */

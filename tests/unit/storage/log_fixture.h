@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/limits.h"
 #include "storage/log/log.h"
 
@@ -174,6 +175,9 @@ static inline void entry_append(struct vxc_log *log, uint64_t term, size_t size)
     rv = vxc_log_append(log, index, term, VXC_LOG_COMMAND, vxc_slice(bytes, size));
     free(bytes);
     assert_int_equal(rv, 0);
+    if (VXC_INVARIANTS) {
+        vxc_log_invariant(log, 0);
+    }
 }
 
 /* True when entry `index` is there with the payload that its index, term and size call for. */

@@ -9,6 +9,7 @@ enum { SEEDS = 20, STEPS = 3000 }; /* sanitizers take their time */
 #else
 enum { SEEDS = 60, STEPS = 3000 };
 #endif
+enum { SCAN_STEPS = 200 };
 
 static void check_get(struct driver *d)
 {
@@ -206,16 +207,6 @@ static void reopen(struct driver *d)
     assert_int_equal(vxc_store_digest(d->store), model_digest(&d->committed));
 }
 
-static void check_accounts(struct driver *d)
-{
-    struct vxc_table_stats stats;
-
-    vxc_table_stats(d->table, &stats);
-    assert_true(stats.dirty_rows != 0 || stats.dirty_bytes == 0);
-    assert_true(stats.clean_rows != 0 || stats.clean_bytes == 0);
-    assert_int_equal(vxc_table_error(d->table, NULL), 0);
-}
-
 static void step(struct driver *d)
 {
     size_t dice = random_below(&d->random, 1000);
@@ -237,7 +228,7 @@ static void step(struct driver *d)
         driver_thaw(d);
     } else if (dice < 998) {
         vxc_table_end_turn(d->table);
-        check_accounts(d);
+        assert_int_equal(vxc_table_error(d->table, NULL), 0);
     } else {
         reopen(d);
     }
@@ -254,6 +245,7 @@ static void run_model(uint64_t first_seed, bool synchronous)
         driver_init(&d, seed, synchronous);
         for (size_t i = 0; i < STEPS; i++) {
             step(&d);
+            vxc_table_invariant(d.table, i % SCAN_STEPS);
         }
         driver_flush(&d);
         driver_deinit(&d);
