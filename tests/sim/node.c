@@ -120,6 +120,7 @@ bool node_run(struct node *node, void (*work)(struct node *node, void *data), vo
     }
     node_current = node;
     work(node, data);
+    check_invariants(node);
     node_current = NULL;
     return true;
 }
