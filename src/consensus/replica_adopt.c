@@ -99,10 +99,7 @@ static int raise_term(struct vxc_replica *replica, uint64_t term)
     if (term <= replica->vote.term) {
         return 0;
     }
-    if (vxc_term_epoch(term) > vxc_term_epoch(replica->vote.term)) {
-        replica->lag.bound.known = false; /* it was confirmed by a primary of the older epoch */
-        replica->lag.count = 0;
-    }
+    vxc_replica_discard_older_lag(replica, term);
     replica->failover.adoption.raised_term = term;
     return vxc_replica_store_vote(replica, term, 0);
 }

@@ -177,12 +177,7 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
     if (!from_primary) {
         return 0;
     }
-    if (vxc_term_epoch(m->term) > vxc_term_epoch(replica->lag.term) &&
-        !VXC_PLANTED(lag_across_epochs)) {
-        /* The old primary may have confirmed the lag after the new one acknowledged writes. */
-        replica->lag.bound.known = false;
-        replica->lag.count = 0;
-    }
+    vxc_replica_discard_older_lag(replica, m->term);
     replica->failover.has_heard_primary = true;
     replica->failover.primary_heard_ms = vxc_replica_now_ms(replica);
     if (!replica->diverged && diverges(replica, m) && !VXC_PLANTED(sites_diverged_state_kept)) {

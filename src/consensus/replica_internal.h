@@ -341,6 +341,8 @@ void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *pe
                         const struct vxc_peer_lag *request);
 void vxc_replica_on_lag_result(struct vxc_replica *replica,
                                const struct vxc_peer_lag_result *result);
+/* `term` has had a primary: a lag that was measured in an older epoch becomes unknown. */
+void vxc_replica_discard_older_lag(struct vxc_replica *replica, uint64_t term);
 /* A quorum has confirmed this round of reads. */
 void vxc_replica_confirm_lags(struct vxc_replica *replica, uint64_t round);
 uint64_t vxc_replica_member_lag_ms(const struct vxc_replica *replica, uint64_t id);

@@ -122,6 +122,16 @@ void vxc_replica_on_lag_result(struct vxc_replica *replica,
     lag->results[lag->count++] = *result;
 }
 
+/* The old primary may have confirmed the lag after the new one acknowledged writes. */
+void vxc_replica_discard_older_lag(struct vxc_replica *replica, uint64_t term)
+{
+    if (vxc_term_epoch(term) > vxc_term_epoch(replica->lag.term) &&
+        !VXC_PLANTED(lag_across_epochs)) {
+        replica->lag.bound.known = false;
+        replica->lag.count = 0;
+    }
+}
+
 /* An index of one epoch says nothing about a state of another. */
 static bool is_applied(const struct vxc_replica *replica, const struct vxc_peer_lag_result *result)
 {
