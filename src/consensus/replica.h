@@ -211,6 +211,9 @@ struct vxc_replica_member {
 /* Fills at most VXC_CONFIGURATION_MEMBERS_MAX and returns how many. */
 uint32_t vxc_replica_members(const struct vxc_replica *replica, struct vxc_replica_member *members);
 
+/* The index of the last configuration entry that is applied. */
+uint64_t vxc_replica_configuration_index(const struct vxc_replica *replica);
+
 /* Changes of the membership, one at a time: on_result comes for the proposal once the new
  * configuration is committed (result->index its entry). Each refuses with a text that says what to
  * do: VXC_ENOTPRIMARY, VXC_EBUSY (another change is under way), VXC_EINVAL (the cluster would lose

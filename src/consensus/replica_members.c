@@ -51,6 +51,11 @@ static uint64_t lag_ms(void *data, uint64_t id)
 
 /* ---- changes ---- */
 
+uint64_t vxc_replica_configuration_index(const struct vxc_replica *replica)
+{
+    return replica->freeze.configuration_index;
+}
+
 bool vxc_replica_is_changing_members(const struct vxc_replica *replica)
 {
     return replica->change.roll_call != 0 || replica->change.index != 0 ||

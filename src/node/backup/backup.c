@@ -40,7 +40,7 @@ struct vxc_backups {
     struct vxc_backup_policy policy;
     struct vxc_backup_report report;
     pthread_t worker;
-    struct vxc_backup_membership noticed; /* by the driver */
+    uint64_t configuration_index; /* the last that the driver has seen applied */
     /* the worker's: */
     char target[PATH_MAX]; /* where `path` last led */
     struct vxc_backup_dir folder;
@@ -363,17 +363,13 @@ int vxc_backups_start(struct vxc_node *node, struct vxc_error *err)
     return await_first_look(b, err);
 }
 
+/* A failover also ends with a configuration entry. */
 void vxc_backups_turn(struct vxc_backups *b)
 {
-    struct vxc_backup_membership now;
+    const struct vxc_replica *replica = b != NULL ? b->link.node->replica : NULL;
 
-    if (b == NULL) {
-        return;
-    }
-    now = b->noticed;
-    vxc_backup_membership_gather(&now, b->link.node);
-    if (!vxc_backup_membership_equals(&now, &b->noticed)) {
-        b->noticed = now;
+    if (replica != NULL && b->configuration_index != vxc_replica_configuration_index(replica)) {
+        b->configuration_index = vxc_replica_configuration_index(replica);
         vxc_backup_link_signal_change(&b->link);
     }
 }
