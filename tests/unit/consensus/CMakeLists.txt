@@ -19,7 +19,8 @@ vxc_test(consensus remote SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wra
 vxc_test(consensus resend SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_memory_bytes -Wl,--wrap=vxc_store_space
     -Wl,--wrap=vxc_replica_receive)
-vxc_test(consensus sites SOURCES cluster.c unwritable.c world.c LINK vxc_consensus ${UNWRITABLE}
+vxc_test(consensus switchover SOURCES cluster.c sites.c unwritable.c world.c LINK vxc_consensus ${UNWRITABLE})
+vxc_test(consensus failover SOURCES cluster.c sites.c unwritable.c world.c LINK vxc_consensus ${UNWRITABLE}
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_replica_store_vote)
 vxc_test(consensus space LINK vxc_consensus)
 vxc_test(consensus stamp LINK vxc_consensus)

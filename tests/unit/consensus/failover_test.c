@@ -1,5 +1,5 @@
-/* Lag, switchover and failover at chosen moments; the simulator explores the rest. */
-#include "cluster.h"
+/* Failovers at chosen moments; the simulator explores the rest. */
+#include "sites.h"
 #include "unwritable.h"
 
 #include <setjmp.h>
@@ -8,8 +8,6 @@
 #include <string.h>
 
 #include <cmocka.h>
-
-enum { TURN_MS = 5, SECOND = 1000 / TURN_MS };
 
 /* This log has no space for a configuration entry. The program is linked with --wrap. */
 static const struct vxc_log *full_log;
@@ -43,67 +41,6 @@ int __wrap_vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for)
                : __real_vxc_replica_store_vote(data, term, voted_for);
 }
 
-static void commit(struct cluster *c, struct vxc_command command)
-{
-    struct write write = {.proposal = {.data = &write}};
-
-    assert_int_equal(vxc_replica_propose(c->worlds[primary(c)].replica, &command, &write.proposal),
-                     0);
-    wait_for(c, &write, 0);
-}
-
-/* One letter per node. Node 1 is the only voter. */
-static void create(struct cluster *c, const char *sites)
-{
-    cluster_create_of(c, 1);
-    commit(c, (struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_SITES});
-    for (size_t i = 0; sites[i] != '\0'; i++) {
-        const uint64_t id = i == 0 ? 1 : join_node(c);
-        struct write write = {.proposal = {.data = &write}};
-
-        world_stop(&c->worlds[id]);
-        c->worlds[id].options.sites = true;
-        start_node(c, id);
-        if (id != 1) {
-            assert_int_equal(
-                vxc_replica_add_standby(c->worlds[1].replica, id, &write.proposal, NULL), 0);
-            wait_for(c, &write, 0);
-        }
-        commit(c, (struct vxc_command){
-                      .op = VXC_OP_SITE_SET, .a = (int64_t)id, .name = vxc_slice(&sites[i], 1)});
-    }
-    settle(c); /* catching up takes more turns on a busy machine */
-    turns(c, SECOND);
-}
-
-static struct vxc_replica_status status_of(struct cluster *c, uint64_t id)
-{
-    struct vxc_replica_status status;
-
-    vxc_replica_status(c->worlds[id].replica, &status);
-    return status;
-}
-
-static int take_step(struct cluster *c, const char *site, struct vxc_switchover_step *step)
-{
-    return vxc_replica_switchover(c->worlds[primary(c)].replica, site, NULL, step, NULL);
-}
-
-static void switch_over(struct cluster *c, const char *site)
-{
-    struct vxc_switchover_step step;
-
-    for (int i = 0; i < TURNS_MAX; i++) {
-        const int rv = take_step(c, site, &step);
-
-        if (rv == 0 && step.kind == VXC_SWITCHOVER_DONE) {
-            return;
-        }
-        cluster_turn(c);
-    }
-    fail_msg("the switchover to %s does not complete", site);
-}
-
 static int await_failover(struct cluster *c, uint64_t id, uint64_t before)
 {
     for (int i = 0; i < TURNS_MAX && c->worlds[id].failovers == before; i++) {
@@ -126,85 +63,6 @@ static void never_finish_install(void *data, uint64_t peer, const struct vxc_log
     (void)data;
     (void)peer;
     (void)base;
-}
-
-static void the_lag_grows_without_contact_even_when_idle(void **state)
-{
-    struct cluster c;
-
-    (void)state;
-    create(&c, "ab");
-    assert_in_range(vxc_replica_lag_ms(c.worlds[2].replica), 1, 100);
-    isolate(&c, 2, true);
-    turns(&c, 3 * SECOND);
-    assert_in_range(vxc_replica_lag_ms(c.worlds[2].replica), 3000, 3100);
-    crash(&c, 2);
-    start_node(&c, 2);
-    assert_int_equal(vxc_replica_lag_ms(c.worlds[2].replica), UINT64_MAX);
-    cluster_destroy(&c);
-}
-
-static void guard_g10_keeps_sending_to_a_standby_that_is_briefly_silent(void **state)
-{
-    struct cluster c;
-
-    (void)state;
-    create(&c, "abb");
-    crash(&c, 3); /* its heartbeats make the engine look at every member */
-    turns(&c, 2 * SECOND);
-    put(&c, 1, "k", "v");
-    settle(&c);
-    c.cut[2][1] = true;
-    for (const uint64_t end_ns = c.worlds[1].now_ns + 350000000; c.worlds[1].now_ns < end_ns;) {
-        put(&c, 1, "k", "v");
-        assert_int_equal(status_of(&c, 2).last_index, status_of(&c, 1).last_index);
-    }
-    cluster_destroy(&c);
-}
-
-static void a_switchover_is_refused_before_it_changes_anything(void **state)
-{
-    struct vxc_switchover_step step;
-    struct cluster c;
-    uint64_t last_index;
-
-    (void)state;
-    create(&c, "abb");
-    isolate(&c, 3, true);
-    turns(&c, SECOND);
-    last_index = status_of(&c, 1).last_index;
-    assert_int_equal(take_step(&c, "c", &step), VXC_ENOTFOUND);
-    assert_int_equal(take_step(&c, "b", &step), VXC_ELIMIT);
-    assert_int_equal(status_of(&c, 1).last_index, last_index);
-    cluster_destroy(&c);
-}
-
-/* If only the demoted node had the last configuration, neither node could be elected. */
-static void the_last_voter_survives_a_crash_in_the_last_step(void **state)
-{
-    struct vxc_switchover_step step = {.remaining = 1};
-    struct cluster c;
-
-    (void)state;
-    create(&c, "ab");
-    do {
-        unwritable_log = NULL;
-        cluster_turn(&c);
-        (void)primary(&c);
-        unwritable_log = c.worlds[2].log;
-    } while (take_step(&c, "b", &step) != 0 || step.remaining > 0);
-    turns(&c, SECOND / 5);
-    unwritable_log = NULL;
-    assert_true(status_of(&c, 2).durable_index < status_of(&c, 2).last_index);
-    assert_true(status_of(&c, 1).last_index < status_of(&c, 2).last_index);
-    crash(&c, 2);
-    start_node(&c, 2);
-    switch_over(&c, "b");
-    assert_int_equal(primary(&c), 2);
-    put(&c, 2, "k", "v");
-    switch_over(&c, "a");
-    has(&c, 1, "k", "v");
-    cluster_destroy(&c);
 }
 
 static void the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch(void **state)
@@ -869,10 +727,6 @@ static void a_member_that_missed_a_switchover_can_fail_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_lag_grows_without_contact_even_when_idle),
-        cmocka_unit_test(guard_g10_keeps_sending_to_a_standby_that_is_briefly_silent),
-        cmocka_unit_test(a_switchover_is_refused_before_it_changes_anything),
-        cmocka_unit_test(the_last_voter_survives_a_crash_in_the_last_step),
         cmocka_unit_test(the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch),
         cmocka_unit_test(a_newer_log_in_another_site_is_adopted),
         cmocka_unit_test(the_log_of_a_reachable_old_voter_is_adopted),
