@@ -139,13 +139,6 @@ int vxc_image_write_aside(struct vxc_store *store, struct vxc_aside *aside,
                           const struct vxc_image_progress *progress, struct vxc_image_info *info,
                           struct vxc_error *err);
 
-/* The same of a state folder (DATA/state), of a stopped or a running node, after checking it:
- * VXC_ENOTFOUND, VXC_ECORRUPT as of vxc_verify_state(). What only the log holds is not in it. */
-int vxc_image_write_folder(const char *state_path, const char *path,
-                           const struct vxc_image_write_options *options,
-                           const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                           struct vxc_error *err);
-
 /* ---- looking ---- */
 
 /* Reads all of the file and checks every checksum, sizes and the end. VXC_ENOTFOUND for no file. */

@@ -8,7 +8,6 @@
 #include "storage/image/aside.h"
 #include "storage/image/image_read.h"
 #include "storage/image/image_source.h"
-#include "storage/state/verify.h"
 
 #include <stdatomic.h>
 #include <string.h>
@@ -209,23 +208,5 @@ int vxc_image_write(struct vxc_store *store, const char *path,
     rv = rv != 0 ? rv : vxc_image_write_aside(store, &aside, options, progress, info, err);
     rv = rv != 0 ? rv : vxc_aside_publish(&aside, err);
     vxc_aside_close(&aside);
-    return rv;
-}
-
-int vxc_image_write_folder(const char *state_path, const char *path,
-                           const struct vxc_image_write_options *options,
-                           const struct vxc_image_progress *progress, struct vxc_image_info *info,
-                           struct vxc_error *err)
-{
-    const struct vxc_store_options read_only = {.read_only = true};
-    struct vxc_verify_report report;
-    struct vxc_store *store;
-    int rv = vxc_verify_state(state_path, &report, err);
-
-    rv = rv != 0 ? rv : vxc_store_open(state_path, &read_only, &store, err);
-    if (rv == 0) {
-        rv = vxc_image_write(store, path, options, progress, info, err);
-        vxc_store_close(store);
-    }
     return rv;
 }

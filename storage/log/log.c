@@ -498,11 +498,8 @@ uint64_t vxc_log_memory_bytes(const struct vxc_log *log)
 
 void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
 {
-    const uint64_t now_us = vxc_clock_now_us();
-
     *stats = log->stats;
-    stats->flush_us_waiting = log_waiting_us(log, now_us);
-    stats->flush_us_recent = log_recent_us(log, now_us);
+    stats->flush_us_recent = log_recent_us(log, vxc_clock_now_us());
     stats->segments = log->segment_count;
     stats->segment_size = log->segment_size;
     for (size_t i = 0; i < log->segment_count; i++) {

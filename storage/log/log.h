@@ -168,14 +168,10 @@ struct vxc_log_stats {
     uint64_t segments;
     uint64_t segment_size;   /* bytes of a new one */
     uint64_t units_total;    /* issued since open */
-    uint64_t bytes_total;    /* issued since open */
     uint64_t recycled_total; /* segments, since open */
     uint64_t flush_us_last;  /* issue → durable of the last unit */
     uint64_t flush_us_max;
-    uint64_t flush_us_recent; /* the longest of the last VXC_LOG_RECENT_MS; what waits counts */
-    uint64_t
-        flush_us_waiting; /* for so long the disk has made nothing durable of what waits for it;
-                                * 0 = nothing waits, or it waits for space */
+    uint64_t flush_us_recent;     /* the longest of the last VXC_LOG_RECENT_MS; what waits counts */
     struct vxc_latency flushes;   /* issue → durable, of all units */
     const char *io;               /* "io_uring" or "thread" */
     uint64_t recovered_cut_bytes; /* torn tail cut by open */

@@ -237,8 +237,6 @@ void log_spare_close(struct vxc_log *log);
 void log_spare_deinit(struct vxc_log *log); /* also removes the dropped segments */
 
 /* ---- log_write.c ---- */
-/* For how long the disk has made nothing durable of what waits for it; 0 = nothing waits for it. */
-uint64_t log_waiting_us(const struct vxc_log *log, uint64_t now_us);
 /* The longest flush of the last VXC_LOG_RECENT_MS, what waits included. */
 uint64_t log_recent_us(const struct vxc_log *log, uint64_t now_us);
 /* Blocks until no write and no job is under way, whatever became of them. */

@@ -36,7 +36,8 @@ static void note_flush(struct vxc_log *log, uint64_t now_us, uint64_t took_us)
     }
 }
 
-uint64_t log_waiting_us(const struct vxc_log *log, uint64_t now_us)
+/* For how long the disk has made nothing durable of what waits for it; 0 = nothing waits for it. */
+static uint64_t waiting_us(const struct vxc_log *log, uint64_t now_us)
 {
     return log->units_durable == log->units_flushed || log_segment_no_space(log) ||
                    now_us < log->moved_us
@@ -48,7 +49,7 @@ uint64_t log_recent_us(const struct vxc_log *log, uint64_t now_us)
 {
     const uint64_t half_us = VXC_LOG_RECENT_MS * 1000ull / 2;
     const uint64_t age_us = now_us - log->recent.began_us;
-    uint64_t longest_us = log_waiting_us(log, now_us);
+    uint64_t longest_us = waiting_us(log, now_us);
 
     if (age_us < 2 * half_us && log->recent.longest_us > longest_us) {
         longest_us = log->recent.longest_us;
@@ -200,7 +201,6 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
     }
     segment->offset += size;
     log->stats.units_total++;
-    log->stats.bytes_total += size;
     log->device->submit(log->device, &unit->write);
     return true;
 }

@@ -106,17 +106,12 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
                           struct vxc_slice *body, struct vxc_error *err);
 void vxc_store_cursor_close(struct vxc_store_cursor *cursor);
 
-/* Starts a commit of `count` changes in any order, one per row (the array and all it points to stay
- * untouched until collected). At most one at a time. */
-void vxc_store_commit(struct vxc_store *store, struct vxc_store_change *changes, size_t count,
-                      const struct vxc_store_meta *meta);
-
-/* The same, for a caller that wants the array built on the storage thread: it allocates `count`
- * changes and calls fill once, which sets each of them; what they point to is borrowed until
- * collected. */
+/* Starts a commit of `count` changes in any order, one per row. At most one at a time. The storage
+ * thread allocates the changes and calls fill once, which sets each of them; what they point to is
+ * borrowed until collected. */
 typedef void (*vxc_store_fill_cb)(void *data, struct vxc_store_change *changes, size_t count);
-void vxc_store_commit_filled(struct vxc_store *store, size_t count, void *data,
-                             const struct vxc_store_meta *meta, vxc_store_fill_cb fill);
+void vxc_store_commit(struct vxc_store *store, size_t count, void *data,
+                      const struct vxc_store_meta *meta, vxc_store_fill_cb fill);
 
 /* True from the start of a commit until it is collected. */
 bool vxc_store_busy(const struct vxc_store *store);

@@ -549,7 +549,7 @@ static void make_order(struct vxc_store_job *job)
 
 void vxc_store_prepare_job(struct vxc_store_job *job)
 {
-    if (job->fill != NULL && job->changes == NULL) {
+    if (job->changes == NULL) {
         job->changes = vxc_malloc((job->count + 1) * sizeof *job->changes);
         if (job->changes == NULL) {
             vxc_fatal("out of memory for a commit of %zu rows", job->count);

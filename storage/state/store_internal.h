@@ -36,7 +36,7 @@ struct vxc_store_sums {
 };
 
 struct vxc_store_job {
-    struct vxc_store_change *changes; /* borrowed, or owned when fill is set */
+    struct vxc_store_change *changes; /* owned; NULL until fill has run */
     size_t count;
     void *fill_data;
     vxc_store_fill_cb fill;

@@ -58,9 +58,7 @@ static void free_job(struct vxc_store_job *job)
 {
     vxc_free(job->order);
     job->order = NULL;
-    if (job->fill != NULL) {
-        vxc_free(job->changes);
-    }
+    vxc_free(job->changes);
     job->changes = NULL;
 }
 
@@ -361,16 +359,18 @@ static void submit(struct vxc_store *store)
     }
 }
 
-static void start_commit(struct vxc_store *store, struct vxc_store_job job,
-                         const struct vxc_store_meta *meta)
+void vxc_store_commit(struct vxc_store *store, size_t count, void *data,
+                      const struct vxc_store_meta *meta, vxc_store_fill_cb fill)
 {
     vxc_check(!store->options.read_only);
-    vxc_check(job.count <= UINT32_MAX);
+    vxc_check(count <= UINT32_MAX);
     (void)pthread_mutex_lock(&store->mutex);
     vxc_check(!store->commit_pending && !store->commit_done);
-    job.configuration = store->job.configuration;
-    store->job = job;
-    store->job.meta = *meta;
+    store->job = (struct vxc_store_job){.count = count,
+                                        .fill_data = data,
+                                        .fill = fill,
+                                        .meta = *meta,
+                                        .configuration = store->job.configuration};
     vxc_buffer_clear(&store->job.configuration);
     if (vxc_buffer_append(&store->job.configuration, meta->configuration.data,
                           meta->configuration.size) != 0) {
@@ -379,19 +379,6 @@ static void start_commit(struct vxc_store *store, struct vxc_store_job job,
     store->job.meta.configuration = vxc_buffer_slice(&store->job.configuration);
     submit(store);
     (void)pthread_mutex_unlock(&store->mutex);
-}
-
-void vxc_store_commit(struct vxc_store *store, struct vxc_store_change *changes, size_t count,
-                      const struct vxc_store_meta *meta)
-{
-    start_commit(store, (struct vxc_store_job){.changes = changes, .count = count}, meta);
-}
-
-void vxc_store_commit_filled(struct vxc_store *store, size_t count, void *data,
-                             const struct vxc_store_meta *meta, vxc_store_fill_cb fill)
-{
-    start_commit(store, (struct vxc_store_job){.count = count, .fill_data = data, .fill = fill},
-                 meta);
 }
 
 bool vxc_store_busy(const struct vxc_store *store)

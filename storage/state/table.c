@@ -485,7 +485,7 @@ static void commit_oldest(struct vxc_table *table)
 {
     struct vxc_batch *batch = table->frozen[0];
 
-    vxc_store_commit_filled(table->store, batch->count, batch, &batch->meta, fill_changes);
+    vxc_store_commit(table->store, batch->count, batch, &batch->meta, fill_changes);
 }
 
 void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta)

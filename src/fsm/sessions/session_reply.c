@@ -10,8 +10,6 @@ enum {
     SLOT_SIZE = 128, /* two cache lines */
     SLOTS_FIRST = 8,
     SLOTS_KEPT = 64, /* a ring this small is not given back */
-    WINDOW_HEAD_SIZE = 8 + 8 + 4,
-    WINDOW_ITEM_MIN = 8 + 4 + 1,
 };
 
 enum {

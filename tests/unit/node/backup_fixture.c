@@ -1,5 +1,7 @@
 #include "backup_fixture.h"
 
+#include "lib/commit.h"
+
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -40,7 +42,7 @@ void save(struct fixture *f, uint64_t unix_ms, uint64_t index, char name[VXC_BAC
 
     if (meta.applied_index != index) {
         meta.applied_index = index;
-        vxc_store_commit(f->store, NULL, 0, &meta);
+        commit_array(f->store, NULL, 0, &meta);
         assert_true(vxc_store_collect(f->store));
     }
     vxc_backup_dir_write_name(&f->dir, unix_ms, index, name);

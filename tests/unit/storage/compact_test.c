@@ -73,7 +73,7 @@ static void commit(struct fixture *f, uint64_t from, size_t count, bool deleted)
                                                .deleted = deleted};
         changes[i].checksum = vxc_row_checksum(VXC_DB_COUNTERS, changes[i].key, value);
     }
-    vxc_store_commit(f->store, changes, count, &meta);
+    commit_array(f->store, changes, count, &meta);
     vxc_store_wait(f->store);
     assert_true(vxc_store_collect(f->store));
 }
@@ -407,7 +407,7 @@ static void commit_sized(struct fixture *f, uint64_t from, size_t count, size_t 
                                                .deleted = size == 0};
         changes[i].checksum = vxc_row_checksum(VXC_DB_COUNTERS, changes[i].key, changes[i].value);
     }
-    vxc_store_commit(f->store, changes, count / step, &meta);
+    commit_array(f->store, changes, count / step, &meta);
     for (const time_t start_s = test_now_s(); !vxc_store_collect(f->store);
          test_check_hang(start_s)) {
         (void)poll(&ready, 1, 20);

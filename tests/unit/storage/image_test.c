@@ -164,7 +164,7 @@ static void fill(struct vxc_store *store, uint64_t id, uint32_t count, uint64_t 
                                                .value = vxc_slice(values[i], sizeof values[i])};
         changes[i].checksum = vxc_row_checksum(VXC_DB_MAPS, changes[i].key, changes[i].value);
     }
-    vxc_store_commit(store, changes, count + 1, &meta);
+    commit_array(store, changes, count + 1, &meta);
     vxc_store_wait(store);
     assert_true(vxc_store_collect(store));
     free(changes);
@@ -277,26 +277,6 @@ static void a_hundred_thousand_rows_go_through_an_image(void **state)
     for (int step = VXC_IMAGE_WRITING; step <= VXC_IMAGE_WALKING; step++) {
         assert_true(ends[step] >= 1);
     }
-    deinit(&f);
-}
-
-static void a_state_folder_can_be_saved_beside_its_node(void **state)
-{
-    struct fixture f;
-
-    (void)state;
-    init(&f, 61);
-    change(&f.d, 300);
-    driver_close(&f.d);
-    assert_int_equal(
-        vxc_image_write_folder(f.d.path, f.image, options_of(VXC_IMAGE_LZ4), NULL, &f.info, &f.err),
-        0);
-    assert_int_equal(f.info.digest, model_digest(&f.d.committed));
-    assert_int_equal(
-        vxc_image_write_folder(f.target, f.other, options_of(VXC_IMAGE_LZ4), NULL, &f.info, &f.err),
-        VXC_ENOTFOUND);
-    assert_false(exists(f.other));
-    driver_open(&f.d);
     deinit(&f);
 }
 
@@ -784,7 +764,7 @@ static int edit(void *data, struct vxc_store *store, const struct vxc_image_info
     meta.applied_position = 0;
     meta.configuration_index = meta.applied_index;
     meta.configuration = vxc_slice_of_string("alone");
-    vxc_store_commit(store, NULL, 0, &meta);
+    commit_array(store, NULL, 0, &meta);
     assert_true(vxc_store_collect(store));
     return h->edit_result == 0 ? 0 : vxc_error_set(err, h->edit_result, "planted");
 }
@@ -938,7 +918,6 @@ int main(void)
         cmocka_unit_test(an_image_holds_the_state_with_zlib),
         cmocka_unit_test(an_empty_state_has_an_image),
         cmocka_unit_test(a_hundred_thousand_rows_go_through_an_image),
-        cmocka_unit_test(a_state_folder_can_be_saved_beside_its_node),
         cmocka_unit_test(an_image_taken_while_writes_go_on_is_of_one_commit),
         cmocka_unit_test(every_cut_is_damage_at_the_place_of_the_cut),
         cmocka_unit_test(a_glance_at_both_ends_tells_what_it_is_and_whether_it_was_cut),

@@ -88,7 +88,7 @@ static void make_state(const char *path, uint64_t index, uint64_t term)
     change.key = vxc_row_key_slice(&key);
     change.checksum = vxc_row_checksum(change.db, change.key, change.value);
     assert_int_equal(vxc_store_open(path, &options, &store, &err), 0);
-    vxc_store_commit(store, &change, 1, &meta);
+    commit_array(store, &change, 1, &meta);
     vxc_store_wait(store);
     assert_true(vxc_store_collect(store));
     vxc_store_close(store);

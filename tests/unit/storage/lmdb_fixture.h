@@ -122,7 +122,7 @@ static inline void commit_value(struct vxc_store *store, uint64_t number, size_t
     change.key = vxc_slice(key, sizeof key);
     change.value = vxc_slice(value, size);
     change.checksum = vxc_row_checksum(change.db, change.key, change.value);
-    vxc_store_commit(store, &change, 1, &meta);
+    commit_array(store, &change, 1, &meta);
     vxc_store_wait(store);
     assert_true(vxc_store_collect(store));
     free(value);

@@ -147,7 +147,7 @@ static pid_t block_a_commit(void)
 
     assert_int_equal(try_open(false), 0);
     tool = start_tool(HOLDS_WRITER_MUTEX);
-    vxc_store_commit(f.store, NULL, 0, &(struct vxc_store_meta){.applied_index = 1});
+    commit_array(f.store, NULL, 0, &(struct vxc_store_meta){.applied_index = 1});
     while (!stats.locked_out) {
         (void)usleep(1000);
         vxc_store_stats(f.store, &stats);
@@ -224,7 +224,7 @@ static void a_blocked_commit_does_not_prevent_a_sync(void **state)
     assert_true(vxc_store_collect(f.store));
 
     const pid_t next = start_tool(HOLDS_WRITER_MUTEX);
-    vxc_store_commit(f.store, NULL, 0, &(struct vxc_store_meta){.applied_index = 2});
+    commit_array(f.store, NULL, 0, &(struct vxc_store_meta){.applied_index = 2});
     vxc_store_sync(f.store);
     for (int ms = 0; ms < 60000 && stats.synced_index == 0; ms++) {
         (void)usleep(1000);

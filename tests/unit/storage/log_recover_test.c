@@ -739,7 +739,6 @@ static void a_write_without_space_is_made_again(void **state)
         vxc_log_stats(log, &stats);
         assert_true(stats.no_space);
         assert_int_equal(stats.lack, VXC_ENOSPC);
-        assert_int_equal(stats.flush_us_waiting, 0); /* it is space that is waited for */
         assert_in_range(vxc_log_durable_index(log), durable, durable + 1);
         assert_int_equal(
             vxc_log_append(log, vxc_log_last_index(log) + 1, 1, VXC_LOG_COMMAND, vxc_slice("x", 1)),

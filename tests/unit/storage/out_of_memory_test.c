@@ -175,8 +175,17 @@ static int write_and_verify(void *data)
     struct image_world *w = data;
     struct vxc_image_info info;
     struct vxc_error err = {0};
-    int rv = vxc_image_write_folder(w->state, w->image, &image_options, NULL, &info, &err);
+    struct vxc_verify_report report;
+    struct vxc_store *store;
+    int rv = vxc_verify_state(w->state, &report, &err);
 
+    rv = rv != 0 ? rv
+                 : vxc_store_open(w->state, &(struct vxc_store_options){.read_only = true}, &store,
+                                  &err);
+    if (rv == 0) {
+        rv = vxc_image_write(store, w->image, &image_options, NULL, &info, &err);
+        vxc_store_close(store);
+    }
     rv = rv != 0 ? rv : vxc_image_verify(w->image, w->d.folder, NULL, &info, &err);
     return rv != 0 ? rv : vxc_image_extract(w->image, w->target, NULL, &info, &err);
 }

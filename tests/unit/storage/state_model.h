@@ -16,6 +16,7 @@
 
 #include <cmocka.h>
 
+#include "lib/commit.h"
 #include "storage/state/store.h"
 #include "storage/state/table.h"
 #include "storage/state/verify.h"

@@ -97,7 +97,7 @@ static void commit(size_t rows)
         changes[i].checksum = vxc_row_checksum(VXC_DB_COUNTERS, key, changes[i].value);
     }
     f.slices = 0;
-    vxc_store_commit(f.store, changes, rows, &meta);
+    commit_array(f.store, changes, rows, &meta);
     while (!vxc_store_collect(f.store)) {
         assert_int_equal(poll(&done, 1, HANG_MS), 1);
     }

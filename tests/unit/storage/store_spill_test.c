@@ -52,7 +52,7 @@ static void start_commit(struct vxc_store *store, uint64_t round)
                                                .deleted = is_deleted(i, round)};
         changes[i].checksum = vxc_row_checksum(changes[i].db, changes[i].key, changes[i].value);
     }
-    vxc_store_commit(store, changes, ROWS, &meta);
+    commit_array(store, changes, ROWS, &meta);
 }
 
 static void check_rows(struct vxc_store *store, uint64_t round)
@@ -119,7 +119,7 @@ static void page_buffers_stay_within_their_limit_at_each_page_size(void **state)
                                                    .key = vxc_slice(keys[i], sizeof keys[i]),
                                                    .value = vxc_slice(value, page_size / 2)};
         }
-        vxc_store_commit(store, changes, rows, &(struct vxc_store_meta){.applied_index = 1});
+        commit_array(store, changes, rows, &(struct vxc_store_meta){.applied_index = 1});
         assert_true(vxc_store_collect(store));
         assert_in_range(file_bytes() - bytes_before_commit, 0, options.buffer_bytes_max);
         vxc_store_close(store);

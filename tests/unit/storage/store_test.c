@@ -115,7 +115,7 @@ static void commit_index(struct fixture *f, struct changes *c, uint64_t index)
 {
     struct vxc_store_meta meta = {.applied_index = index, .applied_term = 1};
 
-    vxc_store_commit(f->store, c->items, c->count, &meta);
+    commit_array(f->store, c->items, c->count, &meta);
     vxc_store_wait(f->store);
     assert_true(vxc_store_collect(f->store));
     free_changes(c);
@@ -162,7 +162,7 @@ static void a_new_state_is_empty_and_what_is_committed_is_there_after_reopening(
     add_change(&c, VXC_DB_COUNTERS, vxc_slice_of_string("c"), vxc_slice_of_string("12"), false);
     add_change(&c, VXC_DB_META, vxc_slice_of_string("fsm"), vxc_slice_of_string("next"), false);
     digest = c.items[0].checksum;
-    vxc_store_commit(f.store, c.items, c.count, &meta);
+    commit_array(f.store, c.items, c.count, &meta);
     assert_true(vxc_store_busy(f.store));
     vxc_store_wait(f.store);
     assert_true(vxc_store_busy(f.store));
@@ -347,7 +347,7 @@ static void a_commit_without_space_is_kept_and_succeeds_when_there_is_some(void 
         1000000; /* a file may not grow beyond this: EFBIG, handled like a full disk */
     add_many(&c, 5000);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &little), 0);
-    vxc_store_commit(f.store, c.items, c.count, &meta);
+    commit_array(f.store, c.items, c.count, &meta);
     wait_for_no_space(&f);
     assert_true(vxc_store_busy(f.store));
     assert_false(vxc_store_collect(f.store));
@@ -374,7 +374,7 @@ static void close_does_not_wait_for_a_commit_that_has_no_space(void **state)
     f.options.map_size = 1u << 20;
     open_store(&f);
     add_many(&c, 5000);
-    vxc_store_commit(f.store, c.items, c.count, &meta);
+    commit_array(f.store, c.items, c.count, &meta);
     wait_for_no_space(&f);
     vxc_store_close(f.store);
     free_changes(&c);
