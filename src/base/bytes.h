@@ -98,20 +98,6 @@ static inline uint64_t vxc_load_u64(const uint8_t *p)
 }
 
 /* Big-endian words, for keys that must sort by number. */
-static inline void vxc_store_be32(uint8_t *p, uint32_t v)
-{
-    v = htobe32(v);
-    memcpy(p, &v, sizeof v);
-}
-
-static inline uint32_t vxc_load_be32(const uint8_t *p)
-{
-    uint32_t v;
-
-    memcpy(&v, p, sizeof v);
-    return be32toh(v);
-}
-
 static inline void vxc_store_be64(uint8_t *p, uint64_t v)
 {
     v = htobe64(v);

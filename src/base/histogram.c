@@ -1,7 +1,5 @@
 #include "histogram.h"
 
-#include <string.h>
-
 enum { PARTS_BITS = 6 };
 
 _Static_assert(1 << PARTS_BITS == VXC_HISTOGRAM_PARTS, "parts are a power of two");
@@ -32,11 +30,6 @@ static uint64_t bucket_top(unsigned bucket)
     return (part << shift) + ((UINT64_C(1) << shift) - 1);
 }
 
-void vxc_histogram_clear(struct vxc_histogram *h)
-{
-    memset(h, 0, sizeof *h);
-}
-
 void vxc_histogram_record_many(struct vxc_histogram *h, uint64_t value, uint64_t times)
 {
     if (times == 0) {
@@ -49,31 +42,7 @@ void vxc_histogram_record_many(struct vxc_histogram *h, uint64_t value, uint64_t
         h->max = value;
     }
     h->count += times;
-    h->sum += value * times;
     h->buckets[bucket_of(value)] += times;
-}
-
-void vxc_histogram_record(struct vxc_histogram *h, uint64_t value)
-{
-    vxc_histogram_record_many(h, value, 1);
-}
-
-void vxc_histogram_merge(struct vxc_histogram *h, const struct vxc_histogram *other)
-{
-    if (other->count == 0) {
-        return;
-    }
-    if (h->count == 0 || other->min < h->min) {
-        h->min = other->min;
-    }
-    if (other->max > h->max) {
-        h->max = other->max;
-    }
-    h->count += other->count;
-    h->sum += other->sum;
-    for (unsigned i = 0; i < VXC_HISTOGRAM_BUCKETS; i++) {
-        h->buckets[i] += other->buckets[i];
-    }
 }
 
 /* Rank, counted from 1, of the value that `percent` of `count` values do not exceed. */
@@ -108,9 +77,4 @@ uint64_t vxc_histogram_percentile(const struct vxc_histogram *h, double percent)
         }
     }
     return h->max;
-}
-
-double vxc_histogram_mean(const struct vxc_histogram *h)
-{
-    return h->count == 0 ? 0.0 : (double)h->sum / (double)h->count;
 }

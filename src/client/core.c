@@ -251,7 +251,6 @@ void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms)
 {
     core->state = VXC_CORE_READY;
     core->return_ms = now_ms + VXC_CLIENT_RETURN_MS;
-    core->was_ready = true;
     core->trouble[0] = '\0';
     core->searching = core->searching && !core->server.primary;
     if (core->server.node_id != core->silent_node) {
@@ -620,11 +619,6 @@ const char *vxc_core_trouble(const struct vxc_core *core)
 enum vxc_core_state vxc_core_state(const struct vxc_core *core)
 {
     return core->state;
-}
-
-bool vxc_core_was_ready(const struct vxc_core *core)
-{
-    return core->was_ready;
 }
 
 uint64_t vxc_core_told(const struct vxc_core *core)

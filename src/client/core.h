@@ -196,7 +196,6 @@ uint64_t vxc_core_sequence(const struct vxc_core *core); /* of the next sequence
 /* ---- inspection ---- */
 
 enum vxc_core_state vxc_core_state(const struct vxc_core *core);
-bool vxc_core_was_ready(const struct vxc_core *core);
 uint64_t vxc_core_told(const struct vxc_core *core); /* callbacks run so far */
 /* When the server last said anything; with a session: one that serves it. 0 = never. */
 uint64_t vxc_core_heard_ms(const struct vxc_core *core);

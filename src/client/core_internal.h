@@ -149,7 +149,6 @@ struct vxc_core {
     bool renewing;        /* the connection is left for one with a new credential */
 
     enum vxc_core_state state;
-    bool was_ready;
     bool probing; /* the hello in flight has neither namespace nor token */
     bool
         provisional; /* the node had no cluster id yet: greet it again before using it as primary */

@@ -216,21 +216,3 @@ int vxc_fsm_restore(struct vxc_store *store, const struct vxc_fsm_restore_option
     vxc_table_free(r.table);
     return rv;
 }
-
-int vxc_fsm_read_cluster_id(struct vxc_store *store, uint8_t cluster_id[16], struct vxc_error *err)
-{
-    struct vxc_table *table;
-    struct vxc_fsm *fsm;
-    int rv = vxc_table_create(store, VXC_CLEAN_BYTES_USUAL, &table);
-
-    if (rv != 0) {
-        return vxc_error_set(err, rv, "out of memory");
-    }
-    rv = vxc_fsm_create(table, &fsm, err);
-    if (rv == 0) {
-        memcpy(cluster_id, vxc_fsm_cluster_id(fsm), 16);
-        vxc_fsm_free(fsm);
-    }
-    vxc_table_free(table);
-    return rv;
-}

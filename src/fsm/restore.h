@@ -53,7 +53,4 @@ struct vxc_fsm_restore_report {
 int vxc_fsm_restore(struct vxc_store *store, const struct vxc_fsm_restore_options *options,
                     struct vxc_fsm_restore_report *report, struct vxc_error *err);
 
-/* Cluster id of a state, zeros before its bootstrap. VXC_ECORRUPT. */
-int vxc_fsm_read_cluster_id(struct vxc_store *store, uint8_t cluster_id[16], struct vxc_error *err);
-
 #endif

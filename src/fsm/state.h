@@ -209,7 +209,6 @@ void vxc_sessions_flush(struct vxc_fsm *fsm); /* writes dirty lease and reply ro
 /* NULL when there is none (any more). */
 struct vxc_session *vxc_session_find(struct vxc_fsm *fsm, uint64_t id);
 struct vxc_session_watches *vxc_session_watches(struct vxc_session *session);
-uint64_t vxc_session_namespace(const struct vxc_session *session);
 struct vxc_slice vxc_session_client_name(const struct vxc_session *session);
 /* Of its node entry; size 0 = it has none. */
 struct vxc_slice vxc_session_node_id(const struct vxc_session *session);

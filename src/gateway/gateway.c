@@ -356,7 +356,6 @@ static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *fra
     struct vxc_conn *conn = caller->conn;
 
     if (caller->greeted || !opens_peer_connection(frame->kind) || g->options.on_peer == NULL) {
-        g->stats.frames_refused_total++;
         vxc_conn_cut(conn, VXC_EPROTO,
                      g->options.on_peer == NULL
                          ? "received a peer message, but this node does not accept peers"
@@ -424,7 +423,6 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         rv = VXC_EKIND;
     }
     if (rv != 0) {
-        g->stats.frames_refused_total++;
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
     } else if (caller->epoch != g->epoch && caller->epoch != 0 && kind != VXC_KIND_HELLO) {
         vxc_site_refuse_outdated(caller, frame);

@@ -169,13 +169,11 @@ struct vxc_gateway_work {
 void vxc_gateway_work(const struct vxc_gateway *gateway, struct vxc_gateway_work *work);
 
 struct vxc_gateway_stats {
-    uint64_t legacy_nodes;       /* joined by kinds 1–74 */
-    uint64_t managed_nodes;      /* joined by sessions */
     uint64_t active_connections; /* live connections */
     uint64_t sessions_connected;
     uint64_t inflight_requests;
     uint64_t inflight_bytes;
-    uint64_t requests_total, replies_total, errors_total, events_total, frames_refused_total;
+    uint64_t requests_total, replies_total, errors_total, events_total;
     uint64_t sessions_silent_total; /* ended because nothing was heard for their timeout or grace */
     uint64_t slow_total;            /* requests over --slow-request */
     struct vxc_latency writes;      /* from the request to its answer; those that succeeded */

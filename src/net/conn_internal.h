@@ -109,8 +109,7 @@ struct vxc_listener {
     int handles;        /* of our own, still open */
     bool refusing;      /* `refused` is closing */
     bool another_waits; /* a further one is to be accepted when that is done */
-    bool accept_paused;
-    unsigned forks; /* vxc_fork_count() at the last accept */
+    unsigned forks;     /* vxc_fork_count() at the last accept */
     bool stopped;
     bool closing;
     uint16_t port;

@@ -57,10 +57,7 @@ static void on_connection(uv_stream_t *stream, int status)
 {
     struct vxc_listener *l = stream->data;
 
-    if (status == UV_EMFILE || status == UV_ENFILE) {
-        l->accept_paused = true; /* the sweep tries again; libuv already shed this one */
-        return;
-    }
+    /* After UV_EMFILE or UV_ENFILE, libuv has already closed the connection. */
     if (status == 0 && !l->stopped) {
         accept_one(l);
     }
@@ -73,7 +70,6 @@ void vxc_listener_sweep(struct vxc_listener *l)
 
     bool late = now_ms - l->swept_ms > 2 * SWEEP_MS;
 
-    l->accept_paused = false;
     l->swept_ms = now_ms;
     if (late) {
         return; /* the process stood still: what came meanwhile is yet to be read */

@@ -450,15 +450,8 @@ static int issue_known(const struct authority *ca, const char *dir, int which,
     return issue(ca, folder, name, order, err);
 }
 
-int vxc_tls_authority_issue(const char *dir, const char *name, unsigned days, struct vxc_error *err)
-{
-    struct vxc_tls_issue order = {.days = days};
-
-    return vxc_tls_authority_issue_with(dir, name, &order, err);
-}
-
-int vxc_tls_authority_issue_with(const char *dir, const char *name, struct vxc_tls_issue *order,
-                                 struct vxc_error *err)
+int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_issue *order,
+                            struct vxc_error *err)
 {
     struct authority ca = {.now = time(NULL)};
     char folder[PATH_SIZE];

@@ -24,13 +24,6 @@ enum {
  * directories exists and is not empty; then nothing was made. VXC_EIO, VXC_ENOMEM. */
 int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *err);
 
-/* Makes DIR/NAME. "node", "admin" and "client" stand for the three known names, which may be given
- * whole too. Where the folder has a key its certificate is renewed, and the key stays unless it is
- * recorded as refused. Its ca.crt keeps all authorities. VXC_EINVAL: no name, or no authority;
- * VXC_EIO, VXC_ENOMEM. */
-int vxc_tls_authority_issue(const char *dir, const char *name, unsigned days,
-                            struct vxc_error *err);
-
 struct vxc_tls_issue {
     unsigned days;
     bool wants_new_key;
@@ -41,9 +34,12 @@ struct vxc_tls_issue {
     char replaced[4160];     /* where the certificate of a replaced key is; "" = none */
 };
 
-/* The same with options and results. */
-int vxc_tls_authority_issue_with(const char *dir, const char *name, struct vxc_tls_issue *order,
-                                 struct vxc_error *err);
+/* Makes DIR/NAME. "node", "admin" and "client" stand for the three known names, which may be given
+ * whole too. Where the folder has a key its certificate is renewed, and the key stays unless it is
+ * recorded as refused. Its ca.crt keeps all authorities. VXC_EINVAL: no name, or no authority;
+ * VXC_EIO, VXC_ENOMEM. */
+int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_issue *order,
+                            struct vxc_error *err);
 
 /* Records that a key is refused, so that it is not certified again. `path` is DIR/NAME or a file in
  * it, `key` a fingerprint. VXC_ENOTFOUND: DIR has no authority; VXC_EIO. */

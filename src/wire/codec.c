@@ -200,26 +200,16 @@ bool vxc_list_next_message(struct vxc_list *list, uint16_t *kind, struct vxc_sli
     return list->count > 0 && take_u16(&c, kind) && take_bytes(&c, payload) && advance(list, &c);
 }
 
-static int read_list(struct vxc_slice encoded, enum vxc_field_type type, struct vxc_list *list)
+int vxc_list_read_items(struct vxc_slice encoded, struct vxc_list *list)
 {
     struct cursor c = cursor_of(encoded);
     struct vxc_list read;
 
-    if (!take_list(&c, type, &read) || left(&c) != 0) {
+    if (!take_list(&c, VXC_TYPE_ITEMS, &read) || left(&c) != 0) {
         return VXC_EPROTO;
     }
     *list = read;
     return 0;
-}
-
-int vxc_list_read_items(struct vxc_slice encoded, struct vxc_list *list)
-{
-    return read_list(encoded, VXC_TYPE_ITEMS, list);
-}
-
-int vxc_list_read_pairs(struct vxc_slice encoded, struct vxc_list *list)
-{
-    return read_list(encoded, VXC_TYPE_PAIRS, list);
 }
 
 /* ---- reading fields ---- */

@@ -84,7 +84,6 @@ bool vxc_list_next_message(struct vxc_list *list, uint16_t *kind, struct vxc_sli
 /* Reads a list that stands encoded with its count in front (as the state machine gives them). 0 or
  * VXC_EPROTO. */
 int vxc_list_read_items(struct vxc_slice encoded, struct vxc_list *list);
-int vxc_list_read_pairs(struct vxc_slice encoded, struct vxc_list *list);
 
 /* ---- fields ---- */
 

@@ -10,7 +10,7 @@
  * client already has the maximum number of requests in flight.
  */
 #include "base/clock.h"
-#include "base/histogram.h"
+#include "histogram.h"
 
 #include <vxc/client.h>
 

@@ -58,7 +58,7 @@ static int run_issue(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_tls_authority_issue_with(cli->argv[0], cli->argv[1], &order, &err);
+    rv = vxc_tls_authority_issue(cli->argv[0], cli->argv[1], &order, &err);
     if (rv != 0) {
         return fail(cli, rv, &err);
     }

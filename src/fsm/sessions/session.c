@@ -68,11 +68,6 @@ struct vxc_session_watches *vxc_session_watches(struct vxc_session *session)
     return &session->watches;
 }
 
-uint64_t vxc_session_namespace(const struct vxc_session *session)
-{
-    return session->namespace_id;
-}
-
 struct vxc_slice vxc_session_client_name(const struct vxc_session *session)
 {
     return session->name;

@@ -13,7 +13,7 @@
 #ifndef VXC_BENCH_PEERS_LOAD_H
 #define VXC_BENCH_PEERS_LOAD_H
 
-#include "base/histogram.h"
+#include "../histogram.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -51,9 +51,6 @@ static void words_are_little_endian_and_sort_keys_big_endian(void **state)
     vxc_store_be64(p, UINT64_C(0x8102030405060708));
     assert_memory_equal(p, "\x81\x02\x03\x04\x05\x06\x07\x08", 8);
     assert_true(vxc_load_be64(p) == UINT64_C(0x8102030405060708));
-    vxc_store_be32(p, 0xf1020304);
-    assert_memory_equal(p, "\xf1\x02\x03\x04", 4);
-    assert_true(vxc_load_be32(p) == 0xf1020304);
 }
 
 static void buffer_keeps_what_is_appended(void **state)

@@ -1,4 +1,4 @@
-#include "base/histogram.h"
+#include "bench/histogram.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -84,7 +84,6 @@ static void small_values_are_exact(void **state)
     for (uint64_t v = 1; v <= 64; v++) {
         assert_true(vxc_histogram_percentile(&h, (double)v * 100 / 64) == v - 1);
     }
-    assert_true(vxc_histogram_mean(&h) == 31.5);
 }
 
 static void extremes_have_buckets_of_their_own(void **state)
@@ -109,7 +108,6 @@ static void empty_histogram_answers_zero(void **state)
     (void)state;
     assert_true(vxc_histogram_percentile(&h, 50) == 0);
     assert_true(vxc_histogram_percentile(&h, 100) == 0);
-    assert_true(vxc_histogram_mean(&h) == 0.0);
 }
 
 static void merged_histograms_answer_as_one(void **state)
@@ -128,7 +126,6 @@ static void merged_histograms_answer_as_one(void **state)
         vxc_histogram_merge(&whole, &parts[i]);
     }
     assert_close(&whole, values, VALUES);
-    assert_true(whole.sum == parts[0].sum + parts[1].sum);
 }
 
 static void value_recorded_many_times_counts_as_often(void **state)

@@ -54,7 +54,6 @@ static void data_stays_and_the_cluster_is_another(void **state)
 {
     struct harness *h = *state;
     struct vxc_fsm_restore_report report;
-    uint8_t id[16];
 
     bootstrap(h);
     put(h, "a", "1");
@@ -65,8 +64,6 @@ static void data_stays_and_the_cluster_is_another(void **state)
     assert_slice_is(harness_ask(h, fixture_command(VXC_OP_MAP_GET, "map", "a", NULL))->value, "1");
     assert_true(vxc_fsm_bootstrapped(h->f.fsm));
     assert_memory_equal(vxc_fsm_cluster_id(h->f.fsm), NEW_ID, 16);
-    assert_int_equal(vxc_fsm_read_cluster_id(h->f.store, id, NULL), 0);
-    assert_memory_equal(id, NEW_ID, 16);
 }
 
 static void sessions_end_with_all_they_owned(void **state)

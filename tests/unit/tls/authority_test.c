@@ -68,16 +68,22 @@ static void a_name_is_issued_and_renewed(void **state)
     struct vxc_tls_context *before = NULL;
 
     (void)state;
-    assert_int_equal(vxc_tls_authority_issue(folder.path, "shop-app", 30, &err), 0);
+    assert_int_equal(
+        vxc_tls_authority_issue(folder.path, "shop-app", &(struct vxc_tls_issue){.days = 30}, &err),
+        0);
     assert_int_equal(
         vxc_tls_context_create(folder_at(&folder, "shop-app"), VXC_TLS_CLIENT, &before, &err), 0);
     assert_true(vxc_tls_context_is_current(before));
     assert_true(vxc_tls_context_until_s(before) > (int64_t)time(NULL) + 29 * 24 * 3600);
-    assert_int_equal(vxc_tls_authority_issue(folder.path, "shop-app", 60, &err), 0);
+    assert_int_equal(
+        vxc_tls_authority_issue(folder.path, "shop-app", &(struct vxc_tls_issue){.days = 60}, &err),
+        0);
     assert_false(vxc_tls_context_is_current(before));
     vxc_tls_context_free(before);
     assert_int_equal(open_as("shop-app", VXC_TLS_CLIENT), 0);
-    assert_int_equal(vxc_tls_authority_issue(folder.path, "node.vxc.internal", 30, &err), 0);
+    assert_int_equal(vxc_tls_authority_issue(folder.path, "node.vxc.internal",
+                                             &(struct vxc_tls_issue){.days = 30}, &err),
+                     0);
     assert_int_equal(open_as("node", VXC_TLS_SERVER), 0);
 }
 
@@ -87,7 +93,9 @@ static void names_that_are_none(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        assert_int_equal(vxc_tls_authority_issue(folder.path, names[i], 30, &err), VXC_EINVAL);
+        assert_int_equal(vxc_tls_authority_issue(folder.path, names[i],
+                                                 &(struct vxc_tls_issue){.days = 30}, &err),
+                         VXC_EINVAL);
         says("not a valid certificate name");
     }
 }

@@ -162,7 +162,9 @@ static void what_has_expired_is_named_with_its_date(void **state)
     struct pair p;
 
     (void)state;
-    assert_int_equal(vxc_tls_authority_issue(folder.path, "client", 0, &err), 0);
+    assert_int_equal(
+        vxc_tls_authority_issue(folder.path, "client", &(struct vxc_tls_issue){.days = 0}, &err),
+        0);
     p = pair_of("client", "node", VXC_TLS_NODE_NAME);
     assert_int_equal(p.client_says, 0);
     assert_int_equal(p.server_says, 0);
@@ -171,7 +173,8 @@ static void what_has_expired_is_named_with_its_date(void **state)
     assert_non_null(strstr(vxc_tls_stream_problem(p.server), "the local time is 2"));
     free_pair(&p);
 
-    assert_int_equal(vxc_tls_authority_issue(folder.path, "node", 0, &err), 0);
+    assert_int_equal(
+        vxc_tls_authority_issue(folder.path, "node", &(struct vxc_tls_issue){.days = 0}, &err), 0);
     p = pair_of("client", "node", VXC_TLS_NODE_NAME);
     assert_int_equal(p.client_says, VXC_EPROTO);
     assert_non_null(strstr(vxc_tls_stream_problem(p.client), "node.vxc.internal expired on"));

@@ -251,13 +251,11 @@ static void encoded_lists_are_read_whole_or_not_at_all(void **state)
     (void)state;
     assert_int_equal(vxc_list_read_items(S("\1\0\0\0\1\0\0\0a"), &list), 0);
     assert_int_equal(list.count, 1);
-    assert_int_equal(vxc_list_read_pairs(S("\1\0\0\0\1\0\0\0a\0\0\0\0"), &list), 0);
     list.count = 4711;
     assert_int_equal(vxc_list_read_items(S("\1\0\0\0\1\0\0\0a!"), &list), VXC_EPROTO);
     assert_int_equal(vxc_list_read_items(S("\2\0\0\0\1\0\0\0a"), &list), VXC_EPROTO);
     assert_int_equal(vxc_list_read_items(vxc_slice(NULL, 0), &list), VXC_EPROTO);
-    assert_int_equal(vxc_list_read_pairs(S("\1\0\0\0\1\0\0\0a"), &list), VXC_EPROTO);
-    assert_int_equal(vxc_list_read_pairs(S("\377\377\377\377"), &list), VXC_EPROTO);
+    assert_int_equal(vxc_list_read_items(S("\377\377\377\377"), &list), VXC_EPROTO);
     assert_int_equal(list.count, 4711);
 }
 
