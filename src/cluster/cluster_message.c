@@ -184,6 +184,8 @@ static void take_image(const struct vxc_msg_peer_image *m, struct vxc_engine_mes
 int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t peer,
                             struct vxc_engine_entry *entries, struct vxc_peer_message *out)
 {
+    const uint16_t layout =
+        kind == VXC_KIND_PEER_LOG ? VXC_KIND_PEER_APPEND : kind; /* same fields */
     struct vxc_engine_message *engine = &out->engine;
     struct vxc_message m;
 
@@ -194,7 +196,8 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
         return VXC_EKIND;
     }
     /* to a client's message a missing field is zero; a node says all of them */
-    if (vxc_message_decode(kind, payload, &m) != 0 || payload.size < vxc_message_payload_size(&m)) {
+    if (vxc_message_decode(layout, payload, &m) != 0 ||
+        payload.size < vxc_message_payload_size(&m)) {
         return VXC_EPROTO;
     }
     memset(out, 0, sizeof *out);
@@ -206,7 +209,6 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
         return decode_append(&m.peer_append, entries, engine);
     case VXC_KIND_PEER_LOG:
         out->type = VXC_PEER_LOG;
-        (void)vxc_message_decode(VXC_KIND_PEER_APPEND, payload, &m); /* it has the same fields */
         return decode_append(&m.peer_append, entries, engine);
     case VXC_KIND_PEER_APPEND_RESULT:
         engine->type = VXC_ENGINE_APPEND_RESULT;
