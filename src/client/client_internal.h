@@ -257,7 +257,6 @@ bool vxc_tunnel_has_output(const struct vxc_client *client);
 
 int vxc_driver_init(struct vxc_client *client); /* VXC_EIO, VXC_ENOMEM */
 void vxc_driver_deinit(struct vxc_client *client);
-void vxc_driver_init_condition(pthread_cond_t *condition);
 /* The core's hooks around callbacks: give the lock away and take it again. */
 void vxc_driver_leave(void *client);
 void vxc_driver_enter(void *client);
@@ -276,10 +275,6 @@ void vxc_driver_take_role(struct vxc_client *client);
 void vxc_driver_give_role(struct vxc_client *client);
 /* Sleeps as the driver until something arrives, something is due, or another thread wakes it. */
 void vxc_driver_sleep(struct vxc_client *client, uint64_t deadline_ms);
-/* Waits for the condition. Returns at a signal, at the deadline (UINT64_MAX = none), or for no
- * reason. */
-void vxc_driver_sleep_on(struct vxc_client *client, pthread_cond_t *condition,
-                         uint64_t deadline_ms);
 
 void vxc_waiter_init(struct waiter *waiter);
 void vxc_waiter_deinit(struct waiter *waiter);

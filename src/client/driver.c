@@ -15,18 +15,6 @@
 
 /* ---- birth and death ---- */
 
-/* A condition whose deadlines are those of the clock that never jumps. */
-void vxc_driver_init_condition(pthread_cond_t *condition)
-{
-    pthread_condattr_t attributes;
-
-    /* None of these can fail on Linux for a valid argument. */
-    vxc_check(pthread_condattr_init(&attributes) == 0);
-    vxc_check(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
-    vxc_check(pthread_cond_init(condition, &attributes) == 0);
-    (void)pthread_condattr_destroy(&attributes);
-}
-
 int vxc_driver_init(struct vxc_client *client)
 {
     client->pid = getpid();
@@ -35,8 +23,8 @@ int vxc_driver_init(struct vxc_client *client)
         return vxc_error_set(&client->error, VXC_EIO, "eventfd: %s", strerror(errno));
     }
     vxc_check(pthread_mutex_init(&client->lock, NULL) == 0);
-    vxc_driver_init_condition(&client->quiet);
-    vxc_driver_init_condition(&client->role_free);
+    (void)pthread_cond_init(&client->quiet, NULL);
+    (void)pthread_cond_init(&client->role_free, NULL);
     TAILQ_INIT(&client->waiters);
     vxc_keeper_init(client);
     return 0;
@@ -54,7 +42,7 @@ void vxc_driver_deinit(struct vxc_client *client)
 void vxc_waiter_init(struct waiter *waiter)
 {
     *waiter = (struct waiter){.done = false};
-    vxc_driver_init_condition(&waiter->changed);
+    (void)pthread_cond_init(&waiter->changed, NULL);
 }
 
 void vxc_waiter_deinit(struct waiter *waiter)
@@ -194,18 +182,6 @@ static int drive(struct vxc_client *client, uint64_t deadline_ms)
     return (int)(vxc_core_told(client->core) - told);
 }
 
-void vxc_driver_sleep_on(struct vxc_client *client, pthread_cond_t *condition, uint64_t deadline_ms)
-{
-    const struct timespec at = {.tv_sec = (time_t)(deadline_ms / 1000),
-                                .tv_nsec = (long)(deadline_ms % 1000) * 1000000};
-
-    if (deadline_ms == UINT64_MAX) {
-        (void)pthread_cond_wait(condition, &client->lock);
-    } else {
-        (void)pthread_cond_timedwait(condition, &client->lock, &at);
-    }
-}
-
 void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t deadline_ms)
 {
     TAILQ_INSERT_TAIL(&client->waiters, waiter, link);
@@ -215,7 +191,7 @@ void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t 
             break;
         }
         if (client->driving || client->started) {
-            vxc_driver_sleep_on(client, &waiter->changed, deadline_ms);
+            (void)vxc_thread_wait(&waiter->changed, &client->lock, deadline_ms);
             continue;
         }
         vxc_driver_take_role(client);
@@ -341,7 +317,7 @@ static bool await_role(struct vxc_client *client, uint64_t deadline_ms)
     vxc_waiter_init(&waiter);
     TAILQ_INSERT_TAIL(&client->waiters, &waiter, link);
     while (client->driving && vxc_client_now_ms(client) < deadline_ms) {
-        vxc_driver_sleep_on(client, &waiter.changed, deadline_ms);
+        (void)vxc_thread_wait(&waiter.changed, &client->lock, deadline_ms);
         vxc_keeper_recall(client);
     }
     TAILQ_REMOVE(&client->waiters, &waiter, link);

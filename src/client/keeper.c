@@ -66,7 +66,7 @@ static void *run(void *data)
             keeper->waits = true;
             (void)pthread_cond_wait(&keeper->changed, &client->lock);
         } else if (vxc_client_now_ms(client) < begin_ms(client)) {
-            vxc_driver_sleep_on(client, &keeper->changed, begin_ms(client));
+            (void)vxc_thread_wait(&keeper->changed, &client->lock, begin_ms(client));
         } else {
             drive(client);
         }
@@ -96,8 +96,8 @@ static void forget(struct vxc_client *client)
 void vxc_keeper_init(struct vxc_client *client)
 {
     client->keeper = (struct vxc_keeper){.pid = 0};
-    vxc_driver_init_condition(&client->keeper.changed);
-    vxc_driver_init_condition(&client->keeper.gone);
+    (void)pthread_cond_init(&client->keeper.changed, NULL);
+    (void)pthread_cond_init(&client->keeper.gone, NULL);
 }
 
 int vxc_keeper_begin(struct vxc_client *client)
