@@ -1,4 +1,4 @@
-foreach(check format python go)
+foreach(check format python go unused)
     vxc_add_test(lint.${check} TIER lint SINGLE_CASE COST 20 COMMAND nice tests/lint/run ${check})
 endforeach()
 vxc_add_test(lint.shell TIER lint SINGLE_CASE BACKGROUND COST 100 COMMAND tests/lint/run shell)
