@@ -94,6 +94,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
                              replica->base_retry_ms == 0 && stats.segments > 1;
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
     s->recycle_max = vxc_space_recycle_max(&s->disk);
+    vxc_store_set_claimed(replica->options.store, vxc_space_claimed(&s->disk));
     s->trims_early = s->tight && stats.segments > 1;
     s->ample = has_ample_space(replica);
     replica->freeze.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);

@@ -136,6 +136,13 @@ uint64_t vxc_space_shortfall(const struct vxc_space *space)
                  space->state.disk_free + space->state.preallocated + space->state.reusable);
 }
 
+uint64_t vxc_space_claimed(const struct vxc_space *space)
+{
+    return space->log + space->log_dropped < 2 * space->segment
+               ? 0
+               : claimed(space, primary_margin(space));
+}
+
 uint64_t vxc_space_commit_bytes(const struct vxc_space *space)
 {
     return vxc_max_u64(available(space, 0), space->state.reserve) / COMMIT_DIVISOR;

@@ -62,6 +62,10 @@ uint64_t vxc_space_headroom(const struct vxc_space *space);
  * file system, where the log has the first claim. */
 uint64_t vxc_space_shortfall(const struct vxc_space *space);
 
+/* Free bytes of the file system that writes cannot use, for vxc_store_set_claimed(). 0 if the log
+ * lacks its second segment: it then needs what a compaction frees more than the state does. */
+uint64_t vxc_space_claimed(const struct vxc_space *space);
+
 /* Bytes of pages that one commit may write. */
 uint64_t vxc_space_commit_bytes(const struct vxc_space *space);
 

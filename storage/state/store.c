@@ -381,6 +381,7 @@ int vxc_store_open(const char *path, const struct vxc_store_options *options,
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     s->options = *options;
+    atomic_init(&s->claimed_bytes, UINT64_MAX);
     if (s->options.map_size == 0) {
         s->options.map_size = MAP_SIZE_DEFAULT;
     }

@@ -195,6 +195,10 @@ struct vxc_store_space {
 };
 /* False for a store without a reserve, and on a file system that does not report its size. */
 bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space);
+/* Sets the free bytes of the file system that the state must leave to others. A compaction waits
+ * while that claim would take most of the space it frees. Until this is called, the store assumes
+ * the claim of a Raft log with two segments. */
+void vxc_store_set_claimed(struct vxc_store *store, uint64_t bytes);
 
 /* What has to be looked at often: cheaper than all stats. */
 struct vxc_store_condition {

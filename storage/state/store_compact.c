@@ -85,12 +85,21 @@ static bool is_emptied_on_full_disk(const struct vxc_store *store)
            vxc_capacity_of(store->path).free < FREE_BYTES_MIN;
 }
 
+/* Writes can reuse free pages, but not free disk space that the Raft log claims. If another program
+ * has filled the disk, a compaction could leave an emptied state with no space at all. */
+static bool keeps_half_of_its_gain(const struct vxc_store *store)
+{
+    return 2 * vxc_store_unmet_claim(store) + store->writer.live_bytes <=
+           vxc_store_file_bytes(store);
+}
+
 static bool has_much_free(const struct vxc_store *store)
 {
     const uint64_t live = store->writer.live_bytes;
 
-    return vxc_store_file_bytes(store) >= live + vxc_max_u64(live, FREE_BYTES_MIN) ||
-           is_emptied_on_full_disk(store);
+    return (vxc_store_file_bytes(store) >= live + vxc_max_u64(live, FREE_BYTES_MIN) ||
+            is_emptied_on_full_disk(store)) &&
+           keeps_half_of_its_gain(store);
 }
 
 /* The old file would stay on the disk for as long as somebody reads it, beside the new one, and

@@ -116,8 +116,9 @@ struct vxc_store {
     bool thread_started;
     pthread_t thread;
 
-    atomic_bool writing;      /* this store holds LMDB's writer mutex */
-    atomic_bool reserve_lent; /* to a compaction */
+    atomic_bool writing;            /* this store holds LMDB's writer mutex */
+    atomic_bool reserve_lent;       /* to a compaction */
+    _Atomic uint64_t claimed_bytes; /* see vxc_store_set_claimed(); UINT64_MAX = not set */
     struct vxc_store_writer writer;
     struct vxc_store_watch watch;
     atomic_uint_least64_t paced_until_us; /* monotonic; 0 = the commit is not paced */
@@ -176,6 +177,8 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 /* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
  * allocated_bytes. Storage thread, or before there is one. */
 uint64_t vxc_store_top_up(const struct vxc_store *store, uint64_t allocated);
+/* Bytes that must become free on the file system before the state file may grow. */
+uint64_t vxc_store_unmet_claim(const struct vxc_store *store);
 /* Bytes that are allocated behind the last page. */
 uint64_t vxc_store_reserve_on_disk(const struct vxc_store *store);
 /* Releases them for a compaction, and allocates the reserve again, if it was lent, for the file

@@ -38,14 +38,32 @@ static bool allocate(int fd, uint64_t from, uint64_t to)
     return fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)from, (off_t)(to - from)) == 0;
 }
 
-/* Free space beyond the log's next segment and the margins of src/consensus/space.c. Topping up
- * from those would let the state grow into them unnoticed. */
+/* The log's next segment and the margins of src/consensus/space.c. */
+static uint64_t usual_claim(struct vxc_capacity disk)
+{
+    return vxc_capacity_segment_bytes(disk) * 3 / 2 + VXC_DISK_FLOOR_BYTES;
+}
+
+/* Topping up from claimed space would let the state grow into it unnoticed. */
 static uint64_t unclaimed_bytes(const struct vxc_store *store)
 {
     const struct vxc_capacity disk = vxc_capacity_of(store->path);
-    const uint64_t claimed = vxc_capacity_segment_bytes(disk) * 3 / 2 + VXC_DISK_FLOOR_BYTES;
 
-    return disk.free - vxc_min_u64(disk.free, claimed);
+    return disk.free - vxc_min_u64(disk.free, usual_claim(disk));
+}
+
+void vxc_store_set_claimed(struct vxc_store *store, uint64_t bytes)
+{
+    atomic_store(&store->claimed_bytes, bytes);
+}
+
+uint64_t vxc_store_unmet_claim(const struct vxc_store *store)
+{
+    const struct vxc_capacity disk = vxc_capacity_of(store->path);
+    const uint64_t set = atomic_load(&store->claimed_bytes);
+    const uint64_t claimed = set != UINT64_MAX ? set : usual_claim(disk);
+
+    return disk.total == 0 ? 0 : claimed - vxc_min_u64(claimed, disk.free);
 }
 
 /* With `ignores_claims`, it also takes the space that the log and the margins claim. */

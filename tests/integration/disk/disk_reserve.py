@@ -209,6 +209,30 @@ def large_values_are_accepted_again_after_each_kind_of_delete():
 
 
 @check
+def a_cleared_map_keeps_its_space_when_another_program_has_filled_the_disk():
+    """A compaction would return it to the file system, where the claims of the Raft log exceed it."""
+    with single("cleared", 256) as node:
+        for _ in range(20):
+            assert not put_batch(node, 1_000_000)[1]
+        await_commit(node)
+        take_all_space(node)
+        for number in range(10):  # a compaction needs inodes
+            os.unlink(os.path.join(node.data, f"foreign{number}"))
+        until(lambda: node.status()["no_space"], what="the full disk is not noticed")
+        ask(node, "map_clear", map="m")
+        await_writes(node, 400)
+        node.stop()
+        node.start()  # would compact at once
+        await_writes(node, 400)
+        assert node.status()["store"]["file_bytes"] > 20_000_000
+        foreign = os.path.join(node.data, "foreign")
+        os.truncate(foreign, os.path.getsize(foreign) - (40 << 20))
+        await_writes(node, 400)
+        until(lambda: node.status()["store"]["compactions_total"] == 1, what="the state is never compacted")
+        await_writes(node, 400)
+
+
+@check
 def expiry_frees_a_full_disk():
     with single("expiry") as node:
         remove(node, fill(node, 1_000_000)[-12:])

@@ -139,11 +139,22 @@ static void recycling_keeps_nothing_that_a_write_could_need(void **state)
     assert_true(vxc_space_recycle_max(&space) < space.segment);
 }
 
+static void a_log_without_a_spare_does_not_delay_a_compaction(void **state)
+{
+    struct vxc_space space = with_headroom(0);
+
+    (void)state;
+    assert_int_equal(vxc_space_claimed(&space), space.state.disk_free - VXC_DISK_HYSTERESIS_BYTES);
+    space.log = space.segment;
+    assert_int_equal(vxc_space_claimed(&space), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(retention_leaves_half_of_the_unused_space),
         cmocka_unit_test(recycling_keeps_nothing_that_a_write_could_need),
+        cmocka_unit_test(a_log_without_a_spare_does_not_delay_a_compaction),
         cmocka_unit_test(a_write_fits_up_to_the_headroom),
         cmocka_unit_test(a_backlog_delays_a_write_but_does_not_refuse_it),
         cmocka_unit_test(a_long_log_delays_a_write_if_it_can_shrink),

@@ -31,14 +31,14 @@ static uint64_t compactions(void)
     return stats.compactions_total;
 }
 
-static void fill_disk(void)
+static void fill_disk(uint64_t left)
 {
     char path[PATH_SIZE];
     int fd;
 
     join_path(path, f.directory, "other");
-    fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    assert_int_equal(posix_fallocate(fd, 0, (off_t)vxc_capacity_of(f.directory).free), 0);
+    fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    assert_int_equal(posix_fallocate(fd, 0, (off_t)(vxc_capacity_of(f.directory).free - left)), 0);
     assert_int_equal(close(fd), 0);
 }
 
@@ -59,7 +59,7 @@ static void init_emptied(uint32_t page_size)
     for (uint64_t i = 0; i <= VALUES; i++) {
         commit_value(f.store, i, 0);
     }
-    fill_disk();
+    fill_disk(0);
 }
 
 static void deinit(void)
@@ -91,8 +91,12 @@ static void expect_compaction(uint32_t page_size, bool at_open)
 {
     init_emptied(page_size);
     vxc_store_close(f.store);
+    if (at_open) {
+        fill_disk(VALUES * VXC_MIB); /* most of the log's claim, but too little for a copy */
+    }
     f.store = open_state(f.path,
                          (struct vxc_store_options){.reserve_bytes = RESERVE, .compacts = at_open});
+    vxc_store_set_claimed(f.store, 0);
     for (const time_t start_s = test_now_s(); !at_open && compactions() == 0;
          test_check_hang(start_s)) {
         const struct vxc_store_space now = space();
@@ -113,6 +117,18 @@ static void an_emptied_state_on_a_full_disk_is_compacted_at_open(void **state)
     for (size_t i = 0; i < PAGE_SIZES; i++) {
         expect_compaction(page_size_at(i), true);
     }
+}
+
+static void a_compaction_does_not_give_the_only_free_pages_to_the_log(void **state)
+{
+    (void)state;
+    init_emptied(4096);
+    vxc_store_close(f.store);
+    f.store =
+        open_state(f.path, (struct vxc_store_options){.reserve_bytes = RESERVE, .compacts = true});
+    assert_int_equal(compactions(), 0);
+    assert_true(space().reusable >= (uint64_t)(VALUES - 1) * VXC_MIB);
+    deinit();
 }
 
 static void an_emptied_state_on_a_full_disk_is_compacted_when_idle(void **state)
@@ -150,6 +166,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_run_of_free_pages_spans_commits),
         cmocka_unit_test(an_emptied_state_on_a_full_disk_is_compacted_at_open),
         cmocka_unit_test(an_emptied_state_on_a_full_disk_is_compacted_when_idle),
+        cmocka_unit_test(a_compaction_does_not_give_the_only_free_pages_to_the_log),
     };
 
     return test_is_system(argc, argv) ? cmocka_run_group_tests(system_tests, unshare_mounts, NULL)
