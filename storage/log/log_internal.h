@@ -211,6 +211,8 @@ bool log_segment_room(struct vxc_log *log, uint64_t size, uint64_t first_index, 
                       uint32_t prev_chain, struct log_segment **segment);
 /* Submits what jobs are due: the activation, the spare. Never blocks. */
 void log_segment_upkeep(struct vxc_log *log);
+/* The entries from `index` on are gone: segments that began with one of them now begin there. */
+void log_segment_truncate(struct vxc_log *log, uint64_t index, uint32_t prev_chain);
 /* Removes the first `count` segments from the log. */
 void log_segment_drop(struct vxc_log *log, size_t count);
 bool log_segment_no_space(const struct vxc_log *log);

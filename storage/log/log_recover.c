@@ -338,11 +338,7 @@ static void add_record(void *data, const struct vxc_log_record *record, uint32_t
 static void apply_truncation(struct vxc_log *log, const struct vxc_log_unit_header *h)
 {
     vxc_log_index_truncate(&log->index, h->first_index);
-    for (size_t i = log->segment_count; i > 0 && log->segments[i - 1]->first_index > h->first_index;
-         i--) {
-        log->segments[i - 1]->first_index = h->first_index;
-        log->segments[i - 1]->first_chain = h->prev_chain;
-    }
+    log_segment_truncate(log, h->first_index, h->prev_chain);
     if (h->first_index < log->first_index) {
         log->first_index = h->first_index;
     }

@@ -306,6 +306,16 @@ void log_segment_upkeep(struct vxc_log *log)
 
 /* ---- the end of segments ---- */
 
+/* A segment that was started for the truncation's own unit already begins at `index`, and earlier
+ * ones can begin after it. */
+void log_segment_truncate(struct vxc_log *log, uint64_t index, uint32_t prev_chain)
+{
+    for (size_t i = log->segment_count; i > 0 && log->segments[i - 1]->first_index >= index; i--) {
+        log->segments[i - 1]->first_index = index;
+        log->segments[i - 1]->first_chain = prev_chain;
+    }
+}
+
 void log_segment_drop(struct vxc_log *log, size_t count)
 {
     for (size_t i = 0; i < count; i++) {

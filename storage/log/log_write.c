@@ -461,10 +461,7 @@ static void forget_entries(struct vxc_log *log, uint64_t index, uint64_t prev_te
     for (uint64_t i = log->units_begin; i < log->units_end; i++) {
         log_unit_cut(log_unit_at(log, i), index);
     }
-    for (size_t i = log->segment_count; i > 0 && log->segments[i - 1]->first_index > index; i--) {
-        log->segments[i - 1]->first_index = index;
-        log->segments[i - 1]->first_chain = prev_chain;
-    }
+    log_segment_truncate(log, index, prev_chain);
     vxc_log_index_truncate(&log->index, index);
     log_read_reset(log);
     log->last_index = index - 1;

@@ -321,6 +321,27 @@ static void truncated_entries_never_come_back(void **state)
     vxc_log_close(log);
 }
 
+/* The truncation is the first unit of the third segment, and leaves nothing of the second. */
+static void recovery_knows_the_segments_that_a_truncation_has_emptied(void **state)
+{
+    struct context *c = *state;
+    const uint64_t units = c->options.segment_size / VXC_LOG_BLOCK_SIZE - 1;
+    struct vxc_log *log = log_open_ok(c->path, &c->options);
+
+    for (uint64_t i = 0; i < 2 * units; i++) {
+        fill(log, 1, 1, 10);
+    }
+    assert_int_equal(vxc_log_truncate(log, 5, NULL), 0);
+    fill(log, 2, 2, 10);
+    log = reopen(c, log);
+    assert_int_equal(vxc_log_set_base(log, &(struct vxc_log_base){.index = 5, .term = 2}, 0, NULL),
+                     0);
+    assert_int_equal(vxc_log_first_index(log), 5);
+    log = reopen(c, log);
+    entries_are_right(log, 5, 6);
+    vxc_log_close(log);
+}
+
 static void truncation_at_every_entry_keeps_what_is_before(void **state)
 {
     struct context *c = *state;
@@ -563,6 +584,7 @@ int main(void)
         BOTH(the_descriptor_wakes_the_loop_until_all_is_durable),
         BOTH(what_was_durable_survives_a_kill_at_any_moment),
         BOTH(truncated_entries_never_come_back),
+        BOTH(recovery_knows_the_segments_that_a_truncation_has_emptied),
         BOTH(truncation_at_every_entry_keeps_what_is_before),
         BOTH(a_base_drops_whole_segments_and_keeps_a_trailing_part),
         BOTH(reset_begins_after_an_installed_image),
