@@ -289,6 +289,10 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
         replica->disk.hangs) {
         return;
     }
+    /* A state that is older than the base is replayed from the trailing log. */
+    if (replica->freeze.synced.index < base.index) {
+        return;
+    }
     replica->remote.release_ms = time_ms + RELEASE_MS;
     keep = trailing_bytes(replica, base.index);
     if (keep == 0 && vxc_replica_follower_needs(replica, base.index)) {

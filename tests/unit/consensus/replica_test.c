@@ -1082,6 +1082,43 @@ static void older_state_with_a_whole_log_is_replayed(void **state)
     world_destroy(&world);
 }
 
+/* The replay takes several turns, and the node wants no trailing log, as on a nearly full disk. */
+static void the_trailing_log_stays_until_an_older_state_has_caught_up(void **state)
+{
+    enum { VALUE = 500 * 1000, COUNT = 40 };
+    static uint8_t value[VALUE];
+    struct world world;
+    struct write write;
+    struct vxc_slice read;
+    char *old;
+    char line[1024];
+
+    (void)state;
+    begin(&world, &(struct world_options){.seed = 12, .trailing_bytes = 64 * VXC_MIB});
+    vxc_replica_settle(world.replica);
+    old = world_snapshot(&world);
+    (void)snprintf(line, sizeof line, "mv %s %s/old", old, world.root);
+    assert_int_equal(system(line), 0);
+    for (int i = 0; i < COUNT; i++) {
+        (void)snprintf(line, sizeof line, "k%d", i);
+        assert_int_equal(world_put(&world, &write, line, vxc_slice(value, VALUE)), 0);
+        world_wait(&world, &write);
+    }
+    world_stop(&world);
+    (void)snprintf(old, strlen(world.root) + 5, "%s/old", world.root);
+    exchange(&world, "state", old);
+    world.options.trailing_bytes = 1;
+    assert_int_equal(world_start(&world), 0);
+    assert_true(vxc_log_base(world.log)->index >= write.index);
+    world_ready(&world);
+    world_stop(&world);
+    assert_int_equal(world_start(&world), 0);
+    assert_true(vxc_log_first_index(world.log) > 1);
+    assert_true(world_get(&world, line, &read));
+    free(old);
+    world_destroy(&world);
+}
+
 static void replay_commits_once_it_is_done(void **state)
 {
     enum { VALUE = 1000 * 1000, COUNT = 80 }; /* more than starts a commit without a replay */
@@ -1207,6 +1244,7 @@ int main(void)
         cmocka_unit_test(crash_within_an_entry_goes_on_behind_its_last_command),
         cmocka_unit_test(log_that_ends_before_the_state_is_refused),
         cmocka_unit_test(older_state_with_a_whole_log_is_replayed),
+        cmocka_unit_test(the_trailing_log_stays_until_an_older_state_has_caught_up),
         cmocka_unit_test(replay_commits_once_it_is_done),
         cmocka_unit_test(lost_log_is_refused),
         cmocka_unit_test(lost_log_and_state_beside_a_vote_are_refused),
