@@ -422,13 +422,22 @@ static void answer(struct vxc_caller *caller, struct vxc_pending *r)
     }
 }
 
+/* The message points into the payload, and vxc_pending_keep() would overwrite or free that. So the
+ * request gives it up first. */
 static void begin(struct vxc_pending *r)
 {
+    uint8_t small[sizeof r->small];
+    uint8_t *payload = r->payload == r->small ? memcpy(small, r->small, sizeof small) : r->payload;
     struct vxc_message m;
 
     /* it was decoded once before it was kept */
-    vxc_check(vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0);
+    vxc_check(vxc_message_decode(r->kind, vxc_slice(payload, r->payload_size), &m) == 0);
+    r->payload = NULL;
+    r->payload_size = 0;
     vxc_pending_begin(r, &m);
+    if (payload != small) {
+        vxc_free(payload);
+    }
 }
 
 /* Closes the connection once all its replies are sent, so that the client looks for the new

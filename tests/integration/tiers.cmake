@@ -22,7 +22,7 @@ vxc_script(install/events)
 vxc_script(install/links)
 vxc_script(install/version)
 vxc_script(node/badinput SANITIZE asan)
-vxc_script(protocol/every_kind SOAK EVERY_KIND_ROUNDS=3000)
+vxc_script(protocol/every_kind SANITIZE asan SOAK EVERY_KIND_ROUNDS=3000)
 vxc_script(protocol/protocol SANITIZE asan)
 vxc_script(protocol/protocol_newcomer)
 

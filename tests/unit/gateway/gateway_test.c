@@ -843,6 +843,34 @@ static void a_legacy_node_rejoins_at_the_new_primary(void **state)
     client_close(&again);
 }
 
+/* It waits with a copy of its payload: in the request if that is short, otherwise on the heap. */
+static void a_join_behind_a_write_keeps_its_node_id(void **state)
+{
+    static const char *const ids[] = {
+        "0b7e5c3a-short",
+        "0b7e5c3a-91d4-4f6e-a2c8-5d1e7f3b9a60-0b7e5c3a-91d4-4f6e-a2c8-5d1e7f3b9a60"};
+    struct world *w = *state;
+
+    for (size_t i = 0; i < 2; i++) {
+        struct vxc_message m = message_of(VXC_KIND_CREATE_MAP);
+        uint32_t create, join;
+        struct client c;
+
+        client_open(w, &c);
+        m.create_map.name = text("m");
+        create = client_send(&c, &m);
+        m = message_of(VXC_KIND_JOIN);
+        m.join.node_id = text(ids[i]);
+        join = client_send(&c, &m);
+        world_commit(w);
+        world_commit(w);
+        client_expect(&c, create, VXC_KIND_CREATE_MAP_REPLY, &m);
+        client_expect(&c, join, VXC_KIND_JOIN_REPLY, &m);
+        assert_int_not_equal(vxc_fsm_legacy_session(w->state.fsm, 0, text(ids[i])), 0);
+        client_close(&c);
+    }
+}
+
 /* ---- no state for a while ---- */
 
 static void while_there_is_no_state_everything_is_busy(void **state)
@@ -1549,6 +1577,7 @@ int main(void)
         TEST(a_resume_waits_for_its_round),
         TEST(events_are_resumed_without_gap_or_repetition),
         TEST(a_legacy_node_rejoins_at_the_new_primary),
+        TEST(a_join_behind_a_write_keeps_its_node_id),
         TEST(while_there_is_no_state_everything_is_busy),
         TEST(a_first_frame_of_a_node_hands_the_connection_over),
         TEST(a_client_that_speaks_as_a_node_is_cut),
