@@ -1,6 +1,7 @@
 /* TLS of a node: its files, looked at again each minute and when somebody asks. */
 #include "base/endpoint.h"
 #include "base/limits.h"
+#include "node/diagnosis/thresholds.h"
 #include "node/node_internal.h"
 #include "tls/context.h"
 
@@ -9,8 +10,7 @@
 #include <string.h>
 #include <time.h>
 
-/* s before the end of the certificate from which on the log names the date */
-enum { DAY_S = 24 * 3600, WARN_S = 90 * DAY_S };
+enum { DAY_S = 24 * 3600 };
 
 struct contexts {
     struct vxc_tls_context *server;
@@ -67,7 +67,7 @@ static void tell_worries(struct vxc_node *n)
     const int64_t left_s = expiry->until_s - (int64_t)time(NULL);
     struct vxc_error err = {0};
 
-    if (left_s < WARN_S) {
+    if (left_s < (int64_t)VXC_HEALTH_CERTIFICATE_LOG_DAYS * DAY_S) {
         vxc_logger_event(&n->logger, VXC_LOGGED_CERTIFICATE_ENDS,
                          "days=%" PRId64 " file=%s/%s certificate=\"%s\" do=\"%s\"", left_s / DAY_S,
                          n->options.tls, expiry->file, expiry->name,
