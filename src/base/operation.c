@@ -12,6 +12,7 @@ enum {
     REPEATABLE = VXC_TRAIT_REPEATABLE,
     MEMBERSHIP = VXC_TRAIT_MEMBERSHIP | BLOCKS | GUEST,
     INTERNAL = VXC_TRAIT_INTERNAL,
+    STATEFUL = VXC_TRAIT_STATEFUL,
 };
 
 #define IS(value, constant) ((int)(value) == (int)(constant))

@@ -117,6 +117,7 @@ enum vxc_op_trait {
      * GUEST. */
     VXC_TRAIT_MEMBERSHIP = 1 << 5,
     VXC_TRAIT_INTERNAL = 1 << 6, /* it changes nothing that belongs to a client */
+    VXC_TRAIT_STATEFUL = 1 << 7, /* it needs a session or connection that outlives the request */
 };
 
 struct vxc_op_info {

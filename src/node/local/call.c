@@ -7,28 +7,6 @@
 #include <limits.h>
 #include <poll.h>
 
-/* These have effects that belong to a session or a connection, and a call's closes at once. */
-static bool needs_connection(int operation)
-{
-    switch (operation) {
-    case VXC_CALL_LOCK_ACQUIRE:
-    case VXC_CALL_LOCK_CANCEL:
-    case VXC_CALL_LOCK_RELEASE:
-    case VXC_CALL_NODE_JOIN:
-    case VXC_CALL_NODE_SET_INFO:
-    case VXC_CALL_NODE_LEAVE:
-    case VXC_CALL_WATCH_ADD:
-    case VXC_CALL_WATCH_REMOVE:
-    case VXC_CALL_SNAPSHOT_BEGIN:
-    case VXC_CALL_SNAPSHOT_GET:
-    case VXC_CALL_SNAPSHOT_READ:
-    case VXC_CALL_SNAPSHOT_END:
-        return true;
-    default:
-        return false;
-    }
-}
-
 static int check(struct vxc_node *n, const struct vxc_request *request, struct vxc_error *err)
 {
     if (n == NULL || request == NULL) {
@@ -40,7 +18,7 @@ static int check(struct vxc_node *n, const struct vxc_request *request, struct v
     if (n->dispatching || vxc_mailbox_is_driver(n->mailbox)) {
         return vxc_error_set(err, VXC_EINVAL, "cannot wait for a response inside a callback");
     }
-    if (needs_connection(request->operation)) {
+    if (vxc_message_has((uint16_t)request->operation, VXC_TRAIT_STATEFUL)) {
         return vxc_error_set(
             err, VXC_EINVAL,
             "operation %d requires a session or a connection: use a client, or vxc_node_connect()",
