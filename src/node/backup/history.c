@@ -34,7 +34,7 @@ int vxc_backup_history_gather(struct vxc_backup_history *history, struct vxc_nod
 {
     struct gathering g = {.history = history};
 
-    if (node->replica == NULL) {
+    if (!vxc_node_has_replica(node)) {
         return 0; /* the state is being repaired, and no backup is made meanwhile */
     }
     memcpy(history->cluster_id, vxc_fsm_cluster_id(node->fsm), sizeof history->cluster_id);

@@ -7,7 +7,7 @@ void vxc_backup_membership_gather(struct vxc_backup_membership *m, const struct 
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const struct vxc_failover *failover;
 
-    if (node->replica == NULL) {
+    if (!vxc_node_has_replica(node)) {
         return;
     }
     m->configuration.count = vxc_replica_members(node->replica, members);

@@ -94,9 +94,7 @@ static void look_at_writes(const struct vxc_node *n, const struct vxc_replica_st
     s->writes_wait =
         !vxc_replica_is_ready(n->replica) ||
         vxc_admission_waits(vxc_replica_preview_write(n->replica, VXC_HEALTH_WRITE_BYTES));
-    if (n->gateway != NULL) {
-        vxc_gateway_each_limit(n->gateway, keep_fullest, &s->fullest_limit);
-    }
+    vxc_gateway_each_limit(n->gateway, keep_fullest, &s->fullest_limit);
 }
 
 static void look_at_sites(const struct vxc_node *n, const struct vxc_replica_member *members,
@@ -168,7 +166,7 @@ static void look(void *data)
     if (n->store != NULL) {
         look_at_state(n, health, now_ms, &sight);
     }
-    if (n->replica != NULL) {
+    if (vxc_node_has_replica(n)) {
         struct vxc_replica_status replica;
 
         vxc_replica_status(n->replica, &replica);

@@ -59,11 +59,6 @@ static int parse_excluded(const char *list, uint32_t *excluded, struct vxc_error
     return 0;
 }
 
-static void put(struct vxc_buffer *out, const char *text)
-{
-    (void)vxc_buffer_append(out, text, strlen(text)); /* the memory is reserved */
-}
-
 /* Runs the checks, or sets *why to the reason why the node has no status. */
 static int run_checks(struct vxc_node *n, enum vxc_readiness_format format, uint32_t excluded,
                       struct vxc_buffer *checks, struct vxc_error *why)
@@ -96,23 +91,21 @@ int vxc_node_report_readiness(struct vxc_node *n, enum vxc_readiness_format form
         return rv;
     }
     rv = run_checks(n, format, excluded, &checks, &why);
-    if (format != VXC_READINESS_BRIEF || rv != 0) {
-        put(out, format == VXC_READINESS_JSON ? "{\"state\":\"" : "state: ");
-        put(out, vxc_state_name(n->state));
-        put(out, format == VXC_READINESS_JSON ? "\",\"checks\":[" : "\n");
+    if (format == VXC_READINESS_JSON) {
+        vxc_buffer_format(out, "{\"state\":\"%s\",\"checks\":[", vxc_state_name(n->state));
+    } else if (format == VXC_READINESS_VERBOSE || rv != 0) {
+        vxc_buffer_format(out, "state: %s\n", vxc_state_name(n->state));
     }
-    (void)vxc_buffer_append(out, checks.data, checks.size); /* see put() */
+    (void)vxc_buffer_append(out, checks.data, checks.size); /* the memory is reserved */
     vxc_buffer_free(&checks);
     if (format == VXC_READINESS_JSON) {
-        put(out, rv == 0 ? "],\"ok\":true" : "],\"ok\":false,\"why\":");
-        if (rv != 0) {
-            (void)vxc_json_append_string(out, vxc_slice_of_string(why.text),
-                                         VXC_JSON_ESCAPES_NUMERIC);
-        }
-        put(out, "}\n");
+        vxc_buffer_format(out, "],\"ok\":%s,\"why\":", rv == 0 ? "true" : "false");
+        (void)vxc_json_append_string(out, vxc_slice_of_string(why.text), VXC_JSON_ESCAPES_NUMERIC);
+        vxc_buffer_format(out, "}\n");
+    } else if (rv == 0 || rv == VXC_EBUSY) {
+        vxc_buffer_format(out, "%sready\n", rv == 0 ? "" : "not ");
     } else {
-        put(out, rv == 0 || rv == VXC_EBUSY ? "" : why.text);
-        put(out, rv == 0 ? "ready\n" : rv == VXC_EBUSY ? "not ready\n" : "\nnot ready\n");
+        vxc_buffer_format(out, "%s\nnot ready\n", why.text);
     }
     return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", why.text);
 }
