@@ -227,7 +227,7 @@ def a_cleared_map_keeps_its_space_when_another_program_has_filled_the_disk():
         assert node.status()["store"]["file_bytes"] > 20_000_000
         foreign = os.path.join(node.data, "foreign")
         os.truncate(foreign, os.path.getsize(foreign) - (40 << 20))
-        await_writes(node, 400)
+        ask(node, "map_clear", map="m")  # only a nearly empty state is worth a compaction
         until(lambda: node.status()["store"]["compactions_total"] == 1, what="the state is never compacted")
         await_writes(node, 400)
 
