@@ -52,6 +52,9 @@ static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
 
     *wait_ms = vxc_min_u64(vxc_replica_turn(n->replica), REPLAY_POLL_MS);
     if (vxc_replica_is_ready(n->replica)) {
+        /* A write left in flight would count as slow if the program drives the node late. */
+        vxc_log_sync(n->log);
+        vxc_replica_on_log(n->replica);
         n->recovered_index = vxc_fsm_applied_index(n->fsm);
         return serve(n, err);
     }
@@ -280,7 +283,7 @@ static void explain_corruption(struct vxc_node *n, struct vxc_error *err)
 
 static int run_state(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
 {
-    switch (n->state) {
+    switch (atomic_load(&n->state)) {
     case VXC_STATE_AWAITING_ADDRESS:
         return vxc_node_await_addresses(n, wait_ms, err);
     case VXC_STATE_OPENING:
