@@ -168,7 +168,7 @@ static bool reaches(const struct node *node, uint64_t peer)
     return world->nodes[peer].up && !world->links[peer][node->id].severed;
 }
 
-/* The snapshot that was offered. A diverged or repairing node was offered none, and requests one. */
+/* The snapshot that was offered. A diverged or repairing node requests one instead. */
 static struct image *find(const struct node *node)
 {
     const struct vxc_installer *installer = &node->installer;

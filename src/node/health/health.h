@@ -14,8 +14,8 @@
  *   clock_jumped   somebody has set the clock of the machine
  *
  * Somebody looks every VXC_HEALTH_LOOK_MS (vxc_health_look) and says what there is to see; the
- * judgement is made of that and of the time that is given with it, and of nothing else. The thresholds
- * are those of the health rules (node/diagnosis/thresholds.h).
+ * judgement is made of that and of the time that is given with it, and of nothing else. The
+ * thresholds are those of the health rules (node/diagnosis/thresholds.h).
  *
  * Private to src/node; loop thread only.
  */

@@ -15,7 +15,7 @@ struct check {
 
 extern const struct check vxc_checks[]; /* ends with name NULL */
 
-/* Appends the results of the checks. `excluded` has one bit for each row of vxc_checks to leave out.
+/* Appends the results of the checks. `excluded` has one bit for each row of vxc_checks to skip.
  * False: the node is not ready, and `first` is the reason of the first check that failed. */
 bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format, uint32_t excluded,
                       struct vxc_buffer *out, char first[CHECK_WHY_SIZE]);
