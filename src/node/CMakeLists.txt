@@ -1,7 +1,7 @@
 # The node: one data directory and one port, assembled from all layers. node_internal.h describes the parts.
 vxc_layer(node
     SOURCES
-        access.c address.c assembly.c greeting.c memory.c node.c secure.c site.c
+        access.c address.c assembly.c greeting.c memory.c node.c node_invariant.c secure.c site.c
 
         backup/backup.c backup/directory.c backup/history.c backup/link.c backup/make.c backup/membership.c
         backup/record.c backup/report.c backup/retention.c backup/schedule.c backup/view.c

@@ -6,6 +6,7 @@
 #include "client/core_internal.h"
 #include "deltas.h"
 #include "lag.h"
+#include "node/lifecycle/invariant.h"
 #include "witness.h"
 #include "world.h"
 
@@ -58,7 +59,15 @@ static bool has_other_planted_bug(void)
 void check_invariants(const struct node *node)
 {
     if (node->replica != NULL && !has_other_planted_bug()) {
-        vxc_replica_invariant(node->replica);
+        vxc_lifecycle_invariant(&(struct vxc_lifecycle_view){.state = node->state,
+                                                             .founding = &node->founding,
+                                                             .installer = &node->installer,
+                                                             .fetch = node->fetch.state,
+                                                             .log = node->log,
+                                                             .vote = node->vote,
+                                                             .fsm = node->fsm,
+                                                             .replica = node->replica,
+                                                             .is_vote_bound = node->bound});
     }
 }
 

@@ -280,6 +280,13 @@ static void install(struct node *node)
     }
 }
 
+static void follow_installer(struct node *node)
+{
+    if (node->up) {
+        node_enter(node, vxc_installer_state(&node->installer));
+    }
+}
+
 /* Carries out the installer's steps until it waits. */
 static void step(struct node *node)
 {
@@ -293,6 +300,7 @@ static void step(struct node *node)
                                           .fetch_error = node->fetch.error};
         int lack = 0;
 
+        follow_installer(node);
         for (uint64_t id = 1; is_repairing(node) && id <= SIM_NODES_MAX; id++) {
             if (reaches(node, id)) {
                 view.peers[view.peer_count++] = id;
@@ -323,6 +331,7 @@ static void step(struct node *node)
             break;
         }
     } while (action != VXC_INSTALLER_WAIT);
+    follow_installer(node);
 }
 
 void images_on_install(void *data, uint64_t peer, const struct vxc_log_base *base)

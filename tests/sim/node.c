@@ -452,6 +452,12 @@ void node_init(struct node *node, uint64_t id, struct stream chance)
     (void)snprintf(node->folder, sizeof node->folder, "%s/%" PRIu64, sim_world->folder, id);
 }
 
+void node_enter(struct node *node, enum vxc_state state)
+{
+    vxc_check(node->state == state || vxc_state_may_enter(node->state, state));
+    node->state = state;
+}
+
 int node_open_log(struct node *node, struct vxc_error *err)
 {
     struct vxc_log_options options = {.node_id = node->member_id, .segment_size = SEGMENT_SIZE};
@@ -487,6 +493,7 @@ static int open_storage(struct node *node, struct vxc_error *err)
         vxc_recovery_check_state(node->log, vxc_store_meta(node->store), NULL) != 0 &&
         vxc_stored_read(node->log, node->vote, NULL, stored, err) == 0 &&
         vxc_installer_repair(&node->installer, node->member_id, stored)) {
+        node_enter(node, VXC_STATE_REPAIRING);
         images_begin_repair(node);
         node_end_now(NODE_KILLED); /* for the other members, a repairing node is down */
     }
@@ -683,8 +690,10 @@ static void boot(struct node *node, void *data)
 {
     (void)data;
     (void)mkdir(node->folder, 0700);
+    node->state = VXC_STATE_RECOVERING;
     images_on_boot(node);
     node_open(node);
+    node_enter(node, VXC_STATE_SERVING);
 }
 
 void node_reopened(struct node *node)

@@ -101,6 +101,7 @@ struct node {
     bool making[SIM_NODES_MAX + 1]; /* an image for a peer */
     unsigned holds;                 /* images that are of use, and the oldest one's end */
     uint64_t held_index;
+    enum vxc_state state;
     struct vxc_config options;
     struct vxc_founding founding;
     struct vxc_installer installer; /* a repair outlives the life that began it */
@@ -134,6 +135,8 @@ void node_boot(struct node *node);
 /* Within its code: closes all that is open but the gateway, and opens what is there. */
 void node_close(struct node *node);
 void node_open(struct node *node);
+/* Makes a transition of the life cycle, unless it is in that state. */
+void node_enter(struct node *node, enum vxc_state state);
 /* Within its code: opens the log alone. */
 int node_open_log(struct node *node, struct vxc_error *err);
 /* Behind that: the witness looks at it anew, a turn follows. */

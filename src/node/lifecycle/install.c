@@ -188,7 +188,6 @@ static void restart_replica(struct vxc_node *n)
                          "index=%" PRIu64 " damaged_state=%s",
                          vxc_store_meta(n->store)->applied_index, n->damage.moved_to);
     }
-    vxc_node_enter(n, VXC_STATE_SERVING);
 }
 
 /* ---- repair ---- */
@@ -221,9 +220,6 @@ static void repair_divergence(struct vxc_node *n)
         vxc_fatal_damage("%s", err.text);
     }
     vxc_cluster_set_stand_in(n->cluster, vxc_log_last_index(n->log), &n->founding.stored.members);
-    if (n->state != VXC_STATE_STOPPING) {
-        vxc_node_enter(n, VXC_STATE_REPAIRING);
-    }
 }
 
 /* ---- the installer's steps ---- */
@@ -314,9 +310,7 @@ static uint64_t turn_installer(struct vxc_node *n)
     observe(n, &view);
     switch (vxc_installer_next(&n->installer, &view)) {
     case VXC_INSTALLER_WAIT:
-        if (n->installer.phase == VXC_INSTALLER_IDLE) {
-            vxc_node_enter(n, VXC_STATE_SERVING);
-        } else if (n->state == VXC_STATE_INSTALLING && view.fetch == VXC_FETCH_FETCHING) {
+        if (n->state == VXC_STATE_INSTALLING && view.fetch == VXC_FETCH_FETCHING) {
             vxc_replica_lack_image(n->replica, 0);
         }
         return VXC_INSTALLER_RETRY_MS / 4;
@@ -341,20 +335,28 @@ static uint64_t turn_installer(struct vxc_node *n)
     return 0;
 }
 
+static void follow_installer(struct vxc_node *n)
+{
+    if (n->state != vxc_installer_state(&n->installer)) {
+        vxc_node_enter(n, vxc_installer_state(&n->installer));
+    }
+}
+
 uint64_t vxc_node_turn_transfers(struct vxc_node *n)
 {
-    const uint64_t supply_ms = vxc_supply_turn(n->supply);
+    uint64_t wait_ms = vxc_supply_turn(n->supply);
 
     if (n->damage.divergence.code != 0) {
         repair_divergence(n);
     }
     if (n->state == VXC_STATE_STOPPING) {
-        return supply_ms;
+        return wait_ms;
     }
-    if (n->state == VXC_STATE_SERVING && n->installer.phase != VXC_INSTALLER_IDLE) {
-        vxc_node_enter(n, VXC_STATE_INSTALLING);
+    follow_installer(n);
+    wait_ms = vxc_min_u64(wait_ms, vxc_fetch_turn(n->fetch));
+    if (n->state != VXC_STATE_SERVING) {
+        wait_ms = vxc_min_u64(wait_ms, turn_installer(n));
+        follow_installer(n);
     }
-    const uint64_t wait_ms = vxc_min_u64(supply_ms, vxc_fetch_turn(n->fetch));
-
-    return n->state == VXC_STATE_SERVING ? wait_ms : vxc_min_u64(wait_ms, turn_installer(n));
+    return wait_ms;
 }

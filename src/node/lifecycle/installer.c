@@ -117,6 +117,13 @@ enum vxc_installer_action vxc_installer_next(struct vxc_installer *i,
     return continue_fetch(i, v);
 }
 
+enum vxc_state vxc_installer_state(const struct vxc_installer *i)
+{
+    return i->phase == VXC_INSTALLER_IDLE        ? VXC_STATE_SERVING
+           : i->phase == VXC_INSTALLER_REPAIRING ? VXC_STATE_REPAIRING
+                                                 : VXC_STATE_INSTALLING;
+}
+
 int vxc_installer_keeps_log(const struct vxc_log *log, bool has_diverged,
                             const struct vxc_log_base *base, bool *keeps, struct vxc_error *err)
 {

@@ -16,6 +16,7 @@
 #include "cluster/fetch.h"
 #include "cluster/source.h"
 #include "node/data/stored.h"
+#include "node/lifecycle/state.h"
 
 enum { VXC_INSTALLER_RETRY_MS = 1000 }; /* the shortest time between two attempts */
 
@@ -70,6 +71,9 @@ bool vxc_installer_repair(struct vxc_installer *installer, uint64_t self,
  * installer whenever a replica starts. */
 enum vxc_installer_action vxc_installer_next(struct vxc_installer *installer,
                                              const struct vxc_installer_view *view);
+
+/* The state in which a running node must be after a step: serving, installing or repairing. */
+enum vxc_state vxc_installer_state(const struct vxc_installer *installer);
 
 /* Decides whether the log survives the installation of a snapshot that ends at `base`.
  * VXC_ECONFLICT: the snapshot must not be installed. */

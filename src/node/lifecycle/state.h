@@ -7,7 +7,7 @@
  *
  * Every state runs in the turns of the node's one event loop (drive.c). vxc_node_start() runs the
  * loop until the node has started, or until a state fails and the node enters start_failed.
- * invariant.c lists what is open in each state. No I/O. */
+ * The invariants say what is open in each state, and rely on the order of the enum. No I/O. */
 #ifndef VXC_NODE_LIFECYCLE_STATE_H
 #define VXC_NODE_LIFECYCLE_STATE_H
 

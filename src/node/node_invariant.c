@@ -1,0 +1,44 @@
+/* What must hold for a node between two turns. lifecycle/invariant.c has the part that does not
+ * depend on sockets and threads. */
+#include "base/check.h"
+#include "node/lifecycle/invariant.h"
+#include "node/node_internal.h"
+
+static void check_parts(const struct vxc_node *n, enum vxc_state state)
+{
+    const bool is_member = state > VXC_STATE_RECOVERING;
+
+    vxc_check((n->identity.lock_descriptor >= 0) == (state > VXC_STATE_OPENING));
+    vxc_check((n->candidate != NULL) == (state == VXC_STATE_DISCOVERING));
+    vxc_check((n->store != NULL) == (n->fsm != NULL));
+    vxc_check((n->table != NULL) == (n->fsm != NULL));
+    vxc_check((n->gateway != NULL) == is_member);
+    /* A replaying node listens only if it has awaited peers. */
+    vxc_check((n->cluster != NULL) ==
+              (state == VXC_STATE_REPLAYING ? n->start.plan.awaits_peers : is_member));
+    vxc_check((n->listener != NULL) == (n->cluster != NULL || n->candidate != NULL));
+    vxc_check((n->discovery != NULL) == (n->listener != NULL));
+}
+
+void vxc_node_invariant(const struct vxc_node *n)
+{
+    const enum vxc_state state = n->state;
+
+    if (state == VXC_STATE_START_FAILED) {
+        return; /* anything may be open */
+    }
+    check_parts(n, state);
+    vxc_check(state == VXC_STATE_STOPPED ||
+              (state == VXC_STATE_STOPPING) == (n->stop.step != VXC_STOP_NOT));
+    vxc_check(n->ended.code == 0 || state == VXC_STATE_STOPPED);
+    vxc_lifecycle_invariant(&(struct vxc_lifecycle_view){
+        .state = state,
+        .founding = &n->founding,
+        .installer = &n->installer,
+        .fetch = n->fetch != NULL ? vxc_fetch_state(n->fetch) : VXC_FETCH_NONE,
+        .log = n->log,
+        .vote = n->vote,
+        .fsm = n->fsm,
+        .replica = n->replica,
+        .is_vote_bound = n->vote_bound});
+}
