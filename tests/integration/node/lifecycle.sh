@@ -72,21 +72,35 @@ node_stop
 members_begin 3
 vxc map put m k v
 check 'all members have the entry' wait_until "$hang_seconds" members_agree
-for id in 1 2 3; do member_stop "$id"; done
+member_stop 3
 truncate -s 5000 "$work/3/state/data.mdb"
+
+# All members that node 3 knows are replaced while it is down.
+for id in 4 5; do
+    member_start "$id" --join "$(sites_endpoints 1)"
+    VERTX_CLUSTER_ENDPOINTS+=,$(sites_endpoints "$id")
+    check "member $id is added" vxc --timeout "${hang_seconds}s" member add --id "$id" "$(sites_endpoints "$id")"
+done
+check 'member 4 becomes the primary' wait_until "$hang_seconds" vxc member transfer 4
+for id in 1 2; do
+    check "member $id is removed" wait_until "$hang_seconds" vxc member remove "$id" --yes
+    member_kill "$id"
+done
+for id in 4 5; do member_stop "$id"; done
 member_start 3 --initial-cluster "$initial" --admin "$admin"
 is_unready_in repairing
-for id in 1 2; do member_start "$id" --initial-cluster "$initial"; done
-check 'after the repair it serves' wait_until "$hang_seconds" answers '/readyz?verbose' 200 'state: serving'
+for id in 4 5; do member_start "$id"; done
+check 'it gets a state from a member that it did not know' wait_until "$hang_seconds" member_said state_repaired 3
+check 'and then serves' wait_until "$hang_seconds" answers '/readyz?verbose' 200 'state: serving'
 
 # ---- a cluster that a failover has reduced to one member ----
 
-sites_add 1 b 4
-for id in 1 2 3; do member_kill "$id"; done
-export VERTX_CLUSTER_ENDPOINTS=127.0.0.1:${member_ports[4]}
+sites_add 4 b 6
+for id in 3 4 5; do member_kill "$id"; done
+VERTX_CLUSTER_ENDPOINTS=$(sites_endpoints 6)
 check 'the standby takes over' wait_until "$hang_seconds" vxc site failover b --yes
 vxc map put m k w
-member_stop 4
-member_start 4 --site b --join "$(sites_endpoints 1)"
+member_stop 6
+member_start 6 --site b --join "$(sites_endpoints 4)"
 equal 'it restarts with its original options' w "$(vxc map get m k)"
 finish
