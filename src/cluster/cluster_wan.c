@@ -4,11 +4,9 @@
 
 #include <string.h>
 
-enum { SITES_VERSION = 5 }; /* of the peer protocol */
-
 bool vxc_cluster_is_remote(const struct vxc_cluster *c, uint64_t id)
 {
-    return vxc_cluster_version_of(c, id) >= SITES_VERSION &&
+    return vxc_cluster_version_of(c, id) >= VXC_PEER_VERSION_SITES &&
            strcmp(vxc_cluster_site(c, id), vxc_cluster_site(c, c->node_id)) != 0;
 }
 
@@ -36,8 +34,8 @@ void vxc_cluster_classify_links(struct vxc_cluster *c)
         if (link->state != LINK_OPEN || !link->outgoing) {
             continue;
         }
-        link->is_remote =
-            link->other.version >= SITES_VERSION && vxc_cluster_is_remote(c, link->peer->id);
+        link->is_remote = link->other.version >= VXC_PEER_VERSION_SITES &&
+                          vxc_cluster_is_remote(c, link->peer->id);
         link->is_asynchronous =
             link->is_remote && !(is_voter(c, c->node_id) && is_voter(c, link->peer->id));
         if (link->is_asynchronous != was_asynchronous) {
@@ -63,7 +61,7 @@ uint32_t vxc_cluster_neighbors(const struct vxc_cluster *c,
         if (peer->in == NULL || !vxc_cluster_is_connected(c, peer->id)) {
             /* a node without a state learns a peer's site only when the peer connects */
             *is_complete &= strcmp(site, own) != 0 && strcmp(site, VXC_SITE_DEFAULT) != 0;
-        } else if (strcmp(site, own) == 0 && peer->said.version >= SITES_VERSION &&
+        } else if (strcmp(site, own) == 0 && peer->said.version >= VXC_PEER_VERSION_SITES &&
                    count < VXC_CONFIGURATION_MEMBERS_MAX) {
             ids[count++] = peer->id;
         }

@@ -183,6 +183,7 @@ void vxc_status_parse(struct vxc_slice json, struct vxc_status *s)
         .primary_id = (uint64_t)vxc_json_get_integer(json, "primary_id"),
         .is_primary = vxc_json_member_is(json, "role", "\"primary\""),
         .is_repairing = vxc_json_member_is(json, "role", "\"repairing\""),
+        .catching_up = flag(json, "catching_up"),
         .cluster_conflicts = number(json, "cluster_conflicts"),
         .clock_ms = number(json, "clock_ms"),
         .uptime_ms = number(json, "uptime_ms"),

@@ -42,6 +42,7 @@ struct vxc_status_usage {
 struct vxc_status {
     uint64_t node_id, primary_id;
     bool is_primary, is_repairing;
+    bool catching_up;
     char version[VXC_STATUS_TEXT_SIZE / 2];
     char cluster_id[VXC_STATUS_WORD_SIZE], start_id[VXC_STATUS_WORD_SIZE]; /* "" = none yet */
     int64_t cluster_conflicts;

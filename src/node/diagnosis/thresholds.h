@@ -12,14 +12,15 @@
 #define VXC_LAG_UNKNOWN UINT64_MAX
 
 enum {
-    VXC_HEALTH_BEHIND_ENTRIES = 10000,        /* a moment's worth of a loaded cluster */
-    VXC_HEALTH_DISK_FREE_PERCENT = 10,        /* below it, a volume fills up soon */
-    VXC_HEALTH_BOUND_PERCENT = 85,            /* of a node limit; leaves time to raise it */
-    VXC_HEALTH_TENANT_PERCENT = 90,           /* of a tenant limit, which needs no restart */
-    VXC_HEALTH_WRITE_BYTES = 1024,            /* of an ordinary write: a key and a small value */
-    VXC_HEALTH_WRITE_DELAY_MS = 3000,         /* longer than a leader election or a commit takes */
-    VXC_HEALTH_CERTIFICATE_LOG_DAYS = 90,     /* the server log gives the earliest notice */
-    VXC_HEALTH_CERTIFICATE_DAYS = 30,         /* enough for an operator who is away */
+    VXC_HEALTH_BEHIND_ENTRIES = 10000,    /* a moment's worth of a loaded cluster */
+    VXC_HEALTH_DISK_FREE_PERCENT = 10,    /* below it, a volume fills up soon */
+    VXC_HEALTH_BOUND_PERCENT = 85,        /* of a node limit; leaves time to raise it */
+    VXC_HEALTH_TENANT_PERCENT = 90,       /* of a tenant limit, which needs no restart */
+    VXC_HEALTH_WRITE_BYTES = 1024,        /* of an ordinary write: a key and a small value */
+    VXC_HEALTH_WRITE_DELAY_MS = 3000,     /* longer than a leader election or a commit takes */
+    VXC_HEALTH_STARTED_LAG_MS = 1000,     /* plus an election timeout; as in MemberStatus.java */
+    VXC_HEALTH_CERTIFICATE_LOG_DAYS = 90, /* the server log gives the earliest notice */
+    VXC_HEALTH_CERTIFICATE_DAYS = 30,     /* enough for an operator who is away */
     VXC_HEALTH_CERTIFICATE_CRITICAL_DAYS = 3, /* covers a weekend */
     VXC_HEALTH_CORRUPTION_S = 24 * 3600,      /* a repair at night is still reported the next day */
     VXC_HEALTH_BACKUP_INTERVALS = 3,          /* a single backup fails now and then */

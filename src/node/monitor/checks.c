@@ -3,6 +3,7 @@
 #include "base/json_string.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -63,7 +64,13 @@ bool vxc_checks_started(struct vxc_slice status, char why[CHECK_WHY_SIZE])
     struct vxc_status parsed;
 
     vxc_status_parse(status, &parsed);
-    return passes(&parsed, "primary", why) && passes(&parsed, "caught_up", why);
+    if (!passes(&parsed, "primary", why) || !passes(&parsed, "caught_up", why)) {
+        return false;
+    }
+    if (parsed.catching_up) {
+        (void)snprintf(why, CHECK_WHY_SIZE, "the node has not caught up with the primary yet");
+    }
+    return !parsed.catching_up;
 }
 
 bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format, uint32_t excluded,

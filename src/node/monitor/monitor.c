@@ -67,7 +67,7 @@ static int run_checks(struct vxc_node *n, enum vxc_readiness_format format, uint
     char first[CHECK_WHY_SIZE];
     double delay_s;
     int rv = atomic_load(&n->stops_asked) > 0
-                 ? vxc_error_set(why, VXC_ECLOSED, "the node was stopped")
+                 ? vxc_error_set(why, VXC_ECLOSED, "the node was asked to stop")
                  : vxc_node_probe(n, &status, &delay_s, why);
 
     rv = rv != 0 ? rv : reserve(checks, REPORT_RESERVE, why);
@@ -93,7 +93,7 @@ int vxc_node_report_readiness(struct vxc_node *n, enum vxc_readiness_format form
     rv = run_checks(n, format, excluded, &checks, &why);
     if (format == VXC_READINESS_JSON) {
         vxc_buffer_format(out, "{\"state\":\"%s\",\"checks\":[", vxc_state_name(n->state));
-    } else if (format == VXC_READINESS_VERBOSE || rv != 0) {
+    } else if (format == VXC_READINESS_VERBOSE || rv != 0 || n->state != VXC_STATE_SERVING) {
         vxc_buffer_format(out, "state: %s\n", vxc_state_name(n->state));
     }
     (void)vxc_buffer_append(out, checks.data, checks.size); /* the memory is reserved */

@@ -6,7 +6,8 @@
 #include "vxc/node.h"
 
 /* Like vxc_node_readiness(), but also appends a report if the node has not started, has stopped or
- * is unresponsive. Every report names the state, except the brief one of a ready node. */
+ * is unresponsive. Every report names the state, except the brief one of a node that is
+ * serving and ready. */
 int vxc_node_report_readiness(struct vxc_node *node, enum vxc_readiness_format format,
                               const char *exclude, struct vxc_buffer *out, struct vxc_error *err);
 

@@ -280,6 +280,18 @@ static void put_last_failover(struct writer *w, const struct vxc_failover *f)
     close_object(w);
 }
 
+/* A follower's own commit index ends at its last entry, so only the lag shows what it lacks. A
+ * primary before 0.2.0 does not support that measurement. */
+static bool is_catching_up(const struct vxc_node *n, const struct replicated *r)
+{
+    if (n->state == VXC_STATE_INSTALLING || r->replica.primary_id == 0) {
+        return true;
+    }
+    return !r->is_primary &&
+           r->lag_ms > VXC_HEALTH_STARTED_LAG_MS + n->options.election_timeout_ms &&
+           vxc_cluster_version_of(n->cluster, r->replica.primary_id) >= VXC_PEER_VERSION_SITES;
+}
+
 static void put_sites(struct writer *w, const struct vxc_node *n, const struct replicated *r)
 {
     struct vxc_site_summary sites[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -288,6 +300,7 @@ static void put_sites(struct writer *w, const struct vxc_node *n, const struct r
     text(w, "site", vxc_cluster_site(n->cluster, n->options.node_id));
     number(w, "epoch", r->epoch);
     optional(w, "lag_ms", r->lag_ms);
+    truth(w, "catching_up", is_catching_up(n, r));
     number(w, "last_term", r->replica.last_term);
     number(w, "election_timeout_ms", n->options.election_timeout_ms);
     truth(w, "failover_incomplete", r->replica.failover_incomplete);

@@ -102,9 +102,9 @@ static void a_new_node_with_a_secret_awaits_peers_and_then_serves(void **state)
     while (place.node->state == VXC_STATE_SERVING) {
         drive(place.node);
     }
-    expect_report(VXC_ECLOSED, "state: stopping\nthe node was stopped\nnot ready\n");
+    expect_report(VXC_ECLOSED, "state: stopping\nthe node was asked to stop\nnot ready\n");
     assert_int_equal(vxc_node_run(place.node), 0);
-    expect_report(VXC_ECLOSED, "state: stopped\nthe node was stopped\nnot ready\n");
+    expect_report(VXC_ECLOSED, "state: stopped\nthe node was asked to stop\nnot ready\n");
     (void)close(reservation);
 }
 
