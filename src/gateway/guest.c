@@ -17,7 +17,8 @@ static bool is_operators_hello(const struct vxc_frame *frame)
 
     return frame->kind == VXC_KIND_HELLO &&
            vxc_message_decode(frame->kind, frame->payload, &m) == 0 &&
-           (is_named(&m.hello, "vxc") || is_named(&m.hello, "vxc status"));
+           (is_named(&m.hello, "vxc") || is_named(&m.hello, "vxc status") ||
+            is_named(&m.hello, "vxc top"));
 }
 
 bool vxc_guest_is_served(struct vxc_caller *caller, const struct vxc_frame *frame)

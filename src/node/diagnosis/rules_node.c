@@ -63,6 +63,8 @@ static bool describe_bound(const struct vxc_status_usage *bound, struct vxc_find
     if (is_quota(bound)) {
         f->advice = "delete data or raise --state-quota; find the largest namespaces with";
         (void)SET(f->command, "vxc namespace list");
+    } else if (strcmp(bound->resource, "connections") == 0) {
+        f->advice = "stop clients or raise --connections-max; those with a session are listed by";
     }
     return SET(f->title, "%s limit %s", bound->resource, state) &&
            SET(f->cause,
@@ -279,7 +281,7 @@ const struct vxc_rule vxc_node_rules[] = {
      "applying a backlog", "if it does not catch up, check its CPU and disk", "vxc top"},
     {"writes_rejected", "writes", "writes", VXC_CRITICAL, VXC_PER_NODE, 0, writes_rejected,
      "writes are rejected", "find the members that lack disk space or memory", "vxc status"},
-    {"writes_delayed", "writes", "writes", VXC_WARNING, VXC_PER_NODE, 0, writes_delayed,
+    {"writes_delayed", "writes", "writes", VXC_CRITICAL, VXC_PER_NODE, 0, writes_delayed,
      "writes are delayed", "compare the fsync latency and lag of the voters", "vxc top"},
     {"bound_reached", "bounds", "bounds", VXC_CRITICAL, VXC_PER_BOUND, VXC_RULE_ON_PRIMARY,
      bound_reached, "", "find out what uses them", "vxc session list"},

@@ -68,6 +68,27 @@ call map clear m --yes >/dev/null
 has_no_limit_finding() { ! finds 'bound_|writes_rejected|tenant_limit' check "$follower" "$(at "$follower")"; }
 eventually 'the findings end with their causes' has_no_limit_finding
 
+# ---- the connection limit ----
+
+members_elect
+follower=$((primary % 3 + 1))
+PYTHONPATH=$repository/tests/lib python3 - "$(at "$primary")" <<'END' &
+import sys, time, wire
+held = []
+while len(held) < 90:  # never reached: the peers have connections too
+    held.append(wire.Connection(sys.argv[1]))
+    try:
+        held[-1].open_session()
+    except Exception:  # rejected; poll, to take the place of any connection that closes
+        held.pop().close()
+        time.sleep(0.05)
+END
+holder=$!
+at_exit "kill $holder 2>/dev/null"
+all_find 'no connection is left' '"bound_reached","critical".*connections' page check doctor status top
+kill "$holder"
+eventually 'until they close' has_no_limit_finding
+
 # ---- the disks of the majority stall ----
 
 members_elect
