@@ -201,6 +201,8 @@ uint64_t vxc_core_told(const struct vxc_core *core); /* callbacks run so far */
 uint64_t vxc_core_heard_ms(const struct vxc_core *core);
 /* Has this server said that it is not the primary, and is left? */
 bool vxc_core_is_leaving(const struct vxc_core *core);
+/* Whether the last response to a hello was an error. */
+bool vxc_core_was_hello_rejected(const struct vxc_core *core);
 /* Is a primary being looked for, none of the servers asked last having been it? */
 bool vxc_core_is_searching(const struct vxc_core *core);
 const struct vxc_server *vxc_core_server(const struct vxc_core *core);

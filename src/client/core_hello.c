@@ -84,6 +84,11 @@ static int on_probe_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_err
     return core->session.id != 0 ? vxc_core_request_session(core, now_ms) : 0;
 }
 
+bool vxc_core_was_hello_rejected(const struct vxc_core *core)
+{
+    return core->hello_rejected;
+}
+
 int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err)
 {
@@ -91,7 +96,8 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
     struct vxc_reply reply;
     int rv;
 
-    if (m->kind != VXC_KIND_HELLO_REPLY) {
+    core->hello_rejected = m->kind != VXC_KIND_HELLO_REPLY;
+    if (core->hello_rejected) {
         vxc_payload_reply_of(m, &reply, err);
         return reply.code != 0 ? vxc_error_prefix(err, "the server rejected the connection")
                                : vxc_error_set(err, VXC_EPROTO,

@@ -183,7 +183,8 @@ struct vxc_core {
     uint64_t ping_end; /* … its end within all that this connection sends … */
     uint64_t ping_ms;  /* … and when that was sent; 0 = not yet */
     uint32_t next_request_id;
-    uint32_t hello_id;    /* request id of the last hello */
+    uint32_t hello_id; /* request id of the last hello */
+    bool hello_rejected;
     uint32_t session_id;  /* of the unanswered open or resume on this connection; 0 = none */
     uint32_t members_id;  /* of the last question for members … */
     uint64_t members_end; /* … and its end within all that this connection sends */

@@ -9,6 +9,7 @@ enum vxc_failure_cause {
     VXC_FAILURE_OTHER,       /* no server accepted the connection, or none responded */
     VXC_FAILURE_CERTIFICATE, /* the server's certificate failed verification */
     VXC_FAILURE_HANDSHAKE,   /* a server responded, but the TLS or protocol handshake failed */
+    VXC_FAILURE_DISCOVERING, /* the server has not joined a cluster yet */
     VXC_FAILURE_REDIRECT,    /* a follower redirects to an unreachable primary */
     VXC_FAILURE_CREDENTIALS, /* the credentials are missing, unusable or rejected */
     VXC_FAILURE_OPERATOR,    /* the request requires an operator */

@@ -47,6 +47,9 @@ static const char *without_endpoint(const struct vxc_client *client, const char 
 
 static enum vxc_failure_cause disconnect_cause(const struct vxc_client *client, int why)
 {
+    if (why == VXC_ENOTPRIMARY && vxc_core_was_hello_rejected(client->core)) {
+        return VXC_FAILURE_DISCOVERING;
+    }
     if (why == VXC_ETIMEOUT || why == VXC_ENOTPRIMARY || why == VXC_ECONFLICT) {
         return VXC_FAILURE_OTHER;
     }

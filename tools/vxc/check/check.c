@@ -131,7 +131,9 @@ static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct
                 vxc_buffer_format(out, "\n    %s: %s", f->advice, f->command);
             }
         }
-        if (cli->argc > 0 && !c->is_of_readiness) {
+        if ((cli->argc > 0 && !c->is_of_readiness) ||
+            (strcmp(c->name, "writes") == 0 && d->topology.primary_id == 0) ||
+            (strcmp(c->name, "members") == 0 && d->topology.members == 0)) {
             caveat = "not checked";
         }
         if (has_passed) {
@@ -241,13 +243,15 @@ static int check_node(struct vxc_cli *cli, bool is_ready_asked)
     if (response.err.code == VXC_EDENIED) {
         return give_up(cli, response.err.text);
     }
-    /* A restart does not fix a certificate, and it closes the connections that still work. */
-    if (!has_status && response.cause == VXC_FAILURE_CERTIFICATE && !is_ready_asked) {
+    /* A restart neither fixes a certificate nor finds a cluster. */
+    const bool is_alive =
+        response.cause == VXC_FAILURE_CERTIFICATE || response.cause == VXC_FAILURE_DISCOVERING;
+
+    if (!has_status && is_alive && !is_ready_asked) {
         (void)snprintf(why, sizeof why, "the node is alive, but: %.360s", response.err.text);
         return show(cli, &d, why);
     }
-    if (!has_status &&
-        (response.cause == VXC_FAILURE_CERTIFICATE || response.cause == VXC_FAILURE_HANDSHAKE)) {
+    if (!has_status && (is_alive || response.cause == VXC_FAILURE_HANDSHAKE)) {
         return show_no_response(cli, response.err.text);
     }
     if (!has_status) {

@@ -264,8 +264,11 @@ void vxc_census_dispatch(struct vxc_census *census)
             continue;
         }
         const char *failure = vxc_client_message(row->client);
-        if (!vxc_client_reached(row->client) && failure[0] != '\0') {
-            row->cause = vxc_client_failure_cause(row->client, VXC_ECLOSED);
+        const enum vxc_failure_cause cause = vxc_client_failure_cause(row->client, VXC_ECLOSED);
+
+        if ((!vxc_client_reached(row->client) || cause == VXC_FAILURE_DISCOVERING) &&
+            failure[0] != '\0') {
+            row->cause = cause;
             fail_connection(row, VXC_ECLOSED, failure); /* do not wait for the client's retries */
         } else if (now_ms - row->requested_ms >= census->timeout_ms) {
             fail(row, VXC_ETIMEOUT, "no answer"); /* the request may still complete */
