@@ -82,17 +82,27 @@ static void check_clock(struct vxc_doctor *d)
     }
 }
 
-/* A node that has its lock and does not respond hangs, or denies access. */
-static void check_process(struct vxc_doctor *d)
+/* A node that has its lock and does not respond hangs or is starting. Otherwise it is a finding
+ * only for endpoints that the user has set, because a directory may be checked before a start. */
+static void check_response(struct vxc_doctor *d)
 {
-    if (d->pid == 0 || d->status != NULL || !d->was_asked || d->answer.code == VXC_EDENIED ||
-        d->cause != VXC_FAILURE_OTHER) {
+    if (d->answer.code == VXC_EDENIED ||
+        (d->cause != VXC_FAILURE_OTHER && d->cause != VXC_FAILURE_DISCOVERING)) {
         return;
     }
-    vxc_doctor_find(d, VXC_CRITICAL, "node",
-                    "process %d is running on %s but is not responding; it may still be starting",
-                    d->pid, d->data);
-    vxc_doctor_do(d, "collect diagnostics before you restart it", "vxc debug --data %s", d->word);
+    if (d->pid != 0 && d->status == NULL && d->was_asked) {
+        vxc_doctor_find(
+            d, VXC_CRITICAL, "node",
+            "process %d is running on %s but is not responding; it may still be starting", d->pid,
+            d->data);
+        vxc_doctor_do(d, "collect diagnostics before you restart it", "vxc debug --data %s",
+                      d->word);
+    } else if (d->answer.code != 0 && d->endpoints[0] == '\0' &&
+               d->diagnosis.topology.source == NULL) {
+        vxc_doctor_find(d, VXC_CRITICAL, "node", "no node is serving clients: %s", d->answer.text);
+        vxc_doctor_do(d, "check the endpoints and the server log, and whether vxcd is running",
+                      "pgrep -a vxcd");
+    }
 }
 
 static void on_certificate(void *data, const struct vxc_tls_certificate *one)
@@ -159,7 +169,7 @@ void vxc_doctor_check_cluster(struct vxc_doctor *d)
         add_passed(d, &d->diagnosis);
     }
     check_clock(d);
-    check_process(d);
+    check_response(d);
     check_own_certificates(d);
     check_fence(d);
 }

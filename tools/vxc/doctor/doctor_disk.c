@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "storage/disk/capacity.h"
 #include "storage/disk/volume.h"
 
 #include <errno.h>
@@ -14,16 +15,17 @@
 #include <unistd.h>
 
 enum {
-    PATIENCE_MS = 3000,  /* for the volume to answer: a dead server of files never does */
-    DAY_S = 24 * 3600,   /* growth within a day says nothing of the next one */
-    LASTS_DAYS_MIN = 14, /* time to buy a disk */
-    YEARS_DAYS = 730,    /* nobody plans for longer */
-    INODES_MIN = 100,    /* a node has some thirty files */
+    PATIENCE_MS = 3000,    /* for the volume to answer: a dead server of files never does */
+    DAY_S = 24 * 3600,     /* growth within a day says nothing of the next one */
+    LASTS_DAYS_MIN = 14,   /* time to buy a disk */
+    CRITICAL_SEGMENTS = 4, /* of free space; below that, writes can be rejected at any moment */
+    YEARS_DAYS = 730,      /* nobody plans for longer */
+    INODES_MIN = 100,      /* a node has some thirty files */
 };
 
-/* Some segments of the log: below that, writes are refused at any moment … */
-#define ROOM_CRITICAL (4ull * VXC_LOG_SEGMENT_SIZE)
-/* … and within this a load that the state cannot follow uses it up in a minute. */
+/* Bytes; less leaves no space for data on any file system. */
+#define ROOM_CRITICAL (64ull * VXC_MIB)
+/* Within this, a load that the state cannot follow uses up the disk in a minute. */
 #define ROOM_LOW (1024ull * VXC_MIB)
 
 struct sight {
@@ -33,6 +35,7 @@ struct sight {
     char options[256]; /* of the mount */
     bool read_only;
     uint64_t free_bytes;
+    uint64_t segment_bytes;     /* of a Raft log on this file system */
     uint64_t files, free_files; /* 0, 0 = it does not count them */
     uint64_t state_bytes;       /* on the disk */
     int64_t age_s;              /* of the data; 0 = not known */
@@ -88,6 +91,8 @@ static void look(void *data, FILE *out)
         find_options(st.st_dev, s.options, sizeof s.options);
         s.read_only = (fs.f_flag & ST_RDONLY) != 0;
         s.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+        s.segment_bytes = vxc_capacity_segment_bytes(
+            (struct vxc_capacity){.total = (uint64_t)fs.f_blocks * fs.f_frsize});
         s.files = fs.f_files;
         s.free_files = fs.f_favail;
         s.state_bytes =
@@ -184,7 +189,7 @@ static void judge_room(struct vxc_doctor *d, const struct sight *s)
         (void)snprintf(lasts, sizeof lasts, "; enough for %lld days at the average growth rate",
                        (long long)days);
     }
-    if (s->free_bytes < ROOM_CRITICAL) {
+    if (s->free_bytes < ROOM_CRITICAL || s->free_bytes < CRITICAL_SEGMENTS * s->segment_bytes) {
         vxc_doctor_find(
             d, VXC_CRITICAL, "room",
             "%s free for %s: writes that need disk space are rejected, or will be soon%s",
