@@ -14,6 +14,7 @@
 #include "base/logger.h"
 #include "base/say.h"
 #include "node/config/config.h"
+#include "node/data/identity.h"
 #include "vxc/node.h"
 
 #include <inttypes.h>
@@ -161,16 +162,35 @@ static void describe(struct vxc_node *node, const struct vxc_config *config)
     (void)vxc_say_rest(STDOUT_FILENO, ORDER_MS);
 }
 
-/* The admin port opens first, so that probes are answered during the start. If it is in use, the
- * start goes ahead, because a locked data directory is the better explanation. */
+/* If the holder of the admin port also has the data directory, that is the better explanation. */
+static int explain_port_in_use(const struct vxc_config *config, struct vxc_error *err)
+{
+    struct vxc_identity identity;
+    struct vxc_error why;
+
+    if (access(config->data, F_OK) != 0) {
+        return err->code;
+    }
+    if (vxc_identity_lock(config->data, &identity, &why) == VXC_ELOCKED) {
+        *err = why;
+    }
+    vxc_identity_close(&identity, false);
+    return err->code;
+}
+
+/* The admin port opens first, so that probes are answered during the start. A kernel that cannot
+ * bind an unassigned address opens it afterwards. */
 static int start(struct vxc_node *node, const struct vxc_config *config, struct admin **admin,
                  struct vxc_error *err)
 {
     const int early = config->admin[0] != '\0' ? admin_start(node, config, admin, err) : 0;
-    const bool is_postponed = early == VXC_EADDRINUSE || early == VXC_EADDRESS;
-    const int rv = early != 0 && !is_postponed ? early : vxc_node_start(node, err);
+    int rv;
 
-    return rv == 0 && is_postponed ? admin_start(node, config, admin, err) : rv;
+    if (early != 0 && early != VXC_EADDRESS) {
+        return early == VXC_EADDRINUSE ? explain_port_in_use(config, err) : early;
+    }
+    rv = vxc_node_start(node, err);
+    return rv == 0 && early != 0 ? admin_start(node, config, admin, err) : rv;
 }
 
 static int run(const struct vxc_config *config, struct vxc_error *err)

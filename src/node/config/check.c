@@ -295,6 +295,22 @@ int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error
     return 0;
 }
 
+static int check_ports(const struct vxc_config *config, struct vxc_error *err)
+{
+    struct vxc_endpoint admin;
+
+    if (config->host == NULL || !is_given(config->admin) ||
+        vxc_endpoint_parse(config->admin, strlen(config->admin), &admin) != 0 ||
+        config->port == 0 || strtoull(admin.port, NULL, 10) != config->port ||
+        !(strcmp(admin.host, config->host) == 0 || vxc_host_is_wildcard(admin.host) ||
+          vxc_host_is_wildcard(config->host))) {
+        return 0;
+    }
+    return vxc_error_set(err, VXC_EINVAL,
+                         "--admin %s has the same port as --port: choose another one",
+                         config->admin);
+}
+
 /* ---- all checks ---- */
 
 int vxc_config_collect(const struct vxc_config_collector *collector, const char *const *options,
@@ -321,6 +337,9 @@ static int check(const struct vxc_config *config, const struct vxc_config_collec
     }
     if (rv == 0) {
         rv = vxc_config_collect(collector, OPTIONS("host"), check_address(config, err), err);
+    }
+    if (rv == 0) {
+        rv = vxc_config_collect(collector, OPTIONS("admin", "port"), check_ports(config, err), err);
     }
     if (rv == 0) {
         rv = vxc_config_collect(collector, OPTIONS("heartbeat", "election-timeout"),

@@ -62,10 +62,23 @@ for blocked in opening:fenced recovering:corruption; do
     rm "$work/data/${blocked#*:}"
 done
 
+status=0
+vxcd --data "$work/same" --port "${spare[0]}" --admin "$admin" 2>"$work/second.log" || status=$?
+equal '--admin with the port of --port is rejected' '2 1' "$status $(grep -c 'same port' "$work/second.log")"
+
 launch "$work/candidate" --port "${spare[1]}" --discover "127.0.0.1:${spare[1]},127.0.0.1:${spare[2]}" --expect 2
 is_unready_in discovering
 check 'discovering: /startupz fails' answers /startupz 503 discovering
+candidate=127.0.0.1:${spare[1]}
+check 'discovering: vxc check live succeeds' wait_until "$hang_seconds" vxc -e "$candidate" check live
+equal 'discovering: vxc check ready says why it fails' 1 "$(vxc -e "$candidate" check ready | grep -c 'not joined')"
+status=0
+timeout "$hang_seconds" vxcd --data "$work/late" --port "${spare[2]}" --admin "$admin" --discover "$candidate" \
+    --expect 2 2>"$work/second.log" || status=$?
+equal 'an admin port in use fails the start before discovery' '2 0' "$status $(grep -c discovery "$work/second.log")"
 node_stop
+equal 'vxc doctor reports endpoints that do not respond' critical \
+    "$(vxc -e "$candidate" doctor --data /proc -o json | jq -r '.findings[] | select(.check == "node") | .weight')"
 
 # ---- a member ----
 
@@ -92,6 +105,18 @@ is_unready_in repairing
 for id in 4 5; do member_start "$id"; done
 check 'it gets a state from a member that it did not know' wait_until "$hang_seconds" member_said state_repaired 3
 check 'and then serves' wait_until "$hang_seconds" answers '/readyz?verbose' 200 'state: serving'
+
+# ---- a member whose disk keeps it from catching up ----
+
+member_stop 3
+vxc map put m missed v
+members_elect
+missed=$(member_value "$primary" commit_index)
+touch "$work/slow"
+LD_PRELOAD=slow_flush.so SLOW_FLUSH_MS=1000 SLOW_FLUSH_WHILE=$work/slow member_start 3 --admin "$admin"
+check 'it has started only' wait_until "$hang_seconds" answers /startupz 200 started
+check 'when it has the writes that it missed' site_says 3 ".applied_index >= $missed"
+rm "$work/slow"
 
 # ---- a cluster that a failover has reduced to one member ----
 
