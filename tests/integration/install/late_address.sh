@@ -29,7 +29,7 @@ node=$!
 check 'address-wait waits for host' wait_until "$hang_seconds" grep -qs 'address_awaited.*option=host' "$work/waiting.log"
 ip address add 10.0.0.1/32 dev lo
 check 'and for admin' wait_until "$hang_seconds" grep -q 'address_awaited.*option=admin' "$work/waiting.log"
-check 'a missing admin address is retried by the unit' is_retried 'correct --admin'
+check 'a missing admin address is retried by the unit' is_retried 'correct --admin' --admin 10.0.0.2:7403
 ip address add 10.0.0.2/32 dev lo
 check 'the node starts when both are assigned' wait_until "$hang_seconds" grep -q 'listening on' "$work/waiting.log"
 node_stop
