@@ -286,6 +286,10 @@ bool vxc_replica_has_sites(const struct vxc_replica *replica);
  * may end anywhere, and replaces the log too. */
 bool vxc_replica_has_diverged(const struct vxc_replica *replica);
 
+/* Such a node elects itself whenever its engine starts, so it must not take the term of a newer
+ * epoch: it would lead that epoch without the failover command. */
+bool vxc_replica_is_sole_voter(const struct vxc_replica *replica);
+
 bool vxc_replica_is_primary(const struct vxc_replica *replica);
 /* primary, no-op applied, bootstrapped, and what was due before its term has expired */
 bool vxc_replica_is_ready(const struct vxc_replica *replica);

@@ -362,9 +362,6 @@ bool vxc_replica_is_between_epochs(const struct vxc_replica *replica);
 uint64_t vxc_replica_elected_epoch(const struct vxc_replica *replica);
 /* The term is of a later epoch than that. */
 bool vxc_replica_failover_is_incomplete(const struct vxc_replica *replica);
-/* Such a node elects itself whenever its engine starts, so it must not take the term of a newer
- * epoch: it would lead that epoch without the failover command. */
-bool vxc_replica_is_sole_voter(const struct vxc_replica *replica);
 uint64_t vxc_replica_last_term(const struct vxc_replica *replica);
 bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b);
 /* Whether the newest configuration has a voter outside the site of this member. */

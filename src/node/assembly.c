@@ -146,22 +146,6 @@ int vxc_node_create_gateway(struct vxc_node *n, struct vxc_error *err)
 
 /* ---- the replica ---- */
 
-bool vxc_node_is_sole_voter(const struct vxc_node *n)
-{
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    const uint32_t count = vxc_replica_members(n->replica, members);
-    uint32_t voters = 0;
-    bool votes = false;
-
-    for (uint32_t i = 0; i < count; i++) {
-        if (members[i].role == VXC_MEMBER_VOTER) {
-            voters++;
-            votes = votes || members[i].id == n->options.node_id;
-        }
-    }
-    return votes && voters == 1;
-}
-
 static void on_result(void *data, struct vxc_proposal *proposal, const struct vxc_result *result)
 {
     vxc_gateway_on_result(((struct vxc_node *)data)->gateway, proposal, result);
@@ -177,7 +161,7 @@ static void log_role(struct vxc_node *n)
 {
     struct vxc_replica_status status;
 
-    if (!vxc_node_has_replica(n) || vxc_node_is_sole_voter(n)) {
+    if (!vxc_node_has_replica(n) || vxc_replica_is_sole_voter(n->replica)) {
         return;
     }
     vxc_replica_status(n->replica, &status);

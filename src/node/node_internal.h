@@ -179,7 +179,6 @@ int vxc_node_start_replica(struct vxc_node *node, struct vxc_error *err);
 void vxc_node_attach_replica(struct vxc_node *node);
 /* The caller then detaches the gateway. */
 void vxc_node_stop_replica(struct vxc_node *node);
-bool vxc_node_is_sole_voter(const struct vxc_node *node);
 
 /* Opens node->listener and finds the node's addresses. */
 int vxc_node_listen(struct vxc_node *node, const struct vxc_conn_hooks *hooks,

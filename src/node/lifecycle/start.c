@@ -89,7 +89,7 @@ static int start_replica(struct vxc_node *n, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    if (!vxc_node_is_sole_voter(n)) {
+    if (!vxc_replica_is_sole_voter(n->replica)) {
         n->recovered_index = vxc_log_last_index(n->log);
         return serve(n, err);
     }
