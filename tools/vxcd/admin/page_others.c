@@ -327,12 +327,10 @@ static bool is_expected(void)
 static void wait_for_answers(void)
 {
     const uint64_t until_ms = all.looked_ms + PAGE_OTHERS_ANSWER_MS;
-    const struct timespec at = {.tv_sec = (time_t)(until_ms / 1000),
-                                .tv_nsec = (long)(until_ms % 1000) * 1000000};
-    int rv = 0;
+    bool is_in_time = true;
 
-    while (rv == 0 && is_expected()) {
-        rv = pthread_cond_clockwait(&all.answered, &all.lock, CLOCK_MONOTONIC, &at);
+    while (is_in_time && is_expected()) {
+        is_in_time = vxc_thread_wait(&all.answered, &all.lock, until_ms);
     }
 }
 
