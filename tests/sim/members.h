@@ -10,7 +10,7 @@
 void members_change(struct world *world);
 /* Asks the primary, if there is one, to add a node that is running as a standby. */
 void members_add(struct world *world, uint64_t id);
-/* Ends a node for good or deletes its state, if the others are a majority without it. */
+/* Stops a node permanently or deletes its state, if the others are a quorum without it. */
 void members_lose(struct world *world, struct node *node);
 /* Could those that are neither lost nor have a disk that hangs elect a primary in every
  * configuration that one of them knows? */

@@ -148,7 +148,7 @@ static bool begins_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* What stands between the comments "begin NAME" and "end NAME" is made anew. */
+/* Regenerates the text between the comments "begin NAME" and "end NAME". */
 static void print_document(FILE *out, const char *old, const char *comment)
 {
     char begin[32];
