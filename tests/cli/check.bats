@@ -56,7 +56,9 @@ becomes() {
 }
 
 @test "a cluster that is well: one line, numbers, 0" {
-    becomes 0 'vertx-cluster OK: 3 members'
+    # The cluster is OK before its last member has all entries.
+    becomes 0 ' behind=0;'
+    [[ $output = 'vertx-cluster OK: 3 members'* ]]
     [ "$(wc -l <<<"$output")" = 1 ]
     [[ $output = *' | members=3;;;0 silent=0;0;;0 behind=0;10000;;0 disk_free='*'%;10:;;0;100 sessions=0;;;0' ]]
 }
