@@ -209,9 +209,10 @@ int vxc_node_on_discard(void *data, uint64_t index, uint64_t epoch)
 
 /* ---- before a snapshot ---- */
 
-/* The index after which the log, or the state before it, leaves the history that ends in `term`.
- * Each failover of that history names the last entry that it kept of an epoch. */
-static uint64_t find_fork(const struct vxc_log *log, const struct vxc_fsm *history, uint64_t term)
+/* Each failover of the history names the last entry that it kept of an epoch. Only an entry of that
+ * term proves a common prefix: its primary may have overwritten entries of earlier terms. */
+uint64_t vxc_lost_writes_find_fork(const struct vxc_log *log, const struct vxc_fsm *history,
+                                   uint64_t term)
 {
     const uint64_t first = vxc_log_first_index(log);
     uint64_t shared = 0;
@@ -226,10 +227,10 @@ static uint64_t find_fork(const struct vxc_log *log, const struct vxc_fsm *histo
         if (next == NULL && !vxc_terms_share_epoch(ours, term)) {
             return shared;
         }
-        if (next != NULL && (ours > next->term || (ours == next->term && i > next->index))) {
-            return next->index < i ? next->index : i - 1;
+        if (next != NULL && (ours > next->term || i > next->index)) {
+            return i < first ? vxc_min_u64(next->index, i - 1) : shared;
         }
-        shared = i;
+        shared = next != NULL && ours == next->term ? i : shared;
     }
     return vxc_log_last_index(log);
 }
@@ -256,7 +257,7 @@ int vxc_node_save_lost_writes(struct vxc_node *n, uint64_t term, struct vxc_erro
     }
     rv = rv != 0 ? rv : vxc_fsm_create(table, &fsm, err);
     if (rv == 0) {
-        after = find_fork(n->log, fsm, term);
+        after = vxc_lost_writes_find_fork(n->log, fsm, term);
     }
     vxc_fsm_free(fsm);
     vxc_table_free(table);

@@ -17,6 +17,8 @@
 
 #define VXC_LOST_WRITES_DIRECTORY "lost-writes"
 
+struct vxc_fsm;
+struct vxc_log;
 struct vxc_node;
 
 struct vxc_lost_writes {
@@ -31,6 +33,11 @@ int vxc_node_on_discard(void *node, uint64_t index, uint64_t epoch);
 /* Before the snapshot in DATA/incoming, which ends in `term`, replaces the log: saves the entries
  * that its history lacks. After a failure it must not be installed. */
 int vxc_node_save_lost_writes(struct vxc_node *node, uint64_t term, struct vxc_error *err);
+
+/* The index after which the log, or the state before it, leaves the history that ends in `term`.
+ * If the exact index is unknown, the result is lower. */
+uint64_t vxc_lost_writes_find_fork(const struct vxc_log *log, const struct vxc_fsm *history,
+                                   uint64_t term);
 
 /* Advances *found, which starts zeroed, to the next directory in the order of epochs.
  * VXC_ENOTFOUND without a text if there is none. */

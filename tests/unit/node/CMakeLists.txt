@@ -25,6 +25,7 @@ vxc_test(node backup_directory SOURCES backup_fixture.c LINK vxc_node)
 vxc_test(node backup_retention SOURCES backup_fixture.c LINK vxc_node)
 vxc_test(node backup_schedule LINK vxc_node)
 vxc_test(node local_client SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)
+vxc_test(node lost_writes SOURCES ../fsm/fixture.c LINK vxc_node fsm_recipients)
 vxc_test(node mailbox LINK vxc_node Threads::Threads)
 
 # The public header alone, in strict C99: nothing else of ours is in reach.
