@@ -317,6 +317,10 @@ checksums() { # DIRECTORY: LMDB's lock file is its table of readers
     says 'THE LIST IS INCOMPLETE'
     says 'term 999 in the new epoch'
     lists_lost_writes
+    # A shorter log that ends in a later term is not a prefix of the kept log.
+    sed -i 's/term=[0-9]*/term=1/; s/index=[0-9]*/index=999999/' copy/fenced
+    exits 6 vxc site lost-writes --data copy
+    says 'so the logs diverged earlier'
     echo garbage >copy/fenced
     exits 6 vxc site lost-writes --data copy
     says 'fenced is corrupt'

@@ -67,6 +67,13 @@ static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
                             "earlier\n  try another node of the site, or a lower --after",
                             index, log->term_at_start, term);
     }
+    if (term != 0 && log->last_index < index && log->last_term > term) {
+        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
+                            "THE LIST IS INCOMPLETE: this log ends in a later term than entry "
+                            "%" PRIu64 " of the new epoch (term %" PRIu64 "), so the logs diverged "
+                            "earlier\n  try a lower --after",
+                            index, term);
+    }
     if (log->last_index < index) {
         vxc_cli_warn("this log ends before that index: either --after is too high, or the node was "
                      "behind the new site and only another node can have lost writes");
