@@ -38,10 +38,16 @@ void epochs_on_entry(struct world *world, const struct entry *entry)
     }
     if (at == epochs->count) {
         epochs->all[epochs->count++].first = entry;
-    } else if (!vxc_terms_share_epoch(entry->term, entry->parent_term)) {
+    }
+    if (entry == epochs->all[at].first || !entry->is_committed ||
+        vxc_terms_share_epoch(entry->term, entry->parent_term)) {
+        return;
+    }
+    if (epochs->all[at].first->is_committed) {
         sim_violation(world, "epoch %" PRIu64 " starts at entry %" PRIu64 " and again at %" PRIu64,
                       vxc_term_epoch(entry->term), epochs->all[at].first->index, entry->index);
     }
+    epochs->all[at].first = entry;
 }
 
 bool epochs_have_newer(const struct world *world, uint64_t term)

@@ -32,7 +32,8 @@ struct epochs {
  * an applied entry, unless it is epoch 1. */
 unsigned epochs_find(const struct world *world, uint64_t term);
 
-/* An entry is applied for the first time anywhere. */
+/* An entry is applied. An epoch commits only one first entry. That of an abandoned attempt is
+ * applied too if a later failover keeps it, like any other uncommitted entry. */
 void epochs_on_entry(struct world *world, const struct entry *entry);
 /* True if an epoch with a higher number than that of `term` has started. */
 bool epochs_have_newer(const struct world *world, uint64_t term);

@@ -197,7 +197,6 @@ static void replay(struct witness *w, const struct node *node, struct entry *ent
         entry->history = history_create(world, parent);
     }
     world->counts.entries++;
-    epochs_on_entry(world, entry);
     if (entry->type == VXC_LOG_CHANGE) {
         struct vxc_configuration configuration;
 
@@ -226,6 +225,7 @@ static void apply(struct witness *w, struct node *node, struct entry *entry)
     if (entry->term == node_term(node) && vxc_replica_is_primary(node->replica)) {
         acknowledge(w, entry);
     }
+    epochs_on_entry(w->world, entry);
     if (entry->history == NULL) {
         replay(w, node, entry);
     }

@@ -146,7 +146,9 @@ static void check_unique(struct world *world, struct promise *promise)
     for (unsigned i = 0; i < sites->promise_count; i++) {
         const struct promise *other = &sites->promises[i];
 
-        if (!other->has_started || vxc_term_epoch(other->term) != vxc_term_epoch(promise->term)) {
+        /* epochs_on_entry() checks the attempts of one promise. */
+        if (other == promise || !other->has_started ||
+            vxc_term_epoch(other->term) != vxc_term_epoch(promise->term)) {
             continue;
         }
         if (is_same_site(world, other, promise) && !sites->waived_majority[promise->site]) {
