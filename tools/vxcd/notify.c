@@ -1,5 +1,6 @@
 #include "notify.h"
 
+#include "base/clock.h"
 #include "base/logger.h"
 #include "base/memory.h"
 #include "base/thread.h"
@@ -150,15 +151,15 @@ void notify_reload(void)
 
 /* ---- the thread ---- */
 
-/* True: it was stopped meanwhile. */
-static bool wait_until(struct notify *n, const struct timespec *at)
+/* Returns true if the thread was stopped meanwhile. */
+static bool wait_until(struct notify *n, uint64_t deadline_ms)
 {
+    bool is_in_time = true;
     bool stopping;
-    int rv = 0;
 
     (void)pthread_mutex_lock(&n->lock);
-    while (!n->stopping && rv == 0) {
-        rv = pthread_cond_timedwait(&n->changed, &n->lock, at);
+    while (!n->stopping && is_in_time) {
+        is_in_time = vxc_thread_wait(&n->changed, &n->lock, deadline_ms);
     }
     stopping = n->stopping;
     (void)pthread_mutex_unlock(&n->lock);
@@ -168,21 +169,11 @@ static bool wait_until(struct notify *n, const struct timespec *at)
 static void *run(void *data)
 {
     struct notify *n = data;
-    struct timespec at = {0};
 
     (void)pthread_setname_np(pthread_self(), "vxcd-notify"); /* for people who look at threads */
-    do {
-        if (at.tv_sec != 0) {
-            look(n);
-        }
-        (void)clock_gettime(CLOCK_MONOTONIC, &at);
-        at.tv_sec += (time_t)(n->pause_ms / 1000);
-        at.tv_nsec += (long)(n->pause_ms % 1000) * 1000000;
-        if (at.tv_nsec >= 1000000000) {
-            at.tv_nsec -= 1000000000;
-            at.tv_sec++;
-        }
-    } while (!wait_until(n, &at));
+    while (!wait_until(n, vxc_clock_now_ms() + n->pause_ms)) {
+        look(n);
+    }
     return NULL;
 }
 
@@ -208,7 +199,6 @@ struct notify *notify_start(struct vxc_node *node)
 {
     const uint64_t watched_ms = watchdog_ms();
     char message[MESSAGE_MAX];
-    pthread_condattr_t attributes;
     struct notify *n = vxc_calloc(1, sizeof *n);
 
     if (n == NULL) {
@@ -224,11 +214,8 @@ struct notify *notify_start(struct vxc_node *node)
         vxc_free(n);
         return NULL;
     }
-    /* None of these can fail on Linux for a valid argument. */
-    (void)pthread_condattr_init(&attributes);
-    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(&n->changed, &attributes);
-    (void)pthread_condattr_destroy(&attributes);
+    /* Neither can fail on Linux for a valid argument. */
+    (void)pthread_cond_init(&n->changed, NULL);
     (void)pthread_mutex_init(&n->lock, NULL);
     if (vxc_thread_create(&n->thread, run, n) != 0) {
         log_failure(getenv("NOTIFY_SOCKET"), "cannot start the watchdog thread");
