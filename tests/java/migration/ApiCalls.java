@@ -96,7 +96,8 @@ public final class ApiCalls {
     }
 
     private ApiCalls(ClusterManager manager, PrintStream output) throws Exception {
-        VertxOptions options = new VertxOptions();
+        // Hazelcast's lock on Vert.x 5 is reentrant per worker thread. Until the pool is full, each call gets a new one.
+        VertxOptions options = new VertxOptions().setWorkerPoolSize(200);
         options.getEventBusOptions().setHost("127.0.0.1");
         vertx = await(Vertx.builder().with(options).withClusterManager(manager).buildClustered());
         data = vertx.sharedData();
@@ -109,11 +110,11 @@ public final class ApiCalls {
             ApiCalls calls = new ApiCalls(
                     (ClusterManager) Class.forName(arguments[0]).getConstructor().newInstance(), output);
             try {
+                calls.countersAndLocks(); // first, while the worker pool still grows
                 calls.maps();
                 calls.timesToLive();
                 calls.types();
                 calls.blockingMaps();
-                calls.countersAndLocks();
                 calls.eventBusAndMembers();
             } finally {
                 await(calls.vertx.close());
