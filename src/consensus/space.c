@@ -16,6 +16,8 @@ enum {
     /* The part of the reserve that a backlog may occupy. Without it, commits would become ever
      * smaller as the disk fills. */
     OVERDRAFT_DIVISOR = 4,
+    /* A session value may take this part of the end of the file, so large ones stop first. */
+    SESSION_VALUE_DIVISOR = 64,
     /* The part of the unused space that dropped segments may keep from other programs. */
     RECYCLE_DIVISOR = 8,
 };
@@ -72,13 +74,16 @@ static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending
            has_pages(space, extra, pending, size);
 }
 
-/* Only the preallocated part of the reserve is left once another program has filled the disk. */
+/* Only the preallocated part of the reserve is left once another program has filled the disk.
+ * Commits may have turned most of it into scattered free pages. Their copies then reuse those, so
+ * the end of the file needs no margin for them. */
 static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64_t size)
 {
     const uint64_t reserve = vxc_min_u64(space->state.reserve, VXC_STATE_RESERVE_MAX);
 
     return available(space, 0) >= reserve - reserve / OVERDRAFT_DIVISOR + pending + size &&
-           has_pages(space, 0, pending, size);
+           (has_pages(space, 0, pending, size) ||
+            extension(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
 }
 
 enum vxc_space_verdict vxc_space_judge(const struct vxc_space *space,

@@ -81,6 +81,24 @@ static void scattered_free_pages_take_only_small_values(void **state)
     assert_int_equal(vxc_space_judge(&space, &idle, MIB), VXC_SPACE_FITS);
 }
 
+/* Commits have turned most of the reserve into free pages, and another program has the rest. */
+static void a_scattered_reserve_takes_a_session_value_of_a_few_pages(void **state)
+{
+    struct vxc_space space = with_headroom(0);
+
+    (void)state;
+    space.state.disk_free = 0;
+    space.state.preallocated = 3 * MIB;
+    space.state.reusable = VXC_STATE_RESERVE_MIN - space.state.preallocated;
+    space.state.contiguous = 4096;
+    assert_int_equal(vxc_space_judge_session(&space, &idle, 5000), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_judge_session(&space, &idle, 60000), VXC_SPACE_FULL);
+    space.state.preallocated = MIB;
+    space.state.reusable = VXC_STATE_RESERVE_MIN - space.state.preallocated;
+    assert_int_equal(vxc_space_judge_session(&space, &idle, 5000), VXC_SPACE_FULL);
+    assert_int_equal(vxc_space_judge_session(&space, &idle, 100), VXC_SPACE_FITS);
+}
+
 static void a_follower_goes_further_than_a_primary(void **state)
 {
     const struct vxc_space space = with_headroom(0);
@@ -159,6 +177,7 @@ int main(void)
         cmocka_unit_test(a_backlog_delays_a_write_but_does_not_refuse_it),
         cmocka_unit_test(a_long_log_delays_a_write_if_it_can_shrink),
         cmocka_unit_test(scattered_free_pages_take_only_small_values),
+        cmocka_unit_test(a_scattered_reserve_takes_a_session_value_of_a_few_pages),
         cmocka_unit_test(a_follower_goes_further_than_a_primary),
         cmocka_unit_test(segment_and_reserve_follow_the_size_of_the_disk),
     };
