@@ -325,7 +325,7 @@ static void leave_some(struct world *world)
 
     if (node != NULL && sim_chance(&world->faults, HANG_ON_PER_MILLE)) {
         hang_disk(world, node, HANG_ON_MS);
-        if (!members_are_enough(world)) {
+        if (!members_are_enough(world) || members_are_changing(world)) {
             node->hung_until_ns = world->now_ns;
         }
     }

@@ -232,6 +232,18 @@ bool members_are_enough(const struct world *world)
     return has_quorum;
 }
 
+bool members_are_changing(const struct world *world)
+{
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        for (unsigned i = 0; world->nodes[id].up && i < NODE_CHANGES_MAX; i++) {
+            if (world->nodes[id].changes[i].busy) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void members_change(struct world *world)
 {
     struct node *primary = node_primary(world);
