@@ -149,11 +149,26 @@ static uint64_t restart(struct world *world, const struct node *only, enum node_
     return vxc_replica_time_ms(primary->replica);
 }
 
+static bool is_writing_record(const struct world *world)
+{
+    for (uint64_t id = 1; id <= SIM_NODES_MAX; id++) {
+        if (world->nodes[id].record_at_ns > world->now_ns && !node_is_hung(&world->nodes[id])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_downtime(struct world *world)
 {
-    const struct node *primary = node_primary(world);
+    const struct node *primary;
     uint64_t expected_ms, after_ms;
 
+    /* A node that is killed between an entry and its time record resumes from that entry. */
+    while (is_writing_record(world)) {
+        sim_run_for(world, 1);
+    }
+    primary = node_primary(world);
     if (primary == NULL) {
         return;
     }
