@@ -160,9 +160,7 @@ def terms(t):
           options=["--clients", "1000", "--idle", "1000", "--rate", "0", "--keys", "250", "--mix", "map=1,counter=1"])
 def thousand_clients(t):
     """1,000 clients with TLS lose their primary at once, and are back at the next one."""
-    for count in range(200, 1001, 200):  # on a busy machine, all handshakes take longer than one timeout
-        eventually(lambda count=count: len({line["c"] for line in t.history.lines()}) >= count,
-                   "%d clients are connected" % count)
+    eventually(lambda: len({line["c"] for line in t.history.lines()}) >= 1000, "all clients are connected")
     t.cluster.primary().kill()
     while t.time():
         t.pause(0.3, 0.5)

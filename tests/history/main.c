@@ -188,6 +188,8 @@ static const char *read_options(int argc, char **argv)
 
 /* ---- work ---- */
 
+static atomic_bool has_all_clients;
+
 /* Each operation has its moment, so that a stall is followed by what was missed, not by a pause. */
 static void *work(void *data)
 {
@@ -203,7 +205,10 @@ static void *work(void *data)
         }
         due_ns += step_ns;
         if (worker->idle) {
-            worker_pause(worker, (int64_t)worker_random(worker, 1000));
+            /* On a busy machine, hundreds of them would starve the thread that creates the rest. */
+            do {
+                worker_pause(worker, (int64_t)worker_random(worker, 1000));
+            } while (!atomic_load(&has_all_clients));
         }
         operation_run(worker);
     }
@@ -268,6 +273,7 @@ static void start(struct worker *workers, pthread_t *threads)
             refuse("threads", "cannot be started");
         }
     }
+    atomic_store(&has_all_clients, true);
 }
 
 static int report(void)
