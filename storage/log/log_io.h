@@ -43,6 +43,10 @@ struct vxc_log_device {
 int vxc_log_device_create(enum vxc_log_io kind, struct vxc_log_device **device,
                           struct vxc_error *err);
 
+/* For the implementations: the io_uring device (VXC_EUNSUPPORTED, VXC_ENOMEM), and a `wait`. */
+int vxc_log_ring_create(struct vxc_log_device **device);
+void vxc_log_device_await_event(struct vxc_log_device *device);
+
 /* As vxc_log_open, on a device of the caller's (taken on success, NULL = by options->io). One
  * without event_fd gets its housekeeping done inline: nothing runs on another thread, for the
  * simulator. */

@@ -6,13 +6,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "storage/state/lmdb/pages.h"
@@ -253,8 +250,8 @@ static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
     if (rc != 0) {
         return vxc_store_fail(w->store, err, rc, name);
     }
-    return on_row(&w->tally, vxc_slice_of_string(name), vxc_slice(k.mv_data, k.mv_size),
-                  vxc_slice(v.mv_data, v.mv_size), err) == 0
+    return on_row(&w->tally, vxc_slice_of_string(name), vxc_slice(k.mv_data, (size_t)k.mv_size),
+                  vxc_slice(v.mv_data, (size_t)v.mv_size), err) == 0
                ? 0
                : vxc_error_prefix(err, "%s/data.mdb", w->store->path);
 }
@@ -280,135 +277,7 @@ void vxc_verify_walk_end(struct vxc_verify_walk *walk)
     }
 }
 
-/* ---- the child and its pipe ---- */
-
-struct verdict {
-    struct vxc_verify_report report;
-    struct vxc_error err;
-};
-
-/* The verdict goes through a pipe between two images of the same program: raw bytes are fine. */
-/* Closes every descriptor but the standard ones, fd and out. The node's lock above all: an flock is
- * shared with a child, and would outlive a node that is killed while its state is being walked. */
-static void close_others(int fd, int out)
-{
-    const unsigned low = (unsigned)(fd < out ? fd : out);
-    const unsigned high = (unsigned)(fd < out ? out : fd);
-
-    if (low > 3) {
-        (void)close_range(3, low - 1, 0);
-    }
-    if (high > low + 1) {
-        (void)close_range(low + 1, high - 1, 0);
-    }
-    (void)close_range(high + 1, ~0u, 0);
-}
-
-static _Noreturn void run_child(int fd, int out, const char *path, pid_t parent)
-{
-    static const int deadly[] = {SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGTERM, SIGINT};
-    struct verdict verdict;
-    const uint8_t *p = (const uint8_t *)&verdict;
-    size_t left = sizeof verdict;
-
-    close_others(fd, out);
-    for (size_t i = 0; i < sizeof deadly / sizeof deadly[0]; i++) {
-        (void)signal(deadly[i], SIG_DFL); /* the parent's handlers are not meant for this process */
-    }
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* must not outlive the node: it holds its sockets */
-    if (getppid() != parent) {
-        _exit(1);
-    }
-    memset(&verdict, 0, sizeof verdict);
-    verdict.err.code = vxc_verify_file(fd, path, &verdict.report, &verdict.err);
-    while (left > 0) {
-        ssize_t n = write(out, p, left);
-
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n <= 0) {
-            _exit(1);
-        }
-        p += n;
-        left -= (size_t)n;
-    }
-    _exit(0);
-}
-
-static bool read_verdict(int in, struct verdict *verdict)
-{
-    uint8_t *p = (uint8_t *)verdict;
-    size_t left = sizeof *verdict;
-
-    while (left > 0) {
-        ssize_t n = read(in, p, left);
-
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n <= 0) {
-            return false;
-        }
-        p += n;
-        left -= (size_t)n;
-    }
-    return true;
-}
-
-static int judge(pid_t child, int in, const char *path, struct vxc_verify_report *report,
-                 struct vxc_error *err)
-{
-    struct verdict verdict;
-    bool whole = read_verdict(in, &verdict);
-    int status = 0;
-
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    if (WIFSIGNALED(status)) {
-        return vxc_error_set(err, VXC_ECORRUPT,
-                             "%s: the verification process was killed by signal %d (%s)", path,
-                             WTERMSIG(status), strsignal(WTERMSIG(status)));
-    }
-    if (!whole || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-        return vxc_error_set(err, VXC_EIO, "%s: the verification process exited without a result",
-                             path);
-    }
-    if (verdict.err.code != 0) {
-        if (err != NULL) {
-            *err = verdict.err;
-        }
-        return verdict.err.code;
-    }
-    *report = verdict.report;
-    return 0;
-}
-
-int vxc_verify_descriptor(int fd, const char *path, struct vxc_verify_report *report,
-                          struct vxc_error *err)
-{
-    pid_t parent = getpid();
-    int ends[2];
-    pid_t child;
-    int rv;
-
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        return vxc_error_set(err, vxc_error_from_errno(errno), "pipe: %s", strerror(errno));
-    }
-    child = fork();
-    if (child == 0) {
-        (void)close(ends[0]);
-        run_child(fd, ends[1], path, parent);
-    }
-    (void)close(ends[1]);
-    if (child < 0) {
-        rv = vxc_error_set(err, vxc_error_from_errno(errno), "fork: %s", strerror(errno));
-    } else {
-        rv = judge(child, ends[0], path, report, err);
-    }
-    (void)close(ends[0]);
-    return rv;
-}
+/* ---- a state directory ---- */
 
 int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct vxc_error *err)
 {
