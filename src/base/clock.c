@@ -38,7 +38,7 @@ static void system_random(void *data, void *out, uint64_t size)
 {
     (void)data;
     while (size > 0) {
-        ssize_t got = getrandom(out, size > 256 ? 256 : size, 0);
+        ssize_t got = getrandom(out, size > 256 ? 256 : (size_t)size, 0);
         vxc_check(got > 0);
         out = (char *)out + got;
         size -= (uint64_t)got;

@@ -173,7 +173,7 @@ size_t vxc_link_room(const struct link *link)
     const uint64_t limit =
         link->is_asynchronous ? VXC_REMOTE_OUTBOUND_BYTES_MAX : VXC_PEER_OUTBOUND_BYTES_MAX;
 
-    return waiting < limit ? limit - waiting : 0;
+    return waiting < limit ? (size_t)(limit - waiting) : 0;
 }
 
 static void compress_append(struct vxc_cluster *c, struct vxc_buffer *out, size_t at)

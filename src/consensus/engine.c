@@ -46,7 +46,7 @@ static struct vxc_engine_entry view_entry(const struct raft_entry *entry)
 static void emit_entries(struct vxc_engine *engine, const struct raft_update *update)
 {
     uint32_t count = update->entries.n;
-    struct vxc_engine_entry *entries = vxc_calloc(count, sizeof *entries);
+    struct vxc_engine_entry *entries = vxc_calloc((size_t)count, sizeof *entries);
 
     vxc_need_memory(entries != NULL, "accepted Raft log entries");
     for (uint32_t i = 0; i < count; i++) {
@@ -340,7 +340,7 @@ int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
         return rv;
     }
     if (count > 0) {
-        entries = vxc_calloc(count, sizeof *entries);
+        entries = vxc_calloc((size_t)count, sizeof *entries);
         rv = entries == NULL
                  ? vxc_error_set(err, VXC_ENOMEM,
                                  "out of memory for the terms of %" PRIu64 " Raft log entries",

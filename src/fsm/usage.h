@@ -21,7 +21,7 @@
 #include "fsm/limit.h"
 #include "fsm/state.h"
 
-static inline int64_t vxc_usage_cost(size_t size)
+static inline int64_t vxc_usage_cost(uint64_t size)
 {
     return (int64_t)size + VXC_USAGE_ITEM_BYTES;
 }

@@ -113,7 +113,8 @@ static size_t read_size(const struct vxc_conn *conn)
 {
     const struct vxc_listener *l = conn->listener;
     const uint64_t share = conn->hooks == &l->hooks ? l->held_bytes_max / 8 / l->count : UINT64_MAX;
-    const size_t size = vxc_min_u64(VXC_CONN_READ_SIZE, share) * (size_t)percent(conn) / 100;
+    const size_t size =
+        (size_t)vxc_min_u64(VXC_CONN_READ_SIZE, share) * (size_t)percent(conn) / 100;
 
     return size < VXC_LOG_BLOCK_SIZE ? VXC_LOG_BLOCK_SIZE : size;
 }

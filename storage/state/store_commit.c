@@ -409,7 +409,7 @@ static int enter_database(struct commit *c, enum vxc_database db)
         if (k.mv_size > sizeof c->last.data) {
             return MDB_CORRUPTED;
         }
-        memcpy(c->last.data, k.mv_data, k.mv_size);
+        memcpy(c->last.data, k.mv_data, (size_t)k.mv_size);
         c->last.size = (uint16_t)k.mv_size;
     }
     return rc;

@@ -11,10 +11,11 @@ static void write_database(MDB_txn *txn, MDB_dbi dbi, const char *name, FILE *ou
 
     if (mdb_stat(txn, dbi, &stat) == 0) {
         (void)fprintf(out,
-                      "database %-13s rows=%zu depth=%u branch_pages=%zu leaf_pages=%zu "
-                      "overflow_pages=%zu\n",
-                      name, stat.ms_entries, stat.ms_depth, stat.ms_branch_pages,
-                      stat.ms_leaf_pages, stat.ms_overflow_pages);
+                      "database %-13s rows=%ju depth=%u branch_pages=%ju leaf_pages=%ju "
+                      "overflow_pages=%ju\n",
+                      name, (uintmax_t)stat.ms_entries, stat.ms_depth,
+                      (uintmax_t)stat.ms_branch_pages, (uintmax_t)stat.ms_leaf_pages,
+                      (uintmax_t)stat.ms_overflow_pages);
     }
 }
 
@@ -41,8 +42,9 @@ static void write_all(MDB_env *env, FILE *out)
     int rc;
 
     if (mdb_env_info(env, &info) == 0 && mdb_env_stat(env, &stat) == 0) {
-        (void)fprintf(out, "page_size=%u last_page=%zu last_transaction=%zu readers_max=%u\n",
-                      stat.ms_psize, info.me_last_pgno, info.me_last_txnid, info.me_maxreaders);
+        (void)fprintf(out, "page_size=%u last_page=%ju last_transaction=%ju readers_max=%u\n",
+                      stat.ms_psize, (uintmax_t)info.me_last_pgno, (uintmax_t)info.me_last_txnid,
+                      info.me_maxreaders);
     }
     rc = vxc_lmdb_begin(env, MDB_RDONLY, &txn);
     if (rc != 0) {

@@ -33,10 +33,10 @@ int vxc_store_row_decode(enum vxc_database db, struct vxc_slice key, MDB_val val
     if (value.mv_size < VXC_ROW_CHECKSUM_SIZE) {
         return vxc_error_set(
             err, VXC_ECORRUPT, "truncated row (%zu bytes) in %s, key " VXC_ERROR_KEY_FIELD "%s",
-            value.mv_size, vxc_database_name(db), printable(key, text, sizeof text));
+            (size_t)value.mv_size, vxc_database_name(db), printable(key, text, sizeof text));
     }
     rest = vxc_slice((const uint8_t *)value.mv_data + VXC_ROW_CHECKSUM_SIZE,
-                     value.mv_size - VXC_ROW_CHECKSUM_SIZE);
+                     (size_t)value.mv_size - VXC_ROW_CHECKSUM_SIZE);
     if (vxc_row_is_header(db, key) && rest.size < VXC_ROW_HEADER_SIZE_MIN) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "truncated object header (%zu bytes) in %s, key " VXC_ERROR_KEY_FIELD

@@ -162,7 +162,7 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
         memcmp(k.mv_data, cursor->prefix.data, cursor->prefix.size) != 0) {
         return VXC_ENOTFOUND;
     }
-    *key = vxc_slice(k.mv_data, k.mv_size);
+    *key = vxc_slice(k.mv_data, (size_t)k.mv_size);
     rc = vxc_store_row_decode(cursor->db, *key, v, body, err);
     if (rc != 0) {
         (void)vxc_error_prefix(err, "%s/data.mdb", cursor->store->path);

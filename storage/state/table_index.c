@@ -89,7 +89,7 @@ static uint64_t hash_of_row(const struct vxc_index *index, const struct vxc_row 
 static void resize(const struct vxc_index *index, struct vxc_index_shard *shard, uint64_t buckets)
 {
     const struct vxc_index_shard old = *shard;
-    const size_t size = buckets * sizeof *shard->buckets;
+    const size_t size = (size_t)buckets * sizeof *shard->buckets;
 
     shard->buckets = buckets > UINT32_MAX ? NULL : vxc_aligned_malloc(CACHE_LINE_SIZE, size);
     vxc_need_memory(shard->buckets != NULL, "the in-memory table");

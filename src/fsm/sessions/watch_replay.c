@@ -76,7 +76,8 @@ static void need(struct vxc_replay *replay, bool is_ring, uint64_t namespace_id,
 /* False if an event that one of them needs has expired. */
 static bool add_watches(struct vxc_replay *replay, struct vxc_session *session, uint64_t last_index)
 {
-    const size_t count = vxc_session_owned_count(replay->fsm, replay->session, VXC_OWNED_WATCH);
+    const size_t count =
+        (size_t)vxc_session_owned_count(replay->fsm, replay->session, VXC_OWNED_WATCH);
     bool complete = true;
 
     replay->watches = vxc_must_calloc(count, sizeof *replay->watches);

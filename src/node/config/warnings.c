@@ -56,7 +56,7 @@ static bool warn_of_backup_interval(const struct vxc_config *config, const struc
     (void)vxc_error_set(warning, VXC_EINVAL,
                         "backup-every: %" PRIu64 " has no unit and means milliseconds, so a backup "
                         "is made every %.10g s; write %" PRIu64 "s for seconds, or %" PRIu64 "ms",
-                        ms, (double)ms / SECOND_MS, ms, ms);
+                        ms, (double)ms / (double)SECOND_MS, ms, ms);
     return true;
 }
 

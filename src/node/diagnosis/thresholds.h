@@ -35,7 +35,7 @@ static inline bool vxc_health_exceeds(uint64_t used, uint64_t limit, unsigned pe
 
 static inline bool vxc_health_is_disk_low(uint64_t free_bytes, uint64_t total_bytes)
 {
-    return (double)free_bytes * 100 < (double)total_bytes * VXC_HEALTH_DISK_FREE_PERCENT;
+    return (double)free_bytes * 100 < (double)total_bytes * (double)VXC_HEALTH_DISK_FREE_PERCENT;
 }
 
 /* For a member that lacks this many entries. A distant standby always has a round trip's worth in

@@ -366,7 +366,7 @@ static int compare_keys(const struct tree_walk *t, struct vxc_slice a, struct vx
 static int read_value(struct walk *w, const uint8_t *node, uint64_t number, struct vxc_slice *value)
 {
     struct vxc_slice key = node_key(node);
-    uint64_t size = vxc_load_u32(node);
+    uint32_t size = vxc_load_u32(node);
     const uint8_t *here = key.data + key.size;
     uint64_t first;
     uint64_t count;
@@ -625,6 +625,7 @@ static int walk_all(struct walk *w)
 int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta, void *data,
                    vxc_pages_row_cb on_row, struct vxc_error *err)
 {
+    const size_t size = (size_t)meta->file_size;
     struct walk w = {.path = path, .meta = meta, .data = data, .on_row = on_row, .err = err};
     void *map;
     int rv;
@@ -637,16 +638,17 @@ int vxc_pages_walk(int fd, const char *path, const struct vxc_pages_meta *meta, 
                              " bytes, but its meta page refers to page %" PRIu64,
                              path, meta->file_size, meta->last_page);
     }
-    map = mmap(NULL, meta->file_size, PROT_READ, MAP_SHARED, fd, 0);
+    errno = ENOMEM; /* if the file is larger than the address space */
+    map = size == meta->file_size ? mmap(NULL, size, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
     if (map == MAP_FAILED) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "%s: mmap: %s", path,
                              strerror(errno));
     }
-    (void)madvise(map, meta->file_size, MADV_WILLNEED); /* advice only */
+    (void)madvise(map, size, MADV_WILLNEED); /* advice only */
     w.map = map;
-    w.marks = vxc_calloc(meta->last_page / 8 + 1, 1);
+    w.marks = vxc_calloc((size_t)(meta->last_page / 8 + 1), 1);
     rv = w.marks == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : walk_all(&w);
     vxc_free(w.marks);
-    (void)munmap(map, meta->file_size);
+    (void)munmap(map, size);
     return rv;
 }

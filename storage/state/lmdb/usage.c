@@ -55,7 +55,7 @@ static int add_record(struct vxc_lmdb_free_set *set, MDB_val value)
 {
     struct vxc_pages_list list;
 
-    if (!vxc_pages_list_decode(vxc_slice(value.mv_data, value.mv_size), &list)) {
+    if (!vxc_pages_list_decode(vxc_slice(value.mv_data, (size_t)value.mv_size), &list)) {
         return MDB_CORRUPTED;
     }
     set->count += list.count;
@@ -107,7 +107,7 @@ int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_f
     struct vxc_lmdb_free_set found = {.pages = vxc_lmdb_file_pages(mdb_txn_env(txn))};
     int rc;
 
-    found.bits = vxc_calloc(found.pages / WORD_BITS + 1, sizeof *found.bits);
+    found.bits = vxc_calloc((size_t)(found.pages / WORD_BITS + 1), sizeof *found.bits);
     rc = found.bits == NULL ? ENOMEM : walk(txn, 0, final_txnid, &found);
     if (rc != 0) {
         vxc_lmdb_free_set_deinit(&found);
