@@ -156,7 +156,9 @@ int vxc_fork_safe_open(int directory, const char *path, int flags)
 
 void vxc_fork_safe_unlock(int fd)
 {
-    (void)flock(fd, LOCK_UN); /* close() would leave it locked while a child has the file open */
+    /* close() would leave both kinds of lock held while a child has the file open. */
+    (void)fcntl(fd, F_OFD_SETLK, &(struct flock){.l_type = F_UNLCK, .l_whence = SEEK_SET});
+    (void)flock(fd, LOCK_UN);
     (void)close(fd);
 }
 

@@ -24,6 +24,8 @@ enum { NODE_FORMAT = 2, NODE_FILE_SIZE = 40, NODE_FILE_SIZE_1 = 24 };
 enum { AT_FORMAT = 8, AT_NODE_ID = 12, AT_INCARNATION = 20, AT_LIFE = 28 };
 enum { SECTOR_SIZE = 512 }; /* bytes that every disk writes atomically */
 enum { LOCK_WAIT_MS = 1000, LOCK_RETRY_MS = 5 };
+/* The locked byte lies far beyond the text, because a lock on Windows also prevents reading. */
+enum { LOCK_OFFSET = 1 << 30 };
 static const char magic[8] = {'v', 'x', 'c', ' ', 'n', 'o', 'd', 'e'};
 
 void vxc_identity_path(const struct vxc_identity *identity, const char *name, char out[1200])
@@ -161,6 +163,17 @@ static long holder(int fd)
     return pread(fd, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
 }
 
+/* The two kinds of lock do not see each other. Releases up to 0.2.0 use only flock(), and Java has
+ * only record locks. Where the file system has no record locks, flock() is enough. */
+static bool try_lock(int fd)
+{
+    const struct flock byte = {
+        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = LOCK_OFFSET, .l_len = 1};
+
+    return flock(fd, LOCK_EX | LOCK_NB) == 0 &&
+           (fcntl(fd, F_OFD_SETLK, &byte) == 0 || errno != EWOULDBLOCK);
+}
+
 /* A killed process holds its lock until the kernel is done with its memory, and nobody outside can
  * see that it is dying. So a lock is asked for again for a second before somebody is believed to
  * hold it. */
@@ -168,7 +181,7 @@ static bool lock_file(int fd)
 {
     const struct timespec pause = {.tv_nsec = LOCK_RETRY_MS * 1000000};
 
-    for (int waited_ms = 0; flock(fd, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_RETRY_MS) {
+    for (int waited_ms = 0; !try_lock(fd); waited_ms += LOCK_RETRY_MS) {
         if (errno != EWOULDBLOCK || waited_ms >= LOCK_WAIT_MS) {
             return false;
         }
