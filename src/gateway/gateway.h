@@ -92,8 +92,9 @@ struct vxc_gateway_options {
     const char *client_name;
     /* in a certificate: another node, which may see the status and the members; NULL = none */
     const char *node_name;
-    bool refuses_strangers; /* with neither certificate nor token; else they may do everything */
-    bool require_auth;      /* client_name has no permissions until it is granted some */
+    bool refuses_strangers;    /* with neither certificate nor token; else they may do everything */
+    bool require_auth;         /* client_name has no permissions until it is granted some */
+    const char *peers_refusal; /* why no member can be added; NULL = one can */
     /* Do all members of the cluster speak this version of the protocol between nodes? NULL: only a
      * node without others can tell. */
     bool (*members_speak)(void *data, uint8_t version);

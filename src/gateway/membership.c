@@ -264,6 +264,10 @@ static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *ad
     struct vxc_member_view view;
     struct vxc_error err = {0};
 
+    if (g->options.peers_refusal != NULL) {
+        fail(r, VXC_EUNSUPPORTED, g->options.peers_refusal);
+        return;
+    }
     if (!is_address(add->address)) {
         fail(r, VXC_EINVAL, "invalid member address: expected HOST:PORT");
         return;

@@ -290,18 +290,28 @@
   </build>
 
   <profiles>
-    <!-- The artifacts with vxcd or vxc need the output of `tools/package static`. -DskipEmbedded omits them. -->
+    <!-- The artifacts with a node need zig. -DskipEmbedded omits them. -->
     <profile>
       <id>embedded</id>
+      <activation>
+        <property><name>!skipEmbedded</name></property>
+      </activation>
+      <modules>
+        <module>vxc-portable</module>
+        <module>vxc-node</module>
+        <module>vxc-vertx4-embedded</module>
+        <module>vxc-vertx5-embedded</module>
+      </modules>
+    </profile>
+    <!-- vxc exists only as a native program, which `tools/package static` builds. -->
+    <profile>
+      <id>cli</id>
       <activation>
         <file><exists>${basedir}/../../build/packages/static</exists></file>
         <property><name>!skipEmbedded</name></property>
       </activation>
       <modules>
-        <module>vxc-node</module>
         <module>vxc-cli</module>
-        <module>vxc-vertx4-embedded</module>
-        <module>vxc-vertx5-embedded</module>
       </modules>
     </profile>
     <!-- -DskipQuarkus omits the Quarkus example. Merely reading its POM downloads parts of Quarkus. -->

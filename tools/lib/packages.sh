@@ -24,7 +24,9 @@ esac
 packages_image='umoci skopeo jq'
 
 # The Java modules.
-packages_java='maven default-jdk-headless procps'
+packages_java='maven default-jdk-headless procps python3-venv'
+# The compiler of the portable node, from its makers' Python package: Debian has none.
+zig=ziglang==0.14.1
 
 # The test tiers. Each also gets the groups build and default.
 packages_default='libcmocka-dev bats jq python3 openssl'
@@ -81,6 +83,17 @@ install_linters() {
     # shellcheck disable=SC2086 # a list of words
     quietly "$1.log" python3 -m venv "$1" &&
         quietly "$1.log" "$1/bin/pip" --disable-pip-version-check install $linters
+}
+
+# install_zig: into build/zig, where src/vertx/vxc-portable/build.xml finds it.
+install_zig() {
+    [ ! -d "$root/build/zig/ziglang-${zig#*==}.dist-info" ] || return 0
+    say "installing $zig in build/zig"
+    rm -rf "$root/build/zig"
+    mkdir -p "$root/build"
+    quietly "$root/build/zig.log" python3 -m venv "$root/build/zig/venv" &&
+        quietly "$root/build/zig.log" "$root/build/zig/venv/bin/pip" --disable-pip-version-check install \
+            --no-compile --target "$root/build/zig" "$zig"
 }
 
 # Those of the named packages that are not installed.

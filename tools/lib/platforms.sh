@@ -29,6 +29,7 @@ default program:python3           python3             python      python3
 default program:openssl           openssl             openssl     openssl
 java    program:mvn               maven               maven       maven
 java    program:javac             java-devel          jdk-openjdk java-devel
+java    program:python3           python3             python      python3
 java    program:ps                procps-ng           procps-ng   procps'
 
 # Prints debian, fedora, rhel, arch, suse, alpine or other.

@@ -7,13 +7,17 @@ applications='' # process ids
 demo_state=''   # temporary directory that replaces ~/.local/state
 
 build_java() {
-    [ -n "$no_install" ] || install_packages java
+    if [ -z "$no_install" ]; then
+        install_packages java
+        [ -n "${ZIG:-}" ] || install_zig || die 2 "cannot install zig: install it and set ZIG to its path"
+    fi
     "$root/tools/package" --no-install --quick static || die 1 "the build of the static programs failed"
     step "installing the Java artifacts in the local Maven repository"
     started=$(now_ms)
     quietly "$root/build/java.log" mvn -B -f "$root/src/vertx" \
         -DskipTests -Dmaven.test.skip -Djavadoc.phase=none -DskipQuarkus install ||
         die 1 "the build of the Java modules failed"
+    grep -o 'vxc-node includes.*' "$root/build/java.log"
     say "installed in $(seconds_since "$started")"
 }
 

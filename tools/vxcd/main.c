@@ -241,7 +241,7 @@ int main(int argc, char **argv)
     if (rv != 0) {
         return fail(rv, "cannot start the signal handling thread");
     }
-    rv = vxc_config_load(argc, argv, &config, &err);
+    rv = load_options(argc, argv, &config, &err);
     if (rv != 0) {
         tell_strays(&config); /* what is missing may stand there */
         return fail(rv, err.text);
@@ -257,9 +257,8 @@ int main(int argc, char **argv)
     reload_begin(argc, argv, &config);
     tell_strays(&config);
     signals_log_as(&config);
-    raise_descriptor_limit();
-    bound_the_heap();
-    rv = owner_watch(&config, &err);
+    rv = prepare_process(&config, &err);
+    rv = rv != 0 ? rv : owner_watch(&config, &err);
     rv = rv != 0 ? rv : run(&config, &err);
     return rv == 0 ? 0 : fail(rv, err.text);
 }

@@ -1,5 +1,7 @@
 #include "reload.h"
 
+#include "surroundings.h"
+
 #include "gateway/slow.h"
 #include "node/config/changes.h"
 
@@ -44,7 +46,7 @@ void reload_options(const struct vxc_logger *logger)
     struct vxc_error err = {0};
     char at_restart[512];
 
-    if (vxc_config_load(count, words, &newest, &err) != 0) {
+    if (load_options(count, words, &newest, &err) != 0) {
         vxc_logger_event(logger, VXC_LOGGED_OPTIONS_REFUSED, "why=\"%s\"", err.text);
         return;
     }

@@ -82,7 +82,7 @@ void have_huge_pages(char **argv)
 
 /* Large buffers go back to the system when they are freed. Without a fixed threshold glibc raises
  * it to what was freed last, keeps them in its heap, and the heap in pieces. */
-void bound_the_heap(void)
+static void bound_the_heap(void)
 {
     enum { OWN_MAPPING_BYTES = 1024 * 1024 };
 
@@ -90,7 +90,7 @@ void bound_the_heap(void)
 }
 
 /* Room for VXC_CONNECTIONS_MAX descriptors where the system allows it. */
-void raise_descriptor_limit(void)
+static void raise_descriptor_limit(void)
 {
     struct rlimit limit;
 
@@ -98,4 +98,20 @@ void raise_descriptor_limit(void)
         limit.rlim_cur = limit.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &limit); /* fewer connections then, and accept says so */
     }
+}
+
+int prepare_process(const struct vxc_config *config, struct vxc_error *err)
+{
+    (void)config;
+    (void)err;
+    raise_descriptor_limit();
+    bound_the_heap();
+    return 0;
+}
+
+/* ---- options ---- */
+
+int load_options(int argc, char **argv, struct vxc_config *config, struct vxc_error *err)
+{
+    return vxc_config_load(argc, argv, config, err);
 }

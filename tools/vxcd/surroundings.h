@@ -1,7 +1,9 @@
 /* What vxcd makes of the surroundings it is started in. Each of these does what can be done, and is
- * content with less. */
+ * content with less. The portable node has its own implementation in src/portable. */
 #ifndef VXC_VXCD_SURROUNDINGS_H
 #define VXC_VXCD_SURROUNDINGS_H
+
+#include "node/config/config.h"
 
 #include <stdbool.h>
 
@@ -10,7 +12,9 @@
 bool was_started_again(void);
 /* May start the program anew, with the same process id. */
 void have_huge_pages(char **argv);
-void bound_the_heap(void);
-void raise_descriptor_limit(void);
+/* vxc_config_load(), limited to what this platform supports. */
+int load_options(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);
+/* Adjusts the limits of the process before the node is created. */
+int prepare_process(const struct vxc_config *config, struct vxc_error *err);
 
 #endif

@@ -42,7 +42,8 @@ struct vxc_config {
     /* Set by vxcd, which serves `admin`, handles --help and --version, owns the format of stderr
      * and never changes its working directory. */
     bool is_vxcd;
-    bool file_is_empty; /* that of --config has no byte: something may have cut it off */
+    const char *peers_refusal; /* why this node must be the only member; NULL = it need not be */
+    bool file_is_empty;        /* that of --config has no byte: something may have cut it off */
     bool help;
     bool version;
     void *data_of_log;

@@ -229,6 +229,10 @@ int vxc_founding_decide(const struct vxc_founding *f, uint64_t now_s,
 
     *plan = (struct vxc_founding_plan){.awaits_cluster = is_pinned(f) && !has_id};
     /* The options may name no peers although the data directory does. */
+    if (o->peers_refusal != NULL && f->stored.members.count > 1) {
+        return vxc_error_set(err, VXC_EINVAL, "%s belongs to a cluster of several members: %s",
+                             o->data, o->peers_refusal);
+    }
     if (f->stored.members.count > 1 && o->require_auth && o->secret_file[0] == '\0' &&
         o->tls[0] == '\0') {
         return vxc_error_set(

@@ -11,13 +11,24 @@
 
   <artifactId>vxc-node</artifactId>
   <name>vertx-cluster embedded node</name>
-  <description>The static vxcd server for Linux on x86-64 and arm64. It contains third-party libraries; see
-    THIRD-PARTY-NOTICES in the jar.</description>
+  <description>The vxcd server: portable for any JVM, and optionally native for Linux on x86-64 and arm64. It contains
+    third-party libraries; see THIRD-PARTY-NOTICES in the jar.</description>
 
   <properties>
     <module.name>io.bop.vxc.node</module.name>
     <readme.jars.phase>verify</readme.jars.phase>
   </properties>
+
+  <dependencies>
+    <!-- Only orders the build. Its jar becomes a resource, and never reaches an application's class path. -->
+    <dependency>
+      <groupId>io.bop</groupId>
+      <artifactId>vxc-portable</artifactId>
+      <version>${project.version}</version>
+      <scope>provided</scope>
+      <optional>true</optional>
+    </dependency>
+  </dependencies>
 
   <build>
     <plugins>
@@ -26,13 +37,13 @@
         <executions>
           <execution>
             <id>programs</id>
-            <phase>generate-resources</phase>
+            <phase>prepare-package</phase>
             <goals><goal>run</goal></goals>
             <configuration>
               <target>
                 <property name="program" value="vxcd"/>
                 <property name="resources" value="io/bop/vxc/node"/>
-                <ant antfile="${project.basedir}/programs.xml"/>
+                <ant antfile="${project.basedir}/programs.xml" target="node"/>
               </target>
             </configuration>
           </execution>

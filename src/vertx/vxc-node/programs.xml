@@ -1,9 +1,9 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Verifies the output of `tools/package static` and copies ${program} into the jar's directory ${resources}, for
      vxc-node and vxc-cli. It runs no program, so it works on any operating system. -->
-<project default="all" xmlns:if="ant:if" xmlns:unless="ant:unless">
+<project default="required" xmlns:if="ant:if" xmlns:unless="ant:unless">
   <property name="static" location="${vxc.root}/build/packages/static"/>
-  <property name="remedy" value="run tools/package static, or omit the embedded artifacts with -DskipEmbedded"/>
+  <property name="remedy" value="run tools/package static, or delete build/packages/static to omit native programs"/>
 
   <macrodef name="pack">
     <attribute name="arch"/>
@@ -35,10 +35,9 @@
     </sequential>
   </macrodef>
 
-  <target name="all">
+  <target name="native">
     <available property="has.x86_64" file="${static}/x86_64"/>
     <available property="has.aarch64" file="${static}/aarch64"/>
-    <fail message="${static} has no programs: ${remedy}" unless="has.x86_64" unless:set="has.aarch64"/>
     <!-- Timestamps do not show whether an earlier copy is current. -->
     <delete dir="${project.build.outputDirectory}/${resources}"/>
     <pack arch="x86_64" if:set="has.x86_64"/>
@@ -47,5 +46,18 @@
           unless:set="has.x86_64"/>
     <echo level="warning" message="${project.artifactId} omits aarch64; tools/package static builds it"
           unless:set="has.aarch64"/>
+  </target>
+
+  <target name="required" depends="native">
+    <fail message="${static} has no programs: ${remedy}" unless="has.x86_64" unless:set="has.aarch64"/>
+  </target>
+
+  <target name="node" depends="native">
+    <copy todir="${project.build.outputDirectory}/${resources}/jvm">
+      <fileset dir="${vxc.root}/src/vertx/vxc-portable/target/node" excludes="vxcd"/>
+    </copy>
+    <condition property="x86_64" value=", native x86_64" else=""><isset property="has.x86_64"/></condition>
+    <condition property="aarch64" value=", native aarch64" else=""><isset property="has.aarch64"/></condition>
+    <echo level="info" message="${project.artifactId} includes these nodes: portable${x86_64}${aarch64}"/>
   </target>
 </project>

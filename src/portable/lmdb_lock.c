@@ -1,0 +1,91 @@
+/* Replaces lock.c and lock_guard.c of storage/state/lmdb.
+ *
+ * The reader table is private memory, because its layout depends on the platform. A reader in
+ * another process would not be seen, and its pages would be reused. Every process that reads locks
+ * the byte of its process id in lock.mdb, so locking all of those excludes it. */
+#include "storage/state/lmdb/lock.h"
+
+#include "base/memory.h"
+#include "portable/host.h"
+#include "storage/state/lmdb/lock_guard.h"
+#include "storage/state/store.h"
+
+#include <sys/file.h>
+
+enum { FIRST_PROCESS_ID = 1 };
+
+struct vxc_lmdb_lock {
+    int fd;
+};
+
+int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **out)
+{
+    struct vxc_lmdb_lock *lock = vxc_malloc(sizeof *lock);
+    char *file = vxc_format("%s/lock.mdb", path);
+    const int fd = lock == NULL || file == NULL
+                       ? -ENOMEM
+                       : vxc_host_open(AT_FDCWD, file, HOST_WRITE | HOST_CREATE);
+    const int rc = fd < 0 ? fd : vxc_host_lock(fd, FIRST_PROCESS_ID, 0, HOST_LOCK_TRY);
+
+    vxc_free(file);
+    if (rc != 0) {
+        (void)vxc_host_close(fd); /* never used, or not open */
+        vxc_free(lock);
+        return rc == -EAGAIN ? VXC_LMDB_LOCK_HELD : -rc;
+    }
+    lock->fd = fd;
+    *out = lock;
+    return 0;
+}
+
+void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
+{
+    if (lock != NULL) {
+        (void)close(lock->fd); /* never written */
+        vxc_free(lock);
+    }
+}
+
+/* Java can neither take nor test this kind of lock, which is the only one that vxcd 0.2.0 and older
+ * have on DATA/lock. Such a node is recognized by its lock on the state beside that file. */
+int flock(int fd, int operation)
+{
+    const int state = vxc_host_open(fd, "../state/lock.mdb", 0);
+    const int rc = state < 0 ? 0 : vxc_host_lock(state, FIRST_PROCESS_ID, 0, HOST_LOCK_TEST);
+
+    (void)vxc_host_close(state); /* never used, or not open */
+    return vxc_host_result(rc == -EAGAIN ? rc : 0);
+}
+
+/* ---- no other process holds a mutex, and a full disk raises no SIGBUS ---- */
+
+int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex)
+{
+    return 0;
+}
+
+int vxc_lmdb_lock_await(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex)
+{
+    return 0;
+}
+
+int vxc_lmdb_lock_find_process(const char *path, int pid)
+{
+    return 0;
+}
+
+void vxc_store_guard_lock(const char *path)
+{
+}
+
+void vxc_store_unguard_lock(const char *path)
+{
+}
+
+void vxc_store_wait_no_more(const char *path)
+{
+}
+
+void vxc_store_heed_guard(void)
+{
+}
