@@ -636,6 +636,8 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .headroom_bytes =
             replica->space.known ? vxc_space_headroom(&replica->space.disk) : UINT64_MAX,
         .shortfall_bytes = replica->space.known ? vxc_space_shortfall(&replica->space.disk) : 0,
+        .is_limited_by_map =
+            replica->space.known && vxc_space_is_limited_by_map(&replica->space.disk),
         .last_term = vxc_replica_last_term(replica),
         .failover_incomplete = vxc_replica_failover_is_incomplete(replica) &&
                                replica->leader == 0 && replica->vote.voted_for != 0 &&

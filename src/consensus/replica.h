@@ -334,6 +334,7 @@ struct vxc_replica_status {
     uint64_t last_term;
     bool failover_incomplete; /* it has promised an epoch that has had no primary */
     bool no_space;
+    bool is_limited_by_map; /* see vxc_space_is_limited_by_map() */
 };
 void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status);
 

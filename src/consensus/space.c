@@ -33,10 +33,18 @@ static uint64_t claimed(const struct vxc_space *space, uint64_t margin)
     return minus(LOG_SEGMENTS * space->segment, space->log) + VXC_DISK_FLOOR_BYTES + margin;
 }
 
-/* Space by which the state file can grow, with `margin` left on the file system. */
-static uint64_t extension(const struct vxc_space *space, uint64_t margin)
+static uint64_t extension_on_disk(const struct vxc_space *space, uint64_t margin)
 {
     return space->state.preallocated + minus(space->state.disk_free, claimed(space, margin));
+}
+
+/* Space by which the state file can grow, with `margin` left on the file system. The map is small
+ * only where address space is: under `ulimit -v` and in the portable node. */
+static uint64_t extension(const struct vxc_space *space, uint64_t margin)
+{
+    return space->state.map_free == 0
+               ? extension_on_disk(space, margin)
+               : vxc_min_u64(extension_on_disk(space, margin), space->state.map_free);
 }
 
 /* A primary stops this much earlier than a follower. */
@@ -139,6 +147,13 @@ uint64_t vxc_space_shortfall(const struct vxc_space *space)
     return minus(claimed(space, primary_margin(space)) + space->state.reserve +
                      VXC_DISK_HYSTERESIS_BYTES,
                  space->state.disk_free + space->state.preallocated + space->state.reusable);
+}
+
+bool vxc_space_is_limited_by_map(const struct vxc_space *space)
+{
+    const uint64_t margin = primary_margin(space);
+
+    return extension(space, margin) < extension_on_disk(space, margin);
 }
 
 uint64_t vxc_space_claimed(const struct vxc_space *space)

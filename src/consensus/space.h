@@ -61,6 +61,8 @@ uint64_t vxc_space_headroom(const struct vxc_space *space);
 /* Bytes that must be deleted until there is headroom, even if a compaction returns them to the
  * file system, where the log has the first claim. */
 uint64_t vxc_space_shortfall(const struct vxc_space *space);
+/* Whether LMDB's map, and not the disk, limits the growth of the state. */
+bool vxc_space_is_limited_by_map(const struct vxc_space *space);
 
 /* Free bytes of the file system that writes cannot use, for vxc_store_set_claimed(). 0 if the log
  * lacks its second segment: it then needs what a compaction frees more than the state does. */

@@ -184,12 +184,13 @@ uint64_t vxc_store_page_size(const struct vxc_store *store);
 struct vxc_store_space {
     uint64_t page_size;    /* of LMDB */
     uint64_t disk_free;    /* of the file system */
+    uint64_t map_free;     /* behind the last page, in LMDB's map; at least 1, or 0 = unlimited */
     uint64_t preallocated; /* behind the last page that was ever used */
     uint64_t reserve;      /* what deletes need at this size of the state */
     uint64_t live;         /* in pages that are in use */
     bool has_garbage;      /* rows of cleared objects are still part of `live` */
     bool compacting;       /* the other figures may date from before the compaction */
-    /* Both 0 while the file system has VXC_DISK_PLENTY_BYTES free: */
+    /* Both 0 while the file system and the map have VXC_DISK_PLENTY_BYTES free: */
     uint64_t reusable;   /* in free pages that no reader pins */
     uint64_t contiguous; /* in the longest run of those */
 };

@@ -216,7 +216,8 @@ static void count_free_pages(struct vxc_store *store, struct vxc_store_space *sp
     (void)mdb_env_info(store->env, &info); /* cannot fail on an open environment */
     committed = store->free_pages.seen_txnid != info.me_last_txnid;
     oldest = store->free_pages.seen_txnid = info.me_last_txnid;
-    if (space->disk_free >= VXC_DISK_PLENTY_BYTES + space->reserve) {
+    space->map_free = vxc_max_u64(info.me_mapsize - (info.me_last_pgno + 1) * store->page_size, 1);
+    if (vxc_min_u64(space->disk_free, space->map_free) >= VXC_DISK_PLENTY_BYTES + space->reserve) {
         return;
     }
     oldest = vxc_min_u64(oldest, oldest_read(store));

@@ -53,11 +53,16 @@ static void judge_space(struct vxc_health *h, const struct vxc_health_sight *s, 
 
     switch (vxc_episode_follow(&h->full, lacks, now_ms, 0, VXC_HEALTH_QUIET_MS)) {
     case VXC_NEWS_BEGINS:
-        vxc_logger_event(h->logger, VXC_LOGGED_DISK_FULL,
-                         "data=\"%s\" free_bytes=%" PRIu64
-                         " code=%s; writes that add data are rejected, reads and deletes continue; "
-                         "free disk space (no restart is needed)",
-                         s->data, s->free_bytes, vxc_error_name(s->lack));
+        vxc_logger_event(
+            h->logger, VXC_LOGGED_DISK_FULL,
+            "data=\"%s\" free_bytes=%" PRIu64
+            " code=%s; writes that add data are rejected, reads and deletes continue; "
+            "%s",
+            s->data, s->free_bytes, vxc_error_name(s->lack),
+            s->is_limited_by_map
+                ? "the state fills its address space: delete data, or restart with the "
+                  "native vxcd and no ulimit -v"
+                : "free disk space (no restart is needed)");
         break;
     case VXC_NEWS_ENDS:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_HAS_ROOM,

@@ -60,6 +60,7 @@ struct vxc_health_bound {
 struct vxc_health_sight {
     const char *data;          /* the data directory */
     bool no_space;             /* at this moment */
+    bool is_limited_by_map;    /* the state cannot use the free disk space */
     uint64_t lacks_total;      /* tries to get room that found none, also between two looks */
     uint64_t free_bytes;       /* of the volume, for this user */
     uint64_t volume_bytes;     /* 0 = not known */

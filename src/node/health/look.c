@@ -173,6 +173,7 @@ static void look(void *data)
         look_at_members(n, &sight);
         look_at_bounds(n, &replica, &sight);
         sight.no_space = sight.no_space || replica.no_space;
+        sight.is_limited_by_map = replica.is_limited_by_map;
         sight.lacks_total += replica.lacks_total;
         sight.state_stalled_ms = replica.state_stalled_ms;
         sight.primary_id = replica.primary_id;

@@ -41,6 +41,20 @@ static void a_write_fits_up_to_the_headroom(void **state)
     assert_int_equal(vxc_space_judge(&space, &idle, 5 * MIB + 1), VXC_SPACE_FULL);
 }
 
+static void a_small_map_limits_writes_like_a_small_disk(void **state)
+{
+    struct vxc_space space = with_headroom(1000 * MIB);
+
+    (void)state;
+    assert_false(vxc_space_is_limited_by_map(&space));
+    space.state.map_free = space.state.reserve + VXC_DISK_HYSTERESIS_BYTES + 5 * MIB;
+    assert_true(vxc_space_is_limited_by_map(&space));
+    assert_int_equal(vxc_space_judge(&space, &idle, 5 * MIB), VXC_SPACE_FITS);
+    assert_int_equal(vxc_space_judge(&space, &idle, 5 * MIB + 1), VXC_SPACE_FULL);
+    space.state.reusable = space.state.contiguous = 10 * MIB;
+    assert_int_equal(vxc_space_judge(&space, &idle, 10 * MIB), VXC_SPACE_FITS);
+}
+
 static void a_backlog_delays_a_write_but_does_not_refuse_it(void **state)
 {
     const struct vxc_space space = with_headroom(5 * MIB);
@@ -174,6 +188,7 @@ int main(void)
         cmocka_unit_test(recycling_keeps_nothing_that_a_write_could_need),
         cmocka_unit_test(a_log_without_a_spare_does_not_delay_a_compaction),
         cmocka_unit_test(a_write_fits_up_to_the_headroom),
+        cmocka_unit_test(a_small_map_limits_writes_like_a_small_disk),
         cmocka_unit_test(a_backlog_delays_a_write_but_does_not_refuse_it),
         cmocka_unit_test(a_long_log_delays_a_write_if_it_can_shrink),
         cmocka_unit_test(scattered_free_pages_take_only_small_values),
