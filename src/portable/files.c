@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "portable/events.h"
 #include "portable/host.h"
-#include "portable/surroundings.h"
 
 #include <limits.h>
 #include <stdarg.h>
@@ -83,9 +82,8 @@ static int measure_space(int directory, const char *path, struct statvfs *status
     int64_t bytes[2] = {0};
     const int rc = vxc_host_space(directory, path, bytes);
 
-    *status = (struct statvfs){.f_frsize = 1,
-                               .f_blocks = (uint64_t)bytes[0],
-                               .f_bavail = vxc_portable_usable_bytes((uint64_t)bytes[1])};
+    *status = (struct statvfs){
+        .f_frsize = 1, .f_blocks = (uint64_t)bytes[0], .f_bavail = (uint64_t)bytes[1]};
     return vxc_host_result(rc);
 }
 

@@ -1,8 +1,6 @@
 /* LMDB with a 64-bit size_t. It stores that type in its file, which must be the same as vxcd's. */
 #include <platform.h>
 
-#include "portable/surroundings.h"
-
 /* The system's headers must not see the redefinition. */
 #include <assert.h>
 #include <inttypes.h>

@@ -1,16 +1,16 @@
 /* Replaces tools/vxcd/surroundings.c: the options and limits of the portable node. */
-#include "portable/surroundings.h"
-
+#include "tools/vxcd/surroundings.h"
 #include "base/endpoint.h"
 #include "base/logger.h"
-#include "base/order.h"
 #include "node/config/internal.h"
-#include "tools/vxcd/surroundings.h"
 
 #include <limits.h>
 #include <string.h>
 
 #define USE_NATIVE "run the native vxcd on Linux or in a container (see docs/portable.md)"
+
+/* MiB of --memory that the node uses at most: the heap of the JVM holds several times as much */
+enum { MEMORY_MIB_MAX = 256 };
 
 static const struct {
     const char *option;
@@ -29,9 +29,6 @@ static const struct {
     {"admin", "the admin port"},
     {"backup", "scheduled backups"},
 };
-
-static char state_file[PATH_MAX];
-static struct vxc_logger logger;
 
 /* ---- options ---- */
 
@@ -63,7 +60,7 @@ static int check_options(const struct vxc_config *config, struct vxc_error *err)
     if (!vxc_host_is_loopback(config->host)) {
         return refuse("host", "addresses other than loopback", err);
     }
-    return config->clean_cache_mib > VXC_PORTABLE_MEMORY_MIB_MAX
+    return config->clean_cache_mib > MEMORY_MIB_MAX
                ? refuse("clean-cache-mib", "a cache of more than 256 MiB", err)
                : 0;
 }
@@ -76,51 +73,29 @@ int load_options(int argc, char **argv, struct vxc_config *config, struct vxc_er
     if (!config->help && !config->version && check_options(config, err) != 0) {
         return err->code;
     }
-    if (config->memory_mib == 0 || config->memory_mib > VXC_PORTABLE_MEMORY_MIB_MAX) {
-        config->memory_mib = VXC_PORTABLE_MEMORY_MIB_MAX;
+    if (config->memory_mib == 0 || config->memory_mib > MEMORY_MIB_MAX) {
+        config->memory_mib = MEMORY_MIB_MAX;
     }
     config->peers_refusal = "the portable node does not support peers; " USE_NATIVE;
     return rv;
-}
-
-/* ---- the size of the state ---- */
-
-static uint64_t state_bytes(void)
-{
-    struct stat status;
-
-    return stat(state_file, &status) == 0 ? (uint64_t)status.st_size : 0;
-}
-
-uint64_t vxc_portable_usable_bytes(uint64_t free_bytes)
-{
-    static bool reported;
-    const uint64_t size = state_bytes();
-
-    if (size < VXC_PORTABLE_MAP_BYTES / 2) {
-        return free_bytes;
-    }
-    if (!reported) {
-        reported = true;
-        vxc_logger_event(&logger, VXC_LOGGED_PORTABLE_STATE_LARGE, "bytes=%llu limit=%llu", size,
-                         VXC_PORTABLE_STATE_BYTES_MAX);
-    }
-    return vxc_min_u64(free_bytes, VXC_PORTABLE_STATE_BYTES_MAX -
-                                       vxc_min_u64(size, VXC_PORTABLE_STATE_BYTES_MAX));
 }
 
 /* ---- the process ---- */
 
 int prepare_process(const struct vxc_config *config, struct vxc_error *err)
 {
-    vxc_config_logger(config, config->log_level, &logger);
+    char state_file[PATH_MAX];
+    struct vxc_logger logger;
+    struct stat status;
+
     (void)snprintf(state_file, sizeof state_file, "%s/state/data.mdb", config->data);
-    if (state_bytes() >= VXC_PORTABLE_MAP_BYTES) {
+    if (stat(state_file, &status) == 0 && (uint64_t)status.st_size > VXC_PORTABLE_MAP_BYTES) {
         return vxc_error_set(err, VXC_EINVAL,
-                             "%.300s: the portable node cannot open a state file of %llu MiB or "
-                             "more; choose another --data, or " USE_NATIVE,
+                             "%.300s: the portable node cannot open a state file of more than "
+                             "%llu MiB; choose another --data, or " USE_NATIVE,
                              state_file, VXC_PORTABLE_MAP_BYTES / VXC_MIB);
     }
+    vxc_config_logger(config, config->log_level, &logger);
     vxc_logger_event(&logger, VXC_LOGGED_PORTABLE_NODE,
                      "why=\"this node is for development and tests, not for production\"");
     return 0;

@@ -84,6 +84,8 @@ vxc_add_test(build.static FIXTURE COST 900 LOCK compiler TIMEOUT 1800
     COMMAND nice tools/package --no-install --quick static)
 # Alone, because it starts JVMs with the timeouts that users get, and rewrites jars that other tests read.
 vxc_script(install/up SERIAL REQUIRES build.static VARIANT vertx ARGS vertx)
+vxc_script(portable/portable_options REQUIRES build.java)
+vxc_script(portable/portable_directory REQUIRES build.java SOAK PORTABLE_KILLS=20)
 
 set(tier system)
 foreach(group crash disk install locks mixed network restart secret single sites tls wan)
@@ -130,6 +132,7 @@ vxc_add_test(build.releases FIXTURE COST 300 LOCK compiler TIMEOUT 2400
 vxc_script(cluster/cluster_upgrade REQUIRES build.releases COST 60 SOAK CLUSTER_SECONDS=6 CLUSTER_RATE=0)
 vxc_script(cluster/procedures REQUIRES build.releases COST 120 SLOTS 2 SOAK PROCEDURE_SEQUENCES=100 PROCEDURE_JOBS=5)
 vxc_script(cluster/rollback REQUIRES build.releases)
+vxc_script(portable/portable_directory REQUIRES build.java build.releases VARIANT releases ARGS releases)
 vxc_script(install/abi)
 vxc_script(install/released_programs)
 
@@ -156,6 +159,11 @@ vxc_script(install/source_build SLOTS 2 TIMEOUT 1800)
 vxc_script(install/static_cli REQUIRES build.static_full COST 300 TIMEOUT 1800)
 vxc_script(node/monitoring)
 vxc_script(node/page)
+vxc_script(portable/portable_limits REQUIRES build.java)
+foreach(test disk/disk_full disk/kill9_import disk/kill9_kinds protocol/every_kind protocol/protocol)
+    get_filename_component(variant ${test} NAME)
+    vxc_script(portable/portable_suite REQUIRES build.java VARIANT ${variant} ARGS tests/integration/${test}.sh)
+endforeach()
 
 if(unregistered)
     message(FATAL_ERROR "These tests have no tier. Add them to ${CMAKE_CURRENT_LIST_FILE}: ${unregistered}")

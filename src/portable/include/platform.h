@@ -37,6 +37,10 @@
 #define EXPANDED(text) QUOTED(text)
 #define VXC_VERSION    EXPANDED(VXC_VERSION_TEXT)
 
+/* bytes of LMDB's map, and so of the state file. The 2 GiB of address space also hold the heap, and
+ * a copy of the state while it is verified. */
+#define VXC_PORTABLE_MAP_BYTES (512ull * VXC_MIB)
+
 /* Without fallocate(), every byte of a segment is written and, at a restart, read. */
 #undef VXC_LOG_SEGMENT_SIZE
 #define VXC_LOG_SEGMENT_SIZE VXC_LOG_SEGMENT_SIZE_MIN
