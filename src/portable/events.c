@@ -121,7 +121,7 @@ int vxc_events_close(int fd)
 /* The node polls no descriptor, in order to sleep, or one. Any but a channel is always ready. */
 int poll(struct pollfd *fds, nfds_t count, int wait_ms)
 {
-    const int64_t deadline_ns = vxc_host_time_ns(false) + wait_ms * 1000000ll;
+    const int64_t deadline_ns = vxc_host_time_ns(false) + wait_ms * 1000000LL;
 
     vxc_check(count <= 1);
     while (count == 0 || (vxc_events_owns(fds->fd) && !vxc_events_is_readable(fds->fd))) {

@@ -115,8 +115,8 @@ int uv_fileno(const uv_handle_t *handle, uv_os_fd_t *fd)
     return 0;
 }
 
-/* A handle other than a socket stays in its list until the close phase, so that a callback may close
- * the handle that run_phase() visits next. */
+/* A handle other than a socket stays in its list until the close phase, so that a callback may
+ * close the handle that run_phase() visits next. */
 void uv_close(uv_handle_t *handle, uv_handle_cb on_close)
 {
     if (handle->type == UV_TCP) {

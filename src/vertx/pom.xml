@@ -255,6 +255,7 @@
           <version>3.6.0</version>
           <configuration>
             <configLocation>${maven.multiModuleProjectDirectory}/checkstyle.xml</configLocation>
+            <excludeGeneratedSources>true</excludeGeneratedSources>
             <includeTestSourceDirectory>true</includeTestSourceDirectory>
             <violationSeverity>warning</violationSeverity>
             <consoleOutput>true</consoleOutput>

@@ -1,5 +1,5 @@
-/* The part of libuv's interface that src/net uses, on a selector of the JVM. A process has one loop,
- * which accepts connections but opens none. */
+/* The part of libuv's interface that src/net uses, on a selector of the JVM. A process has one
+ * loop, which accepts connections but opens none. */
 #ifndef VXC_PORTABLE_UV_H
 #define VXC_PORTABLE_UV_H
 

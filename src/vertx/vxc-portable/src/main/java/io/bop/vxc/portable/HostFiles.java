@@ -110,8 +110,8 @@ final class HostFiles implements Host_Files {
     }
 
     private static FileAttribute<?>[] permissions(String mode) {
-        return POSIX ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))}
-                : new FileAttribute<?>[0];
+        return !POSIX ? new FileAttribute<?>[0]
+                : new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))};
     }
 
     // ---- paths ----

@@ -86,7 +86,8 @@ final class HostSockets implements Host_Sockets {
     @Override
     public int address(int id, int ofPeer, int out) {
         try {
-            InetSocketAddress address = (InetSocketAddress) (ofPeer != 0 ? ((SocketChannel) channel(id)).getRemoteAddress()
+            InetSocketAddress address = (InetSocketAddress) (ofPeer != 0
+                    ? ((SocketChannel) channel(id)).getRemoteAddress()
                     : ((ServerSocketChannel) channel(id)).getLocalAddress());
             byte[] bytes = address.getAddress().getAddress();
             memory.writeI32(out, bytes.length);
@@ -141,7 +142,8 @@ final class HostSockets implements Host_Sockets {
         SelectionKey key = sockets.get(id);
         int reads = key.channel().validOps() & (SelectionKey.OP_READ | SelectionKey.OP_ACCEPT);
         key.attach(handle);
-        key.interestOps(((events & READABLE) != 0 ? reads : 0) | ((events & WRITABLE) != 0 ? SelectionKey.OP_WRITE : 0));
+        key.interestOps(((events & READABLE) != 0 ? reads : 0)
+                | ((events & WRITABLE) != 0 ? SelectionKey.OP_WRITE : 0));
     }
 
     @Override

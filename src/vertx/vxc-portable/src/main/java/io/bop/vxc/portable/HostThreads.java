@@ -42,7 +42,8 @@ final class HostThreads implements Host_Threads {
     }
 
     private long save() {
-        return (long) module.memory().readInt(errnoAddress) << 32 | Integer.toUnsignedLong((int) stackPointer.getValue());
+        long errno = module.memory().readInt(errnoAddress);
+        return errno << 32 | Integer.toUnsignedLong((int) stackPointer.getValue());
     }
 
     private void restore(long context) {

@@ -1,5 +1,7 @@
 package io.bop.vxc.portable;
 
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
 import com.dylibso.chicory.runtime.ConstantEvaluators;
 import com.dylibso.chicory.runtime.Instance;
 import com.dylibso.chicory.runtime.Memory;
@@ -9,7 +11,6 @@ import com.dylibso.chicory.wasm.types.DataSegment;
 import com.dylibso.chicory.wasm.types.MemoryLimits;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
@@ -24,9 +25,9 @@ final class PagedMemory implements Memory {
     static final int HEAP_PAGES_MAX = 14336;
 
     private static final int MASK = PAGE_SIZE - 1;
-    private static final VarHandle SHORTS = MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.LITTLE_ENDIAN);
-    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
-    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle SHORTS = MethodHandles.byteArrayViewVarHandle(short[].class, LITTLE_ENDIAN);
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, LITTLE_ENDIAN);
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, LITTLE_ENDIAN);
 
     private final byte[][] pages = new byte[1 << 31 - PAGE_BITS][];
     final Mappings mappings = new Mappings(pages);
@@ -260,7 +261,8 @@ final class PagedMemory implements Memory {
     public void initialize(Instance instance, DataSegment[] segments) {
         for (DataSegment segment : segments) {
             ActiveDataSegment active = (ActiveDataSegment) segment;
-            write((int) ConstantEvaluators.computeConstantValue(instance, active.offsetInstructions())[0], active.data());
+            long address = ConstantEvaluators.computeConstantValue(instance, active.offsetInstructions())[0];
+            write((int) address, active.data());
         }
     }
 
