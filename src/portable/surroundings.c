@@ -2,6 +2,7 @@
 #include "tools/vxcd/surroundings.h"
 #include "base/endpoint.h"
 #include "base/logger.h"
+#include "base/order.h"
 #include "node/config/internal.h"
 
 #include <limits.h>
@@ -11,6 +12,8 @@
 
 /* MiB of --memory that the node uses at most: the heap of the JVM holds several times as much */
 enum { MEMORY_MIB_MAX = 256 };
+/* Java cannot read the limit of open files. This leaves half of macOS's 10,240 to the others. */
+enum { CONNECTIONS_MAX = 5000 };
 
 static const struct {
     const char *option;
@@ -60,6 +63,10 @@ static int check_options(const struct vxc_config *config, struct vxc_error *err)
     if (!vxc_host_is_loopback(config->host)) {
         return refuse("host", "addresses other than loopback", err);
     }
+    if (config->connections_max > CONNECTIONS_MAX &&
+        vxc_config_source(config, "connections-max") != NOWHERE) {
+        return refuse("connections-max", "more than 5000 connections", err);
+    }
     return config->clean_cache_mib > MEMORY_MIB_MAX
                ? refuse("clean-cache-mib", "a cache of more than 256 MiB", err)
                : 0;
@@ -76,6 +83,7 @@ int load_options(int argc, char **argv, struct vxc_config *config, struct vxc_er
     if (config->memory_mib == 0 || config->memory_mib > MEMORY_MIB_MAX) {
         config->memory_mib = MEMORY_MIB_MAX;
     }
+    config->connections_max = vxc_min_u64(config->connections_max, CONNECTIONS_MAX);
     config->peers_refusal = "the portable node does not support peers; " USE_NATIVE;
     return rv;
 }

@@ -9,6 +9,7 @@ state=$data/state/data.mdb
 
 portable node_start "$data"
 equal 'it uses 256 MiB of memory, half of it as cache' $((128 << 20)) "$(status_value bounds.clean_rows.limit)"
+check 'it serves nearly 5000 connections' vxc bench --op map-get --keys 10 --connections 4990 --count 10000
 head -c $((16 * 1048576 - 128 * 1024)) /dev/urandom >"$work/largest"
 vxc map put m largest - <"$work/largest"
 check 'it stores the largest value' cmp -n "$(stat -c %s "$work/largest")" "$work/largest" <(vxc map get m largest)

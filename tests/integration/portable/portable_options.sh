@@ -10,7 +10,7 @@ data=$work/data
 for option in --initial-cluster=1=127.0.0.1:7411,2=127.0.0.1:7412 --join=127.0.0.1:7411 --discover=localhost --expect=3 \
     "--secret-file=$work/secret" "--tls=$work/tls" --admin-name=root --require-auth --host=0.0.0.0 \
     --advertise=192.0.2.1 --i-accept-plaintext-on=192.0.2.1 --admin=127.0.0.1:7480 "--backup=$work/backups" \
-    --clean-cache-mib=257; do
+    --clean-cache-mib=257 --connections-max=5001; do
     portable refuses "${option%%=*} is refused" 2 "${option%%=*} .*$remedy" vxcd --data "$data" "$option"
 done
 VERTX_CLUSTER_HOST=192.0.2.1 portable refuses 'so is a variable' 2 "VERTX_CLUSTER_HOST.*$remedy" vxcd --data "$data"
@@ -64,6 +64,17 @@ for compression in lz4 zlib; do
 done
 portable node_start "$work/lz4"
 equal 'the portable node opens a restored directory' 5 "$(vxc counter get c)"
+equal 'it accepts 5000 connections' 5000 "$(status_value bounds.connections.limit)"
+vxc map put m expiring value --ttl 1h
+cluster_ms=$(status_value cluster_time_ms) stopped_ms=$(now_ms)
+node_stop
+has_been_down() {
+    [ $(($(now_ms) - stopped_ms)) -gt 3000 ]
+}
+wait_until "$hang_seconds" has_been_down
+portable node_start "$work/lz4" --trust-wall-clock
+check 'with --trust-wall-clock, its downtime counts toward TTLs' \
+    test "$(status_value cluster_time_ms)" -ge $((cluster_ms + 2500))
 node_stop
 
 mapfile -t ports < <(free_ports 2)

@@ -222,6 +222,9 @@ final class HostFiles implements Host_Files {
         Path from = resolve(fromAt, fromText);
         Path to = resolve(toAt, toText);
         return from == null ? -Errno.EINVAL : change(to, from, () -> {
+            if (!POSIX && Files.isDirectory(to)) {
+                Files.delete(to); // POSIX replaces an empty directory
+            }
             Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
             return 0;
         });
