@@ -193,20 +193,6 @@ static struct voters voters(const struct node *node)
     return found;
 }
 
-/* A new member cannot repair its state before it has the entry that adds it. */
-static bool knows_its_membership(const struct node *node)
-{
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    const uint32_t count = node->up ? vxc_replica_members(node->replica, members) : 0;
-
-    for (uint32_t i = 0; i < count; i++) {
-        if (members[i].id == node->member_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void members_lose(struct world *world, struct node *node)
 {
     const struct node *primary = node_primary(world);
@@ -217,8 +203,7 @@ void members_lose(struct world *world, struct node *node)
     }
     now = voters(primary);
     if (now.well > now.count / 2 + 1) {
-        if (node->voted && sim_chance(&world->members, STATE_LOSS_PER_MILLE) &&
-            knows_its_membership(node)) {
+        if (node->voted && sim_chance(&world->members, STATE_LOSS_PER_MILLE)) {
             images_lose_state(node);
             return;
         }

@@ -10,8 +10,10 @@
 
 bool vxc_installer_can_repair(const struct vxc_configuration *members, uint64_t self)
 {
-    return vxc_configuration_find(members, self) >= 0 && vxc_configuration_voters(members) > 0 &&
-           !vxc_configuration_sole_voter(members, self);
+    if (VXC_PLANTED(repair_needs_membership) && vxc_configuration_find(members, self) < 0) {
+        return false;
+    }
+    return vxc_configuration_voters(members) > 0 && !vxc_configuration_sole_voter(members, self);
 }
 
 bool vxc_installer_repair(struct vxc_installer *i, uint64_t self, const struct vxc_stored *stored)

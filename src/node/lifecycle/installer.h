@@ -61,7 +61,8 @@ enum vxc_installer_action {
 void vxc_installer_offer(struct vxc_installer *installer, uint64_t self, uint64_t primary,
                          const struct vxc_log_base *base);
 
-/* Whether `self` is a member, and another voter has all the committed entries. */
+/* Whether a voter other than `self` has all the committed entries. `members` need not list `self`:
+ * it may predate the addition of a new member, and the peers reject a removed one. */
 bool vxc_installer_can_repair(const struct vxc_configuration *members, uint64_t self);
 /* Starts a repair if that is possible. */
 bool vxc_installer_repair(struct vxc_installer *installer, uint64_t self,

@@ -96,9 +96,20 @@ static void a_repair_needs_another_voter(void **state)
 
     (void)state;
     assert_false(vxc_installer_repair(&installer, SELF, &sole_voter));
-    assert_false(vxc_installer_repair(&installer, NEIGHBOR, &standby)); /* not a member */
+    assert_false(vxc_installer_repair(&installer, SELF, &(struct vxc_stored){.first_index = 1}));
     assert_int_equal(installer.phase, VXC_INSTALLER_IDLE);
     assert_true(vxc_installer_repair(&installer, SELF, &standby));
+}
+
+static void a_member_repairs_before_its_log_lists_it(void **state)
+{
+    const struct vxc_stored stored = {.members = {1, {{PRIMARY, VXC_MEMBER_VOTER}}},
+                                      .first_index = 40};
+
+    (void)state;
+    assert_true(vxc_installer_repair(&installer, SELF, &stored));
+    view.peers[view.peer_count++] = PRIMARY;
+    expect_fetch_from(PRIMARY);
 }
 
 static void a_repair_needs_a_snapshot_that_reaches_the_log(void **state)
@@ -140,6 +151,7 @@ int main(void)
         TEST(a_full_disk_delays_the_next_attempt_by_the_length_of_the_last),
         TEST(a_snapshot_that_is_superseded_or_not_awaited_is_dropped),
         TEST(a_repair_needs_another_voter),
+        TEST(a_member_repairs_before_its_log_lists_it),
         TEST(a_repair_needs_a_snapshot_that_reaches_the_log),
         TEST(a_repair_asks_every_connected_peer_in_turn),
     };
