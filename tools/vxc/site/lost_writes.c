@@ -46,6 +46,9 @@ static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, ui
 static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
                  const struct vxc_log_listing *log)
 {
+    const bool is_shorter = log->last_index < index;
+    const uint64_t own_term = is_shorter ? log->last_term : log->term_at_start;
+
     vxc_cli_say(cli,
                 "%" PRIu64 " command%s after index %" PRIu64 "; this log ends at index %" PRIu64
                 " of term %" PRIu64,
@@ -60,21 +63,15 @@ static int judge(struct vxc_cli *cli, uint64_t index, uint64_t term,
                             "with --data and compare it with the cluster's: vxc snapshot diff",
                             index + 1, log->first_index - 1);
     }
-    if (term != 0 && log->term_at_start != 0 && log->term_at_start != term) {
+    if (term != 0 && (is_shorter ? own_term > term : own_term != 0 && own_term != term)) {
         return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
                             "THE LIST IS INCOMPLETE: entry %" PRIu64 " has term %" PRIu64
-                            " here and term %" PRIu64 " in the new epoch, so the logs diverged "
-                            "earlier\n  try another node of the site, or a lower --after",
-                            index, log->term_at_start, term);
+                            " here and entry %" PRIu64 " has term %" PRIu64
+                            " in the new epoch, so the logs diverged earlier\n"
+                            "  try another node of the site, or a lower --after",
+                            is_shorter ? log->last_index : index, own_term, index, term);
     }
-    if (term != 0 && log->last_index < index && log->last_term > term) {
-        return vxc_cli_fail(cli, VXC_EXIT_INTEGRITY,
-                            "THE LIST IS INCOMPLETE: this log ends in a later term than entry "
-                            "%" PRIu64 " of the new epoch (term %" PRIu64 "), so the logs diverged "
-                            "earlier\n  try a lower --after",
-                            index, term);
-    }
-    if (log->last_index < index) {
+    if (is_shorter) {
         vxc_cli_warn("this log ends before that index: either --after is too high, or the node was "
                      "behind the new site and only another node can have lost writes");
     } else {
